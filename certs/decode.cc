@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "certs/openssl.h"
+#include "core/base/digits.h"
 #include "core/base/text.h"
 
 namespace causeway::certs {
@@ -66,17 +67,10 @@ std::optional<std::string> decode_pem_body(std::string_view body) {
     digits.reserve(body.size());
     std::ranges::copy_if(body, std::back_inserter(digits),
                          [](unsigned char c) { return std::isspace(c) == 0; });
-    std::string der(digits.size(), '\0');
-    const int size = EVP_DecodeBlock(reinterpret_cast<unsigned char*>(der.data()),
-                                     reinterpret_cast<const unsigned char*>(digits.data()),
-                                     static_cast<int>(digits.size()));
-    der.resize(static_cast<std::size_t>(std::max(size, 0)));
-    // The padding has become up to two bytes behind the SEQUENCE.
-    const std::size_t whole = begins_as_der(der) ? der_size(der) : 0;
-    if (whole == 0 || der.size() - whole > 2) {
+    std::string der;
+    if (!decode_base64(digits, der) || !begins_as_der(der) || der_size(der) != der.size()) {
         return std::nullopt;
     }
-    der.resize(whole);
     return der;
 }
 

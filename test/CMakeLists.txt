@@ -12,7 +12,7 @@ causeway_add_test(reference_current SECONDS 10
 causeway_add_test(sizes COMMAND ${checks}/sizes ${PROJECT_SOURCE_DIR})
 causeway_add_test(sizes_test COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/sizes_test.py)
 causeway_add_test(runs_test COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/runs_test.py ${PROJECT_BINARY_DIR})
-causeway_add_test(release_check_test SECONDS 10
+causeway_add_test(release_check_test SECONDS 20
                   COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/release_check_test.py)
 causeway_add_test(cached_test SECONDS 8 COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/cached_test.py)
 causeway_add_test(lint_test LONG tools SECONDS 10 LABELS lint

@@ -16,14 +16,23 @@ project(small VERSION 1 LANGUAGES NONE)
 enable_testing()
 include(scripts/cmake/tests.cmake)
 add_custom_target(causeway)
-foreach(area "" north south)
+foreach(area "" north south east crate)
   causeway_add_test(e2e_${{area}} LONG "${{area}}" COMMAND {sys.executable}
                     ${{PROJECT_SOURCE_DIR}}/test/e2e/${{area}}_test.py ${{PROJECT_BINARY_DIR}}/causeway)
 endforeach()
+set_tests_properties(e2e_south PROPERTIES DEPENDS e2e_north)
 """
 PRESETS = {"version": 6, "configurePresets": [{"name": name, "generator": "Ninja", "binaryDir": f"build/{folder}"}
                                               for name, folder in (("dev", "dev"), ("bench", "release"))]}
+AREAS = "north dev 0 product A.\nsouth dev 0 product B.\neast bench 0 product C.\ncrate bench 0 packaging D.\n"
+WHOLE = "lint quick sanitized long_dev long_bench"
 NOTICES_FALSE = "assert sys.argv[1] != '/bin/false'"
+KILLS_THE_CHECK = """def kill_the_check():
+    until = time.monotonic() + 60
+    while "e2e_north" not in open({results!r}).read() and time.monotonic() < until:
+        time.sleep(0.01)
+    os.killpg(os.getsid(0), 9)
+"""
 
 
 def cases(*bodies):
@@ -41,8 +50,8 @@ class ReleaseCheck(unittest.TestCase):
         self.commit({name: (ROOT / name).read_text() for name in COPIED} | {
             "CMakeLists.txt": CMAKE, "CMakePresets.json": json.dumps(PRESETS), ".gitignore": "build\n__pycache__\n",
             "scripts/deps": "#!/bin/sh\n", "scripts/lint": "#!/bin/sh\n", "scripts/packages.txt": "",
-            "test/areas.txt": "north dev 0 A.\nsouth dev 0 B.\n", "test/area_paths.txt": "north core/n\nsouth core/s\n",
-            **{f"test/e2e/{area}_test.py": cases(NOTICES_FALSE) for area in ("", "north", "south")}})
+            "test/areas.txt": AREAS,
+            **{f"test/e2e/{area}_test.py": cases(NOTICES_FALSE) for area in ("", "north", "south", "east", "crate")}})
 
     def git(self, *words):
         subprocess.run(["git", "-c", "user.name=test", "-c", "user.email=test@localhost", *words], cwd=self.root,
@@ -64,69 +73,56 @@ class ReleaseCheck(unittest.TestCase):
         self.assertEqual((done.returncode, ran), (status, steps.split()), done.stdout)
         return done.stdout
 
-    def test_after_a_fix_what_failed_and_what_it_touches_runs_again(self):
-        self.commit({"test/e2e/north_test.py": cases("skip('no moon')", "assert os.path.exists(os.environ['MARK'])",
-                                                     NOTICES_FALSE)})
-        said = self.check(1, "lint quick sanitized north south can_fail")
-        self.assertIn("min  0 passed, 1 failed, 1 skipped\n  FAILED  e2e_north\n", said)
+    def test_the_areas_of_a_build_share_a_run_and_packaging_is_apart(self):
+        said = self.check(0, WHOLE)
+        self.assertIn("== long_dev: scripts/test --long north south\n", said)
+        self.assertRegex(said, r"2/2 Test +#\d+: e2e_south")
+        self.assertNotIn("e2e_crate", said)
+        self.assertRegex(self.check(0, "long_bench can_fail", "--packaging"), r"1/1 Test +#\d+: e2e_crate")
+        self.check(0, "")
+
+    def test_no_result_counts_for_another_tree(self):
+        self.check(0, WHOLE)
+        self.commit({"README.md": ""})
+        self.assertIn("0 of 5 steps have passed", self.check(1, "", "--list"))
+        self.assertRegex(self.check(0, WHOLE), r"2/2 Test +#\d+: e2e_south")
+
+    def test_what_failed_runs_again_and_stays_named(self):
+        self.commit({"test/e2e/north_test.py": cases("skip('no moon')", "assert os.path.exists(os.environ['MARK'])")})
+        said = self.check(1, WHOLE)
+        self.assertIn("min  1 passed, 1 failed, 1 skipped\n  FAILED  e2e_north\n", said)
+        self.assertIn("AssertionError", said)
         (self.folder / "mark").touch()
-        self.assertIn("min  1 passed, 0 failed, 1 skipped\n  skipped e2e_north: test_0: no moon\n",
-                      self.check(0, "north"))
-        self.commit({"core/s.cc": ""})
-        self.assertIn("south        to run", self.check(1, "", "--list"))
-        self.check(0, "lint quick sanitized south")
-        self.commit({"CMakeLists.txt": CMAKE.replace("VERSION 1", "VERSION 2")})
-        self.check(0, "lint quick sanitized can_fail")
-        self.commit({"CMakeLists.txt": CMAKE + "add_compile_options(-O3)\n"})
-        self.assertIn("north        to run", self.check(1, "", "--list"))
+        said = self.check(0, "long_dev")
+        self.assertNotIn("e2e_south", said)
+        self.assertIn("min  2 passed, 0 failed, 1 skipped\n  skipped e2e_north: test_0: no moon\n"
+                      "  failed at an earlier attempt: e2e_north\n", said)
+        self.assertRegex(self.check(0, "long_dev", "long_dev"), r"2/2 Test +#\d+: e2e_south")
 
-    def test_a_changed_declaration_repeats_only_its_area(self):
-        listed = "causeway_e2e(a north 1 1)\ncauseway_e2e(b south 1 1\n  first)\n"
-        self.commit({"test/e2e/CMakeLists.txt": listed})
-        self.check(0, "lint quick sanitized north south can_fail")
-        self.commit({"test/e2e/CMakeLists.txt": listed.replace("first", "first second")})
-        self.check(0, "lint quick sanitized south can_fail")
-        self.commit({"test/e2e/CMakeLists.txt": listed + "set(more 1)\n"})
-        self.assertIn("north        to run", self.check(1, "", "--list"))
-
-    def test_a_changed_script_repeats_only_the_tests_that_import_it(self):
-        second = (f'causeway_add_test(e2e_polar LONG north COMMAND {sys.executable} '
-                  '${PROJECT_SOURCE_DIR}/test/e2e/polar_test.py ${PROJECT_BINARY_DIR}/causeway)\n')
-        self.commit({"CMakeLists.txt": CMAKE + second, "test/e2e/ice.py": "",
-                     "test/e2e/polar_test.py": "import ice\n" + cases(NOTICES_FALSE)})
-        self.check(0, "lint quick sanitized north south can_fail")
-        self.commit({"test/e2e/ice.py": "THIN = True\n"})
-        self.check(1, "lint", "lint")
-        said = self.check(0, "quick sanitized north can_fail")
-        self.assertIn("== north: scripts/test --long north -R '^(e2e_polar)$'", said)
-        self.assertRegex(said, r"north .* min  2 passed")
-        self.commit({"test/e2e/ice.py": "", "core/n.cc": ""})
-        self.assertIn("== north: scripts/test --long north\n", self.check(0, "lint quick sanitized north can_fail"))
-        self.commit({"test/e2e/ice.py": "raise SystemExit(1)\n"})
-        self.assertIn("FAILED  e2e_polar", self.check(1, "lint quick sanitized north can_fail"))
-        self.commit({"test/e2e/north_test.py": cases(NOTICES_FALSE, "pass")})
-        self.assertIn("== north: scripts/test --long north\n", self.check(1, "lint quick sanitized north can_fail"))
-        self.commit({"test/e2e/ice.py": ""})
-        said = self.check(0, "lint quick sanitized north can_fail")
-        self.assertIn("== north: scripts/test --long north -R '^(e2e_polar)$'", said)
-        self.assertRegex(said, r"north .* min  2 passed, 0 failed")
-
-    def test_it_goes_on_in_another_clone_after_it_was_killed(self):
-        self.commit({"scripts/deps": '#!/bin/sh\n[ $# != 0 ] || [ -e "$MARK" ] || kill -KILL 0\n'})
-        self.check(-9, "lint quick sanitized north south can_fail")
+    def test_it_goes_on_in_another_clone_with_the_test_that_was_running(self):
+        self.commit({"test/e2e/north_test.py": cases("skip('no moon')", "pass"),
+                     "test/e2e/south_test.py": cases("os.path.exists(os.environ['MARK']) or kill_the_check()").replace(
+                         "def test_0", KILLS_THE_CHECK.format(results=str(self.results)) + "def test_0")})
+        self.check(-9, "lint quick sanitized long_dev")
         (self.folder / "mark").touch()
         self.git("clone", ".", "../second")
         shutil.rmtree(self.root)
         self.root = self.folder / "second"
-        self.check(0, "can_fail")
+        said = self.check(0, "long_dev long_bench")
+        self.assertRegex(said, r"1/1 Test +#\d+: e2e_south")
+        self.assertIn("min  2 passed, 0 failed, 1 skipped\n  skipped e2e_north: test_0: no moon\n", said)
 
     def test_what_cannot_fail_or_did_not_run_has_not_passed(self):
         self.commit({"test/e2e/north_test.py": cases("pass"), "test/e2e/_test.py": "import nothing_like_it",
-                     "test/e2e/south_test.py": "import runner\nrunner.skip('no tools')"})
-        said = self.check(1, "south can_fail", "south", "can_fail")
+                     "test/e2e/crate_test.py": "import runner\nrunner.skip('no tools')"})
+        said = self.check(1, "long_bench can_fail", "--packaging")
         for words in ("e2e_north: it passes", "e2e_: it fails for a reason of its own",
-                      "min  0 passed, 0 failed, 1 skipped\n  skipped e2e_south: no tools"):
+                      "min  0 passed, 0 failed, 1 skipped\n  skipped e2e_crate: no tools"):
             self.assertIn(words, said)
+
+    def test_a_step_whose_build_fails_has_not_passed(self):
+        self.commit({"CMakeLists.txt": CMAKE + "add_custom_target(long_east COMMAND false)\n"})
+        self.assertIn("FAILED  scripts/test --long east\n", self.check(1, WHOLE))
 
     def test_mistakes_are_named(self):
         self.assertIn("no step west", self.check(2, "", "west"))

@@ -43,13 +43,13 @@ class Runs(unittest.TestCase):
         self.assertEqual([one for one in set().union(*PATHS.values()) if not any(areas.ROOT.glob(f"{one}*"))], [])
 
     def test_a_file_belongs_to_the_areas_that_name_or_import_it(self):
-        for file, expected in (("core/kafka/a.cc", {"corpus", "streams"}), ("scripts/rig/stores.py", {"sinks"}),
+        for file, expected in (("core/kafka/a.cc", {"simulation", "streams"}), ("scripts/rig/stores.py", {"rules"}),
                                ("core/base/bytes.h", set(SETUPS)), ("CHANGELOG.md", set())):
             self.assertEqual(set(areas.touched_areas([file], PATHS)), expected, file)
 
     def test_shares_prefer_what_has_changed(self):
-        drawn = [share.draw(str(commit), SETUPS, TESTS, {"sinks": 3, "rules": 1})[0] for commit in range(200)]
-        self.assertTrue(drawn.count("sinks") > 100 > drawn.count("rules") > 20)
+        drawn = [share.draw(str(commit), SETUPS, TESTS, {"streams": 3, "rules": 1})[0] for commit in range(200)]
+        self.assertTrue(drawn.count("streams") > 100 > drawn.count("rules") > 20)
         self.assertGreater(len(set(drawn)), 2)
 
 

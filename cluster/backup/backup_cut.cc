@@ -8,7 +8,7 @@
 
 namespace causeway::node {
 
-// For the records that name their members in each().
+// Describes the fields of any record that names its members in each().
 template <typename Record>
 requires requires(Record& record) {
     Record::each(record, [](auto&&...) {});
@@ -25,11 +25,12 @@ void fields(auto& a, Record& record) {
 
 namespace {
 
-CutStream stream_with(const CutSet& set, const CutSet& other) {
+CutPeerChannel peer_channel_with(const CutSet& set, const CutSet& other) {
     const auto& streams = set.content.streams;
-    const auto found = std::find_if(streams.begin(), streams.end(),
-                                    [&](const CutStream& one) { return one.set == other.set; });
-    return found == streams.end() ? CutStream{} : *found;
+    const auto found = std::find_if(streams.begin(), streams.end(), [&](const CutPeerChannel& one) {
+        return one.set == other.set;
+    });
+    return found == streams.end() ? CutPeerChannel{} : *found;
 }
 
 }  // namespace
@@ -44,7 +45,7 @@ const CutSet* find_set(const Cut& cut, std::uint64_t set) {
     return found == cut.sets.end() ? nullptr : &*found;
 }
 
-std::string part_of(const CutSet& set) {
+std::string part_name_of(const CutSet& set) {
     return set.set == 0 ? "control"
                         : "sets/" + std::to_string(set.set) + (set.since == 0 ? "/state" : "/log");
 }
@@ -61,13 +62,13 @@ std::string folder_of_node(std::string_view name) {
     return folder;
 }
 
-Result<> check_sets(const std::vector<CutSet>& sets) {
+Result<> check_cut_consistency(const std::vector<CutSet>& sets) {
     if (sets.size() < 2 || sets.size() > control::kSetsMax + 1) {
         return fail("no cluster has this number of sets");
     }
     for (std::size_t number = 0; number < sets.size(); ++number) {
         const CutSet& from = sets[number];
-        // Only splits leave gaps.
+        // Set ids have gaps only in a cluster whose sets have split.
         const bool in_place = number == 0 || from.layout == 0 ? from.set == number
                                                               : from.set > sets[number - 1].set &&
                                                                     from.set <= control::kSetIdMax;
@@ -78,8 +79,8 @@ Result<> check_sets(const std::vector<CutSet>& sets) {
             return fail("a set is splitting at this moment");
         }
         for (const CutSet& to : sets) {
-            const CutStream sent = stream_with(from, to);
-            const std::uint64_t accepted = stream_with(to, from).accepted;
+            const CutPeerChannel sent = peer_channel_with(from, to);
+            const std::uint64_t accepted = peer_channel_with(to, from).accepted;
             if (accepted < sent.acked || accepted > sent.made) {
                 return fail("sets " + std::to_string(from.set) + " and " + std::to_string(to.set) +
                             " are not of the same instant");

@@ -12,17 +12,16 @@
 
 namespace causeway::node {
 
-// Each record names its members once, in each(): with the tag they have between nodes, and the key
-// they have in JSON.
+// Each record lists its members in each(), with their tags on the wire and their keys in JSON.
 
 // The item counts of the peer channels between a set and another set, one in each direction.
-struct CutStream {
+struct CutPeerChannel {
     std::uint64_t set = 0;
-    std::uint64_t made = 0;      // items for the other set
-    std::uint64_t acked = 0;     // of `made`, deleted here because the other set has applied them
+    std::uint64_t made = 0;      // items that were queued for the other set
+    std::uint64_t acked = 0;     // those of `made` that the other set has confirmed
     std::uint64_t accepted = 0;  // items of the other set that were applied here
 
-    bool operator==(const CutStream&) const = default;
+    bool operator==(const CutPeerChannel&) const = default;
     template <typename Self, typename Visit>
     static void each(Self& self, Visit visit) {
         visit(1, "set", self.set);
@@ -32,7 +31,7 @@ struct CutStream {
     }
 };
 
-// A summary of what a set holds. A restore must arrive at the same numbers.
+// The counts of what a set holds. A restore must arrive at the same numbers.
 struct CutContent {
     std::uint64_t level = 0;
     std::uint64_t sessions = 0;
@@ -42,7 +41,7 @@ struct CutContent {
     std::uint64_t queue_messages = 0;
     std::uint64_t outbox_messages = 0;
     std::uint64_t devices = 0;
-    std::vector<CutStream> streams;
+    std::vector<CutPeerChannel> streams;
 
     bool operator==(const CutContent&) const = default;
     template <typename Self, typename Visit>
@@ -61,13 +60,13 @@ struct CutContent {
 
 struct CutSet {
     std::uint64_t set = 0;   // 0: the control group
-    std::uint64_t node = 0;  // the set's leader in `term`, with `voters`
+    std::uint64_t node = 0;  // the node that led the set in `term`
     std::uint64_t term = 0;
     std::vector<std::uint64_t> voters;
     std::uint64_t index = 0;  // the last entry that is in the cut
     std::uint64_t since = 0;  // the entries after this one are copied; 0: the whole state is
     CutContent content;
-    std::uint64_t layout = 0;  // the number of sets as this set knows it; 0: it is below level 9
+    std::uint64_t layout = 0;  // the number of sets as this set knows it; 0 in an old backup
 
     template <typename Self, typename Visit>
     static void each(Self& self, Visit visit) {
@@ -98,9 +97,9 @@ struct CutFile {
 struct Cut {
     std::string id;
     std::string cluster;
-    std::uint64_t at_ms = 0;    // wall clock
+    std::uint64_t at_ms = 0;    // the wall clock time of the cut
     std::uint64_t held_ms = 0;  // the longest time that sets were paused for the cut
-    std::vector<CutSet> sets;   // in a whole cut: ascending from 0
+    std::vector<CutSet> sets;   // In a whole cut they ascend from set 0.
     std::vector<CutFile> files;
     std::vector<std::string> missing_nodes;  // nodes whose files are not in the cut
 
@@ -123,10 +122,10 @@ struct CutRequest {
     std::string id;
     // kOpen: incremental backups will follow. kEnd: the backup is complete; keep the log after it.
     bool keep_log = false;
-    std::string base;  // kOpen: the backup to go on from; empty: none
-    std::string part;  // kRead: the part; `at` is CutPiece::next of the previous piece
+    std::string base;  // kOpen: the previous backup of an incremental one, or empty
+    std::string part;  // kRead: the part to read; `at` is CutPiece::next of the previous piece
     std::uint64_t at = 0;
-    std::vector<std::uint64_t> indexes;  // kEnd: of the cut, by the set's id; 0: there is none
+    std::vector<std::uint64_t> indexes;  // kEnd: the cut's last index by set id; 0: no such set
 
     template <typename Self, typename Visit>
     static void each(Self& self, Visit visit) {
@@ -152,19 +151,19 @@ struct BackupFiles {
 
 std::string encode(const Cut& cut);
 std::string encode(const CutRequest& request);
-// False: damaged. Fields that are not known are skipped.
+// These return false if the bytes are damaged. They skip unknown fields.
 bool decode(std::string_view bytes, Cut& out);
 bool decode(std::string_view bytes, CutRequest& out);
 
-// Null: the cut has no such set.
+// Returns the set's record in the cut, or null if the cut has no such set.
 const CutSet* find_set(const Cut& cut, std::uint64_t set);
-// "control", "sets/3/state" or "sets/3/log".
-std::string part_of(const CutSet& set);
-// "nodes/n1": always two levels of a path, whatever the name is.
+// Returns the name of the set's part in a backup: "control", "sets/3/state" or "sets/3/log".
+std::string part_name_of(const CutSet& set);
+// Returns a node's folder in a backup, such as "nodes/n1". Slashes in the name are escaped.
 std::string folder_of_node(std::string_view name);
 
 // Checks that `sets` are the control group and all sets of one layout, and that every peer channel
 // between two of them continues without a gap and without a number that is used twice.
-Result<> check_sets(const std::vector<CutSet>& sets);
+Result<> check_cut_consistency(const std::vector<CutSet>& sets);
 
 }  // namespace causeway::node

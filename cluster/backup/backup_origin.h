@@ -22,7 +22,7 @@ struct BackupOrigin {
 };
 
 std::string encode(const BackupOrigin& origin);
-// Errors: a restore or a recovery is not finished; the file is damaged.
+// Returns the origin. Fails if a restore or recovery is unfinished, or the file is damaged.
 Result<BackupOrigin> read_backup_origin(const std::string& data_dir);
 
 }  // namespace causeway::node

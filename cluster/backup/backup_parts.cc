@@ -11,19 +11,19 @@
 namespace causeway::node {
 namespace {
 
-// Small, so that heartbeats do not wait behind it on a link.
+// A piece is small, so that heartbeats do not wait behind it on a link.
 constexpr std::uint64_t kCutPieceBytes = 256U << 10;
 
-auto no_piece(std::uint64_t at) { return fail("there is no piece at " + std::to_string(at)); }
+auto no_piece_error(std::uint64_t at) { return fail("there is no piece at " + std::to_string(at)); }
 
-std::uint64_t piece_behind(std::uint64_t at, std::uint64_t size) {
+std::uint64_t next_piece_offset(std::uint64_t at, std::uint64_t size) {
     return size - at > kCutPieceBytes ? at + kCutPieceBytes : 0;
 }
 
 CutPart file_part(std::string path, std::uint64_t size) {
     return [path = std::move(path), size](std::uint64_t at) -> Result<CutPiece> {
         if (at > size) {
-            return no_piece(at);
+            return no_piece_error(at);
         }
         std::string bytes(std::min(size - at, kCutPieceBytes), '\0');
         std::ifstream file(path, std::ios::binary);
@@ -31,11 +31,11 @@ CutPart file_part(std::string path, std::uint64_t size) {
         if (!file.read(bytes.data(), static_cast<std::streamsize>(bytes.size()))) {
             return fail(path + " cannot be read, or was removed during the backup");
         }
-        return CutPiece{std::move(bytes), piece_behind(at, size)};
+        return CutPiece{std::move(bytes), next_piece_offset(at, size)};
     };
 }
 
-std::uint64_t messages_in(const std::vector<QueueStatus>& queues) {
+std::uint64_t count_messages(const std::vector<QueueStatus>& queues) {
     std::uint64_t messages = 0;
     for (const QueueStatus& queue : queues) {
         messages += queue.messages;
@@ -48,9 +48,9 @@ std::uint64_t messages_in(const std::vector<QueueStatus>& queues) {
 CutPart text_part(std::string text) {
     return [text = std::move(text)](std::uint64_t at) -> Result<CutPiece> {
         if (at > text.size()) {
-            return no_piece(at);
+            return no_piece_error(at);
         }
-        return CutPiece{text.substr(at, kCutPieceBytes), piece_behind(at, text.size())};
+        return CutPiece{text.substr(at, kCutPieceBytes), next_piece_offset(at, text.size())};
     };
 }
 
@@ -60,7 +60,7 @@ CutPart state_part(std::unique_ptr<state::SnapshotReader> reader) {
         if (at == last.number) {
             reader->seek(last);
         } else if (!more || at != reader->position().number) {
-            return no_piece(at);
+            return no_piece_error(at);
         }
         last = reader->position();
         CutPiece piece;
@@ -74,7 +74,7 @@ CutPart log_part(const wal::Log& log, const CutSet& set) {
     return [&log, group = GroupId(static_cast<std::uint32_t>(set.set)), since = set.since,
             count = set.index - set.since](std::uint64_t at) -> Result<CutPiece> {
         if (at >= count) {
-            return at == 0 ? Result<CutPiece>() : no_piece(at);
+            return at == 0 ? Result<CutPiece>() : no_piece_error(at);
         }
         const auto entries = log.read(group, Index(since + at + 1), kCutPieceBytes);
         if (!entries && entries.error().fault != wal::LogFault::kNotFound) {
@@ -118,7 +118,7 @@ Result<CutParts> file_parts(const BackupFiles& files, const std::string& node) {
     return parts;
 }
 
-CutContent content_of(const state::Machine& machine) {
+CutContent count_content(const state::Machine& machine) {
     const state::Statistics all = machine.statistics();
     CutContent content;
     content.level = machine.limits().level;
@@ -126,8 +126,8 @@ CutContent content_of(const state::Machine& machine) {
     content.subscriptions = all.subscriptions;
     content.inbox_messages = all.inbox_messages;
     content.retained_messages = all.retained_messages;
-    content.queue_messages = messages_in(all.queues);
-    content.outbox_messages = messages_in(all.outboxes);
+    content.queue_messages = count_messages(all.queues);
+    content.outbox_messages = count_messages(all.outboxes);
     content.devices = all.records;
     for (const state::PeerStatus& peer : all.peers) {
         content.streams.push_back({peer.set.value(), peer.made, peer.acked, peer.accepted});

@@ -18,7 +18,7 @@ namespace causeway::node {
 
 struct CutPiece {
     std::string bytes;       // about 256 KiB, or one larger record
-    std::uint64_t next = 0;  // where the next piece is; 0: this is the last
+    std::uint64_t next = 0;  // the position of the next piece; 0: this is the last
 };
 // Reads the piece at `at`; the first is at 0. The piece that was read last may be read again.
 using CutPart = absl::AnyInvocable<Result<CutPiece>(std::uint64_t at)>;
@@ -26,11 +26,11 @@ using CutParts = std::map<std::string, CutPart>;
 
 CutPart text_part(std::string text);
 CutPart state_part(std::unique_ptr<state::SnapshotReader> reader);
-// The log entries after `set.since` up to `set.index`. `log` must outlive the part.
+// Returns a part with the log entries in (set.since, set.index]. `log` must outlive the part.
 CutPart log_part(const wal::Log& log, const CutSet& set);
-// One part for each file of the node `node`, at its current length. Error: they cannot be listed.
+// Returns one part for each file of `node`, at its current length. Fails if listing them fails.
 Result<CutParts> file_parts(const BackupFiles& files, const std::string& node);
 
-CutContent content_of(const state::Machine& machine);
+CutContent count_content(const state::Machine& machine);
 
 }  // namespace causeway::node

@@ -23,70 +23,70 @@ namespace causeway::node {
 
 // The method name of backup calls between nodes. The body of such a call is a CutRequest.
 inline constexpr std::string_view kBackupMethod = "backup";
-// A cut keeps the store from freeing what is overwritten, so one that nobody reads is given up.
+// An open cut keeps the store from freeing overwritten rows, so an idle cut is dropped.
 inline constexpr MonoMs kCutIdleMs = 120'000;
 inline constexpr std::size_t kCutsMax = 8;
 
-using CutAnswered = absl::AnyInvocable<void(Result<std::string>)>;
+using CutCallback = absl::AnyInvocable<void(Result<std::string>)>;
 
 class BackupSource {
 public:
     // All of these must outlive the BackupSource.
-    struct Of {
+    struct Dependencies {
         Core& core;
         Control& control;
         io::Loop& loop;
-        std::function<replica::ApplyThread&(GroupId)> apply_of;
+        std::function<replica::ApplyThread&(GroupId)> apply_thread_of;
         store::Store& store;
         const wal::Log& log;
         wal::Disk& files;
-        std::string name;                  // of the node
-        std::uint64_t kept_bytes_max = 0;  // a log that is larger keeps nothing for backups
+        std::string name;                  // the name of this node
+        std::uint64_t kept_bytes_max = 0;  // A larger log retains no entries for backups.
     };
-    // Reads a file, so construct it before the loop runs.
-    explicit BackupSource(Of node);
+    // The constructor reads a file, so call it before the loop runs.
+    explicit BackupSource(Dependencies node);
 
     void set_files(BackupFiles files) { files_ = std::move(files); }
-    // Effect: executes the request's step. kRead is answered with u64 next and the piece, other
-    // steps with this node's share of the Cut. `answered` may be called before take() returns.
-    void take(const CutRequest& request, CutAnswered answered);
-    // Effect: gives up cuts that are idle.
+    // Executes the request's step. kRead is answered with u64 next and the piece, other steps with
+    // this node's part of the Cut. `answered` may be called before this returns.
+    void handle_request(const CutRequest& request, CutCallback answered);
+    // Drops a cut that has been idle for kCutIdleMs.
     void on_tick();
-    [[nodiscard]] bool busy() const { return !shares_.empty(); }
-    // The index up to which the set's log may be compacted. Call it on the set's lane.
+    [[nodiscard]] bool busy() const { return !open_cuts_.empty(); }
+    // Returns the index up to which the set's log may be compacted. Call it on the set's lane.
     [[nodiscard]] Index compaction_limit(const SetReplica& held, bool disk_low) const;
 
 private:
-    struct Gate;
-    struct Holding;
-    struct Share {
+    struct PauseGate;
+    struct PendingHold;
+    struct OpenCut {
         CutRequest opened;
         MonoMs used_at = 0;
-        std::shared_ptr<Gate> gate;
-        std::shared_ptr<CutParts> parts = std::make_shared<CutParts>();  // reader thread only
+        std::shared_ptr<PauseGate> gate;
+        std::shared_ptr<CutParts> parts = std::make_shared<CutParts>();  // Only the reader uses it.
     };
 
-    void open(const CutRequest& request, CutAnswered answered);
-    void hold(Share& share, CutAnswered answered);
-    void hold_lane(Lane& lane, const std::shared_ptr<Holding>& holding);
-    void note_shares();
-    Result<std::string> release(Share& share);
-    void read(const Share& share, const CutRequest& request, CutAnswered answered);
-    void mark(const CutRequest& request, CutAnswered answered);
-    void drop(const std::string& id);
+    void open_cut(const CutRequest& request, CutCallback answered);
+    void pause_sets(OpenCut& share, CutCallback answered);
+    void pause_lane(Lane& lane, const std::shared_ptr<PendingHold>& holding);
+    void update_mark_expected();
+    Result<std::string> resume_sets(OpenCut& share);
+    void read_piece(const OpenCut& share, const CutRequest& request, CutCallback answered);
+    void save_backup_mark(const CutRequest& request, CutCallback answered);
+    void drop_cut(const std::string& id);
     void add_part(std::shared_ptr<CutParts> parts, std::string name, CutPart part);
-    void on_reader(absl::AnyInvocable<Result<std::string>()> task, CutAnswered answered);
-    // The index at which the last incremental backup ended, if the log reaches back to it; else 0.
-    [[nodiscard]] std::uint64_t marked(const SetReplica& held) const;
+    void run_on_reader(absl::AnyInvocable<Result<std::string>()> task, CutCallback answered);
+    // Returns the index at which the last incremental backup ended, or 0 if the log begins later.
+    [[nodiscard]] std::uint64_t last_backup_index(const SetReplica& held) const;
 
-    Of node_;
+    Dependencies node_;
     BackupFiles files_;
     mutable std::mutex mutex_;  // Guards the next two, which only the core loop writes.
-    CutRequest mark_;           // the kEnd of the last incremental backup
-    bool mark_comes_ = false;
-    std::map<std::string, Share> shares_;
-    std::size_t tasks_ = 0;
-    replica::ApplyThread reader_;  // without sets: it only runs tasks
+    CutRequest backup_mark_;    // the request that ended the last incremental backup
+    bool mark_expected_ = false;
+    std::map<std::string, OpenCut> open_cuts_;
+    std::size_t reader_tasks_ = 0;
+    replica::ApplyThread reader_;  // This thread has no sets, and only runs tasks.
 };
 
 }  // namespace causeway::node

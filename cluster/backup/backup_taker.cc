@@ -10,16 +10,16 @@ constexpr MonoMs kCutStepMs = 5'000;
 constexpr MonoMs kCutReadMs = 30'000;
 constexpr MonoMs kCutTouchMs = 5'000;
 
-CutRequest step_of(const Cut& cut, CutStep step) {
+CutRequest request_for(const Cut& cut, CutStep step) {
     CutRequest request;
     request.step = step;
     request.id = cut.id;
     return request;
 }
 
-NodeId holder_of(const Cut& cut, const std::string& part) {
+NodeId node_with_part(const Cut& cut, const std::string& part) {
     for (const CutSet& set : cut.sets) {
-        if (part_of(set) == part) {
+        if (part_name_of(set) == part) {
             return NodeId(set.node);
         }
     }
@@ -30,7 +30,7 @@ NodeId holder_of(const Cut& cut, const std::string& part) {
 
 }  // namespace
 
-bool led_throughout(const CutSet& set, const Reports& reports) {
+bool kept_leadership(const CutSet& set, const Reports& reports) {
     const auto agrees = [&](std::uint64_t voter) {
         const auto report = reports.find(NodeId(voter));
         return report != reports.end() &&
@@ -43,38 +43,38 @@ bool led_throughout(const CutSet& set, const Reports& reports) {
     return 2 * std::count_if(set.voters.begin(), set.voters.end(), agrees) > std::ssize(set.voters);
 }
 
-void BackupTaker::take(CutRequest request, CutAnswered answered) {
-    std::erase_if(taken_, [now = core_.clock().mono_ms()](const auto& one) {
+void BackupTaker::handle_request(CutRequest request, CutCallback answered) {
+    std::erase_if(open_cuts_, [now = core_.clock().mono_ms()](const auto& one) {
         return now - one.second->used_at >= kCutIdleMs;
     });
     if (request.step == CutStep::kOpen) {
-        open(request, std::move(answered));
+        begin_cut(request, std::move(answered));
         return;
     }
-    const auto found = taken_.find(request.id);
-    if (found == taken_.end()) {
+    const auto found = open_cuts_.find(request.id);
+    if (found == open_cuts_.end()) {
         answered(
             fail("this node knows no such backup: it was begun at another node, this one was "
                  "restarted, or nothing was read for " +
                  std::to_string(kCutIdleMs / 1000) + " s"));
         return;
     }
-    const Shared taking = found->second;
+    const AttemptPtr attempt = found->second;
     if (request.step == CutStep::kRead) {
-        read(taking, request, std::move(answered));
+        read_piece(attempt, request, std::move(answered));
         return;
     }
-    taken_.erase(found);
-    for (const CutSet& set : taking->cut.sets) {
+    open_cuts_.erase(found);
+    for (const CutSet& set : attempt->cut.sets) {
         request.indexes.resize(set.set);
         request.indexes.push_back(set.index);
     }
-    // Who does not hear of it gives the cut up as idle, and has no log for the next increment.
-    ask_each(taking, taking->nodes, request,
-             [answered = std::move(answered)]() mutable { answered(std::string()); });
+    // A node that misses this request drops the cut as idle, and keeps no log for the next backup.
+    call_nodes(attempt, attempt->nodes, request,
+               [answered = std::move(answered)]() mutable { answered(std::string()); });
 }
 
-void BackupTaker::open(const CutRequest& request, CutAnswered answered) {
+void BackupTaker::begin_cut(const CutRequest& request, CutCallback answered) {
     if (control_.model().cluster_id.empty()) {
         answered(fail("the control group has no leader"));
         return;
@@ -92,59 +92,61 @@ void BackupTaker::open(const CutRequest& request, CutAnswered answered) {
         }
         leaders.insert(leader.node);
     }
-    auto taking = std::make_shared<Taking>();
-    taking->answered = std::move(answered);
-    taking->cut.id = request.id;
-    taking->cut.cluster = control_.model().cluster_id;
+    auto attempt = std::make_shared<CutAttempt>();
+    attempt->answered = std::move(answered);
+    attempt->cut.id = request.id;
+    attempt->cut.cluster = control_.model().cluster_id;
     const auto& nodes = control_.model().nodes;
     if (std::ranges::all_of(nodes,
                             [this](const auto& one) { return control_.links_to(one.first); })) {
-        open_on(taking, request, leaders, {});
+        open_on_nodes(attempt, request, leaders, {});
         return;
     }
-    control_.view([this, taking, request, leaders](const ClusterView& view) {
-        open_on(taking, request, leaders, view.reports);
+    control_.view([this, attempt, request, leaders](const ClusterView& view) {
+        open_on_nodes(attempt, request, leaders, view.reports);
     });
 }
 
-// `reports` say which of the nodes without a link to this one are there.
-void BackupTaker::open_on(const Shared& taking, const CutRequest& request,
-                          const std::set<NodeId>& leaders, const Reports& reports) {
+// `reports` show which of the nodes that have no link to this one are alive.
+void BackupTaker::open_on_nodes(const AttemptPtr& attempt, const CutRequest& request,
+                                const std::set<NodeId>& leaders, const Reports& reports) {
     for (const auto& [id, node] : control_.model().nodes) {
         if (core_.hears(id) || (!control_.links_to(id) && reports.contains(id))) {
-            taking->nodes.insert(id);
+            attempt->nodes.insert(id);
         } else {
-            taking->cut.missing_nodes.push_back(node.name);
+            attempt->cut.missing_nodes.push_back(node.name);
         }
     }
-    ask_each(taking, taking->nodes, request, [this, taking, leaders] {
-        if (!gave_up(taking)) {
-            hold(taking, leaders);
+    call_nodes(attempt, attempt->nodes, request, [this, attempt, leaders] {
+        if (!abort_if_failed(attempt)) {
+            pause_leaders(attempt, leaders);
         }
     });
 }
 
-// When the last leader has answered, all stand still: that is the instant of the cut.
-void BackupTaker::hold(const Shared& taking, const std::set<NodeId>& leaders) {
-    taking->cut.at_ms = core_.clock().wall_ms();
-    taking->used_at = core_.clock().mono_ms();
-    ask_each(taking, leaders, step_of(taking->cut, CutStep::kHold), [this, taking] {
-        ask_each(taking, taking->nodes, step_of(taking->cut, CutStep::kRelease), [this, taking] {
-            taking->cut.held_ms = core_.clock().mono_ms() - taking->used_at;
-            if (!gave_up(taking)) {
-                control_.view([this, taking](const ClusterView& view) { confirm(taking, view); });
-            }
-        });
+// When the last leader has answered, all sets are paused. That is the instant of the cut.
+void BackupTaker::pause_leaders(const AttemptPtr& attempt, const std::set<NodeId>& leaders) {
+    attempt->cut.at_ms = core_.clock().wall_ms();
+    attempt->used_at = core_.clock().mono_ms();
+    call_nodes(attempt, leaders, request_for(attempt->cut, CutStep::kHold), [this, attempt] {
+        call_nodes(
+            attempt, attempt->nodes, request_for(attempt->cut, CutStep::kRelease), [this, attempt] {
+                attempt->cut.held_ms = core_.clock().mono_ms() - attempt->used_at;
+                if (!abort_if_failed(attempt)) {
+                    control_.view(
+                        [this, attempt](const ClusterView& view) { verify_cut(attempt, view); });
+                }
+            });
     });
 }
 
-void BackupTaker::confirm(const Shared& taking, const ClusterView& view) {
-    Cut& cut = taking->cut;
+void BackupTaker::verify_cut(const AttemptPtr& attempt, const ClusterView& view) {
+    Cut& cut = attempt->cut;
     std::sort(cut.sets.begin(), cut.sets.end(),
               [](const CutSet& a, const CutSet& b) { return a.set < b.set; });
     std::sort(cut.files.begin(), cut.files.end(),
               [](const CutFile& a, const CutFile& b) { return a.name < b.name; });
-    // A child may be in the cut before the control group has heard that it has its slots.
+    // The child of a split may be in the cut before the control group has recorded its slots.
     std::set<std::uint64_t> wanted{control::kControlGroup.value()};
     for (const GroupId set : view.model.slots.sets()) {
         wanted.insert(set.value());
@@ -154,50 +156,53 @@ void BackupTaker::confirm(const Shared& taking, const ClusterView& view) {
     }
     for (const std::uint64_t set : wanted) {
         const CutSet* taken = find_set(cut, set);
-        if (taking->fault.empty() && (taken == nullptr || !led_throughout(*taken, view.reports))) {
-            taking->fault = "set " + std::to_string(set) + " has no leader that a majority follows";
+        if (attempt->fault.empty() &&
+            (taken == nullptr || !kept_leadership(*taken, view.reports))) {
+            attempt->fault =
+                "set " + std::to_string(set) + " has no leader that a majority follows";
         }
     }
-    if (const auto sound = check_sets(cut.sets); !sound && taking->fault.empty()) {
-        taking->fault = sound.error().message;
+    if (const auto sound = check_cut_consistency(cut.sets); !sound && attempt->fault.empty()) {
+        attempt->fault = sound.error().message;
     }
-    if (!gave_up(taking)) {
-        taken_[cut.id] = taking;
-        std::exchange(taking->answered, nullptr)(encode(cut));
+    if (!abort_if_failed(attempt)) {
+        open_cuts_[cut.id] = attempt;
+        std::exchange(attempt->answered, nullptr)(encode(cut));
     }
 }
 
-bool BackupTaker::gave_up(const Shared& taking) {
-    if (taking->fault.empty()) {
+bool BackupTaker::abort_if_failed(const AttemptPtr& attempt) {
+    if (attempt->fault.empty()) {
         return false;
     }
-    ask_each(taking, taking->nodes, step_of(taking->cut, CutStep::kEnd), [] {});
-    std::exchange(taking->answered, nullptr)(fail(taking->fault));
+    call_nodes(attempt, attempt->nodes, request_for(attempt->cut, CutStep::kEnd), [] {});
+    std::exchange(attempt->answered, nullptr)(fail(attempt->fault));
     return true;
 }
 
-void BackupTaker::read(const Shared& taking, const CutRequest& request, CutAnswered answered) {
-    taking->used_at = core_.clock().mono_ms();
-    if (taking->used_at - taking->touched_at >= kCutTouchMs) {  // for those whose turn is to come
-        taking->touched_at = taking->used_at;
-        ask_each(taking, taking->nodes, step_of(taking->cut, CutStep::kTouch), [] {});
+void BackupTaker::read_piece(const AttemptPtr& attempt, const CutRequest& request,
+                             CutCallback answered) {
+    attempt->used_at = core_.clock().mono_ms();
+    if (attempt->used_at - attempt->touched_at >= kCutTouchMs) {  // Keeps the cut open everywhere.
+        attempt->touched_at = attempt->used_at;
+        call_nodes(attempt, attempt->nodes, request_for(attempt->cut, CutStep::kTouch), [] {});
     }
-    if (const NodeId holder = holder_of(taking->cut, request.part)) {
-        ask(holder, request, std::move(answered));
+    if (const NodeId source_node = node_with_part(attempt->cut, request.part)) {
+        call_node(source_node, request, std::move(answered));
     } else {
         answered(fail("the backup has no such part"));
     }
 }
 
-void BackupTaker::ask(NodeId node, const CutRequest& request, CutAnswered answered) {
+void BackupTaker::call_node(NodeId node, const CutRequest& request, CutCallback answered) {
     const auto& nodes = control_.model().nodes;
     std::string name = nodes.contains(node) ? nodes.at(node).name : std::to_string(node.value());
-    CutAnswered named = [name = std::move(name),
+    CutCallback named = [name = std::move(name),
                          answered = std::move(answered)](Result<std::string> answer) mutable {
         answered(answer ? std::move(answer) : fail("node " + name + ": " + answer.error().message));
     };
     if (node == core_.options().self) {
-        source_.take(request, std::move(named));
+        source_.handle_request(request, std::move(named));
         return;
     }
     if (!core_.hears(control_.way_to(node))) {
@@ -210,24 +215,22 @@ void BackupTaker::ask(NodeId node, const CutRequest& request, CutAnswered answer
         [named = std::move(named)](bool ok, std::string_view body) mutable {
             if (ok) {
                 named(std::string(body));
-            } else if (body.starts_with("no such method")) {
-                named(fail("its program is too old for backups: upgrade it first"));
             } else {
                 named(fail(std::string(body.empty() ? "it does not answer" : body)));
             }
         });
 }
 
-void BackupTaker::ask_each(const Shared& taking, const std::set<NodeId>& nodes,
-                           const CutRequest& request, absl::AnyInvocable<void()> then) {
+void BackupTaker::call_nodes(const AttemptPtr& attempt, const std::set<NodeId>& nodes,
+                             const CutRequest& request, absl::AnyInvocable<void()> then) {
     auto waiting =
         std::make_shared<std::pair<std::size_t, decltype(then)>>(nodes.size() + 1, std::move(then));
-    const auto heard = [taking, waiting](const Result<std::string>& answer) {
+    const auto on_answer = [attempt, waiting](const Result<std::string>& answer) {
         Cut share;
-        if ((!answer || !decode(*answer, share)) && taking->fault.empty()) {
-            taking->fault = answer ? "the answer of a node is malformed" : answer.error().message;
+        if ((!answer || !decode(*answer, share)) && attempt->fault.empty()) {
+            attempt->fault = answer ? "the answer of a node is malformed" : answer.error().message;
         }
-        Cut& cut = taking->cut;
+        Cut& cut = attempt->cut;
         cut.sets.insert(cut.sets.end(), share.sets.begin(), share.sets.end());
         cut.files.insert(cut.files.end(), share.files.begin(), share.files.end());
         if (--waiting->first == 0) {
@@ -235,9 +238,9 @@ void BackupTaker::ask_each(const Shared& taking, const std::set<NodeId>& nodes,
         }
     };
     for (const NodeId node : nodes) {
-        ask(node, request, heard);
+        call_node(node, request, on_answer);
     }
-    heard(std::string());
+    on_answer(std::string());
 }
 
 }  // namespace causeway::node

@@ -11,9 +11,9 @@
 
 namespace causeway::node {
 
-// Whether a majority of the set's voters knew of no later term when they reported. If they reported
-// after the cut, no other node can have led the set during the cut.
-[[nodiscard]] bool led_throughout(const CutSet& set, const Reports& reports);
+// Returns whether a majority of the set's voters knew of no later term when they reported. If they
+// reported after the cut, no other node can have led the set during the cut.
+[[nodiscard]] bool kept_leadership(const CutSet& set, const Reports& reports);
 
 class BackupTaker {
 public:
@@ -22,36 +22,36 @@ public:
 
     // kOpen takes a cut and answers with it, encoded; a failed attempt leaves nothing behind, and a
     // retry may succeed. kRead answers as BackupSource does. kEnd releases the cut.
-    void take(CutRequest request, CutAnswered answered);
+    void handle_request(CutRequest request, CutCallback answered);
 
 private:
-    struct Taking {
+    struct CutAttempt {
         Cut cut;
-        std::set<NodeId> nodes;  // that were asked to take part
+        std::set<NodeId> nodes;  // the nodes that were asked to take part
         std::string fault;       // the first error
         MonoMs used_at = 0;
         MonoMs touched_at = 0;
-        CutAnswered answered;
+        CutCallback answered;
     };
-    using Shared = std::shared_ptr<Taking>;
+    using AttemptPtr = std::shared_ptr<CutAttempt>;
 
-    void open(const CutRequest& request, CutAnswered answered);
-    void open_on(const Shared& taking, const CutRequest& request, const std::set<NodeId>& leaders,
-                 const Reports& reports);
-    void hold(const Shared& taking, const std::set<NodeId>& leaders);
-    void confirm(const Shared& taking, const ClusterView& view);
-    // True: the attempt has failed, its error has been sent as the answer, and it is over.
-    bool gave_up(const Shared& taking);
-    void read(const Shared& taking, const CutRequest& request, CutAnswered answered);
-    void ask(NodeId node, const CutRequest& request, CutAnswered answered);
-    // Effect: adds each node's answer to the cut, or to Taking::fault; then calls `then`.
-    void ask_each(const Shared& taking, const std::set<NodeId>& nodes, const CutRequest& request,
-                  absl::AnyInvocable<void()> then);
+    void begin_cut(const CutRequest& request, CutCallback answered);
+    void open_on_nodes(const AttemptPtr& attempt, const CutRequest& request,
+                       const std::set<NodeId>& leaders, const Reports& reports);
+    void pause_leaders(const AttemptPtr& attempt, const std::set<NodeId>& leaders);
+    void verify_cut(const AttemptPtr& attempt, const ClusterView& view);
+    // Returns whether the attempt has failed. If so, ends it and answers with its error.
+    bool abort_if_failed(const AttemptPtr& attempt);
+    void read_piece(const AttemptPtr& attempt, const CutRequest& request, CutCallback answered);
+    void call_node(NodeId node, const CutRequest& request, CutCallback answered);
+    // Effect: adds each node's answer to the cut, or to CutAttempt::fault; then calls `then`.
+    void call_nodes(const AttemptPtr& attempt, const std::set<NodeId>& nodes,
+                    const CutRequest& request, absl::AnyInvocable<void()> then);
 
     Core& core_;
     Control& control_;
     BackupSource& source_;
-    std::map<std::string, Shared> taken_;  // bounded by the source's kCutsMax
+    std::map<std::string, AttemptPtr> open_cuts_;  // BackupSource limits them to kCutsMax.
 };
 
 }  // namespace causeway::node

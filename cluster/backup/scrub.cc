@@ -12,21 +12,20 @@ Index index_for(GroupId group, const std::vector<std::uint64_t>& upto) {
 
 }  // namespace
 
-// Entries that are kept for replicas that are away, or for an incremental backup, go too. Those get
-// the whole state instead.
+// Entries retained for absent replicas or backups are removed too. Those then get a snapshot.
 void Scrub::advance(const std::vector<std::uint64_t>& upto,
                     absl::AnyInvocable<void(std::string)> take) {
-    if (upto != upto_ && stage_ != Stage::kRewriting) {
-        upto_ = upto;
+    if (upto != targets_ && stage_ != Stage::kRewriting) {
+        targets_ = upto;
         stage_ = Stage::kApplying;
     }
     const bool compacts = stage_ == Stage::kCompacting && !node_.backups.busy();
-    const auto on_lane = [wanted = upto_, compacts](Lane& lane) {
+    const auto on_lane = [wanted = targets_, compacts](Lane& lane) {
         GroupId behind;
         for (const auto& [id, held] : lane.sets()) {
             replica::Replica& replica = held->replica();
             const Index index = index_for(id, wanted);
-            behind = replica.applied() < index || held->snapshots().receives() ? id : behind;
+            behind = replica.applied() < index || held->snapshots().is_receiving() ? id : behind;
             auto batch = compacts ? replica.compact(std::min(held->compaction_limit(), index))
                                   : std::nullopt;
             if (batch) {
@@ -35,16 +34,17 @@ void Scrub::advance(const std::vector<std::uint64_t>& upto,
         }
         return behind;
     };
-    node_.core.ask_lanes(on_lane, [this, upto, asked = upto_, take = std::move(take)](
+    node_.core.ask_lanes(on_lane, [this, upto, asked = targets_, take = std::move(take)](
                                       const std::vector<GroupId>& behind) mutable {
-        take(asked == upto_ && upto == upto_ ? step(*std::max_element(behind.begin(), behind.end()))
-                                             : "it is busy with another request");
+        take(asked == targets_ && upto == targets_
+                 ? run_stage(*std::max_element(behind.begin(), behind.end()))
+                 : "it is busy with another request");
     });
 }
 
-std::string Scrub::step(GroupId behind) {
+std::string Scrub::run_stage(GroupId behind) {
     if (stage_ == Stage::kApplying) {
-        if (std::string why = obstacle(behind); !why.empty()) {
+        if (std::string why = reason_to_wait(behind); !why.empty()) {
             return why;
         }
         rewrite_store();
@@ -66,7 +66,7 @@ std::string Scrub::step(GroupId behind) {
     return "it replaces the segments of its log" + (error.empty() ? "" : ": " + error);
 }
 
-std::string Scrub::obstacle(GroupId behind) const {
+std::string Scrub::reason_to_wait(GroupId behind) const {
     if (behind) {
         return "its replica of set " + std::to_string(behind.value()) + " has to catch up";
     }
@@ -96,7 +96,7 @@ bool Scrub::compact_logs() {
         return false;
     }
     ControlGroup& group = node_.control.group();
-    const Index wanted = index_for(control::kControlGroup, upto_);
+    const Index wanted = index_for(control::kControlGroup, targets_);
     bool saved = group.model().applied >= wanted && !group.saving();
     if (group.replica() != nullptr) {
         group.save_soon();
@@ -107,7 +107,7 @@ bool Scrub::compact_logs() {
     }
     const std::vector<wal::GroupSummary> durable = node_.writer.log().groups();
     return saved && std::all_of(durable.begin(), durable.end(), [this](const auto& log) {
-               return log.compaction.index >= std::min(log.last, index_for(log.group, upto_));
+               return log.compaction.index >= std::min(log.last, index_for(log.group, targets_));
            });
 }
 

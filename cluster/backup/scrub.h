@@ -20,16 +20,16 @@ namespace causeway::node {
 class Scrub {
 public:
     // All of these must outlive the Scrub.
-    struct Of {
+    struct Dependencies {
         Core& core;
         Control& control;
         NodePorts& ports;
         wal::Writer& writer;
         const BackupSource& backups;
-        // Effect: Store::rewrite_files() with all that is applied. It answers on the core loop.
+        // Stores all that is applied, calls Store::rewrite_files(), and answers on the core loop.
         std::function<void(std::function<void(const Result<>&)>)> rewrite_store;
     };
-    explicit Scrub(Of node) : node_(std::move(node)) {}
+    explicit Scrub(Dependencies node) : node_(std::move(node)) {}
 
     // `upto` has an index for each group, the control group first. Effect: takes the next step to
     // remove from the disk what the entries up to `upto` have replaced. `take` gets a text that
@@ -40,17 +40,17 @@ public:
 private:
     enum class Stage : std::uint8_t { kApplying, kRewriting, kCompacting, kRetiring };
 
-    // `behind`: a set that has not applied what it should; 0: none.
-    std::string step(GroupId behind);
-    [[nodiscard]] std::string obstacle(GroupId behind) const;
+    // Returns what the scrub waits for. `behind` is a set that has yet to apply its target, or 0.
+    std::string run_stage(GroupId behind);
+    [[nodiscard]] std::string reason_to_wait(GroupId behind) const;
     void rewrite_store();
-    // True: the durable log and DATA/control begin after `upto_`.
+    // Compacts the logs. Returns true once the log and DATA/control begin after the targets.
     bool compact_logs();
 
-    Of node_;
-    std::vector<std::uint64_t> upto_;
+    Dependencies node_;
+    std::vector<std::uint64_t> targets_;
     Stage stage_ = Stage::kApplying;
-    std::string failure_;  // Of the last rewriting of the store, which is tried again at retry_at_.
+    std::string failure_;  // Why the last rewrite of the store failed. It is retried at retry_at_.
     MonoMs retry_at_ = 0;
 };
 

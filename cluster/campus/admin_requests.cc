@@ -7,20 +7,19 @@
 
 #include "cluster/campus/roles.h"
 #include "cluster/control/campus.h"
-#include "core/message/level.h"
 
 namespace causeway::campus {
 namespace {
 
-constexpr MonoMs kWishMs = 5'000;
+constexpr MonoMs kAdminCallMs = 5'000;
 
-// It is answered once: with a failure if nobody else has done so by its end.
-class Promise {
+// Answers a request exactly once. The destructor answers with a failure if nobody else has.
+class PendingAnswer {
 public:
-    explicit Promise(Answered answered) : answered_(std::move(answered)) {}
-    ~Promise() { (*this)(fail("the control group has lost its leader: try again")); }
-    Promise(const Promise&) = delete;
-    Promise& operator=(const Promise&) = delete;
+    explicit PendingAnswer(Answered answered) : answered_(std::move(answered)) {}
+    ~PendingAnswer() { (*this)(fail("the control group has lost its leader: try again")); }
+    PendingAnswer(const PendingAnswer&) = delete;
+    PendingAnswer& operator=(const PendingAnswer&) = delete;
 
     void operator()(Result<std::string> answer) {
         if (answered_) {
@@ -33,7 +32,7 @@ private:
     Answered answered_;
 };
 
-StateChanges::Done answering(Answered answered) {
+StateChanges::Done answer_when_done(Answered answered) {
     return [answered = std::move(answered)](const Result<>& done) mutable {
         answered(done.map([] { return std::string(); }));
     };
@@ -41,19 +40,17 @@ StateChanges::Done answering(Answered answered) {
 
 }  // namespace
 
-void AdminRequests::take(const Request& request, Answered answered) {
+void AdminRequests::handle_request(const Request& request, Answered answered) {
     if (request.step == Step::kStatus) {
         answered(encode(status()));
-    } else if (site_.model().level < kLevelOfCampuses) {
-        answered(fail(needs_level("a second campus", kLevelOfCampuses)));
     } else if (request.step == Step::kFollow) {
-        follow(request.sure, std::move(answered));
+        start_following(request.confirmed, std::move(answered));
     } else if (request.step == Step::kSwitch) {
         switch_over(request, std::move(answered));
     } else if (request.step == Step::kPromote) {
         promote_by_force(std::move(answered));
     } else if (request.step == Step::kLeave) {
-        leave(std::move(answered));
+        end_pairing(std::move(answered));
     } else {
         export_page(request, std::move(answered));
     }
@@ -61,20 +58,21 @@ void AdminRequests::take(const Request& request, Answered answered) {
 
 Status AdminRequests::status() const {
     Status status = describe_();
-    status.against_promote = against_promote(site_.campus(), status, orders_.trouble());
-    status.against_switch = against_switch(site_.model(), status);
-    status.remarks = remarks_on(site_.campus(), status);
+    status.promotion_obstacles =
+        promotion_obstacles(site_.campus(), status, orders_.stuck_set_text());
+    status.switch_obstacles = switch_obstacles(site_.model(), status);
+    status.remarks = operator_warnings(site_.campus(), status);
     return status;
 }
 
-void AdminRequests::follow(bool sure, Answered answered) {
+void AdminRequests::start_following(bool confirmed, Answered answered) {
     const Role role = site_.campus().role;
-    const auto promise = std::make_shared<Promise>(std::move(answered));
+    const auto promise = std::make_shared<PendingAnswer>(std::move(answered));
     if (role == Role::kFirst || role == Role::kPromoting) {
         return (*promise)(fail("this campus serves, and " + site_.campus().other +
                                " is its second: to turn that, run `causeway campus switch`"));
     }
-    if (role != Role::kAlone && !sure) {
+    if (role != Role::kAlone && !confirmed) {
         return (*promise)(fail(
             role == Role::kSecond
                 ? "this campus follows already; with --discard it gives up its copy for a new one"
@@ -83,26 +81,28 @@ void AdminRequests::follow(bool sure, Answered answered) {
     }
     const auto pair = guard_([this, promise] {
         Heartbeat own = describe_().own;
-        own.wish = Heartbeat::Wish::kPair;
-        site_.ports.call_other(
-            {.step = Step::kWord, .bytes = encode(own)},
+        own.intent = Heartbeat::Intent::kPair;
+        site_.ports.call_other_campus(
+            {.step = Step::kHeartbeat, .bytes = encode(own)},
             guard_([this, promise](const Result<std::string>& answer) {
                 const Result<Heartbeat> first = decoded<Heartbeat>(answer);
                 if (!first) {
                     return (*promise)(tl::unexpected(first.error()));
                 }
                 changes_.add(
-                    [&site = site_, word = *first](control::Campus& campus) {
-                        return begin_following(word, site.model(), site.random.next() | 1U, campus);
+                    [&site = site_, heartbeat = *first](control::Campus& campus) {
+                        return begin_following(heartbeat, site.model(), site.random.next() | 1U,
+                                               campus);
                     },
-                    answering(
+                    answer_when_done(
                         [promise](Result<std::string> done) { (*promise)(std::move(done)); }));
             }));
     });
-    const std::vector<GroupId> sets = sure ? std::vector<GroupId>() : site_.model().slots.sets();
+    const std::vector<GroupId> sets =
+        confirmed ? std::vector<GroupId>() : site_.model().slots.sets();
     const auto missing = std::make_shared<std::size_t>(sets.size() + 1);
-    auto heard = [promise, missing, then = pair,
-                  name = site_.options.name](const Result<std::string>& holds) mutable {
+    auto on_answer = [promise, missing, then = pair,
+                      name = site_.options.name](const Result<std::string>& holds) mutable {
         if (!holds || !holds->empty()) {
             (*promise)(holds ? fail(name +
                                     " holds sessions, devices or messages, which would be "
@@ -114,17 +114,17 @@ void AdminRequests::follow(bool sure, Answered answered) {
     };
     for (const GroupId set : sets) {
         site_.ask({.step = Step::kHoldsData, .node = site_.core.leader_of(set).node, .set = set},
-                  kWishMs, heard);
+                  kAdminCallMs, on_answer);
     }
-    heard(std::string());
+    on_answer(std::string());
 }
 
 void AdminRequests::switch_over(const Request& request, Answered answered) {
-    if (const auto reasons = against_switch(site_.model(), describe_()); !reasons.empty()) {
+    if (const auto reasons = switch_obstacles(site_.model(), describe_()); !reasons.empty()) {
         answered(fail(absl::StrJoin(reasons, "; ")));
     } else if (site_.campus().role == Role::kSecond && request.era == 0) {
-        site_.ports.call_other({.step = Step::kSwitch, .era = site_.campus().follows},
-                               std::move(answered));
+        site_.ports.call_other_campus({.step = Step::kSwitch, .era = site_.campus().follows},
+                                      std::move(answered));
     } else {
         changes_.add(
             [&site = site_, era = request.era](control::Campus& own) -> Result<> {
@@ -136,31 +136,32 @@ void AdminRequests::switch_over(const Request& request, Answered answered) {
                 seal(control::SealCause::kSwitch, own);
                 return {};
             },
-            answering(std::move(answered)));
+            answer_when_done(std::move(answered)));
     }
 }
 
 void AdminRequests::promote_by_force(Answered answered) {
     const Status known = describe_();
-    const bool gives_cuts = cut_at_ != 0 && site_.now() - cut_at_ <= kFreshMs;
-    const auto reasons = against_force(site_.campus(), known, orders_.trouble(), gives_cuts);
+    const bool gives_cuts = last_cut_at_ != 0 && site_.now() - last_cut_at_ <= kAliveWithinMs;
+    const auto reasons =
+        forced_promotion_obstacles(site_.campus(), known, orders_.stuck_set_text(), gives_cuts);
     if (!reasons.empty()) {
         answered(fail(absl::StrJoin(reasons, "; ")));
         return;
     }
     changes_.add(
         [&site = site_, cut = known.own.cut](control::Campus& own) {
-            if (own.role == Role::kSecond || is_wholly_sealed(own)) {
+            if (own.role == Role::kSecond || is_fully_sealed(own)) {
                 own.cut = is_same_instant(own.cut, cut) ? cut : own.cut;
                 own.grace_ms = site.options.grace_ms;
                 promote(true, site.random.next() | 1U, own);
             }
             return Result<>();
         },
-        answering(std::move(answered)));
+        answer_when_done(std::move(answered)));
 }
 
-void AdminRequests::leave(Answered answered) {
+void AdminRequests::end_pairing(Answered answered) {
     changes_.add(
         [](control::Campus& own) -> Result<> {
             if (!control::serves(own)) {
@@ -169,13 +170,13 @@ void AdminRequests::leave(Answered answered) {
             own.role = Role::kAlone;
             return {};
         },
-        answering(std::move(answered)));
+        answer_when_done(std::move(answered)));
 }
 
-// If the other campus was promoted to its own seal, all of this era lies behind that.
+// If the other campus was promoted from its own sealed state, it lacks all entries of this era.
 void AdminRequests::export_page(const Request& request, Answered answered) {
     const control::Campus& own = site_.campus();
-    if (!is_superseded(own.role, own.cause) || !is_wholly_sealed(own)) {
+    if (!is_superseded(own.role, own.cause) || !is_fully_sealed(own)) {
         answered(
             fail("there is something to export only in a campus that has sealed itself after "
                  "the other one was promoted: see `causeway campus status`"));
@@ -193,12 +194,12 @@ void AdminRequests::export_page(const Request& request, Answered answered) {
         after = own.origin.campus == own.cut.campus ? theirs->index : set->base;
     }
     site_.ask({.step = Step::kTail,
-               .node = holder_of(site_, *set),
+               .node = node_with_sealed_log(site_, *set),
                .set = set->set,
                .after = after,
                .upto = set->index,
-               .sure = !request.after},
-              kWishMs, std::move(answered));
+               .confirmed = !request.after},
+              kAdminCallMs, std::move(answered));
 }
 
 }  // namespace causeway::campus

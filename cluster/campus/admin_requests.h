@@ -11,30 +11,31 @@ namespace causeway::campus {
 
 class AdminRequests {
 public:
-    // `describe` gives the known status of both campuses, with the `against_…` lists left empty.
+    // `describe` returns the known status of both campuses, without the lists of obstacles.
     AdminRequests(const Site& site, const Orders& orders, StateChanges& changes,
                   std::function<Status()> describe)
         : site_(site), orders_(orders), changes_(changes), describe_(std::move(describe)) {}
 
-    // Takes any request of an operator. `answered` is called even if this object is gone by then.
-    void take(const Request& request, Answered answered);
-    // The first campus has given a cut, or has failed to.
-    void note_cut(bool given) { cut_at_ = given ? site_.now() : 0; }
+    // Handles an operator's request. `answered` is called even if this object is gone by then.
+    void handle_request(const Request& request, Answered answered);
+    // Records whether the first campus has answered the last request for a cut.
+    void record_cut_given(bool given) { last_cut_at_ = given ? site_.now() : 0; }
 
 private:
     [[nodiscard]] Status status() const;
-    void follow(bool sure, Answered answered);
+    void start_following(bool confirmed, Answered answered);
     void switch_over(const Request& request, Answered answered);
     void promote_by_force(Answered answered);
-    void leave(Answered answered);
+    void end_pairing(Answered answered);
     void export_page(const Request& request, Answered answered);
 
     const Site& site_;
     const Orders& orders_;
     StateChanges& changes_;
     std::function<Status()> describe_;
-    MonoMs cut_at_ = site_.now();  // A new leader assumes at first that the first campus is alive.
-    Guard guard_;
+    MonoMs last_cut_at_ =
+        site_.now();  // A new leader assumes at first that the first campus is alive.
+    CallbackGuard guard_;
 };
 
 }  // namespace causeway::campus

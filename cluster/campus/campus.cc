@@ -12,15 +12,15 @@ Campus::Campus(Options options, node::Core& core, node::Control& control, Ports&
       random_(options_.seed),
       site_{options_, core, control, ports, random_, std::bind_front(&Campus::ask, this)} {}
 
-void Campus::take(Request request, Answered answered) {
+void Campus::handle_request(Request request, Answered answered) {
     constexpr MonoMs kForwardedMs = 8'000;
     const control::Model& model = site_.model();
     if (request.forwarded) {
         request.node = site_.core.options().self;
-    } else if (request.is_for_steward()) {
+    } else if (request.is_for_coordinator()) {
         request.node = site_.control.leader();
     }
-    if (request.is_for_steward() && !request.node) {
+    if (request.is_for_coordinator() && !request.node) {
         answered(fail("the control group has no leader: see `causeway cluster status`"));
     } else if (request.step == Step::kChunk &&
                !(model.nodes.contains(request.node) && site_.core.hears(request.node))) {
@@ -32,12 +32,12 @@ void Campus::take(Request request, Answered answered) {
 
 void Campus::ask(Request request, MonoMs limit_ms, Answered answered) {
     const NodeId to = request.node;
-    if (to == site_.core.options().self && !request.is_for_steward()) {
-        return source_.take(request, std::move(answered));
+    if (to == site_.core.options().self && !request.is_for_coordinator()) {
+        return source_.handle_request(request, std::move(answered));
     }
     if (to == site_.core.options().self) {
-        fit_steward();
-        return coordinator_ ? coordinator_->take(request, std::move(answered))
+        start_or_stop_coordinator();
+        return coordinator_ ? coordinator_->handle_request(request, std::move(answered))
                             : answered(fail("the control group is changing its leader: try again"));
     }
     if (!site_.model().nodes.contains(to) || !site_.core.hears(to)) {
@@ -50,15 +50,13 @@ void Campus::ask(Request request, MonoMs limit_ms, Answered answered) {
             bool ok, std::string_view body) mutable {
             if (ok) {
                 answered(std::string(body));
-            } else if (body.starts_with("no such method")) {
-                answered(fail(name + " runs a program that knows no campuses: upgrade it"));
             } else {
                 answered(fail(body.empty() ? name + " does not answer" : std::string(body)));
             }
         });
 }
 
-void Campus::fit_steward() {
+void Campus::start_or_stop_coordinator() {
     const node::ControlGroup& group = site_.control.group();
     const Term term = group.serving() ? group.replica()->term() : Term{};
     if (std::exchange(term_, term) != term) {
@@ -66,28 +64,28 @@ void Campus::fit_steward() {
     }
     if (term && !coordinator_) {
         coordinator_.emplace(site_);
-        noted_ = site_.campus();
+        logged_state_ = site_.campus();
     }
 }
 
 void Campus::on_tick() {
     source_.tick();
-    fit_steward();
+    start_or_stop_coordinator();
     if (!coordinator_) {
         return;
     }
     coordinator_->tick();
-    if (noted_.revision != site_.campus().revision) {
-        const std::string line = news_of(noted_, site_.campus());
-        noted_ = site_.campus();
+    if (logged_state_.revision != site_.campus().revision) {
+        const std::string line = role_change_log_line(logged_state_, site_.campus());
+        logged_state_ = site_.campus();
         if (!line.empty()) {
             site_.ports.note(line);
         }
     }
 }
 
-// A campus that is about to serve sends nobody back.
-node::Elsewhere elsewhere_of(const control::Campus& campus) {
+// A campus that is being promoted does not redirect clients to the other campus.
+node::ClientRedirect client_redirect_of(const control::Campus& campus) {
     if (control::serves(campus)) {
         return {};
     }

@@ -1,6 +1,5 @@
 // A node's part in having a second campus (docs/decisions/0052-second-campus.md). It routes each
-// request to the node that it is for, and owns the Coordinator while this node leads the control
-// group.
+// request to its node, and owns the Coordinator while this node leads the control group.
 //
 // Deterministic; core loop only.
 #pragma once
@@ -18,26 +17,25 @@ public:
     // `core`, `control` and `ports` must outlive this object.
     Campus(Options options, node::Core& core, node::Control& control, Ports& ports);
 
-    // Takes a request from an operator, a node of this campus, or the other campus. `answered` may
-    // be called before take() returns.
-    void take(Request request, Answered answered);
+    // Handles a request of an operator, a node or the other campus. It may answer at once.
+    void handle_request(Request request, Answered answered);
     // Call every 10 ms on a node that holds replicas.
     void on_tick();
 
 private:
     void ask(Request request, MonoMs limit_ms, Answered answered);
-    void fit_steward();
+    void start_or_stop_coordinator();
 
     Options options_;
     Random random_;
     Site site_;
     Source source_{site_};
     std::optional<Coordinator> coordinator_;
-    Term term_;  // in which `coordinator_` was created
-    control::Campus noted_;
+    Term term_;  // the term in which `coordinator_` was created
+    control::Campus logged_state_;
 };
 
-// Returns what a node tells its gateway loops about whether, or where else, clients are served.
-[[nodiscard]] node::Elsewhere elsewhere_of(const control::Campus& campus);
+// Returns what the gateway loops need to know: whether clients are served here, or else where.
+[[nodiscard]] node::ClientRedirect client_redirect_of(const control::Campus& campus);
 
 }  // namespace causeway::campus

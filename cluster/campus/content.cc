@@ -6,7 +6,7 @@
 
 namespace causeway::campus {
 
-std::uint64_t digest_of(const control::Model& model) {
+std::uint64_t content_digest(const control::Model& model) {
     std::uint64_t digest = model.active_rules;
     for (const control::RuleVersion& rules : model.rules) {
         digest += rules.version;
@@ -15,7 +15,7 @@ std::uint64_t digest_of(const control::Model& model) {
         }
     }
     for (const auto& [key, document] : model.documents) {
-        if (!control::stays_in_campus(document.kind)) {
+        if (!control::is_local_to_campus(document.kind)) {
             digest = hash64(document.name, hash64(document.kind, digest + document.revision));
         }
     }
@@ -44,13 +44,13 @@ std::deque<control::Adopt> adoptions(const control::Model& own, const control::M
         }
     }
     for (const auto& [key, document] : own.documents) {
-        if (!control::stays_in_campus(document.kind) && !first.documents.contains(key)) {
+        if (!control::is_local_to_campus(document.kind) && !first.documents.contains(key)) {
             add(control::DeleteDocument{document.kind, document.name});
         }
     }
     for (const auto& [key, document] : first.documents) {
         const auto held = own.documents.find(key);
-        if (!control::stays_in_campus(document.kind) &&
+        if (!control::is_local_to_campus(document.kind) &&
             (held == own.documents.end() || held->second.text != document.text)) {
             add(control::PutDocument{document.kind, document.name, control::kAnyDocument,
                                      document.text});

@@ -8,10 +8,10 @@
 
 namespace causeway::campus {
 
-// A digest of the rules and documents. It changes whenever they do, and is never 0.
-[[nodiscard]] std::uint64_t digest_of(const control::Model& model);
+// Returns a digest of the rules and documents. It changes whenever they do, and is never 0.
+[[nodiscard]] std::uint64_t content_digest(const control::Model& model);
 
-// The commands, in order, that give `own` the content of `first`. Sealed values stay as they are.
+// Returns the ordered commands that copy the content of `first` to `own`. Secrets stay sealed.
 [[nodiscard]] std::deque<control::Adopt> adoptions(const control::Model& own,
                                                    const control::Model& first);
 

@@ -18,38 +18,38 @@ class Coordinator {
 public:
     explicit Coordinator(const Site& site);
 
-    // Takes a request for which Request::is_for_steward() is true.
-    void take(const Request& request, Answered answered);
+    // Handles a request for which Request::is_for_coordinator() is true.
+    void handle_request(const Request& request, Answered answered);
     void tick();
 
 private:
-    void answer(const Heartbeat& other, Answered answered);
+    void answer_heartbeat(const Heartbeat& other, Answered answered);
     void pair_with(const Heartbeat& second, Answered answered);
-    [[nodiscard]] Heartbeat reply_to(const Heartbeat& other, const Cut& cut) const;
-    void call();
-    void hear(const Heartbeat& other);
-    void note_cut(const Result<Cut>& cut);
+    [[nodiscard]] Heartbeat make_reply(const Heartbeat& other, const Cut& cut) const;
+    void send_heartbeat();
+    void receive_heartbeat(const Heartbeat& other);
+    void record_cut_attempt(const Result<Cut>& cut);
 
-    void claim();
-    void keep_logs();
+    void claim_coordinator_number();
+    void retain_set_logs();
     void seal_sets();
-    void perform_cut();
+    void apply_cut();
     void promote_sets();
 
-    [[nodiscard]] Heartbeat own_word() const;
+    [[nodiscard]] Heartbeat own_heartbeat() const;
     [[nodiscard]] Status describe() const;
     [[nodiscard]] std::uint64_t lag_bytes() const;
 
     // What is known of the other campus.
-    struct Other {
-        Heartbeat word{};
-        MonoMs heard_at = 0;
-        bool calling = false;
+    struct OtherCampus {
+        Heartbeat heartbeat{};
+        MonoMs received_at = 0;
+        bool call_in_flight = false;
         MonoMs call_at = 0;
-        std::string fault{};  // of the last call
+        std::string fault{};  // the error of the last call
     };
     // The last attempt to take a cut of this campus.
-    struct Latest {
+    struct LatestCut {
         Cut cut{};
         MonoMs tried_at = 0;
         MonoMs taken_at = 0;
@@ -62,12 +62,12 @@ private:
     CutTaker cuts_{site_};
     AdminRequests admin_requests_;
     std::optional<Follower> follower_;
-    Other other_;
-    Latest latest_;
+    OtherCampus other_;
+    LatestCut latest_;
     Role role_ = Role::kAlone;
     MonoMs role_since_ = 0;
-    MonoMs kept_at_ = 0;
-    Guard guard_;
+    MonoMs logs_retained_at_ = 0;
+    CallbackGuard guard_;
 };
 
 }  // namespace causeway::campus

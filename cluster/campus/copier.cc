@@ -14,11 +14,11 @@ constexpr std::size_t kFetchesMax = 8;
 
 }  // namespace
 
-Copier::Progress Copier::go_on(const Cut& cut, const Cut& origin, bool may_copy) {
+Copier::Progress Copier::stage_up_to(const Cut& cut, const Cut& origin, bool may_copy) {
     bool under_way = false;
     bool passed = false;
     for (const control::SetInCut& set : cut.sets) {
-        const Progress one = failed_ ? Progress::kFailed : go_on(cut, set, origin, may_copy);
+        const Progress one = failed_ ? Progress::kFailed : stage_up_to(cut, set, origin, may_copy);
         under_way = under_way || one == Progress::kUnderWay;
         passed = passed || one == Progress::kPassed;
     }
@@ -31,30 +31,31 @@ Copier::Progress Copier::go_on(const Cut& cut, const Cut& origin, bool may_copy)
     return passed ? Progress::kPassed : Progress::kReached;
 }
 
-Copier::Progress Copier::go_on(const Cut& cut, const control::SetInCut& set, const Cut& origin,
-                               bool may_copy) {
+Copier::Progress Copier::stage_up_to(const Cut& cut, const control::SetInCut& set,
+                                     const Cut& origin, bool may_copy) {
     if (const std::string why = orders_.take_refusal(set.set); !why.empty()) {
         failed_ = true;
         fault_ = node::group_text(set.set) + " takes no more: " + why;
         return Progress::kFailed;
     }
-    const CampusStatus* status = fetching_.contains(set.set) ? nullptr : orders_.look(set.set);
+    const CampusStatus* status =
+        fetching_.contains(set.set) ? nullptr : orders_.current_status(set.set);
     const Position recorded = position_in(site_.campus().cut, set.set);
-    // What is staged for the recorded cut must not be discarded.
+    // The set must first apply the recorded cut, so that its staged entries are not discarded.
     if (status == nullptr || !status->standby ||
         (recorded.era != 0 && status->performed != recorded)) {
         return Progress::kUnderWay;
     }
     Request request{.node = set.node, .set = set.set, .era = cut.era};
-    const bool stranded = stranded_.contains(set.set);
+    const bool stranded = need_full_copy_.contains(set.set);
     if (stranded || status->staged.era != cut.era) {
         if (!may_copy) {
             return Progress::kPassed;
         }
         if (!stranded && set.base && recorded.era != 0 &&
             recorded == position_in(origin, set.set)) {
-            orders_.give(set.set, {.action = CampusOrder::Action::kAttach,
-                                   .at = {cut.era, Index(set.base.value() - 1)}});
+            orders_.send_order(set.set, {.action = CampusOrder::Action::kAttach,
+                                         .at = {cut.era, Index(set.base.value() - 1)}});
             return Progress::kUnderWay;
         }
         request.step = Step::kOpenCopy;
@@ -70,57 +71,58 @@ Copier::Progress Copier::go_on(const Cut& cut, const control::SetInCut& set, con
     } else {
         return status->staged.index == set.index ? Progress::kReached : Progress::kPassed;
     }
-    fetch(request);
+    fetch_piece(request);
     return Progress::kUnderWay;
 }
 
-void Copier::fetch(const Request& request) {
+void Copier::fetch_piece(const Request& request) {
     if (fetching_.size() >= kFetchesMax) {
         return;
     }
     fetching_.insert(request.set);
-    site_.ports.call_other(request, guard_([this, request](const Result<std::string>& answer) {
-                               fetching_.erase(request.set);
-                               if (const Result<Piece> piece = decoded<Piece>(answer)) {
-                                   piece_at_ = site_.now();
-                                   stage(request, *piece);
-                               } else {
-                                   failed_ = true;
-                                   fault_ = piece.error().message;
-                               }
-                           }));
+    site_.ports.call_other_campus(request,
+                                  guard_([this, request](const Result<std::string>& answer) {
+                                      fetching_.erase(request.set);
+                                      if (const Result<Piece> piece = decoded<Piece>(answer)) {
+                                          last_piece_at_ = site_.now();
+                                          stage_piece(request, *piece);
+                                      } else {
+                                          failed_ = true;
+                                          fault_ = piece.error().message;
+                                      }
+                                  }));
 }
 
-void Copier::stage(const Request& asked, const Piece& piece) {
+void Copier::stage_piece(const Request& asked, const Piece& piece) {
     using Action = CampusOrder::Action;
     if (site_.campus().role != Role::kSecond) {
         return;
     }
     if (piece.gone) {
-        stranded_.insert(asked.set);
+        need_full_copy_.insert(asked.set);
         site_.ports.note(absl::StrCat(site_.campus().other, " no longer has what ",
                                       node::group_text(asked.set),
                                       " needs next, so its table is copied anew"));
     } else if (asked.step == Step::kOpenCopy) {
-        stranded_.erase(asked.set);
-        orders_.give(asked.set, {.action = Action::kCopy,
-                                 .at = {asked.era, Index(piece.number)},
-                                 .value = asked.node.value()});
+        need_full_copy_.erase(asked.set);
+        orders_.send_order(asked.set, {.action = Action::kCopy,
+                                       .at = {asked.era, Index(piece.number)},
+                                       .value = asked.node.value()});
     } else {
         const Action of_chunk = piece.last ? Action::kLastChunk : Action::kChunk;
         const bool chunk = asked.step == Step::kChunk;
-        orders_.give(asked.set, {.action = chunk ? of_chunk : Action::kEntries,
-                                 .at = {asked.era, asked.after},
-                                 .value = chunk ? asked.number : piece.number,
-                                 .bytes = piece.bytes});
+        orders_.send_order(asked.set, {.action = chunk ? of_chunk : Action::kEntries,
+                                       .at = {asked.era, asked.after},
+                                       .value = chunk ? asked.number : piece.number,
+                                       .bytes = piece.bytes});
     }
 }
 
-std::string Copier::doing() const {
+std::string Copier::progress_text() const {
     std::uint64_t sets = 0;
     std::uint64_t chunks = 0;
     for (const auto& [set, members] : site_.model().groups) {
-        if (const CampusStatus* status = orders_.last_heard(set);
+        if (const CampusStatus* status = orders_.last_status(set);
             status != nullptr && status->holder != 0) {
             ++sets;
             chunks += status->chunks;

@@ -23,29 +23,30 @@ public:
 
     Copier(const Site& site, Orders& orders) : site_(site), orders_(orders) {}
 
-    // Effect: gives the sets their next orders. `origin`: the cut at which the era of `cut` began,
-    // or empty. `may_copy`: that era is not over. Any result but kUnderWay ends work on this cut.
-    Progress go_on(const Cut& cut, const Cut& origin, bool may_copy);
-    // The reason for the last kFailed.
+    // Sends the sets their next orders. `origin` is the cut at which the era of `cut` began, or
+    // empty. `may_copy` says that the era is not over. Any result but kUnderWay ends this cut.
+    Progress stage_up_to(const Cut& cut, const Cut& origin, bool may_copy);
+    // Returns the reason for the last kFailed.
     [[nodiscard]] const std::string& fault() const { return fault_; }
-    // Says in words which tables are being copied; empty: none is.
-    [[nodiscard]] std::string doing() const;
-    // When the first campus last sent a piece; 0: never.
-    [[nodiscard]] MonoMs piece_at() const { return piece_at_; }
+    // Returns a text on the tables that are being copied, or an empty one if none is.
+    [[nodiscard]] std::string progress_text() const;
+    // Returns when the first campus last sent a piece, or 0 if it never has.
+    [[nodiscard]] MonoMs last_piece_at() const { return last_piece_at_; }
 
 private:
-    Progress go_on(const Cut& cut, const control::SetInCut& set, const Cut& origin, bool may_copy);
-    void fetch(const Request& request);
-    void stage(const Request& asked, const Piece& piece);
+    Progress stage_up_to(const Cut& cut, const control::SetInCut& set, const Cut& origin,
+                         bool may_copy);
+    void fetch_piece(const Request& request);
+    void stage_piece(const Request& asked, const Piece& piece);
 
     const Site& site_;
     Orders& orders_;
     std::set<GroupId> fetching_;
-    std::set<GroupId> stranded_;  // sets whose next entries are gone
+    std::set<GroupId> need_full_copy_;  // sets whose next entries were compacted away
     bool failed_ = false;
     std::string fault_;
-    MonoMs piece_at_ = 0;
-    Guard guard_;
+    MonoMs last_piece_at_ = 0;
+    CallbackGuard guard_;
 };
 
 }  // namespace causeway::campus

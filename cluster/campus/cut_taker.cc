@@ -13,7 +13,7 @@
 
 namespace causeway::campus {
 
-Cut cut_of(const Site& site, std::vector<control::SetInCut> sets) {
+Cut make_cut(const Site& site, std::vector<control::SetInCut> sets) {
     for (control::SetInCut& one : sets) {
         one.first_slot = control::first_slot_of(site.model().slots, one.set);
     }
@@ -22,33 +22,33 @@ Cut cut_of(const Site& site, std::vector<control::SetInCut> sets) {
             wall_ms,           std::move(sets),   site.model().growth.last_child};
 }
 
-struct CutTaker::Taking : std::enable_shared_from_this<Taking> {
-    Taking(const Site& of, std::shared_ptr<Pace> paced, Taken then)
+struct CutTaker::Attempt : std::enable_shared_from_this<Attempt> {
+    Attempt(const Site& of, std::shared_ptr<HoldPacing> paced, OnCut then)
         : site(of), pace(std::move(paced)), taken(std::move(then)) {}
 
-    void ask_each(const std::set<NodeId>& nodes, Step step);
+    void call_nodes(const std::set<NodeId>& nodes, Step step);
     void on_answer(NodeId node, Step step, const Result<Replicas>& answer);
     void release();
     void finish(Result<Cut> cut);
-    [[nodiscard]] bool led_throughout(const ReplicaWord& set) const;
-    [[nodiscard]] Result<Cut> verdict() const;
+    [[nodiscard]] bool kept_leadership(const ReplicaReport& set) const;
+    [[nodiscard]] Result<Cut> verified_cut() const;
 
     const Site& site;
-    std::shared_ptr<Pace> pace;
-    Taken taken;
+    std::shared_ptr<HoldPacing> pace;
+    OnCut taken;
     const MonoMs hold_ms = std::clamp(2 * pace->round_trip_ms, kHoldMs, kHoldMsMax);
     const MonoMs held_at = site.now();
     MonoMs released_at = held_at;
     std::set<NodeId> leaders;
     const std::uint64_t id = site.random.next() | 1U;
     const std::uint64_t era = site.campus().era;
-    std::size_t missing = 0;
-    std::map<GroupId, ReplicaWord> held;
-    std::map<std::pair<GroupId, NodeId>, ReplicaWord> released;
+    std::size_t answers_pending = 0;
+    std::map<GroupId, ReplicaReport> held;
+    std::map<std::pair<GroupId, NodeId>, ReplicaReport> released;
 };
 
-void CutTaker::take(Taken taken) {
-    const auto taking = std::make_shared<Taking>(site_, pace_, std::move(taken));
+void CutTaker::take_cut(OnCut taken) {
+    const auto taking = std::make_shared<Attempt>(site_, pace_, std::move(taken));
     pace_->taking = true;
     for (const GroupId set : site_.model().slots.sets()) {
         const NodeId leader = site_.core.leader_of(set).node;
@@ -63,11 +63,11 @@ void CutTaker::take(Taken taken) {
     const auto& voters = own.configuration().voters;
     taking->held[control::kControlGroup] = {
         .leader = own.id(), .term = own.term(), .voters = {voters.begin(), voters.end()}};
-    taking->ask_each(taking->leaders, Step::kHold);
+    taking->call_nodes(taking->leaders, Step::kHold);
 }
 
-void CutTaker::Taking::ask_each(const std::set<NodeId>& nodes, Step step) {
-    missing = nodes.size();
+void CutTaker::Attempt::call_nodes(const std::set<NodeId>& nodes, Step step) {
+    answers_pending = nodes.size();
     for (const NodeId node : nodes) {
         site.ask({.step = step, .node = node, .number = id, .hold_ms = hold_ms},
                  step == Step::kHold ? hold_ms : kHoldMsMax,
@@ -77,34 +77,34 @@ void CutTaker::Taking::ask_each(const std::set<NodeId>& nodes, Step step) {
     }
 }
 
-void CutTaker::Taking::on_answer(NodeId node, Step step, const Result<Replicas>& answer) {
-    for (const ReplicaWord& word : answer ? answer->all : std::vector<ReplicaWord>{}) {
-        (step == Step::kHold ? held[word.set] : released[{word.set, node}]) = word;
+void CutTaker::Attempt::on_answer(NodeId node, Step step, const Result<Replicas>& answer) {
+    for (const ReplicaReport& report : answer ? answer->all : std::vector<ReplicaReport>{}) {
+        (step == Step::kHold ? held[report.set] : released[{report.set, node}]) = report;
     }
-    // The release is timed, because a late answer to the hold is not waited for.
+    // The round trip is measured on kRelease, because late answers to kHold are not awaited.
     if (step == Step::kRelease && answer && taken && leaders.contains(node)) {
         pace->round_trip_ms = site.now() - released_at;
     }
-    const bool all = --missing == 0;
+    const bool all = --answers_pending == 0;
     if (step == Step::kHold && all) {
         release();
     } else if (step == Step::kRelease && taken) {
-        if (Result<Cut> cut = verdict(); cut || all) {
+        if (Result<Cut> cut = verified_cut(); cut || all) {
             finish(std::move(cut));
         }
     }
 }
 
-// Sets that are far apart are held for a smaller part of the time, and the copy grows older.
-void CutTaker::Taking::finish(Result<Cut> cut) {
-    constexpr MonoMs kRestMsMax = 1'500;
+// A long hold is followed by a longer pause. That spares the sets, but the second campus lags more.
+void CutTaker::Attempt::finish(Result<Cut> cut) {
+    constexpr MonoMs kPauseMsMax = 1'500;
     const MonoMs held_ms = released_at - held_at;
     pace->taking = false;
-    pace->rests_until = held_ms > kHoldMs ? site.now() + std::min(9 * held_ms, kRestMsMax) : 0;
+    pace->paused_until = held_ms > kHoldMs ? site.now() + std::min(9 * held_ms, kPauseMsMax) : 0;
     std::exchange(taken, nullptr)(std::move(cut));
 }
 
-void CutTaker::Taking::release() {
+void CutTaker::Attempt::release() {
     released_at = site.now();
     std::set<NodeId> nodes{site.core.options().self};
     for (const auto& [node, known] : site.model().nodes) {
@@ -112,21 +112,21 @@ void CutTaker::Taking::release() {
             nodes.insert(node);
         }
     }
-    ask_each(nodes, Step::kRelease);
+    call_nodes(nodes, Step::kRelease);
 }
 
-// If a majority knew of no later term after the instant, nobody else has led the set until then.
-bool CutTaker::Taking::led_throughout(const ReplicaWord& set) const {
+// If a majority knew of no later term after the cut, no other node has led the set until then.
+bool CutTaker::Attempt::kept_leadership(const ReplicaReport& set) const {
     const auto agrees = [&](NodeId voter) {
-        const auto word = released.find({set.set, voter});
-        return word != released.end() && word->second.term <= set.term;
+        const auto report = released.find({set.set, voter});
+        return report != released.end() && report->second.term <= set.term;
     };
     const auto agreeing = static_cast<std::size_t>(std::ranges::count_if(set.voters, agrees));
     return raft::is_majority(agreeing, set.voters.size()) || CAUSEWAY_BUG(kDeposedLeaderInCut);
 }
 
-Result<Cut> CutTaker::Taking::verdict() const {
-    if (site.campus().era != era || !led_throughout(held.at(control::kControlGroup))) {
+Result<Cut> CutTaker::Attempt::verified_cut() const {
+    if (site.campus().era != era || !kept_leadership(held.at(control::kControlGroup))) {
         return fail("the control group has no leader that a majority follows");
     }
     std::vector<control::SetInCut> sets;
@@ -135,23 +135,24 @@ Result<Cut> CutTaker::Taking::verdict() const {
         if (found == held.end()) {
             return fail("the leader of " + node::group_text(set) + " does not answer in time");
         }
-        const ReplicaWord& word = found->second;
-        const auto after = released.find({set, word.leader});
+        const ReplicaReport& report = found->second;
+        const auto after = released.find({set, report.leader});
         if (after == released.end() || !after->second.done) {
             return fail("the leaders do not answer within " + std::to_string(hold_ms) + " ms");
         }
-        if (!led_throughout(word)) {
+        if (!kept_leadership(report)) {
             return fail(node::group_text(set) + " has no leader that a majority follows");
         }
-        if (word.layout != site.model().sets) {
+        if (report.layout != site.model().sets) {
             return fail("a set is splitting");
         }
-        if (word.level < kLevelOfCampuses || !word.status.kept) {
+        if (!report.status.kept) {
             return fail(node::group_text(set) + " does not keep its log yet");
         }
-        sets.push_back({set, word.index, {}, word.status.base, word.leader, word.entry_bytes});
+        sets.push_back(
+            {set, report.index, {}, report.status.base, report.leader, report.entry_bytes});
     }
-    return cut_of(site, std::move(sets));
+    return make_cut(site, std::move(sets));
 }
 
 }  // namespace causeway::campus

@@ -17,27 +17,27 @@ inline constexpr MonoMs kHoldMsMax = 1'000;
 
 class CutTaker {
 public:
-    using Taken = absl::AnyInvocable<void(Result<Cut>)>;
+    using OnCut = absl::AnyInvocable<void(Result<Cut>)>;
 
     explicit CutTaker(const Site& site) : site_(site) {}
-    // A cut is being taken, or the sets rest after a long hold.
-    [[nodiscard]] bool busy() const { return pace_->taking || site_.now() < pace_->rests_until; }
-    // `taken` may be called before take() returns. It is called even if this object is gone.
-    void take(Taken taken);
+    // Returns whether a cut is being taken, or the pause after a long hold is not over.
+    [[nodiscard]] bool busy() const { return pace_->taking || site_.now() < pace_->paused_until; }
+    // `taken` may be called before this returns. It is called even if this object is gone.
+    void take_cut(OnCut taken);
 
 private:
-    struct Taking;
-    struct Pace {
+    struct Attempt;
+    struct HoldPacing {
         bool taking = false;
-        MonoMs round_trip_ms = 0;  // to the slowest leader that has answered
-        MonoMs rests_until = 0;
+        MonoMs round_trip_ms = 0;  // the round trip to the slowest leader that has answered
+        MonoMs paused_until = 0;
     };
 
     const Site& site_;
-    std::shared_ptr<Pace> pace_ = std::make_shared<Pace>();  // a Taking may outlive this
+    std::shared_ptr<HoldPacing> pace_ = std::make_shared<HoldPacing>();  // Attempts share it.
 };
 
-// The cut of a campus whose sets are at `sets`, as of now.
-[[nodiscard]] Cut cut_of(const Site& site, std::vector<control::SetInCut> sets);
+// Returns a cut of this campus with the positions in `sets` and the current time.
+[[nodiscard]] Cut make_cut(const Site& site, std::vector<control::SetInCut> sets);
 
 }  // namespace causeway::campus

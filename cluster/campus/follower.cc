@@ -14,26 +14,26 @@ void Follower::on_answer(const Heartbeat& first, std::uint64_t asked_ms) {
     if (round_) {
         return;
     }
-    if (std::string why = against_following(site_.model(), first); !why.empty()) {
+    if (std::string why = following_obstacle(site_.model(), first); !why.empty()) {
         trouble_ = std::move(why);
     } else if (first.cut.sets.empty() || first.cut.era != first.era) {
         trouble_ =
             first.progress.trouble.empty() ? trouble_ : first.name + ": " + first.progress.trouble;
-    } else if (Result<Round> round = round_of(first, asked_ms)) {
+    } else if (Result<Round> round = plan_round(first, asked_ms)) {
         round_ = std::move(*round);
     } else {
         trouble_ = round.error().message;
     }
 }
 
-Result<Follower::Round> Follower::round_of(const Heartbeat& first, std::uint64_t asked_ms) const {
+Result<Follower::Round> Follower::plan_round(const Heartbeat& first, std::uint64_t asked_ms) const {
     Round round{.cut = first.cut, .origin = first.origin, .digest = first.digest};
     round.cut.seen_ms = asked_ms;
     round.is_last = first.role == Role::kSealed;
-    // After a switch that was given up, the old era goes on to its seal in the same logs.
+    // After an aborted switch, the old era is first copied up to its seal from the same logs.
     const Cut& held = site_.campus().cut;
     if (first.origin.campus == first.name && first.origin.era == held.era &&
-        held.era != given_up_era_ && !is_same_instant(held, first.origin)) {
+        held.era != unreachable_era_ && !is_same_instant(held, first.origin)) {
         round.cut = first.origin;
         round.cut.seen_ms = held.seen_ms;
         round.era_is_over = true;
@@ -50,7 +50,7 @@ Result<Follower::Round> Follower::round_of(const Heartbeat& first, std::uint64_t
     if (!content.restore(first.content)) {
         return fail("the rules and documents of " + first.name + " cannot be read");
     }
-    if (const std::string lack = site_.ports.lacks_keys(content.model()); !lack.empty()) {
+    if (const std::string lack = site_.ports.missing_sealing_keys(content.model()); !lack.empty()) {
         return fail(first.name + " " + lack);
     }
     round.adoptions = adoptions(site_.model(), content.model());
@@ -65,17 +65,17 @@ void Follower::tick() {
         adopt_next();
         return;
     }
-    if (!found_newcomers()) {
+    if (!create_new_sets()) {
         return;
     }
-    switch (copier_.go_on(round_->cut, round_->origin, !round_->era_is_over)) {
+    switch (copier_.stage_up_to(round_->cut, round_->origin, !round_->era_is_over)) {
         case Copier::Progress::kUnderWay:
             break;
         case Copier::Progress::kReached:
             adopt_next();
             break;
         case Copier::Progress::kPassed:
-            given_up_era_ = round_->era_is_over ? round_->cut.era : given_up_era_;
+            unreachable_era_ = round_->era_is_over ? round_->cut.era : unreachable_era_;
             end_round("");
             break;
         case Copier::Progress::kFailed:
@@ -84,8 +84,8 @@ void Follower::tick() {
     }
 }
 
-// A founder that was removed has founded nothing that another node could hear of.
-std::vector<control::Newcomer> Follower::newcomers() const {
+// If the node that was to create a set was removed before it became a voter, this node takes over.
+std::vector<control::Newcomer> Follower::sets_to_create() const {
     const control::Model& model = site_.model();
     std::vector<control::Newcomer> all = model.campus.newcomers;
     const NodeId self = site_.core.options().self;
@@ -102,9 +102,10 @@ std::vector<control::Newcomer> Follower::newcomers() const {
     return all;
 }
 
-bool Follower::found_newcomers() {
-    constexpr MonoMs kFoundAgainMs = 250;
-    if (std::vector<control::Newcomer> wanted = newcomers(); wanted != site_.campus().newcomers) {
+bool Follower::create_new_sets() {
+    constexpr MonoMs kCreateAgainMs = 250;
+    if (std::vector<control::Newcomer> wanted = sets_to_create();
+        wanted != site_.campus().newcomers) {
         if (changes_.idle()) {
             changes_.add([all = std::move(wanted)](control::Campus& own) {
                 own.newcomers = own.role == Role::kSecond ? all : own.newcomers;
@@ -113,14 +114,14 @@ bool Follower::found_newcomers() {
         }
         return false;
     }
-    const bool due = site_.now() - founded_at_ >= kFoundAgainMs;
+    const bool due = site_.now() - founded_at_ >= kCreateAgainMs;
     founded_at_ = due ? site_.now() : founded_at_;
     bool all = true;
     for (const control::Newcomer& one : site_.campus().newcomers) {
         const bool recorded = !site_.model().groups.at(one.set).voters.empty();
         all = all && recorded;
         if (due && !recorded) {
-            site_.ask({.step = Step::kFound, .node = one.founder, .set = one.set}, kFoundAgainMs,
+            site_.ask({.step = Step::kFound, .node = one.founder, .set = one.set}, kCreateAgainMs,
                       [](const Result<std::string>&) {});
         }
     }
@@ -131,7 +132,7 @@ void Follower::adopt_next() {
     round_->stage = Round::Stage::kWaiting;
     if (round_->adoptions.empty()) {
         digest_ = round_->digest;
-        record();
+        record_cut();
         return;
     }
     digest_ = 0;
@@ -149,8 +150,8 @@ void Follower::adopt_next() {
         }));
 }
 
-// While the first campus is idle, only its time is new, and that is not worth an entry each round.
-void Follower::record() {
+// The cuts of an idle first campus differ only in their time, so they are recorded less often.
+void Follower::record_cut() {
     constexpr std::uint64_t kRecordIdleMs = 10'000;
     auto edit = [&site = site_, round = *round_](control::Campus& own) {
         const bool takes_over = round.is_last && own.refused != round.cut.era;
@@ -187,7 +188,7 @@ void Follower::describe(Heartbeat& own) const {
     own.cut = cut();
     own.digest = digest_;
     own.progress.lag_ms = own.wall_ms - std::min(own.wall_ms, own.cut.seen_ms);
-    own.progress.doing = copier_.doing();
+    own.progress.doing = copier_.progress_text();
     own.progress.trouble = own.progress.trouble.empty() ? trouble_ : own.progress.trouble;
 }
 

@@ -18,13 +18,13 @@ public:
         : site_(site), changes_(changes), copier_(site, orders) {}
 
     [[nodiscard]] bool wants_cut() const { return !round_; }
-    // Takes the first campus's answer. `asked_ms`: this node's wall clock when it sent the request.
+    // Handles the first campus's heartbeat. `asked_ms` is the wall clock time of the request.
     void on_answer(const Heartbeat& first, std::uint64_t asked_ms);
     void tick();
 
-    // The recorded cut, with the latest time at which the first campus was known to be at that cut.
+    // Returns the recorded cut, with the last time at which the first campus was still at that cut.
     [[nodiscard]] Cut cut() const;
-    [[nodiscard]] MonoMs piece_at() const { return copier_.piece_at(); }
+    [[nodiscard]] MonoMs last_piece_at() const { return copier_.last_piece_at(); }
     // Effect: fills in the fields of `own` in which a second campus reports its progress.
     void describe(Heartbeat& own) const;
 
@@ -38,24 +38,24 @@ private:
         std::deque<control::Adopt> adoptions{};
         enum class Stage : std::uint8_t { kStaging, kAdopting, kWaiting } stage = Stage::kStaging;
     };
-    [[nodiscard]] Result<Round> round_of(const Heartbeat& first, std::uint64_t asked_ms) const;
-    // False: the control group knows of no replica of some set yet.
-    bool found_newcomers();
-    [[nodiscard]] std::vector<control::Newcomer> newcomers() const;
+    [[nodiscard]] Result<Round> plan_round(const Heartbeat& first, std::uint64_t asked_ms) const;
+    // Creates the sets that the cut has and this campus lacks. Returns true once each has a voter.
+    bool create_new_sets();
+    [[nodiscard]] std::vector<control::Newcomer> sets_to_create() const;
     void adopt_next();
-    void record();
+    void record_cut();
     void end_round(const std::string& trouble);
 
     const Site& site_;
     StateChanges& changes_;
     Copier copier_;
     std::optional<Round> round_;
-    std::uint64_t digest_ = 0;        // of the rules and documents that were adopted
-    std::uint64_t given_up_era_ = 0;  // an era whose end cannot be reached by entries
-    Cut confirmed_;                   // the newest cut with the same entries as the recorded one
+    std::uint64_t digest_ = 0;           // the digest of the adopted rules and documents
+    std::uint64_t unreachable_era_ = 0;  // an era whose end cannot be reached by entries
+    Cut confirmed_;                      // the newest cut with the same entries as the recorded one
     MonoMs founded_at_ = 0;
     std::string trouble_;
-    Guard guard_;
+    CallbackGuard guard_;
 };
 
 }  // namespace causeway::campus

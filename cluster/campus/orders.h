@@ -17,52 +17,52 @@ public:
 
     // Effect: orders carry this coordinator number from now on, and all statuses are forgotten.
     void begin(std::uint64_t coordinator);
-    // The number from begin(). 0: there is none, or a set knows a higher one, see highest().
+    // Returns the coordinator's number, or 0 if it has none or a set knows a higher one.
     [[nodiscard]] std::uint64_t coordinator() const {
-        return highest_ > coordinator_ ? 0 : coordinator_;
+        return highest_coordinator_ > coordinator_ ? 0 : coordinator_;
     }
-    [[nodiscard]] std::uint64_t highest() const { return highest_; }
+    [[nodiscard]] std::uint64_t highest_coordinator() const { return highest_coordinator_; }
 
-    // The set's status. Null: an order is in flight. If it is unknown, an empty order is sent.
-    [[nodiscard]] const CampusStatus* look(GroupId set);
-    // The status that the set last reported, which may be stale.
-    [[nodiscard]] const CampusStatus* last_heard(GroupId set) const;
+    // Returns the set's status, or null while it is unknown. An empty order then asks for it.
+    [[nodiscard]] const CampusStatus* current_status(GroupId set);
+    // Returns the status that the set last reported, which may be stale, or null.
+    [[nodiscard]] const CampusStatus* last_status(GroupId set) const;
     // Effect: sends the order with its number and the recorded cut, unless one is in flight.
-    void give(GroupId set, CampusOrder order);
-    // The node that took the set's last order.
+    void send_order(GroupId set, CampusOrder order);
+    // Returns the node to which the set's orders are sent.
     [[nodiscard]] NodeId leader_of(GroupId set) const;
-    // Describes a set that has taken no order for some seconds; empty: there is none.
-    [[nodiscard]] std::string trouble() const;
-    // Returns and clears why the set refused the last chunk or entries; empty: no new refusal.
+    // Returns a text about a set that has accepted no order for some seconds, or an empty one.
+    [[nodiscard]] std::string stuck_set_text() const;
+    // Returns and clears the reason why the set refused the last chunk or entries, if it did.
     [[nodiscard]] std::string take_refusal(GroupId set);
 
 private:
-    struct Known {
+    struct SetProgress {
         std::optional<CampusStatus> status;
-        bool current = false;
-        bool under_way = false;
+        bool status_is_current = false;
+        bool in_flight = false;
         NodeId node;
-        NodeId turn;  // the node that was last tried without being known as the leader
+        NodeId last_tried;  // the last node that was tried in the search for the leader
         MonoMs next_at = 0;
         MonoMs failing_since = 0;
         std::string fault;
-        bool stages = false;  // the last order carried a chunk or entries
+        bool carries_data = false;  // the last order carried a chunk or entries
         std::string refusal;
     };
-    NodeId next_node(GroupId set, Known& known);
+    NodeId next_node(GroupId set, SetProgress& known);
     void on_answer(GroupId set, OrderNumber number, const Result<Replicas>& answer);
 
     const Site& site_;
     std::uint64_t coordinator_ = 0;
-    std::uint64_t highest_ = 0;
-    std::uint64_t count_ = 0;
-    std::map<GroupId, Known> sets_;
-    Guard guard_;
+    std::uint64_t highest_coordinator_ = 0;
+    std::uint64_t order_count_ = 0;
+    std::map<GroupId, SetProgress> sets_;
+    CallbackGuard guard_;
 };
 
-// The set's position in the recorded cut; empty: the set is a newcomer, or there is no cut.
+// Returns the set's position in the cut, or an empty position if the cut lacks the set.
 [[nodiscard]] Position position_in(const Cut& cut, GroupId set);
-// A node that has the entries of a sealed set. The one that sealed it may have gone since.
-[[nodiscard]] NodeId holder_of(const Site& site, const control::SetInCut& sealed);
+// Returns a reachable voter of a sealed set, if possible the node that sealed it.
+[[nodiscard]] NodeId node_with_sealed_log(const Site& site, const control::SetInCut& sealed);
 
 }  // namespace causeway::campus

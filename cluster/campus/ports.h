@@ -1,4 +1,4 @@
-// What the parts of cluster/campus work with. Core loop.
+// The options, the I/O and the shared context of cluster/campus. Core loop.
 #pragma once
 
 #include <cstdint>
@@ -7,7 +7,7 @@
 #include <string>
 #include <utility>
 
-#include "cluster/campus/words.h"
+#include "cluster/campus/messages.h"
 #include "cluster/members/control.h"
 #include "core/base/random.h"
 #include "core/state/table/snapshot.h"
@@ -15,11 +15,11 @@
 namespace causeway::campus {
 
 struct Options {
-    std::string name{};       // of this campus; empty: none is configured
-    std::string reference{};  // where its devices connect
+    std::string name{};       // the name of this campus; empty: none is configured
+    std::string reference{};  // the address to which the devices of this campus connect
     MonoMs grace_ms = 120'000;
     MonoMs round_ms = 500;                   // the interval at which a second campus asks for a cut
-    std::size_t piece_bytes = 512U << 10;    // of a chunk, and of the entries in one answer
+    std::size_t piece_bytes = 512U << 10;    // the size of a chunk, or of one answer's entries
     std::size_t order_bytes_max = 8U << 20;  // the largest order that this node's log takes
     std::uint64_t seed = 1;
 };
@@ -29,18 +29,18 @@ struct Options {
 class Ports {
 public:
     virtual ~Ports() = default;
-    // Effect: some node of the other campus takes the request.
-    virtual void call_other(const Request& request, Answered answered) = 0;
-    // Effect: `reading` runs on the set's apply thread. Error: the node has no replica.
+    // Sends the request to any node of the other campus.
+    virtual void call_other_campus(const Request& request, Answered answered) = 0;
+    // Runs `reading` on the set's apply thread. Fails if this node has no replica of the set.
     using Reading = absl::AnyInvocable<Result<std::string>(replica::SetState&)>;
-    virtual void with_state(GroupId set, Reading reading, Answered answered) = 0;
+    virtual void read_set_state(GroupId set, Reading reading, Answered answered) = 0;
     // Effect: `work` runs on the reader thread, which may wait for the store, in order of calls.
     using Work = absl::AnyInvocable<Result<std::string>()>;
-    virtual void on_reader(Work work, Answered answered) = 0;
-    // Call only on the reader thread, that is within on_reader().
+    virtual void run_on_reader(Work work, Answered answered) = 0;
+    // Opens a snapshot of the set's table. Call it only within run_on_reader().
     virtual std::unique_ptr<state::SnapshotReader> open_table(GroupId set) = 0;
-    // Empty if this node's sealing keys open what `other` has sealed, else as lack_of_keys().
-    [[nodiscard]] virtual std::string lacks_keys(const control::Model& other) const = 0;
+    // Returns a text on the keys that this node lacks to open the secrets of `other`, if any.
+    [[nodiscard]] virtual std::string missing_sealing_keys(const control::Model& other) const = 0;
     virtual void note(const std::string& line) = 0;
 };
 
@@ -51,8 +51,7 @@ struct Site {
     node::Control& control;
     Ports& ports;
     Random& random;
-    // Effect: sends the request to the node of this campus that it names. The answer may come
-    // before the call returns.
+    // Sends the request to the node of this campus that it names. It may answer at once.
     std::function<void(Request, MonoMs limit_ms, Answered)> ask;
 
     [[nodiscard]] MonoMs now() const { return core.clock().mono_ms(); }
@@ -61,7 +60,7 @@ struct Site {
 };
 
 // Guards callbacks: a coordinator ends with the leadership, while answers may still be in flight.
-class Guard {
+class CallbackGuard {
 public:
     // Returns a callback that does nothing once this guard is gone.
     template <typename Callback>

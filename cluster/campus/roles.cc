@@ -16,12 +16,12 @@ using absl::StrCat;
 using control::SealCause;
 
 constexpr std::uint64_t kClocksApartMsMax = 10'000;
-constexpr const char* kBeginEmpty = "start this campus with empty data directories";
+constexpr const char* kStartEmptyAdvice = "start this campus with empty data directories";
 
 // A campus that is sealed for a switch may still serve again.
-bool may_serve(const Heartbeat& word) {
-    return word.role != Role::kSecond &&
-           (word.role != Role::kSealed || word.cause == SealCause::kSwitch);
+bool may_serve(const Heartbeat& heartbeat) {
+    return heartbeat.role != Role::kSecond &&
+           (heartbeat.role != Role::kSealed || heartbeat.cause == SealCause::kSwitch);
 }
 
 bool outranks(const Heartbeat& other, const control::Campus& own) {
@@ -36,7 +36,7 @@ std::uint64_t clocks_apart_ms(const Status& status) {
                : std::max(there, status.own.wall_ms) - std::min(there, status.own.wall_ms);
 }
 
-bool has_split_otherwise(const control::Model& model, const Heartbeat& other) {
+bool has_split_differently(const control::Model& model, const Heartbeat& other) {
     const Cut& sets = other.cut.sets.empty() ? other.sets.now : other.cut;
     return !sets.sets.empty() && !control::slots_of(sets, model);
 }
@@ -66,7 +66,7 @@ bool is_same_instant(const Cut& one, const Cut& other) {
            });
 }
 
-bool is_wholly_sealed(const control::Campus& own) {
+bool is_fully_sealed(const control::Campus& own) {
     return own.role == Role::kSealed && own.cut.era == own.era;
 }
 
@@ -89,7 +89,7 @@ void seal(SealCause cause, control::Campus& own) {
 }
 
 void promote(bool forced, std::uint64_t new_era, control::Campus& own) {
-    CW_CHECK(own.role == Role::kSecond || is_wholly_sealed(own), "INV-one-campus-serves");
+    CW_CHECK(own.role == Role::kSecond || is_fully_sealed(own), "INV-one-campus-serves");
     CW_CHECK(new_era != 0, "era 0 means that there is none");
     own.role = Role::kPromoting;
     own.origin = own.cut;
@@ -99,7 +99,7 @@ void promote(bool forced, std::uint64_t new_era, control::Campus& own) {
     own.follows = 0;
 }
 
-Result<> pair(const Heartbeat& second, std::uint64_t new_era, control::Campus& own) {
+Result<> accept_follower(const Heartbeat& second, std::uint64_t new_era, control::Campus& own) {
     if (!control::serves(own)) {
         return fail("the other campus does not serve, so it cannot be followed");
     }
@@ -120,7 +120,7 @@ Result<> begin_following(const Heartbeat& first, const control::Model& model, st
     if (own.role == Role::kFirst || own.role == Role::kPromoting) {
         return fail("this campus has begun to serve meanwhile");
     }
-    if (const std::string why = misfit(model, first); !why.empty()) {
+    if (const std::string why = incompatibility(model, first); !why.empty()) {
         return fail(why);
     }
     if (own.role == Role::kAlone) {
@@ -135,8 +135,8 @@ Result<> begin_following(const Heartbeat& first, const control::Model& model, st
     return {};
 }
 
-// A campus that is alone has been told to let the other one go, and so is never sealed by it.
-void react(const Heartbeat& other, std::uint64_t new_era, control::Campus& own) {
+// A campus in the role kAlone has ended the pairing, so the other campus can never seal it.
+void react_to_heartbeat(const Heartbeat& other, std::uint64_t new_era, control::Campus& own) {
     if (own.role == Role::kAlone || other.name != own.other) {
         return;
     }
@@ -147,20 +147,20 @@ void react(const Heartbeat& other, std::uint64_t new_era, control::Campus& own) 
         own.generation = other.generation;
         own.follows = other.era;
         own.origin = other.origin;
-    } else if (switches && is_wholly_sealed(own) && other.role == Role::kSecond &&
+    } else if (switches && is_fully_sealed(own) && other.role == Role::kSecond &&
                other.refused == own.era) {
         promote(false, new_era, own);
-    } else if (own.role == Role::kSecond && other.wish == Heartbeat::Wish::kBack) {
+    } else if (own.role == Role::kSecond && other.intent == Heartbeat::Intent::kResume) {
         own.refused = other.era;
     }
-    // With nothing behind the other's cut there is nothing to export.
-    if (is_superseded(own.role, own.cause) && is_wholly_sealed(own) &&
+    // If this campus has no entries after the other's origin, it has nothing to export and follows.
+    if (is_superseded(own.role, own.cause) && is_fully_sealed(own) &&
         is_same_instant(own.cut, own.origin)) {
         own.role = Role::kSecond;
     }
 }
 
-std::string misfit(const control::Model& model, const Heartbeat& other) {
+std::string incompatibility(const control::Model& model, const Heartbeat& other) {
     if (other.level > model.level) {
         return StrCat(other.name, " has format level ", other.level, ", and this campus only ",
                       model.level, ": upgrade this campus first");
@@ -168,22 +168,22 @@ std::string misfit(const control::Model& model, const Heartbeat& other) {
     if (other.sets.founded != control::founding_sets(model)) {
         return StrCat(other.name, " was founded with cluster.sets = ", other.sets.founded,
                       ", and this campus with ", control::founding_sets(model),
-                      ": set that key, and ", kBeginEmpty);
+                      ": set that key, and ", kStartEmptyAdvice);
     }
-    if (control::is_growing(model) || has_split_otherwise(model, other)) {
+    if (control::is_growing(model) || has_split_differently(model, other)) {
         return StrCat("the sets here have split otherwise than those of ", other.name, ": ",
-                      kBeginEmpty, ", and run `causeway campus follow`");
+                      kStartEmptyAdvice, ", and run `causeway campus follow`");
     }
     if (other.has_own_rules && model.active_rules != 0 &&
         model.level < control::kLevelOfFolderRules) {
         return StrCat("the nodes of ", other.name,
                       " read their own rules, and these no longer do: ",
-                      "run `causeway rules apply` there, or ", kBeginEmpty);
+                      "run `causeway rules apply` there, or ", kStartEmptyAdvice);
     }
     return "";
 }
 
-std::string against_following(const control::Model& model, const Heartbeat& other) {
+std::string following_obstacle(const control::Model& model, const Heartbeat& other) {
     const std::uint64_t follows = model.campus.follows;
     if (!may_serve(other)) {
         return StrCat(other.name, " does not serve either: run `causeway campus promote` in one");
@@ -192,26 +192,26 @@ std::string against_following(const control::Model& model, const Heartbeat& othe
         return StrCat(other.name,
                       " is new, restored or recovered, so the copy here stays as it is: promote "
                       "it, or ",
-                      has_split_otherwise(model, other)
-                          ? StrCat(kBeginEmpty, ", because its sets have split otherwise")
+                      has_split_differently(model, other)
+                          ? StrCat(kStartEmptyAdvice, ", because its sets have split otherwise")
                           : "replace it with `causeway campus follow --discard`");
     }
     if (other.role == Role::kAlone) {
         return StrCat(other.name,
                       " has let this campus go: `causeway campus follow --discard` begins again");
     }
-    return misfit(model, other);
+    return incompatibility(model, other);
 }
 
-std::vector<std::string> against_promote(const control::Campus& own, const Status& status,
-                                         const std::string& trouble) {
+std::vector<std::string> promotion_obstacles(const control::Campus& own, const Status& status,
+                                             const std::string& trouble) {
     if (own.role == Role::kAlone) {
         return {"this campus has no second one, and follows none: see `causeway campus follow`"};
     }
     if (own.role == Role::kFirst || own.role == Role::kPromoting) {
         return {"this campus serves; ask the second one"};
     }
-    if (own.cut.generation == 0 || (own.role == Role::kSealed && !is_wholly_sealed(own))) {
+    if (own.cut.generation == 0 || (own.role == Role::kSealed && !is_fully_sealed(own))) {
         return {own.role == Role::kSealed ? "not all sets of this campus are sealed yet"
                                           : "this campus has no whole copy yet"};
     }
@@ -221,30 +221,31 @@ std::vector<std::string> against_promote(const control::Campus& own, const Statu
     return {};
 }
 
-std::vector<std::string> against_force(const control::Campus& own, const Status& status,
-                                       const std::string& trouble, bool gives_cuts) {
-    std::vector<std::string> reasons = against_promote(own, status, trouble);
-    const bool heard = !status.other.name.empty() && status.silent_ms <= kFreshMs;
-    const bool serves = heard && status.other.role == Role::kFirst;
+std::vector<std::string> forced_promotion_obstacles(const control::Campus& own,
+                                                    const Status& status,
+                                                    const std::string& trouble, bool gives_cuts) {
+    std::vector<std::string> reasons = promotion_obstacles(own, status, trouble);
+    const bool is_alive = !status.other.name.empty() && status.silent_ms <= kAliveWithinMs;
+    const bool serves = is_alive && status.other.role == Role::kFirst;
     if (reasons.empty() && (status.own.role == Role::kSecond ? gives_cuts : serves)) {
         reasons.push_back(
             status.other_name +
             " has served within the last 3 s; `causeway campus switch` loses nothing");
     }
-    if (heard && status.other.role == Role::kAlone) {
+    if (is_alive && status.other.role == Role::kAlone) {
         reasons.push_back(status.other_name + " serves alone, and would go on: stop it first");
     }
     return reasons;
 }
 
-std::vector<std::string> against_switch(const control::Model& model, const Status& status) {
+std::vector<std::string> switch_obstacles(const control::Model& model, const Status& status) {
     const bool first = status.own.role == Role::kFirst;
     const Heartbeat& serving = first ? status.own : status.other;
     const Heartbeat& second = first ? status.other : status.own;
     if (status.own.role == Role::kAlone) {
         return {"no second campus follows this one"};
     }
-    if (status.other.name.empty() || status.silent_ms > kFreshMs) {
+    if (status.other.name.empty() || status.silent_ms > kAliveWithinMs) {
         return {status.other_name + " does not answer"};
     }
     if (serving.role != Role::kFirst || second.role != Role::kSecond) {
@@ -267,7 +268,7 @@ std::vector<std::string> against_switch(const control::Model& model, const Statu
     return reasons;
 }
 
-std::vector<std::string> remarks_on(const control::Campus& own, const Status& status) {
+std::vector<std::string> operator_warnings(const control::Campus& own, const Status& status) {
     std::vector<std::string> remarks;
     const bool first = control::serves(own);
     if (status.own.role != Role::kAlone && (first ? status.own : status.other).has_own_rules) {
@@ -289,7 +290,7 @@ std::vector<std::string> remarks_on(const control::Campus& own, const Status& st
     return remarks;
 }
 
-std::string news_of(const control::Campus& before, const control::Campus& now) {
+std::string role_change_log_line(const control::Campus& before, const control::Campus& now) {
     if (before.role == now.role && (now.role != Role::kSealed || before.cause == now.cause)) {
         return "";
     }

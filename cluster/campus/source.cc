@@ -12,7 +12,7 @@
 
 namespace causeway::campus {
 
-// A chunk whose answer was lost is asked for again.
+// Reads a table in chunks. It can repeat the last chunk, because an answer may be lost.
 struct CopyReader {
     std::unique_ptr<state::SnapshotReader> table;
     state::SnapshotPosition last;
@@ -35,7 +35,7 @@ namespace {
 constexpr MonoMs kCopyIdleMs = 120'000;
 constexpr MonoMs kCopyEndMs = 10'000;
 
-ReplicaWord word_of(const node::SetReplica& held) {
+ReplicaReport replica_report_of(const node::SetReplica& held) {
     const replica::Replica& replica = held.replica();
     const auto& voters = replica.raft().configuration().voters;
     return {.set = held.id(),
@@ -48,9 +48,9 @@ ReplicaWord word_of(const node::SetReplica& held) {
             .status = held.campus().status()};
 }
 
-// The committed entries behind `after`. The error is for now; none at all: they are compacted.
-Result<std::vector<raft::Entry>> entries_of(node::Lane& lane, const Request& request,
-                                            std::size_t bytes_max) {
+// Returns the committed entries after `after`, or none if they are compacted. Errors are temporary.
+Result<std::vector<raft::Entry>> log_entries(node::Lane& lane, const Request& request,
+                                             std::size_t bytes_max) {
     const node::SetReplica* held = lane.find_set(request.set);
     std::vector<raft::Entry> entries;
     if (held != nullptr && held->replica().raft().log().commit() >= request.upto) {
@@ -73,8 +73,8 @@ Result<std::vector<raft::Entry>> entries_of(node::Lane& lane, const Request& req
 
 }  // namespace
 
-void Source::take(const Request& request, Answered answered) {
-    if (request.may_come_from_other() && !has_log_of(request.era)) {
+void Source::handle_request(const Request& request, Answered answered) {
+    if (request.is_allowed_from_other_campus() && !has_log_of_era(request.era)) {
         return answered(fail("its role has changed"));
     }
     switch (request.step) {
@@ -88,12 +88,12 @@ void Source::take(const Request& request, Answered answered) {
         case Step::kRelease:
             return hold_or_release(request, std::move(answered));
         case Step::kOrder:
-            return order(request, std::move(answered));
+            return propose_order(request, std::move(answered));
         case Step::kFound:
             site_.control.found_newcomer(request.set);
             return answered(std::string());
         case Step::kHoldsData:
-            return site_.ports.with_state(
+            return site_.ports.read_set_state(
                 request.set,
                 [](replica::SetState& state) -> Result<std::string> {
                     return std::string(state.machine().holds_data() ? "yes" : "");
@@ -106,7 +106,7 @@ void Source::take(const Request& request, Answered answered) {
     }
 }
 
-bool Source::has_log_of(std::uint64_t era) const {
+bool Source::has_log_of_era(std::uint64_t era) const {
     const control::Campus& own = site_.campus();
     return (own.role == Role::kFirst || own.role == Role::kSealed) &&
            (era == own.era || (era == own.origin.era && own.origin.campus == site_.options.name));
@@ -116,7 +116,7 @@ bool Source::has_log_of(std::uint64_t era) const {
 
 void Source::read_entries(const Request& request, Answered answered) {
     const auto read = [request, bytes_max = site_.options.piece_bytes](node::Lane& lane) {
-        return entries_of(lane, request, bytes_max).map([](const std::vector<raft::Entry>& all) {
+        return log_entries(lane, request, bytes_max).map([](const std::vector<raft::Entry>& all) {
             Piece piece{.gone = all.empty(), .number = all.size()};
             for (const raft::Entry& entry : all) {
                 ByteWriter(piece.bytes).string(entry.payload.view());
@@ -150,9 +150,9 @@ void Source::open_copy(const Request& request, Answered answered) {
         }
         answered(std::move(opened));
     };
-    site_.ports.with_state(
+    site_.ports.read_set_state(
         set, store, [this, open, then = std::move(keep)](Result<std::string> stored) mutable {
-            stored ? site_.ports.on_reader(open, std::move(then)) : then(std::move(stored));
+            stored ? site_.ports.run_on_reader(open, std::move(then)) : then(std::move(stored));
         });
 }
 
@@ -163,7 +163,7 @@ void Source::read_chunk(const Request& request, Answered answered) {
     }
     copy->second.ends_at = site_.now() + kCopyIdleMs;
     const auto last = std::make_shared<bool>(false);
-    site_.ports.on_reader(
+    site_.ports.run_on_reader(
         [reader = copy->second.reader, number = request.number, last,
          bytes_max = site_.options.piece_bytes]() -> Result<std::string> {
             const Piece piece = reader->read(number, bytes_max);
@@ -181,7 +181,7 @@ void Source::read_chunk(const Request& request, Answered answered) {
 
 void Source::close_copy(GroupId set) {
     if (auto copy = copies_.extract(set)) {
-        site_.ports.on_reader(
+        site_.ports.run_on_reader(
             [reader = std::move(copy.mapped().reader)]() -> Result<std::string> {
                 reader->table.reset();
                 return std::string();
@@ -206,37 +206,38 @@ void Source::hold_or_release(const Request& request, Answered answered) {
     const auto of_lane = [holds, cut = request.number,
                           hold_ms =
                               std::clamp(request.hold_ms, kHoldMs, kHoldMsMax)](node::Lane& lane) {
-        std::vector<ReplicaWord> words;
+        std::vector<ReplicaReport> reports;
         for (const auto& [set, held] : lane.sets()) {
-            ReplicaWord word = word_of(*held);
+            ReplicaReport report = replica_report_of(*held);
             if (!holds) {
-                word.done = held->campus().release(cut);
+                report.done = held->campus().release(cut);
             } else if (held->serving()) {
                 const auto index = held->campus().hold(cut, lane.view().clock.mono_ms() + hold_ms);
-                word.done = index.has_value();
-                word.index = index.value_or(Index{});
+                report.done = index.has_value();
+                report.index = index.value_or(Index{});
             }
-            if (!holds || word.done) {
-                words.push_back(std::move(word));
+            if (!holds || report.done) {
+                reports.push_back(std::move(report));
             }
         }
-        return words;
+        return reports;
     };
     Replicas own;
     if (const replica::Replica* control = site_.control.group().replica();
         control != nullptr && !holds) {
         own.all.push_back({.term = control->term()});
     }
-    site_.core.ask_lanes(of_lane, [own, answered = std::move(answered)](
-                                      const std::vector<std::vector<ReplicaWord>>& lanes) mutable {
-        for (const std::vector<ReplicaWord>& words : lanes) {
-            own.all.insert(own.all.end(), words.begin(), words.end());
-        }
-        answered(encode(own));
-    });
+    site_.core.ask_lanes(of_lane,
+                         [own, answered = std::move(answered)](
+                             const std::vector<std::vector<ReplicaReport>>& lanes) mutable {
+                             for (const std::vector<ReplicaReport>& reports : lanes) {
+                                 own.all.insert(own.all.end(), reports.begin(), reports.end());
+                             }
+                             answered(encode(own));
+                         });
 }
 
-void Source::order(const Request& request, Answered answered) {
+void Source::propose_order(const Request& request, Answered answered) {
     using Action = CampusOrder::Action;
     ByteReader in(request.bytes);
     CommandHeader header;
@@ -252,22 +253,22 @@ void Source::order(const Request& request, Answered answered) {
     if (!order.bytes.empty() && site_.core.disk_low()) {
         return answered(fail("its disk is nearly full: free some space"));
     }
-    // Only a promotion moves the set's time.
+    // Only a promotion carries a time stamp, so other orders do not advance the set's time.
     const bool stamped = order.action >= Action::kPromote;
     site_.core.tell_lane(
         request.set, [request, stamped, answered = std::move(answered)](node::Lane& lane) mutable {
             node::SetReplica* held = lane.find_set(request.set);
-            ReplicaWord word = held == nullptr ? ReplicaWord{} : word_of(*held);
-            node::CampusSide::Applied tell =
-                [&lane, word, answered = std::move(answered)](const CampusStatus* status) mutable {
-                    word.done = status != nullptr;
-                    word.status = word.done ? *status : word.status;
-                    lane.to_core([bytes = encode(Replicas{{word}}), to = std::move(answered)](
-                                     node::Core&) mutable { to(std::move(bytes)); });
-                };
+            ReplicaReport report = held == nullptr ? ReplicaReport{} : replica_report_of(*held);
+            node::CampusSide::Applied reply = [&lane, report, answered = std::move(answered)](
+                                                  const CampusStatus* status) mutable {
+                report.done = status != nullptr;
+                report.status = report.done ? *status : report.status;
+                lane.to_core([bytes = encode(Replicas{{report}}), to = std::move(answered)](
+                                 node::Core&) mutable { to(std::move(bytes)); });
+            };
             if (held == nullptr || !held->replica().serving() ||
-                !held->campus().propose(request.bytes, stamped ? held->now() : 0, tell)) {
-                tell(nullptr);
+                !held->campus().propose(request.bytes, stamped ? held->now() : 0, reply)) {
+                reply(nullptr);
             }
         });
 }
@@ -280,11 +281,11 @@ void Source::read_tail(const Request& asked, Answered answered) {
         if (held == nullptr || !held->campus().status().standby) {
             return fail(node::group_text(request.set) + " cannot be read now: try again");
         }
-        Tail page = begin_tail(*held, request.sure, request.after);
+        Tail page = begin_tail(*held, request.confirmed, request.after);
         if (request.after >= request.upto) {
             return page;
         }
-        return entries_of(lane, request, bytes_max).map([&](const std::vector<raft::Entry>& all) {
+        return log_entries(lane, request, bytes_max).map([&](const std::vector<raft::Entry>& all) {
             fill_tail(held->campus().status(), all, request.upto, page);
             return page;
         });
@@ -295,7 +296,7 @@ void Source::read_tail(const Request& asked, Answered answered) {
                 return answered(tl::unexpected(page.error()));
             }
             const GroupId set = page->set;
-            site_.ports.with_state(
+            site_.ports.read_set_state(
                 set,
                 [tail = std::move(*page)](replica::SetState& state) mutable -> Result<std::string> {
                     annotate_tail(state.machine(), tail);

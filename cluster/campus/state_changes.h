@@ -11,12 +11,12 @@ namespace causeway::campus {
 
 class StateChanges {
 public:
-    // An error refuses the change.
+    // An Edit changes the campus state in place, or returns an error to refuse the change.
     using Edit = absl::AnyInvocable<Result<>(control::Campus&)>;
     using Done = absl::AnyInvocable<void(Result<>)>;
 
     explicit StateChanges(const Site& site) : site_(site) {}
-    // Effect: the `done` of each waiting change is told that its outcome is unknown.
+    // Calls `done` of each waiting change with an error that says that its outcome is unknown.
     ~StateChanges();
     StateChanges(const StateChanges&) = delete;
     StateChanges& operator=(const StateChanges&) = delete;
@@ -36,8 +36,8 @@ private:
     const Site& site_;
     std::deque<Change> waiting_;
     bool proposed_ = false;            // the first of `waiting_` has been proposed
-    std::optional<Result<>> outcome_;  // of that proposal
-    Guard guard_;
+    std::optional<Result<>> outcome_;  // the outcome of the proposed change
+    CallbackGuard guard_;
 };
 
 }  // namespace causeway::campus

@@ -28,7 +28,7 @@ void for_each_command(const Tail::Entry& entry, auto visit) {
         if (!decode_header(in, header) || header.stream == 0) {
             continue;
         }
-        Performed one{head.time, header.kind, in.rest()};
+        AppliedCommand one{head.time, header.kind, in.rest()};
         if (PublishRun run; header.kind == CommandKind::kRun && decode(in, run)) {
             one.kind = CommandKind::kPublish;
             for (RunReader reader(header, run); reader.next();) {
@@ -61,7 +61,7 @@ Tail begin_tail(const node::SetReplica& held, bool first, Index& after) {
     return page;
 }
 
-// Between a seal and the promotion that has lifted it, nothing was performed.
+// Entries between a seal and the promotion that lifted it were never applied, and are left out.
 void fill_tail(const CampusStatus& status, const std::vector<raft::Entry>& entries, Index end,
                Tail& page) {
     for (const raft::Entry& entry : entries) {
@@ -78,15 +78,15 @@ void annotate_tail(const state::Machine& machine, Tail& page) {
     std::map<streaming::Id, std::string> streams;
     for (Tail::Entry& entry : page.entries) {
         ByteReader bytes(entry.bytes);
-        if (EntryHead head; decode(bytes, head)) {  // The reader has no calendar.
+        if (EntryHead head; decode(bytes, head)) {  // The exporter cannot convert set time.
             std::string dated;
             begin_entry(machine.calendar().date(head.time), dated);
             entry.bytes.replace(0, dated.size(), dated);
         }
-        for (const state::Undone& one : machine.undone_in(entry.index)) {
+        for (const state::UnappliedCommand& one : machine.undone_in(entry.index)) {
             flat::write(one, entry.undone);
         }
-        for_each_command(entry, [&](const CommandHeader&, const Performed& one) {
+        for_each_command(entry, [&](const CommandHeader&, const AppliedCommand& one) {
             ByteReader in(one.fields);
             streaming::Command command;
             if (one.kind == CommandKind::kStreaming && decode(in, command)) {
@@ -102,17 +102,17 @@ void annotate_tail(const state::Machine& machine, Tail& page) {
     }
 }
 
-// Where a command stands twice in an entry, the note is of the repeat. Leaving out the first
-// instead comes to the same.
-void for_each_performed(const Tail& page, absl::FunctionRef<void(const Performed&)> visit) {
+// If an entry holds a command twice, apply noted the repeat as undone. This skips the first
+// occurrence instead, which has the same result.
+void for_each_applied(const Tail& page, absl::FunctionRef<void(const AppliedCommand&)> visit) {
     for (const Tail::Entry& entry : page.entries) {
-        std::multimap<std::pair<StreamId, std::uint64_t>, state::Undone> undone;
+        std::multimap<std::pair<StreamId, std::uint64_t>, state::UnappliedCommand> undone;
         for (ByteReader in(entry.undone); !in.at_end() && !in.failed();) {
-            state::Undone one;
+            state::UnappliedCommand one;
             flat::read<flat::Refuse::kOverflow>(in, one);
             undone.emplace(std::pair(one.stream, one.seq), std::move(one));
         }
-        for_each_command(entry, [&](const CommandHeader& header, Performed one) {
+        for_each_command(entry, [&](const CommandHeader& header, AppliedCommand one) {
             const auto note = undone.extract({header.stream, header.seq});
             if (note) {
                 one.failed = note.mapped().places;

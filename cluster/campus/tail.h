@@ -8,26 +8,26 @@
 
 #include <absl/functional/function_ref.h>
 
-#include "cluster/campus/words.h"
+#include "cluster/campus/messages.h"
 #include "cluster/sets/set_replica.h"
 
 namespace causeway::campus {
 
 // begin_tail(), fill_tail() and annotate_tail() make a page, the first two on the set's lane.
-// Effect of begin_tail(): `after` is where the log can be read from. `first`: the set's first page.
+// begin_tail() moves `after` to where the log can be read. `first` marks the set's first page.
 [[nodiscard]] Tail begin_tail(const node::SetReplica& held, bool first, Index& after);
 void fill_tail(const CampusStatus& status, const std::vector<raft::Entry>& entries, Index end,
                Tail& page);
 void annotate_tail(const state::Machine& machine, Tail& page);
 
 // A client's command that was applied. Its views live as long as the page.
-struct Performed {
+struct AppliedCommand {
     SetMs at = 0;
     CommandKind kind{};
-    std::string_view fields{};                // the command after its header
-    Publish publish{};                        // of kPublish, also for each message of a run
+    std::string_view fields{};                // the command's bytes after its header
+    Publish publish{};                        // the message of a kPublish, or one of a run
     std::span<const std::uint64_t> failed{};  // the positions of the outcomes that failed
 };
-void for_each_performed(const Tail& page, absl::FunctionRef<void(const Performed&)> visit);
+void for_each_applied(const Tail& page, absl::FunctionRef<void(const AppliedCommand&)> visit);
 
 }  // namespace causeway::campus

@@ -20,30 +20,30 @@ class AnswerOrder {
 public:
     explicit AnswerOrder(SubmitterEvents& events) : events_(events) {}
 
-    // Effect: SubmitterEvents::on_result(), now or behind the connection's late answers.
+    // Calls SubmitterEvents::on_result(), now or after the connection's late answers.
     void answer(const CommandTag& tag, ResultCode code, std::string_view detail) {
-        if (lines_.empty() || !queue(tag, code, detail)) {
+        if (queues_.empty() || !queue_if_waiting(tag, code, detail)) {
             events_.on_result(tag, code, detail);
         }
     }
-    // Effect: the connection's further answers wait for this one. Returns its ticket, never 0.
-    std::uint64_t await(const CommandTag& tag, std::string_view detail);
-    // Effect: the late answer is kOk, or `lost`, and goes out in its turn.
-    void settle(const CommandTag& tag, std::uint64_t ticket, bool lost);
+    // Makes the connection's further answers wait for this one. Returns its ticket, never 0.
+    std::uint64_t reserve_answer(const CommandTag& tag, std::string_view detail);
+    // Completes a late answer as kOk or as `lost`, and sends all answers that no longer wait.
+    void complete_answer(const CommandTag& tag, std::uint64_t ticket, bool lost);
 
 private:
     struct Answer {
         CommandTag tag;
         ResultCode code{};
         std::string detail;
-        std::uint64_t ticket = 0;  // 0: it is known
+        std::uint64_t ticket = 0;  // 0: the answer is complete
         bool lost = false;
     };
-    // False: nothing of that connection waits.
-    bool queue(const CommandTag& tag, ResultCode code, std::string_view detail);
+    // Returns true if the answer was queued behind a late one of its connection.
+    bool queue_if_waiting(const CommandTag& tag, ResultCode code, std::string_view detail);
 
     SubmitterEvents& events_;
-    absl::flat_hash_map<std::uint64_t, std::deque<Answer>> lines_;  // by connection; none is empty
+    absl::flat_hash_map<std::uint64_t, std::deque<Answer>> queues_;  // by connection; none is empty
     std::uint64_t tickets_ = 0;
 };
 

@@ -34,29 +34,29 @@ bool Batcher::may_wait(std::string_view command, const CommandTag& tag, MonoMs n
     if (!is_recent) {
         count_publish(now);
     }
-    // What follows a publish that still waits cannot have waited for its answer.
+    // A client whose last publish is still delayed is not waiting for each answer.
     const bool waits = is_busy(now) && (!is_recent || last.batch == batch_);
     last = {waits ? batch_ : 0, at};
     return waits;
 }
 
 void Batcher::count_publish(MonoMs now) {
-    if (now - span_at_ >= kSpanMs) {
-        span_at_ = now;
+    if (now - rate_window_at_ >= kRateWindowMs) {
+        rate_window_at_ = now;
         publishes_ = 0;
     }
     if (++publishes_ >= options_.busy_publishes / (is_busy(now) ? 2 : 1)) {
-        busy_until_ = span_at_ + 2 * kSpanMs;
+        busy_until_ = rate_window_at_ + 2 * kRateWindowMs;
     }
 }
 
 bool Batcher::is_batch(const LoopStream& stream) const {
     const std::size_t unsent = stream.commands.unsent();
     return unsent != 0 && unsent == stream.may_wait && unsent < options_.commands_max &&
-           stream.level >= kLevelOfBatching && !stream.unlogged.has_unsent();
+           stream.level >= kLevelServedMin && !stream.unlogged.has_unsent();
 }
 
-bool Batcher::holds(const LoopStream& stream, MonoMs now) {
+bool Batcher::delay_until_beat(const LoopStream& stream, MonoMs now) {
     if (!stream.open || !is_batch(stream)) {
         return false;
     }
@@ -64,12 +64,12 @@ bool Batcher::holds(const LoopStream& stream, MonoMs now) {
     return true;
 }
 
-bool Batcher::take_beat(MonoMs now) {
+bool Batcher::take_due_beat(MonoMs now) {
     if (!awaits_beat() || now < overdue_at_) {
         return false;
     }
     overdue_at_ = 0;
-    batch_ += 2;  // It stays odd, and so is never 0.
+    batch_ += 2;  // The number stays odd, and so is never 0.
     return true;
 }
 

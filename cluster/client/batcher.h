@@ -18,31 +18,31 @@ struct BatcherOptions {
     MonoMs beat_ms = 0;  // 0: nothing waits
     // A connection that has published so recently is not kept waiting.
     MonoMs recent_ms = 50;
-    // Batching begins with so many publishes of other connections in kSpanMs, and ends below half.
+    // Batching begins at this many publishes of quiet connections per window, and ends below half.
     std::uint32_t busy_publishes = 25;
-    std::size_t commands_max = 256;  // So many commands for one set go at once.
+    std::size_t commands_max = 256;  // A batch of this size is sent at once.
 };
 
 class Batcher {
 public:
-    static constexpr MonoMs kSpanMs = 250;
+    static constexpr MonoMs kRateWindowMs = 250;
 
     explicit Batcher(const BatcherOptions& options) : options_(options) {}
 
-    // Whether this command, in the form of kept_bytes(), may wait. Call once for each.
+    // Returns whether this headerless command may wait for the beat. Call once for each command.
     [[nodiscard]] bool may_wait(std::string_view command, const CommandTag& tag, MonoMs now);
     [[nodiscard]] bool is_busy(MonoMs now) const { return now < busy_until_; }
 
-    // Whether the channel's unsent commands are a batch, because all of them may wait.
+    // Returns whether the channel's unsent commands are a batch, because all of them may wait.
     [[nodiscard]] bool is_batch(const LoopStream& stream) const;
-    // Whether they are kept back now. If so, a beat is awaited.
-    [[nodiscard]] bool holds(const LoopStream& stream, MonoMs now);
-    // True: the beat has come or is overdue, and all that was kept back is to be sent.
-    [[nodiscard]] bool take_beat(MonoMs now);
+    // Returns whether the channel's unsent commands wait for the next beat.
+    [[nodiscard]] bool delay_until_beat(const LoopStream& stream, MonoMs now);
+    // Returns true if the beat has come or is overdue, so that all delayed commands must be sent.
+    [[nodiscard]] bool take_due_beat(MonoMs now);
 
     [[nodiscard]] bool awaits_beat() const { return overdue_at_ != 0; }
     void on_beat() { overdue_at_ = awaits_beat() ? 1 : 0; }
-    // The time to the next beat. Nodes share its phase as far as their wall clocks agree.
+    // Returns the time to the next beat, which nodes share as far as their wall clocks agree.
     [[nodiscard]] MonoMs until_beat(std::uint64_t wall_ms) const {
         return options_.beat_ms - wall_ms % options_.beat_ms;
     }
@@ -57,8 +57,8 @@ private:
     BatcherOptions options_;
     std::vector<Publisher> publishers_;  // by the slots of their connections
     std::uint32_t batch_ = 1;
-    std::uint32_t publishes_ = 0;  // since span_at_
-    MonoMs span_at_ = 0;
+    std::uint32_t publishes_ = 0;  // since rate_window_at_
+    MonoMs rate_window_at_ = 0;
     MonoMs busy_until_ = 0;
     MonoMs overdue_at_ = 0;  // 0: nothing is kept back
 };

@@ -10,16 +10,16 @@
 namespace causeway::node {
 namespace {
 
-// A partner must have spoken within two beats.
-constexpr MonoMs kPartnerHeardMs = 1'100;
+// A set can become a partner only if it has sent something within two heartbeats.
+constexpr MonoMs kPartnerSilenceMsMax = 1'100;
 
-CommandKind kind_of_kept(std::string_view command) {
+CommandKind kind_of_headerless(std::string_view command) {
     return static_cast<CommandKind>(command.front());
 }
 
 // Packet ids of QoS 2 are noted in the client's home, so no partner can take that.
 bool may_be_covered(std::string_view command, const CommandTag& tag) {
-    const CommandKind kind = kind_of_kept(command);
+    const CommandKind kind = kind_of_headerless(command);
     ByteReader in(command.substr(1));
     if (Publish publish; tag.standby && kind == CommandKind::kPublish && decode(in, publish)) {
         return publish.qos == 1 || CAUSEWAY_BUG(kPartnerTakesQos2);
@@ -27,14 +27,15 @@ bool may_be_covered(std::string_view command, const CommandTag& tag) {
     return tag.standby && (kind == CommandKind::kRun || kind == CommandKind::kQueue);
 }
 
-// A send is never sent to two sets: one that was only slow could put it behind the app's next ones.
-bool is_sent_send(const LoopStream& stream, const Unanswered::Waiting& one, std::uint64_t seq) {
-    return kind_of_kept(one.command) == CommandKind::kQueue && seq <= stream.commands.sent();
+// A queue send never goes to two sets: a slow one could put it behind the app's next sends.
+bool is_sent_queue_send(const LoopStream& stream, const UnansweredCommands::Waiting& one,
+                        std::uint64_t seq) {
+    return kind_of_headerless(one.command) == CommandKind::kQueue && seq <= stream.commands.sent();
 }
 
-// What a session waits for stays with its set, however long that is away.
+// Returns whether the command stays with its set however long that is silent.
 bool outlasts_outage(std::string_view command, const CommandTag& tag) {
-    switch (kind_of_kept(command)) {
+    switch (kind_of_headerless(command)) {
         case CommandKind::kOpen:
         case CommandKind::kClose:
         case CommandKind::kSubscribe:
@@ -53,24 +54,24 @@ bool outlasts_outage(std::string_view command, const CommandTag& tag) {
     }
 }
 
-// Precondition: may_be_covered().
-std::string under_cover(std::string_view command, CoverNumber number) {
+// Returns the command with this cover number. Precondition: may_be_covered().
+std::string with_cover_number(std::string_view command, CoverNumber number) {
     ByteReader in(command.substr(1));
     const auto changed = [&](auto publishes) {
         CW_CHECK(decode(in, publishes));
         publishes.cover = number;
-        return kept_form(publishes);
+        return encode_headerless(publishes);
     };
-    if (kind_of_kept(command) != CommandKind::kQueue) {
-        return kind_of_kept(command) == CommandKind::kRun ? changed(PublishRun{})
-                                                          : changed(Publish{});
+    if (kind_of_headerless(command) != CommandKind::kQueue) {
+        return kind_of_headerless(command) == CommandKind::kRun ? changed(PublishRun{})
+                                                                : changed(Publish{});
     }
     mq::Command send;
     if (!decode(in, send)) {
-        return std::string(command);  // It is beyond a bound, and any set says so.
+        return std::string(command);  // The send exceeds a limit, so any set refuses it.
     }
     std::get<mq::Send>(send.action).cover = number;
-    return kept_form(send);
+    return encode_headerless(send);
 }
 
 }  // namespace
@@ -80,9 +81,9 @@ GroupId Covers::taker_of(GroupId set) const {
     return found != covers_.end() && found->second.used ? found->second.partner : set;
 }
 
-bool Covers::is_away(GroupId set) const {
+bool Covers::awaits_return(GroupId set) const {
     const auto found = covers_.find(set);
-    return found != covers_.end() && found->second.away;
+    return found != covers_.end() && found->second.awaiting_return;
 }
 
 MonoMs Covers::confirmed_at(GroupId set) const {
@@ -91,39 +92,39 @@ MonoMs Covers::confirmed_at(GroupId set) const {
 }
 
 bool Covers::divert(GroupId set, const std::string& command, const CommandTag& tag, Slot slot) {
-    wanted_ = true;
+    enabled_ = true;
     const auto found = covers_.find(set);
     if (found == covers_.end() || !found->second.used || !may_be_covered(command, tag)) {
         return false;
     }
     LoopStream& partner = uses_.streams.at(found->second.partner);
     uses_.note_work(partner);
-    partner.commands.add(under_cover(command, found->second.number), tag, slot, set);
+    partner.commands.add(with_cover_number(command, found->second.number), tag, slot, set);
     return true;
 }
 
-// One that was never open has no last word.
+// A channel that was never open counts as silent.
 bool Covers::is_silent(const LoopStream& stream, MonoMs now) {
-    return stream.id == 0 || now - stream.contact.heard_at >= kSilentMs;
+    return stream.id == 0 || now - stream.contact.received_at >= kSilentMs;
 }
 
 void Covers::on_tick(MonoMs now) {
     for (auto& [set, stream] : uses_.streams) {
-        if (!is_silent(stream, now) && !is_away(set)) {
+        if (!is_silent(stream, now) && !awaits_return(set)) {
             continue;
         }
         Cover& cover = covers_[set];
         if (cover.used && is_silent(uses_.streams.at(cover.partner), now)) {
-            take_back(set);
+            stop_using_cover(set);
         }
         if (now - cover.asked_at >= kAskEveryMs) {
-            ask(stream, cover, now);
+            request_cover(stream, cover, now);
         }
     }
 }
 
-void Covers::ask(LoopStream& stream, Cover& cover, MonoMs now) {
-    // No time limit runs on a stream that is not open, and apps must have an answer.
+void Covers::request_cover(LoopStream& stream, Cover& cover, MonoMs now) {
+    // A channel that is not open has no timeout, but apps must get an answer to their sends.
     const bool in_vain = now - cover.asked_at < 2 * kAskEveryMs && !cover.used;
     cover.asked_at = now;
     if (LoopStream* partner = partner_for(stream.set, cover, now)) {
@@ -131,22 +132,22 @@ void Covers::ask(LoopStream& stream, Cover& cover, MonoMs now) {
         add(*partner, {CoverOrder::Action::kAsk, stream.set});
     }
     if (in_vain && stream.id == 0) {
-        const auto is_send = [](const Unanswered::Waiting& one, std::uint64_t) {
-            return one.tag.standby && kind_of_kept(one.command) == CommandKind::kQueue;
+        const auto is_send = [](const UnansweredCommands::Waiting& one, std::uint64_t) {
+            return one.tag.standby && kind_of_headerless(one.command) == CommandKind::kQueue;
         };
-        stream.commands.take_out(is_send, false).tell_lost(uses_.events);
+        stream.commands.take_out(is_send, false).report_lost(uses_.events);
     }
 }
 
-// Every loop begins behind the same set, so they mostly choose the same partner.
+// Every loop searches from the same set on, so all mostly choose the same partner.
 LoopStream* Covers::partner_for(GroupId set, const Cover& cover, MonoMs now) {
     auto& all = uses_.streams;
     auto at = all.find(set);
     for (std::size_t left = all.size() - 1; left != 0; --left) {
         at = std::next(at) == all.end() ? all.begin() : std::next(at);
         LoopStream& other = at->second;
-        if (other.open && now - other.contact.heard_at < kPartnerHeardMs && !is_away(other.set) &&
-            (!cover.away || other.set == cover.partner)) {
+        if (other.open && now - other.contact.received_at < kPartnerSilenceMsMax &&
+            !awaits_return(other.set) && (!cover.awaiting_return || other.set == cover.partner)) {
             return cover.asked.contains(other.set) ? nullptr : &other;
         }
     }
@@ -155,48 +156,48 @@ LoopStream* Covers::partner_for(GroupId set, const Cover& cover, MonoMs now) {
 
 void Covers::add(LoopStream& stream, const CoverOrder& order) {
     uses_.note_work(stream);
-    stream.commands.add(kept_form(order), {});
+    stream.commands.add(encode_headerless(order), {});
 }
 
-void Covers::on_answer(LoopStream& stream, const std::string& command, const CommandResult& result,
-                       MonoMs now) {
+void Covers::on_order_result(LoopStream& stream, const std::string& command,
+                             const CommandResult& result, MonoMs now) {
     ByteReader in(std::string_view{command}.substr(1));
     CoverOrder order;
     CW_CHECK(decode(in, order));
     if (order.action == CoverOrder::Action::kReturn) {
         if (Cover& cover = covers_.at(stream.set); cover.number == order.number) {
-            take_back(stream.set);
-            cover.away = false;
+            stop_using_cover(stream.set);
+            cover.awaiting_return = false;
         }
         return;
     }
     Cover& cover = covers_.at(order.set);
     cover.asked.erase(stream.set);
     LoopStream& covered = uses_.streams.at(order.set);
-    if (cover.away ? stream.set != cover.partner : !is_silent(covered, now)) {
+    if (cover.awaiting_return ? stream.set != cover.partner : !is_silent(covered, now)) {
         return;
     }
     const CoverNumber number = ByteReader(result.detail).varint();
     if (number != cover.number) {
-        take_back(order.set);
+        stop_using_cover(order.set);
     }
     if (number != 0) {
         cover.confirmed_at = now;
-        use(covered, stream.set, number);
+        use_cover(covered, stream.set, number);
     }
 }
 
-void Covers::use(LoopStream& stream, GroupId partner, CoverNumber number) {
+void Covers::use_cover(LoopStream& stream, GroupId partner, CoverNumber number) {
     Cover& cover = covers_.at(stream.set);
     if (std::exchange(cover.used, true)) {
         return;
     }
     uses_.attach_anew(stream);
-    const bool was_away = std::exchange(cover.away, true);
+    const bool was_away = std::exchange(cover.awaiting_return, true);
     cover.partner = partner;
-    const Unanswered moved = stream.commands.take_out(
+    const UnansweredCommands moved = stream.commands.take_out(
         [&stream](const auto& one, std::uint64_t seq) {
-            return may_be_covered(one.command, one.tag) && !is_sent_send(stream, one, seq) &&
+            return may_be_covered(one.command, one.tag) && !is_sent_queue_send(stream, one, seq) &&
                    !stream.may_follow_refusal(one.tag);
         },
         false);
@@ -204,22 +205,22 @@ void Covers::use(LoopStream& stream, GroupId partner, CoverNumber number) {
     if (std::exchange(cover.number, number) != number || !was_away) {
         add(stream, {CoverOrder::Action::kReturn, partner, number});
     }
-    moved.for_each([&](std::uint64_t, const Unnumbered& one) {
+    moved.for_each([&](std::uint64_t, const UnnumberedCommand& one) {
         divert(stream.set, one.command, one.tag, one.slot);
     });
-    const Unanswered lost = stream.commands.take_out(
+    const UnansweredCommands lost = stream.commands.take_out(
         [](const auto& one, std::uint64_t) {
             return may_be_covered(one.command, one.tag) || !outlasts_outage(one.command, one.tag);
         },
         false);
     uses_.events.on_home_covered(stream.set);
     uses_.answer_retained(stream);  // The partner's answers would wait behind them.
-    lost.tell_lost(uses_.events);
+    lost.report_lost(uses_.events);
     uses_.events.on_room();
 }
 
-// The partner may still take what it was sent. Then that comes twice, in order or marked.
-void Covers::take_back(GroupId set) {
+// The partner may still apply what it was sent. Such a message comes twice, in order or as late.
+void Covers::stop_using_cover(GroupId set) {
     const auto found = covers_.find(set);
     if (found == covers_.end() || !std::exchange(found->second.used, false)) {
         return;
@@ -227,47 +228,47 @@ void Covers::take_back(GroupId set) {
     LoopStream& partner = uses_.streams.at(found->second.partner);
     LoopStream& stream = uses_.streams.at(set);
     const bool keep_numbers = partner.unlogged.has_unsent();
-    const Unanswered lost = partner.commands.take_out(
+    const UnansweredCommands lost = partner.commands.take_out(
         [&](const auto& one, std::uint64_t) {
             return one.covered == set && partner.may_follow_refusal(one.tag);
         },
         keep_numbers);
-    const Unanswered moved = partner.commands.take_out(
+    const UnansweredCommands moved = partner.commands.take_out(
         [&](const auto& one, std::uint64_t seq) {
-            return one.covered == set && !is_sent_send(partner, one, seq);
+            return one.covered == set && !is_sent_queue_send(partner, one, seq);
         },
         keep_numbers);
     uses_.note_work(stream);
-    moved.for_each([&](std::uint64_t, const Unnumbered& one) {
-        stream.commands.add(under_cover(one.command, 0), one.tag, one.slot);
+    moved.for_each([&](std::uint64_t, const UnnumberedCommand& one) {
+        stream.commands.add(with_cover_number(one.command, 0), one.tag, one.slot);
     });
-    stream.blocked = true;  // Whoever waits for the partner's room looks again.
-    lost.tell_lost(uses_.events);
+    stream.blocked = true;  // Clients that wait for the partner's capacity try again.
+    lost.report_lost(uses_.events);
 }
 
 bool Covers::on_result(LoopStream& stream, ResultCode code) {
-    const Unanswered::Waiting& front = stream.commands.waiting().front();
+    const UnansweredCommands::Waiting& front = stream.commands.waiting().front();
     if (code == ResultCode::kQuotaExceeded) {
         stream.note_refusal(front.tag);
     }
     if (code != ResultCode::kMoved || !front.covered) {
         return false;
     }
-    take_back(front.covered);  // All behind it are refused too.
+    stop_using_cover(front.covered);  // The commands behind this one are refused too.
     if (!stream.commands.waiting().front().covered) {
         return false;
     }
-    const Unanswered::Waiting send = stream.commands.pop();
+    const UnansweredCommands::Waiting send = stream.commands.pop();
     LoopStream& home = uses_.streams.at(send.covered);
     uses_.note_work(home);
-    home.commands.add(under_cover(send.command, 0), send.tag, send.slot);
+    home.commands.add(with_cover_number(send.command, 0), send.tag, send.slot);
     return true;
 }
 
-void Covers::leave(GroupId set) {
+void Covers::stop_covers_involving(GroupId set) {
     for (const auto& [covered, cover] : covers_) {
         if (covered == set || cover.partner == set) {
-            take_back(covered);
+            stop_using_cover(covered);
         }
     }
 }
@@ -276,7 +277,7 @@ void Covers::on_lost(LoopStream& stream) {
     for (auto& [set, cover] : covers_) {
         cover.asked.erase(stream.set);
         cover.used = cover.used && cover.partner != stream.set;
-        if (set == stream.set && cover.away) {
+        if (set == stream.set && cover.awaiting_return) {
             add(stream, {CoverOrder::Action::kReturn, cover.partner, cover.number});
         }
     }

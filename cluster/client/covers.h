@@ -25,45 +25,45 @@ namespace causeway::node {
 
 class Covers {
 public:
-    // Five heartbeats of a leader. Electing a new leader takes less.
+    // A set counts as silent after five heartbeats. Electing a new leader takes less.
     static constexpr MonoMs kSilentMs = 2'500;
     static constexpr MonoMs kAskEveryMs = 250;
 
-    // What Covers needs of Streams.
-    struct Uses {
+    // Covers uses these parts of Streams.
+    struct Dependencies {
         std::map<GroupId, LoopStream>& streams;
         SubmitterEvents& events;
         absl::AnyInvocable<void(LoopStream&)> note_work;
-        // Effect: reads are given up, and commands will be sent again as they then are.
+        // Gives up the channel's reads, and attaches again, which resends its commands.
         absl::AnyInvocable<void(LoopStream&)> attach_anew;
-        // Effect: retained publishes that wait for their topic's set are answered.
+        // Answers the retained publishes that wait for their topic's set.
         absl::AnyInvocable<void(LoopStream&)> answer_retained;
     };
-    explicit Covers(Uses uses) : uses_(std::move(uses)) {}
+    explicit Covers(Dependencies uses) : uses_(std::move(uses)) {}
 
-    void want() { wanted_ = true; }
-    [[nodiscard]] bool wanted() const { return wanted_; }
+    void enable() { enabled_ = true; }
+    [[nodiscard]] bool is_enabled() const { return enabled_; }
     [[nodiscard]] GroupId taker_of(GroupId set) const;
-    // Whether the return that was sent to this set is still unanswered.
-    [[nodiscard]] bool is_away(GroupId set) const;
-    // When a partner last said that it covers the set; 0: none has.
+    // Returns whether the return that was sent to this set is still unanswered.
+    [[nodiscard]] bool awaits_return(GroupId set) const;
+    // Returns when a partner last confirmed that it covers the set, or 0.
     [[nodiscard]] MonoMs confirmed_at(GroupId set) const;
     [[nodiscard]] std::uint64_t sent_twice() const { return sent_twice_; }
 
-    // Takes a standby command, as kept_bytes() gives it. True: it has gone to the set's partner.
+    // Returns true if this headerless command with a standby has gone to the set's partner.
     bool divert(GroupId set, const std::string& command, const CommandTag& tag, Slot slot);
     void on_tick(MonoMs now);
-    // The channel's first command gets this result. True: it is a queue send that goes back to its
-    // own set, and has been removed from this channel.
+    // Notes the result of the channel's first command. Returns true if that is a queue send which
+    // was moved from this channel back to its own set.
     bool on_result(LoopStream& stream, ResultCode code);
     // Takes the result of a CoverOrder that was sent on this channel.
-    void on_answer(LoopStream& stream, const std::string& command, const CommandResult& result,
-                   MonoMs now);
-    // Effect: stops using every cover of `set` or by `set`, until a partner confirms it again.
-    void leave(GroupId set);
-    // Effect: stops using the cover of `set`, and moves its commands back from the partner.
-    void take_back(GroupId set);
-    // The command channel starts anew, and all that it had is lost.
+    void on_order_result(LoopStream& stream, const std::string& command,
+                         const CommandResult& result, MonoMs now);
+    // Stops using every cover of `set` or by `set`, until a partner confirms it again.
+    void stop_covers_involving(GroupId set);
+    // Stops using the cover of `set`, and moves its commands back from the partner.
+    void stop_using_cover(GroupId set);
+    // Call when the command channel starts anew and has lost all its commands.
     void on_lost(LoopStream& stream);
 
 private:
@@ -71,21 +71,21 @@ private:
         GroupId partner;
         CoverNumber number = 0;
         bool used = false;
-        bool away = false;
+        bool awaiting_return = false;
         MonoMs asked_at = 0;
         MonoMs confirmed_at = 0;
         std::set<GroupId> asked{};  // partners that were asked and have not answered
     };
 
     [[nodiscard]] static bool is_silent(const LoopStream& stream, MonoMs now);
-    void ask(LoopStream& stream, Cover& cover, MonoMs now);
+    void request_cover(LoopStream& stream, Cover& cover, MonoMs now);
     [[nodiscard]] LoopStream* partner_for(GroupId set, const Cover& cover, MonoMs now);
-    void use(LoopStream& stream, GroupId partner, CoverNumber number);
+    void use_cover(LoopStream& stream, GroupId partner, CoverNumber number);
     void add(LoopStream& stream, const CoverOrder& order);
 
-    Uses uses_;
+    Dependencies uses_;
     std::map<GroupId, Cover> covers_;  // of the sets that have ever been silent
-    bool wanted_ = false;
+    bool enabled_ = false;
     std::uint64_t sent_twice_ = 0;
 };
 

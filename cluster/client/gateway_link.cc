@@ -35,18 +35,18 @@ void GatewayLink::receive(std::vector<Letter>& letters) {
     std::size_t bytes = 0;
     const auto add_to_turn = [this, &bytes](Letter& letter) {
         bytes += letter.weight.bytes;
-        if (letter.weight.bytes != 0 && backlog_.taken(letter.weight)) {
+        if (letter.weight.bytes != 0 && backlog_.on_taken(letter.weight)) {
             caught_up_();
         }
         if (letter.message) {
             turn_.push_back(std::move(*letter.message));
         }
     };
-    for (; !later_.empty() && bytes <= NewsBacklog::kTurnBytes; later_.pop_front()) {
+    for (; !later_.empty() && bytes <= NotificationBacklog::kTurnBytes; later_.pop_front()) {
         add_to_turn(later_.front());
     }
     for (Letter& letter : letters) {
-        if (bytes <= NewsBacklog::kTurnBytes) {
+        if (bytes <= NotificationBacklog::kTurnBytes) {
             add_to_turn(letter);
         } else {
             later_.push_back(std::move(letter));

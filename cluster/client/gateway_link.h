@@ -7,7 +7,7 @@
 #include <optional>
 #include <vector>
 
-#include "cluster/client/news_backlog.h"
+#include "cluster/client/notification_backlog.h"
 #include "cluster/client/streams.h"
 #include "core/io/mailbox.h"
 #include "core/io/timer.h"
@@ -25,21 +25,21 @@ public:
     // Effect: the loop takes the message in its turn. Any thread; messages of one stay in order.
     void deliver(ToLoop message) { mailbox_.push(Letter{std::move(message), {}}); }
     // The same for news that backlog() has admitted.
-    void deliver_news(ToLoop news, const NewsBacklog::Weight& weight) {
+    void deliver_news(ToLoop news, const NotificationBacklog::Weight& weight) {
         mailbox_.push(Letter{std::move(news), weight});
     }
-    NewsBacklog& backlog() { return backlog_; }
+    NotificationBacklog& backlog() { return backlog_; }
 
 private:
     struct Letter {
         std::optional<ToLoop> message;  // nullopt: only asks for another turn
-        NewsBacklog::Weight weight;     // no bytes: it is no news
+        NotificationBacklog::Weight weight;     // no bytes: it is no news
     };
     MonoMs wake() override;
     void receive(std::vector<Letter>& letters);
 
     io::Loop& loop_;
-    NewsBacklog backlog_;
+    NotificationBacklog backlog_;
     io::Task caught_up_;
     io::Mailbox<Letter> mailbox_;
     std::deque<Letter> later_;  // more than one turn takes

@@ -1,6 +1,6 @@
-// Whether a gateway loop may give a set more messages (INV-brake). The set's word comes a round
-// trip late, so one greedy client could add a whole window of costly messages whenever the brake is
-// open. Once a set has braked, the loop therefore keeps a congestion window, as TCP does. Pure.
+// Decides whether a gateway loop may give a set more messages (INV-brake). The set's signal comes a
+// round trip late, so one client could add a whole window of costly messages whenever the brake is
+// released. Once a set has braked, the loop therefore keeps a congestion window, as TCP does. Pure.
 #pragma once
 
 #include <algorithm>
@@ -15,71 +15,72 @@ namespace causeway::node {
 
 class LoopBrake {
 public:
-    static constexpr std::size_t kLeastWindow = 16;
+    static constexpr std::size_t kWindowMin = 16;
 
     // Messages are taken only while fewer commands than this are unanswered.
     [[nodiscard]] std::size_t window() const { return window_; }
 
-    // Effect: if it holds, releases() is true once when it no longer does.
-    [[nodiscard]] bool holds(std::size_t unanswered) const {
-        const bool held = shut_ || unanswered >= window_;
-        awaited_ = awaited_ || held;
+    // Returns whether messages must wait. If so, take_release() is true once when that ends.
+    [[nodiscard]] bool is_holding(std::size_t unanswered) const {
+        const bool held = engaged_ || unanswered >= window_;
+        release_awaited_ = release_awaited_ || held;
         return held;
     }
-    [[nodiscard]] bool releases(std::size_t unanswered) {
-        return awaited_ && !shut_ && unanswered < window_ && std::exchange(awaited_, false);
+    [[nodiscard]] bool take_release(std::size_t unanswered) {
+        return release_awaited_ && !engaged_ && unanswered < window_ &&
+               std::exchange(release_awaited_, false);
     }
 
     // Call when the leader is lost. The window stays: all that the loop takes until the next leader
     // serves reaches that one in one burst.
-    void lose_leader() {
-        shut_ = false;
+    void on_leader_lost() {
+        engaged_ = false;
         set_slow_readers({});
     }
     // Call when the set is given up for now. A client that is held cannot even ping.
-    void forget_window() { window_ = kNoWindow; }
-    void set(bool shut) {
-        shut_ = shut;
-        awaited_ = awaited_ || shut;
-        if (shut) {
-            window_ = window_ == kNoWindow ? kLeastWindow : std::max(window_ / 4, kLeastWindow);
+    void reset_window() { window_ = kNoWindow; }
+    void set_engaged(bool engaged) {
+        engaged_ = engaged;
+        release_awaited_ = release_awaited_ || engaged;
+        if (engaged) {
+            window_ = window_ == kNoWindow ? kWindowMin : std::max(window_ / 4, kWindowMin);
         }
     }
 
-    // The set's part of Submitter::slow_readers().
+    // Returns the set's part of Submitter::slow_readers().
     [[nodiscard]] const std::string& slow_readers() const { return slow_readers_; }
     void set_slow_readers(std::string_view list) {
-        other_readers_ = other_readers_ || list != slow_readers_;
+        readers_changed_ = readers_changed_ || list != slow_readers_;
         slow_readers_ = list;
     }
-    // It is true once after they have changed.
-    [[nodiscard]] bool has_other_readers() { return std::exchange(other_readers_, false); }
+    // Returns true once after each change of the slow readers.
+    [[nodiscard]] bool take_readers_changed() { return std::exchange(readers_changed_, false); }
 
-    // Call whenever the set is heard. Effect: the window doubles in a round trip, but stays within
+    // Call for each notification of the set. The window doubles in a round trip, but stays within
     // four times what was lately in use.
-    void hear(std::size_t unanswered_before, std::size_t answered, MonoMs now) {
+    void on_notification(std::size_t unanswered_before, std::size_t answered, MonoMs now) {
         if (window_ == kNoWindow) {
             return;
         }
-        if (now >= forget_at_) {
-            forget_at_ = now + kForgetMs;
+        if (now >= decay_at_) {
+            decay_at_ = now + kDecayMs;
             in_use_ /= 4;
         }
         in_use_ = std::max(in_use_, unanswered_before);
-        window_ = std::min(window_ + (shut_ ? 0 : answered), std::max(4 * in_use_, kLeastWindow));
+        window_ = std::min(window_ + (engaged_ ? 0 : answered), std::max(4 * in_use_, kWindowMin));
     }
 
 private:
     static constexpr std::size_t kNoWindow = ~std::size_t{0};
-    static constexpr MonoMs kForgetMs = 1'000;
+    static constexpr MonoMs kDecayMs = 1'000;
 
-    bool shut_ = false;
-    mutable bool awaited_ = false;
+    bool engaged_ = false;
+    mutable bool release_awaited_ = false;
     std::size_t window_ = kNoWindow;
     std::size_t in_use_ = 0;
-    MonoMs forget_at_ = 0;
+    MonoMs decay_at_ = 0;
     std::string slow_readers_;
-    bool other_readers_ = false;
+    bool readers_changed_ = false;
 };
 
 }  // namespace causeway::node

@@ -1,4 +1,4 @@
-// What a node and its gateway loops tell each other. Plain data.
+// The messages between a node and its gateway loops. Plain data.
 #pragma once
 
 #include <memory>
@@ -11,7 +11,7 @@
 
 namespace causeway::node {
 
-// What the node tells each of its gateway loops.
+// Tells a gateway loop which node leads a set.
 struct LeaderIs {
     GroupId set;
     NodeId node;  // 0: no leader is known
@@ -21,28 +21,28 @@ struct LeaderIs {
 struct PeerReset {
     NodeId node;
 };
-// How many nodes of the cluster accept clients.
+// Says how many nodes of the cluster accept clients.
 struct GatewayCount {
     std::size_t nodes = 1;
 };
-// Which set owns each slot, according to the control group.
+// Says which set owns each slot, according to the control group.
 struct LayoutIs {
     std::shared_ptr<const SlotMap> slots;
 };
 // This campus does not serve, and clients are sent to `reference`, which may be empty. nullopt: the
 // campus serves again.
-struct Elsewhere {
+struct ClientRedirect {
     std::optional<std::string> reference;
 };
-// Outputs of a set this node leads itself, shared with the ring of its replica.
-struct LocalNews {
+// Carries outputs of a set that this node leads. They are shared with the ring of its replica.
+struct LocalNotifications {
     GroupId set;
     wire::Attachment attachment = 0;
     Index upto;
     std::shared_ptr<const StreamOutputs> outputs;  // null: none
 };
 using ToLoop =
-    std::variant<LeaderIs, PeerReset, GatewayCount, LayoutIs, Elsewhere, LocalNews,
+    std::variant<LeaderIs, PeerReset, GatewayCount, LayoutIs, ClientRedirect, LocalNotifications,
                  wire::StreamOpened, wire::Welcome, wire::StreamRefused, wire::StreamNews,
                  wire::RecordsRead, wire::RecordsChanged, wire::SlowEntries>;
 

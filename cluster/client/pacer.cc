@@ -9,8 +9,9 @@
 namespace causeway::node {
 namespace {
 
-constexpr std::uint32_t kQuickPerPlace = 8;  // a window of quick answers widens it by an eighth
-// What was learnt in one storm says nothing about the next, in which all loops may begin at once.
+constexpr std::uint32_t kQuickAnswersPerStep =
+    8;  // a window of quick answers widens it by an eighth
+// The window is reset after a storm, because in the next one all loops may begin at once.
 constexpr MonoMs kWindowLastsMs = 1'000;
 constexpr MonoMs kShortestPeriodMs = 30'000;
 constexpr MonoMs kShortestMaxMs = 200;
@@ -26,7 +27,7 @@ std::uint64_t epoch_of_subscribe(std::string_view command) {
 
 }  // namespace
 
-bool Pacer::paces(std::string_view command) {
+bool Pacer::is_paced(std::string_view command) {
     const auto kind = static_cast<CommandKind>(command.front());
     if (kind != CommandKind::kClose) {
         return kind == CommandKind::kOpen || kind == CommandKind::kSubscribe;
@@ -38,7 +39,7 @@ bool Pacer::paces(std::string_view command) {
            (close.reason == CloseReason::kLost || CAUSEWAY_BUG(kNormalCloseHeld));
 }
 
-Pacer::Line Pacer::line_of(std::string_view command) {
+Pacer::Queue Pacer::queue_of(std::string_view command) {
     const auto kind = static_cast<CommandKind>(command.front());
     if (kind == CommandKind::kClose) {
         return kCloses;
@@ -48,7 +49,7 @@ Pacer::Line Pacer::line_of(std::string_view command) {
 
 std::uint32_t Pacer::first_window() const { return std::min(2 * window_min_, options_.window_max); }
 
-void Pacer::share_among(std::size_t gateways) {
+void Pacer::share_among_gateways(std::size_t gateways) {
     const std::size_t share = options_.window_min * kFewGateways / std::max(gateways, kFewGateways);
     window_min_ = std::max(static_cast<std::uint32_t>(share), 1U);
     window_ = empty() ? first_window() : std::max(window_, window_min_);
@@ -67,32 +68,32 @@ bool Pacer::must_wait(MonoMs now) {
     if (empty() && now - needed_at_ >= kWindowLastsMs) {
         window_ = first_window();
     }
-    return !empty() || !has_room();
+    return !empty() || !has_capacity();
 }
 
 void Pacer::hold(Held held) {
-    const Line line = line_of(held.command);
+    const Queue queue = queue_of(held.command);
     bytes_ += held.command.size();
-    const auto place = lines_[line].insert(lines_[line].end(), std::move(held));
-    if (line != kCloses) {  // which are the last of their connections
+    const auto place = queues_[queue].insert(queues_[queue].end(), std::move(held));
+    if (queue != kCloses) {  // A CLOSE is the last command of its connection.
         of_connection_[connection_of(place->tag)] = place;
     }
-    if (line == kSubscribes) {
+    if (queue == kSubscribes) {
         of_epoch_[epoch_of_subscribe(place->command)] = place;
     }
 }
 
 std::optional<Pacer::Held> Pacer::next() {
-    if (empty() || (!has_room() && bytes_ <= options_.bytes_max)) {
+    if (empty() || (!has_capacity() && bytes_ <= options_.bytes_max)) {
         return std::nullopt;
     }
     do {
-        turn_ = (turn_ + 1) % kLines;
-    } while (lines_[turn_].empty());
-    return take(lines_[turn_].begin());
+        turn_ = (turn_ + 1) % kQueueCount;
+    } while (queues_[turn_].empty());
+    return take(queues_[turn_].begin());
 }
 
-std::optional<Pacer::Held> Pacer::take_of(const CommandTag& connection) {
+std::optional<Pacer::Held> Pacer::take_of_connection(const CommandTag& connection) {
     const auto found = of_connection_.find(connection_of(connection));
     return found == of_connection_.end() ? std::nullopt : std::optional(take(found->second));
 }
@@ -102,21 +103,21 @@ std::optional<Pacer::Held> Pacer::take_of_epoch(std::uint64_t epoch) {
     return found == of_epoch_.end() ? std::nullopt : std::optional(take(found->second));
 }
 
-Pacer::Held Pacer::take(Place place) {
+Pacer::Held Pacer::take(Position place) {
     Held held = std::move(*place);
-    const Line line = line_of(held.command);
-    lines_[line].erase(place);
+    const Queue queue = queue_of(held.command);
+    queues_[queue].erase(place);
     bytes_ -= held.command.size();
-    if (line != kCloses) {
+    if (queue != kCloses) {
         of_connection_.erase(connection_of(held.tag));
     }
-    if (line == kSubscribes) {
+    if (queue == kSubscribes) {
         of_epoch_.erase(epoch_of_subscribe(held.command));
     }
     return held;
 }
 
-Pacer Pacer::sibling() const {
+Pacer Pacer::clone_empty() const {
     Pacer other(options_);
     other.window_min_ = window_min_;
     other.window_ = window_;
@@ -126,9 +127,9 @@ Pacer Pacer::sibling() const {
 
 std::vector<Pacer::Held> Pacer::clear() {
     std::vector<Held> all;
-    for (std::list<Held>& line : lines_) {
-        while (!line.empty()) {
-            all.push_back(take(line.begin()));
+    for (std::list<Held>& queue : queues_) {
+        while (!queue.empty()) {
+            all.push_back(take(queue.begin()));
         }
     }
     sent_at_.clear();
@@ -138,7 +139,7 @@ std::vector<Pacer::Held> Pacer::clear() {
 
 // A command may wait for the append before its own, so twice the shortest delay is no queue.
 // Without that allowance a slow disk or a distant replica would keep the window shut.
-MonoMs Pacer::slow_from(MonoMs delay_ms, MonoMs now) {
+MonoMs Pacer::slow_threshold(MonoMs delay_ms, MonoMs now) {
     if (now - period_at_ >= kShortestPeriodMs) {
         period_at_ = now;
         shortest_ms_ = {delay_ms, shortest_ms_[0]};
@@ -152,23 +153,23 @@ void Pacer::answered(MonoMs now) {
     sent_at_.pop_front();
     disks_.window = now < disks_.until ? disks_.window : 0;
     needed_at_ = empty() ? needed_at_ : now;
-    const bool slow = delay_ms > slow_from(delay_ms, now);
+    const bool slow = delay_ms > slow_threshold(delay_ms, now);
     if (sent_before_ != 0) {
         sent_before_ = std::min(sent_before_ - 1, sent_at_.size());
     } else if (slow && window_ > window_min_) {
         window_ = std::max(window_ / 2, window_min_);
         sent_before_ = sent_at_.size();
         ++slowdowns_;
-    } else if (!slow && !empty() && ++quick_ >= kQuickPerPlace) {
-        quick_ = 0;
+    } else if (!slow && !empty() && ++quick_answers_ >= kQuickAnswersPerStep) {
+        quick_answers_ = 0;
         window_ = std::min(window_ + 1, options_.window_max);
     }
 }
 
 void Pacer::add_to(Pacing& sum) const {
-    sum.opens += lines_[kOpens].size();
-    sum.subscribes += lines_[kSubscribes].size();
-    sum.closes += lines_[kCloses].size();
+    sum.opens += queues_[kOpens].size();
+    sum.subscribes += queues_[kSubscribes].size();
+    sum.closes += queues_[kCloses].size();
     sum.window += window_;
     sum.slowdowns += slowdowns_;
 }

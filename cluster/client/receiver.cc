@@ -14,12 +14,12 @@ namespace {
 void await_range(LoopStream& stream, std::uint64_t seq, LoopStream::Later later,
                  std::string_view packet_ids, AnswerOrder& order) {
     for (; !packet_ids.empty(); packet_ids.remove_prefix(2), ++seq) {
-        later.ticket = order.await(later.tag, packet_ids.substr(0, 2));
+        later.ticket = order.reserve_answer(later.tag, packet_ids.substr(0, 2));
         stream.later[seq] = later;
     }
 }
 
-// What follows the packet ids in the answer to a range of publishes.
+// Returns the reason text that follows the packet ids in the answer to a range of publishes.
 std::string_view reason_of(ResultCode code, const CommandResult& result) {
     return code == ResultCode::kRejected ? std::string_view{result.detail} : std::string_view{};
 }
@@ -41,7 +41,7 @@ void Receiver::take(const wire::StreamOpened& opened) {
     stream->received = opened.index;
     loop_.division_.follow_opened(*stream, opened);
     stream->open = true;
-    stream->contact.heard_at = loop_.now_;
+    stream->contact.received_at = loop_.now_;
     loop_.flush(*stream);
     loop_.ask_all(*stream);
 }
@@ -52,10 +52,10 @@ void Receiver::take(const wire::Welcome& welcome) {
         return;
     }
     stream->open = true;
-    stream->contact.heard_at = loop_.now_;
-    stream->split.newborn = false;
+    stream->contact.received_at = loop_.now_;
+    stream->split.made_by_split = false;
     stream->contact.welcomed_at = welcome.applied;
-    // Those it has applied are not sent again; their results follow.
+    // The commands that the set has applied are not sent again. Their results follow.
     stream->commands.send_again(welcome.applied);
     loop_.flush(*stream);
     loop_.ask_all(*stream);
@@ -67,22 +67,23 @@ void Receiver::take(const wire::StreamRefused& refused) {
         return;
     }
     if (refused.reason == wire::StreamRefused::Reason::kNotLeader) {
-        loop_.detach(*stream);  // and again when somebody is known to lead, or a little later
-        // A child serves within moments.
-        stream->contact.tried_at =
-            stream->split.newborn ? loop_.now_ - loop_.options_.retry_ms : stream->contact.tried_at;
+        loop_.detach(*stream);  // The loop tries again when a leader is known, or a little later.
+        // The child of a split serves within moments, so the loop tries again at once.
+        stream->contact.tried_at = stream->split.made_by_split
+                                       ? loop_.now_ - loop_.options_.retry_ms
+                                       : stream->contact.tried_at;
         return;
     }
     loop_.lose(*stream);
 }
 
-void Receiver::take(const LocalNews& news) {
-    take_news(news.set, news.attachment, news.upto, news.outputs.get());
+void Receiver::take(const LocalNotifications& news) {
+    take_notifications(news.set, news.attachment, news.upto, news.outputs.get());
 }
 
 void Receiver::take(const wire::StreamNews& news) {
     loop_.unlogged_dropped_ += news.unlogged_dropped;
-    take_news(news.set, news.attachment, news.upto, &news.outputs);
+    take_notifications(news.set, news.attachment, news.upto, &news.outputs);
 }
 
 void Receiver::take(const wire::SlowEntries& slow) {
@@ -92,14 +93,14 @@ void Receiver::take(const wire::SlowEntries& slow) {
     }
 }
 
-void Receiver::take_news(GroupId set, wire::Attachment attachment, Index upto,
-                         const StreamOutputs* outputs) {
+void Receiver::take_notifications(GroupId set, wire::Attachment attachment, Index upto,
+                                  const StreamOutputs* outputs) {
     LoopStream* stream = find(set, attachment);
-    // News up to no entry confirms an attach.
+    // A notification without an index confirms an attach.
     if (stream == nullptr || (!stream->open && upto)) {
         return;
     }
-    stream->contact.heard_at = loop_.now_;
+    stream->contact.received_at = loop_.now_;
     if (!stream->open) {
         stream->contact.welcome_due = true;
         return;
@@ -107,27 +108,27 @@ void Receiver::take_news(GroupId set, wire::Attachment attachment, Index upto,
     stream->received = std::max(stream->received, upto);
     const std::size_t unanswered = stream->commands.waiting().size();
     if (outputs == nullptr) {
-        stream->brake.hear(unanswered, 0, loop_.now_);
+        stream->brake.on_notification(unanswered, 0, loop_.now_);
         return;
     }
     stream->level = std::max(stream->level, outputs->level);
     if (outputs->brake != Brake::kUnchanged) {
-        stream->brake.set(outputs->brake == Brake::kShut);
+        stream->brake.set_engaged(outputs->brake == Brake::kShut);
         stream->brake.set_slow_readers(outputs->slow_readers);
     }
     stream->unlogged.credit(outputs->unlogged_bytes_done, loop_.now_);
     // The next attach asks only for what follows these outputs, so all of them are taken first.
     bool in_step = true;
     for (const CommandResult& result : outputs->results) {
-        // After a leap all is sent again.
+        // After the command numbers have leapt, all commands are sent again.
         if (stream->open && (result.code != ResultCode::kResync || !outputs->leaps())) {
             in_step = answer(*stream, result) && in_step;
         }
     }
     const std::size_t left = std::min(unanswered, stream->commands.waiting().size());
-    stream->brake.hear(unanswered, unanswered - left, loop_.now_);
+    stream->brake.on_notification(unanswered, unanswered - left, loop_.now_);
     if (outputs->leaps() && stream->id != 0 && !(in_step && stream->open)) {
-        loop_.lose(*stream);  // nobody knows what was performed before the leap
+        loop_.lose(*stream);  // It is unknown what was applied before the leap.
     }
     if (stream->id == 0) {
         return;
@@ -171,30 +172,30 @@ bool Receiver::answer(LoopStream& stream, const CommandResult& result) {
         stream.commands.pop_range(range_of(result), packet_ids_);
         packet_ids_.append(reason_of(code, result));
         if (code == ResultCode::kLater) {
-            await_range(stream, result.seq, {tag, loop_.now_}, packet_ids_, publishes_);
+            await_range(stream, result.seq, {tag, loop_.now_}, packet_ids_, answer_order_);
         } else {
-            publishes_.answer(tag, code, packet_ids_);
+            answer_order_.answer(tag, code, packet_ids_);
         }
         return true;
     }
-    const Unanswered::Waiting waiting = stream.commands.pop();
-    if (Pacer::paces(waiting.command)) {
+    const UnansweredCommands::Waiting waiting = stream.commands.pop();
+    if (Pacer::is_paced(waiting.command)) {
         stream.pacer.answered(loop_.now_);
         loop_.go_on(stream);
     }
     const auto kind = static_cast<CommandKind>(waiting.command.front());
     const bool is_publish = kind == CommandKind::kPublish && tag.generation != 0;
     if (kind == CommandKind::kCover) {
-        loop_.covers_.on_answer(stream, waiting.command, result, loop_.now_);
+        loop_.covers_.on_order_result(stream, waiting.command, result, loop_.now_);
     } else if (result.code == ResultCode::kLater) {
         stream.later[result.seq] = {tag, loop_.now_, waiting.slot,
-                                    is_publish ? publishes_.await(tag, {}) : 0};
-        // Of those only an OPEN can be withdrawn, and has kRefused in its place then.
+                                    is_publish ? answer_order_.reserve_answer(tag, {}) : 0};
+        // Only an OPEN is answered at once here. One that was withdrawn has become kRefused.
         if (kind == CommandKind::kOpen || kind == CommandKind::kRefused) {
             loop_.events_.on_result(waiting.tag, result.code, result.detail);
         }
     } else if (is_publish) {
-        publishes_.answer(tag, code, result.detail);
+        answer_order_.answer(tag, code, result.detail);
     } else if (tag.generation != 0) {
         loop_.events_.on_result(tag, code, result.detail);
     }
@@ -210,7 +211,7 @@ void Receiver::settle(LoopStream& stream, const Settled& settled) {
     }
     const auto found = stream.later.extract(settled.seq);
     if (found && found.mapped().ticket != 0) {
-        publishes_.settle(found.mapped().tag, found.mapped().ticket, false);
+        answer_order_.complete_answer(found.mapped().tag, found.mapped().ticket, false);
     } else if (found && found.mapped().tag.generation != 0) {
         loop_.events_.on_result(found.mapped().tag, ResultCode::kOk, settled.detail);
     }
@@ -221,24 +222,24 @@ void Receiver::answer_retained(LoopStream& stream) {
         const auto [seq, later] = *at;
         if (later.ticket != 0) {
             stream.later.erase(at);
-            publishes_.settle(later.tag, later.ticket, false);
+            answer_order_.complete_answer(later.tag, later.ticket, false);
         }
         at = stream.later.upper_bound(seq);
     }
 }
 
-void Receiver::give_up(const LoopStream::Later& later) {
+void Receiver::report_unsettled(const LoopStream::Later& later) {
     if (later.ticket != 0) {
-        publishes_.settle(later.tag, later.ticket, true);
+        answer_order_.complete_answer(later.tag, later.ticket, true);
     } else {
-        tell_lost(loop_.events_, later.tag, true);
+        report_lost(loop_.events_, later.tag, true);
     }
 }
 
 void Receiver::take(wire::RecordsRead& answer) {
     const LoopStream* stream = find(answer.set, answer.attachment);
     const std::uint64_t question = answer.question;
-    if (stream != nullptr && stream->open && !stream->split_ahead() &&
+    if (stream != nullptr && stream->open && !stream->awaits_split_notification() &&
         loop_.reads_.take(std::move(answer))) {
         loop_.ask(*stream, question);
     }

@@ -30,15 +30,15 @@ struct LoopStream {
     Term term;
     wire::Attachment attachment = 0;
     Index received;
-    Unanswered commands;
+    UnansweredCommands commands;
     std::size_t may_wait = 0;  // how many of the unsent commands Batcher::may_wait() has passed
-    Uncredited unlogged;
+    UncreditedPublishes unlogged;
     std::map<std::uint64_t, Later> later;  // answered kLater, by number
     Pacer pacer;
     UnsentAcks acks;
     struct {
         MonoMs tried_at = 0;
-        MonoMs heard_at = 0;            // when a leader was last heard
+        MonoMs received_at = 0;         // when a leader last sent something
         MonoMs closed_at = 0;           // when the channel closed; meaningful while !open
         std::uint64_t welcomed_at = 0;  // Welcome::applied
         bool welcome_due = false;  // the leader has confirmed the attach, so it is not tried again
@@ -46,12 +46,12 @@ struct LoopStream {
     std::uint32_t level = 0;  // StreamOutputs::level
     struct {
         GroupId last_child;
-        bool newborn = false;  // the channel was made by a split, and has not been open since
+        bool made_by_split = false;  // the channel was made by a split, and has not been open since
         bool owes_crossed = false;
     } split{};
     bool open = false;             // attached: commands may be sent
-    bool listed = false;           // among the channels with work
-    mutable bool blocked = false;  // a caller was told that the channel is full
+    bool in_work_list = false;     // among the channels with work
+    mutable bool blocked = false;  // The channel was full when a caller asked.
     LoopBrake brake;
     // The connections, by slot, that had a publish refused while the commands below `upto`
     // were in flight. Only this set knows to refuse their later ones too (INV-refusal-order).
@@ -60,17 +60,17 @@ struct LoopStream {
         std::uint64_t upto = 0;
     } refused;
 
-    // Effect: resets the channel as if it had never been opened. Its commands stay.
-    void begin_anew(MonoMs now, std::size_t window_bytes) {
+    // Resets the channel as if it had never been opened. Its commands stay.
+    void reset_to_unopened(MonoMs now, std::size_t window_bytes) {
         id = 0;
         attachment = 0;
         received = {};
         level = 0;
         acks = {};
-        contact.heard_at = now;
-        unlogged = Uncredited(window_bytes);
+        contact.received_at = now;
+        unlogged = UncreditedPublishes(window_bytes);
         contact.welcomed_at = 0;
-        split.newborn = split.owes_crossed = false;
+        split.made_by_split = split.owes_crossed = false;
     }
     void note_refusal(const CommandTag& tag) {
         if (commands.first() >= std::exchange(refused.upto, commands.next())) {
@@ -78,15 +78,17 @@ struct LoopStream {
         }
         refused.slots.insert(tag.slot);
     }
-    // Whether a publish may come after a refused one of its connection, which it must not overtake.
+    // Returns whether a publish may follow a refused one of its connection, and must not pass it.
     [[nodiscard]] bool may_follow_refusal(const CommandTag& tag) const {
         return may_follow_refusal(tag, commands.first());
     }
     [[nodiscard]] bool may_follow_refusal(const CommandTag& tag, std::uint64_t first) const {
         return first < refused.upto && refused.slots.contains(tag.slot);
     }
-    // Whether the set's numbers have leapt, and the notification of that is still to come.
-    [[nodiscard]] bool split_ahead() const { return contact.welcomed_at >= commands.next(); }
+    // Returns whether the set's command numbers have leapt, and the split is not reported yet.
+    [[nodiscard]] bool awaits_split_notification() const {
+        return contact.welcomed_at >= commands.next();
+    }
 };
 
 }  // namespace causeway::node

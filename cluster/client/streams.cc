@@ -26,7 +26,7 @@ bool ends_ownership(std::string_view command) {
 
 bool window_open(const LoopStream& stream, const StreamsOptions& options) {
     return stream.commands.waiting().size() < options.window_commands &&
-           stream.commands.bytes() < options.window_bytes && stream.unlogged.has_room();
+           stream.commands.bytes() < options.window_bytes && stream.unlogged.has_capacity();
 }
 
 }  // namespace
@@ -53,8 +53,8 @@ Streams::Stream& Streams::stream_of(GroupId set) {
 
 bool Streams::submit_for(GroupId set, Slot slot, std::string_view command, const CommandTag& tag) {
     Stream& stream = stream_of(set);
-    std::string kept = kept_bytes(command);
-    if (!(division_.crosses() && division_.joins_crossing(stream, slot, kept, tag)) &&
+    std::string kept = strip_header(command);
+    if (!(division_.has_held_commands() && division_.hold_if_overtaking(stream, slot, kept, tag)) &&
         !(tag.standby && covers_.divert(set, kept, tag, slot))) {
         enqueue(stream, {tag, std::move(kept), slot});
     }
@@ -62,9 +62,9 @@ bool Streams::submit_for(GroupId set, Slot slot, std::string_view command, const
 }
 
 void Streams::enqueue(Stream& stream, Pacer::Held&& one) {
-    const bool paced = Pacer::paces(one.command);
+    const bool paced = Pacer::is_paced(one.command);
     if (!stream.pacer.empty() && (paced || !CAUSEWAY_BUG(kPassesHeldSubscribe))) {
-        if (auto before = stream.pacer.take_of(one.tag)) {
+        if (auto before = stream.pacer.take_of_connection(one.tag)) {
             add_paced(stream, std::move(*before));
         }
     }
@@ -95,7 +95,7 @@ void Streams::stir() {
 
 void Streams::note_work(Stream& stream) {
     stir();
-    if (!std::exchange(stream.listed, true)) {
+    if (!std::exchange(stream.in_work_list, true)) {
         with_work_.push_back(&stream);
     }
 }
@@ -142,15 +142,15 @@ void Streams::end_pacing() {
 
 bool Streams::withdraw(std::string_view key, const CommandTag& tag) {
     Stream& stream = stream_of(key);
-    const auto is_it = [&tag](const Unnumbered& one) { return one.tag == tag; };
-    if (stream.pacer.take_of(tag) || !division_.crossing().take_if(is_it).empty()) {
+    const auto is_it = [&tag](const UnnumberedCommand& one) { return one.tag == tag; };
+    if (stream.pacer.take_of_connection(tag) || !division_.order_guard().take_if(is_it).empty()) {
         return true;  // a connection has nothing else while its OPEN waits
     }
-    const Unanswered::Waiting* found = stream.commands.find(tag);
+    const UnansweredCommands::Waiting* found = stream.commands.find(tag);
     if (found == nullptr) {
         return false;  // its result was here
     }
-    if (Pacer::paces(found->command)) {
+    if (Pacer::is_paced(found->command)) {
         stream.pacer.withdrawn();
     }
     // QoS 0 that waits has its place by the numbers behind it.
@@ -175,7 +175,7 @@ void Streams::send_acks(Stream& stream) {
 
 bool Streams::submit_unlogged(std::string_view key, const Publish& publish) {
     Stream& stream = stream_of(key);
-    if ((!stream.open && !stream.split.newborn) || covers_.is_away(stream.set)) {
+    if ((!stream.open && !stream.split.made_by_split) || covers_.awaits_return(stream.set)) {
         ++unlogged_dropped_;  // there is no leader (INV-qos0-unlogged)
         return true;
     }
@@ -196,15 +196,15 @@ bool Streams::has_room(GroupId set) const {
 
 bool Streams::is_braked(GroupId set) const {
     const auto found = streams_.find(set);
-    return found != streams_.end() && found->second.brake.holds(found->second.commands.waiting().size());
+    return found != streams_.end() && found->second.brake.is_holding(found->second.commands.waiting().size());
 }
 
 std::size_t Streams::run_messages_max(GroupId set) const {
     const auto found = streams_.find(set);
-    if (found == streams_.end() || found->second.level < kLevelOfRuns) {
+    if (found == streams_.end() || found->second.level < kLevelServedMin) {
         return 0;
     }
-    const Stream& taker = covers_.wanted() ? streams_.at(taker_of(set)) : found->second;
+    const Stream& taker = covers_.is_enabled() ? streams_.at(taker_of(set)) : found->second;
     const std::size_t window = std::min(taker.brake.window(), options_.window_commands);
     const std::size_t used = std::min(taker.commands.waiting().size(), window);
     return std::clamp<std::size_t>(window - used, 1, kRunMessagesMax);
@@ -221,12 +221,12 @@ void Streams::tell_room() {
     bool opened = false;
     bool other_readers = false;
     for (auto& [set, stream] : streams_) {
-        other_readers = stream.brake.has_other_readers() || other_readers;
+        other_readers = stream.brake.take_readers_changed() || other_readers;
         if (stream.blocked && window_open(stream, options_)) {
             stream.blocked = false;
             opened = true;
         }
-        opened = stream.brake.releases(stream.commands.waiting().size()) || opened;
+        opened = stream.brake.take_release(stream.commands.waiting().size()) || opened;
     }
     if (other_readers) {
         slow_readers_.clear();
@@ -242,7 +242,7 @@ void Streams::tell_room() {
 
 bool Streams::available(GroupId set) const {
     const auto found = streams_.find(set);
-    if (found == streams_.end() || covers_.is_away(set)) {
+    if (found == streams_.end() || covers_.awaits_return(set)) {
         return false;
     }
     const Stream& stream = found->second;
@@ -251,16 +251,16 @@ bool Streams::available(GroupId set) const {
 }
 
 void Streams::flush() {
-    const bool is_beat = batcher_.take_beat(now_);
+    const bool is_beat = batcher_.take_due_beat(now_);
     std::erase_if(with_work_, [&](Stream* stream) {
         if (stream->acks.is_urgent()) {
             send_acks(*stream);
         }
-        if (!is_beat && batcher_.holds(*stream, now_)) {
+        if (!is_beat && batcher_.delay_until_beat(*stream, now_)) {
             return false;
         }
         flush(*stream);
-        stream->listed = false;
+        stream->in_work_list = false;
         return true;
     });
 }
@@ -271,7 +271,7 @@ void Streams::flush(Stream& stream) {
     if (!stream.open) {
         return;
     }
-    Unanswered& own = stream.commands;
+    UnansweredCommands& own = stream.commands;
     while (own.unsent() != 0 || stream.unlogged.has_unsent()) {
         wire::Commands commands;
         commands.set = stream.set;
@@ -300,8 +300,8 @@ void Streams::take(std::vector<ToLoop>& messages, MonoMs now) {
         };
         std::visit(hand_on, message);
     }
-    if (division_.crosses()) {
-        division_.go_on_crossing();
+    if (division_.has_held_commands()) {
+        division_.release_held_commands();
     }
     tell_room();
 }
@@ -335,9 +335,9 @@ void Streams::detach(Stream& stream) {
     stir();
     stream.open = false;
     stream.contact.closed_at = now_;
-    stream.brake.lose_leader();
+    stream.brake.on_leader_lost();
     // QoS 0 that was under way is gone; everything else is sent again.
-    stream.unlogged = Uncredited(options_.window_bytes);
+    stream.unlogged = UncreditedPublishes(options_.window_bytes);
     stream.commands.send_again();
 }
 
@@ -366,13 +366,13 @@ void Streams::take(const PeerReset& reset) {
 
 void Streams::take(const GatewayCount& count) {
     for (auto& [set, stream] : streams_) {
-        stream.pacer.share_among(count.nodes);
+        stream.pacer.share_among_gateways(count.nodes);
     }
 }
 
 // The sets hear nothing of it, so the sessions are still attached when the other campus gets them,
 // and no will fires.
-void Streams::take(const Elsewhere& told) {
+void Streams::take(const ClientRedirect& told) {
     const bool served = !std::exchange(elsewhere_, told.reference);
     if (elsewhere_) {
         division_.forget_spread();
@@ -390,23 +390,23 @@ void Streams::take(const Elsewhere& told) {
 void Streams::lose(Stream& stream) {
     ++streams_lost_;
     detach(stream);
-    stream.begin_anew(now_, options_.window_bytes);
-    for (Unnumbered& one :
-         division_.crossing().take_if([&](const auto& it) { return it.set == stream.set; })) {
+    stream.reset_to_unopened(now_, options_.window_bytes);
+    for (UnnumberedCommand& one :
+         division_.order_guard().take_if([&](const auto& it) { return it.set == stream.set; })) {
         stream.commands.add(std::move(one));
     }
-    const Unanswered lost = std::exchange(stream.commands, {});
+    const UnansweredCommands lost = std::exchange(stream.commands, {});
     const auto later = std::exchange(stream.later, {});
     const std::vector<Pacer::Held> held = stream.pacer.clear();
     covers_.on_lost(stream);
     // The sessions at home there first: what others owed to this set is theirs to end.
     events_.on_home_lost(stream.set);
-    lost.tell_lost(events_);
+    lost.report_lost(events_);
     for (const Pacer::Held& one : held) {
-        tell_lost(events_, one.tag, false);
+        report_lost(events_, one.tag, false);
     }
     for (const auto& [number, unsettled] : later) {
-        receiver_.give_up(unsettled);
+        receiver_.report_unsettled(unsettled);
     }
     reach(stream);
 }
@@ -419,21 +419,21 @@ void Streams::give_up_silent(MonoMs now) {
     if (now < give_up_at_) {
         return;
     }
-    MonoMs heard_at = now;
+    MonoMs received_at = now;
     for (auto& [set, stream] : streams_) {
-        const MonoMs last_word = std::max(stream.contact.heard_at, covers_.confirmed_at(set));
+        const MonoMs last_word = std::max(stream.contact.received_at, covers_.confirmed_at(set));
         if (stream.id != 0 && (stalled || now - last_word >= options_.give_up_ms)) {
             lose(stream);
         }
-        heard_at = stream.id != 0 ? std::min(heard_at, last_word) : heard_at;
+        received_at = stream.id != 0 ? std::min(received_at, last_word) : received_at;
     }
-    give_up_at_ = heard_at + options_.give_up_ms;
+    give_up_at_ = received_at + options_.give_up_ms;
 }
 
 MonoMs Streams::on_tick(MonoMs now) {
     asleep_ = false;
     give_up_silent(now);
-    if (covers_.wanted()) {
+    if (covers_.is_enabled()) {
         covers_.on_tick(now);
     }
     const bool acks_due = acks_since_ != 0 && now - acks_since_ >= kAckDelayMs;
@@ -441,9 +441,9 @@ MonoMs Streams::on_tick(MonoMs now) {
         if (acks_due) {
             send_acks(stream);
         }
-        division_.follow_told_layout(stream);
-        if (!stream.open && (stream.id == 0 || covers_.is_away(set))) {
-            stream.brake.forget_window();
+        division_.follow_control_layout(stream);
+        if (!stream.open && (stream.id == 0 || covers_.awaits_return(set))) {
+            stream.brake.reset_window();
         }
         if (!stream.open && !stream.contact.welcome_due && stream.leader &&
             now - stream.contact.tried_at >= options_.retry_ms) {
@@ -453,7 +453,7 @@ MonoMs Streams::on_tick(MonoMs now) {
         // every command has an end.
         while (!stream.later.empty() && now - stream.later.begin()->second.since > kLaterMaxMs) {
             const auto unsettled = stream.later.extract(stream.later.begin());
-            receiver_.give_up(unsettled.mapped());
+            receiver_.report_unsettled(unsettled.mapped());
         }
         if (!batcher_.is_batch(stream)) {
             flush(stream);
@@ -463,8 +463,8 @@ MonoMs Streams::on_tick(MonoMs now) {
     if (acks_due) {
         acks_since_ = 0;
     }
-    if (division_.crosses()) {
-        division_.go_on_crossing();
+    if (division_.has_held_commands()) {
+        division_.release_held_commands();
     }
     reads_.on_tick(now);
     tell_room();
@@ -473,9 +473,9 @@ MonoMs Streams::on_tick(MonoMs now) {
         return stream.open && !stream.blocked && stream.commands.waiting().empty() &&
                stream.later.empty() && !stream.unlogged.has_unsent();
     };
-    asleep_ = acks_since_ == 0 && !division_.crosses() && reads_.empty() &&
+    asleep_ = acks_since_ == 0 && !division_.has_held_commands() && reads_.empty() &&
               std::ranges::all_of(streams_, rests);
-    const MonoMs rest_ms = covers_.wanted() ? Covers::kAskEveryMs : options_.give_up_ms;
+    const MonoMs rest_ms = covers_.is_enabled() ? Covers::kAskEveryMs : options_.give_up_ms;
     return asleep_ ? std::min(give_up_at_ - now, rest_ms) : kTickMs;
 }
 

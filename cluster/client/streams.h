@@ -7,7 +7,7 @@
 // there with the index of the outputs it has received (or opens a stream); what was not applied is
 // sent again, what was applied comes back as outputs. A set nobody speaks for during 5 s is given
 // up, unless a partner covers it (covers.h): its sessions here are closed, and another stream is
-// opened. When a set splits, so does its stream (division.h).
+// opened. When a set splits, so does its stream (command_rerouter.h).
 //
 // Deterministic: no clock, socket or thread of its own. Used on the gateway loop's thread, or by a
 // simulator.
@@ -25,7 +25,7 @@
 
 #include "cluster/client/batcher.h"
 #include "cluster/client/covers.h"
-#include "cluster/client/division.h"
+#include "cluster/client/command_rerouter.h"
 #include "cluster/client/receiver.h"
 #include "cluster/client/record_reads.h"
 #include "core/base/time.h"
@@ -88,8 +88,8 @@ public:
     [[nodiscard]] GroupId taker_of(GroupId set) const override { return covers_.taker_of(set); }
     [[nodiscard]] std::uint64_t sent_twice() const override { return covers_.sent_twice(); }
     void want_covers() override {
-        if (!covers_.wanted()) {
-            covers_.want();
+        if (!covers_.is_enabled()) {
+            covers_.enable();
             stir();
         }
     }
@@ -131,7 +131,7 @@ protected:
     Batcher batcher_;
 
 private:
-    friend class Division;
+    friend class CommandRerouter;
     friend class Receiver;
     using Stream = LoopStream;
 
@@ -139,7 +139,7 @@ private:
     void take(const PeerReset& reset);
     void take(const GatewayCount& count);
     void take(const LayoutIs& layout) { division_.take(layout); }
-    void take(const Elsewhere& told);
+    void take(const ClientRedirect& told);
     void take(const wire::RecordsChanged& changed) { reads_.take(changed); }
 
     Stream& stream_of(std::string_view key) { return stream_of(home(key)); }
@@ -151,7 +151,7 @@ private:
     // Effect: numbers it, or gives it to the pacer.
     void enqueue(Stream& stream, Pacer::Held&& one);
     void add(Stream& stream, std::string command, const CommandTag& tag, Slot slot = kNoSlot);
-    // Effect: numbers a command for which Pacer::paces() holds.
+    // Effect: numbers a command for which Pacer::is_paced() holds.
     void add_paced(Stream& stream, Pacer::Held held);
     // Effect: numbers what the pacer lets go.
     void go_on(Stream& stream);
@@ -172,7 +172,7 @@ private:
     bool asleep_ = false;
     MonoMs give_up_at_ = 0;  // no set is given up before
     RecordReads reads_;
-    Division division_{*this, options_.slots};
+    CommandRerouter division_{*this, options_.slots};
     Receiver receiver_{*this, events_};
     Covers covers_{{streams_, events_, [this](Stream& stream) { note_work(stream); },
                     [this](Stream& stream) {

@@ -11,7 +11,7 @@
 
 namespace causeway::node {
 
-std::string kept_bytes(std::string_view command) {
+std::string strip_header(std::string_view command) {
     ByteReader in(command);
     CommandHeader header;
     CW_CHECK(decode_header(in, header));
@@ -22,7 +22,8 @@ std::string kept_bytes(std::string_view command) {
     return kept;
 }
 
-void Unanswered::add(std::string&& command, const CommandTag& tag, Slot slot, GroupId covered) {
+void UnansweredCommands::add(std::string&& command, const CommandTag& tag, Slot slot,
+                             GroupId covered) {
     const auto behind = static_cast<std::uint32_t>(waiting_.size());
     if (static_cast<CommandKind>(command.front()) == CommandKind::kRun) {
         ByteReader fields(std::string_view{command}.substr(1));
@@ -45,13 +46,13 @@ void Unanswered::add(std::string&& command, const CommandTag& tag, Slot slot, Gr
     }
 }
 
-void Unanswered::add(Unnumbered one) {
+void UnansweredCommands::add(UnnumberedCommand one) {
     const std::uint64_t seq = next();
     add(std::move(one.command), one.tag, one.slot);
     waiting_.back().behind = static_cast<std::uint32_t>(seq - one.oldest.value_or(first_));
 }
 
-void Unanswered::for_each(Visit visit) const {
+void UnansweredCommands::for_each(Visit visit) const {
     std::uint64_t seq = first_;
     for (const Waiting& one : waiting_) {
         if (one.packet_id == 0) {
@@ -63,7 +64,8 @@ void Unanswered::for_each(Visit visit) const {
     }
 }
 
-void Unanswered::for_each_of_run(std::uint64_t last, const Waiting& run, Visit visit) const {
+void UnansweredCommands::for_each_of_run(std::uint64_t last, const Waiting& run,
+                                         Visit visit) const {
     ByteReader fields(std::string_view{run.command}.substr(1));
     PublishRun head;
     CW_CHECK(decode(fields, head));
@@ -86,20 +88,20 @@ void Unanswered::for_each_of_run(std::uint64_t last, const Waiting& run, Visit v
             continue;
         }
         if (piece.empty()) {
-            piece = kept_form(head);
+            piece = encode_headerless(head);
         }
         append_run_message(message, piece);
     }
     end_piece();
 }
 
-const Unanswered::Waiting* Unanswered::find(const CommandTag& tag) const {
+const UnansweredCommands::Waiting* UnansweredCommands::find(const CommandTag& tag) const {
     const auto found = std::find_if(waiting_.begin(), waiting_.end(),
                                     [&tag](const Waiting& one) { return one.tag == tag; });
     return found == waiting_.end() ? nullptr : &*found;
 }
 
-bool Unanswered::withdraw(const CommandTag& tag, bool keep_numbers) {
+bool UnansweredCommands::withdraw(const CommandTag& tag, bool keep_numbers) {
     const auto found = std::find_if(waiting_.begin(), waiting_.end(),
                                     [&tag](const Waiting& one) { return one.tag == tag; });
     bytes_ -= found->command.size();
@@ -109,17 +111,17 @@ bool Unanswered::withdraw(const CommandTag& tag, bool keep_numbers) {
         --unsent_;
         return true;
     }
-    // Whoever has it may perform it. Whoever is sent it from now on refuses it: numbers are applied
-    // once, so it is one or the other.
-    found->command = kept_form(Refused{ResultCode::kStale});
+    // A leader that has the command may apply it, and any other gets the refusal. A number is
+    // applied only once, so exactly one of the two counts.
+    found->command = encode_headerless(Refused{ResultCode::kStale});
     found->tag = never ? CommandTag{} : found->tag;
     bytes_ += found->command.size();
     return never;
 }
 
-Unanswered Unanswered::take_out(Choose chosen, bool keep_numbers) {
-    Unanswered taken(first_);
-    const std::string refusal = kept_form(Refused{ResultCode::kStale});
+UnansweredCommands UnansweredCommands::take_out(Choose chosen, bool keep_numbers) {
+    UnansweredCommands taken(first_);
+    const std::string refusal = encode_headerless(Refused{ResultCode::kStale});
     std::deque<Waiting> all = std::exchange(waiting_, {});
     std::uint64_t seq = first_;
     for (auto begin = all.begin(); begin != all.end();) {
@@ -145,14 +147,15 @@ Unanswered Unanswered::take_out(Choose chosen, bool keep_numbers) {
     return taken;
 }
 
-void Unanswered::tell_lost(SubmitterEvents& events) const {
+void UnansweredCommands::report_lost(SubmitterEvents& events) const {
     std::uint64_t seq = first_;
     for (const Waiting& one : waiting_) {
-        node::tell_lost(events, one.tag, seq++ <= sent_);
+        node::report_lost(events, one.tag, seq++ <= sent_);
     }
 }
 
-void Unanswered::encode_unsent(StreamId stream, std::size_t bytes_max, std::string& frames) {
+void UnansweredCommands::encode_unsent(StreamId stream, std::size_t bytes_max,
+                                       std::string& frames) {
     std::size_t at = waiting_.size() - unsent_;
     auto next = waiting_.begin() + static_cast<std::ptrdiff_t>(at);
     for (; next != waiting_.end() && frames.size() < bytes_max; ++next, ++at) {
@@ -171,13 +174,13 @@ void Unanswered::encode_unsent(StreamId stream, std::size_t bytes_max, std::stri
     unsent_ = waiting_.size() - at;
 }
 
-void Unanswered::send_again(std::uint64_t applied) {
+void UnansweredCommands::send_again(std::uint64_t applied) {
     const std::uint64_t done = applied >= first_ ? applied - first_ + 1 : 0;
     unsent_ = waiting_.size() - std::min<std::uint64_t>(done, waiting_.size());
     sent_ = std::max(sent_, next() - unsent_ - 1);  // behind a split, `applied` is beyond all
 }
 
-Unanswered::Waiting Unanswered::pop() {
+UnansweredCommands::Waiting UnansweredCommands::pop() {
     Waiting front = std::move(waiting_.front());
     waiting_.pop_front();
     unsent_ = std::min(unsent_, waiting_.size());
@@ -186,7 +189,7 @@ Unanswered::Waiting Unanswered::pop() {
     return front;
 }
 
-void Unanswered::pop_range(std::uint64_t count, std::string& packet_ids) {
+void UnansweredCommands::pop_range(std::uint64_t count, std::string& packet_ids) {
     for (bool is_last = false; count != 0 && !is_last; --count) {
         const Waiting& front = waiting_.front();
         packet_ids.push_back(static_cast<char>(front.packet_id));
@@ -199,8 +202,8 @@ void Unanswered::pop_range(std::uint64_t count, std::string& packet_ids) {
     unsent_ = std::min(unsent_, waiting_.size());
 }
 
-// A leader may have performed the run itself, and then answers in ranges.
-bool Unanswered::pop_withdrawn(const CommandResult& result) {
+// A leader may have applied the run itself, and then answers in ranges.
+bool UnansweredCommands::pop_withdrawn(const CommandResult& result) {
     if (!waiting_.front().was_of_run) {
         return false;
     }
@@ -212,7 +215,7 @@ bool Unanswered::pop_withdrawn(const CommandResult& result) {
 
 // --- acknowledgements --------------------------------------------------------------------------
 
-// Ranges of one session that follow each other are one.
+// Adjacent ranges of one session are merged.
 void UnsentAcks::add(const AckRange& range, bool urgent) {
     std::vector<AckRange>& ranges = acks_.ranges;
     if (!ranges.empty() && ranges.back().epoch == range.epoch &&
@@ -225,7 +228,7 @@ void UnsentAcks::add(const AckRange& range, bool urgent) {
 }
 
 std::string UnsentAcks::take() {
-    std::string command = kept_form(acks_);
+    std::string command = encode_headerless(acks_);
     acks_.ranges.clear();
     urgent_ = false;
     return command;
@@ -233,13 +236,13 @@ std::string UnsentAcks::take() {
 
 // --- QoS 0 -------------------------------------------------------------------------------------
 
-void Uncredited::add(const Publish& publish, std::uint64_t before) {
+void UncreditedPublishes::add(const Publish& publish, std::uint64_t before) {
     CommandHeader place;
     place.seq = before;
     bytes_ += frame_in_place(frames_, [&](std::string& out) { encode(place, publish, out); });
 }
 
-std::string Uncredited::take(std::uint64_t unsent, bool all, MonoMs now) {
+std::string UncreditedPublishes::take(std::uint64_t unsent, bool all, MonoMs now) {
     std::string later;
     if (!all) {
         ByteReader left(frames_);
@@ -258,12 +261,12 @@ std::string Uncredited::take(std::uint64_t unsent, bool all, MonoMs now) {
     return std::exchange(frames_, std::move(later));
 }
 
-std::string Uncredited::take_back() {
+std::string UncreditedPublishes::take_back() {
     bytes_ -= std::min(bytes_, frames_.size());
     return std::exchange(frames_, {});
 }
 
-void Uncredited::credit(std::size_t bytes, MonoMs now) {
+void UncreditedPublishes::credit(std::size_t bytes, MonoMs now) {
     constexpr MonoMs kSlowMs = 200;  // halves the window
     constexpr MonoMs kFastMs = 100;  // doubles it, up to the configured one
     constexpr std::size_t kWindowMin = 4096;

@@ -17,21 +17,21 @@
 namespace causeway::node {
 
 // Returns an encoded command in the form in which it waits: kind and fields, no channel or number.
-[[nodiscard]] std::string kept_bytes(std::string_view command);
+[[nodiscard]] std::string strip_header(std::string_view command);
 template <typename Command>
-[[nodiscard]] std::string kept_form(const Command& command) {
+[[nodiscard]] std::string encode_headerless(const Command& command) {
     std::string encoded;
     encode(CommandHeader{}, command, encoded);
-    return kept_bytes(encoded);
+    return strip_header(encoded);
 }
 
 // The slot of a command or a read that stays with its set when the set splits.
 inline constexpr Slot kNoSlot{kSlots};
 
 // A command that is moving from one command channel to another.
-struct Unnumbered {
+struct UnnumberedCommand {
     CommandTag tag{};
-    std::string command{};  // as kept_bytes() gives it
+    std::string command{};  // as strip_header() gives it
     Slot slot = kNoSlot;
     GroupId set{};
     // The first unanswered number when this command came; CommandHeader::behind reaches back to it.
@@ -39,21 +39,21 @@ struct Unnumbered {
 };
 
 // Reports that a command's result is lost, unless nobody waits for that result.
-inline void tell_lost(SubmitterEvents& events, const CommandTag& tag, bool sent) {
+inline void report_lost(SubmitterEvents& events, const CommandTag& tag, bool sent) {
     if (tag.generation != 0) {
         events.on_result_lost(tag, sent);
     }
 }
 
 // A channel's unanswered commands, in the order of their numbers. Each message of a run has one.
-class Unanswered {
+class UnansweredCommands {
 public:
     struct Waiting {
         CommandTag tag;
         std::uint32_t behind = 0;     // commands waiting when it came: CommandHeader::behind
         std::uint16_t packet_id = 0;  // 0: the command is not part of a run
         std::uint16_t place = 0;      // in its run
-        // The command as kept_bytes() gives it. In a run only the last message has it, so that it
+        // The command as strip_header() gives it. In a run only the last message has it, so that it
         // stays until all of them are answered.
         std::string command;
         Slot slot = kNoSlot;      // the command follows this slot at a split; not for a run
@@ -61,29 +61,29 @@ public:
         GroupId covered{};        // the set that the command is for, if sent to its partner
     };
 
-    Unanswered() = default;
-    explicit Unanswered(std::uint64_t first) : first_(first), sent_(first - 1) {}
+    UnansweredCommands() = default;
+    explicit UnansweredCommands(std::uint64_t first) : first_(first), sent_(first - 1) {}
 
     void add(std::string&& command, const CommandTag& tag, Slot slot = kNoSlot,
              GroupId covered = {});
-    void add(Unnumbered one);
-    // Effect: visits each command with its number. The unanswered rest of a run is cut into runs of
-    // one topic.
-    using Visit = absl::FunctionRef<void(std::uint64_t seq, Unnumbered one)>;
+    void add(UnnumberedCommand one);
+    // Visits each command with its number. The unanswered rest of a run is cut into runs of one
+    // topic.
+    using Visit = absl::FunctionRef<void(std::uint64_t seq, UnnumberedCommand one)>;
     void for_each(Visit visit) const;
-    // Null: the command has had its result.
+    // Returns the command with this tag, or null if it has had its result.
     [[nodiscard]] const Waiting* find(const CommandTag& tag) const;
-    // Effect: the command, which is no run, is taken out or replaced by a refusal. With
-    // `keep_numbers` it is never taken out. True: it was never sent.
+    // Takes out a command that is no run, or replaces it by a refusal. With `keep_numbers` it is
+    // always replaced. Returns true if it was never sent.
     bool withdraw(const CommandTag& tag, bool keep_numbers);
-    // As withdraw(), for all commands that `chosen` picks. It sees a run as its last message and
-    // first number. Returns them in order, with sent() at the last of them that was sent.
+    // Withdraws all commands that `chosen` picks, which sees a run as its last message and first
+    // number. Returns them in order, with sent() at the last of them that was sent.
     using Choose = absl::FunctionRef<bool(const Waiting&, std::uint64_t seq)>;
-    Unanswered take_out(Choose chosen, bool keep_numbers);
-    // Effect: calls SubmitterEvents::on_result_lost() for each command.
-    void tell_lost(SubmitterEvents& events) const;
+    UnansweredCommands take_out(Choose chosen, bool keep_numbers);
+    // Calls SubmitterEvents::on_result_lost() for each command.
+    void report_lost(SubmitterEvents& events) const;
 
-    // Effect: appends frames of unsent commands, until `frames` has `bytes_max`.
+    // Appends frames of unsent commands, until `frames` has `bytes_max`.
     void encode_unsent(StreamId stream, std::size_t bytes_max, std::string& frames);
     // Effect: the commands with a higher number than `applied` count as unsent.
     void send_again(std::uint64_t applied = 0);
@@ -92,13 +92,13 @@ public:
     // those are appended, as a u16 each.
     Waiting pop();
     void pop_range(std::uint64_t count, std::string& packet_ids);
-    // True: the result is for messages of a run that was taken out, and they are gone now.
+    // Removes the messages of a withdrawn run that the result is for. Returns whether it did.
     bool pop_withdrawn(const CommandResult& result);
 
     [[nodiscard]] const std::deque<Waiting>& waiting() const { return waiting_; }
     [[nodiscard]] std::size_t bytes() const { return bytes_; }
     [[nodiscard]] std::size_t unsent() const { return unsent_; }
-    // The numbers of the first waiting command, of the next to be added, and the highest ever sent.
+    // These return the numbers of the first waiting command, the next to add, and the highest sent.
     [[nodiscard]] std::uint64_t first() const { return first_; }
     [[nodiscard]] std::uint64_t next() const { return first_ + waiting_.size(); }
     [[nodiscard]] std::uint64_t sent() const { return sent_; }
@@ -113,13 +113,13 @@ private:
     std::size_t bytes_ = 0;
 };
 
-// What clients have acknowledged, gathered for one command.
+// Gathers the acknowledgements of clients for one command.
 class UnsentAcks {
 public:
     static constexpr std::size_t kRangesMax = 256;  // with this many ranges the command is urgent
 
     void add(const AckRange& range, bool urgent);
-    // Effect: takes out all acknowledgements as one command, in the form of kept_bytes().
+    // Takes out all acknowledgements as one command, in the form of strip_header().
     [[nodiscard]] std::string take();
     [[nodiscard]] bool empty() const { return acks_.ranges.empty(); }
     [[nodiscard]] bool is_urgent() const { return urgent_; }
@@ -131,21 +131,21 @@ private:
 
 // A channel's QoS 0 publishes that the set has not credited yet. Their bytes say nothing of the
 // deliveries that they will become, so the window follows how long they take.
-class Uncredited {
+class UncreditedPublishes {
 public:
-    explicit Uncredited(std::size_t window_max = 0)
+    explicit UncreditedPublishes(std::size_t window_max = 0)
         : window_max_(window_max), window_(window_max) {}
 
-    // `before`: the number of the command that the publish precedes.
+    // Adds a publish that precedes the command with the number `before`.
     void add(const Publish& publish, std::uint64_t before);
-    // Effect: takes out the frames that come in front of the command `unsent`, or `all`.
+    // Takes out the frames that come in front of the command `unsent`, or `all`.
     [[nodiscard]] std::string take(std::uint64_t unsent, bool all, MonoMs now);
-    // Effect: takes out all frames, which then count as never added.
+    // Takes out all frames, which then count as never added.
     [[nodiscard]] std::string take_back();
     void credit(std::size_t bytes, MonoMs now);
 
     [[nodiscard]] bool has_unsent() const { return !frames_.empty(); }
-    [[nodiscard]] bool has_room() const { return bytes_ < window_; }
+    [[nodiscard]] bool has_capacity() const { return bytes_ < window_; }
 
 private:
     std::size_t window_max_;

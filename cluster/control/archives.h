@@ -21,8 +21,7 @@ inline constexpr bool kIsNumber = std::is_integral_v<T> || std::is_enum_v<T> || 
     typename T::rep;
 };
 
-// Writes to a flat::Append, or counts with a flat::Count. A record inside another is counted first
-// and then written in place.
+// Writes to a flat::Append, or counts with a flat::Count. It counts a nested record first.
 template <typename Sink>
 class TaggedWriter {
 public:
@@ -47,7 +46,7 @@ public:
             field(tag, name, *value);
         }
     }
-    // Bytes of another codec: encode(value) gives them, decode(bytes, value) may refuse them.
+    // Writes a field in another codec. `encode` returns its bytes, and `decode` may refuse them.
     void embedded(std::uint64_t tag, const char* name, const auto& value, auto encode,
                   auto /*decode*/) {
         field(tag, name, encode(value));
@@ -59,18 +58,18 @@ public:
             field(tag, name, item);
         }
     }
-    // As repeated(), for a map's values, whose keys are key_of(value). Readers refuse a key twice.
+    // Writes one field for each value of a map. Readers take key_of(value) as its unique key.
     void values(std::uint64_t tag, const char* name, const auto& map, std::size_t /*count_max*/,
                 auto /*key_of*/) {
         for (const auto& entry : map) {
             field(tag, name, entry.second);
         }
     }
-    // As repeated(), for a map whose pairs of key and value have a description.
+    // Writes one field for each pair of key and value. The pair must have a description.
     void entries(std::uint64_t tag, const char* name, const auto& map, std::size_t count_max) {
         repeated(tag, name, map, count_max);
     }
-    // Fields that were added at `level`; `written` must be false while the cluster is below it.
+    // Writes fields that were added at `level`. `written` must be false below that level.
     void since(std::uint32_t /*level*/, bool written, auto describe) {
         if (written) {
             describe();
@@ -79,7 +78,7 @@ public:
     // Writes the fields that a reader did not know, as they came. Call it last.
     void unknown(const std::string& extra) { sink_.raw(extra); }
 
-    // A field without its tag and size.
+    // Writes the value of a field, without its tag and size.
     template <typename T>
     void content(const T& value) {
         if constexpr (kIsNumber<T>) {
@@ -107,26 +106,26 @@ void write_tagged(const auto& record, std::string& out) {
     return bytes;
 }
 
-// Effect: fills the members whose tags are in `bytes`. False: damaged.
+// Fills the members whose tags are in `bytes`. Returns false if the bytes are damaged.
 template <typename T>
 bool read_tagged(std::string_view bytes, T& record);
 
-// Gives one field to the member that a description has for its tag.
+// Decodes one field into the member that the record's description names for its tag.
 class TaggedReader {
 public:
-    // `whole`: the field with its tag and size.
+    // `whole` holds the field's bytes including its tag and size.
     TaggedReader(const Field& field, std::string_view whole) : field_(field), whole_(whole) {}
     [[nodiscard]] bool failed() const { return took_ == Took::kBad; }
 
     void field(std::uint64_t tag, const char*, auto& value) {
         if (tag == field_.tag) {
-            took_ = took(take(value));
+            took_ = took(decode_value(value));
         }
     }
     void unless_zero(std::uint64_t tag, const char* name, auto& value) { field(tag, name, value); }
     void maybe(std::uint64_t tag, const char*, auto& value) {
         if (tag == field_.tag) {
-            took_ = took(take(value.emplace()));
+            took_ = took(decode_value(value.emplace()));
         }
     }
     void embedded(std::uint64_t tag, const char*, auto& value, auto /*encode*/, auto decode) {
@@ -136,14 +135,14 @@ public:
     }
     void repeated(std::uint64_t tag, const char*, auto& items, std::size_t count_max) {
         if (tag == field_.tag) {
-            took_ = took(items.size() < count_max && take(items.emplace_back()));
+            took_ = took(items.size() < count_max && decode_value(items.emplace_back()));
         }
     }
     template <typename Map>
     void values(std::uint64_t tag, const char*, Map& map, std::size_t count_max, auto key_of) {
         if (tag == field_.tag) {
             typename Map::mapped_type value;
-            const bool sound = map.size() < count_max && take(value);
+            const bool sound = map.size() < count_max && decode_value(value);
             auto key = key_of(value);
             took_ = took(sound && map.emplace(std::move(key), std::move(value)).second);
         }
@@ -152,8 +151,8 @@ public:
     void entries(std::uint64_t tag, const char*, Map& map, std::size_t count_max) {
         if (tag == field_.tag) {
             std::pair<typename Map::key_type, typename Map::mapped_type> entry;
-            took_ =
-                took(map.size() < count_max && take(entry) && map.emplace(std::move(entry)).second);
+            took_ = took(map.size() < count_max && decode_value(entry) &&
+                         map.emplace(std::move(entry)).second);
         }
     }
     void since(std::uint32_t /*level*/, bool /*written*/, auto describe) { describe(); }
@@ -165,7 +164,7 @@ public:
 
 private:
     template <typename T>
-    bool take(T& value) const {
+    bool decode_value(T& value) const {
         if constexpr (std::is_same_v<T, bool>) {
             return field_.flag(value);
         } else if constexpr (std::is_integral_v<T>) {

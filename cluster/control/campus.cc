@@ -1,4 +1,3 @@
-// See campus.h.
 #include "cluster/control/campus.h"
 
 #include <algorithm>
@@ -9,10 +8,10 @@
 namespace causeway::control {
 namespace {
 
-// The other campus may have tried to split again behind the cut.
+// A forced promotion skips this many set ids, which the other campus may have used after the cut.
 constexpr std::uint32_t kSkippedSetIds = 16;
 
-void take_sets(const SlotMap& slots, Model& model) {
+void adopt_slot_map(const SlotMap& slots, Model& model) {
     const std::vector<GroupId> sets = slots.sets();
     model.growth.splits += static_cast<std::uint32_t>(sets.size()) - model.sets;
     model.sets = static_cast<std::uint32_t>(sets.size());
@@ -25,7 +24,7 @@ void take_sets(const SlotMap& slots, Model& model) {
     }
 }
 
-// From now on they count as the children of splits that were given up.
+// Removes the new sets that the promoted cut lacks. They count as children of abandoned splits.
 void drop_newcomers(const Campus& promoted, Model& model) {
     GroupId last = std::max(model.growth.last_child, promoted.cut.last_child);
     std::erase_if(model.groups, [&](const auto& group) {
@@ -72,16 +71,16 @@ std::optional<SlotMap> slots_of(const CampusCut& cut, const Model& model) {
     return alike ? std::optional(slots) : std::nullopt;
 }
 
-bool stays_in_campus(std::string_view kind) {
+bool is_local_to_campus(std::string_view kind) {
     return kind == "alarms" || kind == "console" || kind == "trace";
 }
 
 bool changes_what_is_copied(const Command& command) {
     if (const auto* put = std::get_if<PutDocument>(&command)) {
-        return !stays_in_campus(put->kind);
+        return !is_local_to_campus(put->kind);
     }
     if (const auto* erased = std::get_if<DeleteDocument>(&command)) {
-        return !stays_in_campus(erased->kind);
+        return !is_local_to_campus(erased->kind);
     }
     return std::holds_alternative<PutRules>(command) ||
            std::holds_alternative<ActivateRules>(command) ||
@@ -116,7 +115,7 @@ Code set_campus(const Campus& wanted, Model& model) {
             now.cut.sets.size() + now.newcomers.size() > kSetsMax) {
             return Code::kInvalid;
         }
-        take_sets(*slots, model);
+        adopt_slot_map(*slots, model);
         for (const Newcomer& one : now.newcomers) {
             model.groups.try_emplace(one.set);
         }

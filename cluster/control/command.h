@@ -96,13 +96,11 @@ struct RaiseLevel {
     bool operator==(const RaiseLevel&) const = default;
 };
 
-// Replaces the files of a version by the same ones under another seal. From kLevelOfSealing on.
+// Replaces the files of a version by the same ones under another seal.
 struct ResealRules {
     std::uint64_t version = 0;
     std::vector<RuleFile> files;
 };
-
-// The commands below are from kLevelOfSplits on.
 
 // Sets split until there are so many. With the number that is wanted already, only the limit
 // changes.
@@ -144,8 +142,7 @@ struct SetWeights {
     Weights weights{};
 };
 
-// The next two are from kLevelOfCampuses on, and only the coordinator proposes them
-// (cluster/campus).
+// Only the coordinator (cluster/campus) proposes the next two.
 
 // Replaces Model::campus if that has the same revision. A second campus takes the sets of the cut.
 struct SetCampus {
@@ -158,7 +155,7 @@ struct Adopt {
     std::string command{};
 };
 
-// From kLevelOfZones on. The control group's leader proposes what a node reports.
+// The control group's leader proposes what a node reports.
 struct SetZone {
     NodeId node{};
     std::string zone{};

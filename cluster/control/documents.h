@@ -13,20 +13,18 @@
 
 namespace causeway::control {
 
-// A named text that the control group does not look into: whoever proposes it has checked it
-// (gateway/access/auth, gateway/admin/api). Kind and name are 1 to kNameBytesMax bytes without
-// spaces.
+// A named text that its proposer has checked (gateway/access/auth, gateway/admin/api), and the
+// control group does not read. Kind and name are 1 to kNameBytesMax bytes without spaces.
 struct Document {
     std::string kind;
     std::string name;
-    std::uint64_t revision = 0;  // no document ever had it before
+    std::uint64_t revision = 0;  // No two versions of any documents share a revision.
     std::string text;
     std::string extra;
     bool operator==(const Document&) const = default;
 };
 
-// Sorted by kind and name. What has the name of a function of std::map does the same, but every
-// change invalidates all iterators.
+// A map of documents by kind and name, like std::map, but every change invalidates all iterators.
 class Documents {
 public:
     using key_type = std::pair<std::string, std::string>;  // NOLINT(readability-identifier-naming)
@@ -65,16 +63,15 @@ public:
     [[nodiscard]] Iterator lower_bound(const key_type& key) const;
     [[nodiscard]] Iterator find(const key_type& key) const;
     [[nodiscard]] bool contains(const key_type& key) const { return find(key) != end(); }
-    // Precondition: the document is there.
+    // Returns the document with this key, which must exist.
     [[nodiscard]] const Document& at(const key_type& key) const;
 
-    // The document, which no copy shares. Change it before this object is used again.
+    // Returns an unshared copy of the document to edit. Edit it before this object is used again.
     Document& operator[](const key_type& key);
     std::pair<Iterator, bool> emplace(key_type key, Document document);
     void erase(const key_type& key);
 
-    // The keys that only one of the two has, or whose documents differ, ascending. Documents that
-    // the two share are not read.
+    // Returns the sorted keys of the documents that were added, changed or removed since `before`.
     [[nodiscard]] std::vector<key_type> changed_since(const Documents& before) const;
     bool operator==(const Documents& other) const { return changed_since(other).empty(); }
 

@@ -16,7 +16,7 @@ inline constexpr std::uint32_t kLevelOfFolderRules = kLevelOfWrittenAges;
 // The author of a version that is a copy of a folder. No request can name an author.
 inline constexpr std::string_view kFolderAuthor = "rules_dir";
 
-// Such a version keeps what a folder's sinks may name, and who may read its files.
+// Returns whether the version is a copy of a folder. Such a version keeps a folder's permissions.
 [[nodiscard]] inline bool is_from_folder(const RuleVersion& rules) {
     return rules.author == kFolderAuthor;
 }

@@ -1,17 +1,14 @@
-// See growth.h.
 #include "cluster/control/growth.h"
 
 #include <algorithm>
 #include <functional>
 
-#include "core/message/level.h"
-
 namespace causeway::control {
 namespace {
 
 template <typename Kind>
-concept Performed = requires(const Kind& command, Model& model) {
-    perform(command, model);
+concept GrowthCommand = requires(const Kind& command, Model& model) {
+    apply_growth(command, model);
 };
 
 void give_up(GiveUp why, Splitting& split) {
@@ -61,8 +58,8 @@ std::uint32_t weight_of(const Model& model, GroupId group) {
     return found == model.weights.end() ? 1 : found->second;
 }
 
-bool is_of_growth(const Command& command) {
-    return std::visit([]<typename Kind>(const Kind&) { return Performed<Kind>; }, command);
+bool is_growth_command(const Command& command) {
+    return std::visit([]<typename Kind>(const Kind&) { return GrowthCommand<Kind>; }, command);
 }
 
 void stop_growth(GiveUp why, Growth& growth) {
@@ -71,8 +68,8 @@ void stop_growth(GiveUp why, Growth& growth) {
     give_up(why, growth.split);
 }
 
-Code check(const Grow& command, const Model& model) {
-    if (model.level < kLevelOfSplits || model.level_required > model.level) {
+Code check_grow(const Grow& command, const Model& model) {
+    if (model.level_required > model.level) {
         return Code::kUpgrading;
     }
     if (command.sets < model.sets) {
@@ -91,8 +88,8 @@ Code check(const Grow& command, const Model& model) {
     return last_id > kSetIdMax ? Code::kNoSetIds : Code::kOk;
 }
 
-Code perform(const Grow& command, Model& model) {
-    const Code code = check(command, model);
+Code apply_growth(const Grow& command, Model& model) {
+    const Code code = check_grow(command, model);
     if (code != Code::kOk || command.sets == model.sets) {
         return code;
     }
@@ -107,14 +104,14 @@ Code perform(const Grow& command, Model& model) {
     return Code::kOk;
 }
 
-Code perform(const CancelGrowth& /*command*/, Model& model) {
+Code apply_growth(const CancelGrowth& /*command*/, Model& model) {
     stop_growth(GiveUp::kCancelled, model.growth);
     model.growth.gave_up = GiveUp::kNone;
     model.growth.failed_tries = 0;
     return Code::kOk;
 }
 
-Code perform(const RaiseVoters& command, Model& model) {
+Code apply_growth(const RaiseVoters& command, Model& model) {
     const std::uint32_t voters = command.voters_per_set;
     if (voters % 2 == 0 || voters > kVotersMax || voters < model.voters_per_set) {
         return Code::kBadVoters;
@@ -123,7 +120,7 @@ Code perform(const RaiseVoters& command, Model& model) {
     return Code::kOk;
 }
 
-Code perform(const BeginSplit& command, Model& model) {
+Code apply_growth(const BeginSplit& command, Model& model) {
     Growth& growth = model.growth;
     const std::vector<NodeId>& voters = command.voters;
     if (growth.split.child) {
@@ -149,7 +146,7 @@ Code perform(const BeginSplit& command, Model& model) {
     return Code::kOk;
 }
 
-Code perform(const AdvanceSplit& command, Model& model) {
+Code apply_growth(const AdvanceSplit& command, Model& model) {
     Splitting& split = model.growth.split;
     if (!split.child || split.child != command.child) {
         return command.child <= model.growth.last_child ? Code::kOk : Code::kUnknownGroup;
@@ -179,7 +176,7 @@ Code perform(const AdvanceSplit& command, Model& model) {
     return Code::kInvalid;
 }
 
-Code perform(const SetWeights& command, Model& model) {
+Code apply_growth(const SetWeights& command, Model& model) {
     for (const auto& [set, weight] : command.weights) {
         if (model.slots.count(set) == 0 || weight == 0 || weight > kWeightMax) {
             return Code::kInvalid;

@@ -1,24 +1,23 @@
-// What the commands of growth do to the model. Machine calls these, and a node may ask beforehand
-// whether a request would be refused. Pure.
+// Checks the commands of growth, and applies them to the model for Machine. Pure.
 #pragma once
 
 #include "cluster/control/machine.h"
 
 namespace causeway::control {
 
-// Returns the code that perform() would return, without changing the model.
-Code check(const Grow& command, const Model& model);
+// Returns the code that applying the command would return, without changing the model.
+Code check_grow(const Grow& command, const Model& model);
 
-// Only kOk changes the model. Precondition: the model is at kLevelOfSplits or above.
-Code perform(const Grow& command, Model& model);
-Code perform(const CancelGrowth& command, Model& model);
-Code perform(const RaiseVoters& command, Model& model);
-Code perform(const BeginSplit& command, Model& model);
-Code perform(const AdvanceSplit& command, Model& model);
-Code perform(const SetWeights& command, Model& model);
+// Each applies one command. Any result but kOk leaves the model unchanged.
+Code apply_growth(const Grow& command, Model& model);
+Code apply_growth(const CancelGrowth& command, Model& model);
+Code apply_growth(const RaiseVoters& command, Model& model);
+Code apply_growth(const BeginSplit& command, Model& model);
+Code apply_growth(const AdvanceSplit& command, Model& model);
+Code apply_growth(const SetWeights& command, Model& model);
 
-// Whether this is a growth command, which a program below kLevelOfSplits cannot read.
-bool is_of_growth(const Command& command);
+// Returns whether the command is one of the six commands of growth.
+bool is_growth_command(const Command& command);
 
 // Effect: no more splits begin, and the parent of a split in progress will be told to abandon it.
 void stop_growth(GiveUp why, Growth& growth);

@@ -11,12 +11,19 @@
 #include "cluster/control/growth.h"
 #include "core/base/check.h"
 #include "core/base/seeded_bug.h"
-#include "core/message/level.h"
 
 namespace causeway::control {
 namespace {
 
 Outcome refuse(Code code) { return {.code = code, .node = {}, .version = 0}; }
+
+// A log holds entries of the released levels 0, 5, 12 and 21, and each is replayed as it was first
+// applied. Below level 12 there are no sealed rules, no growth and no second campus, and all nodes
+// count as core nodes.
+bool replays_below_level_12(const Model& model) { return model.level < 12; }
+
+// Below level 21 nodes have no zones, and rules and the book of alarms have smaller limits.
+bool replays_below_level_21(const Model& model) { return model.level < 21; }
 
 bool sound_name(std::string_view name) {
     return !name.empty() && name.size() <= kNameBytesMax &&
@@ -45,8 +52,8 @@ std::size_t bytes_of(const RuleVersion& rules) {
     return bytes;
 }
 
-bool sound(const RuleVersion& rules, std::uint32_t level) {
-    if (level < kLevelOfHigherLimits &&
+bool sound(const RuleVersion& rules, const Model& model) {
+    if (replays_below_level_21(model) &&
         (rules.files.size() > kEarlierRuleFilesMax || bytes_of(rules) > kEarlierRuleBytesMax)) {
         return false;
     }
@@ -86,7 +93,7 @@ Code room_for(const NewNode& wanted, const Model& model) {
             cores += node.roles.core ? 1 : 0;
         }
     }
-    if (model.level < kLevelOfManyGateways) {
+    if (replays_below_level_12(model)) {
         return others < kCoreNodesMax ? Code::kOk : Code::kTooMany;
     }
     if (others >= kNodesMax) {
@@ -136,8 +143,7 @@ std::string_view text_of(Code code) {
             return "the cluster has 64 nodes with the role core and can have no more; remove one "
                    "first, or give this node only the role gateway";
         case Code::kUpgrading:
-            return "an upgrade is not finished, and this needs format level 9 or later on all "
-                   "nodes; `causeway cluster status` says what the upgrade waits for";
+            return "an upgrade is finishing; `causeway cluster status` says what it waits for";
         case Code::kGrowing:
             return "the cluster is growing already; wait for that, or end it with `causeway "
                    "cluster grow --cancel`";
@@ -180,7 +186,8 @@ std::string handshake_id(const Model& model, std::string_view name) {
 
 template <typename OfGrowth>
 Outcome Machine::on(const OfGrowth& command) {
-    const Code code = model_.level < kLevelOfSplits ? Code::kUpgrading : perform(command, model_);
+    const Code code =
+        replays_below_level_12(model_) ? Code::kUpgrading : apply_growth(command, model_);
     return {.code = code, .node = {}, .version = 0};
 }
 
@@ -352,7 +359,7 @@ Outcome Machine::on(const UpdateNode& command) {
 
 Outcome Machine::on(const SetZone& command) {
     const auto found = model_.nodes.find(command.node);
-    if (model_.level < kLevelOfZones || !(command.zone.empty() || sound_name(command.zone))) {
+    if (replays_below_level_21(model_) || !(command.zone.empty() || sound_name(command.zone))) {
         return refuse(Code::kInvalid);
     }
     if (found == model_.nodes.end()) {
@@ -427,7 +434,7 @@ Outcome Machine::on(const SetMembers& command) {
 }
 
 Outcome Machine::on(const PutRules& command) {
-    if (!sound(command.rules, model_.level)) {
+    if (!sound(command.rules, model_)) {
         return refuse(Code::kInvalid);
     }
     const std::uint64_t newest = model_.rules.empty() ? 0 : model_.rules.back().version;
@@ -463,14 +470,14 @@ void Machine::trim_rules() {
 
 // No version is dropped for the few bytes by which a seal grows.
 Outcome Machine::on(const ResealRules& command) {
-    if (model_.level < kLevelOfSealing) {
+    if (replays_below_level_12(model_)) {
         return refuse(Code::kInvalid);
     }
     for (RuleVersion& held : model_.rules) {
         if (held.version == command.version) {
             RuleVersion again = held;
             again.files = command.files;
-            if (again.files.size() != held.files.size() || !sound(again, model_.level)) {
+            if (again.files.size() != held.files.size() || !sound(again, model_)) {
                 return refuse(Code::kInvalid);
             }
             held = std::move(again);
@@ -490,7 +497,7 @@ Outcome Machine::on(const ActivateRules& command) {
 }
 
 Outcome Machine::on(const PutDocument& command) {
-    const bool large = command.kind == "alarms" && model_.level >= kLevelOfBackpressure;
+    const bool large = command.kind == "alarms" && !replays_below_level_21(model_);
     if (!sound_name(command.kind) || !sound_name(command.name) ||
         command.text.size() > (large ? kAlarmBookBytesMax : kDocumentBytesMax)) {
         return refuse(Code::kInvalid);
@@ -534,8 +541,8 @@ Outcome Machine::on(const DeleteDocument& command) {
 }
 
 Outcome Machine::on(const SetCampus& command) {
-    return refuse(model_.level < kLevelOfCampuses ? Code::kInvalid
-                                                  : set_campus(command.campus, model_));
+    return refuse(replays_below_level_12(model_) ? Code::kInvalid
+                                                 : set_campus(command.campus, model_));
 }
 
 Outcome Machine::on(const Adopt& command) {
@@ -544,7 +551,7 @@ Outcome Machine::on(const Adopt& command) {
         return refuse(Code::kInvalid);
     }
     if (const auto* put = std::get_if<PutRules>(&*inner);
-        put != nullptr && sound(put->rules, model_.level)) {
+        put != nullptr && sound(put->rules, model_)) {
         adopt(put->rules);
         return {};
     }

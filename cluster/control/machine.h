@@ -28,15 +28,15 @@ enum class Code : std::uint8_t {
     kTooMany,      // A limit of the whole: nodes, documents.
     kUnknownVersion,
     kStale,         // Somebody else was faster: read again, decide again.
-    kTooManyNodes,  // From kLevelOfManyGateways on, as the next.
+    kTooManyNodes,
     kTooManyCoreNodes,
-    kUpgrading,  // From kLevelOfSplits on, as the rest.
+    kUpgrading,
     kGrowing,    // To another number of sets.
     kFewerSets,
     kTooManySets,
     kNoSetIds,
     kBadVoters,
-    kStandby,  // From kLevelOfCampuses on: the other campus serves.
+    kStandby,  // The other campus serves.
 };
 
 // One line for a person.

@@ -22,10 +22,6 @@ namespace causeway::control {
 // The control group itself; the founding sets are groups 1, 2, 3 …, and later ids may have gaps.
 inline constexpr GroupId kControlGroup{0};
 
-// From this level on nodes that are only gateways have no links to each other, and there may be
-// more of them. Below it kCoreNodesMax bounds all nodes.
-inline constexpr std::uint32_t kLevelOfManyGateways = 7;
-
 inline constexpr std::size_t kNodesMax = 512;
 inline constexpr std::size_t kCoreNodesMax = 64;  // Those that may hold replicas.
 inline constexpr std::uint32_t kSetsMax = 256;
@@ -42,7 +38,7 @@ inline constexpr std::size_t kRemovedNodesMax = 256;  // Remembered; the oldest 
 // One version fits one log entry; all versions together fit one snapshot.
 inline constexpr std::size_t kRuleFilesMax = 1'000;
 inline constexpr std::size_t kRuleBytesMax = 1U << 20;
-// The same below kLevelOfHigherLimits.
+// The same when an entry from before level 21 is replayed.
 inline constexpr std::size_t kEarlierRuleFilesMax = 64;
 inline constexpr std::size_t kEarlierRuleBytesMax = 512U << 10;
 inline constexpr std::size_t kRuleVersionsMax = 16;
@@ -51,7 +47,7 @@ inline constexpr std::size_t kCommentBytesMax = 1024;
 // Documents are few and small: products, tokens, bans. Devices are records of the sets.
 inline constexpr std::size_t kDocumentsMax = 8'192;
 inline constexpr std::size_t kDocumentBytesMax = 64U << 10;
-// From level 13 on, the book of alarms may be larger than other documents.
+// The book of alarms may be larger than other documents.
 inline constexpr std::size_t kAlarmBookBytesMax = 256U << 10;
 inline constexpr std::size_t kDocumentBytesAllMax = 6U << 20;
 // Fields of a newer version that this one keeps without understanding them, per record.
@@ -73,7 +69,7 @@ struct Node {
     bool draining = false;
     std::uint64_t boot = 0;  // The last start whose word about the address was heard.
     std::string extra;
-    std::string zone{};  // As it last reported it; empty: it has none. From kLevelOfZones on.
+    std::string zone{};  // As it last reported it; empty: it has none.
     bool operator==(const Node&) const = default;
 };
 
@@ -130,7 +126,6 @@ struct Splitting {
     bool operator==(const Splitting&) const = default;
 };
 
-// From kLevelOfSplits on.
 struct Growth {
     std::uint32_t wanted = 0;       // Sets split until there are so many; 0: no more are wanted.
     std::uint64_t bytes_per_s = 0;  // The limit for each copy to a child; 0: there is none.
@@ -189,7 +184,7 @@ struct Newcomer {
     bool operator==(const Newcomer&) const = default;
 };
 
-// From kLevelOfCampuses on (docs/decisions/0052-second-campus.md).
+// See docs/decisions/0052-second-campus.md.
 struct Campus {
     std::uint64_t revision = 0;
     std::uint64_t coordinator = 0;  // OrderNumber::coordinator

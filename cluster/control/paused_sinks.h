@@ -13,21 +13,22 @@ namespace causeway::control {
 
 inline constexpr const char* kPauseDocuments = "paused-sink";
 
-// The name of a sink's pause document. An id that is too long stands in the text, before the note.
-[[nodiscard]] inline std::string pause_name(const std::string& sink) {
+// Returns the name of a sink's pause document. A long id is hashed, and stored in the text.
+[[nodiscard]] inline std::string pause_document_name(const std::string& sink) {
     return sink.size() <= kNameBytesMax ? sink : "#" + std::to_string(hash64(sink));
 }
 
-// The command that pauses a sink; refused as stale if it is paused already. `note` is one line.
-[[nodiscard]] inline PutDocument put_pause(const std::string& sink, const std::string& note) {
-    const std::string name = pause_name(sink);
+// Returns the command that pauses a sink, which is stale if it is paused. `note` is one line.
+[[nodiscard]] inline PutDocument pause_sink_command(const std::string& sink,
+                                                    const std::string& note) {
+    const std::string name = pause_document_name(sink);
     return {kPauseDocuments, name, 0, name == sink ? note : sink + "\n" + note};
 }
 
-// Precondition: the sink is paused.
+// Returns the operator's note on a sink, which must be paused.
 [[nodiscard]] inline std::string_view pause_note(const Documents& documents,
                                                  const std::string& sink) {
-    const std::string_view text = documents.at({kPauseDocuments, pause_name(sink)}).text;
+    const std::string_view text = documents.at({kPauseDocuments, pause_document_name(sink)}).text;
     return text.substr(text.find('\n') + 1);
 }
 

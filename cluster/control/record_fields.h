@@ -10,7 +10,6 @@
 #include "cluster/control/command.h"
 #include "cluster/control/model.h"
 #include "core/base/flat.h"
-#include "core/message/level.h"
 
 namespace causeway::control {
 
@@ -35,7 +34,7 @@ void fields(auto& a, flat::Is<Node> auto& v) {
     a.field(6, "id", v.id);
     a.field(7, "draining", v.draining);
     a.unless_zero(8, "last start whose word about the address was heard", v.boot);
-    a.since(kLevelOfZones, !v.zone.empty(), [&] { a.field(9, "zone", v.zone); });
+    a.since(15, !v.zone.empty(), [&] { a.field(9, "zone", v.zone); });
     a.unknown(v.extra);
 }
 
@@ -50,7 +49,7 @@ void fields(auto& a, flat::Is<Members> auto& v) {
     a.repeated(3, "learner", v.learners, kMembersMax);
 }
 
-// An entry of Model::groups.
+// Describes an entry of Model::groups.
 template <typename Group>
 requires flat::Is<typename Group::second_type, Members>
 void fields(auto& a, Group& v) {
@@ -80,7 +79,7 @@ void fields(auto& a, flat::Is<Document> auto& v) {
     a.unknown(v.extra);
 }
 
-// The fields that Splitting and BeginSplit share.
+// Describes the fields that Splitting and BeginSplit share.
 void begin_split_fields(auto& a, auto& v) {
     a.field(1, "parent", v.parent);
     a.field(2, "child", v.child);
@@ -106,7 +105,7 @@ void fields(auto& a, flat::Is<Growth> auto& v) {
     a.field(8, "tries given up in a row", v.failed_tries);
 }
 
-// An entry of Weights.
+// Describes an entry of Weights.
 template <typename Weight>
 requires flat::Is<typename Weight::second_type, std::uint32_t>
 void fields(auto& a, Weight& v) {
@@ -178,15 +177,15 @@ void fields(auto& a, flat::Is<Model> auto& v) {
     a.values(13, "document", v.documents, kDocumentsMax,
              [](const Document& document) { return std::pair(document.kind, document.name); });
     a.unless_zero(14, "revision of the last change of a document", v.documents_revision);
-    a.since(kLevelOfClusterLevels, v.level_required != 0, [&] {
+    a.since(2, v.level_required != 0, [&] {
         a.field(15, "level in force", v.level);
         a.field(16, "level required", v.level_required);
     });
-    a.since(kLevelOfSplits, v.level >= kLevelOfSplits, [&] {
+    a.since(9, v.level >= 9, [&] {
         a.field(17, "growth", v.growth);
         a.entries(18, "weight", v.weights, kSetsMax);
     });
-    a.since(kLevelOfCampuses, v.campus.revision != 0, [&] { a.field(19, "campus", v.campus); });
+    a.since(10, v.campus.revision != 0, [&] { a.field(19, "campus", v.campus); });
     a.unknown(v.extra);
 }
 
@@ -197,7 +196,7 @@ void fields(auto& a, flat::Is<CreateCluster> auto& v) {
     a.field(2, "sets", v.sets);
     a.field(3, "voters per set", v.voters_per_set);
     a.repeated(4, "new node (the founders get the ids 1, 2, 3 …)", v.founders, kCoreNodesMax);
-    a.since(kLevelOfClusterLevels, v.level != 0, [&] { a.field(5, "level", v.level); });
+    a.since(2, v.level != 0, [&] { a.field(5, "level", v.level); });
 }
 
 void fields(auto& a, flat::Is<AddNode> auto& v) { a.field(1, "new node", v.node); }
@@ -287,7 +286,7 @@ inline constexpr flat::Kinds kControlKinds{
     flat::Kind<SetMembers>(6, "SetMembers"),
     flat::Kind<PutRules>(7, "PutRules"),
     flat::Kind<ActivateRules>(8, "ActivateRules"),
-    // 9 is reserved: released programs would perform it, though none proposes it.
+    // Kind 9 is reserved: released programs would apply it, though none proposes it.
     flat::Kind<PutDocument>(10, "PutDocument"),
     flat::Kind<DeleteDocument>(11, "DeleteDocument"),
     flat::Kind<RaiseLevel>(12, "RaiseLevel"),

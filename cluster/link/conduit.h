@@ -20,7 +20,7 @@ public:
     class Owner {
     public:
         virtual ~Owner() = default;
-        // `name`: certified_name() of the other end.
+        // The connection is open. `name` is the name in the other end's certificate.
         virtual void on_open(Name name) = 0;
         virtual void on_bytes(std::string_view bytes) = 0;
         virtual void on_end(io::StreamEnd end, const std::string& why) = 0;
@@ -34,7 +34,7 @@ public:
     // These work as the methods of io::TcpStream. Call them only after on_open().
     virtual void write(std::string_view bytes) = 0;
     virtual void write(SharedBytes piece) = 0;
-    // Nothing but the destructor may follow.
+    // Closes the socket after sending what is queued. Only the destructor may be called afterwards.
     virtual void close_after_flush() = 0;
     virtual void set_reading(bool reading) = 0;
     [[nodiscard]] virtual std::size_t queued_bytes() const = 0;
@@ -44,7 +44,7 @@ public:
 class DirectConduit final : public Conduit, io::StreamOwner {
 public:
     DirectConduit(io::Loop& loop, const Dial& dial, Owner& owner);
-    // Without a stream, or without memory for TLS, no event ever comes.
+    // Wraps an accepted stream. If that is null, or TLS lacks memory, the owner gets no event.
     DirectConduit(io::StreamPtr accepted, ssl_ctx_st* server, Owner& owner);
 
     void write(std::string_view bytes) override { stream_->write(bytes); }

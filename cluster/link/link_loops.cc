@@ -10,7 +10,7 @@
 
 namespace causeway::link {
 
-LinkLoops::LinkLoops(io::Loop& own, std::size_t count) : own_(own) {
+LinkLoops::LinkLoops(io::Loop& own, std::size_t count) : hub_loop_(own) {
     for (std::size_t i = 0; i < count; ++i) {
         loops_.push_back(std::make_shared<io::Loop>());
         threads_.emplace_back([&loop = *loops_.back(), i] {
@@ -22,7 +22,7 @@ LinkLoops::LinkLoops(io::Loop& own, std::size_t count) : own_(own) {
 
 LinkLoops::~LinkLoops() {
     for (const auto& one : loops_) {
-        one->post([&loop = *one] { loop.stop(); });  // behind the ends of its conduits
+        one->post([&loop = *one] { loop.stop(); });  // This runs after its conduits have closed.
     }
     for (std::thread& thread : threads_) {
         thread.join();
@@ -30,10 +30,10 @@ LinkLoops::~LinkLoops() {
 }
 
 std::unique_ptr<Conduit> LinkLoops::connect(const Conduit::Dial& dial, Conduit::Owner& owner) {
-    const auto make = [dial](io::Loop& loop, Conduit::Owner& told) {
-        return std::make_unique<DirectConduit>(loop, dial, told);
+    const auto make = [dial](io::Loop& loop, Conduit::Owner& events) {
+        return std::make_unique<DirectConduit>(loop, dial, events);
     };
-    return loops_.empty() ? make(own_, owner) : on_other_loop(make, owner);
+    return loops_.empty() ? make(hub_loop_, owner) : make_remote_conduit(make, owner);
 }
 
 std::unique_ptr<Conduit> LinkLoops::accept(io::StreamPtr stream, std::shared_ptr<ssl_ctx_st> server,
@@ -44,16 +44,17 @@ std::unique_ptr<Conduit> LinkLoops::accept(io::StreamPtr stream, std::shared_ptr
     auto loose = std::make_unique<io::LooseStream>();
     io::TcpStream::loosen(std::move(stream), io::SocketUse::kLink, *loose);
     auto make = [loose = std::move(loose), server = std::move(server)](io::Loop& loop,
-                                                                       Conduit::Owner& told) {
+                                                                       Conduit::Owner& events) {
         return std::make_unique<DirectConduit>(io::TcpStream::adopt(loop, *loose), server.get(),
-                                               told);
+                                               events);
     };
-    return on_other_loop(std::move(make), owner);
+    return make_remote_conduit(std::move(make), owner);
 }
 
-std::unique_ptr<Conduit> LinkLoops::on_other_loop(RemoteConduit::Make make, Conduit::Owner& owner) {
+std::unique_ptr<Conduit> LinkLoops::make_remote_conduit(RemoteConduit::Make make,
+                                                        Conduit::Owner& owner) {
     const auto least = std::ranges::min_element(loops_, {}, &std::shared_ptr<io::Loop>::use_count);
-    return std::make_unique<RemoteConduit>(own_, *least, std::move(make), owner);
+    return std::make_unique<RemoteConduit>(hub_loop_, *least, std::move(make), owner);
 }
 
 void LinkLoops::ping(io::Task done) {

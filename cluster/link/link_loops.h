@@ -14,9 +14,9 @@ namespace causeway::link {
 
 class LinkLoops {
 public:
-    // With a `count` of 0 all sockets are on `own`.
+    // Starts `count` threads. If that is 0, all sockets run on the loop `own`.
     LinkLoops(io::Loop& own, std::size_t count);
-    // Precondition: all its conduits have ended.
+    // All conduits must have been destroyed before this object is.
     ~LinkLoops();
     LinkLoops(const LinkLoops&) = delete;
     LinkLoops& operator=(const LinkLoops&) = delete;
@@ -24,15 +24,14 @@ public:
     std::unique_ptr<Conduit> connect(const Conduit::Dial& dial, Conduit::Owner& owner);
     std::unique_ptr<Conduit> accept(io::StreamPtr stream, std::shared_ptr<ssl_ctx_st> server,
                                     Conduit::Owner& owner);
-    // As Links::ping().
+    // Runs `done` after every link thread has completed a turn of its loop.
     void ping(io::Task done);
 
 private:
-    std::unique_ptr<Conduit> on_other_loop(RemoteConduit::Make make, Conduit::Owner& owner);
+    std::unique_ptr<Conduit> make_remote_conduit(RemoteConduit::Make make, Conduit::Owner& owner);
 
-    io::Loop& own_;
-    std::vector<std::shared_ptr<io::Loop>>
-        loops_;  // Each conduit holds its loop, and so is counted.
+    io::Loop& hub_loop_;
+    std::vector<std::shared_ptr<io::Loop>> loops_;  // A loop's use_count() counts its conduits.
     std::vector<std::thread> threads_;
 };
 

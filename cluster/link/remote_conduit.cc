@@ -9,10 +9,11 @@
 
 namespace causeway::link {
 
-// What both threads share. A task that is posted to either loop keeps it alive.
-class RemoteConduit::Passage final : public Owner, public std::enable_shared_from_this<Passage> {
+// The state that both threads share. Each task that is posted to either loop keeps it alive.
+class RemoteConduit::SharedState final : public Owner,
+                                         public std::enable_shared_from_this<SharedState> {
 public:
-    Passage(io::Loop& owner_loop, io::Loop& socket_loop, Owner& owner)
+    SharedState(io::Loop& owner_loop, io::Loop& socket_loop, Owner& owner)
         : owner_loop_(owner_loop), socket_loop_(socket_loop), owner_(&owner) {}
 
     // --- the owner's loop ----------------------------------------------------------------------
@@ -30,16 +31,16 @@ public:
             output_.back().kept = std::move(kept);
         }
         if (first) {
-            socket_loop_.post([self = shared_from_this()] { self->send(); });
+            socket_loop_.post([self = shared_from_this()] { self->write_output(); });
         }
     }
     [[nodiscard]] std::size_t queued_bytes() const { return queued_bytes_; }
     void set_reading(bool reading) {
         if (!std::exchange(reading_, reading) && reading) {
-            owner_loop_.post([self = shared_from_this()] { self->deliver(); });
+            owner_loop_.post([self = shared_from_this()] { self->deliver_input(); });
         }
     }
-    void leave() { owner_ = nullptr; }
+    void detach_owner() { owner_ = nullptr; }
 
     // --- the socket's loop ---------------------------------------------------------------------
 
@@ -55,10 +56,10 @@ public:
         hook_ = {};
     }
     void on_open(Name name) override {
-        tell([&name](Input& input) { input.name = std::move(name); });
+        post_to_owner([&name](Input& input) { input.name = std::move(name); });
     }
     void on_bytes(std::string_view bytes) override {
-        tell([this, bytes](Input& input) {
+        post_to_owner([this, bytes](Input& input) {
             input.bytes += bytes;
             if (input.bytes.size() >= kUnreadBytesMax) {
                 input.paused = true;
@@ -67,13 +68,13 @@ public:
         });
     }
     void on_end(io::StreamEnd end, const std::string& why) override {
-        tell([&](Input& input) { input.end = input.end.value_or(std::pair(end, why)); });
+        post_to_owner([&](Input& input) { input.end = input.end.value_or(std::pair(end, why)); });
     }
 
 private:
     struct Output {
         std::string copied;
-        SharedBytes kept;  // comes behind it
+        SharedBytes kept;  // is written after `copied`
     };
     struct Input {
         std::optional<Name> name;
@@ -84,7 +85,7 @@ private:
     };
 
     template <typename Change>
-    void tell(const Change& change) {
+    void post_to_owner(const Change& change) {
         bool first = false;
         {
             const std::lock_guard lock(mutex_);
@@ -92,12 +93,12 @@ private:
             first = !std::exchange(input_.posted, true);
         }
         if (first) {
-            owner_loop_.post([self = shared_from_this()] { self->deliver(); });
+            owner_loop_.post([self = shared_from_this()] { self->deliver_input(); });
         }
     }
 
-    // The owner's loop. Each event may end the conduit.
-    void deliver() {
+    // Runs on the owner's loop. The owner may destroy the conduit in any of these events.
+    void deliver_input() {
         if (!reading_) {
             return;
         }
@@ -120,7 +121,7 @@ private:
         }
     }
 
-    void send() {
+    void write_output() {
         std::vector<Output> output;
         {
             const std::lock_guard lock(mutex_);
@@ -134,7 +135,7 @@ private:
         unflushed_ = true;
     }
 
-    // Hooks run before the flush, so what the socket has taken is seen a turn later.
+    // Turn hooks run before the loop flushes, so the socket's progress is seen one turn later.
     void count_queued() {
         if (std::exchange(unflushed_, false)) {
             socket_loop_.again();
@@ -147,15 +148,15 @@ private:
 
     io::Loop& owner_loop_;
     io::Loop& socket_loop_;
-    Owner* owner_;         // The owner's loop. Null: the conduit has ended.
-    bool reading_ = true;  // The owner's loop.
+    Owner* owner_;         // Used on the owner's loop; null once the conduit is destroyed.
+    bool reading_ = true;  // Used on the owner's loop.
 
     std::atomic<std::size_t> queued_bytes_{0};
     std::mutex mutex_;  // Guards the next two.
     std::vector<Output> output_;
     Input input_;
 
-    // The socket's loop.
+    // Only the socket's loop uses the following members.
     std::unique_ptr<DirectConduit> direct_;
     io::TurnHook hook_;
     std::size_t counted_bytes_ = 0;  // the part of queued_bytes_ that direct_ has
@@ -165,22 +166,22 @@ private:
 RemoteConduit::RemoteConduit(io::Loop& owner_loop, std::shared_ptr<io::Loop> socket_loop, Make make,
                              Owner& owner)
     : socket_loop_(std::move(socket_loop)),
-      passage_(std::make_shared<Passage>(owner_loop, *socket_loop_, owner)) {
+      shared_(std::make_shared<SharedState>(owner_loop, *socket_loop_, owner)) {
     socket_loop_->post(
-        [passage = passage_, make = std::move(make)]() mutable { passage->open(make); });
+        [shared = shared_, make = std::move(make)]() mutable { shared->open(make); });
 }
 
 RemoteConduit::~RemoteConduit() {
-    passage_->leave();
-    socket_loop_->post([passage = passage_, flush = flushes_] { passage->close(flush); });
+    shared_->detach_owner();
+    socket_loop_->post([shared = shared_, flush = flush_on_close_] { shared->close(flush); });
 }
 
-void RemoteConduit::write(std::string_view bytes) { passage_->write(bytes, {}); }
+void RemoteConduit::write(std::string_view bytes) { shared_->write(bytes, {}); }
 
-void RemoteConduit::write(SharedBytes piece) { passage_->write({}, std::move(piece)); }
+void RemoteConduit::write(SharedBytes piece) { shared_->write({}, std::move(piece)); }
 
-void RemoteConduit::set_reading(bool reading) { passage_->set_reading(reading); }
+void RemoteConduit::set_reading(bool reading) { shared_->set_reading(reading); }
 
-std::size_t RemoteConduit::queued_bytes() const { return passage_->queued_bytes(); }
+std::size_t RemoteConduit::queued_bytes() const { return shared_->queued_bytes(); }
 
 }  // namespace causeway::link

@@ -1,5 +1,4 @@
-// A conduit whose socket and TLS are on another loop than its owner. Plaintext passes between the
-// two threads. Internal to cluster/link.
+// A conduit whose socket and TLS run on another loop than its owner. Internal to cluster/link.
 #pragma once
 
 #include <cstddef>
@@ -21,7 +20,7 @@ public:
     // Makes the conduit that has the socket. Called once, on the socket's loop.
     using Make = absl::AnyInvocable<std::unique_ptr<DirectConduit>(io::Loop&, Owner&)>;
 
-    // `socket_loop` must run until it has done what the destructor posts.
+    // `socket_loop` must keep running until it has run the task that the destructor posts.
     RemoteConduit(io::Loop& owner_loop, std::shared_ptr<io::Loop> socket_loop, Make make,
                   Owner& owner);
     ~RemoteConduit() override;
@@ -30,16 +29,16 @@ public:
 
     void write(std::string_view bytes) override;
     void write(SharedBytes piece) override;
-    void close_after_flush() override { flushes_ = true; }
+    void close_after_flush() override { flush_on_close_ = true; }
     void set_reading(bool reading) override;
     [[nodiscard]] std::size_t queued_bytes() const override;
 
 private:
-    class Passage;
+    class SharedState;
 
     std::shared_ptr<io::Loop> socket_loop_;
-    std::shared_ptr<Passage> passage_;
-    bool flushes_ = false;
+    std::shared_ptr<SharedState> shared_;
+    bool flush_on_close_ = false;
 };
 
 }  // namespace causeway::link

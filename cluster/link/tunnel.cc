@@ -14,24 +14,24 @@ Tunnel::Tunnel(Hub& hub, const Neighbour& relay, NodeId peer, Conduit::Owner& ow
       relay_name_(relay.name),
       peer_(peer),
       owner_(owner),
-      answer_(wire::kHelloBytesMax + 1),
-      outer_(hub.connect(relay.place, hub.client, *this)) {}
+      reply_reader_(wire::kHelloBytesMax + 1),
+      to_relay_(hub.connect(relay.place, hub.client, *this)) {}
 
 void Tunnel::on_open(Name name) {
     if (!name || !certifies_node(name->node, relay_name_)) {
         return on_end(io::StreamEnd::kConnectFailed, "the relay's certificate is not its own");
     }
-    outer_->write(hello_of(hub_.options, hub_.port(), peer_));
+    to_relay_->write(hello_of(hub_.options, hub_.port(), peer_));
 }
 
-// Nothing follows the relay's answer at once, because a TLS server waits for its client.
+// No bytes follow the relay's answer in the same read, because a TLS server waits for its client.
 void Tunnel::on_bytes(std::string_view bytes) {
     if (tls_) {
         return decrypt(bytes);
     }
     std::optional<wire::Frame> frame;
     const bool incomplete =
-        answer_.feed(bytes, [&frame](std::uint8_t type, const SharedBytes& body) {
+        reply_reader_.feed(bytes, [&frame](std::uint8_t type, const SharedBytes& body) {
             frame = wire::decode(type, body);
             return false;
         });
@@ -50,7 +50,7 @@ void Tunnel::on_bytes(std::string_view bytes) {
     decrypt({});
 }
 
-// The owner is told last and only once, since it may destroy the tunnel. No plaintext comes with
+// The owner is called last and only once, since it may destroy the tunnel. No plaintext comes with
 // the end of the handshake, because the peer waits for the hello.
 void Tunnel::decrypt(std::string_view bytes) {
     const bool was_open = tls_->status() == io::TlsStatus::kOpen;
@@ -62,7 +62,7 @@ void Tunnel::decrypt(std::string_view bytes) {
     };
     const io::TlsStatus status = tls_->feed(bytes, keep, out);
     if (!out.empty()) {
-        outer_->write(out);
+        to_relay_->write(out);
     }
     if (status == io::TlsStatus::kFailed) {
         on_end(io::StreamEnd::kTlsFailed, std::string(tls_->error()));
@@ -75,7 +75,7 @@ void Tunnel::decrypt(std::string_view bytes) {
 
 void Tunnel::write(std::string_view bytes) {
     if (std::string records; tls_->write(bytes, records)) {
-        outer_->write(records);
+        to_relay_->write(records);
     }
 }
 
@@ -83,7 +83,7 @@ Splice::Splice(Hub& hub, Conduit& dialer, const Place& peer, absl::AnyInvocable<
     : hub_(hub),
       dialer_(dialer),
       ended_(std::move(ended)),
-      timer_(hub.loop, [this] { pace(); }),
+      timer_(hub.loop, [this] { apply_backpressure(); }),
       peer_(hub.connect(peer, nullptr, *this)) {
     ++hub_.accepted.relayed;
 }
@@ -100,29 +100,29 @@ void Splice::on_open(Conduit::Name /*name*/) {
 bool Splice::forward(std::string_view bytes) {
     if (open_) {
         peer_->write(bytes);
-        pace();
+        apply_backpressure();
     }
     return open_;
 }
 
 void Splice::on_bytes(std::string_view bytes) {
     dialer_.write(bytes);
-    pace();
+    apply_backpressure();
 }
 
 void Splice::on_end(io::StreamEnd /*end*/, const std::string& /*why*/) {
-    dialer_.close_after_flush();  // The peer's last words may say why it refuses the dialer.
+    dialer_.close_after_flush();  // The peer's last bytes may say why it refuses the dialer.
     std::exchange(ended_, nullptr)();
 }
 
-void Splice::pace() {
-    constexpr MonoMs kLookAgainMs = 2;
-    const bool peer_has_room = peer_->queued_bytes() < kQueuedBytesMax;
-    const bool dialer_has_room = dialer_.queued_bytes() < kQueuedBytesMax;
-    dialer_.set_reading(peer_has_room);
-    peer_->set_reading(dialer_has_room);
-    if (!peer_has_room || !dialer_has_room) {
-        timer_.start(kLookAgainMs);
+void Splice::apply_backpressure() {
+    constexpr MonoMs kPollMs = 2;
+    const bool peer_has_capacity = peer_->queued_bytes() < kQueuedBytesMax;
+    const bool dialer_has_capacity = dialer_.queued_bytes() < kQueuedBytesMax;
+    dialer_.set_reading(peer_has_capacity);
+    peer_->set_reading(dialer_has_capacity);
+    if (!peer_has_capacity || !dialer_has_capacity) {
+        timer_.start(kPollMs);
     }
 }
 

@@ -34,9 +34,9 @@ public:
 
     void write(std::string_view bytes) override;
     void write(SharedBytes piece) override { write(piece.view()); }
-    void close_after_flush() override { outer_->close_after_flush(); }
-    void set_reading(bool reading) override { outer_->set_reading(reading); }
-    [[nodiscard]] std::size_t queued_bytes() const override { return outer_->queued_bytes(); }
+    void close_after_flush() override { to_relay_->close_after_flush(); }
+    void set_reading(bool reading) override { to_relay_->set_reading(reading); }
+    [[nodiscard]] std::size_t queued_bytes() const override { return to_relay_->queued_bytes(); }
 
 private:
     void on_open(Name name) override;
@@ -48,9 +48,9 @@ private:
     std::string relay_name_;
     NodeId peer_;
     Conduit::Owner& owner_;
-    wire::FrameReader answer_;
-    std::unique_ptr<io::TlsSession> tls_;  // It is null until the relay has agreed.
-    std::unique_ptr<Conduit> outer_;
+    wire::FrameReader reply_reader_;
+    std::unique_ptr<io::TlsSession> tls_;  // The inner session; null until the relay has agreed.
+    std::unique_ptr<Conduit> to_relay_;
 };
 
 // Copies bytes both ways between an accepted connection and one that it makes to the peer.
@@ -67,20 +67,20 @@ public:
     Splice(const Splice&) = delete;
     Splice& operator=(const Splice&) = delete;
 
-    // Effect: passes on what the dialer sent. False: the dialer has not waited for its answer.
+    // Forwards the dialer's bytes. Returns false if they came before the relay's answer.
     bool forward(std::string_view bytes);
 
 private:
     void on_open(Conduit::Name name) override;
     void on_bytes(std::string_view bytes) override;
     void on_end(io::StreamEnd end, const std::string& why) override;
-    void pace();
+    void apply_backpressure();
 
     Hub& hub_;
     Conduit& dialer_;
     absl::AnyInvocable<void()> ended_;
     bool open_ = false;
-    io::Timer timer_;  // It runs while a side is not read.
+    io::Timer timer_;  // The timer runs while reading from a side is paused.
     std::unique_ptr<Conduit> peer_;
 };
 

@@ -9,7 +9,7 @@
 namespace causeway::node {
 
 [[nodiscard]] std::string address_text(const std::string& host, std::uint16_t port);
-// The inverse of address_text(). Port 0: no node can be reached at this address.
+// Returns the host and port of an address. The port is 0 if no node can be reached there.
 [[nodiscard]] std::pair<std::string, std::uint16_t> split_address(std::string_view address);
 
 }  // namespace causeway::node

@@ -1,5 +1,4 @@
-// What a cluster answers to a node that joins, and what that node keeps of it
-// (docs/formats/control.md). Deterministic.
+// A cluster's answer to a joining node, and its storage (docs/formats/control.md). Deterministic.
 #pragma once
 
 #include <optional>
@@ -14,17 +13,17 @@ namespace causeway::node {
 
 struct Admission {
     NodeId id;
-    control::Machine machine;  // may be from before the join: it serves to find the other nodes
+    control::Machine machine;  // The control state, which may predate the join.
 };
 
 std::string encode(const Admission& admission);
-// nullopt: damaged, or of a newer version.
+// Returns nullopt if the bytes are damaged or of a newer version.
 std::optional<Admission> decode_admission(std::string_view bytes);
 
-// Effect: the data directory is that of a member from now on.
+// Stores the admission, which makes the data directory that of a member.
 Result<> store_admission(wal::Disk& files, const Admission& admission);
 
-// The control state in a data directory. nullopt: there is none, or it cannot be read.
+// Returns the control state of a data directory, or nullopt if it is missing or unreadable.
 std::optional<control::Machine> stored_control(wal::Disk& files);
 
 }  // namespace causeway::node

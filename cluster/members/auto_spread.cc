@@ -3,16 +3,15 @@
 #include <utility>
 
 #include "cluster/sets/core.h"
-#include "core/message/level.h"
 #include "core/message/spread.h"
 
 namespace causeway::node {
 
-std::vector<std::string> AutoSpread::due(const control::Model& model, const Reports& reports,
-                                         MonoMs now) {
+std::vector<std::string> AutoSpread::due_prefixes(const control::Model& model,
+                                                  const Reports& reports, MonoMs now) {
     std::vector<std::string> prefixes;
     const std::map<std::string, MonoMs> before = std::exchange(busy_since_, {});
-    if (after_ms_ == 0 || model.level < kLevelOfSpreading) {
+    if (after_ms_ == 0) {
         return prefixes;
     }
     for (const auto& [set, members] : model.groups) {
@@ -35,14 +34,13 @@ std::vector<std::string> AutoSpread::due(const control::Model& model, const Repo
     return prefixes;
 }
 
-void list_prefix(Core& core, const control::Model& model, std::string prefix) {
+void propose_spread_prefix(Core& core, const control::Model& model, std::string prefix) {
     const GroupId set = model.slots.owner(kSpreadListSlot);
     if (!set) {
         return;
     }
     core.tell_lane(set, [set, listed = std::move(prefix)](Lane& lane) {
-        SetReplica* held = lane.find_set(set);
-        if (held != nullptr && held->level() >= kLevelOfSpreading) {
+        if (SetReplica* held = lane.find_set(set)) {
             held->propose_own(SpreadOrder{SpreadOrder::Action::kList, listed});
         }
     });

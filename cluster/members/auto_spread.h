@@ -1,5 +1,5 @@
-// How the hub spreads a busy prefix by itself (docs/decisions/0070-spread-prefixes.md). The control
-// group's leader sees it in the reports, and has the leader of the set of kSpreadListSlot list it.
+// Spreads busy prefixes automatically (docs/decisions/0070-spread-prefixes.md). The control group's
+// leader finds them in the reports, and has them added to the list in the set of kSpreadListSlot.
 // Deterministic; core loop only.
 #pragma once
 
@@ -14,7 +14,7 @@ namespace causeway::node {
 
 class Core;
 
-// Its body is the prefix.
+// The method name of the call that asks to spread a prefix. The call's body is the prefix.
 inline constexpr std::string_view kSpreadMethod = "spread";
 
 class AutoSpread {
@@ -22,17 +22,17 @@ public:
     // A prefix is due when it has been busy for `after_ms`; 0: none ever is.
     explicit AutoSpread(MonoMs after_ms) : after_ms_(after_ms) {}
 
-    // The prefixes to list now. One that stays busy is due again after the same time. Call once a
-    // round.
-    std::vector<std::string> due(const control::Model& model, const Reports& reports, MonoMs now);
-    void forget() { busy_since_.clear(); }
+    // Returns the prefixes to spread now. Call it once a round. A busy prefix is due repeatedly.
+    std::vector<std::string> due_prefixes(const control::Model& model, const Reports& reports,
+                                          MonoMs now);
+    void reset() { busy_since_.clear(); }
 
 private:
     MonoMs after_ms_;
-    std::map<std::string, MonoMs> busy_since_;  // bounded as the reports are
+    std::map<std::string, MonoMs> busy_since_;  // The reports bound its size.
 };
 
-// Effect: if this node leads the set that keeps the list, it proposes to list the prefix.
-void list_prefix(Core& core, const control::Model& model, std::string prefix);
+// Proposes to spread the prefix, if this node leads the set that keeps the list of such prefixes.
+void propose_spread_prefix(Core& core, const control::Model& model, std::string prefix);
 
 }  // namespace causeway::node

@@ -72,15 +72,15 @@ bool Control::belongs(NodeId id, std::uint64_t uuid) const {
 
 void Control::on_tick() {
     founding_.tick();
-    group_.hold_elections(founding_.waits());
+    group_.hold_elections(founding_.must_wait());
     group_.tick();
     calls_.on_tick();
     nudge();
     try_proposals();
     if (group_.serving()) {
-        leader_.lead();
+        leader_.start_round_if_due();
     } else {
-        leader_.forget();
+        leader_.reset();
     }
     keep_addresses();
 }
@@ -91,18 +91,29 @@ void Control::end_turn() {
     const auto needed = group_.serving() ? std::optional(group_.replica()->raft().log().last())
                         : leader()       ? std::optional(behind_)
                                          : std::nullopt;
-    waits_.settle(needed, [this](NodeId from) { fetch(from); });
+    waits_.finish_due_waits(needed, [this](NodeId from) { fetch(from); });
 }
 
-// A later level comes into force only when every node has marked it. The first is in force at once.
+// A later level comes into force only when every node has marked it. That of a new cluster, and
+// kLevelServedMin for old data, are in force at once.
 bool Control::admits_entries() const {
-    return level_marked_ != 0 || (model().nodes.contains(options_.self) && model().level == 0) ||
-           CAUSEWAY_BUG(kEntriesBeforeMark);
+    return level_marked_ >= kLevelServedMin || CAUSEWAY_BUG(kEntriesBeforeMark);
+}
+
+// Restored data has its sets and its level before the cluster is created.
+bool Control::awaits_rise() const {
+    return model().sets != 0 && std::max(model().level_required, level_marked_) < kLevelServedMin;
+}
+
+void Control::set_level_marked(std::uint32_t level) {
+    if (std::exchange(level_marked_, level) != level && !model().cluster_id.empty()) {
+        settle_elections();
+    }
 }
 
 void Control::step(GroupId group, raft::Message message) {
     if (group == control::kControlGroup && group_.replica() != nullptr) {
-        if (!founding_.waits() || !std::holds_alternative<raft::VoteRequest>(message.body)) {
+        if (!founding_.must_wait() || !std::holds_alternative<raft::VoteRequest>(message.body)) {
             group_.step(std::move(message));
         }
         return;
@@ -184,7 +195,9 @@ void Control::on_changed() {
     tell_of_growth();
     const control::CampusRole role = model().campus.role;
     const bool keeps = role != control::CampusRole::kAlone && role != control::CampusRole::kSecond;
-    core_.tell_lanes([level = model().level, rate = model().growth.bytes_per_s, keeps](Lane& lane) {
+    // No set is led before the rise, so a leader may count on it even if this model lags.
+    const std::uint32_t level = std::max(model().level, kLevelServedMin);
+    core_.tell_lanes([level, rate = model().growth.bytes_per_s, keeps](Lane& lane) {
         lane.view().keeps_for_campus = keeps;
         lane.view().follow.copy_bytes_per_s = rate;
         lane.view().level = level;
@@ -206,10 +219,12 @@ void Control::set_rules_active(std::uint64_t version) {
 // Nobody leads a set before all founders have met and the control group has written down their
 // data directories: whoever comes with another one later is told apart from the start. Nor does a
 // node whose router does not evaluate the active rules: what it led would be routed by others. A
-// node alone knows which those are only when it has replayed its log. And
-// who is no member of a group any more has no reason to stand.
+// node alone knows which those are only when it has replayed its log. Nor does a node whose
+// data directory still admits a program below kLevelServedMin. And who is no member of a group any
+// more has no reason to stand.
 void Control::settle_elections() {
-    const bool fit = !model().cluster_id.empty() && model().applied >= own_log_end_ &&
+    const bool fit = !model().cluster_id.empty() && admits_entries() &&
+                     model().applied >= own_log_end_ &&
                      (rules_active_ == model().active_rules || CAUSEWAY_BUG(kStandWithOldRules));
     std::map<GroupId, Index> left_at;
     for (const auto& [id, known] : model().groups) {
@@ -285,21 +300,6 @@ void Control::keep_addresses() {
 
 // --- the leader --------------------------------------------------------------------------------
 
-std::uint32_t Control::level_of(NodeId node) const {
-    return node == options_.self ? options_.level : core_.level_of(node);
-}
-
-std::optional<NodeReport> Control::report_from(NodeId node, std::string_view body) const {
-    auto report = decode_report(body);
-    if (!report || report->id != node) {
-        return std::nullopt;
-    }
-    if (report->level == 0) {  // a program of level 1 says so only in its handshake
-        report->level = std::min(level_of(node), kLevelOfClusterLevels - 1);
-    }
-    return report;
-}
-
 void Control::own_report(absl::AnyInvocable<void(NodeReport)> take) {
     NodeReport report;
     report.id = options_.self;
@@ -330,7 +330,9 @@ void Control::own_report(absl::AnyInvocable<void(NodeReport)> take) {
             groups.back().split = held->split();
             groups.back().mirror.copied_bytes = held->mirror().copied_bytes;
             groups.back().mirror.stranded = held->mirror().stranded;
-            groups.back().prefixes = held->intake().prefixes().found();
+            if (auto* leadership = held->leadership()) {
+                groups.back().prefixes = leadership->intake.prefixes().hot_prefixes();
+            }
             for (const CoverStatus::With& cover : held->covers().held) {
                 part.covers.push_back({id, cover.set});
             }

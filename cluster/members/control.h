@@ -59,6 +59,12 @@ struct ControlOptions {
 // The call by which the programs of two nodes speak, beside the control group.
 inline constexpr std::string_view kAskMethod = "ask";
 
+// What an operator is told while Control::awaits_rise() holds.
+inline constexpr std::string_view kAwaitsRise =
+    "the data is of an older release, and is upgraded before the hub serves; that needs a "
+    "majority of the control group, so stop every node that runs the older program, and start it "
+    "with this one";
+
 // The name of a data directory among the nodes: its random number.
 std::string uuid_text(std::uint64_t uuid);
 
@@ -79,6 +85,8 @@ public:
     // Whether a node that shows this name, id and data directory is the one we know. A wiped disk
     // has another number, so what it says is not heard: it once said things it has forgotten.
     [[nodiscard]] bool belongs(NodeId id, std::uint64_t uuid) const;
+    // Whether the data is below kLevelServedMin, and this node knows of no rise yet.
+    [[nodiscard]] bool awaits_rise() const;
     // Of the control group; 0: none is known.
     [[nodiscard]] NodeId leader() const;
     // Whether this node is meant to have a link with that one. Two that are only gateways have
@@ -141,7 +149,7 @@ public:
                    absl::AnyInvocable<void(std::vector<NodeAnswer>)> take);
     void set_rules_active(std::uint64_t version);
     // The data directory takes no program below this level any more.
-    void set_level_marked(std::uint32_t level) { level_marked_ = level; }
+    void set_level_marked(std::uint32_t level);
 
 private:
     friend class ControlLeader;
@@ -153,8 +161,6 @@ private:
     };
 
     [[nodiscard]] MonoMs now() const { return clock_.mono_ms(); }
-    [[nodiscard]] std::uint32_t level_of(NodeId node) const;
-    [[nodiscard]] std::optional<NodeReport> report_from(NodeId node, std::string_view body) const;
     void look_for_state();
     void perform(const SplitOrder& order);
     void on_split(std::uint64_t connection, const wire::Call& call);

@@ -39,13 +39,8 @@ Answer answer_of(const control::Outcome& outcome) {
 // --- commands ----------------------------------------------------------------------------------
 
 void Control::propose(const control::Command& command, Answered answered) {
-    if (founding_.is_too_late()) {
+    if (founding_.is_rejected_by_cluster()) {
         answered(refuse(founding_.problem()));
-        return;
-    }
-    if (!model().cluster_id.empty() && model().level_required < kLevelOfSplits &&
-        control::is_of_growth(command)) {  // the leader may be too old to read it
-        answered(answer_of({control::Code::kUpgrading, {}, 0}));
         return;
     }
     if (proposals_.size() >= kForwardedMax) {
@@ -208,8 +203,7 @@ bool Control::links_to(NodeId peer) const {
         const auto node = model().nodes.find(id);
         return node == model().nodes.end() ? if_unknown : node->second.roles.core;
     };
-    return model().level < control::kLevelOfManyGateways ||
-           is_core(options_.self, options_.roles.core) || is_core(peer, true);
+    return is_core(options_.self, options_.roles.core) || is_core(peer, true);
 }
 
 // By way of the leader if possible, which has been in touch with every node for a while.
@@ -238,7 +232,7 @@ void Control::look_for_state() {
     const NodeId to = next == looking_.pinged.end() ? *looking_.pinged.begin() : *next;
     looking_ = Looking{{}, to, now() + kAnswerMs};
     calls_.call(to, "report", "", kAnswerMs, [this, to](bool ok, std::string_view body) {
-        const auto report = ok ? report_from(to, body) : std::nullopt;
+        const auto report = ok ? decode_report_of(to, body) : std::nullopt;
         if (report && !leader() && report->control_applied > model().applied) {
             fetch(to);
         }
@@ -255,7 +249,7 @@ void Control::view(absl::AnyInvocable<void(ClusterView)> take) {
             view.hot_load = options_.hot_load;
             view.model = model();
             view.control_leader = leader();
-            view.founding = founding_.problem();
+            view.founding = awaits_rise() ? std::string(kAwaitsRise) : founding_.problem();
             for (const Order& order : steps(view.model, view.reports)) {
                 view.under_way.push_back(order.step);
             }
@@ -267,8 +261,8 @@ void Control::view(absl::AnyInvocable<void(ClusterView)> take) {
         }
         all->expect_another();
         calls_.call(id, "report", "", kAnswerMs,
-                    [this, all, id = id](bool ok, std::string_view body) {
-                        auto report = ok ? report_from(id, body) : std::nullopt;
+                    [all, id = id](bool ok, std::string_view body) {
+                        auto report = ok ? decode_report_of(id, body) : std::nullopt;
                         if (report) {
                             all->whole.reports.emplace(id, std::move(*report));
                         }
@@ -330,7 +324,7 @@ void Control::on_call(std::uint64_t connection, NodeId from, std::string_view na
     } else if (call.method == "state") {
         control_.reply(connection, wire::Reply{call.id, true, group_.newest().snapshot()});
     } else if (call.method == kExistsMethod) {
-        founding_.on_exists(from);
+        founding_.on_cluster_exists(from);
         control_.reply(connection, wire::Reply{call.id, true, ""});
     } else if (call.method == kRelayMethod) {
         calls_.relay(
@@ -349,7 +343,7 @@ void Control::on_call(std::uint64_t connection, NodeId from, std::string_view na
     } else if (call.method == kSplitMethod) {
         on_split(connection, call);
     } else if (call.method == kSpreadMethod) {
-        list_prefix(core_, model(), std::string(call.body));
+        propose_spread_prefix(core_, model(), std::string(call.body));
         control_.reply(connection, wire::Reply{call.id, true, ""});
     } else if (call.method == "propose") {
         auto command = control::decode_command(call.body);

@@ -317,7 +317,7 @@ tl::expected<std::unique_ptr<replica::WalReader>, RecoveryError> recover_control
     if (image && !own) {
         group.adopt(std::exchange(machine, control::Machine()));
     }
-    if (!own && !recovery.holds(control::kControlGroup)) {
+    if (!own && !recovery.has_replica(control::kControlGroup)) {
         return nullptr;
     }
     auto recovered =

@@ -7,12 +7,12 @@
 namespace causeway::node {
 
 void Control::on_split(std::uint64_t connection, const wire::Call& call) {
-    const auto told = decode_split_order(call.body);
-    if (told) {
-        perform(*told);
+    const auto decoded = decode_split_order(call.body);
+    if (decoded) {
+        perform(*decoded);
     }
     control_.reply(connection,
-                   wire::Reply{call.id, told.has_value(), told ? "" : "a malformed order"});
+                   wire::Reply{call.id, decoded.has_value(), decoded ? "" : "a malformed order"});
 }
 
 void Control::perform(const SplitOrder& order) {
@@ -44,8 +44,8 @@ void Control::found_newcomer(GroupId set) {
     settle_elections();
     core_.tell_lane(set, [set](Lane& lane) {
         if (SetReplica* empty = lane.find_set(set)) {
-            // It becomes the only voter of a set that stands by, as only one node may.
-            empty->snapshots().found_empty(state::standby_chunk());
+            // This node becomes the only voter of the new standby set. No other node may do so.
+            empty->snapshots().found_with_chunk(state::standby_chunk());
         }
     });
 }
@@ -56,7 +56,7 @@ void Control::tell_of_growth() {
         ports_.tell_loops(LayoutIs{std::make_shared<const SlotMap>(model().slots)});
     }
     if (group_.serving() && before != noted_) {
-        if (const std::string line = growth_news(before, model()); !line.empty()) {
+        if (const std::string line = growth_log_line(before, model()); !line.empty()) {
             control_.note(line);
         }
     }

@@ -15,9 +15,9 @@ namespace causeway::node {
 
 namespace {
 
-// A node whose last report is older is not counted on.
-constexpr MonoMs kReportMs = 2'000;
-// A node can be removed until the record names it, so it gets no vote before that.
+// Reports that are older than this are ignored.
+constexpr MonoMs kReportAgeMsMax = 2'000;
+// A node can be removed until the control group records it as a learner, so it gets no vote before.
 bool waits_for_record(const placement::Step& step, const control::Model& model) {
     const control::Members& recorded = model.groups.at(step.group);
     return step.kind == placement::StepKind::kPromote &&
@@ -29,117 +29,123 @@ bool waits_for_record(const placement::Step& step, const control::Model& model) 
 ControlLeader::ControlLeader(Control& control)
     : control_(control),
       balance_(control.options_.balance_ms),
-      slow_nodes_(std::max(control.options_.balance_ms, kReportMs)),
-      splits_(fresh_splits()),
+      slow_nodes_(std::max(control.options_.balance_ms, kReportAgeMsMax)),
+      splits_(new_split_coordinator()),
       auto_spread_(control.options_.spread_after_ms) {}
 
-SplitCoordinator ControlLeader::fresh_splits() const {
+SplitCoordinator ControlLeader::new_split_coordinator() const {
     const ControlOptions& options = control_.options_;
     return SplitCoordinator({options.split_patience_ms, options.grow_after_ms, options.hot_load});
 }
 
-void ControlLeader::forget() {
-    heard_.clear();
-    recording_.clear();
-    ordered_.clear();
+void ControlLeader::reset() {
+    received_.clear();
+    proposed_members_.clear();
+    sent_orders_.clear();
     silent_ms_.clear();
-    splits_ = fresh_splits();
-    auto_spread_.forget();
-    creating_ = false;
+    splits_ = new_split_coordinator();
+    auto_spread_.reset();
+    prerequisite_in_flight_ = false;
 }
 
 void ControlLeader::on_disconnected(NodeId peer) {
-    if (const auto heard = heard_.find(peer); heard != heard_.end()) {
-        heard->second.report.finish_in_ms.reset();  // it may come back with another program
+    if (const auto received = received_.find(peer); received != received_.end()) {
+        received->second.report.finish_in_ms.reset();  // The peer may return with another program.
     }
 }
 
-void ControlLeader::lead() {
+void ControlLeader::start_round_if_due() {
     if (control_.model().cluster_id.empty()) {
-        create();
+        create_cluster();
         return;
     }
-    if (reporting_ ||
-        control_.now() - asked_at_ <
-            (splits_.hurries(control_.now()) ? kQuickRoundMs : control_.options_.round_ms)) {
+    if (const auto raise = raise_before_serving(control_.model())) {
+        propose_prerequisite(*raise);
         return;
     }
-    steer_growth();
+    if (awaits_own_report_ ||
+        control_.now() - asked_at_ < (splits_.wants_quick_round(control_.now())
+                                          ? kQuickRoundMs
+                                          : control_.options_.round_ms)) {
+        return;
+    }
+    advance_growth();
     asked_at_ = control_.now();
-    reporting_ = true;
+    awaits_own_report_ = true;
     control_.own_report([this](NodeReport own) {
-        reporting_ = false;
+        awaits_own_report_ = false;
         if (control_.group_.serving()) {
-            steer(std::move(own));
+            act_on_reports(std::move(own));
         }
     });
 }
 
 Reports ControlLeader::recent_reports() const {
     Reports reports;
-    for (const auto& [id, heard] : heard_) {
-        if (control_.now() - heard.at <= kReportMs && control_.model().nodes.contains(id)) {
-            reports.emplace(id, heard.report);
+    for (const auto& [id, received] : received_) {
+        if (control_.now() - received.at <= kReportAgeMsMax &&
+            control_.model().nodes.contains(id)) {
+            reports.emplace(id, received.report);
         }
     }
     return reports;
 }
 
-void ControlLeader::steer(NodeReport own) {
-    heard_[control_.options_.self] = Heard{std::move(own), control_.now()};
+void ControlLeader::act_on_reports(NodeReport own) {
+    received_[control_.options_.self] = ReceivedReport{std::move(own), control_.now()};
     const Reports reports = recent_reports();
     const bool whole_round = asked_at_ - asked_all_at_ >= control_.options_.round_ms;
-    ask_all(whole_round);
+    request_reports(whole_round);
     if (whole_round) {
         asked_all_at_ = asked_at_;
         remove_silent_gateways(reports);
         spread_busy_prefixes(reports);
     }
     // While the cluster grows, a group that has taken one step gets the next without a pause.
-    const auto is_due = [this](Sent& last, Index configuration_at) {
+    const auto is_due = [this](LastSent& last, Index configuration_at) {
         const bool next =
             control::is_growing(control_.model()) && configuration_at > last.configuration_at;
         const bool due = next || control_.now() - last.at >= 2 * control_.options_.round_ms;
-        last = due ? Sent{configuration_at, control_.now()} : last;
+        last = due ? LastSent{configuration_at, control_.now()} : last;
         return due;
     };
     for (const control::SetMembers& members : to_record(control_.model(), reports)) {
-        if (is_due(recording_[members.group], members.members.at)) {
+        if (is_due(proposed_members_[members.group], members.members.at)) {
             control_.propose(members, [](const Answer&) {});
         }
     }
-    // Not by propose(), whose late try could undo a newer zone.
+    // Control::propose() is avoided, because its retry could overwrite a newer zone.
     for (const control::SetZone& zone : zones_to_record(control_.model(), reports)) {
         control_.group_.propose(zone, [](const std::optional<control::Outcome>&) {});
     }
-    const std::set<NodeId> slow = slow_nodes_.next(reports, control_.now());
+    const std::set<NodeId> slow = slow_nodes_.update(reports, control_.now());
     std::vector<Order> orders = off_unfit_leaders(control_.model(), reports, slow);
     for (const Order& step : steps(control_.model(), reports)) {
         orders.push_back(step);
     }
     for (const Order& step : orders) {
         if (!waits_for_record(step.step, control_.model()) &&
-            is_due(ordered_[step.step.group], step.configuration_at)) {
-            order(step);
+            is_due(sent_orders_[step.step.group], step.configuration_at)) {
+            send_order(step);
         }
     }
-    // Not by propose(), which tries again when these reports are old.
-    if (const auto raise = raise_due(control_.model(), reports)) {
+    // Control::propose() is avoided, because it would retry when these reports are stale.
+    if (const auto raise = raise_if_due(control_.model(), reports)) {
         control_.group_.propose(*raise, [](const std::optional<control::Outcome>&) {});
     }
     if (const auto transfer = balance_.next(control_.model(), reports, control_.now(), slow)) {
-        order(*transfer);
+        send_order(*transfer);
     }
 }
 
 void ControlLeader::spread_busy_prefixes(const Reports& reports) {
     const control::Model& model = control_.model();
-    for (const std::string& prefix : auto_spread_.due(model, reports, control_.now())) {
+    for (const std::string& prefix : auto_spread_.due_prefixes(model, reports, control_.now())) {
         control_.control_.note("the prefix " + shell_word(prefix) +
                                " keeps a set busy, so the hub asks to spread it");
         const NodeId to = control_.core_.leader_of(model.slots.owner(kSpreadListSlot)).node;
         if (to == control_.options_.self) {
-            list_prefix(control_.core_, model, prefix);
+            propose_spread_prefix(control_.core_, model, prefix);
         } else if (to) {
             control_.calls_.call(to, std::string(kSpreadMethod), prefix, kCallMs,
                                  [](bool, std::string_view) {});
@@ -147,12 +153,12 @@ void ControlLeader::spread_busy_prefixes(const Reports& reports) {
     }
 }
 
-// Silence is counted in rounds of this leader, so that a stop of its own is not taken for it.
+// Silence is counted in rounds, so that a pause of this leader does not count against a gateway.
 void ControlLeader::remove_silent_gateways(const Reports& reports) {
     const auto gone = [this](const auto& item) {
         return !control_.model().nodes.contains(item.first);
     };
-    std::erase_if(heard_, gone);
+    std::erase_if(received_, gone);
     std::erase_if(silent_ms_, gone);
     std::vector<NodeId> due;
     for (const auto& [id, node] : control_.model().nodes) {
@@ -170,23 +176,23 @@ void ControlLeader::remove_silent_gateways(const Reports& reports) {
     }
 }
 
-void ControlLeader::ask_all(bool gateways_too) {
+void ControlLeader::request_reports(bool gateways_too) {
     for (const auto& [id, node] : control_.model().nodes) {
         if (id == control_.options_.self || !(gateways_too || node.roles.core)) {
             continue;
         }
-        control_.calls_.call(id, "report", "", kCallMs,
-                             [this, id = id](bool ok, std::string_view body) {
-                                 auto report = ok ? control_.report_from(id, body) : std::nullopt;
-                                 if (report) {
-                                     heard_[id] = Heard{std::move(*report), control_.now()};
-                                 }
-                             });
+        control_.calls_.call(
+            id, "report", "", kCallMs, [this, id = id](bool ok, std::string_view body) {
+                auto report = ok ? decode_report_of(id, body) : std::nullopt;
+                if (report) {
+                    received_[id] = ReceivedReport{std::move(*report), control_.now()};
+                }
+            });
     }
 }
 
-// When every founder is heard: from then on it is known by its data directory.
-void ControlLeader::create() {
+// Creates the cluster once every founder is reachable, and records each one's data directory.
+void ControlLeader::create_cluster() {
     control::CreateCluster command;
     command.cluster_id = control_.options_.cluster.empty() ? "alone" : control_.options_.cluster;
     command.sets = control_.options_.sets;
@@ -195,21 +201,29 @@ void ControlLeader::create() {
     std::uint64_t id = 0;
     for (const Founder& founder : control_.options_.founders) {
         const std::uint64_t uuid = control_.core_.uuid_of(NodeId(++id));
-        if (uuid == 0 || !control_.core_.hears(NodeId(id)) || control_.founding_.waits()) {
+        if (uuid == 0 || !control_.core_.hears(NodeId(id)) || control_.founding_.must_wait()) {
             return;
         }
-        command.level = std::min(command.level, control_.level_of(NodeId(id)));
+        if (NodeId(id) != control_.options_.self) {
+            command.level = std::min(command.level, control_.core_.level_of(NodeId(id)));
+        }
         command.founders.push_back(
             control::NewNode{uuid_text(uuid), founder.name, founder.address, founder.roles, ""});
     }
-    command.level = command.level < kLevelOfClusterLevels ? 0 : command.level;
-    if (!command.founders.empty() && !std::exchange(creating_, true)) {
-        control_.group_.propose(
-            command, [this](const std::optional<control::Outcome>&) { creating_ = false; });
+    if (!command.founders.empty()) {
+        propose_prerequisite(command);
     }
 }
 
-void ControlLeader::order(const Order& order) {
+void ControlLeader::propose_prerequisite(const control::Command& command) {
+    if (!std::exchange(prerequisite_in_flight_, true)) {
+        control_.group_.propose(command, [this](const std::optional<control::Outcome>&) {
+            prerequisite_in_flight_ = false;
+        });
+    }
+}
+
+void ControlLeader::send_order(const Order& order) {
     if (order.leader == control_.options_.self) {
         control_.perform(order, [](const Answer&) {});
     } else {
@@ -218,16 +232,16 @@ void ControlLeader::order(const Order& order) {
     }
 }
 
-// Before the round's own questions, so that all reports are of one moment and a mirror's position
-// can be compared with its parent's.
-void ControlLeader::steer_growth() {
+// This runs before the round asks for new reports, so that all reports are of one moment and a
+// mirror's position can be compared with its parent's.
+void ControlLeader::advance_growth() {
     Reports reports = recent_reports();
     if (reports.empty()) {
         return;
     }
     std::erase_if(reports, [this](const auto& node) { return !control_.core_.hears(node.first); });
     const SplitCoordinator::Actions actions =
-        splits_.next(control_.model(), reports, control_.now());
+        splits_.next_actions(control_.model(), reports, control_.now());
     for (const control::Command& command : actions.commands) {
         control_.decide(command, [](const std::optional<control::Outcome>&) {});
     }

@@ -1,5 +1,5 @@
-// The control state as a store of snapshots. It is in memory, so everything is done at once; only
-// the answers wait, until answer(), so that the exchange is not re-entered.
+// Sends and receives snapshots of the control state. That is in memory, so all work is done at
+// once. Only the answers wait until answer(), so that the SnapshotExchange is not re-entered.
 //
 // Deterministic; core loop only.
 #pragma once
@@ -20,9 +20,9 @@ class ControlSnapshots final : public SnapshotStore {
 public:
     explicit ControlSnapshots(const control::Machine& applied) : applied_(applied) {}
 
-    // Effect: gives the exchange the answers to all it has asked, and to what it asks meanwhile.
+    // Delivers all queued answers to the exchange, also those to requests that it makes meanwhile.
     void answer(SnapshotExchange& exchange);
-    // Takes out the state that the added chunks make; empty if there is none.
+    // Returns and clears the state that the received chunks form, which is empty if there is none.
     std::string take_received();
 
     void open_snapshot(GroupId group) override;

@@ -1,6 +1,6 @@
-// A change of documents, rules or sets is answered when the nodes know of it, not when it is
-// committed: the next request of who made it may go to any node, which would else say "there is no
-// such product". The leader asks each node that it hears, and waits for a second at most.
+// A change of documents, rules or sets is answered only when the nodes know of it. The caller's
+// next request may go to any node, which would otherwise say "there is no such product". The leader
+// asks each reachable node, and waits for a second at most.
 #include <algorithm>
 #include <utility>
 
@@ -12,15 +12,15 @@
 namespace causeway::node {
 namespace {
 
-// Not changes of who belongs: a node that is removed would lose its links before its answer.
+// Membership changes are excluded, because a removed node loses its links before it can answer.
 bool is_awaited_everywhere(const control::Command& command) {
     return std::holds_alternative<control::PutDocument>(command) ||
            std::holds_alternative<control::DeleteDocument>(command) ||
            std::holds_alternative<control::ActivateRules>(command) ||
-           control::is_of_growth(command);
+           control::is_growth_command(command);
 }
 
-// The founders hold every group from the start, before that is recorded.
+// A founder holds a replica of every group before that is recorded, and may not be removed yet.
 bool removes_too_early(const control::Command& command, const control::Model& model,
                        const std::vector<GroupId>& sets) {
     const auto unrecorded = [&model](GroupId id) {
@@ -34,7 +34,7 @@ bool removes_too_early(const control::Command& command, const control::Model& mo
             std::any_of(sets.begin(), sets.end(), unrecorded));
 }
 
-// One that is silent may go, and another founds the set in its place.
+// A node that is to create a new set may be removed only if it is unreachable.
 bool removes_founder(const control::Command& command, const control::Model& model,
                      const Core& core) {
     const auto* remove = std::get_if<control::RemoveNode>(&command);
@@ -50,10 +50,6 @@ void Control::decide(const control::Command& command, ControlGroup::Done done) {
     if (removes_too_early(command, model(), core_.options().sets) ||
         removes_founder(command, model(), core_)) {
         done(control::Outcome{control::Code::kStillMember, {}, 0});
-        return;
-    }
-    if (model().level < kLevelOfSplits && control::is_of_growth(command)) {
-        done(control::Outcome{control::Code::kUpgrading, {}, 0});
         return;
     }
     if (!is_awaited_everywhere(command)) {
@@ -84,11 +80,11 @@ void Control::spread(Index index, absl::AnyInvocable<void()> done) {
     for (const auto& [id, node] : model().nodes) {
         if (id != options_.self && core_.hears(id)) {
             all->expect_another();
-            calls_.call(id, "await", body, kSpreadMs,
+            calls_.call(id, "await", body, kPropagationMs,
                         [one_less](bool known, std::string_view) { one_less(known); });
         }
     }
-    waits_.await(index, options_.self, one_less);
+    waits_.await_index(index, options_.self, one_less);
 }
 
 void Control::on_await(std::uint64_t connection, NodeId from, const wire::Call& call) {
@@ -97,7 +93,7 @@ void Control::on_await(std::uint64_t connection, NodeId from, const wire::Call& 
         control_.reply(connection, wire::Reply{call.id, false, "a malformed index"});
         return;
     }
-    waits_.await(awaited.index, from, [this, connection, id = call.id](bool known) {
+    waits_.await_index(awaited.index, from, [this, connection, id = call.id](bool known) {
         control_.reply(connection, wire::Reply{id, known, known ? "" : "not known here yet"});
     });
 }

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "cluster/control/archives.h"
-#include "core/message/level.h"
 
 namespace causeway::node {
 namespace {
@@ -201,8 +200,7 @@ std::vector<control::SetZone> zones_to_record(const control::Model& model, const
     std::vector<control::SetZone> out;
     for (const auto& [id, report] : reports) {
         const auto node = model.nodes.find(id);
-        if (model.level >= kLevelOfZones && node != model.nodes.end() &&
-            node->second.zone != report.zone) {
+        if (node != model.nodes.end() && node->second.zone != report.zone) {
             out.push_back({id, report.zone});
         }
     }

@@ -11,9 +11,9 @@
 namespace causeway::node {
 namespace {
 
-constexpr MonoMs kDepartureLookMs = 2'000;
+constexpr MonoMs kDepartureCheckMs = 2'000;
 
-bool leaves_out(const auto& members, NodeId node) {
+bool excludes_node(const auto& members, NodeId node) {
     return !members.voters.empty() &&
            std::count(members.voters.begin(), members.voters.end(), node) == 0 &&
            std::count(members.learners.begin(), members.learners.end(), node) == 0;
@@ -24,8 +24,7 @@ const wal::GroupSummary* summary_in(const std::vector<wal::GroupSummary>& log, G
     return found == log.end() ? nullptr : &*found;
 }
 
-// Whether the node has room for all snapshots that it is being sent, and a quarter more for the log
-// and for compactions.
+// Returns whether the disk holds all arriving snapshots, and a quarter more for log and compaction.
 bool snapshots_fit(const Reports& reports, NodeId self) {
     std::uint64_t bytes = 0;
     for (const auto& [id, node] : reports) {
@@ -38,8 +37,8 @@ bool snapshots_fit(const Reports& reports, NodeId self) {
     return own == reports.end() || own->second.room_bytes.value_or(UINT64_MAX) >= bytes + bytes / 4;
 }
 
-// Whether the replica's present leader refills it, and has a majority without it that is well and
-// has got further than the replica ever was.
+// Returns whether the replica can be erased safely: its current leader is refilling it, and has a
+// healthy majority without it whose logs are ahead of this replica's.
 bool is_dispensable(const raft::Raft& raft, const GroupReport& leader) {
     bool refilled = false;
     std::size_t others = 0;
@@ -55,32 +54,32 @@ bool is_dispensable(const raft::Raft& raft, const GroupReport& leader) {
            raft::is_majority(others, leader.voters.size());
 }
 
-// The index of the snapshot that is to replace the replica's table. 0: there is none, or no table.
-Index replacement_of(const SetReplica& held) {
+// Returns the index of the arriving snapshot that will replace the replica's table, or 0.
+Index replacing_snapshot_index(const SetReplica& held) {
     const replica::Replica& replica = held.replica();
-    const Index index = held.snapshots().arriving();
+    const Index index = held.snapshots().arriving_index();
     const bool replaces = replica.applied() && !held.is_mirror() && !replica.installing() &&
                           replica.raft().log().last() < index;
     return replaces ? index : Index{};
 }
 
-bool notes(const std::map<GroupId, Index>& snapshots, GroupId set, Index index) {
+bool has_snapshot(const std::map<GroupId, Index>& snapshots, GroupId set, Index index) {
     const auto found = snapshots.find(set);
     return found != snapshots.end() && found->second == index;
 }
 
 }  // namespace
 
-wal::Batch Departures::record(GroupId set, const Departure& departure, bool erased) {
+wal::Batch Departures::make_record(GroupId set, const Departure& departure, bool erased) {
     std::string bytes;
     ByteWriter out(bytes);
     out.u8(erased ? 1 : 0);
-    out.u64(departure.said.term.value());
-    out.u64(departure.said.vote.value());
+    out.u64(departure.hard_state.term.value());
+    out.u64(departure.hard_state.vote.value());
     out.u64(departure.end.term.value());
     out.u64(departure.end.index.value());
     wal::Batch batch;
-    batch.group = record_of(set);
+    batch.group = record_group_of(set);
     batch.hard_state = SharedBytes::take(std::move(bytes));
     if (departure.members) {
         batch.configuration = raft::encode(*departure.members);
@@ -88,19 +87,19 @@ wal::Batch Departures::record(GroupId set, const Departure& departure, bool eras
     return batch;
 }
 
-Result<Departures::Departure> Departures::read(GroupId set,
-                                               const std::vector<wal::GroupSummary>& log) {
+Result<Departures::Departure> Departures::read_record(GroupId set,
+                                                      const std::vector<wal::GroupSummary>& log) {
     Departure departure;
-    const wal::GroupSummary* kept = summary_in(log, record_of(set));
+    const wal::GroupSummary* kept = summary_in(log, record_group_of(set));
     if (kept == nullptr) {
         return departure;
     }
     ByteReader in(kept->hard_state);
     if (in.u8() != 0) {
-        departure.stage = summary_in(log, set) == nullptr ? Stage::kErased : Stage::kBack;
+        departure.stage = summary_in(log, set) == nullptr ? Stage::kErased : Stage::kReturned;
     }
-    departure.said.term = Term(in.u64());
-    departure.said.vote = NodeId(in.u64());
+    departure.hard_state.term = Term(in.u64());
+    departure.hard_state.vote = NodeId(in.u64());
     departure.end.term = Term(in.u64());
     departure.end.index = Index(in.u64());
     departure.members = raft::decode_configuration(kept->configuration);
@@ -115,10 +114,10 @@ Result<Departures::Departure> Departures::read(GroupId set,
 Result<> Departures::recover(const std::vector<wal::GroupSummary>& log) {
     for (const wal::GroupSummary& kept : log) {
         const GroupId set(kept.group.value() & ~kRecordGroupBit);
-        if (!set || kept.group != record_of(set) || !lane_.owns(set)) {
+        if (!set || kept.group != record_group_of(set) || !lane_.owns(set)) {
             continue;
         }
-        auto departure = read(set, log);
+        auto departure = read_record(set, log);
         if (!departure) {
             return fail(departure.error().message);
         }
@@ -127,38 +126,39 @@ Result<> Departures::recover(const std::vector<wal::GroupSummary>& log) {
     return {};
 }
 
-Result<wal::Batch> Departures::given_up(GroupId set, const std::vector<wal::GroupSummary>& log) {
+Result<wal::Batch> Departures::erasure_batch(GroupId set,
+                                             const std::vector<wal::GroupSummary>& log) {
     const std::string name = "set " + std::to_string(set.value());
     const wal::GroupSummary* held = summary_in(log, set);
-    if (!set || set == record_of(set) || held == nullptr) {
+    if (!set || set == record_group_of(set) || held == nullptr) {
         return fail("this node holds no replica of " + name);
     }
-    auto departure = read(set, log);
+    auto departure = read_record(set, log);
     if (!departure) {
         return fail(departure.error().message);
     }
     if (!held->hard_state.empty() &&
-        !replica::decode_hard_state(held->hard_state, departure->said)) {
+        !replica::decode_hard_state(held->hard_state, departure->hard_state)) {
         return fail("the hard state of " + name + " is damaged: replace the whole node");
     }
     departure->end = std::max(departure->end, {held->last_term, held->last});
     departure->members = raft::decode_configuration(held->configuration);
-    return record(set, *departure, false);
+    return make_record(set, *departure, false);
 }
 
 Result<replica::LogEnd> Departures::erased_end(GroupId set,
                                                const std::vector<wal::GroupSummary>& log) {
-    return read(set, log).map([](const Departure& departure) { return departure.end; });
+    return read_record(set, log).map([](const Departure& departure) { return departure.end; });
 }
 
-bool Departures::stays(GroupId set) const {
+bool Departures::is_refilled_here(GroupId set) const {
     const auto found = departures_.find(set);
     return found != departures_.end() && found->second.stays;
 }
 
-bool Departures::is_away(GroupId set) const {
+bool Departures::has_moved_away(GroupId set) const {
     const auto found = departures_.find(set);
-    return found != departures_.end() && found->second.stage != Stage::kBack;
+    return found != departures_.end() && found->second.stage != Stage::kReturned;
 }
 
 replica::LogEnd Departures::erased_end(GroupId set) const {
@@ -166,16 +166,16 @@ replica::LogEnd Departures::erased_end(GroupId set) const {
     return found == departures_.end() ? replica::LogEnd{} : found->second.end;
 }
 
-// The log must know the set again before the store can get anything of it.
-std::optional<raft::Start> Departures::welcome(GroupId set, bool to_vote) {
+// The set is recorded in the log again before anything of it is written to the store.
+std::optional<raft::Start> Departures::prepare_empty_replica(GroupId set, bool to_vote) {
     const auto found = departures_.find(set);
     if (found == departures_.end()) {
         return to_vote ? std::nullopt : std::optional(raft::Start{});
     }
     Departure& departure = found->second;
-    if (departure.stage == Stage::kBack) {
-        // Even if those members are of a later index, it cannot stand before it has caught up.
-        raft::Start start{departure.said, Index{}, {}};
+    if (departure.stage == Stage::kReturned) {
+        // The stored members may be newer, but the replica cannot campaign before it has caught up.
+        raft::Start start{departure.hard_state, Index{}, {}};
         if (departure.members) {
             start.configurations.push_back({Index{}, *departure.members});
         }
@@ -183,75 +183,73 @@ std::optional<raft::Start> Departures::welcome(GroupId set, bool to_vote) {
     }
     if (departure.stage == Stage::kErased) {
         departure.stage = Stage::kReturning;
-        wal::Batch batch = record(set, departure, true);  // for its members
+        wal::Batch batch = make_record(set, departure, true);  // The batch carries the members.
         batch.group = set;
-        batch.hard_state = SharedBytes::take(replica::encode_hard_state(departure.said));
-        ports_.record(std::move(batch), [&departure] { departure.stage = Stage::kBack; });
+        batch.hard_state = SharedBytes::take(replica::encode_hard_state(departure.hard_state));
+        ports_.append_durably(std::move(batch),
+                              [&departure] { departure.stage = Stage::kReturned; });
     }
     return std::nullopt;
 }
 
 bool Departures::tick(const control::Model& model) {
     const MonoMs now = lane_.view().clock.mono_ms();
-    // An older program would not know the record, and would take the set for one it founds.
-    const bool may_erase = model.level >= kLevelOfDepartures;
-    if (asking_) {
+    // Until old data is raised, an older program could return that does not know erasure records.
+    if (awaits_reports_ || model.level < kLevelServedMin) {
         return false;
     }
-    if (now - looked_at_ < kDepartureLookMs) {
-        asking_ = may_erase && may_lack_room(false);
-        return asking_;
+    if (now - checked_at_ < kDepartureCheckMs) {
+        awaits_reports_ = may_lack_capacity(false);
+        return awaits_reports_;
     }
-    looked_at_ = now;
+    checked_at_ = now;
     for (const auto& [set, departure] : departures_) {
         if (departure.stage == Stage::kInterrupted) {
             erase(set);
         }
     }
-    if (!may_erase) {
-        return false;
-    }
     erase_abandoned(model);
-    suspects_.clear();
+    maybe_moved_.clear();
     for (const auto& [set, held] : lane_.sets()) {
         const auto members = model.groups.find(set);
-        if (members != model.groups.end() && leaves_out(members->second, lane_.view().self)) {
-            suspects_[set] = held->messages_heard();
+        if (members != model.groups.end() && excludes_node(members->second, lane_.view().self)) {
+            maybe_moved_[set] = held->messages_heard();
         }
     }
-    asking_ = !suspects_.empty() || may_lack_room(true);
-    return asking_;
+    awaits_reports_ = !maybe_moved_.empty() || may_lack_capacity(true);
+    return awaits_reports_;
 }
 
-bool Departures::may_lack_room(bool again) const {
-    const bool waits = !lane_.view().snapshot_room.takes_chunks;
+bool Departures::may_lack_capacity(bool again) const {
+    const bool waits = !lane_.view().snapshot_capacity.accepts_chunks;
     return std::ranges::any_of(std::as_const(lane_).sets(), [&](const auto& held) {
-        const Index index = replacement_of(*held.second);
-        return index && (again ? waits || !notes(fitting_, held.first, index)
-                               : !notes(judged_, held.first, index));
+        const Index index = replacing_snapshot_index(*held.second);
+        return index && (again ? waits || !has_snapshot(fitting_snapshots_, held.first, index)
+                               : !has_snapshot(checked_snapshots_, held.first, index));
     });
 }
 
-// The room shrinks as a snapshot arrives, so one that did fit is judged no more by its size.
-void Departures::make_room(const Reports& reports) {
+// Free space shrinks while a snapshot arrives, so one that did fit is not checked by size again.
+void Departures::erase_to_fit_snapshots(const Reports& reports) {
     const NodeView& view = lane_.view();
     const bool fit = snapshots_fit(reports, view.self);
     const Lane::Sets& sets = lane_.sets();
     for (auto next = sets.begin(); next != sets.end();) {
         const SetReplica& held = *(next++)->second;
-        const Index index = replacement_of(held);
+        const Index index = replacing_snapshot_index(held);
         if (!index) {
             continue;
         }
-        judged_[held.id()] = index;
+        checked_snapshots_[held.id()] = index;
         const GroupReport* leader = leading(reports, held.id());
         if (leader == nullptr) {
             continue;
         }
-        if (view.snapshot_room.takes_chunks && (fit || notes(fitting_, held.id(), index))) {
-            fitting_[held.id()] = index;
+        if (view.snapshot_capacity.accepts_chunks &&
+            (fit || has_snapshot(fitting_snapshots_, held.id(), index))) {
+            fitting_snapshots_[held.id()] = index;
         } else if (is_dispensable(held.replica().raft(), *leader)) {
-            depart(held.id(), held.replica().raft(), true);
+            begin_departure(held.id(), held.replica().raft(), true);
         }
     }
 }
@@ -261,42 +259,42 @@ void Departures::erase_abandoned(const control::Model& model) {
     for (auto next = sets.begin(); next != sets.end();) {
         const replica::Replica& held = (next++)->second->replica();
         if (control::is_abandoned(model, held.group()) && !held.installing()) {
-            depart(held.group(), held.raft());
+            begin_departure(held.group(), held.raft());
         }
     }
 }
 
-// The control state may be old, so the set's leader decides. If the replica has heard anything
-// since that was asked, it may have been called back and have acknowledged what it holds.
+// The control state may be stale, so the report of the set's leader decides. A replica that has
+// received a message since the request may have been added back and have acknowledged entries.
 void Departures::on_reports(const Reports& reports) {
-    asking_ = false;
-    for (const auto& [set, heard] : std::exchange(suspects_, {})) {
+    awaits_reports_ = false;
+    for (const auto& [set, received] : std::exchange(maybe_moved_, {})) {
         const SetReplica& held = *lane_.find_set(set);
         const raft::Raft& raft = held.replica().raft();
         const GroupReport* leader = leading(reports, set);
         const bool left = leader != nullptr && leader->settled && leader->term >= raft.term() &&
-                          leaves_out(*leader, raft.id());
-        if (left && held.messages_heard() == heard && !raft.leads() &&
-            !held.snapshots().receives()) {
-            depart(set, raft);
+                          excludes_node(*leader, raft.id());
+        if (left && held.messages_heard() == received && !raft.leads() &&
+            !held.snapshots().is_receiving()) {
+            begin_departure(set, raft);
         }
     }
-    make_room(reports);
+    erase_to_fit_snapshots(reports);
 }
 
-void Departures::depart(GroupId set, const raft::Raft& raft, bool stays) {
+void Departures::begin_departure(GroupId set, const raft::Raft& raft, bool stays) {
     Departure& departure = departures_[set];
     departure.stays = stays;
     if (stays && !raft.configuration().voters.empty()) {
         departure.members = raft.configuration();
     }
     departure.stage = Stage::kErasing;
-    departure.said = raft::HardState{raft.term(), raft.status().vote, Index{}};
-    // It may leave again before it has caught up with what it held the first time.
+    departure.hard_state = raft::HardState{raft.term(), raft.status().vote, Index{}};
+    // A replica may leave a second time before it has caught up with the log that it first had.
     departure.end = std::max(departure.end, {raft.log().last_term(), raft.log().last()});
     lane_.remove_set(set);
     ports_.close_set(set);
-    ports_.record(record(set, departure, false), [this, set] { erase(set); });
+    ports_.append_durably(make_record(set, departure, false), [this, set] { erase(set); });
 }
 
 void Departures::erase(GroupId set) {
@@ -304,7 +302,7 @@ void Departures::erase(GroupId set) {
     wal::Batch forget;
     forget.group = set;
     forget.remove = true;
-    ports_.record(std::move(forget), [this, set] {
+    ports_.append_durably(std::move(forget), [this, set] {
         ports_.erase_state(set, [this, set](bool erased) { on_erased(set, erased); });
     });
 }
@@ -312,8 +310,8 @@ void Departures::erase(GroupId set) {
 void Departures::on_erased(GroupId set, bool erased) {
     Departure& departure = departures_.at(set);
     if (erased) {
-        ports_.record(record(set, departure, true),
-                      [&departure] { departure.stage = Stage::kErased; });
+        ports_.append_durably(make_record(set, departure, true),
+                              [&departure] { departure.stage = Stage::kErased; });
     } else {
         departure.stage = Stage::kInterrupted;
     }

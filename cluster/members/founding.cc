@@ -10,38 +10,38 @@ namespace {
 
 constexpr MonoMs kAskFoundersMs = 100;
 constexpr MonoMs kFounderAnswerMs = 2'000;
-// Nodes that are started together have met by then.
-constexpr MonoMs kTellOfWaitingMs = 5'000;
-constexpr MonoMs kTellOfFoundingAgainMs = 60'000;
+// The wait for other founders is logged after this time. Nodes started together meet sooner.
+constexpr MonoMs kLogWaitingAfterMs = 5'000;
+constexpr MonoMs kLogWaitingAgainMs = 60'000;
 
 }  // namespace
 
 Founding::Founding(std::vector<Founder> founders, Core& core, Calls& calls, ControlGroup& group)
-    : core_(core), calls_(calls), group_(group), tell_at_(now() + kTellOfWaitingMs) {
+    : core_(core), calls_(calls), group_(group), log_at_(now() + kLogWaitingAfterMs) {
     for (Founder& founder : founders) {
         founders_.emplace(NodeId(founders_.size() + 1), std::move(founder));
     }
 }
 
-bool Founding::has_agreed(NodeId id) const {
-    const auto found = agreed_.find(id);
+bool Founding::reported_no_cluster(NodeId id) const {
+    const auto found = without_cluster_.find(id);
     return id == core_.options().self ||
-           (found != agreed_.end() && found->second == core_.uuid_of(id));
+           (found != without_cluster_.end() && found->second == core_.uuid_of(id));
 }
 
-bool Founding::waits() const {
+bool Founding::must_wait() const {
     return !knows_cluster() && !CAUSEWAY_BUG(kFoundBesideCluster) &&
            std::any_of(founders_.begin(), founders_.end(),
-                       [this](const auto& founder) { return !has_agreed(founder.first); });
+                       [this](const auto& founder) { return !reported_no_cluster(founder.first); });
 }
 
 void Founding::tick() {
-    if (!waits() || now() < ask_at_) {
+    if (!must_wait() || now() < ask_at_) {
         return;
     }
     ask_at_ = now() + kAskFoundersMs;
     for (const auto& [id, founder] : founders_) {
-        if (has_agreed(id) || !core_.hears(id)) {
+        if (reported_no_cluster(id) || !core_.hears(id)) {
             continue;
         }
         calls_.call(id, "state", "", kFounderAnswerMs,
@@ -59,25 +59,25 @@ void Founding::on_state(NodeId from, std::string_view state) {
         return;
     }
     if (machine.model().cluster_id.empty()) {
-        agreed_[from] = core_.uuid_of(from);
-        members_.erase(from);  // it was emptied too
+        without_cluster_[from] = core_.uuid_of(from);
+        members_.erase(from);  // That founder's data directory was emptied too.
     } else {
         group_.adopt(std::move(machine));
     }
 }
 
-void Founding::tell_exists(NodeId stranger) {
+void Founding::send_cluster_exists(NodeId stranger) {
     calls_.call(stranger, std::string(kExistsMethod), "", kFounderAnswerMs,
                 [](bool, std::string_view) {});
 }
 
-void Founding::on_exists(NodeId member) {
+void Founding::on_cluster_exists(NodeId member) {
     if (!founders_.contains(member)) {
         return;
     }
-    tell_at_ = members_.empty() ? 0 : tell_at_;
+    log_at_ = members_.empty() ? 0 : log_at_;
     members_.insert(member);
-    agreed_.erase(member);
+    without_cluster_.erase(member);
 }
 
 std::string Founding::problem() const {
@@ -85,7 +85,7 @@ std::string Founding::problem() const {
         return "";
     }
     const auto self = founders_.find(core_.options().self);
-    if (is_too_late() && self != founders_.end()) {
+    if (is_rejected_by_cluster() && self != founders_.end()) {
         const std::string& name = self->second.name;
         return "this directory is empty, but the cluster exists: mount the volume, or repair this "
                "node by `causeway cluster repair " +
@@ -94,7 +94,7 @@ std::string Founding::problem() const {
     }
     std::string missing;
     for (const auto& [id, founder] : founders_) {
-        if (!has_agreed(id) || !core_.hears(id)) {
+        if (!reported_no_cluster(id) || !core_.hears(id)) {
             missing += (missing.empty() ? "" : " and ") + founder.name + " at " + founder.address;
         }
     }
@@ -106,11 +106,11 @@ std::string Founding::problem() const {
            "mount its volume";
 }
 
-std::optional<std::string> Founding::line() {
-    if (knows_cluster() || now() < tell_at_) {
+std::optional<std::string> Founding::due_log_line() {
+    if (knows_cluster() || now() < log_at_) {
         return std::nullopt;
     }
-    tell_at_ = now() + kTellOfFoundingAgainMs;
+    log_at_ = now() + kLogWaitingAgainMs;
     return problem();
 }
 

@@ -37,23 +37,24 @@ public:
 
     // Effect: asks the founders that have not answered yet.
     void tick();
-    // Whether this node must not vote, stand for election or found a cluster.
-    [[nodiscard]] bool waits() const;
+    // Returns whether this node must still refrain from voting, campaigning and founding a cluster.
+    [[nodiscard]] bool must_wait() const;
 
-    void tell_exists(NodeId stranger);
-    void on_exists(NodeId member);
-    // Whether a member has said that the cluster knows this node by another data directory.
-    [[nodiscard]] bool is_too_late() const { return !knows_cluster() && !members_.empty(); }
+    void send_cluster_exists(NodeId stranger);
+    void on_cluster_exists(NodeId member);
+    // Returns whether a member has said that the cluster knows this node by another data directory.
+    [[nodiscard]] bool is_rejected_by_cluster() const {
+        return !knows_cluster() && !members_.empty();
+    }
 
-    // Why this node is in no cluster, and the remedy. Empty if it is in one.
+    // Returns why this node is in no cluster, with the remedy, or an empty text if it is in one.
     [[nodiscard]] std::string problem() const;
-    // Effect: returns problem() when it is due for the program's log: once it has lasted, and then
-    // every minute.
-    std::optional<std::string> line();
+    // Returns problem() when it should be logged: after it has lasted, and then every minute.
+    std::optional<std::string> due_log_line();
 
 private:
     [[nodiscard]] bool knows_cluster() const { return !group_.model().cluster_id.empty(); }
-    [[nodiscard]] bool has_agreed(NodeId id) const;
+    [[nodiscard]] bool reported_no_cluster(NodeId id) const;
     [[nodiscard]] MonoMs now() const { return core_.clock().mono_ms(); }
     void on_state(NodeId from, std::string_view state);
 
@@ -61,10 +62,11 @@ private:
     Core& core_;
     Calls& calls_;
     ControlGroup& group_;
-    std::map<NodeId, std::uint64_t> agreed_;  // each with the data directory that it answered from
-    std::set<NodeId> members_;                // founders that said that the cluster exists
+    std::map<NodeId, std::uint64_t>
+        without_cluster_;       // founders without a cluster, with their uuids
+    std::set<NodeId> members_;  // founders that said that the cluster exists
     MonoMs ask_at_ = 0;
-    MonoMs tell_at_;
+    MonoMs log_at_;
 };
 
 }  // namespace causeway::node

@@ -12,23 +12,23 @@
 namespace causeway::node {
 namespace {
 
-// What an estimate assumes: the steps of one split, and a copy that no limit slows.
+// Estimates assume this time for the steps of one split, and this rate for an unlimited copy.
 constexpr MonoMs kSplitStepsMs = 3'000;
 constexpr std::uint64_t kCopyBytesPerS = 50U << 20;
 
 // The copies are made one after the other.
-MonoMs duration_of(std::size_t splits, std::uint64_t bytes, std::uint64_t bytes_per_s) {
+MonoMs estimate_duration_ms(std::size_t splits, std::uint64_t bytes, std::uint64_t bytes_per_s) {
     const std::uint64_t rate =
         bytes_per_s == 0 ? kCopyBytesPerS : std::min(bytes_per_s, kCopyBytesPerS);
     return splits * kSplitStepsMs + bytes * 1'000 / rate;
 }
 
-// It begins with the split under way, unless that has divided or is being given up.
+// Returns the splits that lead to `sets` sets, including one in progress that has not divided yet.
 GrowthPlan splits_up_to(std::uint32_t sets, const control::Model& model, const Reports& reports) {
     const control::Splitting& split = model.growth.split;
     const bool begun =
         control::is_mirror(model, split.child) && split.giving_up == control::GiveUp::kNone;
-    std::vector<SetSize> sizes = sizes_of(model, reports);
+    std::vector<SetSize> sizes = set_sizes_of(model, reports);
     const std::size_t voters = placement::voters_wanted(model);
     GroupId first = begun ? split.parent : model.growth.hot;
     GrowthPlan plan;
@@ -52,14 +52,14 @@ control::Code check_request(const control::Grow& request, const control::Model& 
     if (upgrade_of(model, reports).stage == UpgradeStage::kReplacing) {
         return control::Code::kUpgrading;
     }
-    return control::check(request, model);
+    return control::check_grow(request, model);
 }
 
 void count_copies(const control::Model& model, const Reports& reports, GrowthProgress& progress) {
     const control::Splitting& split = model.growth.split;
-    std::vector<SetSize> sizes = sizes_of(model, reports);
+    std::vector<SetSize> sizes = set_sizes_of(model, reports);
     const std::uint64_t table = next_parent(sizes, split.parent).bytes;
-    std::uint64_t whole = 0;  // copies
+    std::uint64_t whole = 0;  // the number of complete copies
     std::uint64_t sent = 0;
     for (const NodeId id : split.voters) {
         const GroupReport* held = replica_of(reports, id, split.child);
@@ -102,7 +102,7 @@ GrowthPlan plan_growth(const control::Model& model, const Reports& reports, std:
         return refused;
     }
     GrowthPlan plan = splits_up_to(sets, model, reports);
-    plan.duration_ms = duration_of(plan.splits.size(), plan.bytes, bytes_per_s);
+    plan.duration_ms = estimate_duration_ms(plan.splits.size(), plan.bytes, bytes_per_s);
     if (!plan.splits.empty() && !model.growth.split.child) {
         control::Model asked = model;
         asked.growth.wanted = sets;
@@ -113,7 +113,7 @@ GrowthPlan plan_growth(const control::Model& model, const Reports& reports, std:
     return plan;
 }
 
-GrowthProgress growth_of(const control::Model& model, const Reports& reports) {
+GrowthProgress growth_progress_of(const control::Model& model, const Reports& reports) {
     const control::Growth& growth = model.growth;
     const control::Splitting& split = growth.split;
     SplitStep step = next_split_step(model, reports);
@@ -130,11 +130,12 @@ GrowthProgress growth_of(const control::Model& model, const Reports& reports) {
     const GrowthPlan left = splits_up_to(progress.wanted, model, reports);
     progress.left_bytes =
         left.bytes - (split.divided ? 0 : std::min(left.bytes, progress.copied_bytes));
-    progress.left_ms = duration_of(left.splits.size(), progress.left_bytes, growth.bytes_per_s);
+    progress.left_ms =
+        estimate_duration_ms(left.splits.size(), progress.left_bytes, growth.bytes_per_s);
     return progress;
 }
 
-std::string_view word_of(GrowthStage stage) {
+std::string_view growth_stage_name(GrowthStage stage) {
     switch (stage) {
         case GrowthStage::kNone:
             break;

@@ -14,17 +14,17 @@ namespace causeway::node {
 
 struct PlannedSplit {
     GroupId parent{};
-    GroupId child{};          // if no try is given up
-    std::uint32_t slots = 0;  // that the child gets
-    std::uint64_t bytes = 0;  // the parent's table, once for each voter of the child
+    GroupId child{};          // the new set's id, if no attempt is given up
+    std::uint32_t slots = 0;  // the number of slots that the child gets
+    std::uint64_t bytes = 0;  // the parent's table size times the child's voters
 };
 
 struct GrowthPlan {
     control::Code code = control::Code::kOk;
-    std::string refusal{};  // with its remedy; empty: control::Grow may be proposed
+    std::string refusal{};  // why growth is refused, with the remedy; empty: it is allowed
     std::vector<PlannedSplit> splits{};
     std::uint64_t bytes = 0;
-    MonoMs duration_ms = 0;               // an estimate
+    MonoMs duration_ms = 0;               // the estimated time for all splits
     std::vector<std::string> warnings{};  // what the first split would have to wait for
 };
 
@@ -44,13 +44,13 @@ enum class GrowthStage : std::uint8_t {
     kSettling,  // each half erases what belongs to the other
     kGivingUp,
 };
-// One word for the API, such as "catching_up".
-std::string_view word_of(GrowthStage stage);
+// Returns the stage's name in the API, such as "catching_up".
+std::string_view growth_stage_name(GrowthStage stage);
 
 struct GrowthProgress {
     GrowthStage stage = GrowthStage::kNone;
     std::uint32_t sets = 0;
-    std::uint32_t wanted = 0;  // at least `sets`
+    std::uint32_t wanted = 0;  // the number of sets to grow to; at least `sets`
     // The next four fields describe the split in progress.
     GroupId parent{};
     GroupId child{};
@@ -59,13 +59,13 @@ struct GrowthProgress {
     // The next two fields cover all splits that are left.
     std::uint64_t left_bytes = 0;
     MonoMs left_ms = 0;
-    std::string waits_for{};  // in words; empty only at kNone
-    std::string gave_up{};    // why the last try was given up, in words; empty: it was not
+    std::string waits_for{};  // a text on what growth waits for; empty only at kNone
+    std::string gave_up{};    // why the last attempt was given up; empty: it was not
     bool blocked = false;     // Growth waits for a node or an operator; `left_ms` omits that.
     bool failed = false;      // growth has ended because too many tries were given up
 };
 
-GrowthProgress growth_of(const control::Model& model, const Reports& reports);
+GrowthProgress growth_progress_of(const control::Model& model, const Reports& reports);
 
 // A lane is hot from this load on, in thousandths (GroupReport::load).
 inline constexpr std::uint32_t kHotLoad = 700;
@@ -77,13 +77,12 @@ struct GrowthAdvice {
     Limit limit{};
     std::uint32_t sets = 0;  // growing to this many sets helps; 0: splitting alone does not
     std::string text{};      // what is near its limit
-    std::string remedy{};    // with the command
-    std::string prefix{};    // at kPrefix: spreading this one helps
+    std::string remedy{};    // what to do, including the command to run
+    std::string prefix{};    // for kPrefix: the prefix that should be spread
 };
 
 // Returns at most one advice per set and limit or prefix, the busiest lane first. Advice is
-// momentary, so an alarm should wait until it has lasted. Finding idle lanes needs the reports of
-// all core nodes.
+// momentary, so an alarm should wait until it lasts. Finding idle lanes needs all cores' reports.
 std::vector<GrowthAdvice> advise_growth(const control::Model& model, const Reports& reports,
                                         std::uint32_t hot_load = kHotLoad);
 

@@ -1,5 +1,4 @@
-// See growth.h: which set nears what its lane or its disk can do, which prefix keeps one busy, and
-// what helps.
+// Finds the sets that near the limit of their lane or disk, and the busy prefixes (growth.h).
 #include <algorithm>
 #include <map>
 #include <set>
@@ -15,16 +14,16 @@
 namespace causeway::node {
 namespace {
 
-// A disk that is too small for less is the business of the alarm about disk space.
+// Smaller sets get no advice about the disk. The alarm about disk space covers them.
 constexpr std::uint64_t kLargeSetBytes = 1U << 30;
-// Fewer publishers have too few homes to relieve a set for long.
+// Spreading a prefix helps only if at least this many clients publish under it.
 constexpr std::uint32_t kSpreadClientsMin = 16;
 
 class Adviser {
 public:
     Adviser(const control::Model& model, const Reports& reports, std::uint32_t hot_load)
         : model_(model), reports_(reports), hot_load_(hot_load) {
-        for (const SetSize& size : sizes_of(model, reports)) {
+        for (const SetSize& size : set_sizes_of(model, reports)) {
             sizes_[size.set] = size;
             slots_max_ = std::max(slots_max_, size.slots);
             load_of_all_ += size.load;
@@ -43,7 +42,7 @@ public:
         std::set<GroupId> named;
         for (const LaneLoad& lane : lanes_) {
             if (lane.load >= hot_load_ && named.insert(lane.busiest).second) {
-                all.push_back(of_lane(lane));
+                all.push_back(advice_for_lane(lane));
             }
         }
         named.clear();
@@ -51,11 +50,11 @@ public:
             const auto largest = std::max_element(
                 node.groups.begin(), node.groups.end(),
                 [](const GroupReport& a, const GroupReport& b) { return a.bytes < b.bytes; });
-            // A split needs room for a copy, so the time to say so is while there still is some.
+            // A split needs disk space for a copy, so the advice comes while there still is some.
             if (largest != node.groups.end() && largest->bytes >= kLargeSetBytes &&
                 node.room_bytes && *node.room_bytes < 2 * largest->bytes &&
                 sizes_.contains(largest->group) && named.insert(largest->group).second) {
-                all.push_back(of_disk(id, *largest, *node.room_bytes));
+                all.push_back(advice_for_disk(id, *largest, *node.room_bytes));
             }
         }
         add_busy_prefixes(all);
@@ -70,7 +69,7 @@ private:
         std::uint32_t busiest_load = 0;
     };
 
-    // After an absence a replica works as fast as it can, which says nothing of its set's load.
+    // A replica that catches up works as fast as it can, which says nothing of its set's load.
     [[nodiscard]] bool catches_up(const GroupReport& replica) const {
         const GroupReport* leader = leading(reports_, replica.group);
         return leader != nullptr && leader != &replica &&
@@ -93,22 +92,22 @@ private:
                 lane = {id, lane.load, group.group, group.load};
             }
         }
-        idle_ = idle_ || used.size() < node.lanes;
+        has_idle_lane_ = has_idle_lane_ || used.size() < node.lanes;
         for (const auto& [index, lane] : used) {
-            idle_ = idle_ || lane.load < hot_load_ / 2;
+            has_idle_lane_ = has_idle_lane_ || lane.load < hot_load_ / 2;
             lanes_.push_back(lane);
         }
     }
 
-    // Splits have left the load together: the set is far smaller than another and still the
+    // Returns whether the load sits in few slots: the set is far smaller than another and still the
     // busiest, or it does nearly all the work with an eighth of the slots.
     [[nodiscard]] bool has_hot_slot(const SetSize& size) const {
         return size.slots * 4 <= slots_max_ ||
                (size.slots * 8 <= kSlots && size.load * 10 >= load_of_all_ * 9);
     }
 
-    // Sets with more slots split first, and those with about as many should stay even with it.
-    [[nodiscard]] std::uint32_t sets_that_split(const SetSize& size) const {
+    // Returns the set count at which this set has split, as have all of about its size or larger.
+    [[nodiscard]] std::uint32_t set_count_to_split(const SetSize& size) const {
         std::uint32_t sets = 0;
         for (const auto& [id, other] : sizes_) {
             std::uint32_t parts = 1;
@@ -120,18 +119,19 @@ private:
         return std::min(sets, control::kSetsMax);
     }
 
-    // `lacking`: what to do first, or empty.
+    // Fills in the advice to grow. `lacking` says what the operator must do first, or is empty.
     void recommend(GrowthAdvice& advice, const std::string& lacking) const {
         if (model_.sets >= control::kSetsMax) {
             advice.remedy = "add core nodes; the cluster has as many sets as it can";
             return;
         }
-        const std::uint32_t sets = sets_that_split(sizes_.at(advice.set));
+        const std::uint32_t sets = set_count_to_split(sizes_.at(advice.set));
         advice.sets = lacking.empty() ? sets : 0;
         advice.remedy = absl::StrCat(lacking, "run `causeway cluster grow --sets ", sets, "`");
     }
 
-    [[nodiscard]] GrowthAdvice of_prefix(const GroupReport& leader, const PrefixLoad& load) const {
+    [[nodiscard]] GrowthAdvice advice_for_prefix(const GroupReport& leader,
+                                                 const PrefixLoad& load) const {
         GrowthAdvice advice{leader.group, leader.leader, GrowthAdvice::Limit::kPrefix};
         advice.prefix = load.prefix;
         advice.text = absl::StrCat(
@@ -152,13 +152,13 @@ private:
             for (const PrefixLoad& load : leader->prefixes) {
                 if (load.is_busy() &&
                     std::ranges::count(all, load.prefix, &GrowthAdvice::prefix) == 0) {
-                    all.push_back(of_prefix(*leader, load));
+                    all.push_back(advice_for_prefix(*leader, load));
                 }
             }
         }
     }
 
-    // Null: no prefix has most of the set's messages.
+    // Returns the prefix that has most of the set's messages, or null if none has.
     [[nodiscard]] static const PrefixLoad* dominant_prefix(const GroupReport* leader) {
         if (leader == nullptr) {
             return nullptr;
@@ -167,12 +167,12 @@ private:
         return found == leader->prefixes.end() ? nullptr : &*found;
     }
 
-    [[nodiscard]] GrowthAdvice of_lane(const LaneLoad& lane) const {
-        const bool is_crowded = idle_ && lane.busiest_load * 4 < lane.load;
+    [[nodiscard]] GrowthAdvice advice_for_lane(const LaneLoad& lane) const {
+        const bool is_crowded = has_idle_lane_ && lane.busiest_load * 4 < lane.load;
         const GroupReport* leader = leading(reports_, lane.busiest);
         const PrefixLoad* dominant = is_crowded ? nullptr : dominant_prefix(leader);
         if (dominant != nullptr && dominant->clients >= kSpreadClientsMin) {
-            return of_prefix(*leader, *dominant);
+            return advice_for_prefix(*leader, *dominant);
         }
         GrowthAdvice advice{lane.busiest, lane.node, GrowthAdvice::Limit::kLane};
         advice.text = absl::StrCat("the lane of ", group_text(lane.busiest), " on ",
@@ -193,16 +193,18 @@ private:
                 "the lane has many small sets while another is idle: let the hub spread leaders "
                 "and replicas, or give this node more processors";
         } else {
-            recommend(advice, idle_ ? "" : "no lane is idle: add core nodes or processors, then ");
+            recommend(advice,
+                      has_idle_lane_ ? "" : "no lane is idle: add core nodes or processors, then ");
         }
         return advice;
     }
 
-    [[nodiscard]] GrowthAdvice of_disk(NodeId id, const GroupReport& set,
-                                       std::uint64_t room) const {
+    [[nodiscard]] GrowthAdvice advice_for_disk(NodeId id, const GroupReport& set,
+                                               std::uint64_t free_bytes) const {
         GrowthAdvice advice{set.group, id, GrowthAdvice::Limit::kDisk};
-        advice.text = absl::StrCat(group_text(set.group), " holds ", set.bytes >> 20U, " MiB, and ",
-                                   name_of(model_, id), " has room for ", room >> 20U, " MiB more");
+        advice.text =
+            absl::StrCat(group_text(set.group), " holds ", set.bytes >> 20U, " MiB, and ",
+                         name_of(model_, id), " has room for ", free_bytes >> 20U, " MiB more");
         const bool spare = nodes_ > model_.voters_per_set;
         recommend(advice, spare ? "" : "enlarge the disk, or add core nodes and ");
         return advice;
@@ -214,9 +216,9 @@ private:
     std::map<GroupId, SetSize> sizes_;
     std::uint32_t slots_max_ = 0;
     std::uint32_t load_of_all_ = 0;
-    std::uint32_t nodes_ = 0;      // that answer and may hold sets
-    std::vector<LaneLoad> lanes_;  // those with sets, the busiest first
-    bool idle_ = false;            // a lane could take half of a hot one's load
+    std::uint32_t nodes_ = 0;      // the number of reachable nodes that may hold sets
+    std::vector<LaneLoad> lanes_;  // the lanes that have sets, the busiest first
+    bool has_idle_lane_ = false;   // some lane could take half of a hot lane's load
 };
 
 }  // namespace

@@ -23,13 +23,13 @@ Result<std::uint32_t> check_level_mark(std::string_view text, const std::string&
     }
     if (level > known) {
         const std::string version = one_line(text.substr(1, text.find_first_of("\r\n") - 1));
-        return fail(too_old_for("the data that version " + version + " has written in " + data_dir,
-                                level, known));
+        return fail(too_old_message(
+            "the data that version " + version + " has written in " + data_dir, level, known));
     }
     return level;
 }
 
-std::string too_old_for(std::string_view what, std::uint32_t required, std::uint32_t known) {
+std::string too_old_message(std::string_view what, std::uint32_t required, std::uint32_t known) {
     return "this program is too old for " + std::string(what) + ": level " +
            std::to_string(required) + " is required, and it knows levels up to " +
            std::to_string(known) + ". Nothing is lost: start a version that knows level " +

@@ -13,19 +13,19 @@ namespace causeway::node {
 
 inline constexpr std::string_view kLevelMarkFile = "level";
 
-// `version`: of the program that writes it.
+// Returns the text of the file. `version` is that of the program that writes it.
 std::string encode_level_mark(std::uint32_t level, std::string_view version);
 
-// Returns the file's level. Error, one line with the remedy: it is above `known`, or is no mark.
+// Returns the file's level. Fails with a remedy if that is above `known` or the file is malformed.
 Result<std::uint32_t> check_level_mark(std::string_view text, const std::string& data_dir,
                                        std::uint32_t known);
 
-// Why a program of level `known` may not work with `what`.
-std::string too_old_for(std::string_view what, std::uint32_t required, std::uint32_t known);
+// Returns the message that a program of level `known` is too old for `what`.
+std::string too_old_message(std::string_view what, std::uint32_t required, std::uint32_t known);
 
-// The level that the data directory of `self`, which is marked with `marked`, is to be marked with.
-// A member that lags answers a join with a state from before it. The level in such a state may be
-// long past, and its mark would admit entries that need a later one.
+// Returns the level to write to the file of node `self`, which now holds `marked`. A state that
+// lacks the node is ignored: a lagging member may answer a join with such a state, and marking its
+// outdated level would admit entries that need a later one.
 [[nodiscard]] std::uint32_t level_to_mark(const control::Model& model, NodeId self,
                                           std::uint32_t marked);
 

@@ -3,27 +3,32 @@
 #include <utility>
 
 #include "core/base/seeded_bug.h"
+#include "core/message/level.h"
 
 namespace causeway::node {
 
-void PeerGate::on_connected(NodeId peer, std::uint64_t uuid) {
+void PeerGate::on_connected(NodeId peer, std::uint64_t uuid, std::uint32_t level) {
+    if (level < kLevelServedMin) {
+        untrusted_.insert(peer);  // Such an old program would misread our entries.
+        return;
+    }
     if (control_.belongs(peer, uuid)) {
         core_.on_connected(peer);
         return;
     }
-    strangers_.insert(peer);
+    untrusted_.insert(peer);
     if (control_.model().nodes.contains(peer)) {
-        control_.founding().tell_exists(peer);
+        control_.founding().send_cluster_exists(peer);
     }
 }
 
 void PeerGate::on_disconnected(NodeId peer) {
-    if (strangers_.erase(peer) == 0) {
+    if (untrusted_.erase(peer) == 0) {
         core_.on_disconnected(peer);
     }
 }
 
-bool PeerGate::on_unknown(const Greeting& peer) {
+bool PeerGate::on_unknown(const PeerHandshake& peer) {
     const control::Model& model = control_.model();
     if (peer.id < model.next_node || control_.leader() || CAUSEWAY_BUG(kStateOnlyFromLeader) ||
         model.cluster_id.empty() ||
@@ -31,7 +36,7 @@ bool PeerGate::on_unknown(const Greeting& peer) {
         return false;
     }
     const bool changed = std::exchange(newcomers_[peer.id], peer.address) != peer.address;
-    if (strangers_.contains(peer.id)) {  // our way is open since one of its earlier tries
+    if (untrusted_.contains(peer.id)) {  // An earlier attempt has opened our link to the peer.
         control_.fetch(peer.id);
     }
     return changed;
@@ -46,7 +51,7 @@ std::vector<NodeId> PeerGate::forget_newcomers() {
     return known;
 }
 
-std::optional<std::string> PeerGate::why_refused(const Greeting& peer) const {
+std::optional<std::string> PeerGate::why_refused(const PeerHandshake& peer) const {
     if (!control_.belongs(peer.id, peer.uuid)) {
         return peer.name +
                " has another data directory than the one it had in this cluster; mount its volume, "
@@ -57,9 +62,16 @@ std::optional<std::string> PeerGate::why_refused(const Greeting& peer) const {
     return why_too_old(peer);
 }
 
-// A member is heard until the level is in force, so that it learns that it is too old.
-std::optional<std::string> PeerGate::why_too_old(const Greeting& peer) const {
+// A member is accepted until the new level is in force, so that it learns that it is too old.
+std::optional<std::string> PeerGate::why_too_old(const PeerHandshake& peer) const {
     const control::Model& model = control_.model();
+    // A program of kLevelServedMin knows that level, but would serve old data without raising it.
+    if (peer.level < kLevelServedMin || (peer.level == kLevelServedMin && control_.awaits_rise())) {
+        return peer.name +
+               " runs an older program, and a rolling upgrade is not possible from its "
+               "release or before its last upgrade is finished: stop all nodes, install version " +
+               version_ + " on each, and start them";
+    }
     const std::uint32_t required = peer.id ? model.level : model.level_required;
     if (peer.level >= required) {
         return std::nullopt;
@@ -69,7 +81,7 @@ std::optional<std::string> PeerGate::why_too_old(const Greeting& peer) const {
            version_ + " there";
 }
 
-void PeerGate::admit(const Greeting& peer) {
+void PeerGate::admit(const PeerHandshake& peer) {
     admitted_[peer.id] = peer.uuid;
     if (!peer.address.empty()) {
         control_.hear_address(peer.id, peer.boot, peer.address);

@@ -12,7 +12,7 @@ using Problems = std::vector<std::string>;
 
 std::string seconds_text(MonoMs ms) { return std::to_string(ms / 1000) + " s"; }
 
-// For how long a node's replica of the group has been stuck, by its own word.
+// Returns for how long a node's replica of the group has been stuck, by that node's own report.
 MonoMs stuck_ms_of(const ClusterView& view, NodeId id, GroupId group) {
     const GroupReport* own = replica_of(view.reports, id, group);
     return own == nullptr || own->applied >= own->commit ? 0 : own->delay.stuck_ms;
@@ -85,7 +85,7 @@ std::vector<std::string> problems_of(const ClusterView& view) {
     bool majority_lost = false;
     for (const auto& [group, members] : view.model.groups) {
         if (control::is_mirror(view.model, group)) {
-            continue;  // No client depends on it, and growth_of() says what it waits for.
+            continue;  // No client depends on a mirror, and growth reports what it waits for.
         }
         if (const GroupReport* leader = leading(view.reports, group)) {
             add_group_problems(view, *leader, lines);
@@ -111,7 +111,7 @@ placement::Survival survival_of(const ClusterView& view) {
     return placement::survival_of(view.model, alive);
 }
 
-std::string against_leading(const ClusterView& view, GroupId group, NodeId id) {
+std::string leadership_obstacle(const ClusterView& view, GroupId group, NodeId id) {
     const GroupReport* own = replica_of(view.reports, id, group);
     if (own == nullptr) {
         return view.reports.contains(id) ? "it has no replica yet" : "it does not answer";

@@ -1,5 +1,4 @@
-// What is wrong with a cluster, in lines for a person: the list that makes `causeway cluster
-// status` fail. Pure.
+// Describes a cluster's problems for a person. They make `causeway cluster status` fail. Pure.
 #pragma once
 
 #include <string>
@@ -10,18 +9,18 @@
 
 namespace causeway::node {
 
-// The node's name, or "node 7" for a node that the view does not know.
+// Returns the node's name, or a text such as "node 7" for an unknown node.
 [[nodiscard]] std::string name_of(const ClusterView& view, NodeId id);
 std::string name_of(const control::Model& model, NodeId id);
-// "set 3", or "the control group".
+// Returns the group's name for messages: "set 3", or "the control group".
 [[nodiscard]] std::string group_text(GroupId group);
 
 [[nodiscard]] std::vector<std::string> problems_of(const ClusterView& view);
 
-// Which further losses the cluster survives, besides the nodes that do not answer.
+// Returns which further losses the cluster survives, besides the nodes that do not answer.
 placement::Survival survival_of(const ClusterView& view);
 
-// Why node `id` would not take or keep the lead of the group now; empty: no reason is known.
-std::string against_leading(const ClusterView& view, GroupId group, NodeId id);
+// Returns why node `id` would not take or keep the group's leadership now, or an empty text.
+std::string leadership_obstacle(const ClusterView& view, GroupId group, NodeId id);
 
 }  // namespace causeway::node

@@ -97,6 +97,14 @@ std::optional<NodeReport> decode_report(std::string_view bytes) {
     return control::read_tagged(bytes, out) ? std::optional(std::move(out)) : std::nullopt;
 }
 
+std::optional<NodeReport> decode_report_of(NodeId node, std::string_view bytes) {
+    auto report = decode_report(bytes);
+    if (report && report->id != node) {
+        report.reset();
+    }
+    return report;
+}
+
 bool stays_behind(const GroupReport& leader, const MemberReport& member) {
     const bool learns = std::count(leader.learners.begin(), leader.learners.end(), member.id) != 0;
     return member.behind_ms >= kTroubleMs && !(learns && member.refilled);

@@ -57,7 +57,7 @@ struct GroupReport {
         bool stranded = false;           // no replica of its parent has the entries that it needs
         bool operator==(const Mirror&) const = default;
     } mirror{};
-    std::vector<PrefixLoad> prefixes{};  // on the leader only: PrefixSampler::found()
+    std::vector<PrefixLoad> prefixes{};  // on the leader only: PrefixSampler::hot_prefixes()
     bool operator==(const GroupReport&) const = default;
 };
 
@@ -100,6 +100,8 @@ struct NodeReport {
 std::string encode(const NodeReport& report);
 // nullopt: damaged. Fields not known are skipped.
 std::optional<NodeReport> decode_report(std::string_view bytes);
+// nullopt: the bytes are malformed, or are the report of another node.
+std::optional<NodeReport> decode_report_of(NodeId node, std::string_view bytes);
 
 // A member is close to the leader's end when it holds the configuration in force, and so all that
 // was there when it came, and no more entries than this are missing.

@@ -3,7 +3,7 @@
 namespace causeway::node {
 namespace {
 
-// The state is saved, and the log compacted behind it, after so many entries or so long.
+// The state is saved, and the log compacted up to it, after this many entries or this time.
 constexpr std::uint64_t kSaveEntries = 256;
 constexpr MonoMs kSaveMs = 60'000;
 // Changed documents are saved at once, but a stream of changes no more often than this.
@@ -26,9 +26,9 @@ void SaveSchedule::on_saving(const control::Model& model, MonoMs now) {
 }
 
 bool SaveSchedule::is_due(const control::Model& model, Index saved, MonoMs now) const {
-    // At once that there is a cluster: a node that starts again need not wait to hear of it.
+    // A new cluster is saved at once, so that a restarted node need not wait to learn of it.
     const bool first = !has_cluster_ && !model.cluster_id.empty();
-    // And that a level is required: the image is what keeps the oldest programs from starting.
+    // A newly required level is saved at once, because that keeps older programs from starting.
     const bool raised = model.level_required > level_required_;
     // A node that starts without a leader goes by the saved tokens, products and bans.
     const bool documents =

@@ -30,7 +30,7 @@ void seal_rule_files(const keyring::Keyring& keys, std::uint64_t version,
     }
 }
 
-// Effect: `opened`, which is `before` with its secrets open, becomes the same for `stored`.
+// Updates `opened` from the decrypted form of `before` to the decrypted form of `stored`.
 void open_changes(const keyring::Keyring& keys, const control::Documents& before,
                   const control::Documents& stored, control::Documents& opened) {
     for (const auto& key : stored.changed_since(before)) {

@@ -13,9 +13,9 @@
 
 namespace causeway::node {
 
-// The model's agreement on sealing keys. It has no ids if the cluster has never sealed.
+// Returns the model's agreement on sealing keys, which has no ids if the cluster has never sealed.
 [[nodiscard]] keyring::Agreement agreement_in(const control::Model& model);
-// The command that replaces the agreement of `model`, unless another command replaces it first.
+// Returns the command that replaces the agreement of `model`, unless another one does so first.
 [[nodiscard]] control::PutDocument put_agreement(const control::Model& model,
                                                  const keyring::Agreement& agreement);
 // Reads DATA/control, also beside a running hub. A file that is missing or damaged has no

@@ -3,18 +3,18 @@
 namespace causeway::node {
 namespace {
 
-// An append waits for up to two writes, so this covers every disk whose leader would hand over.
+// An append waits for up to two writes, so this includes each disk on which a leader steps down.
 constexpr std::uint64_t kSlowWriteUs = 100'000;
-constexpr MonoMs kSilentTimes = 10;
+constexpr MonoMs kIdleMemoryFactor = 10;
 
 }  // namespace
 
-std::set<NodeId> SlowNodes::next(const Reports& reports, MonoMs now) {
+std::set<NodeId> SlowNodes::update(const Reports& reports, MonoMs now) {
     std::erase_if(seen_, [&reports](const auto& one) { return !reports.contains(one.first); });
     std::set<NodeId> slow;
     for (const auto& [id, report] : reports) {
         const NodeReport::LogWrites& writes = report.log_writes;
-        Seen& seen = seen_.try_emplace(id, Seen{report.boot, writes}).first->second;
+        WriteHistory& seen = seen_.try_emplace(id, WriteHistory{report.boot, writes}).first->second;
         const NodeReport::LogWrites before =
             seen.boot == report.boot ? seen.writes : NodeReport::LogWrites{};
         const std::uint64_t count = writes.count - before.count;
@@ -26,7 +26,7 @@ std::set<NodeId> SlowNodes::next(const Reports& reports, MonoMs now) {
         }
         seen.boot = report.boot;
         seen.writes = writes;
-        const MonoMs memory_ms = memory_ms_ * (seen.recovered ? 1 : kSilentTimes);
+        const MonoMs memory_ms = memory_ms_ * (seen.recovered ? 1 : kIdleMemoryFactor);
         if (seen.slow_at != 0 && now - seen.slow_at <= memory_ms) {
             slow.insert(id);
         }

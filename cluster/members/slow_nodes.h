@@ -17,18 +17,18 @@ public:
     explicit SlowNodes(MonoMs memory_ms) : memory_ms_(memory_ms) {}
 
     // Returns the nodes that are slow now. Call with the reports of each round.
-    [[nodiscard]] std::set<NodeId> next(const Reports& reports, MonoMs now);
+    [[nodiscard]] std::set<NodeId> update(const Reports& reports, MonoMs now);
 
 private:
-    struct Seen {
+    struct WriteHistory {
         std::uint64_t boot = 0;
         NodeReport::LogWrites writes;
-        MonoMs slow_at = 0;  // 0: never
+        MonoMs slow_at = 0;  // when the node was last slow; 0: never
         bool recovered = false;
     };
 
     MonoMs memory_ms_;
-    std::map<NodeId, Seen> seen_;  // of the nodes that report
+    std::map<NodeId, WriteHistory> seen_;  // one for each node that reports
 };
 
 }  // namespace causeway::node

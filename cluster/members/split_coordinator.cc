@@ -7,21 +7,20 @@
 
 #include "cluster/control/growth.h"
 #include "cluster/members/problems.h"
-#include "core/message/level.h"
 
 namespace causeway::node {
 namespace {
 
 constexpr MonoMs kRepeatStepMs = 250;
-constexpr MonoMs kHurryMs = 3'000;
+constexpr MonoMs kQuickRoundsMs = 3'000;
 constexpr std::uint64_t kAutomaticBytesPerS = 50U << 20;
 
-// 1 s after the first try that failed, and twice as long after each further one.
-MonoMs pause_after(std::uint32_t failed_tries) {
+// Returns the backoff: 1 s after the first failed attempt, doubled after each further one.
+MonoMs backoff_after(std::uint32_t failed_tries) {
     return failed_tries == 0 ? 0 : MonoMs{500} << std::min(failed_tries, control::kFailedTriesMax);
 }
 
-// The least that the configurations of the core nodes ask for; 0 while one of them is silent.
+// Returns the lowest voter count that a core node is configured with, or 0 while one is silent.
 std::uint32_t configured_voters(const control::Model& model, const Reports& reports) {
     std::optional<std::uint32_t> least;
     for (const auto& [id, node] : model.nodes) {
@@ -35,27 +34,24 @@ std::uint32_t configured_voters(const control::Model& model, const Reports& repo
 
 }  // namespace
 
-SplitCoordinator::Actions SplitCoordinator::next(const control::Model& model,
-                                                 const Reports& reports, MonoMs now) {
+SplitCoordinator::Actions SplitCoordinator::next_actions(const control::Model& model,
+                                                         const Reports& reports, MonoMs now) {
     Actions out;
-    if (model.level < kLevelOfSplits) {
-        return out;
-    }
     SplitStep step = next_split_step(model, reports);
     const GroupId child = model.growth.split.child;
-    if (waiting_.see(step.waits_for, now) == 0 && step.stage != GrowthStage::kNone) {
-        hurry_until_ = now + kHurryMs;
+    if (waiting_.observe(step.waits_for, now) == 0 && step.stage != GrowthStage::kNone) {
+        quick_rounds_until_ = now + kQuickRoundsMs;
     }
-    if (child_.see(child, now) < pause_after(model.growth.failed_tries) && !child) {
+    if (child_.observe(child, now) < backoff_after(model.growth.failed_tries) && !child) {
         step.command.reset();
     }
-    if (is_hopeless(step, model, reports, now)) {
+    if (should_give_up(step, model, reports, now)) {
         step.command =
             control::AdvanceSplit{child, control::AdvanceSplit::To::kGivingUp, step.trouble};
     }
     const std::string bytes = (step.command ? control::encode(*step.command) : "") +
                               (step.order ? encode(*step.order) : "");
-    if (const MonoMs ago = sent_.see(bytes, now); ago == 0 || ago >= kRepeatStepMs) {
+    if (const MonoMs ago = sent_.observe(bytes, now); ago == 0 || ago >= kRepeatStepMs) {
         sent_.since = now;
         out.order = step.order;
         if (step.command) {
@@ -63,19 +59,19 @@ SplitCoordinator::Actions SplitCoordinator::next(const control::Model& model,
         }
     }
     const std::uint32_t voters = configured_voters(model, reports);
-    constexpr std::uint32_t kDefaultVoters = 3;  // Nobody need have asked for so many.
+    constexpr std::uint32_t kDefaultVoters = 3;  // The default does not show that anybody wants it.
     if (voters > std::max(model.voters_per_set, kDefaultVoters) && voters % 2 == 1 &&
         voters <= control::kVotersMax) {
         out.commands.emplace_back(control::RaiseVoters{voters});
     }
     grow_if_hot(model, reports, now, out);
-    reweigh(model, reports, now, out);
+    update_weights(model, reports, now, out);
     return out;
 }
 
-bool SplitCoordinator::is_hopeless(const SplitStep& step, const control::Model& model,
-                                   const Reports& reports, MonoMs now) {
-    if (trouble_.see({step.stage, step.trouble}, now) == 0 || step.distance < distance_ ||
+bool SplitCoordinator::should_give_up(const SplitStep& step, const control::Model& model,
+                                      const Reports& reports, MonoMs now) {
+    if (trouble_.observe({step.stage, step.trouble}, now) == 0 || step.distance < distance_ ||
         (step.stage == GrowthStage::kFounding && step.distance != distance_)) {
         distance_ = step.distance;  // A founder that has restarted copies from the beginning.
         trouble_.since = now;
@@ -88,7 +84,7 @@ bool SplitCoordinator::is_hopeless(const SplitStep& step, const control::Model& 
     return step.trouble != control::GiveUp::kNone && now - trouble_.since >= patience_ms;
 }
 
-// One split, and then the load is watched anew.
+// Requests one split of a set that has stayed hot, and then watches the load anew.
 void SplitCoordinator::grow_if_hot(const control::Model& model, const Reports& reports, MonoMs now,
                                    Actions& out) {
     control::Grow grow{model.sets + 1, kAutomaticBytesPerS};
@@ -100,7 +96,7 @@ void SplitCoordinator::grow_if_hot(const control::Model& model, const Reports& r
             }
         }
     }
-    if (hot_.see(static_cast<bool>(grow.hot), now) < options_.grow_after_ms || !grow.hot) {
+    if (hot_.observe(static_cast<bool>(grow.hot), now) < options_.grow_after_ms || !grow.hot) {
         return;
     }
     hot_.since = now;
@@ -110,16 +106,15 @@ void SplitCoordinator::grow_if_hot(const control::Model& model, const Reports& r
     }
 }
 
-// A set weighs 1, and 1 more for each eighth of a lane and each GiB. Above 8 GiB, sizes count in
-// eighths of the largest.
-void SplitCoordinator::reweigh(const control::Model& model, const Reports& reports, MonoMs now,
-                               Actions& out) {
+// A set weighs 1, plus 1 per eighth of a lane and per GiB (or eighth of the largest set, if more).
+void SplitCoordinator::update_weights(const control::Model& model, const Reports& reports,
+                                      MonoMs now, Actions& out) {
     constexpr std::uint32_t kLoadUnit = 125;
     if (now < weigh_at_) {
         return;
     }
-    weigh_at_ = now + kReweighMs / 60;
-    const std::vector<SetSize> sizes = sizes_of(model, reports);
+    weigh_at_ = now + kUpdateWeightsMs / 60;
+    const std::vector<SetSize> sizes = set_sizes_of(model, reports);
     std::uint64_t size_unit = 1U << 30;
     for (const SetSize& size : sizes) {
         size_unit = std::max(size_unit, size.bytes / 8);
@@ -140,13 +135,13 @@ void SplitCoordinator::reweigh(const control::Model& model, const Reports& repor
         }
     }
     far_off = far_off && !model.growth.split.child;
-    if (misweighed_.see(far_off, now) >= kReweighMs && far_off) {
-        misweighed_.since = now;
+    if (weights_are_off_.observe(far_off, now) >= kUpdateWeightsMs && far_off) {
+        weights_are_off_.since = now;
         out.commands.emplace_back(std::move(measured));
     }
 }
 
-std::string growth_news(const control::Growth& before, const control::Model& model) {
+std::string growth_log_line(const control::Growth& before, const control::Model& model) {
     const control::Growth& growth = model.growth;
     const control::Splitting& split = growth.split;
     if (split.divided && growth.splits != before.splits) {

@@ -14,12 +14,12 @@
 
 namespace causeway::node {
 
-// The recorded weights are replaced when they have been far off for so long.
-inline constexpr MonoMs kReweighMs = 300'000;
+// The recorded weights of the sets are replaced when they have been far off for this time.
+inline constexpr MonoMs kUpdateWeightsMs = 300'000;
 
 class SplitCoordinator {
 public:
-    // As in ControlOptions.
+    // These values come from ControlOptions, which describes them.
     struct Options {
         MonoMs patience_ms = 30'000;
         MonoMs grow_after_ms = 0;
@@ -32,16 +32,16 @@ public:
 
     explicit SplitCoordinator(const Options& options) : options_(options) {}
 
-    // Call once a round, with reports that were asked for at the same moment.
-    Actions next(const control::Model& model, const Reports& reports, MonoMs now);
-    // Whether a split has just made progress, so that the next round should come soon.
-    [[nodiscard]] bool hurries(MonoMs now) const { return now < hurry_until_; }
+    // Returns what to propose and order. Call it once a round, with reports of the same moment.
+    Actions next_actions(const control::Model& model, const Reports& reports, MonoMs now);
+    // Returns whether a split has just made progress, so that the next round should come soon.
+    [[nodiscard]] bool wants_quick_round(MonoMs now) const { return now < quick_rounds_until_; }
 
 private:
-    // For how long a value has been the same.
+    // Tracks for how long a value has stayed the same.
     template <typename Value>
-    struct Lasting {
-        MonoMs see(const Value& seen, MonoMs now) {
+    struct ValueAge {
+        MonoMs observe(const Value& seen, MonoMs now) {
             if (value != seen) {
                 value = seen;
                 since = now;
@@ -52,24 +52,25 @@ private:
         MonoMs since = 0;
     };
 
-    [[nodiscard]] bool is_hopeless(const SplitStep& step, const control::Model& model,
-                                   const Reports& reports, MonoMs now);
+    [[nodiscard]] bool should_give_up(const SplitStep& step, const control::Model& model,
+                                      const Reports& reports, MonoMs now);
     void grow_if_hot(const control::Model& model, const Reports& reports, MonoMs now, Actions& out);
-    void reweigh(const control::Model& model, const Reports& reports, MonoMs now, Actions& out);
+    void update_weights(const control::Model& model, const Reports& reports, MonoMs now,
+                        Actions& out);
 
     Options options_;
-    MonoMs hurry_until_ = 0;
-    Lasting<GroupId> child_;
-    Lasting<std::string> waiting_;
-    Lasting<std::string> sent_;
-    Lasting<std::pair<GrowthStage, control::GiveUp>> trouble_;
+    MonoMs quick_rounds_until_ = 0;
+    ValueAge<GroupId> child_;
+    ValueAge<std::string> waiting_;
+    ValueAge<std::string> sent_;
+    ValueAge<std::pair<GrowthStage, control::GiveUp>> trouble_;
     std::int64_t distance_ = 0;  // the least SplitStep::distance during the current trouble
-    Lasting<bool> hot_;
-    Lasting<bool> misweighed_;
+    ValueAge<bool> hot_;
+    ValueAge<bool> weights_are_off_;
     MonoMs weigh_at_ = 0;
 };
 
-// A line for the program's log about how growth has changed; empty: nothing to say.
-std::string growth_news(const control::Growth& before, const control::Model& model);
+// Returns a log line about how growth has changed, or an empty text if there is nothing to say.
+std::string growth_log_line(const control::Growth& before, const control::Model& model);
 
 }  // namespace causeway::node

@@ -8,7 +8,6 @@
 
 #include "cluster/control/archives.h"
 #include "cluster/members/problems.h"
-#include "core/message/level.h"
 
 namespace causeway::node {
 namespace {
@@ -16,15 +15,12 @@ namespace {
 using control::AdvanceSplit;
 using control::GiveUp;
 
-// Empty: every set has a leader, knows of all splits and has done its part in them.
+// Returns a text on a set that lacks a leader or has not finished an earlier split, or "".
 std::string unsettled_set(const control::Model& model, const Reports& reports) {
     for (const GroupId set : model.slots.sets()) {
         const GroupReport* leader = leading(reports, set);
         if (leader == nullptr) {
             return group_text(set) + " has no leader that answers";
-        }
-        if (leader->level < kLevelOfSplits) {
-            return group_text(set) + " has not reached the cluster's format level yet";
         }
         if (leader->split.stage == SplitStage::kHalf) {
             return group_text(set) + " has yet to erase what belongs to its other half";
@@ -37,7 +33,8 @@ std::string unsettled_set(const control::Model& model, const Reports& reports) {
 }
 
 // After a restore a set may be prepared for a child that the control group does not know.
-std::optional<SplitOrder> release_of_orphan(const control::Model& model, const Reports& reports) {
+std::optional<SplitOrder> abandon_unknown_child(const control::Model& model,
+                                                const Reports& reports) {
     for (const auto& [id, node] : reports) {
         for (const GroupReport& group : node.groups) {
             if (group.leads && group.split.stage == SplitStage::kPrepared &&
@@ -50,12 +47,12 @@ std::optional<SplitOrder> release_of_orphan(const control::Model& model, const R
     return std::nullopt;
 }
 
-// Chooses the next split, or says what is in its way.
-class SplitChoice {
+// Chooses the next split, or says what prevents it.
+class NextSplitChooser {
 public:
-    SplitChoice(const control::Model& model, const Reports& reports)
+    NextSplitChooser(const control::Model& model, const Reports& reports)
         : model_(model), reports_(reports) {
-        std::vector<SetSize> sizes = sizes_of(model, reports);
+        std::vector<SetSize> sizes = set_sizes_of(model, reports);
         parent_ = next_parent(sizes, model.growth.hot);
     }
 
@@ -72,7 +69,7 @@ public:
             if (!node.roles.core || node.draining) {
                 continue;
             }
-            if (const std::string why = unfit(id); why.empty()) {
+            if (const std::string why = why_unusable(id); why.empty()) {
                 usable.push_back(id);
             } else {
                 unusable = ": " + node.name + why;
@@ -113,7 +110,7 @@ private:
     }
 
     // Until the halves have erased each other's rows, the child is as large as the parent.
-    [[nodiscard]] std::string unfit(NodeId id) const {
+    [[nodiscard]] std::string why_unusable(NodeId id) const {
         const auto report = reports_.find(id);
         if (report == reports_.end()) {
             return " does not answer; start it, or drain it";
@@ -126,7 +123,7 @@ private:
         return "";
     }
 
-    // Restored sets may know of a later try than the control group does.
+    // Returns the child's id. Restored sets may know of a later attempt than the control group.
     [[nodiscard]] GroupId child() const {
         GroupId id = control::next_set(model_);
         for (const auto& [node, report] : reports_) {
@@ -137,7 +134,7 @@ private:
         return id;
     }
 
-    // The founder will lead the child, so it is the one that leads least.
+    // The founder will lead the child, so the node that leads the fewest sets is preferred.
     [[nodiscard]] NodeId founder_among(const std::vector<NodeId>& voters) const {
         const GroupReport& leader = *leading(reports_, parent_.set);
         const auto rank = [&](NodeId id) {
@@ -156,10 +153,10 @@ private:
     SetSize parent_;
 };
 
-// Takes the split of the model one step further.
-class SplitCourse {
+// Works out the next step of the split that is in progress.
+class SplitInProgress {
 public:
-    SplitCourse(const control::Model& model, const Reports& reports)
+    SplitInProgress(const control::Model& model, const Reports& reports)
         : model_(model),
           reports_(reports),
           split_(model.growth.split),
@@ -169,35 +166,37 @@ public:
     [[nodiscard]] SplitStep step() const {
         if (split_.divided) {
             std::string why = unsettled_set(model_, reports_);
-            return why.empty() ? record(GrowthStage::kSettling, AdvanceSplit::To::kEnded)
+            return why.empty() ? outcome_step(GrowthStage::kSettling, AdvanceSplit::To::kEnded)
                                : SplitStep{GrowthStage::kSettling, std::move(why)};
         }
         const bool giving_up = split_.giving_up != GiveUp::kNone;
         if (giving_up && CAUSEWAY_BUG(kAbandonDividedSplit)) {
-            return record(GrowthStage::kGivingUp, AdvanceSplit::To::kAbandoned);
+            return outcome_step(GrowthStage::kGivingUp, AdvanceSplit::To::kAbandoned);
         }
-        if (const SplitStatus* word = parents_word()) {
-            return word->divided ? record(GrowthStage::kDividing, AdvanceSplit::To::kDivided)
-                                 : record(GrowthStage::kGivingUp, AdvanceSplit::To::kAbandoned);
+        if (const SplitStatus* outcome = parent_outcome()) {
+            return outcome->divided
+                       ? outcome_step(GrowthStage::kDividing, AdvanceSplit::To::kDivided)
+                       : outcome_step(GrowthStage::kGivingUp, AdvanceSplit::To::kAbandoned);
         }
         if (giving_up) {
-            return tell_parent(GrowthStage::kGivingUp, SplitOrder::Kind::kAbandon,
-                               " is told to abandon the split");
+            return order_parent_step(GrowthStage::kGivingUp, SplitOrder::Kind::kAbandon,
+                                     " is told to abandon the split");
         }
         if (const GiveUp why = reason_to_give_up(); why != GiveUp::kNone) {
             return {GrowthStage::kGivingUp, std::string(text_of(why)),
                     AdvanceSplit{split_.child, AdvanceSplit::To::kGivingUp, why}};
         }
         if (parent_ == nullptr || !is_prepared(parent_)) {
-            return tell_parent(child_ == nullptr ? GrowthStage::kPreparing : GrowthStage::kCopying,
-                               SplitOrder::Kind::kPrepare, " is told to keep its log");
+            return order_parent_step(
+                child_ == nullptr ? GrowthStage::kPreparing : GrowthStage::kCopying,
+                SplitOrder::Kind::kPrepare, " is told to keep its log");
         }
-        return child_ == nullptr ? found() : follow(*parent_, *child_);
+        return child_ == nullptr ? founding_step() : catch_up_step(*parent_, *child_);
     }
 
 private:
-    // Whether the parent has divided or abandoned. What any replica has applied is committed.
-    [[nodiscard]] const SplitStatus* parents_word() const {
+    // Returns the status of any parent replica that has applied a division or abandonment, or null.
+    [[nodiscard]] const SplitStatus* parent_outcome() const {
         for (const auto& [id, node] : reports_) {
             const GroupReport* held = replica_of(reports_, id, split_.parent);
             if (held != nullptr && held->split.child == split_.child &&
@@ -224,13 +223,13 @@ private:
         return child_ != nullptr && child_->mirror.stranded ? GiveUp::kStalled : GiveUp::kNone;
     }
 
-    [[nodiscard]] SplitStep found() const {
+    [[nodiscard]] SplitStep founding_step() const {
         const GroupReport* copy = replica_of(reports_, split_.founder, split_.child);
         const bool founded = !model_.groups.at(split_.child).voters.empty() ||
                              (copy != nullptr && copy->split.child == split_.child);
         const GrowthStage stage = founded ? GrowthStage::kCopying : GrowthStage::kFounding;
         if (!reports_.contains(split_.founder)) {
-            return misses(stage, split_.founder);
+            return missing_node_step(stage, split_.founder);
         }
         SplitStep next{stage, group_text(split_.child) + " has no leader that answers"};
         next.trouble = GiveUp::kStalled;
@@ -247,12 +246,13 @@ private:
         return next;
     }
 
-    [[nodiscard]] SplitStep follow(const GroupReport& parent, const GroupReport& child) const {
-        SplitStep next = gather(parent, child);
+    [[nodiscard]] SplitStep catch_up_step(const GroupReport& parent,
+                                          const GroupReport& child) const {
+        SplitStep next = voters_step(parent, child);
         const Index followed = child.split.followed;
         if (next.stage == GrowthStage::kDividing) {
-            next.trouble = GiveUp::kStalled;  // A parent may decline for good.
-        } else if (next.trouble == GiveUp::kNone && !is_close(&child, parent)) {
+            next.trouble = GiveUp::kStalled;  // A parent may refuse to divide forever.
+        } else if (next.trouble == GiveUp::kNone && !is_nearly_caught_up(&child, parent)) {
             next.trouble = GiveUp::kStalled;
             next.distance = static_cast<std::int64_t>(parent.commit.value() - followed.value());
         }
@@ -260,7 +260,7 @@ private:
     }
 
     // A voter that has fallen silent is not waited for: it finds the split in the child's log.
-    [[nodiscard]] SplitStep gather(const GroupReport& parent, const GroupReport& child) const {
+    [[nodiscard]] SplitStep voters_step(const GroupReport& parent, const GroupReport& child) const {
         const std::string set = group_text(split_.child);
         NodeId arriving;
         for (const NodeId id : split_.voters) {
@@ -268,7 +268,7 @@ private:
                 continue;
             }
             if (!reports_.contains(id)) {
-                return misses(GrowthStage::kCopying, id);
+                return missing_node_step(GrowthStage::kCopying, id);
             }
             arriving = !arriving || placement::contains(child.learners, id) ? id : arriving;
         }
@@ -282,8 +282,8 @@ private:
                 return {GrowthStage::kCatchingUp,
                         name_of(model_, id) + " has yet to hear of " + set};
             }
-            if (votes &&
-                !(is_fit(child, id) && is_close(replica_of(reports_, id, split_.child), parent))) {
+            if (votes && !(is_fit(child, id) &&
+                           is_nearly_caught_up(replica_of(reports_, id, split_.child), parent))) {
                 return {GrowthStage::kCatchingUp, set + " catches up on " + name_of(model_, id)};
             }
             close += votes ? 1 : 0;
@@ -291,7 +291,7 @@ private:
         if (!raft::is_majority(close, split_.voters.size())) {
             return {GrowthStage::kCatchingUp, "most voters of " + set + " do not answer"};
         }
-        return tell_parent(
+        return order_parent_step(
             GrowthStage::kDividing, SplitOrder::Kind::kDivide,
             " divides once its copy is close behind, unless many wills and events wait for the "
             "rules, its way to another set is half full, or it has over 16,384 shared filters");
@@ -301,18 +301,18 @@ private:
         return held != nullptr && held->split.stage == SplitStage::kPrepared &&
                held->split.child == split_.child;
     }
-    static bool is_close(const GroupReport* mirror, const GroupReport& parent) {
+    static bool is_nearly_caught_up(const GroupReport* mirror, const GroupReport& parent) {
         return mirror != nullptr && mirror->split.stage == SplitStage::kMirror &&
                mirror->split.followed.value() + kCaughtUpEntries >= parent.commit.value();
     }
-    [[nodiscard]] SplitStep misses(GrowthStage stage, NodeId id) const {
+    [[nodiscard]] SplitStep missing_node_step(GrowthStage stage, NodeId id) const {
         return {stage, name_of(model_, id) + " does not answer", {}, {}, GiveUp::kNodeGone};
     }
-    [[nodiscard]] SplitStep record(GrowthStage stage, AdvanceSplit::To to) const {
+    [[nodiscard]] SplitStep outcome_step(GrowthStage stage, AdvanceSplit::To to) const {
         return {stage, "the control group records the outcome", AdvanceSplit{split_.child, to}};
     }
-    [[nodiscard]] SplitStep tell_parent(GrowthStage stage, SplitOrder::Kind kind,
-                                        const char* words) const {
+    [[nodiscard]] SplitStep order_parent_step(GrowthStage stage, SplitOrder::Kind kind,
+                                              const char* words) const {
         if (parent_ == nullptr) {
             return {stage, group_text(split_.parent) + " has no leader that answers"};
         }
@@ -323,7 +323,7 @@ private:
     const control::Model& model_;
     const Reports& reports_;
     const control::Splitting& split_;
-    const GroupReport* parent_;  // as its leader reports it, or null
+    const GroupReport* parent_;  // the report of the parent's leader, or null
     const GroupReport* child_;
 };
 
@@ -332,17 +332,17 @@ private:
 SplitStep next_split_step(const control::Model& model, const Reports& reports) {
     SplitStep step;
     if (model.growth.split.child) {
-        step = SplitCourse(model, reports).step();
+        step = SplitInProgress(model, reports).step();
     } else if (model.growth.wanted != 0) {
-        step = SplitChoice(model, reports).step();
+        step = NextSplitChooser(model, reports).step();
     }
-    if (const auto release = release_of_orphan(model, reports)) {
+    if (const auto release = abandon_unknown_child(model, reports)) {
         step.order = release;
     }
     return step;
 }
 
-std::vector<SetSize> sizes_of(const control::Model& model, const Reports& reports) {
+std::vector<SetSize> set_sizes_of(const control::Model& model, const Reports& reports) {
     std::map<GroupId, SetSize> sets;
     auto run = sets.end();
     for (std::uint16_t slot = 0; slot < kSlots; ++slot) {
@@ -367,7 +367,7 @@ std::vector<SetSize> sizes_of(const control::Model& model, const Reports& report
 }
 
 SetSize& next_parent(std::vector<SetSize>& sizes, GroupId hot) {
-    // Loads that differ by less say nothing.
+    // Loads are compared in steps of this size, because smaller differences are noise.
     constexpr std::uint32_t kLoadStep = 50;
     const auto rank = [hot](const SetSize& one) {
         return std::tuple(one.set == hot, one.slots, one.load / kLoadStep, one.bytes);

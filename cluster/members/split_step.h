@@ -16,7 +16,7 @@ namespace causeway::node {
 inline constexpr std::string_view kSplitMethod = "split";
 
 struct SplitOrder {
-    // kFound is for the founder. The others are those of Split::Action, for the parent's leader.
+    // kFound goes to the founder. The others match Split::Action, and go to the parent's leader.
     enum class Kind : std::uint8_t { kFound, kPrepare, kDivide, kAbandon };
     NodeId node{};
     Kind kind{};
@@ -39,15 +39,15 @@ struct SplitStep {
 
 SplitStep next_split_step(const control::Model& model, const Reports& reports);
 
-// What decides which set splits next.
+// The measures of a set that decide which set splits next.
 struct SetSize {
     GroupId set{};
     std::uint32_t slots = 0;
-    std::uint32_t load = 0;   // on its leader
-    std::uint64_t bytes = 0;  // of its largest replica
+    std::uint32_t load = 0;   // the load on the set's leader
+    std::uint64_t bytes = 0;  // the size of the set's largest replica
 };
-// The sizes of the sets that own slots, ascending by set.
-std::vector<SetSize> sizes_of(const control::Model& model, const Reports& reports);
+// Returns the sizes of the sets that own slots, ascending by set.
+std::vector<SetSize> set_sizes_of(const control::Model& model, const Reports& reports);
 // Picks the set to split: `hot` if it is in `sizes`, else the one with most slots, so that 8 or 16
 // sets are even, and of those the busiest and then the largest. Precondition: there is a set.
 SetSize& next_parent(std::vector<SetSize>& sizes, GroupId hot);

@@ -6,20 +6,20 @@
 namespace causeway::node {
 namespace {
 
-// So long a replica leaves it to its log to bring a change; then it asks for the whole state.
-constexpr MonoMs kByLogMs = 200;
-// A node must serve without a majority of the control group, so it waits no longer for one.
+// A replica waits this long for its log to bring a change, and then fetches the whole state.
+constexpr MonoMs kFetchStateAfterMs = 200;
+// A node must serve even without a majority of the control group, so this wait is limited.
 constexpr MonoMs kCatchUpMs = 5'000;
-constexpr std::size_t kAwaitedMax = 2'048;
+constexpr std::size_t kStateWaitersMax = 2'048;
 
 }  // namespace
 
-void StateWaits::await(Index index, NodeId from, absl::AnyInvocable<void(bool known)> done) {
-    if (awaited_.size() >= kAwaitedMax) {
+void StateWaits::await_index(Index index, NodeId from, absl::AnyInvocable<void(bool known)> done) {
+    if (waiters_.size() >= kStateWaitersMax) {
         done(false);
         return;
     }
-    awaited_.push_back(Awaited{index, from, clock_.mono_ms(), std::move(done)});
+    waiters_.push_back(Waiter{index, from, clock_.mono_ms(), std::move(done)});
 }
 
 void StateWaits::await_leader(absl::AnyInvocable<void()> done) {
@@ -27,22 +27,23 @@ void StateWaits::await_leader(absl::AnyInvocable<void()> done) {
     catch_up_until_ = clock_.mono_ms() + kCatchUpMs;
 }
 
-void StateWaits::settle(std::optional<Index> needed, absl::FunctionRef<void(NodeId)> fetch) {
+void StateWaits::finish_due_waits(std::optional<Index> needed,
+                                  absl::FunctionRef<void(NodeId)> fetch) {
     if (caught_up_ &&
         ((needed && group_.model().applied >= *needed) || clock_.mono_ms() >= catch_up_until_)) {
         std::exchange(caught_up_, nullptr)();
     }
-    for (Awaited& one : std::exchange(awaited_, {})) {
+    for (Waiter& one : std::exchange(waiters_, {})) {
         const bool known = group_.model().applied >= one.index;
         const MonoMs waited = clock_.mono_ms() - one.since;
-        if (known || waited >= kSpreadMs) {
+        if (known || waited >= kPropagationMs) {
             one.done(known);
             continue;
         }
-        if (one.from != self_ && (group_.replica() == nullptr || waited >= kByLogMs)) {
+        if (one.from != self_ && (group_.replica() == nullptr || waited >= kFetchStateAfterMs)) {
             fetch(one.from);
         }
-        awaited_.push_back(std::move(one));
+        waiters_.push_back(std::move(one));
     }
 }
 

@@ -1,4 +1,4 @@
-// Those who wait until the control state on this node is new enough. Deterministic; core loop only.
+// Callbacks that wait until this node's control state is new enough. Deterministic; core loop only.
 #pragma once
 
 #include <optional>
@@ -12,7 +12,7 @@
 namespace causeway::node {
 
 // The longest wait for one change to be known on a node.
-inline constexpr MonoMs kSpreadMs = 1'000;
+inline constexpr MonoMs kPropagationMs = 1'000;
 
 class StateWaits {
 public:
@@ -20,19 +20,17 @@ public:
     StateWaits(NodeId self, const ControlGroup& group, Clock& clock)
         : self_(self), group_(group), clock_(clock) {}
 
-    // Effect: `done` is called when the state has reached `index`, as that of `from` has, or after
-    // kSpreadMs.
-    void await(Index index, NodeId from, absl::AnyInvocable<void(bool known)> done);
-    // Effect: `done` is called when the state is as new as the leader's, or after 5 s. One caller
-    // may wait.
+    // Calls `done` once the state has `index`, which node `from` has, or after kPropagationMs.
+    void await_index(Index index, NodeId from, absl::AnyInvocable<void(bool known)> done);
+    // Calls `done` once the state is as new as the leader's, or after 5 s. One caller may wait.
     void await_leader(absl::AnyInvocable<void()> done);
-    // Effect: ends the waits that are over, and calls `fetch` with a node whose state is needed.
-    // `needed` is the index that this node needs to be as far as the leader, if it knows one.
-    void settle(std::optional<Index> needed, absl::FunctionRef<void(NodeId)> fetch);
-    [[nodiscard]] bool empty() const { return awaited_.empty() && !caught_up_; }
+    // Ends the waits that are over, and calls `fetch` with each node whose state is needed.
+    // `needed` is the index at which this node has caught up with the leader, if that is known.
+    void finish_due_waits(std::optional<Index> needed, absl::FunctionRef<void(NodeId)> fetch);
+    [[nodiscard]] bool empty() const { return waiters_.empty() && !caught_up_; }
 
 private:
-    struct Awaited {
+    struct Waiter {
         Index index;
         NodeId from;
         MonoMs since = 0;
@@ -42,7 +40,7 @@ private:
     NodeId self_;
     const ControlGroup& group_;
     Clock& clock_;
-    std::vector<Awaited> awaited_;
+    std::vector<Waiter> waiters_;
     absl::AnyInvocable<void()> caught_up_;
     MonoMs catch_up_until_ = 0;
 };

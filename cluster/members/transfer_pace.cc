@@ -5,21 +5,21 @@
 
 namespace causeway::node {
 
-bool TransferPace::is_due(std::uint64_t logged_bytes, std::uint64_t free_bytes, MonoMs now) {
-    constexpr MonoMs kLookMs = 300;
-    constexpr std::uint64_t kLooksPerDisk = 256;  // So a node with little load seldom asks.
+bool TransferPace::needs_reports(std::uint64_t logged_bytes, std::uint64_t free_bytes, MonoMs now) {
+    constexpr MonoMs kCheckMs = 300;
+    constexpr std::uint64_t kChecksPerDisk = 256;  // A node with little load thus seldom asks.
     const bool matters =
-        !senders_.empty() || logged_bytes - logged_bytes_ > free_bytes / kLooksPerDisk;
-    if (asking_ || !matters || now - asked_at_ < kLookMs) {
+        !senders_.empty() || logged_bytes - logged_bytes_ > free_bytes / kChecksPerDisk;
+    if (awaits_reports_ || !matters || now - asked_at_ < kCheckMs) {
         return false;
     }
     logged_bytes_ = logged_bytes;
     asked_at_ = now;
-    asking_ = true;
+    awaits_reports_ = true;
     return true;
 }
 
-bool TransferPace::count(const NodeReport& report, Sending& sending) {
+bool TransferPace::count_sent_bytes(const NodeReport& report, SenderProgress& sending) {
     bool sends = false;
     for (const GroupReport& group : report.groups) {
         if (!group.group || !std::ranges::any_of(group.members, &MemberReport::refilled)) {
@@ -33,46 +33,46 @@ bool TransferPace::count(const NodeReport& report, Sending& sending) {
     return sends;
 }
 
-// It falls evenly from seven eighths of the first room to a quarter. A table may be several times
-// as large as its files, so it goes on falling after that.
-std::uint64_t TransferPace::room_to_keep(const Sending& sending) {
+// The space to keep falls linearly from 7/8 to 1/4 of the initial free space during the transfer. A
+// table may be several times as large as its files, so it goes on falling after that.
+std::uint64_t TransferPace::capacity_to_keep(const SenderProgress& sending) {
     double bytes = 1;
     for (const auto& [set, copy] : sending.sets) {
         bytes += static_cast<double>(copy.bytes);
     }
     const double done = static_cast<double>(sending.sent) / bytes;
     const double kept = done < 1 ? (7 - 5 * done) / 8 : 1 / (4 * done);
-    return static_cast<std::uint64_t>(kept * static_cast<double>(sending.first_room));
+    return static_cast<std::uint64_t>(kept * static_cast<double>(sending.first_capacity));
 }
 
-std::set<NodeId> TransferPace::look(const Reports& reports, MonoMs now) {
-    asking_ = false;
+std::set<NodeId> TransferPace::nodes_to_throttle(const Reports& reports, MonoMs now) {
+    awaits_reports_ = false;
     std::erase_if(senders_, [&](const auto& sender) {
-        return !reports.contains(sender.first) && now - sender.second.sent_at >= kStillMs;
+        return !reports.contains(sender.first) && now - sender.second.sent_at >= kStalledMs;
     });
-    std::set<NodeId> pressed;
+    std::set<NodeId> throttled;
     for (const auto& [id, report] : reports) {
-        const std::uint64_t room = report.room_bytes.value_or(0);
-        const auto [at, is_new] = senders_.try_emplace(id, Sending{room, {}, 0, now});
-        Sending& sending = at->second;
+        const std::uint64_t capacity = report.room_bytes.value_or(0);
+        const auto [at, is_new] = senders_.try_emplace(id, SenderProgress{capacity, {}, 0, now});
+        SenderProgress& sending = at->second;
         const std::uint64_t sent_before = sending.sent;
-        const bool sends = count(report, sending);
+        const bool sends = count_sent_bytes(report, sending);
         sending.sent_at = sending.sent != sent_before ? now : sending.sent_at;
-        const bool stands = now - sending.sent_at >= kStillMs;
-        // The space of a transfer that has ended takes a moment to come back.
-        if (!sends && (is_new || stands)) {
+        const bool stalled = now - sending.sent_at >= kStalledMs;
+        // An ended transfer is tracked a little longer, because its space is not freed at once.
+        if (!sends && (is_new || stalled)) {
             senders_.erase(at);
             continue;
         }
-        if (stands) {
-            sending.first_room = room;
+        if (stalled) {
+            sending.first_capacity = capacity;
             sending.sent = 0;
         }
-        if (room < room_to_keep(sending)) {
-            pressed.insert(id);
+        if (capacity < capacity_to_keep(sending)) {
+            throttled.insert(id);
         }
     }
-    return pressed;
+    return throttled;
 }
 
 }  // namespace causeway::node

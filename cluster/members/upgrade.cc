@@ -9,7 +9,7 @@
 namespace causeway::node {
 namespace {
 
-// What the members say, taken together. One that is silent may come back with any program.
+// The levels that the members report, combined. A silent member may return with any program.
 struct Levels {
     std::uint32_t in_force = 0;
     std::uint32_t required = 0;
@@ -32,7 +32,7 @@ Levels levels_of(const control::Model& model, const Reports& reports) {
         levels.finish_in_ms = levels.finish_in_ms && report.finish_in_ms
                                   ? std::max(levels.finish_in_ms, report.finish_in_ms)
                                   : std::nullopt;
-        // Sets rose to level 1 without the control group.
+        // The model may lag behind the sets.
         for (const GroupReport& group : report.groups) {
             levels.in_force = std::max(levels.in_force, group.level);
         }
@@ -81,8 +81,7 @@ Upgrade upgrade_of(const control::Model& model, const Reports& reports) {
         upgrade.stage = UpgradeStage::kFinishing;
         upgrade.target = levels.required;
         name_late_nodes(model, reports, upgrade);
-    } else if (levels.known_by_all > levels.in_force &&
-               levels.known_by_all >= kLevelOfClusterLevels) {
+    } else if (levels.known_by_all > levels.in_force) {
         upgrade.stage = UpgradeStage::kReady;
         upgrade.target = levels.known_by_all;
         upgrade.finish_in_ms = levels.finish_in_ms;
@@ -94,14 +93,20 @@ Upgrade upgrade_of(const control::Model& model, const Reports& reports) {
     return upgrade;
 }
 
-std::optional<control::RaiseLevel> raise_due(const control::Model& model, const Reports& reports) {
+std::optional<control::RaiseLevel> raise_before_serving(const control::Model& model) {
+    if (model.level >= kLevelServedMin) {
+        return std::nullopt;
+    }
+    return control::RaiseLevel{kLevelServedMin, true};
+}
+
+std::optional<control::RaiseLevel> raise_if_due(const control::Model& model,
+                                                const Reports& reports) {
     const Levels levels = levels_of(model, reports);
     if (levels.required > model.level) {
         if (levels.known_by_all < levels.required) {
             return std::nullopt;
         }
-        // Required once more while a mark is missing: a program from before there were required
-        // levels, started at the wrong moment, has passed over the command.
         return control::RaiseLevel{levels.required, levels.marked_by_all >= levels.required ||
                                                         CAUSEWAY_BUG(kLevelBeforeMarks)};
     }

@@ -21,7 +21,7 @@ enum class UpgradeStage : std::uint8_t {
 
 struct Upgrade {
     UpgradeStage stage = UpgradeStage::kNone;
-    std::uint32_t level = 0;   // in force
+    std::uint32_t level = 0;   // the level in force
     std::uint32_t target = 0;  // the level that the upgrade leads to
     // kReady: the time until the upgrade finishes by itself; nullopt: it does not.
     std::optional<MonoMs> finish_in_ms;
@@ -31,8 +31,13 @@ struct Upgrade {
 
 Upgrade upgrade_of(const control::Model& model, const Reports& reports);
 
-// The command that is due, if any.
-std::optional<control::RaiseLevel> raise_due(const control::Model& model, const Reports& reports);
+// Returns the command that raises old data to kLevelServedMin, if it is below. It needs no reports,
+// so a majority of the control group is enough (docs/decisions/0092-rise-before-serving.md).
+std::optional<control::RaiseLevel> raise_before_serving(const control::Model& model);
+
+// Returns the next command of a rolling upgrade, if one is due.
+std::optional<control::RaiseLevel> raise_if_due(const control::Model& model,
+                                                const Reports& reports);
 
 // Convert between a level and the features that name it in a handshake (docs/formats/wire.md).
 std::vector<std::string> level_features(std::uint32_t level);

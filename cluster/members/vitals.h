@@ -19,20 +19,19 @@ struct Vitals {
     struct Member {
         std::string name;
         bool heard = false;  // always true for this node itself
-        // From the member's last ping, so too low by the ping's delay; nullopt: no recent ping.
+        // The member's clock offset at its last ping, less the ping's delay; nullopt: no ping.
         std::optional<std::int64_t> clock_ahead_ms;
-        bool unreached = false;  // This node has no direct link to it.
-        std::string relay{};     // The node that relays that link, if one does.
+        bool lacks_direct_link = false;  // This node has no direct link to the member.
+        std::string relay{};             // The node that relays that link, if one does.
     };
     struct Group {
-        NodeId leader;  // 0: none is known, or it is not heard
+        NodeId leader;  // 0: the leader is unknown or unreachable
         std::vector<NodeId> voters;
         // Time since the set, while led here, last marked a message as late; nullopt: never.
         std::optional<MonoMs> late_ms_ago{};
     };
 
     NodeId self;
-    std::uint32_t level = 0;  // in force
     std::uint32_t voters_wanted = 0;
     std::map<NodeId, Member> members;  // this node and its linked peers; none before the founding
     std::map<GroupId, Group> groups;   // the control group and all sets
@@ -40,12 +39,12 @@ struct Vitals {
     bool disk_low = false;
     std::uint64_t disk_free_bytes = 0;
     std::uint64_t disk_reserve_bytes = 0;
-    BacklogRoom backlogs;
+    BacklogCapacity backlogs;
     wal::WriterStatus log;
-    std::vector<TimeTrouble> times{};  // of the sets that are led here
+    std::vector<TimeWarnings> times{};  // the clock problems of the sets that are led here
 };
 
-// An Announce that owns its bytes.
+// An alarm's message, as in the command Announce, but with its own copy of the bytes.
 struct Announcement {
     std::uint64_t number = 0;
     bool cleared = false;

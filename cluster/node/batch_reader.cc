@@ -15,12 +15,12 @@ void BatchReader::add(GroupId set, replica::ReadRecords asked, state::ReadPlan p
     }
     waiting_rows_ += plan.rows.size();
     waiting_.push_back(
-        {set, std::move(asked), std::move(plan), std::chrono::steady_clock::now() + patience_});
+        {set, std::move(asked), std::move(plan), std::chrono::steady_clock::now() + timeout_});
     if (!thread_.joinable()) {
         thread_ = std::thread([this] {
             io::name_thread("batch-reader");
-            while (auto fetch = take()) {
-                complete(*fetch);
+            while (auto fetch = wait_for_fetch()) {
+                read_and_answer(*fetch);
             }
         });
     }
@@ -38,18 +38,18 @@ void BatchReader::stop() {
     }
 }
 
-std::optional<BatchReader::Fetch> BatchReader::take() {
-    constexpr auto kLookForRoom = std::chrono::milliseconds(5);
+std::optional<BatchReader::Fetch> BatchReader::wait_for_fetch() {
+    constexpr auto kCapacityPoll = std::chrono::milliseconds(5);
     std::unique_lock lock(mutex_);
     while (!stopping_) {
         const auto now = std::chrono::steady_clock::now();
         const auto next = std::ranges::find_if(waiting_, [this, now](const Fetch& one) {
-            return one.until <= now || calls_.has_room(one.asked.route.address.node);
+            return one.until <= now || calls_.has_capacity(one.asked.route.address.node);
         });
         if (waiting_.empty()) {
             wake_.wait(lock);
         } else if (next == waiting_.end()) {
-            wake_.wait_for(lock, kLookForRoom);
+            wake_.wait_for(lock, kCapacityPoll);
         } else {
             Fetch fetch = std::move(*next);
             waiting_.erase(next);
@@ -62,7 +62,7 @@ std::optional<BatchReader::Fetch> BatchReader::take() {
     return std::nullopt;
 }
 
-void BatchReader::complete(Fetch& fetch) const {
+void BatchReader::read_and_answer(Fetch& fetch) const {
     std::vector<state::ReadPlan::Row>& rows = fetch.plan.rows;
     RecordsFound& found = fetch.plan.found;
     std::vector<std::string> keys;
@@ -76,8 +76,8 @@ void BatchReader::complete(Fetch& fetch) const {
             return;
         }
     }
-    // A loop asks again if it has heard of a changed record behind this index. No such change
-    // outdates batches, and during an import of devices no fetch would ever be answered.
+    // A gateway loop repeats a read if it knows of a record change after this index. Such changes
+    // never outdate batches, and during an import of devices no fetch would ever be answered.
     found.index = Index(UINT64_MAX);
     calls_.answer(fetch.set, fetch.asked, std::move(found));
 }

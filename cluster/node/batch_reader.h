@@ -24,28 +24,28 @@ class BatchReader {
 public:
     // The limit on the rows of all waiting plans. A fetch that would exceed it is dropped.
     static constexpr std::size_t kWaitingRowsMax = 256U << 10;
-    // Fetches of so few rows have an eighth more, so that consumers which keep up go on beside one
-    // that reads a long history.
+    // Fetches of at most this many rows may exceed that limit by an eighth, so that a consumer that
+    // reads a long history does not block those that keep up.
     static constexpr std::size_t kSmallFetchRowsMax = 128;
 
-    // All are called on the reader's thread.
-    struct Calls {
-        // As store::Store::read_rows().
+    // The reader calls all of these on its own thread.
+    struct Callbacks {
+        // Appends the values of the rows to the string, and returns false if a row is gone.
         std::function<bool(GroupId, std::span<const std::string>, std::string&)> read_rows;
-        std::function<bool(NodeId)> has_room;
+        std::function<bool(NodeId)> has_capacity;
         std::function<void(GroupId, const replica::ReadRecords&, RecordsFound)> answer;
         // Called when retention or compaction has removed a batch since the plan was made.
         std::function<void(GroupId, replica::ReadRecords)> plan_again;
     };
 
-    // A fetch that has waited for `patience` is dropped.
-    BatchReader(Calls calls, std::chrono::milliseconds patience)
-        : calls_(std::move(calls)), patience_(patience) {}
+    // A fetch that has waited for `timeout` is dropped.
+    BatchReader(Callbacks calls, std::chrono::milliseconds timeout)
+        : calls_(std::move(calls)), timeout_(timeout) {}
     ~BatchReader() { stop(); }
     BatchReader(const BatchReader&) = delete;
     BatchReader& operator=(const BatchReader&) = delete;
 
-    // Precondition: the rows of the plan are committed. Any thread.
+    // Queues a fetch. The rows of the plan must be committed. Any thread may call this.
     void add(GroupId set, replica::ReadRecords asked, state::ReadPlan plan);
     // Effect: the thread ends. What waits, or is added later, is dropped.
     void stop();
@@ -58,12 +58,12 @@ private:
         std::chrono::steady_clock::time_point until;
     };
 
-    // Waits for a fetch that can be answered. nullopt: the thread is to end.
-    std::optional<Fetch> take();
-    void complete(Fetch& fetch) const;
+    // Returns the next fetch that can be answered, or nullopt when the thread is to end.
+    std::optional<Fetch> wait_for_fetch();
+    void read_and_answer(Fetch& fetch) const;
 
-    const Calls calls_;
-    const std::chrono::milliseconds patience_;
+    const Callbacks calls_;
+    const std::chrono::milliseconds timeout_;
     std::mutex mutex_;  // Guards the rest.
     std::condition_variable wake_;
     std::deque<Fetch> waiting_;

@@ -27,28 +27,29 @@ CampusHost::CampusHost(DataDirectory& data, io::Loop& loop, ControlHost& host, L
       lanes_(lanes),
       campus_(campus_options_of(data.options()), host.core(), host.control(), *this) {}
 
-Opened CampusHost::open() {
-    host_.peers().serve(campus::kMethod, [this](const std::string& body, PeerLinks::Reply reply) {
-        if (campus::Request request; decode(body, request)) {
-            campus_.take(std::move(request), guard_(std::move(reply)));
-        } else {
-            reply(fail("a malformed request"));
-        }
-    });
+OpenResult CampusHost::open() {
+    host_.peers().add_handler(
+        campus::kMethod, [this](const std::string& body, PeerLinks::Reply reply) {
+            if (campus::Request request; decode(body, request)) {
+                campus_.handle_request(std::move(request), guard_(std::move(reply)));
+            } else {
+                reply(fail("a malformed request"));
+            }
+        });
     if (!data_.options().campus.server || !data_.options().core) {
         return {};
     }
     link_ = std::make_unique<CampusLink>(
         data_, [this](campus::Request request, campus::Answered answered) {
             loop_.post([this, asked = std::move(request), then = std::move(answered)]() mutable {
-                campus_.take(std::move(asked), guard_(std::move(then)));
+                campus_.handle_request(std::move(asked), guard_(std::move(then)));
             });
         });
     const Result<> opened = link_->open();
-    return opened ? Opened() : refuse_start(OpenFault::kNotNow, opened.error().message);
+    return opened ? OpenResult() : refuse_start(OpenFault::kNotNow, opened.error().message);
 }
 
-void CampusHost::call_other(const campus::Request& request, campus::Answered answered) {
+void CampusHost::call_other_campus(const campus::Request& request, campus::Answered answered) {
     auto then = on_loop(loop_, std::move(answered));
     if (link_) {
         link_->call(request, std::move(then));
@@ -58,7 +59,7 @@ void CampusHost::call_other(const campus::Request& request, campus::Answered ans
     }
 }
 
-void CampusHost::with_state(GroupId set, Reading reading, campus::Answered answered) {
+void CampusHost::read_set_state(GroupId set, Reading reading, campus::Answered answered) {
     host_.core().tell_lane(set, [this, set, read = std::move(reading),
                                  then = on_loop(loop_, std::move(answered))](Lane& lane) mutable {
         if (lane.find_set(set) == nullptr) {
@@ -71,7 +72,7 @@ void CampusHost::with_state(GroupId set, Reading reading, campus::Answered answe
     });
 }
 
-void CampusHost::on_reader(Work work, campus::Answered answered) {
+void CampusHost::run_on_reader(Work work, campus::Answered answered) {
     reader_.run([work = std::move(work), then = on_loop(loop_, std::move(answered))]() mutable {
         then(work());
     });
@@ -81,7 +82,7 @@ std::unique_ptr<state::SnapshotReader> CampusHost::open_table(GroupId set) {
     return data_.store().snapshot_reader(set);
 }
 
-std::string CampusHost::lacks_keys(const control::Model& other) const {
+std::string CampusHost::missing_sealing_keys(const control::Model& other) const {
     return keyring::lack_of_keys(agreement_in(other), data_.options().keys->given());
 }
 

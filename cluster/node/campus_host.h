@@ -16,20 +16,19 @@ public:
     CampusHost(DataDirectory& data, io::Loop& loop, ControlHost& host, Lanes& lanes);
 
     // Effect: answers the other nodes, and opens the link if one is configured.
-    Opened open();
+    OpenResult open();
     // Call after the core loop has ended, and before the store is closed.
     void stop() { reader_.stop(); }
     [[nodiscard]] campus::Campus& campus() { return campus_; }
-    // The link to the other campus; null: none is configured.
+    // Returns the link to the other campus, or null if none is configured.
     [[nodiscard]] CampusLink* link() { return link_.get(); }
 
-    // campus::Ports.
-    void call_other(const campus::Request& request, campus::Answered answered) override;
-    void with_state(GroupId set, Reading reading, campus::Answered answered) override;
-    void on_reader(Work work, campus::Answered answered) override;
+    void call_other_campus(const campus::Request& request, campus::Answered answered) override;
+    void read_set_state(GroupId set, Reading reading, campus::Answered answered) override;
+    void run_on_reader(Work work, campus::Answered answered) override;
     std::unique_ptr<state::SnapshotReader> open_table(GroupId set) override;
-    [[nodiscard]] std::string lacks_keys(const control::Model& other) const override;
-    void note(const std::string& line) override { data_.note("campus: " + line); }
+    [[nodiscard]] std::string missing_sealing_keys(const control::Model& other) const override;
+    void note(const std::string& line) override { data_.log_line("campus: " + line); }
 
 private:
     DataDirectory& data_;
@@ -39,7 +38,7 @@ private:
     std::unique_ptr<CampusLink> link_;
     Worker reader_{"campus-reader"};
     campus::Campus campus_;
-    campus::Guard guard_;  // A request may be answered while the node is taken apart.
+    campus::CallbackGuard guard_;  // A request may be answered while the node shuts down.
 };
 
 }  // namespace causeway::node

@@ -11,16 +11,16 @@
 namespace causeway::node {
 namespace {
 
-// Without any answer for so long, the node there counts as stuck or cut off.
+// A node of the other campus that has answered nothing for this time counts as unreachable.
 constexpr MonoMs kCampusSilenceMs = 10'000;
 
-std::string squeezed(std::string_view bytes) {
+std::string compress_body(std::string_view bytes) {
     std::string body;
     ByteWriter(body).varint(bytes.size());
     return body.append(streaming::compressed(streaming::Compression::kZstd, bytes));
 }
 
-Result<std::string> unsqueezed(std::string_view body) {
+Result<std::string> decompress_body(std::string_view body) {
     ByteReader in(body);
     const std::size_t size = std::min<std::uint64_t>(in.varint(), wire::kFrameBytesMax);
     auto bytes = streaming::inflated(streaming::Compression::kZstd, in.rest(), size);
@@ -36,7 +36,7 @@ CampusLink::~CampusLink() {
     }
 }
 
-// Each side is to the other what a node that joins is to a cluster: it may call, and nothing else.
+// The campuses connect like joining nodes: they may make calls, but send no other frames.
 Result<> CampusLink::open() {
     constexpr MonoMs kIdleMs = 600'000;
     link::LinkOptions options;
@@ -80,7 +80,7 @@ void CampusLink::call(const campus::Request& request, campus::Answered answered)
     loop_.post(
         [this, call = Call{encode(request), request.is_bulk(), std::move(answered)}]() mutable {
             if (call.bulk) {
-                paced_.push_back(std::move(call));
+                throttled_.push_back(std::move(call));
             } else {
                 send(std::move(call));
             }
@@ -95,7 +95,7 @@ void CampusLink::send(Call call) {
     }
     call.to = NodeId(peer_ + 1);
     std::string frame;
-    append(wire::Call{next_id_, std::string(campus::kMethod), squeezed(call.body)}, frame);
+    append(wire::Call{next_id_, std::string(campus::kMethod), compress_body(call.body)}, frame);
     if (!links_->send(call.to, frame)) {
         const link::Status status = links_->status();
         const std::string why = status.peers.empty() ? "" : status.peers[peer_].last_error;
@@ -103,72 +103,73 @@ void CampusLink::send(Call call) {
                            (why.empty() ? "" : " (" + why + ")")));
         return;
     }
-    waiting_since_ = sent_.empty() ? loop_.now_ms() : waiting_since_;
-    sent_.emplace(next_id_++, std::move(call));
+    waiting_since_ = in_flight_.empty() ? loop_.now_ms() : waiting_since_;
+    in_flight_.emplace(next_id_++, std::move(call));
 }
 
 void CampusLink::on_tick() {
     const MonoMs now = loop_.now_ms();
     pace_.refill(now, options_.bytes_per_s);
-    for (; !paced_.empty() && pace_.allowed() != 0; paced_.pop_front()) {
-        send(std::move(paced_.front()));
+    for (; !throttled_.empty() && pace_.allowed_bytes() != 0; throttled_.pop_front()) {
+        send(std::move(throttled_.front()));
     }
-    if (!sent_.empty() && now >= waiting_since_ + kCampusSilenceMs) {
-        give_up(sent_.begin()->second.to, "nothing has come over the link for 10 s");
+    if (!in_flight_.empty() && now >= waiting_since_ + kCampusSilenceMs) {
+        fail_calls_to(in_flight_.begin()->second.to, "nothing has come over the link for 10 s");
         peer_ = (peer_ + 1) % options_.peers.size();
     }
-    if (sent_.empty() && paced_.empty()) {
+    if (in_flight_.empty() && throttled_.empty()) {
         timer_.stop();
     }
 }
 
-void CampusLink::give_up(NodeId peer, const std::string& why) {
-    for (auto at = sent_.begin(); at != sent_.end();) {
+void CampusLink::fail_calls_to(NodeId peer, const std::string& why) {
+    for (auto at = in_flight_.begin(); at != in_flight_.end();) {
         if (at->second.to == peer) {
             at->second.answered(fail(why));
-            at = sent_.erase(at);
+            at = in_flight_.erase(at);
         } else {
             ++at;
         }
     }
 }
 
-void CampusLink::on_disconnected(NodeId peer) { give_up(peer, "the link was reset"); }
+void CampusLink::on_disconnected(NodeId peer) { fail_calls_to(peer, "the link was reset"); }
 
 void CampusLink::on_reply(NodeId /*from*/, wire::Reply reply) {
     waiting_since_ = loop_.now_ms();
     pace_.spend(reply.body.size());
-    auto call = sent_.extract(reply.id);
+    auto call = in_flight_.extract(reply.id);
     if (!call) {
         return;
     }
-    // That node may be cut off from its own campus, and the next one not.
+    // After an error try the next address, since this node may be cut off from its own campus.
     if (!reply.ok && call.mapped().to == NodeId(peer_ + 1)) {
         peer_ = (peer_ + 1) % options_.peers.size();
     }
-    call.mapped().answered(reply.ok ? unsqueezed(reply.body) : fail(std::move(reply.body)));
+    call.mapped().answered(reply.ok ? decompress_body(reply.body) : fail(std::move(reply.body)));
 }
 
 void CampusLink::on_call(link::ConnectionId connection, const link::Remote& /*from*/,
                          wire::Call call) {
-    auto request = campus::decoded<campus::Request>(unsqueezed(call.body));
-    if (call.method != campus::kMethod || !request || !request->may_come_from_other()) {
+    auto request = campus::decoded<campus::Request>(decompress_body(call.body));
+    if (call.method != campus::kMethod || !request || !request->is_allowed_from_other_campus()) {
         links_->reply(connection, {call.id, false, "this is the port for another campus"});
         return;
     }
     request->forwarded = false;
     serve_(std::move(*request),
            on_loop(loop_, [this, connection, id = call.id](const Result<std::string>& answer) {
-               links_->reply(connection, {id, answer.has_value(),
-                                          answer ? squeezed(*answer) : answer.error().message});
+               links_->reply(connection,
+                             {id, answer.has_value(),
+                              answer ? compress_body(*answer) : answer.error().message});
            }));
 }
 
 void CampusLink::on_refused(std::string_view line) {
-    constexpr MonoMs kTellMs = 60'000;
-    if (loop_.now_ms() >= tell_at_) {
-        tell_at_ = loop_.now_ms() + kTellMs;
-        data_.note("link to the other campus: " + std::string(line));
+    constexpr MonoMs kLogIntervalMs = 60'000;
+    if (loop_.now_ms() >= log_refusal_at_) {
+        log_refusal_at_ = loop_.now_ms() + kLogIntervalMs;
+        data_.log_line("link to the other campus: " + std::string(line));
     }
 }
 

@@ -13,7 +13,7 @@
 #include <string>
 #include <thread>
 
-#include "cluster/campus/words.h"
+#include "cluster/campus/messages.h"
 #include "cluster/link/links.h"
 #include "cluster/node/data_directory.h"
 #include "cluster/sets/copy_pace.h"
@@ -56,21 +56,21 @@ private:
 
     void send(Call call);
     void on_tick();
-    void give_up(NodeId peer, const std::string& why);
+    void fail_calls_to(NodeId peer, const std::string& why);
 
     const DataDirectory& data_;
     const CampusOptions& options_ = data_.options().campus;
     Serve serve_;
     io::Loop loop_;
     std::unique_ptr<link::Links> links_;
-    io::Timer timer_{loop_, [this] { on_tick(); }};  // while a call is in flight or waits
+    io::Timer timer_{loop_, [this] { on_tick(); }};  // runs while calls are pending
     CopyPace pace_;
-    std::deque<Call> paced_;
-    std::map<std::uint64_t, Call> sent_;
+    std::deque<Call> throttled_;
+    std::map<std::uint64_t, Call> in_flight_;
     std::uint64_t next_id_ = 1;
-    std::size_t peer_ = 0;      // in CampusOptions::peers
-    MonoMs waiting_since_ = 0;  // for any answer
-    MonoMs tell_at_ = 0;        // when the next refusal may be logged
+    std::size_t peer_ = 0;       // the index of the current address in CampusOptions::peers
+    MonoMs waiting_since_ = 0;   // when the current wait for any answer began
+    MonoMs log_refusal_at_ = 0;  // when the next refusal may be logged
     std::thread thread_;
 };
 

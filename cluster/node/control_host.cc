@@ -13,7 +13,7 @@ namespace causeway::node {
 namespace {
 
 ControlOptions control_options_of(const DataDirectory& data) {
-    // Those a cluster begins with hold its sets.
+    // The founders of a cluster hold its sets, so they have both roles.
     constexpr control::Roles kBoth{true, true};
     const NodeOptions& node = data.options();
     ControlOptions options;
@@ -60,7 +60,7 @@ ControlHost::ControlHost(DataDirectory& data, Clock& clock, io::Loop& loop, Gate
     control_.set_level_marked(mark_.level);
 }
 
-Opened ControlHost::open() {
+OpenResult ControlHost::open() {
     const auto image = load_control(data_.files());
     if (!image) {
         return refuse_start(OpenFault::kDamage,
@@ -70,7 +70,7 @@ Opened ControlHost::open() {
     auto reader = recover_control(recovery, data_.replica_options(control::kControlGroup), *image,
                                   control_.group());
     if (!reader) {
-        return data_.refusal_of(reader.error());
+        return data_.open_error_of(reader.error());
     }
     reader_ = std::move(*reader);
     if (const auto opened = peers_.open(loop_); !opened) {
@@ -95,7 +95,7 @@ void ControlHost::append(GroupId, std::uint64_t seq, wal::Batch batch) {
 }
 
 void ControlHost::tell_loop(wire::LoopId loop, ToLoop message) {
-    loops_.tell(loop, std::move(message));
+    loops_.send_to_loop(loop, std::move(message));
 }
 
 void ControlHost::queues_ready(std::vector<std::string> queues) {
@@ -106,19 +106,24 @@ void ControlHost::queues_ready(std::vector<std::string> queues) {
 
 void ControlHost::control_changed(const SharedModel& model) {
     const NodeOptions& options = data_.options();
-    // The program was put back between the look at all programs and the command that required more.
+    // This program was rolled back after the leader checked all versions and before the level rose.
     if (model->level_required > options.level) {
-        data_.end_unfit(too_old_for("its cluster", model->level_required, options.level));
+        data_.exit_as_misconfigured(
+            too_old_message("its cluster", model->level_required, options.level));
     }
-    // A key is agreed on only when every member has it. So this node has joined, or was started,
-    // with other keys. It could not tell devices from strangers, and must not serve.
+    // A key is agreed on only when every member has it, so a node that lacks it has joined or was
+    // restarted with other keys. It could not authenticate devices, and must not serve.
     if (const auto followed = options.keys->follow(agreement_in(*model)); !followed) {
-        data_.end_unfit("the cluster " + followed.error().message);
+        data_.exit_as_misconfigured("the cluster " + followed.error().message);
     }
     model_ = model;
-    lanes_.follow(model);
+    lanes_.on_control_changed(model);
     control_.on_changed();
-    keep_level_mark();
+    if (std::exchange(awaits_rise_, control_.awaits_rise()) != control_.awaits_rise()) {
+        data_.log_line(awaits_rise_ ? std::string(kAwaitsRise)
+                                    : "the control group has upgraded the data");
+    }
+    update_level_mark();
     for (auto& watcher : watchers_) {
         watcher(model);
     }
@@ -128,7 +133,7 @@ void ControlHost::control_changed(const SharedModel& model) {
 void ControlHost::open_group(GroupId group, bool to_vote) {
     if (group != control::kControlGroup) {
         core_.tell_lane(group, [&host = lanes_.host_of(group), group, to_vote](Lane&) {
-            host.welcome(group, to_vote);
+            host.open_empty_replica(group, to_vote);
         });
     } else if (control_.group().replica() == nullptr) {
         reader_ = std::make_unique<replica::WalReader>(data_.writer().log(), group,
@@ -150,7 +155,7 @@ void ControlHost::measure(NodeReport& report) {
         const SetGauge gauge = lanes_.gauges().of(group.group);
         group.bytes = gauge.bytes;
         group.load = std::max(gauge.lane_permille, gauge.apply_permille);
-        if (gauge.copy_lacks_room && control::is_mirror(*model_, group.group)) {
+        if (gauge.copy_lacks_capacity && control::is_mirror(*model_, group.group)) {
             report.room_bytes = 0;
         }
     }
@@ -166,7 +171,7 @@ void ControlHost::save_control(ControlImage image) {
     write_image(encode(image), image.applied, image.replica);
 }
 
-// No space, or worse: the state is in the log as well, so trying again is all there is to do.
+// A failed write is only retried, because the log holds the same state.
 void ControlHost::write_image(const std::string& bytes, Index applied, bool replica) {
     static constexpr std::uint64_t kSaveAgainMs = 1'000;
     data_.run_on_file_writer([this, bytes, applied, replica] {
@@ -175,7 +180,7 @@ void ControlHost::write_image(const std::string& bytes, Index applied, bool repl
                 control_.on_saved(applied, replica);
                 return;
             }
-            data_.note("the control state cannot be saved: " + stored.error().message);
+            data_.log_line("the control state cannot be saved: " + stored.error().message);
             save_again_ = std::make_unique<io::Timer>(
                 loop_, [this, bytes, applied, replica] { write_image(bytes, applied, replica); });
             save_again_->start(kSaveAgainMs);
@@ -183,7 +188,7 @@ void ControlHost::write_image(const std::string& bytes, Index applied, bool repl
     });
 }
 
-void ControlHost::keep_level_mark() {
+void ControlHost::update_level_mark() {
     const std::uint32_t level = level_to_mark(control_.model(), data_.options().self, mark_.level);
     if (level <= mark_.level || std::exchange(mark_.writing, true)) {
         return;
@@ -191,23 +196,24 @@ void ControlHost::keep_level_mark() {
     data_.run_on_file_writer([this, level] {
         const Result<> written = write_whole(data_.files(), kLevelMarkFile,
                                              encode_level_mark(level, data_.options().version));
-        loop_.post([this, level, written] { on_marked(level, written); });
+        loop_.post([this, level, written] { on_level_mark_written(level, written); });
     });
 }
 
-void ControlHost::on_marked(std::uint32_t level, const Result<>& written) {
+void ControlHost::on_level_mark_written(std::uint32_t level, const Result<>& written) {
     mark_.writing = false;
     mark_.level = written ? level : mark_.level;
     control_.set_level_marked(mark_.level);
     const bool failed_before = std::exchange(mark_.failed, !written);
     if (written && data_.identity().boot > 1) {
-        data_.note("from now on the data needs a program that knows level " +
-                   std::to_string(level));
+        data_.log_line("from now on the data needs a program that knows level " +
+                       std::to_string(level));
     } else if (!written && !failed_before) {
-        const std::string what =
-            control_.admits_entries() ? "the upgrade waits" : "this node follows no set";
-        data_.note(what + " until " + data_.options().data_dir +
-                   "/level can be written: " + written.error().message);
+        const std::string what = control_.admits_entries()
+                                     ? "the upgrade waits"
+                                     : "this node neither leads nor follows a set";
+        data_.log_line(what + " until " + data_.options().data_dir +
+                       "/level can be written: " + written.error().message);
     }
 }
 

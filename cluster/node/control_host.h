@@ -19,38 +19,39 @@ public:
                 OutgoingFrames& outgoing, Lanes& lanes);
 
     // Effect: recovers the control state, and opens the links.
-    Opened open();
+    OpenResult open();
 
     [[nodiscard]] Core& core() { return core_; }
     [[nodiscard]] Control& control() { return control_; }
     [[nodiscard]] PeerLinks& peers() { return peers_; }
-    // The current control state. A model is immutable, so other threads may read it.
+    // Returns the current control state. A model is immutable, so other threads may read it.
     [[nodiscard]] const SharedModel& model() const { return model_; }
     // Effect: `watcher` gets the control state now, and after every change.
     void watch(absl::AnyInvocable<void(const SharedModel&)> watcher);
-    // Effect: DATA/level follows the level that is required (docs/formats/levels.md). Call it a few
-    // times a second.
-    void keep_level_mark();
+    // Writes the required format level to DATA/level. Call it a few times a second.
+    void update_level_mark();
 
-    // NodePorts.
+    // These implement NodePorts.
     void append(GroupId group, std::uint64_t seq, wal::Batch batch) override;
     void send(NodeId to, const wire::Frame& frame) override { outgoing_.send(to, frame); }
-    [[nodiscard]] bool link_has_room(NodeId to) const override { return outgoing_.has_room(to); }
+    [[nodiscard]] bool link_has_room(NodeId to) const override {
+        return outgoing_.has_capacity(to);
+    }
     void tell_loop(wire::LoopId loop, ToLoop message) override;
-    void tell_loops(const ToLoop& message) override { loops_.tell_all(message); }
+    void tell_loops(const ToLoop& message) override { loops_.send_to_all(message); }
     void queues_ready(std::vector<std::string> queues) override;
 
-    // ControlPorts.
+    // These implement ControlPorts.
     void save_control(ControlImage image) override;
     void control_changed(const SharedModel& model) override;
     void open_group(GroupId group, bool to_vote) override;
     void measure(NodeReport& report) override;
-    void note(const std::string& line) override { data_.note(line); }
+    void note(const std::string& line) override { data_.log_line(line); }
     void reply(std::uint64_t connection, const wire::Reply& reply) override;
 
 private:
     void write_image(const std::string& bytes, Index applied, bool replica);
-    void on_marked(std::uint32_t level, const Result<>& written);
+    void on_level_mark_written(std::uint32_t level, const Result<>& written);
 
     DataDirectory& data_;
     io::Loop& loop_;
@@ -64,8 +65,9 @@ private:
     PeerLinks peers_;
     std::unique_ptr<io::Timer> save_again_;
     std::vector<absl::AnyInvocable<void(const SharedModel&)>> watchers_;
+    bool awaits_rise_ = false;  // what the program's log last said about raising old data
     struct {
-        std::uint32_t level = 0;  // on the disk
+        std::uint32_t level = 0;  // the level that DATA/level holds
         bool writing = false;
         bool failed = false;
     } mark_;

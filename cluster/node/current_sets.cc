@@ -13,7 +13,7 @@ CurrentSets::CurrentSets(std::uint32_t founding_sets, std::size_t lanes)
     }
 }
 
-void CurrentSets::follow(const std::shared_ptr<const control::Model>& model) {
+void CurrentSets::update_from(const std::shared_ptr<const control::Model>& model) {
     if (const std::lock_guard lock(mutex_); model->growth.splits >= model_->growth.splits) {
         if (model->growth.splits > model_->growth.splits) {
             slots_ = std::make_shared<const SlotMap>(model->slots);
@@ -41,19 +41,19 @@ bool CurrentSets::is_growing() const {
 }
 
 std::size_t CurrentSets::lane_of(GroupId set) const {
-    if (!set || set.value() >= picked_.size()) {
+    if (!set || set.value() >= lane_by_set_.size()) {
         return 0;
     }
-    std::atomic<std::uint16_t>& picked = picked_[set.value()];
+    std::atomic<std::uint16_t>& picked = lane_by_set_[set.value()];
     if (picked != 0) {
         return picked - 1U;
     }
     const std::lock_guard lock(mutex_);
     if (picked == 0) {
         std::vector<std::size_t> counts(lanes_);
-        for (std::uint32_t id = 1; id < picked_.size(); ++id) {
-            if (picked_[id] != 0 && !control::is_abandoned(*model_, GroupId(id))) {
-                ++counts[picked_[id] - 1U];
+        for (std::uint32_t id = 1; id < lane_by_set_.size(); ++id) {
+            if (lane_by_set_[id] != 0 && !control::is_abandoned(*model_, GroupId(id))) {
+                ++counts[lane_by_set_[id] - 1U];
             }
         }
         picked = static_cast<std::uint16_t>(std::ranges::min_element(counts) - counts.begin() + 1);

@@ -16,22 +16,22 @@ class CurrentSets {
 public:
     CurrentSets(std::uint32_t founding_sets, std::size_t lanes);
 
-    // One caller at a time. A model with fewer splits than an earlier one is ignored.
-    void follow(const std::shared_ptr<const control::Model>& model);
+    // Only one thread may call this at a time. A model with fewer splits than before is ignored.
+    void update_from(const std::shared_ptr<const control::Model>& model);
 
     [[nodiscard]] std::shared_ptr<const SlotMap> slots() const;
     [[nodiscard]] const SlotMap& founding_slots() const { return *founding_; }
     [[nodiscard]] bool is_mirror(GroupId set) const;
     [[nodiscard]] bool is_growing() const;
-    // A set that is asked about for the first time gets the lane with the fewest sets, and keeps
+    // Returns the set's lane. At the first call a set gets the lane with the fewest sets, and keeps
     // it. The children of abandoned splits do not count.
     [[nodiscard]] std::size_t lane_of(GroupId set) const;
 
 private:
     const std::shared_ptr<const SlotMap> founding_;
     const std::size_t lanes_;
-    // By set id, the lane plus one; 0: none yet. Written under `mutex_`.
-    mutable std::array<std::atomic<std::uint16_t>, control::kSetIdMax + 1> picked_{};
+    // Holds each set's lane plus one, or 0 if it has none yet. It is written under `mutex_`.
+    mutable std::array<std::atomic<std::uint16_t>, control::kSetIdMax + 1> lane_by_set_{};
     mutable std::mutex mutex_;  // Guards the rest.
     std::shared_ptr<const control::Model> model_ = std::make_shared<const control::Model>();
     std::shared_ptr<const SlotMap> slots_ = founding_;

@@ -25,15 +25,15 @@ OpenFault fault_of(wal::LogFault fault) {
 }
 
 template <typename Outcome>
-Opened or_refuse(const Outcome& outcome, OpenFault fault) {
-    return outcome ? Opened{} : refuse_start(fault, outcome.error().message);
+OpenResult ok_or_refuse(const Outcome& outcome, OpenFault fault) {
+    return outcome ? OpenResult{} : refuse_start(fault, outcome.error().message);
 }
 
-// How many sets the log knows, or knows to have been moved away.
-std::uint32_t sets_in(const wal::Log& log) {
+// Returns how many sets the log holds or records as moved away.
+std::uint32_t count_logged_sets(const wal::Log& log) {
     std::uint32_t logged = 0;
     for (std::uint32_t set = 1; set <= control::kSetsMax; ++set) {
-        const bool moved = replica::knows(log, Departures::record_of(GroupId(set)));
+        const bool moved = replica::knows(log, Departures::record_group_of(GroupId(set)));
         logged += moved || replica::knows(log, GroupId(set)) ? 1U : 0U;
     }
     return logged;
@@ -45,7 +45,7 @@ tl::unexpected<OpenError> refuse_start(OpenFault fault, std::string line) {
     return tl::unexpected(OpenError{{std::move(line)}, fault});
 }
 
-Opened DataDirectory::open() {
+OpenResult DataDirectory::open() {
     auto files = open_layered_disk(options_.data_dir);
     if (!files) {
         return refuse_start(OpenFault::kNotNow, files.error().message);
@@ -60,24 +60,24 @@ Opened DataDirectory::open() {
     }
     identity_ = *identity;
     // The store comes before the log, which takes space for its next segment as soon as it is open.
-    return or_refuse(count_boot(*files_, identity_), OpenFault::kNotNow)
+    return ok_or_refuse(count_boot(*files_, identity_), OpenFault::kNotNow)
         .and_then([this] { return open_membership(); })
         .and_then([this] { return open_store(); })
         .and_then([this] { return open_log(); })
-        .and_then([this] { return count_sets(); });
+        .and_then([this] { return check_set_count(); });
 }
 
-Opened DataDirectory::read_level_mark() {
+OpenResult DataDirectory::read_level_mark() {
     const auto text = read_whole(*files_, kLevelMarkFile);
     if (!text || !*text) {
-        return or_refuse(text, OpenFault::kNotNow);
+        return ok_or_refuse(text, OpenFault::kNotNow);
     }
     const auto level = check_level_mark(**text, options_.data_dir, options_.level);
     level_marked_ = level.value_or(0);
-    return or_refuse(level, OpenFault::kConfiguration);
+    return ok_or_refuse(level, OpenFault::kConfiguration);
 }
 
-Opened DataDirectory::open_membership() {
+OpenResult DataDirectory::open_membership() {
     const auto known = load_membership(*files_);
     if (!known) {
         return refuse_start(OpenFault::kDamage, options_.data_dir + ": " + known.error().message);
@@ -87,14 +87,14 @@ Opened DataDirectory::open_membership() {
     }
     if (!*known) {
         membership_ = Membership{options_.self, false};
-        return or_refuse(store_membership(*files_, membership_), OpenFault::kNotNow);
+        return ok_or_refuse(store_membership(*files_, membership_), OpenFault::kNotNow);
     }
     membership_ = **known;
     options_.self = membership_.self;
     if (!membership_.joined) {
         return {};
     }
-    // Who joined learned how many sets there are from the cluster.
+    // A node that joined takes the number of sets from the cluster, not from its configuration.
     options_.members.clear();
     control::Machine machine;
     const auto image = load_control(*files_);
@@ -108,13 +108,13 @@ Opened DataDirectory::open_membership() {
     return {};
 }
 
-// Another number of sets looks for sessions and messages where they are not. A log with just the
-// configured sets has been written with that number, whatever the cluster began with.
-Opened DataDirectory::count_sets() {
+// With a wrong number of sets, sessions and messages would be looked up in the wrong set. A log
+// that has exactly the configured sets was written with that number, whatever the founders had.
+OpenResult DataDirectory::check_set_count() {
     const auto machine = stored_control(*files_);
     const std::uint32_t stored = machine ? control::founding_sets(machine->model()) : 0;
     const bool split = machine && machine->model().growth.last_child;
-    const std::uint32_t logged = split ? stored : sets_in(writer_->log());
+    const std::uint32_t logged = split ? stored : count_logged_sets(writer_->log());
     if (stored != 0 && options_.sets != stored && options_.sets != logged) {
         return refuse_start(
             OpenFault::kConfiguration,
@@ -123,9 +123,9 @@ Opened DataDirectory::count_sets() {
                 std::to_string(stored) +
                 (logged > stored ? " (or to " + std::to_string(logged) + ", if it last ran so)"
                                  : "") +
-                ", or begin with an empty data directory" + std::string{kSetsAreTheFirst});
+                ", or begin with an empty data directory" + std::string{kFoundingSetsHint});
     }
-    // A node without replicas has one lane, but the processors of as many as it was allowed.
+    // A node without replicas has one lane, but its link threads follow the configured lanes.
     constexpr std::uint32_t kLinkLoopsMax = 4;
     const std::uint32_t width = std::max(options_.lanes, 1U);
     options_.lanes = options_.core ? width : 1;
@@ -134,10 +134,10 @@ Opened DataDirectory::count_sets() {
 }
 
 // RocksDB cannot be trusted to open without space: it aborts where a write of its files is cut.
-Opened DataDirectory::open_store() {
+OpenResult DataDirectory::open_store() {
     log_disk_ = options_.disk;
     if (log_disk_ == nullptr) {
-        // A replica that is behind is sent entries from the log, and its lane reads those.
+        // In a cluster the log uses the page cache, because lanes read it for lagging replicas.
         auto opened =
             open_layered_disk(options_.data_dir + "/wal",
                               has_links() ? wal::Caching::kCached : wal::Caching::kDirect);
@@ -155,7 +155,7 @@ Opened DataDirectory::open_store() {
     }
     store::StoreOptions store_options;
     store_options.write_buffer_bytes = options_.store_write_buffer_bytes;
-    // Compactions and half-erased files take a few files' worth of room, even on a small disk.
+    // Compactions and half-erased files need the space of a few files, even on a small disk.
     if (const std::uint64_t part = options_.disk_plan.disk_bytes / kFilesPerDiskMin;
         part != 0 && part < store_options.file_bytes) {
         store_options.file_bytes = std::max(part, kFileBytesMin);
@@ -180,7 +180,7 @@ Opened DataDirectory::open_store() {
     return {};
 }
 
-Opened DataDirectory::open_log() {
+OpenResult DataDirectory::open_log() {
     options_.log.log_id = identity_.id;
     auto log = wal::Log::open(*log_disk_, options_.log);
     if (!log) {
@@ -188,8 +188,8 @@ Opened DataDirectory::open_log() {
                             "the write-ahead log in " + options_.data_dir +
                                 "/wal cannot be used: " + log.error().text());
     }
-    // Raft bounds what each group has under way (raft::Options::unapplied_bytes_max), and cannot
-    // take an append back. A second bound that counts otherwise could only end the process.
+    // Raft bounds what each group has in flight (raft::Options::unapplied_bytes_max), and cannot
+    // take an append back. A second limit in the writer could therefore only end the process.
     options_.writer.queue_bytes_max = UINT64_MAX;
     writer_ = std::make_unique<wal::Writer>(*log_disk_, std::move(*log), options_.writer);
     return {};
@@ -200,17 +200,17 @@ void DataDirectory::stop_writing() {
         writer_->stop();
     }
     if (store_) {
-        store_->stop_waiting();  // for space: the log has what is not in the store
+        store_->stop_waiting();  // The log has all that the store could not write.
     }
 }
 
 void DataDirectory::close() {
     file_writer_.stop();
     eraser_.stop();
-    (void)store_->flush();  // only saves replaying the log at the next start
+    (void)store_->flush();  // A failure only means more replay at the next start.
 }
 
-bool DataDirectory::has_room_for(std::uint64_t bytes) const {
+bool DataDirectory::has_capacity_for(std::uint64_t bytes) const {
     return log_disk_->free_bytes().value_or(UINT64_MAX) >
            options_.disk_reserve_bytes + store_->status().unflushed_bytes + bytes;
 }
@@ -237,7 +237,7 @@ Recovery DataDirectory::recovery() {
     return {writer_->log(), std::move(founders), options_.sets, append_and_wait};
 }
 
-tl::unexpected<OpenError> DataDirectory::refusal_of(const RecoveryError& error) const {
+tl::unexpected<OpenError> DataDirectory::open_error_of(const RecoveryError& error) const {
     if (error.fault == RecoveryFault::kTooNew) {
         return refuse_start(OpenFault::kConfiguration, options_.data_dir + "/" + error.message);
     }
@@ -253,7 +253,7 @@ replica::ReplicaOptions DataDirectory::replica_options(GroupId group) const {
     return options;
 }
 
-// What waited while the log did may be more than it takes at once.
+// A batch that grew while the log was stalled may exceed the log's limit, and is then split.
 void DataDirectory::append(wal::Batch batch, io::Task synced, bool wakes) {
     std::uint64_t bytes = 0;
     for (const wal::Entry& entry : batch.entries) {
@@ -277,28 +277,28 @@ void DataDirectory::append_part(wal::Batch batch, io::Task synced, bool wakes) {
         std::move(batch),
         [this, synced = std::move(synced)](const auto& outcome) mutable {
             if (!outcome.result) {
-                end("the write-ahead log failed: " + outcome.result.error().text());
+                exit_as_damaged("the write-ahead log failed: " + outcome.result.error().text());
             } else if (synced) {
                 synced();
             }
         },
         wakes);
-    // What this node's own limits let in is far below half a segment.
+    // This node's own limits admit only entries far below half a segment.
     if (!queued && queued.error() == wal::AppendRefusal::kTooLarge) {
-        end_unfit(
+        exit_as_misconfigured(
             "a message that another node let in does not fit into half a segment of this node's "
             "log: give this node the largest limits.packet_bytes_max of the cluster, and a "
             "wal.segment_bytes to match");
     }
 }
 
-void DataDirectory::note(const std::string& line) const {
+void DataDirectory::log_line(const std::string& line) const {
     if (options_.note) {
         options_.note(line);
     }
 }
 
-void DataDirectory::end_unfit(const std::string& line) const {
+void DataDirectory::exit_as_misconfigured(const std::string& line) const {
     (options_.too_old ? options_.too_old : fatal_)(line);
 }
 

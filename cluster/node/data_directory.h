@@ -15,7 +15,7 @@
 
 namespace causeway::node {
 
-using Opened = tl::expected<void, OpenError>;
+using OpenResult = tl::expected<void, OpenError>;
 tl::unexpected<OpenError> refuse_start(OpenFault fault, std::string line);
 
 class DataDirectory {
@@ -24,55 +24,55 @@ public:
         : options_(std::move(options)), fatal_(std::move(fatal)) {}
 
     // Effect: recovers the log and the store, and counts the start.
-    Opened open();
+    OpenResult open();
     // Effect: the log takes no more appends, and nothing waits for space any more.
     void stop_writing();
     // Effect: waits for the workers, and flushes the store. Call after the apply threads end.
     void close();
 
-    // The options, with the node's id and the numbers of sets and loops as the directory has them.
+    // Returns the options, with the node's id and the counts of sets and loops as they are in use.
     [[nodiscard]] const NodeOptions& options() const { return options_; }
     [[nodiscard]] const Identity& identity() const { return identity_; }
     [[nodiscard]] bool joined() const { return membership_.joined; }
     [[nodiscard]] bool has_links() const { return options_.link_server != nullptr; }
-    // What DATA/level said at the start.
+    // Returns the level that DATA/level held at the start.
     [[nodiscard]] std::uint32_t level_marked() const { return level_marked_; }
     [[nodiscard]] wal::Disk& files() const { return *files_; }
     [[nodiscard]] wal::Disk& log_disk() const { return *log_disk_; }
     [[nodiscard]] wal::Writer& writer() const { return *writer_; }
-    [[nodiscard]] store::Store& store() const { return *store_; }  // After a successful open().
+    [[nodiscard]] store::Store& store() const { return *store_; }  // Call it only after open().
 
-    // Call before the threads run.
+    // Returns what recovers the replicas from the log. Call it before the threads run.
     Recovery recovery();
-    [[nodiscard]] tl::unexpected<OpenError> refusal_of(const RecoveryError& error) const;
+    [[nodiscard]] tl::unexpected<OpenError> open_error_of(const RecoveryError& error) const;
     [[nodiscard]] replica::ReplicaOptions replica_options(GroupId group) const;
 
     // Effect: appends in order with the caller's other appends. `synced`, unless it is empty, runs
     // on the log's thread once the batch is durable. A failure ends the process.
     // `wakes` is that of wal::Writer::append().
     void append(wal::Batch batch, io::Task synced, bool wakes = true);
-    // The bytes of the entries that were appended since the node started.
+    // Returns the bytes of the entries that were appended since the node started.
     [[nodiscard]] std::uint64_t logged_bytes() const { return logged_bytes_; }
 
     // Effect: runs long work on the store on a thread of its own, which is made when first needed.
     void run_on_eraser(io::Task task) { eraser_.run(std::move(task)); }
     // Effect: writes a small file on a separate thread, so that it never waits for the eraser.
     void run_on_file_writer(io::Task task) { file_writer_.run(std::move(task)); }
-    // Whether writing `bytes` more would leave the disk reserve untouched. May wait for the store.
-    [[nodiscard]] bool has_room_for(std::uint64_t bytes) const;
+    // Returns whether `bytes` more would leave the disk reserve untouched. May wait for the store.
+    [[nodiscard]] bool has_capacity_for(std::uint64_t bytes) const;
 
     // Effect: logs a line for the operator.
-    void note(const std::string& line) const;
-    // Both end the process: end() for damage, end_unfit() for an unfit program or configuration.
-    void end(const std::string& line) const { fatal_(line); }
-    void end_unfit(const std::string& line) const;
+    void log_line(const std::string& line) const;
+    // Both end the process: the first for damage, the second for an unfit program or configuration.
+    void exit_as_damaged(const std::string& line) const { fatal_(line); }
+    void exit_as_misconfigured(const std::string& line) const;
 
 private:
-    Opened read_level_mark();
-    Opened open_membership();
-    Opened count_sets();
-    Opened open_store();
-    Opened open_log();
+    OpenResult read_level_mark();
+    OpenResult open_membership();
+    OpenResult check_set_count();
+    OpenResult open_store();
+    OpenResult open_log();
     void append_part(wal::Batch batch, io::Task synced, bool wakes);
 
     NodeOptions options_;

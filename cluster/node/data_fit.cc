@@ -23,8 +23,8 @@ Result<> check_not_alone(const NodeOptions& options, wal::Disk& files) {
                 "cluster grow --config FILE`; any other node needs an empty data directory");
 }
 
-// The configuration counts the nodes it lists. Once there is a cluster it may list others, or this
-// node alone: then the name says who it is.
+// Returns whether the stored control state gives `name` the id `self`. Ids in the configuration are
+// list positions, which may change after the founding, so the name then identifies the node.
 bool has_name(NodeId self, const std::string& name, wal::Disk& files) {
     const auto machine = stored_control(files);
     const control::Node* named = machine ? control::find_node(machine->model(), name) : nullptr;
@@ -52,7 +52,7 @@ Result<> check_membership(const NodeOptions& options, const std::optional<Member
     return {};
 }
 
-Result<> check_data(const NodeOptions& options, bool has_links, wal::Disk& files) {
+Result<> check_data_directory(const NodeOptions& options, bool has_links, wal::Disk& files) {
     if (const auto identity = read_identity(files, options.data_dir, 1); !identity) {
         return tl::unexpected(identity.error());
     }
@@ -62,14 +62,14 @@ Result<> check_data(const NodeOptions& options, bool has_links, wal::Disk& files
         return fail(options.data_dir + ": " + (known ? image.error() : known.error()).message);
     }
     if (!*known && options.members.empty() && !options.seeds.empty() && !*image) {
-        return {};  // it joins when it starts
+        return {};  // The node will join when it starts.
     }
     if (auto fits = check_membership(options, *known, has_links, files); !fits) {
         return fits;
     }
     const auto machine = stored_control(files);
     const std::uint32_t sets = machine ? control::founding_sets(machine->model()) : 0;
-    const bool joined = known->value_or(Membership{}).joined;  // then the cluster says how many
+    const bool joined = known->value_or(Membership{}).joined;  // It then uses the cluster's sets.
     if (joined && sets == 0) {
         return fail(options.data_dir +
                     ": what this node learned when it joined is gone: join again with an empty "
@@ -79,7 +79,7 @@ Result<> check_data(const NodeOptions& options, bool has_links, wal::Disk& files
         return fail("cluster.sets is " + std::to_string(options.sets) + ", but the data in " +
                     options.data_dir + " began with another number: set cluster.sets to " +
                     std::to_string(sets) + ", unless it last ran with this one" +
-                    std::string{kSetsAreTheFirst});
+                    std::string{kFoundingSetsHint});
     }
     return {};
 }

@@ -13,17 +13,17 @@
 namespace causeway::node {
 
 // The end of the error message that refuses a changed cluster.sets.
-inline constexpr std::string_view kSetsAreTheFirst =
+inline constexpr std::string_view kFoundingSetsHint =
     "; that key stays the number of the first day, and `causeway cluster grow --sets N` adds sets";
 
-// `known`: as load_membership() gave it. `has_links`: the node has a certificate for other nodes.
-// Errors, with the remedy: the data is another node's, or has run alone while the configuration
-// names others; the node has not joined yet.
+// Checks the stored membership `known`. `has_links` says that the node has a peer certificate.
+// Fails with a remedy if the data is another node's, if it has run alone while the configuration
+// names others, or if the node has not joined yet.
 Result<> check_membership(const NodeOptions& options, const std::optional<Membership>& known,
                           bool has_links, wal::Disk& files);
 
-// As check_membership(), plus errors for a damaged identity, membership or control state, and for a
+// Runs check_membership(), and also fails for a damaged identity, membership or control state, or a
 // changed founding number of sets. A start accepts that number if the log was written with it.
-Result<> check_data(const NodeOptions& options, bool has_links, wal::Disk& files);
+Result<> check_data_directory(const NodeOptions& options, bool has_links, wal::Disk& files);
 
 }  // namespace causeway::node

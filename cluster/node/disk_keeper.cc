@@ -8,13 +8,13 @@
 namespace causeway::node {
 namespace {
 
-void release(const std::vector<std::pair<replica::Replica*, Index>>& kept, const Reports& reports,
-             NodePorts& ports) {
+void compact_retained(const std::vector<std::pair<replica::Replica*, Index>>& kept,
+                      const Reports& reports, NodePorts& ports) {
     for (const auto& [replica, limit] : kept) {
         const raft::Raft& raft = replica->raft();
         const Index upto =
             std::min(limit, applied_by_all(reports, replica->group(), raft.configuration()));
-        // A change of members that is taken back needs the entry of the one before it.
+        // Keep the latest configuration entry: Raft falls back to it if a later one is truncated.
         if (upto < raft.configuration_index()) {
             continue;
         }
@@ -24,7 +24,7 @@ void release(const std::vector<std::pair<replica::Replica*, Index>>& kept, const
     }
 }
 
-// Whether the log must keep nothing for replicas that are away: it is beyond its bound, or it is
+// Returns whether the log must retain nothing for absent replicas: it is beyond its limit, or it is
 // large while the disk is close to refusing publishes.
 bool log_must_shrink(DataDirectory& data) {
     const wal::LogStatus log = data.writer().status().log;
@@ -57,11 +57,11 @@ DiskKeeper::DiskKeeper(DataDirectory& data, ControlHost& host, Lanes& lanes,
 
 void DiskKeeper::on_tick() {
     const MonoMs now = host_.core().clock().mono_ms();
-    watch_space(now);
-    share_space();
-    watch_snapshots(now);
-    watch_departures();
-    release_kept_logs(now);
+    check_free_space(now);
+    divide_disk_among_sets();
+    pace_snapshots(now);
+    check_departures();
+    release_retained_logs(now);
     flush(now);
     measure_sets(now);
 }
@@ -86,13 +86,13 @@ void DiskKeeper::measure_sets(MonoMs now) {
     });
 }
 
-void DiskKeeper::watch_space(MonoMs now) {
+void DiskKeeper::check_free_space(MonoMs now) {
     const auto free_bytes = data_.log_disk().free_bytes();
-    const auto line = watch_.look(free_bytes ? std::optional(*free_bytes) : std::nullopt,
-                                  data_.writer().status(), now, data_.store().commits_wait());
+    const auto line = watch_.measure(free_bytes ? std::optional(*free_bytes) : std::nullopt,
+                                     data_.writer().status(), now, data_.store().commits_wait());
     host_.core().set_disk_low(watch_.low());
     if (line) {
-        data_.note(*line);
+        data_.log_line(*line);
     }
     if (plan_.disk_bytes != 0) {
         std::error_code unknown;
@@ -102,7 +102,7 @@ void DiskKeeper::watch_space(MonoMs now) {
 }
 
 void DiskKeeper::measure_backlogs(const state::DiskBytes& backlogs) {
-    const std::uint64_t pool = pool_of(plan_);
+    const std::uint64_t pool = pool_bytes_of(plan_);
     const std::uint64_t reserve = std::min(watch_.free_bytes(), data_.options().disk_reserve_bytes);
     const std::uint64_t free = std::min(watch_.free_bytes() - reserve, pool);
     if (!watch_.scarce()) {
@@ -110,15 +110,15 @@ void DiskKeeper::measure_backlogs(const state::DiskBytes& backlogs) {
     } else if (plan_.scarce_bytes == 0) {
         plan_.scarce_bytes = 1 + sum_of(backlogs) + backlogs.spare + free - free / 4;
     }
-    forecast_.look(backlogs, pool, free + backlogs.spare, host_.core().clock().mono_ms());
+    forecast_.measure(backlogs, pool, free + backlogs.spare, host_.core().clock().mono_ms());
 }
 
-void DiskKeeper::share_space() {
-    if (!data_.options().core || std::exchange(sharing_, true)) {
+void DiskKeeper::divide_disk_among_sets() {
+    if (!data_.options().core || std::exchange(dividing_disk_, true)) {
         return;
     }
     host_.core().ask_lanes(&sets_on_disk, [this](std::vector<SetsOnDisk> of_lanes) {
-        sharing_ = false;
+        dividing_disk_ = false;
         SetsOnDisk all;
         for (SetsOnDisk& some : of_lanes) {
             all.merge(some);
@@ -138,7 +138,7 @@ void DiskKeeper::share_space() {
     });
 }
 
-void DiskKeeper::watch_departures() {
+void DiskKeeper::check_departures() {
     if (backups_.busy() || (!data_.has_links() && !host_.model()->growth.last_child)) {
         return;  // A backup may still read a set that this node led when it began.
     }
@@ -157,26 +157,27 @@ void DiskKeeper::watch_departures() {
     });
 }
 
-void DiskKeeper::watch_snapshots(MonoMs now) {
+void DiskKeeper::pace_snapshots(MonoMs now) {
     if (!data_.options().core || !data_.has_links()) {
         return;
     }
     const auto tell_lanes = [this] {
         host_.core().tell_lanes(
-            [room = snapshot_room_](Lane& lane) { lane.view().snapshot_room = room; });
+            [room = snapshot_room_](Lane& lane) { lane.view().snapshot_capacity = room; });
     };
     const bool takes = !data_.store().commits_wait() &&
-                       watch_.takes_chunks(data_.options().store_write_buffer_bytes);
-    if (std::exchange(snapshot_room_.takes_chunks, takes) != takes) {
+                       watch_.accepts_chunks(data_.options().store_write_buffer_bytes);
+    if (std::exchange(snapshot_room_.accepts_chunks, takes) != takes) {
         tell_lanes();
     }
-    if (!pace_.is_due(data_.logged_bytes(), watch_.free_bytes(), now)) {
+    if (!pace_.needs_reports(data_.logged_bytes(), watch_.free_bytes(), now)) {
         return;
     }
     host_.control().view([this, tell_lanes](const ClusterView& view) {
-        std::set<NodeId> pressed = pace_.look(view.reports, host_.core().clock().mono_ms());
-        if (pressed != snapshot_room_.pressed) {
-            snapshot_room_.pressed = std::move(pressed);
+        std::set<NodeId> pressed =
+            pace_.nodes_to_throttle(view.reports, host_.core().clock().mono_ms());
+        if (pressed != snapshot_room_.filling_nodes) {
+            snapshot_room_.filling_nodes = std::move(pressed);
             tell_lanes();
         }
     });
@@ -185,14 +186,14 @@ void DiskKeeper::watch_snapshots(MonoMs now) {
 void DiskKeeper::flush(MonoMs now) {
     if (!flush_.expired()) {
         host_.core().tell_lanes([this](Lane& lane) {
-            lanes_.host_of(lane).tables().look_for_flush(
+            lanes_.host_of(lane).tables().poll_flush(
                 [this](Lane& its, GroupId set) { compact_flushed(its, set); });
         });
         return;
     }
     const NodeOptions& options = data_.options();
     const std::uint64_t logged = data_.logged_bytes() - flushed_bytes_;
-    // Parents have kept their logs, and their mirrors have logged the same again.
+    // After growth a flush is due, since parents retained their logs and mirrors duplicated them.
     const bool growing = control::is_growing(*host_.model());
     const bool has_grown = std::exchange(growing_, growing) && !growing;
     const bool due = has_grown || logged >= options.flush.bytes ||
@@ -207,7 +208,7 @@ void DiskKeeper::flush(MonoMs now) {
     flush_ = token;
     host_.core().tell_lanes(
         [this, token](Lane& lane) { lanes_.host_of(lane).tables().await_flush(lane, token); });
-    lanes_.after_stored(true, [this] { data_.store().flush_async(); });
+    lanes_.run_after_stored(true, [this] { data_.store().flush_async(); });
 }
 
 void DiskKeeper::compact_flushed(Lane& lane, GroupId set) const {
@@ -215,18 +216,18 @@ void DiskKeeper::compact_flushed(Lane& lane, GroupId set) const {
     replica::Replica& replica = own.replica();
     const Index flushed = lanes_.host_of(set).tables().flushed(set);
     std::uint64_t upto = std::min({flushed, replica.applied(), own.compaction_limit()}).value();
-    // A replica that was away for a while is given entries rather than the whole state.
+    // Some entries are retained, so that a briefly absent replica needs no snapshot.
     const bool keeps = data_.has_links() && !log_must_shrink(data_);
     upto -= std::min(upto, keeps ? data_.options().kept_entries : 0);
     upto = std::min(upto, backups_.compaction_limit(own, lane.view().disk_low).value());
-    // The machine drops its cache first, then the log forgets.
+    // Raft drops its cached entries first, and then the write-ahead log compacts them.
     if (auto batch = replica.compact(Index(upto))) {
         lane.view().ports.append(set, 0, std::move(*batch));
     }
 }
 
-DiskKeeper::KeptLogs DiskKeeper::kept_logs(Lane& lane) const {
-    KeptLogs kept;
+DiskKeeper::RetainedLogs DiskKeeper::retained_logs(Lane& lane) const {
+    RetainedLogs kept;
     for (const auto& [set, held] : lane.sets()) {
         const Index limit =
             std::min({lanes_.host_of(set).tables().flushed(set), held->compaction_limit(),
@@ -238,7 +239,7 @@ DiskKeeper::KeptLogs DiskKeeper::kept_logs(Lane& lane) const {
     return kept;
 }
 
-DiskKeeper::KeptLogs DiskKeeper::kept_control_log() const {
+DiskKeeper::RetainedLogs DiskKeeper::retained_control_log() const {
     ControlGroup& group = host_.control().group();
     replica::Replica* replica = group.replica();
     if (replica == nullptr || group.compaction_limit() <= replica->raft().log().compacted()) {
@@ -247,9 +248,9 @@ DiskKeeper::KeptLogs DiskKeeper::kept_control_log() const {
     return {{replica, group.compaction_limit()}};
 }
 
-// What is kept for a replica that is away is of no use once all have it. Followers ask for
-// themselves: any of them may be the next leader.
-void DiskKeeper::release_kept_logs(MonoMs now) {
+// Retained entries are compacted once all replicas have applied them. Followers check this
+// themselves, because any of them may be the next leader.
+void DiskKeeper::release_retained_logs(MonoMs now) {
     constexpr MonoMs kReleaseMs = 5'000;
     if (!data_.has_links() || now - released_at_ < kReleaseMs) {
         return;
@@ -257,17 +258,18 @@ void DiskKeeper::release_kept_logs(MonoMs now) {
     released_at_ = now;
     const auto on_view = [this](ClusterView view) {
         const auto reports = std::make_shared<const Reports>(std::move(view.reports));
-        release(kept_control_log(), *reports, host_);
-        host_.core().tell_lanes(
-            [this, reports](Lane& lane) { release(kept_logs(lane), *reports, lane.view().ports); });
-    };
-    host_.core().ask_lanes(
-        [this](Lane& lane) { return kept_logs(lane).size(); },
-        [this, on_view](const std::vector<std::size_t>& kept) {
-            if (*std::max_element(kept.begin(), kept.end()) != 0 || !kept_control_log().empty()) {
-                host_.control().view(on_view);
-            }
+        compact_retained(retained_control_log(), *reports, host_);
+        host_.core().tell_lanes([this, reports](Lane& lane) {
+            compact_retained(retained_logs(lane), *reports, lane.view().ports);
         });
+    };
+    host_.core().ask_lanes([this](Lane& lane) { return retained_logs(lane).size(); },
+                           [this, on_view](const std::vector<std::size_t>& kept) {
+                               if (*std::max_element(kept.begin(), kept.end()) != 0 ||
+                                   !retained_control_log().empty()) {
+                                   host_.control().view(on_view);
+                               }
+                           });
 }
 
 }  // namespace causeway::node

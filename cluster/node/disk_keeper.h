@@ -21,41 +21,41 @@ public:
     // All arguments must outlive this object.
     DiskKeeper(DataDirectory& data, ControlHost& host, Lanes& lanes, const BackupSource& backups);
 
-    // Call it a few times a second.
+    // Runs all periodic checks of the disk. Call it a few times a second.
     void on_tick();
     [[nodiscard]] const DiskWatch& watch() const { return watch_; }
-    [[nodiscard]] const BacklogRoom& room() const { return forecast_.room(); }
+    [[nodiscard]] const BacklogCapacity& backlog_capacity() const { return forecast_.capacity(); }
 
 private:
-    using KeptLogs = std::vector<std::pair<replica::Replica*, Index>>;
+    using RetainedLogs = std::vector<std::pair<replica::Replica*, Index>>;
 
-    void watch_space(MonoMs now);
+    void check_free_space(MonoMs now);
     void measure_backlogs(const state::DiskBytes& backlogs);
-    void share_space();
-    void watch_departures();
-    void watch_snapshots(MonoMs now);
+    void divide_disk_among_sets();
+    void check_departures();
+    void pace_snapshots(MonoMs now);
     void measure_sets(MonoMs now);
     void flush(MonoMs now);
-    void release_kept_logs(MonoMs now);
-    [[nodiscard]] KeptLogs kept_control_log() const;
-    // Both on the lane's loop.
+    void release_retained_logs(MonoMs now);
+    [[nodiscard]] RetainedLogs retained_control_log() const;
+    // These two run on the lane's loop.
     void compact_flushed(Lane& lane, GroupId set) const;
-    [[nodiscard]] KeptLogs kept_logs(Lane& lane) const;
+    [[nodiscard]] RetainedLogs retained_logs(Lane& lane) const;
 
     DataDirectory& data_;
     ControlHost& host_;
     Lanes& lanes_;
     const BackupSource& backups_;
     DiskWatch watch_;
-    DiskPlan plan_;  // with the size that the file system has now
+    DiskPlan plan_;  // It has the current size of the file system.
     DiskForecast forecast_;
     TransferPace pace_;
-    SnapshotRoom snapshot_room_;  // as the lanes were told
-    std::weak_ptr<void> flush_;   // The lanes hold it while they wait for a flush.
+    SnapshotCapacity snapshot_room_;  // the value that was last sent to the lanes
+    std::weak_ptr<void> flush_;       // The lanes hold this token until a flush ends.
     MonoMs flushed_at_;
     std::uint64_t flushed_bytes_ = 0;  // the bytes that had been logged at `flushed_at_`
     MonoMs released_at_ = 0;
-    bool sharing_ = false;  // The lanes are being asked what their sets use.
+    bool dividing_disk_ = false;  // The lanes are being asked what their sets use.
     std::weak_ptr<void> measuring_;
     MonoMs measured_at_ = 0;
     std::uint64_t measured_work_ = 0;  // what the log and the store had done by `measured_at_`

@@ -22,7 +22,7 @@ inline DiskLayers& disk_layers() {
     return layers;
 }
 
-// Effect: as wal::PosixDisk::open(), with the layer above it.
+// Opens the directory with wal::PosixDisk::open(), and wraps it in the test layer if one is set.
 inline wal::DiskResult<std::shared_ptr<wal::Disk>> open_layered_disk(
     const std::string& directory, wal::Caching caching = wal::Caching::kCached) {
     return wal::PosixDisk::open(directory, caching).map([](const std::shared_ptr<wal::Disk>& real) {

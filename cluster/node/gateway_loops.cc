@@ -10,9 +10,9 @@ namespace causeway::node {
 std::unique_ptr<GatewayLink> GatewayLoops::add(
     absl::AnyInvocable<std::unique_ptr<GatewayLink>(wire::LoopId)> make) {
     const std::lock_guard lock(mutex_);
-    CW_CHECK(made_ < kLoopsMax, "a node has at most 256 gateway loops");
-    std::unique_ptr<GatewayLink> link = make(made_);
-    links_[made_++].store(link.get(), std::memory_order_release);
+    CW_CHECK(loop_count_ < kLoopsMax, "a node has at most 256 gateway loops");
+    std::unique_ptr<GatewayLink> link = make(loop_count_);
+    links_[loop_count_++].store(link.get(), std::memory_order_release);
     return link;
 }
 
@@ -37,7 +37,7 @@ bool GatewayLoops::unlogged_waits(GroupId set) const {
     return false;
 }
 
-bool GatewayLoops::are_behind() const {
+bool GatewayLoops::any_is_behind() const {
     for (wire::LoopId loop = 0; GatewayLink* link = link_of(loop); ++loop) {
         if (link->backlog().is_behind()) {
             return true;
@@ -46,72 +46,75 @@ bool GatewayLoops::are_behind() const {
     return false;
 }
 
-bool GatewayLoops::look() {
+bool GatewayLoops::check_backlogs() {
     bool goes_on = false;
     for (wire::LoopId loop = 0; GatewayLink* link = link_of(loop); ++loop) {
-        goes_on = link->backlog().look() || goes_on;
+        goes_on = link->backlog().check_progress() || goes_on;
     }
     return goes_on;
 }
 
-// `outputs` are those of `news`.
-template <typename News>
-void GatewayLoops::admit(wire::LoopId loop, News& news, const StreamOutputs* outputs,
-                         bool unlogged) {
+// `outputs` points to the outputs inside `notifications`.
+template <typename Notifications>
+void GatewayLoops::deliver_within_backlog(wire::LoopId loop, Notifications& notifications,
+                                          const StreamOutputs* outputs, bool unlogged) {
     GatewayLink* link = link_of(loop);
     if (link == nullptr) {
         return;
     }
-    const NewsBacklog::Weight weight{news.set, NewsBacklog::bytes_of(outputs), unlogged};
-    const NewsBacklog::Verdict verdict = link->backlog().admit(weight, news.attachment);
-    if (verdict == NewsBacklog::Verdict::kPass) {
-        link->deliver_news(std::move(news), weight);
+    const NotificationBacklog::Weight weight{notifications.set,
+                                             NotificationBacklog::bytes_of(outputs), unlogged};
+    const NotificationBacklog::Verdict verdict =
+        link->backlog().admit(weight, notifications.attachment);
+    if (verdict == NotificationBacklog::Verdict::kPass) {
+        link->deliver_news(std::move(notifications), weight);
         return;
     }
     if (outputs != nullptr) {
-        unlogged_cut_ += static_cast<std::uint64_t>(
+        unlogged_dropped_ += static_cast<std::uint64_t>(
             std::count_if(outputs->deliveries.begin(), outputs->deliveries.end(),
                           [](const Delivery& one) { return one.qos == 0; }));
     }
-    if (verdict == NewsBacklog::Verdict::kCut) {
-        link->deliver(wire::StreamRefused{news.set, loop, news.attachment,
+    if (verdict == NotificationBacklog::Verdict::kCut) {
+        link->deliver(wire::StreamRefused{notifications.set, loop, notifications.attachment,
                                           wire::StreamRefused::Reason::kNotLeader, NodeId{}});
-        data_.note("loop " + std::to_string(loop) + " is too far behind set " +
-                   std::to_string(news.set.value()) +
-                   " and is sent nothing until it has caught up; its clients may have to connect "
-                   "again");
+        data_.log_line(
+            "loop " + std::to_string(loop) + " is too far behind set " +
+            std::to_string(notifications.set.value()) +
+            " and is sent nothing until it has caught up; its clients may have to connect "
+            "again");
     }
 }
 
-void GatewayLoops::tell_news(wire::LoopId loop, LocalNews news, bool unlogged) {
-    admit(loop, news, news.outputs.get(), unlogged);
+void GatewayLoops::send_notifications(wire::LoopId loop, LocalNotifications notifications,
+                                      bool unlogged) {
+    deliver_within_backlog(loop, notifications, notifications.outputs.get(), unlogged);
 }
 
-void GatewayLoops::tell(wire::LoopId loop, ToLoop message) {
-    if (auto* news = std::get_if<wire::StreamNews>(&message)) {
-        admit(loop, *news, &news->outputs, false);
+void GatewayLoops::send_to_loop(wire::LoopId loop, ToLoop message) {
+    if (auto* notifications = std::get_if<wire::StreamNews>(&message)) {
+        deliver_within_backlog(loop, *notifications, &notifications->outputs, false);
     } else if (GatewayLink* link = link_of(loop)) {
         auto* changed = std::get_if<wire::RecordsChanged>(&message);
-        if (changed != nullptr && link->backlog().stands_still()) {
-            changed->keys = std::vector<std::string>();  // "any of them" takes no room
+        if (changed != nullptr && link->backlog().is_stalled()) {
+            changed->keys = std::vector<std::string>();  // An empty list means any key.
         }
-        if (!std::holds_alternative<wire::SlowEntries>(message) ||
-            !link->backlog().stands_still()) {
+        if (!std::holds_alternative<wire::SlowEntries>(message) || !link->backlog().is_stalled()) {
             link->deliver(std::move(message));
         }
     }
 }
 
-void GatewayLoops::tell_all(const ToLoop& message) {
+void GatewayLoops::send_to_all(const ToLoop& message) {
     for (wire::LoopId loop = 0; link_of(loop) != nullptr; ++loop) {
-        tell(loop, message);
+        send_to_loop(loop, message);
     }
 }
 
 void GatewayLoops::watch_queues(std::shared_ptr<const std::atomic<std::size_t>> waiters,
-                                QueuesReady tell_ready) {
+                                QueuesReady on_ready) {
     const std::lock_guard lock(mutex_);
-    queue_watchers_.push_back({std::move(waiters), std::move(tell_ready)});
+    queue_watchers_.push_back({std::move(waiters), std::move(on_ready)});
 }
 
 void GatewayLoops::queues_ready(std::vector<std::string> queues) {
@@ -120,7 +123,7 @@ void GatewayLoops::queues_ready(std::vector<std::string> queues) {
     const std::lock_guard lock(mutex_);
     for (QueueWatcher& watcher : queue_watchers_) {
         if (watcher.waiters->load() != 0) {
-            watcher.tell(queues);
+            watcher.notify(queues);
         }
     }
 }

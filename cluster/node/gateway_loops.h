@@ -20,49 +20,49 @@ class GatewayLoops {
 public:
     explicit GatewayLoops(const DataDirectory& data) : data_(data) {}
 
-    // Effect: `make` builds the link of one more loop from its id. The link must live as long as
-    // the node runs.
+    // Adds a loop. `make` builds its link from its id. The link must live while the node runs.
     std::unique_ptr<GatewayLink> add(
         absl::AnyInvocable<std::unique_ptr<GatewayLink>(wire::LoopId)> make);
 
-    void tell(wire::LoopId loop, ToLoop message);
-    void tell_all(const ToLoop& message);
-    // `unlogged`: the notification carries QoS 0 deliveries.
-    void tell_news(wire::LoopId loop, LocalNews news, bool unlogged);
+    void send_to_loop(wire::LoopId loop, ToLoop message);
+    void send_to_all(const ToLoop& message);
+    // Sends a set's notifications to a loop. `unlogged` says that they carry QoS 0 deliveries.
+    void send_notifications(wire::LoopId loop, LocalNotifications notifications, bool unlogged);
 
-    // The most that a loop has yet to take of the set: NewsBacklog::bytes().
+    // Returns the largest number of bytes from this set that any loop has yet to process.
     [[nodiscard]] std::size_t backlog(GroupId set) const;
     [[nodiscard]] bool unlogged_waits(GroupId set) const;
-    // Whether some loop has more to take than fits into one turn.
-    [[nodiscard]] bool are_behind() const;
-    // Call every 200 ms while are_behind(). True: work that waited for a loop may go on.
-    bool look();
-    // The number of QoS 0 deliveries that were dropped because their command channel was cut.
-    [[nodiscard]] std::uint64_t unlogged_cut() const { return unlogged_cut_; }
+    // Returns whether some loop has a larger backlog than it can process in one turn.
+    [[nodiscard]] bool any_is_behind() const;
+    // Returns whether work that waited for a loop may go on. Call it every 200 ms while one lags.
+    bool check_backlogs();
+    // Returns how many QoS 0 deliveries were dropped because their command channel was cut.
+    [[nodiscard]] std::uint64_t unlogged_dropped() const { return unlogged_dropped_; }
 
-    // `tell_ready` gets sorted names while `waiters` is not 0, and must not wait.
+    // `on_ready` gets the sorted names of ready queues while `waiters` is not 0. It must not block.
     using QueuesReady = absl::AnyInvocable<void(std::vector<std::string>)>;
     void watch_queues(std::shared_ptr<const std::atomic<std::size_t>> waiters,
-                      QueuesReady tell_ready);
+                      QueuesReady on_ready);
     void queues_ready(std::vector<std::string> queues);
     [[nodiscard]] bool queues_are_waited_for();
 
 private:
-    static constexpr std::size_t kLoopsMax = 2 * 256 + 8;  // of the gateway, and of the API
+    static constexpr std::size_t kLoopsMax = 2 * 256 + 8;  // gateway loops and API loops
     struct QueueWatcher {
         std::shared_ptr<const std::atomic<std::size_t>> waiters;
-        QueuesReady tell;
+        QueuesReady notify;
     };
 
     [[nodiscard]] GatewayLink* link_of(wire::LoopId loop) const;
-    template <typename News>
-    void admit(wire::LoopId loop, News& news, const StreamOutputs* outputs, bool unlogged);
+    template <typename Notifications>
+    void deliver_within_backlog(wire::LoopId loop, Notifications& notifications,
+                                const StreamOutputs* outputs, bool unlogged);
 
     const DataDirectory& data_;
-    std::array<std::atomic<GatewayLink*>, kLoopsMax> links_{};  // by id; each is set once
-    std::atomic<std::uint64_t> unlogged_cut_{0};
+    std::array<std::atomic<GatewayLink*>, kLoopsMax> links_{};  // indexed by loop id; set once
+    std::atomic<std::uint64_t> unlogged_dropped_{0};
     std::mutex mutex_;  // Guards the rest. It is taken once per batch that fills a queue.
-    wire::LoopId made_ = 0;
+    wire::LoopId loop_count_ = 0;
     std::vector<QueueWatcher> queue_watchers_;
 };
 

@@ -9,22 +9,22 @@
 namespace causeway::node {
 namespace {
 
-// Null: it is no QoS 0 of another set.
-const std::string* unlogged_in(const wire::Frame& frame) {
+// Returns the QoS 0 publishes that the frame brings from another set, or null if it has none.
+const std::string* unlogged_items_of(const wire::Frame& frame) {
     const auto* items = std::get_if<wire::PeerItems>(&frame);
     return items != nullptr && items->first == 0 ? &items->items : nullptr;
 }
 
 }  // namespace
 
-LaneHost::LaneHost(const LaneShare& share, const CoreOptions& options, std::size_t index,
+LaneHost::LaneHost(const LaneDependencies& share, const CoreOptions& options, std::size_t index,
                    Router& router)
     : share_(share),
       own_loop_(options.lanes == 1 ? nullptr : std::make_unique<io::Loop>()),
       loop_(own_loop_ ? *own_loop_ : share.core_loop),
-      inbox_(loop_, [this](std::vector<Letter>& letters) { receive(letters); }),
+      inbox_(loop_, [this](std::vector<InboxItem>& items) { receive(items); }),
       applied_(loop_, [this](std::vector<replica::Applied>& all) { on_applied(all); }),
-      batches_(batch_calls(), std::chrono::milliseconds(RecordReads::kWaitMs)),
+      batches_(batch_callbacks(), std::chrono::milliseconds(RecordReads::kWaitMs)),
       outputs_(options.self, share.loops, share.outgoing, applied_, batches_),
       tables_(share.data, share.sets, share.gauges,
               [this](LaneMail::LaneTask task) { post(std::move(task)); }),
@@ -37,16 +37,16 @@ LaneHost::LaneHost(const LaneShare& share, const CoreOptions& options, std::size
     lane_.view().disk = share.data.options().disk_plan;
 }
 
-BatchReader::Calls LaneHost::batch_calls() {
-    BatchReader::Calls calls;
+BatchReader::Callbacks LaneHost::batch_callbacks() {
+    BatchReader::Callbacks calls;
     calls.read_rows = [this](GroupId set, std::span<const std::string> keys, std::string& out) {
         return share_.data.store().read_rows(set, keys, out);
     };
-    calls.has_room = [this](NodeId to) { return link_has_room(to); };
+    calls.has_capacity = [this](NodeId to) { return link_has_room(to); };
     calls.answer = [this](GroupId set, const replica::ReadRecords& asked, RecordsFound found) {
         outputs_.on_records(set, asked.route, asked.question, std::move(found));
     };
-    // By way of the lane, which knows whether the set is still here.
+    // The request goes through the lane, which knows whether the set is still on this node.
     calls.plan_again = [this](GroupId set, replica::ReadRecords asked) {
         post([this, set, work = std::move(asked)](Lane& lane) {
             if (lane.find_set(set) != nullptr) {
@@ -59,13 +59,13 @@ BatchReader::Calls LaneHost::batch_calls() {
 
 // --- the start and the end ---------------------------------------------------------------------
 
-Opened LaneHost::open() {
+OpenResult LaneHost::open() {
     DataDirectory& data = share_.data;
     if (auto recovered = departures_.recover(data.writer().log().groups()); !recovered) {
         return refuse_start(OpenFault::kDamage, recovered.error().message);
     }
     for (const GroupId set : data.recovery().sets(data.store().groups())) {
-        if (!lane_.owns(set) || departures_.is_away(set)) {
+        if (!lane_.owns(set) || departures_.has_moved_away(set)) {
             continue;
         }
         auto machine = tables_.load(set);
@@ -76,27 +76,27 @@ Opened LaneHost::open() {
         if (const std::uint32_t level = (*machine)->limits().level; level > options.level) {
             return refuse_start(
                 OpenFault::kConfiguration,
-                too_old_for("the data in " + options.data_dir, level, options.level));
+                too_old_message("the data in " + options.data_dir, level, options.level));
         }
         auto recovered = data.recovery().open_replica(replica_options(set), tables_.applied(set),
                                                       data.store().snapshot_meta(set));
         if (!recovered) {
-            return data.refusal_of(recovered.error());
+            return data.open_error_of(recovered.error());
         }
         add_set(set, recovered->start, std::move(recovered->reader), std::move(*machine));
     }
     return {};
 }
 
-void LaneHost::welcome(GroupId set, bool to_vote) {
+void LaneHost::open_empty_replica(GroupId set, bool to_vote) {
     const bool held = lane_.find_set(set) != nullptr;
-    const auto start = held ? std::nullopt : departures_.welcome(set, to_vote);
+    const auto start = held ? std::nullopt : departures_.prepare_empty_replica(set, to_vote);
     if (!start) {
         return;
     }
     auto machine = tables_.load(set);
     if (!machine) {
-        share_.data.end(machine.error().message);
+        share_.data.exit_as_damaged(machine.error().message);
         return;
     }
     add_set(set, *start,
@@ -115,11 +115,11 @@ replica::ReplicaOptions LaneHost::replica_options(GroupId set) const {
 void LaneHost::add_set(GroupId set, const raft::Start& start,
                        std::unique_ptr<replica::WalReader> reader,
                        std::unique_ptr<state::Machine> machine) {
-    const replica::WalReader& log = tables_.keep(set, std::move(reader));
+    const replica::WalReader& log = tables_.keep_reader(set, std::move(reader));
     const replica::ReplicaOptions options = replica_options(set);
     lane_.add_set(options, start, log, *machine);
     replica::RingLimits ring;
-    // Nobody attaches again where there is no other node to go to.
+    // A single node needs no ring of outputs, because its loops never attach to another leader.
     ring.bytes_max = share_.data.has_links() ? ring.bytes_max : 0;
     auto applied = std::make_unique<replica::SetState>(set, std::move(machine), outputs_, ring);
     applied->record_steps(options.recorder, log.last_index());
@@ -156,8 +156,8 @@ void LaneHost::stop_loop() {
         loop_.stop();
         thread_.join();
     }
-    if (const auto line = loss_log_.rest()) {
-        share_.data.note(*line);
+    if (const auto line = loss_log_.take_line()) {
+        share_.data.log_line(*line);
     }
 }
 
@@ -171,7 +171,7 @@ void LaneHost::stop_apply() {
 
 void LaneHost::post(NodeId from, wire::Frame frame) {
     constexpr std::size_t kUnloggedBytesMax = 16U << 20;
-    if (const std::string* unlogged = unlogged_in(frame)) {
+    if (const std::string* unlogged = unlogged_items_of(frame)) {
         if (unlogged_bytes_ >= kUnloggedBytesMax) {
             ByteReader in(*unlogged);
             for (std::string_view publish; next_frame(in, publish);) {
@@ -181,15 +181,15 @@ void LaneHost::post(NodeId from, wire::Frame frame) {
         }
         unlogged_bytes_ += unlogged->size();
     }
-    mail(Arrived{from, std::move(frame)});
+    enqueue(ArrivedFrame{from, std::move(frame)});
 }
 
-void LaneHost::mail(Letter letter) {
+void LaneHost::enqueue(InboxItem item) {
     if (has_threads_) {
-        inbox_.push(std::move(letter));
+        inbox_.push(std::move(item));
         return;
     }
-    inbox_.push_quietly(std::move(letter));
+    inbox_.push_quietly(std::move(item));
     share_.core_loop.post([this] {
         if (has_threads_) {
             loop_.post([this] { inbox_.drain(); });
@@ -200,8 +200,8 @@ void LaneHost::mail(Letter letter) {
     });
 }
 
-// A loop may ask for something because it was told what was applied. So that comes first.
-Lane* LaneHost::on_core_loop() {
+// Applied results are drained first, because a gateway loop's request may depend on them.
+Lane* LaneHost::lane_if_on_core_loop() {
     if (own_loop_) {
         return nullptr;
     }
@@ -209,57 +209,58 @@ Lane* LaneHost::on_core_loop() {
     return &lane_;
 }
 
-void LaneHost::receive(std::vector<Letter>& letters) {
+void LaneHost::receive(std::vector<InboxItem>& items) {
     applied_.drain();
-    for (Letter& letter : letters) {
-        if (const auto* appended = std::get_if<Appended>(&letter)) {
+    for (InboxItem& item : items) {
+        if (const auto* appended = std::get_if<AppendDone>(&item)) {
             lane_.on_appended(appended->group, appended->seq);
-        } else if (auto* arrived = std::get_if<Arrived>(&letter)) {
-            if (const std::string* unlogged = unlogged_in(arrived->frame)) {
+        } else if (auto* arrived = std::get_if<ArrivedFrame>(&item)) {
+            if (const std::string* unlogged = unlogged_items_of(arrived->frame)) {
                 unlogged_bytes_ -= unlogged->size();
             }
             on_frame(arrived->from, arrived->frame);
         } else {
-            std::get<LaneMail::LaneTask>(letter)(lane_);
+            std::get<LaneMail::LaneTask>(item)(lane_);
         }
     }
 }
 
 void LaneHost::on_applied(std::vector<replica::Applied>& all) {
     for (replica::Applied& applied : all) {
-        // Every replica drops the same; the one that leads says so.
+        // Every replica drops the same messages, so only the leader logs the loss.
         const SetReplica* held = applied.losses.empty() ? nullptr : lane_.find_set(applied.group);
         if (held != nullptr && held->serving()) {
             loss_log_.add(applied.losses);
         }
         if (applied.exchange.late_messages != 0 || !applied.covers.over.empty()) {
-            note_covers(applied);
+            report_covers(applied);
         }
         lane_.on_applied(applied);
     }
 }
 
-void LaneHost::note_covers(const replica::Applied& applied) {
+void LaneHost::report_covers(const replica::Applied& applied) {
     const SetReplica* led = lane_.find_set(applied.group);
     if (led == nullptr || !led->serving()) {
         return;
     }
     if (applied.exchange.late_messages != 0) {
-        share_.gauges.change(applied.group,
-                             [this](SetGauge& gauge) { gauge.late_at = share_.clock.mono_ms(); });
+        share_.gauges.change(applied.group, [this](SetGauge& gauge) {
+            gauge.last_late_at = share_.clock.mono_ms();
+        });
     }
     const std::string set = "set " + std::to_string(applied.group.value());
     const auto& before = led->covers().held;
     for (const CoverStatus::With& cover : applied.covers.held) {
         if (std::ranges::count(before, cover) == 0) {
-            share_.data.note(set + " covers set " + std::to_string(cover.set.value()) +
-                             ", which has no leader");
+            share_.data.log_line(set + " covers set " + std::to_string(cover.set.value()) +
+                                 ", which has no leader");
         }
     }
     for (const CoverStatus::With& cover : before) {
         if (std::ranges::count(applied.covers.held, cover.set, &CoverStatus::With::set) == 0) {
-            share_.data.note(set + " has handed back all that it held for set " +
-                             std::to_string(cover.set.value()));
+            share_.data.log_line(set + " has handed back all that it held for set " +
+                                 std::to_string(cover.set.value()));
         }
     }
 }
@@ -269,12 +270,12 @@ void LaneHost::on_tick() {
     apply_.wake_for_queued();
     lane_.on_tick();
     if (meter_.on_tick()) {
-        tables_.shrink(lane_);
+        tables_.reclaim_split_space(lane_);
     }
     const SetCounters counters = lane_.counters();
-    taken_.store(counters.commands + counters.unlogged, std::memory_order_relaxed);
-    if (const auto line = loss_log_.line(share_.clock.mono_ms())) {
-        share_.data.note(*line);
+    commands_received_.store(counters.commands + counters.unlogged, std::memory_order_relaxed);
+    if (const auto line = loss_log_.take_due_line(share_.clock.mono_ms())) {
+        share_.data.log_line(*line);
     }
 }
 
@@ -283,7 +284,7 @@ void LaneHost::on_tick() {
 void LaneHost::append(GroupId group, std::uint64_t seq, wal::Batch batch) {
     io::Task synced;
     if (seq != 0) {
-        synced = [this, group, seq] { inbox_.push(Appended{group, seq}); };
+        synced = [this, group, seq] { inbox_.push(AppendDone{group, seq}); };
     }
     // The end of the turn wakes the writer, so that the appends of all sets share an fsync.
     share_.data.append(std::move(batch), std::move(synced), !has_threads_);
@@ -312,11 +313,11 @@ void LaneHost::send(NodeId to, const wire::Frame& frame) {
 }
 
 bool LaneHost::link_has_room(NodeId to) const {
-    return to == share_.data.options().self || share_.outgoing.has_room(to);
+    return to == share_.data.options().self || share_.outgoing.has_capacity(to);
 }
 
 void LaneHost::tell_loop(wire::LoopId loop, ToLoop message) {
-    share_.loops.tell(loop, std::move(message));
+    share_.loops.send_to_loop(loop, std::move(message));
 }
 
 void LaneHost::queues_ready(std::vector<std::string> queues) {
@@ -346,31 +347,31 @@ void LaneHost::sinks_ready(GroupId set, std::vector<std::string> sinks) {
 }
 
 void LaneHost::role_changed(GroupId set, bool serving) {
-    if (auto& tell = sink_watchers_[set].serving) {
-        tell(serving);
+    if (auto& notify = sink_watchers_[set].serving) {
+        notify(serving);
     }
     loop_.again();
 }
 
 // --- DeparturePorts ----------------------------------------------------------------------------
 
-void LaneHost::record(wal::Batch batch, std::function<void()> done) {
+void LaneHost::append_durably(wal::Batch batch, std::function<void()> done) {
     share_.data.append(std::move(batch),
                        [this, done = std::move(done)] { post([done](Lane&) { done(); }); });
 }
 
-// What the apply thread had to tell of the old replica is taken before the answer, and so reaches
-// none that comes back.
+// The lane receives the old replica's last apply results before `done`, so none of them reaches a
+// replica that is opened later.
 void LaneHost::erase_state(GroupId set, std::function<void(bool)> done) {
     const char* why = share_.sets.slots()->count(set) == 0
                           ? " was made for a split that was given up: "
-                      : departures_.stays(set) ? " makes room for its leader's copy: "
-                                               : " was moved away from this node: ";
+                      : departures_.is_refilled_here(set) ? " makes room for its leader's copy: "
+                                                          : " was moved away from this node: ";
     const auto erase = [this, set, why, done = std::move(done)] {
         const Result<> freed = share_.data.store().free_group(set);
-        share_.data.note("set " + std::to_string(set.value()) + why +
-                         (freed ? "its log and state are erased"
-                                : "erasing it will be tried again: " + freed.error().message));
+        share_.data.log_line("set " + std::to_string(set.value()) + why +
+                             (freed ? "its log and state are erased"
+                                    : "erasing it will be tried again: " + freed.error().message));
         post([done, erased = freed.has_value()](Lane&) { done(erased); });
     };
     tables_.when_closed(set, [this, erase] { share_.data.run_on_eraser(erase); });

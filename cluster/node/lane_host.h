@@ -26,7 +26,7 @@
 namespace causeway::node {
 
 // What the lanes of a node have in common. All members must outlive the lanes.
-struct LaneShare {
+struct LaneDependencies {
     DataDirectory& data;
     Clock& clock;
     io::Loop& core_loop;
@@ -47,11 +47,12 @@ public:
         absl::AnyInvocable<void(bool)> serving;
     };
 
-    LaneHost(const LaneShare& share, const CoreOptions& options, std::size_t index, Router& router);
+    LaneHost(const LaneDependencies& share, const CoreOptions& options, std::size_t index,
+             Router& router);
 
     // --- the thread that opens and stops the node ----------------------------------------------
     // Effect: recovers the sets that the node holds.
-    Opened open();
+    OpenResult open();
     void start();
     // Call after the core loop has ended.
     void stop_loop();
@@ -59,32 +60,32 @@ public:
     void stop_apply();
 
     // --- any thread ----------------------------------------------------------------------------
-    void post(LaneMail::LaneTask task) { mail(std::move(task)); }
-    // Drops QoS 0 from other sets while much of it waits here, as its senders get no backpressure.
+    void post(LaneMail::LaneTask task) { enqueue(std::move(task)); }
+    // Queues a frame. QoS 0 from other sets has no backpressure, so it is dropped if much waits.
     void post(NodeId from, wire::Frame frame);
     [[nodiscard]] replica::ApplyThread& apply_thread() { return apply_; }
     [[nodiscard]] bool has_threads() const { return has_threads_; }
-    // How many commands and QoS 0 publishes the lane had taken at its last tick.
-    [[nodiscard]] std::uint64_t taken() const { return taken_; }
+    // Returns how many commands and QoS 0 publishes the lane had received at its last tick.
+    [[nodiscard]] std::uint64_t commands_received() const { return commands_received_; }
     [[nodiscard]] std::uint64_t unlogged_dropped() const { return unlogged_dropped_; }
 
     // Returns the lane if it runs on the core loop, and else null. Core loop.
-    [[nodiscard]] Lane* on_core_loop();
+    [[nodiscard]] Lane* lane_if_on_core_loop();
     // Call every 10 ms, unless the lane has a loop of its own, which does that.
     void on_tick();
     void on_frame(NodeId from, wire::Frame& frame) { meter_.on_frame(from, frame); }
     [[nodiscard]] SetTables& tables() { return tables_; }
     [[nodiscard]] Departures& departures() { return departures_; }
     [[nodiscard]] SinkWatcher& sink_watcher(GroupId set) { return sink_watchers_[set]; }
-    // Effect: opens the empty replica, if Departures::welcome() gives one.
-    void welcome(GroupId set, bool to_vote);
+    // Opens an empty replica of the set, if Departures::prepare_empty_replica() allows it.
+    void open_empty_replica(GroupId set, bool to_vote);
 
-    // Ports.
+    // These implement Ports.
     void append(GroupId group, std::uint64_t seq, wal::Batch batch) override;
     void send(NodeId to, const wire::Frame& frame) override;
     [[nodiscard]] bool link_has_room(NodeId to) const override;
     void tell_loop(wire::LoopId loop, ToLoop message) override;
-    void tell_loops(const ToLoop& message) override { share_.loops.tell_all(message); }
+    void tell_loops(const ToLoop& message) override { share_.loops.send_to_all(message); }
     void queues_ready(std::vector<std::string> queues) override;
     SnapshotStore& snapshots() override { return tables_; }
     void apply(GroupId group, replica::Work work) override;
@@ -93,41 +94,41 @@ public:
     void open_parent_snapshot(GroupId child, GroupId parent) override {
         tables_.open_parent_snapshot(child, parent);
     }
-    [[nodiscard]] bool links_crowded() const override { return share_.outgoing.crowded(); }
+    [[nodiscard]] bool links_crowded() const override { return share_.outgoing.is_congested(); }
     [[nodiscard]] std::size_t loops_backlog(GroupId set) const override;
     void sinks_ready(GroupId set, std::vector<std::string> sinks) override;
     void role_changed(GroupId set, bool serving) override;
 
-    // DeparturePorts.
-    void record(wal::Batch batch, std::function<void()> done) override;
+    // These implement DeparturePorts.
+    void append_durably(wal::Batch batch, std::function<void()> done) override;
     void close_set(GroupId set) override { tables_.close(set); }
     void erase_state(GroupId set, std::function<void(bool)> done) override;
 
 private:
-    struct Arrived {
+    struct ArrivedFrame {
         NodeId from;
         wire::Frame frame;
     };
-    struct Appended {
+    struct AppendDone {
         GroupId group;
         std::uint64_t seq = 0;
     };
-    using Letter = std::variant<Appended, Arrived, LaneMail::LaneTask>;
+    using InboxItem = std::variant<AppendDone, ArrivedFrame, LaneMail::LaneTask>;
 
-    [[nodiscard]] BatchReader::Calls batch_calls();
-    void mail(Letter letter);
-    void receive(std::vector<Letter>& letters);
+    [[nodiscard]] BatchReader::Callbacks batch_callbacks();
+    void enqueue(InboxItem item);
+    void receive(std::vector<InboxItem>& items);
     void on_applied(std::vector<replica::Applied>& all);
-    // Reports what apply says about covers to the program's log and the alarms.
-    void note_covers(const replica::Applied& applied);
+    // Reports the start and end of covers to the program's log, and late messages to the alarms.
+    void report_covers(const replica::Applied& applied);
     [[nodiscard]] replica::ReplicaOptions replica_options(GroupId set) const;
     void add_set(GroupId set, const raft::Start& start, std::unique_ptr<replica::WalReader> reader,
                  std::unique_ptr<state::Machine> machine);
 
-    LaneShare share_;
+    LaneDependencies share_;
     std::unique_ptr<io::Loop> own_loop_;
     io::Loop& loop_;
-    io::Mailbox<Letter> inbox_;
+    io::Mailbox<InboxItem> inbox_;
     io::Mailbox<replica::Applied> applied_;
     BatchReader batches_;
     SetOutputs outputs_;
@@ -139,10 +140,10 @@ private:
     std::map<GroupId, SinkWatcher> sink_watchers_;
     LossLog loss_log_;
     io::Timer tick_;
-    io::Timer proposals_due_{loop_, [] {}};  // It only causes a turn.
+    io::Timer proposals_due_{loop_, [] {}};  // This timer only wakes the loop.
     io::TurnHook hook_;
-    std::atomic<std::uint64_t> taken_{0};
-    std::atomic<std::size_t> unlogged_bytes_{0};  // of other sets, in the inbox
+    std::atomic<std::uint64_t> commands_received_{0};
+    std::atomic<std::size_t> unlogged_bytes_{0};  // queued QoS 0 bytes from other sets
     std::atomic<std::uint64_t> unlogged_dropped_{0};
     std::atomic<bool> has_threads_{false};
     std::thread thread_;

@@ -20,7 +20,7 @@ double part_of_whole(Nanoseconds part, Nanoseconds whole) {
     return std::min(1.0, std::chrono::duration<double>(part) / std::max(whole, Nanoseconds(1)));
 }
 
-// The last second counts as much as all before it.
+// Updates a moving average in which the last second weighs as much as all before it.
 void blend_share(std::uint32_t& permille, double share) {
     permille = (permille + static_cast<std::uint32_t>(share * 1000)) / 2;
 }

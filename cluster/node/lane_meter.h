@@ -19,7 +19,7 @@ public:
 
     // Effect: calls Lane::on_frame(), and times it.
     void on_frame(NodeId from, wire::Frame& frame);
-    // Effect: once a second, updates the gauges. True: this call has updated them.
+    // Updates the gauges once a second, and returns whether this call has done so.
     bool on_tick();
 
 private:
@@ -31,7 +31,7 @@ private:
     replica::ApplyThread::Spent in_frames_;
     std::chrono::nanoseconds processor_time_{0};
     Steady::time_point measured_at_ = Steady::now();
-    Steady::time_point apply_measured_at_ = measured_at_;  // apply thread
+    Steady::time_point apply_measured_at_ = measured_at_;  // used on the apply thread
 };
 
 }  // namespace causeway::node

@@ -4,15 +4,14 @@
 #include <utility>
 
 #include "cluster/node/on_loop.h"
-#include "core/message/level.h"
 
 namespace causeway::node {
 namespace {
 
 using Fate = OutboxDone::Fate;
 
-// What was owed before there was a watcher.
-void tell_owed(LaneHost& host, GroupId set) {
+// Reports the sinks whose outboxes already held messages before the watcher was registered.
+void notify_pending_sinks(LaneHost& host, GroupId set) {
     host.apply_thread().ask(set, [&host, set](replica::SetState& state) {
         std::vector<std::string> names;
         for (const QueueStatus& outbox : state.machine().statistics().outboxes) {
@@ -29,9 +28,9 @@ void tell_owed(LaneHost& host, GroupId set) {
     });
 }
 
-// One block has all requests, since allocating each costs more than reading it.
-std::vector<OwedDelivery> read_owed(state::Machine& machine, std::string_view sink,
-                                    std::uint64_t after, std::uint64_t bytes_max) {
+// All requests share one allocation, since allocating each costs more than reading it.
+std::vector<OwedDelivery> read_pending_deliveries(state::Machine& machine, std::string_view sink,
+                                                  std::uint64_t after, std::uint64_t bytes_max) {
     const Calendar& calendar = machine.calendar();
     const SetMs now = machine.time();
     std::vector<OwedDelivery> owed;
@@ -39,7 +38,7 @@ std::vector<OwedDelivery> read_owed(state::Machine& machine, std::string_view si
     std::string requests;
     owed.reserve(1024);
     machine.read_outbox(sink, after, bytes_max, [&](std::uint64_t n, const state::Item& item) {
-        // A sink gives up by age, for which a gap counts only once it is beyond doubt.
+        // A sink gives up by age, which includes a clock gap only once the gap is final.
         const bool doubted = now < calendar.doubted_until;
         const SetMs sent_at = item.sent_at + (doubted ? calendar.downtime_since(item.sent_at)
                                                       : calendar.void_since(item.sent_at));
@@ -56,26 +55,24 @@ std::vector<OwedDelivery> read_owed(state::Machine& machine, std::string_view si
 
 }  // namespace
 
-// By way of the leader, who knows the time: that of the last entry stands still while nothing
-// happens, or the hub is stopped.
+// The read goes through the leader's replica for the current time, because the time of the last
+// entry does not advance while the set is idle or the hub is stopped.
 void LaneOutbox::read(std::string_view sink, std::uint64_t after, std::uint64_t bytes_max,
                       Take take) {
     host_.post([&host = host_, set = set_, name = std::string(sink), after, bytes_max,
-                can_park = can_park_,
                 answer = on_loop(loop_, std::move(take))](Lane& lane) mutable {
         SetReplica* held = lane.find_set(set);
         if (held == nullptr || !held->serving()) {
-            answer(std::vector<OwedDelivery>(), SetMs{0}, std::uint64_t{0});  // the leader delivers
+            answer(std::vector<OwedDelivery>(), SetMs{0}, std::uint64_t{0});  // not the leader
             return;
         }
-        *can_park = held->level() >= kLevelOfParking;
-        host.apply_thread().ask(set,
-                                [name = std::move(name), after, bytes_max, now = held->now(),
-                                 answer = std::move(answer)](replica::SetState& state) mutable {
-                                    auto owed = read_owed(state.machine(), name, after, bytes_max);
-                                    answer(std::move(owed), std::max(now, state.machine().time()),
-                                           state.machine().outbox_marks(name).front);
-                                });
+        host.apply_thread().ask(
+            set, [name = std::move(name), after, bytes_max, now = held->now(),
+                  answer = std::move(answer)](replica::SetState& state) mutable {
+                auto owed = read_pending_deliveries(state.machine(), name, after, bytes_max);
+                answer(std::move(owed), std::max(now, state.machine().time()),
+                       state.machine().outbox_marks(name).front);
+            });
     });
 }
 
@@ -95,19 +92,18 @@ void LaneOutbox::park(std::string_view sink, std::uint64_t n, std::string_view r
     host_.post([set = set_, name = std::string(sink), n, why = std::string(reason),
                 queue = std::string(dead_letter)](Lane& lane) {
         if (SetReplica* held = lane.find_set(set)) {
-            const Fate fate = held->level() >= kLevelOfParking ? Fate::kParked : Fate::kPlain;
             std::string command;
-            encode(CommandHeader{}, OutboxDone{name, n, false, why, queue, 0, fate}, command);
+            encode(CommandHeader{}, OutboxDone{name, n, false, why, queue, 0, Fate::kParked},
+                   command);
             held->propose(command);
         }
     });
 }
 
-// Nothing is logged unless a child waits.
+// The overtaking is logged only if the child of a split waits for this delivery.
 void LaneOutbox::let_overtake(std::string_view sink, std::uint64_t n) {
     host_.post([&host = host_, set = set_, name = std::string(sink), n](Lane& lane) {
-        const SetReplica* asked = lane.find_set(set);
-        if (asked == nullptr || asked->level() < kLevelOfParking) {
+        if (lane.find_set(set) == nullptr) {
             return;
         }
         host.apply_thread().ask(set, [&host, set, name, n](replica::SetState& state) {
@@ -132,12 +128,14 @@ void LaneOutbox::delivered(std::string_view sink, std::uint64_t first, std::uint
         if (held == nullptr) {
             return;
         }
-        const std::uint64_t most = held->level() >= kLevelOfDestinations ? kOutboxFollowingMax : 0;
         std::string command;
-        for (std::uint64_t n = first; n <= last; n += most + 1) {
+        for (std::uint64_t n = first; n <= last; n += kOutboxFollowingMax + 1) {
             command.clear();
-            encode(CommandHeader{}, OutboxDone{name, n, true, {}, {}, std::min(last - n, most)},
-                   command);
+            encode(
+                CommandHeader{},
+                OutboxDone{
+                    name, n, true, {}, {}, std::min<std::uint64_t>(last - n, kOutboxFollowingMax)},
+                command);
             held->propose(command);
         }
     });
@@ -150,18 +148,17 @@ void LaneOutbox::on_ready(absl::AnyInvocable<void(std::string_view)> ready) {
         }
     };
     host_.post(
-        [&host = host_, set = set_, tell = watch_on_loop(loop_, std::move(each))](Lane& lane) {
-            host.sink_watcher(set).ready = tell;
+        [&host = host_, set = set_, notify = watch_on_loop(loop_, std::move(each))](Lane& lane) {
+            host.sink_watcher(set).ready = notify;
             if (lane.find_set(set) != nullptr) {
-                tell_owed(host, set);
+                notify_pending_sinks(host, set);
             }
         });
 }
 
 void LaneOutbox::on_role(absl::AnyInvocable<void(bool)> changed) {
-    host_.post([&host = host_, set = set_, tell = watch_on_loop(loop_, std::move(changed))](Lane&) {
-        host.sink_watcher(set).serving = tell;
-    });
+    host_.post([&host = host_, set = set_, notify = watch_on_loop(loop_, std::move(changed))](
+                   Lane&) { host.sink_watcher(set).serving = notify; });
 }
 
 }  // namespace causeway::node

@@ -1,7 +1,6 @@
 // A sink loop's access to the outboxes of one set. Answers come back as tasks of that loop.
 #pragma once
 
-#include <atomic>
 #include <memory>
 
 #include "cluster/node/lane_host.h"
@@ -17,7 +16,6 @@ public:
               Take take) override;
     void done(std::string_view sink, std::uint64_t n, bool delivered, std::string_view reason,
               std::string_view dead_letter) override;
-    [[nodiscard]] bool can_park() const override { return *can_park_; }
     void park(std::string_view sink, std::uint64_t n, std::string_view reason,
               std::string_view dead_letter) override;
     void let_overtake(std::string_view sink, std::uint64_t n) override;
@@ -29,7 +27,6 @@ private:
     io::Loop& loop_;
     LaneHost& host_;
     GroupId set_;
-    std::shared_ptr<std::atomic<bool>> can_park_ = std::make_shared<std::atomic<bool>>(true);
 };
 
 }  // namespace causeway::node

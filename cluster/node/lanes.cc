@@ -21,24 +21,26 @@ Lanes::Lanes(DataDirectory& data, Clock& clock, io::Loop& core_loop, GatewayLoop
     }
     options_.slots = sets_.founding_slots();
     if (const auto saved = stored_control(data.files())) {
-        sets_.follow(std::make_shared<const control::Model>(saved->model()));
+        sets_.update_from(std::make_shared<const control::Model>(saved->model()));
     }
     options_.pick_lane = [this](GroupId set) { return sets_.lane_of(set); };
     options_.nodes = std::max<std::size_t>(1, node.members.size());
     options_.lanes = node.lanes;
     const auto to_own_set = [this](wire::Frame frame) {
-        from_loop({options_.self, std::move(frame)});
+        route_frame({options_.self, std::move(frame)});
     };
-    const LaneShare share{data,  clock, core_loop, loops,     outgoing,
-                          *this, sets_, gauges_,   to_own_set};
+    const LaneDependencies share{data,  clock, core_loop, loops,     outgoing,
+                                 *this, sets_, gauges_,   to_own_set};
     for (std::size_t lane = 0; lane < options_.lanes; ++lane) {
         hosts_.push_back(std::make_unique<LaneHost>(share, options_, lane, routers()));
     }
 }
 
-void Lanes::follow(const std::shared_ptr<const control::Model>& model) { sets_.follow(model); }
+void Lanes::on_control_changed(const std::shared_ptr<const control::Model>& model) {
+    sets_.update_from(model);
+}
 
-void Lanes::from_loop(FromLoop message) {
+void Lanes::route_frame(FromLoop message) {
     if (message.to != options_.self) {
         outgoing_.push(message.to, message.frame);
     } else if (const GroupId set = set_of(message.frame)) {
@@ -52,7 +54,7 @@ void Lanes::wake_apply() const {
     }
 }
 
-void Lanes::after_stored(bool apart, io::Task task) {
+void Lanes::run_after_stored(bool apart, io::Task task) {
     const auto one_less = [all = after_all(hosts_.size(), std::move(task))] { all->arrive(); };
     for (const auto& host : hosts_) {
         host->post([&own = *host, &first = *hosts_.front(), apart, one_less](Lane&) {
@@ -63,7 +65,7 @@ void Lanes::after_stored(bool apart, io::Task task) {
 }
 
 void Lanes::to_lane(std::size_t lane, LaneTask task) {
-    if (Lane* here = hosts_[lane]->on_core_loop()) {
+    if (Lane* here = hosts_[lane]->lane_if_on_core_loop()) {
         task(*here);
     } else {
         hosts_[lane]->post(std::move(task));
@@ -71,7 +73,7 @@ void Lanes::to_lane(std::size_t lane, LaneTask task) {
 }
 
 void Lanes::frame_to_lane(std::size_t lane, NodeId from, wire::Frame& frame) {
-    if (hosts_[lane]->on_core_loop() != nullptr) {
+    if (hosts_[lane]->lane_if_on_core_loop() != nullptr) {
         hosts_[lane]->on_frame(from, frame);
     } else {
         hosts_[lane]->post(from, std::move(frame));

@@ -17,11 +17,11 @@ public:
           OutgoingFrames& outgoing, const Node::Routers& routers);
     // Effect: to_core() reaches `core` from now on. Call before the core loop runs.
     void attach(Core& core) { core_ = &core; }
-    // The control state has changed. Core loop.
-    void follow(const std::shared_ptr<const control::Model>& model);
+    // Updates the current sets after a change of the control state. Core loop.
+    void on_control_changed(const std::shared_ptr<const control::Model>& model);
 
     // --- any thread ----------------------------------------------------------------------------
-    // The options as they were when the node started.
+    // Returns the options as they were when the node started.
     [[nodiscard]] const CoreOptions& options() const { return options_; }
     [[nodiscard]] const std::vector<std::unique_ptr<LaneHost>>& hosts() const { return hosts_; }
     [[nodiscard]] LaneHost& host_of(GroupId set) const { return *hosts_[options_.lane_of(set)]; }
@@ -29,14 +29,13 @@ public:
     [[nodiscard]] const CurrentSets& sets() const { return sets_; }
     [[nodiscard]] SetGauges& gauges() { return gauges_; }
     // Effect: the frame goes to its set's lane, or to the link of another node.
-    void from_loop(FromLoop message);
-    // Effect: every apply thread looks whether its sets have something to do.
+    void route_frame(FromLoop message);
+    // Wakes every apply thread, so that it resumes work that was waiting.
     void wake_apply() const;
     // Effect: `task` runs on an apply thread, once the store has all that the lanes had given to
     // their apply threads. With `apart` it does not wait for sets that are parked.
-    void after_stored(bool apart, io::Task task);
+    void run_after_stored(bool apart, io::Task task);
 
-    // LaneMail.
     void to_lane(std::size_t lane, LaneTask task) override;
     void frame_to_lane(std::size_t lane, NodeId from, wire::Frame& frame) override;
     void to_core(CoreTask task) override;

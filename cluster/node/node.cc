@@ -22,12 +22,12 @@ tl::expected<std::unique_ptr<Node>, OpenError> Node::open(NodeOptions options, C
         options.keys = std::make_shared<keyring::Keyring>();
     }
     auto data = std::make_unique<DataDirectory>(std::move(options), std::move(fatal));
-    if (const Opened opened = data->open(); !opened) {
+    if (const OpenResult opened = data->open(); !opened) {
         data->stop_writing();
         return tl::unexpected(opened.error());
     }
     auto runtime = std::make_unique<Runtime>(std::move(data), clock, routers);
-    if (const Opened started = runtime->start(); !started) {
+    if (const OpenResult started = runtime->start(); !started) {
         return tl::unexpected(started.error());
     }
     return std::unique_ptr<Node>(new Node(std::move(runtime)));
@@ -44,7 +44,7 @@ SlotMap Node::slots() const { return *runtime_->lanes.sets().slots(); }
 std::size_t Node::lanes() const { return runtime_->lanes.options().lanes; }
 std::size_t Node::lane_of(GroupId set) const { return runtime_->lanes.options().lane_of(set); }
 
-// --- the ways in -------------------------------------------------------------------------------
+// --- access for gateway and sink loops ---------------------------------------------------------
 
 std::unique_ptr<Submitter> Node::link(io::Loop& loop, SubmitterEvents& events) {
     Runtime& parts = *runtime_;
@@ -57,22 +57,24 @@ std::unique_ptr<Submitter> Node::link(io::Loop& loop, SubmitterEvents& events) {
         options.loop = id;
         return std::make_unique<GatewayLink>(
             loop, options, events,
-            [&parts](FromLoop message) { parts.lanes.from_loop(std::move(message)); },
+            [&parts](FromLoop message) { parts.lanes.route_frame(std::move(message)); },
             [&parts] { parts.lanes.wake_apply(); });
     });
     parts.lanes.to_core([id = options.loop](Core& core) { core.on_new_loop(id); });
-    parts.watch([&parts, id = options.loop, told = Elsewhere{}](const SharedModel& model) mutable {
-        if (Elsewhere now = campus::elsewhere_of(model->campus); now.reference != told.reference) {
-            told = now;
-            parts.loops.tell(id, std::move(now));
-        }
-    });
     parts.watch(
-        [&parts, id = options.loop, told = std::size_t{0}](const SharedModel& model) mutable {
+        [&parts, id = options.loop, last = ClientRedirect{}](const SharedModel& model) mutable {
+            if (ClientRedirect now = campus::client_redirect_of(model->campus);
+                now.reference != last.reference) {
+                last = now;
+                parts.loops.send_to_loop(id, std::move(now));
+            }
+        });
+    parts.watch(
+        [&parts, id = options.loop, last = std::size_t{0}](const SharedModel& model) mutable {
             const auto gateways = static_cast<std::size_t>(std::ranges::count_if(
                 model->nodes, [](const auto& node) { return node.second.roles.gateway; }));
-            if (std::exchange(told, gateways) != gateways) {
-                parts.loops.tell(id, GatewayCount{gateways});
+            if (std::exchange(last, gateways) != gateways) {
+                parts.loops.send_to_loop(id, GatewayCount{gateways});
             }
         });
     return link;
@@ -87,7 +89,9 @@ void Node::declare_queues(const std::vector<QueueDeclaration>& queues) {
         core.tell_lanes([queues](Lane& lane) {
             lane.view().queues = queues;
             for (const auto& [id, held] : lane.sets()) {
-                held->declarations().propose_queues();
+                if (auto* leadership = held->leadership()) {
+                    leadership->declarations.propose_queues();
+                }
             }
         });
     });
@@ -97,11 +101,14 @@ void Node::announce(const std::shared_ptr<const std::vector<Announcement>>& all)
     for (const auto& host : runtime_->lanes.hosts()) {
         host->post([all, owners = runtime_->lanes.sets().slots()](Lane& lane) {
             for (const Announcement& one : *all) {
-                // A half may have lost the topic. It is announced again when the slots are known.
+                // A topic that a split may have moved is announced once the new slots are known.
                 SetReplica* set = lane.find_set(owners->set_of(one.topic));
                 if (set != nullptr &&
                     (!set->split().divided || owners->count(set->split().child) != 0)) {
-                    set->declarations().announce({one.number, one.cleared, one.topic, one.body});
+                    if (auto* leadership = set->leadership()) {
+                        leadership->declarations.announce(
+                            {one.number, one.cleared, one.topic, one.body});
+                    }
                 }
             }
         });
@@ -129,7 +136,7 @@ void Node::set_campus_contexts(std::shared_ptr<ssl_ctx_st> server,
     }
 }
 
-// --- how it is ---------------------------------------------------------------------------------
+// --- status ------------------------------------------------------------------------------------
 
 void Node::ping(io::Task done) {
     auto ask_links = [this, done = std::move(done)](const std::vector<int>&) mutable {
@@ -191,7 +198,7 @@ void Node::propose(io::Loop& loop, control::Command command,
     runtime_->loop.post(
         [this, command = std::move(command), answer = on_loop(loop, std::move(take))]() mutable {
             if (const auto* moved = std::get_if<control::UpdateNode>(&command)) {
-                runtime_->host.peers().look_for(*moved);
+                runtime_->host.peers().add_address_hint(*moved);
             }
             runtime_->host.control().propose(command, std::move(answer));
         });
@@ -210,16 +217,16 @@ void Node::watch_rules(io::Loop& loop, absl::AnyInvocable<void(control::RuleVers
         take(std::move(rules));
     };
     runtime_->watch(
-        [tell = watch_on_loop(loop, std::move(opened)),
-         told = std::pair<std::uint64_t, std::uint64_t>()](const SharedModel& model) mutable {
+        [notify = watch_on_loop(loop, std::move(opened)),
+         last = std::pair<std::uint64_t, std::uint64_t>()](const SharedModel& model) mutable {
             const control::RuleVersion* rules = control::find_rules(*model, model->active_rules);
             // A second campus may get another version under the same number.
-            if (rules != nullptr && told != std::pair(rules->version, rules->at_ms)) {
-                told = {rules->version, rules->at_ms};
-                tell(*rules);
-            } else if (rules == nullptr && !model->cluster_id.empty() && told.first != 0) {
-                told = {};
-                tell(control::RuleVersion{});
+            if (rules != nullptr && last != std::pair(rules->version, rules->at_ms)) {
+                last = {rules->version, rules->at_ms};
+                notify(*rules);
+            } else if (rules == nullptr && !model->cluster_id.empty() && last.first != 0) {
+                last = {};
+                notify(control::RuleVersion{});
             }
         });
 }
@@ -230,12 +237,12 @@ void Node::watch_documents(io::Loop& loop, absl::AnyInvocable<void(SharedDocumen
                    take = std::move(take)](SharedDocuments stored) mutable {
         take(with_open_secrets(*ring, std::move(stored)));
     };
-    runtime_->watch([tell = watch_on_loop(loop, std::move(opened)),
-                     told = std::optional<std::uint64_t>()](const SharedModel& model) mutable {
+    runtime_->watch([notify = watch_on_loop(loop, std::move(opened)),
+                     last = std::optional<std::uint64_t>()](const SharedModel& model) mutable {
         // A node with an empty disk does not know yet whether there are documents.
         if (!model->cluster_id.empty() &&
-            std::exchange(told, model->documents_revision) != model->documents_revision) {
-            tell(SharedDocuments(model, &model->documents));
+            std::exchange(last, model->documents_revision) != model->documents_revision) {
+            notify(SharedDocuments(model, &model->documents));
         }
     });
     if (caught_up) {
@@ -246,19 +253,20 @@ void Node::watch_documents(io::Loop& loop, absl::AnyInvocable<void(SharedDocumen
 }
 
 void Node::watch_sets(io::Loop& loop, absl::AnyInvocable<void(const std::vector<GroupId>&)> take) {
-    runtime_->watch([&current = runtime_->lanes.sets(), tell = watch_on_loop(loop, std::move(take)),
-                     told = std::shared_ptr<const SlotMap>()](const SharedModel&) mutable {
-        if (const auto now = current.slots(); std::exchange(told, now) != now) {
-            tell(now->sets());
+    runtime_->watch([&current = runtime_->lanes.sets(),
+                     notify = watch_on_loop(loop, std::move(take)),
+                     last = std::shared_ptr<const SlotMap>()](const SharedModel&) mutable {
+        if (const auto now = current.slots(); std::exchange(last, now) != now) {
+            notify(now->sets());
         }
     });
 }
 
 void Node::watch_level(io::Loop& loop, absl::AnyInvocable<void(std::uint32_t)> take) {
-    runtime_->watch([tell = watch_on_loop(loop, std::move(take)),
-                     told = std::optional<std::uint32_t>()](const SharedModel& model) mutable {
-        if (std::exchange(told, model->level) != model->level) {
-            tell(model->level);
+    runtime_->watch([notify = watch_on_loop(loop, std::move(take)),
+                     last = std::optional<std::uint32_t>()](const SharedModel& model) mutable {
+        if (std::exchange(last, model->level) != model->level) {
+            notify(model->level);
         }
     });
 }
@@ -277,7 +285,7 @@ void Node::answer_nodes(io::Loop& loop,
         };
         ask(question, Reply(on_loop(runtime_->loop, std::move(bounded))));
     };
-    runtime_->loop.post([this, serve] { runtime_->host.peers().serve(kAskMethod, serve); });
+    runtime_->loop.post([this, serve] { runtime_->host.peers().add_handler(kAskMethod, serve); });
 }
 
 void Node::ask_nodes(io::Loop& loop, std::string question,
@@ -298,9 +306,9 @@ void Node::scrub(io::Loop& loop, std::vector<std::uint64_t> upto,
         });
 }
 
-void Node::backup(io::Loop& loop, const CutRequest& request, CutAnswered take) {
+void Node::backup(io::Loop& loop, const CutRequest& request, CutCallback take) {
     runtime_->loop.post([this, request, answer = on_loop(loop, std::move(take))]() mutable {
-        runtime_->backup_taker.take(request, std::move(answer));
+        runtime_->backup_taker.handle_request(request, std::move(answer));
     });
 }
 
@@ -312,16 +320,16 @@ void Node::set_backup_files(const BackupFiles& files) {
 
 void Node::campus(io::Loop& loop, const campus::Request& request, campus::Answered take) {
     runtime_->loop.post([this, request, answer = on_loop(loop, std::move(take))]() mutable {
-        runtime_->campus.campus().take(request, std::move(answer));
+        runtime_->campus.campus().handle_request(request, std::move(answer));
     });
 }
 
 void Node::watch_campus(io::Loop& loop, absl::AnyInvocable<void(control::CampusRole)> take) {
     runtime_->watch(
-        [tell = watch_on_loop(loop, std::move(take)),
-         told = std::optional<control::CampusRole>()](const SharedModel& model) mutable {
-            if (std::exchange(told, model->campus.role) != model->campus.role) {
-                tell(model->campus.role);
+        [notify = watch_on_loop(loop, std::move(take)),
+         last = std::optional<control::CampusRole>()](const SharedModel& model) mutable {
+            if (std::exchange(last, model->campus.role) != model->campus.role) {
+                notify(model->campus.role);
             }
         });
 }

@@ -186,7 +186,7 @@ struct PeerLink {
 struct NodeStatus {
     bool serving = false;  // every set has a leader
     bool disk_low = false;
-    BacklogRoom backlogs;
+    BacklogCapacity backlogs;
     std::string founding;    // Founding::problem()
     bool stands_by = false;  // the other campus serves
     std::vector<SetStatus> sets;
@@ -323,7 +323,7 @@ public:
     using Surveyed =
         absl::AnyInvocable<void(const state::QueueSurvey&, const std::vector<GroupId>&)>;
     void survey_queues(io::Loop& loop, const state::QueueSurvey& survey, Surveyed take);
-    // Effect: SetReplica::announce() of each, which are in ascending order, in its topic's set.
+    // Effect: Declarations::announce() of each, which are in ascending order, in its topic's set.
     void announce(const std::shared_ptr<const std::vector<Announcement>>& all);
 
     // --- sealing (sealed_control.h), any thread; answers on `loop` -----------------------------
@@ -342,7 +342,7 @@ public:
                 absl::AnyInvocable<void(Result<std::string>)> take);
     void set_backup_files(const BackupFiles& files);
 
-    // --- a second campus (cluster/campus/words.h), any thread; answers on `loop` ---------------
+    // --- a second campus (cluster/campus/messages.h), any thread; answers on `loop` ------------
     void campus(io::Loop& loop, const campus::Request& request,
                 absl::AnyInvocable<void(Result<std::string>)> take);
     // Effect: `take` is called with this campus's role, now and whenever it is another.

@@ -31,7 +31,7 @@ void add_statistics(state::Statistics& sum, state::Statistics one) {
     sum.shadows += one.shadows;
     sum.peers.insert(sum.peers.end(), one.peers.begin(), one.peers.end());
     const auto add_queues = [](std::vector<QueueStatus>& into, std::vector<QueueStatus>& from) {
-        into.reserve(into.size() + from.size());  // so that the names stay where they are
+        into.reserve(into.size() + from.size());  // The map's views must stay valid.
         std::unordered_map<std::string_view, QueueStatus*> by_name;
         for (QueueStatus& queue : into) {
             by_name.emplace(queue.name, &queue);
@@ -67,7 +67,7 @@ SetStatus set_status_of(const SetReplica& held) {
     set.compacted_index = raft.compacted.value();
     set.last_index = raft.last.value();
     set.lacks_time = held.replica().lacks_time();
-    set.receives_snapshot = held.snapshots().receives();
+    set.receives_snapshot = held.snapshots().is_receiving();
     set.stuck = !set.receives_snapshot && held.replica().stuck_ticks() * kTickMs >= kTroubleMs;
     return set;
 }
@@ -115,8 +115,9 @@ NodeStatus NodeQueries::status_of(const std::vector<LaneStatus>& lanes) const {
     const Core& core = host_.core();
     NodeStatus status;
     status.disk_low = core.disk_low();
-    status.backlogs = disk_.room();
-    status.founding = host_.control().founding().problem();
+    status.backlogs = disk_.backlog_capacity();
+    status.founding = host_.control().awaits_rise() ? std::string(kAwaitsRise)
+                                                    : host_.control().founding().problem();
     status.log = data_.writer().status();
     status.store = data_.store().status();
     if (const link::Links* links = host_.peers().links()) {
@@ -132,7 +133,7 @@ NodeStatus NodeQueries::status_of(const std::vector<LaneStatus>& lanes) const {
     for (const LaneStatus& lane : lanes) {
         add_counters(counters, lane.counters);
         for (const SetStatus& set : lane.sets) {
-            // A child may serve before the control state has it.
+            // The child of a split may serve before the control state lists it.
             const auto at = std::ranges::lower_bound(status.sets, set.set, {}, &SetStatus::set);
             if (at != status.sets.end() && at->set == set.set) {
                 *at = set;
@@ -155,7 +156,7 @@ NodeStatus NodeQueries::status_of(const std::vector<LaneStatus>& lanes) const {
     status.commands = counters.commands;
     status.publishes = counters.publishes;
     status.unlogged = counters.unlogged;
-    status.unlogged_dropped = counters.unlogged_dropped + loops_.unlogged_cut();
+    status.unlogged_dropped = counters.unlogged_dropped + loops_.unlogged_dropped();
     status.refused_disk = counters.refused_disk;
     status.braked_ms = counters.braked_ms;
     status.gateways_down = counters.gateways_down;
@@ -180,8 +181,8 @@ void NodeQueries::status(absl::AnyInvocable<void(NodeStatus)> take) {
     host_.core().ask_lanes(of_lane, [this, counted, take = std::move(take)](
                                         const std::vector<LaneStatus>& lanes) mutable {
         NodeStatus status = status_of(lanes);
-        // What a set has counted is the same on every replica: the one that leads tells it.
-        // No apply thread is asked while one stands still, because that is when /healthz matters.
+        // All replicas of a set have the same counters, so only the leader reports them. No apply
+        // thread is asked while one is stalled, because that is when /healthz must answer.
         const bool apply_waits =
             data_.store().commits_wait() ||
             std::any_of(status.sets.begin(), status.sets.end(), [](const SetStatus& set) {
@@ -243,9 +244,9 @@ void NodeQueries::queues(absl::AnyInvocable<void(std::vector<SetQueues>)> take) 
 
 namespace {
 
-// Nobody announces who leads a set that stands by. Only its replicas know, so other nodes report no
-// fault.
-void take_standby_leaders(const Core& core, Vitals& vitals) {
+// A standby set does not announce its leader. Only its replicas know it, so a node without a
+// replica names itself, and raises no alarm.
+void add_standby_leaders(const Core& core, Vitals& vitals) {
     for (auto& [id, group] : vitals.groups) {
         const auto held = std::ranges::find(vitals.replicas, id, &GroupReport::group);
         const NodeId leader = held == vitals.replicas.end() ? vitals.self : held->leader;
@@ -255,30 +256,30 @@ void take_standby_leaders(const Core& core, Vitals& vitals) {
     }
 }
 
-std::vector<TimeTrouble> times_of(Lane& lane) {
-    std::vector<TimeTrouble> times;
+std::vector<TimeWarnings> time_troubles_of(Lane& lane) {
+    std::vector<TimeWarnings> times;
     for (const auto& [id, held] : lane.sets()) {
         if (held->serving()) {
-            times.push_back(held->time().trouble(held->now(), lane.view().read_clocks()));
+            times.push_back(held->time().warnings(held->now(), lane.view().read_clocks()));
         }
     }
     return times;
 }
 
-void add_times(Core& core, Vitals vitals, absl::AnyInvocable<void(Vitals)> take) {
-    core.ask_lanes([](Lane& lane) { return times_of(lane); },
+void add_time_troubles(Core& core, Vitals vitals, absl::AnyInvocable<void(Vitals)> take) {
+    core.ask_lanes([](Lane& lane) { return time_troubles_of(lane); },
                    [vitals = std::move(vitals), take = std::move(take)](const auto& lanes) mutable {
-                       for (const std::vector<TimeTrouble>& times : lanes) {
+                       for (const std::vector<TimeWarnings>& times : lanes) {
                            vitals.times.insert(vitals.times.end(), times.begin(), times.end());
                        }
                        take(std::move(vitals));
                    });
 }
 
-void take_links(const link::Status& links, Vitals& vitals) {
+void add_link_status(const link::Status& links, Vitals& vitals) {
     for (const link::PeerStatus& peer : links.peers) {
         if (const auto member = vitals.members.find(peer.id); member != vitals.members.end()) {
-            member->second.unreached = !peer.open || !peer.relay.empty();
+            member->second.lacks_direct_link = !peer.open || !peer.relay.empty();
             member->second.relay = peer.relay;
         }
     }
@@ -292,7 +293,6 @@ void NodeQueries::vitals(absl::AnyInvocable<void(Vitals)> take) {
         const control::Model& model = host_.control().model();
         Vitals vitals;
         vitals.self = own.id;
-        vitals.level = model.level;
         std::uint32_t cores = 0;
         for (const auto& [id, node] : model.nodes) {
             if (host_.control().links_to(id) || id == own.id) {
@@ -301,15 +301,16 @@ void NodeQueries::vitals(absl::AnyInvocable<void(Vitals)> take) {
             cores += static_cast<std::uint32_t>(node.roles.core && !node.draining);
         }
         if (const link::Links* links = host_.peers().links()) {
-            take_links(links->status(), vitals);
+            add_link_status(links->status(), vitals);
         }
         vitals.voters_wanted = std::min(model.voters_per_set, cores);
-        const auto if_heard = [&core](NodeId id) { return core.hears(id) ? id : NodeId{}; };
-        vitals.groups[control::kControlGroup].leader = if_heard(host_.control().leader());
+        const auto if_reachable = [&core](NodeId id) { return core.hears(id) ? id : NodeId{}; };
+        vitals.groups[control::kControlGroup].leader = if_reachable(host_.control().leader());
         for (const GroupId set : lanes_.sets().slots()->sets()) {
-            vitals.groups[set].leader = if_heard(core.leader_of(set).node);
-            if (const MonoMs late_at = lanes_.gauges().of(set).late_at; late_at != 0) {
-                vitals.groups[set].late_ms_ago = core.clock().mono_ms() - late_at;
+            vitals.groups[set].leader = if_reachable(core.leader_of(set).node);
+            if (const MonoMs last_late_at = lanes_.gauges().of(set).last_late_at;
+                last_late_at != 0) {
+                vitals.groups[set].late_ms_ago = core.clock().mono_ms() - last_late_at;
             }
         }
         for (const auto& [id, members] : model.groups) {
@@ -322,35 +323,35 @@ void NodeQueries::vitals(absl::AnyInvocable<void(Vitals)> take) {
             return !vitals.groups.contains(one.group);
         });
         if (!control::serves(model.campus)) {
-            take_standby_leaders(core, vitals);
+            add_standby_leaders(core, vitals);
         }
         vitals.disk_low = disk_.watch().low();
-        vitals.backlogs = disk_.room();
+        vitals.backlogs = disk_.backlog_capacity();
         vitals.disk_free_bytes = disk_.watch().free_bytes();
         vitals.disk_reserve_bytes = data_.options().disk_reserve_bytes;
         vitals.log = data_.writer().status();
-        add_times(host_.core(), std::move(vitals), std::move(take));
+        add_time_troubles(host_.core(), std::move(vitals), std::move(take));
     });
 }
 
-// It goes from thread to thread, and one has it at a time.
-struct NodeQueries::Surveying {
+// A survey of the queues that moves from thread to thread. Only one thread uses it at a time.
+struct NodeQueries::SurveyInProgress {
     state::QueueSurvey survey;
     absl::AnyInvocable<void(state::QueueSurvey, std::vector<GroupId>)> take;
     std::vector<GroupId> sets{};
     std::vector<GroupId> done{};
-    std::size_t at = 0;  // in the list of sets
+    std::size_t at = 0;  // the position in `sets`
 };
 
 void NodeQueries::survey_queues(
     const state::QueueSurvey& survey,
     absl::AnyInvocable<void(state::QueueSurvey, std::vector<GroupId>)> take) {
-    survey_on(std::make_shared<Surveying>(
-        Surveying{survey, std::move(take), lanes_.sets().slots()->sets()}));
+    continue_survey(std::make_shared<SurveyInProgress>(
+        SurveyInProgress{survey, std::move(take), lanes_.sets().slots()->sets()}));
 }
 
-// Any thread. Each slice comes by the lane, which knows whether the replica is still there.
-void NodeQueries::survey_on(const std::shared_ptr<Surveying>& all) {
+// Any thread may call this. Each slice goes through the lane, which knows if the replica exists.
+void NodeQueries::continue_survey(const std::shared_ptr<SurveyInProgress>& all) {
     const std::vector<GroupId>& sets = all->sets;
     if (all->at == sets.size()) {
         all->take(std::move(all->survey), std::move(all->done));
@@ -363,7 +364,7 @@ void NodeQueries::survey_on(const std::shared_ptr<Surveying>& all) {
             all->survey.after.clear();
             all->survey.after_client.clear();
             ++all->at;
-            survey_on(all);
+            continue_survey(all);
             return;
         }
         all->survey.set = id.value();
@@ -380,7 +381,7 @@ void NodeQueries::survey_on(const std::shared_ptr<Surveying>& all) {
                 all->done.push_back(id);
                 ++all->at;
             }
-            survey_on(all);
+            continue_survey(all);
         });
     });
 }

@@ -1,5 +1,5 @@
-// What operators and alarms ask of a node, put together from the core loop, the lanes and their
-// apply threads. Core loop; each answer comes on one of those threads.
+// Answers the queries of operators and alarms from the state of the core loop, the lanes and their
+// apply threads. Call it on the core loop. Each answer comes on one of those threads.
 #pragma once
 
 #include <memory>
@@ -26,14 +26,13 @@ public:
 
 private:
     struct LaneStatus;
-    struct Surveying;
+    struct SurveyInProgress;
 
     [[nodiscard]] NodeStatus status_of(const std::vector<LaneStatus>& lanes) const;
-    // Effect: `read` runs on the apply thread of each of `sets` that is still held, and then `done`
-    // runs on the core loop.
+    // Runs `read` on the apply thread of each held set in `sets`, then `done` on the core loop.
     template <typename Read, typename Done>
     void read_states(const std::vector<GroupId>& sets, const Read& read, Done done);
-    void survey_on(const std::shared_ptr<Surveying>& all);
+    void continue_survey(const std::shared_ptr<SurveyInProgress>& all);
 
     DataDirectory& data_;
     ControlHost& host_;

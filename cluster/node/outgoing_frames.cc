@@ -8,8 +8,8 @@
 namespace causeway::node {
 namespace {
 
-// A quarter of what resets a link.
-constexpr std::size_t kCrowdedBytes = 16U << 20;
+// A link is congested above this many queued bytes, a quarter of the amount that resets it.
+constexpr std::size_t kCongestedBytes = 16U << 20;
 
 }  // namespace
 
@@ -28,7 +28,7 @@ void OutgoingFrames::push(NodeId to, const wire::Frame& frame) {
 }
 
 void OutgoingFrames::push_encoded(NodeId to, std::string frames) {
-    mailed_bytes_ += frames.size();
+    mailbox_bytes_ += frames.size();
     mailbox_.push({to, std::move(frames)});
 }
 
@@ -37,62 +37,62 @@ void OutgoingFrames::forward(std::vector<Encoded>& all) {
     constexpr std::size_t kCopiedBytesMax = 4096;
     for (Encoded& one : all) {
         const std::size_t bytes = one.frames.size();
-        if (links_ != nullptr && !gate_->is_stranger(one.to)) {
+        if (links_ != nullptr && !gate_->is_untrusted(one.to)) {
             if (bytes > kCopiedBytesMax) {
                 const SharedBytes frames = SharedBytes::take(std::move(one.frames));
                 links_->send(one.to, absl::MakeConstSpan(&frames, 1));
             } else {
                 links_->send(one.to, one.frames);
             }
-            look_at(one.to);
+            update_congestion(one.to);
         }
-        mailed_bytes_ -= bytes;
+        mailbox_bytes_ -= bytes;
     }
 }
 
 void OutgoingFrames::send(NodeId to, const wire::Frame& frame) {
-    if (links_ != nullptr && gate_->speaks_to(to, frame)) {
+    if (links_ != nullptr && gate_->may_send_frame(to, frame)) {
         scratch_.clear();
         wire::append(frame, scratch_);
         links_->send(to, scratch_);
-        look_at(to);
+        update_congestion(to);
     }
 }
 
-void OutgoingFrames::look_at(NodeId peer) {
+void OutgoingFrames::update_congestion(NodeId peer) {
     const bool open = links_->is_open(peer);
-    const bool crowded = open && links_->queued_bytes(peer) > kCrowdedBytes;
-    const auto known = crowded_.find(peer);
-    if (known == crowded_.end() ? !open : open && known->second == crowded) {
+    const bool congested = open && links_->queued_bytes(peer) > kCongestedBytes;
+    const auto known = congested_.find(peer);
+    if (known == congested_.end() ? !open : open && known->second == congested) {
         return;
     }
     const std::lock_guard lock(mutex_);
     if (open) {
-        crowded_[peer] = crowded;
+        congested_[peer] = congested;
     } else {
-        crowded_.erase(peer);
+        congested_.erase(peer);
     }
-    crowded_count_ = static_cast<std::size_t>(std::count_if(
-        crowded_.begin(), crowded_.end(), [](const auto& link) { return link.second; }));
+    congested_count_ = static_cast<std::size_t>(std::count_if(
+        congested_.begin(), congested_.end(), [](const auto& link) { return link.second; }));
 }
 
-void OutgoingFrames::look_at_crowded() {
-    if (crowded_count_ == 0) {
+void OutgoingFrames::update_congested_links() {
+    if (congested_count_ == 0) {
         return;
     }
-    for (const auto& link : std::map(crowded_)) {  // a copy: a closed link is taken out
-        look_at(link.first);
+    for (const auto& link : std::map(congested_)) {  // The loop erases closed links.
+        update_congestion(link.first);
     }
 }
 
-bool OutgoingFrames::has_room(NodeId to) const {
+bool OutgoingFrames::has_capacity(NodeId to) const {
     const std::lock_guard lock(mutex_);
-    const auto known = crowded_.find(to);
-    return known != crowded_.end() && !known->second && mailed_bytes_ <= kCrowdedBytes;
+    const auto known = congested_.find(to);
+    return known != congested_.end() && !known->second && mailbox_bytes_ <= kCongestedBytes;
 }
 
-bool OutgoingFrames::crowded() const {
-    return crowded_count_ != 0 || mailed_bytes_ > kCrowdedBytes;
+bool OutgoingFrames::is_congested() const {
+    return congested_count_ != 0 || mailbox_bytes_ > kCongestedBytes;
 }
 
 }  // namespace causeway::node

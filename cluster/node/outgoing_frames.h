@@ -22,19 +22,19 @@ public:
     // --- any thread; lost when there is no connection, and in order for one thread --------------
     void push(NodeId to, const wire::Frame& frame);
     void push_encoded(NodeId to, std::string frames);
-    [[nodiscard]] bool has_room(NodeId to) const;
-    // Whether some open link is full.
-    [[nodiscard]] bool crowded() const;
+    [[nodiscard]] bool has_capacity(NodeId to) const;
+    // Returns whether some open link, or the mailbox, is congested.
+    [[nodiscard]] bool is_congested() const;
 
     // --- core loop -----------------------------------------------------------------------------
     // `links` and `gate` must outlive this object, or the loop's run.
     void attach(link::Links& links, const PeerGate& gate);
-    // As push(), but bypasses the mailbox.
+    // Sends the frame directly on the link, without passing through the mailbox.
     void send(NodeId to, const wire::Frame& frame);
-    // Effect: notes how much waits on the link, or that it is closed.
-    void look_at(NodeId peer);
-    // Calls look_at() for the open links while any of them is full. Call it at each tick.
-    void look_at_crowded();
+    // Records whether the link to the peer is open, and whether it is congested.
+    void update_congestion(NodeId peer);
+    // Updates the state of all open links while any of them is congested. Call it at each tick.
+    void update_congested_links();
 
 private:
     struct Encoded {
@@ -44,14 +44,14 @@ private:
 
     void forward(std::vector<Encoded>& all);
 
-    link::Links* links_ = nullptr;  // null: a node alone
+    link::Links* links_ = nullptr;  // null on a node without a cluster
     const PeerGate* gate_ = nullptr;
     std::string scratch_;
     io::Mailbox<Encoded> mailbox_;
-    std::atomic<std::size_t> mailed_bytes_{0};
-    std::atomic<std::size_t> crowded_count_{0};
-    mutable std::mutex mutex_;        // Guards crowded_, which only the core loop writes.
-    std::map<NodeId, bool> crowded_;  // of the links that are open
+    std::atomic<std::size_t> mailbox_bytes_{0};
+    std::atomic<std::size_t> congested_count_{0};
+    mutable std::mutex mutex_;          // Guards congested_, which only the core loop writes.
+    std::map<NodeId, bool> congested_;  // has an entry for each open link
 };
 
 }  // namespace causeway::node

@@ -10,12 +10,12 @@
 namespace causeway::node {
 namespace {
 
-constexpr MonoMs kAloneMs = 3'000;
-// Numbers of seeds in the table of links; no node's.
+constexpr MonoMs kDialSeedsAfterMs = 3'000;
+// Seeds get ids from this number on in the table of links. No node has such an id.
 constexpr std::uint64_t kFirstSeed = std::uint64_t{1} << 62U;
-constexpr std::string_view kRestoredWord = "restored-";
+constexpr std::string_view kRestoredPrefix = "restored-";
 
-Greeting greeting_of(const link::Remote& peer) {
+PeerHandshake handshake_of(const link::Remote& peer) {
     return {peer.id,
             peer.name,
             peer.uuid,
@@ -60,7 +60,7 @@ Result<> PeerLinks::open(io::Loop& loop) {
     options.features = level_features(options_.level);
     options.features.emplace_back(link::kRelayFeature);
     if (!options_.restored_from.empty()) {
-        options.features.push_back(std::string(kRestoredWord) + options_.restored_from);
+        options.features.push_back(std::string(kRestoredPrefix) + options_.restored_from);
     }
     auto links = link::Links::open(loop, options, *this);
     if (!links) {
@@ -73,13 +73,13 @@ Result<> PeerLinks::open(io::Loop& loop) {
     }
     links_ = std::move(*links);
     outgoing_.attach(*links_, gate_);
-    dial();
+    update_dialed_peers();
     return {};
 }
 
 // --- whom it dials -----------------------------------------------------------------------------
 
-void PeerLinks::dial() {
+void PeerLinks::update_dialed_peers() {
     const control::Model& model = control_.model();
     std::vector<link::PeerAddress> peers;
     for (const auto& [id, node] : model.nodes) {
@@ -87,10 +87,10 @@ void PeerLinks::dial() {
         peers.push_back(link::PeerAddress{id, node.name, std::move(host), port});
         peers.back().dialed = control_.links_to(id);
         peers.back().relays = node.roles.core;
-        if (const auto said = moved_to_.find(id); said != moved_to_.end()) {
-            peers.back().others.push_back(said->second);
+        if (const auto hint = moved_to_.find(id); hint != moved_to_.end()) {
+            peers.back().others.push_back(hint->second);
         }
-        // The whole cluster may have moved while it was down: the configuration says where to.
+        // The whole cluster may have moved while it was down, so configured addresses count too.
         for (const Member& member : options_.members) {
             if (member.name == node.name) {
                 peers.back().others.push_back({member.host, member.port});
@@ -101,7 +101,7 @@ void PeerLinks::dial() {
         auto [host, port] = split_address(address);
         peers.push_back(link::PeerAddress{id, "", std::move(host), port});
     }
-    for (std::size_t i = 0; seeking_ && i < options_.seeds.size(); ++i) {
+    for (std::size_t i = 0; dialing_seeds_ && i < options_.seeds.size(); ++i) {
         const auto& [host, port] = options_.seeds[i];
         if (host != options_.host || port != options_.port) {
             peers.push_back(link::PeerAddress{NodeId(kFirstSeed + i), "", host, port});
@@ -119,40 +119,40 @@ void PeerLinks::on_changed() {
     if (!links_) {
         return;
     }
-    gate_.forget_newcomers();  // the links close a way whose line gets a name
-    dial();
+    gate_.forget_newcomers();  // Links closes a connection once its peer gets a name.
+    update_dialed_peers();
     for (const NodeId peer : gate_.former_members()) {
         links_->reject(peer, "it is no member of this cluster any more");
     }
 }
 
-// At once: there may be no leader to decide it because the nodes do not find each other.
-void PeerLinks::look_for(const control::UpdateNode& moved) {
+// The address is used at once, because nodes that cannot find each other have no leader.
+void PeerLinks::add_address_hint(const control::UpdateNode& moved) {
     auto [host, port] = split_address(moved.address);
     if (links_ && port != 0 && control_.model().nodes.contains(moved.node)) {
         moved_to_[moved.node] = link::Place{std::move(host), port};
-        dial();
+        update_dialed_peers();
     }
 }
 
-void PeerLinks::watch() {
+void PeerLinks::check_connectivity() {
     const MonoMs now = core_.clock().mono_ms();
-    // A node that joined knows the others from the control group alone. If it finds none of them
-    // where they were, it greets its seeds: they hear where it is, and come.
+    // A node that joined knows the others only from the control state. If it reaches none of them,
+    // it dials its seeds, which thereby learn its address and connect to it.
     if (const auto& nodes = control_.model().nodes;
         !options_.seeds.empty() && links_ && !nodes.empty()) {
         const bool linked = std::any_of(nodes.begin(), nodes.end(), [this](const auto& node) {
             return links_->is_open(node.first);
         });
         linked_at_ = linked || linked_at_ == 0 ? now : linked_at_;
-        seek(now - linked_at_ >= kAloneMs);
+        set_dialing_seeds(now - linked_at_ >= kDialSeedsAfterMs);
     }
-    // Nobody speaks to a gateway that was removed, so silence is all that it can go by.
+    // A removed gateway gets no message about its removal, so it can only go by silence.
     if (options_.core || options_.gateways_leave_ms == 0 || !options_.cut_off) {
         return;
     }
-    led_at_ = control_.leader() || led_at_ == 0 ? now : led_at_;
-    if (now - led_at_ >= options_.gateways_leave_ms) {
+    leader_seen_at_ = control_.leader() || leader_seen_at_ == 0 ? now : leader_seen_at_;
+    if (now - leader_seen_at_ >= options_.gateways_leave_ms) {
         options_.cut_off("this gateway has heard no leader of the cluster for " +
                          std::to_string(options_.gateways_leave_ms / 1000) +
                          " s (cluster.gateways_leave_after_s) and may have been removed; it joins "
@@ -160,9 +160,9 @@ void PeerLinks::watch() {
     }
 }
 
-void PeerLinks::seek(bool seeking) {
-    if (std::exchange(seeking_, seeking) != seeking) {
-        dial();
+void PeerLinks::set_dialing_seeds(bool dialing) {
+    if (std::exchange(dialing_seeds_, dialing) != dialing) {
+        update_dialed_peers();
     }
 }
 
@@ -170,46 +170,49 @@ void PeerLinks::seek(bool seeking) {
 
 void PeerLinks::on_connected(const link::Remote& peer) {
     linked_at_ = core_.clock().mono_ms();
-    seek(false);
-    outgoing_.look_at(peer.id);
-    gate_.on_connected(peer.id, peer.uuid);
+    set_dialing_seeds(false);
+    outgoing_.update_congestion(peer.id);
+    gate_.on_connected(peer.id, peer.uuid, level_of_features(peer.features));
 }
 
 void PeerLinks::on_disconnected(NodeId peer) {
-    outgoing_.look_at(peer);
+    outgoing_.update_congestion(peer);
     gate_.on_disconnected(peer);
 }
 
 void PeerLinks::on_peer_up(const link::Remote& peer) {
-    const Greeting greeting = greeting_of(peer);
-    if (const auto why = gate_.why_refused(greeting)) {
+    const PeerHandshake handshake = handshake_of(peer);
+    if (const auto why = gate_.why_refused(handshake)) {
         links_->reject(peer.id, *why);
         return;
     }
-    if (rejects_origin(peer)) {
+    if (reject_if_other_backup(peer)) {
         return;
     }
-    gate_.admit(greeting);
-    core_.ask_lanes([id = peer.id](Lane& lane) { return lane.leaves_behind(id); },
-                    [this, name = peer.name](const std::vector<bool>& left) {
-                        if (std::find(left.begin(), left.end(), true) != left.end()) {
-                            data_.note(name +
-                                       " runs an older version than the one its data has moved on "
-                                       "to: its copies of the data stand still until it is started "
-                                       "with the newer version again");
-                        }
-                    });
+    gate_.admit(handshake);
+    core_.ask_lanes(
+        [id = peer.id](Lane& lane) { return lane.has_outdated_replica_on(id); },
+        [this, name = peer.name](const std::vector<bool>& left) {
+            if (std::find(left.begin(), left.end(), true) != left.end()) {
+                data_.log_line(name +
+                               " runs an older version than the one its data has moved on "
+                               "to: its copies of the data stand still until it is started "
+                               "with the newer version again");
+            }
+        });
 }
 
-// Raft takes replicas at one position for equal. Once the cluster is created its founders are known
-// by their data directories, and who joins is given the state.
-bool PeerLinks::rejects_origin(const link::Remote& peer) {
+// Raft assumes that replicas at one position are equal, so all founders must come from the same
+// backup. Later the founders are known by their data directories, and new nodes get a snapshot.
+bool PeerLinks::reject_if_other_backup(const link::Remote& peer) {
     if (!control_.model().cluster_id.empty()) {
         return false;
     }
-    const auto word = std::find_if(peer.features.begin(), peer.features.end(),
-                                   [](const auto& one) { return one.starts_with(kRestoredWord); });
-    const std::string id = word == peer.features.end() ? "" : word->substr(kRestoredWord.size());
+    const auto feature =
+        std::find_if(peer.features.begin(), peer.features.end(),
+                     [](const auto& one) { return one.starts_with(kRestoredPrefix); });
+    const std::string id =
+        feature == peer.features.end() ? "" : feature->substr(kRestoredPrefix.size());
     if (id == options_.restored_from) {
         return false;
     }
@@ -220,14 +223,14 @@ bool PeerLinks::rejects_origin(const link::Remote& peer) {
 }
 
 void PeerLinks::on_unknown(const link::Remote& peer) {
-    if (peer.place.port != 0 && gate_.on_unknown(greeting_of(peer))) {
-        dial();
+    if (peer.place.port != 0 && gate_.on_unknown(handshake_of(peer))) {
+        update_dialed_peers();
     }
 }
 
 void PeerLinks::on_frame(NodeId from, std::uint8_t type, SharedBytes body) {
     if (!gate_.admitted().contains(from)) {
-        return;  // it was rejected, and its connection is about to be closed
+        return;  // The peer was rejected, and its connection is about to be closed.
     }
     auto frame = wire::decode(type, body);
     if (!frame) {
@@ -237,18 +240,18 @@ void PeerLinks::on_frame(NodeId from, std::uint8_t type, SharedBytes body) {
     core_.on_frame(from, *frame);
 }
 
-void PeerLinks::serve(std::string_view method,
-                      std::function<void(const std::string&, Reply)> answer) {
-    served_[std::string(method)] = std::move(answer);
+void PeerLinks::add_handler(std::string_view method,
+                            std::function<void(const std::string&, Reply)> answer) {
+    handlers_[std::string(method)] = std::move(answer);
 }
 
 void PeerLinks::on_call(link::ConnectionId connection, const link::Remote& from, wire::Call call) {
-    if (const auto why = gate_.why_too_old(greeting_of(from))) {
+    if (const auto why = gate_.why_too_old(handshake_of(from))) {
         reply(connection, wire::Reply{call.id, false, *why});
         return;
     }
-    const auto served = served_.find(call.method);
-    if (served == served_.end() || !from.id || !control_.belongs(from.id, from.uuid)) {
+    const auto served = handlers_.find(call.method);
+    if (served == handlers_.end() || !from.id || !control_.belongs(from.id, from.uuid)) {
         control_.on_call(connection, from.id, from.name, from.uuid, call);
         return;
     }

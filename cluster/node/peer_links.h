@@ -1,5 +1,5 @@
-// The links to the other nodes: whom they dial and where, and to which part of the node their
-// events go. Core loop.
+// Owns the links to the other nodes. It decides which nodes are dialed at which addresses, and
+// routes the links' events to the parts of this node. Core loop.
 #pragma once
 
 #include <functional>
@@ -22,25 +22,24 @@ public:
 
     // Effect: listens, and dials the members. It does nothing on a node alone.
     Result<> open(io::Loop& loop);
-    // Effect: closes all links without events. On the loop's thread, when it has ended.
+    // Closes all links without events. Call it on the loop's thread after the loop has ended.
     void close() { links_.reset(); }
-    // Null: the node runs alone.
+    // Returns the links, or null if the node runs alone.
     [[nodiscard]] link::Links* links() const { return links_.get(); }
 
-    // Effect: `answer` takes the calls of this method that members make. It replies once, on the
-    // core loop.
+    // Has `answer` handle members' calls of this method. It must reply once, on the core loop.
     using Reply = std::function<void(const Result<std::string>&)>;
-    void serve(std::string_view method, std::function<void(const std::string&, Reply)> answer);
+    void add_handler(std::string_view method,
+                     std::function<void(const std::string&, Reply)> answer);
     void reply(std::uint64_t connection, const wire::Reply& reply);
 
-    // The control state has changed.
+    // Updates the dialed peers, and rejects former members, after a change of the control state.
     void on_changed();
-    // Effect: the node is also looked for where an operator says it is.
-    void look_for(const control::UpdateNode& moved);
-    // Call it a few times a second.
-    void watch();
+    // Also dials the node at the address that an operator has given for it.
+    void add_address_hint(const control::UpdateNode& moved);
+    // Dials the seeds if no link is open, and ends a cut-off gateway. Call it a few times a second.
+    void check_connectivity();
 
-    // link::LinkEvents.
     void on_connected(const link::Remote& peer) override;
     void on_disconnected(NodeId peer) override;
     void on_peer_up(const link::Remote& peer) override;
@@ -49,12 +48,14 @@ public:
     void on_frame(NodeId from, std::uint8_t type, SharedBytes body) override;
     void on_call(link::ConnectionId connection, const link::Remote& from, wire::Call call) override;
     void on_reply(NodeId from, wire::Reply reply) override { control_.on_reply(from, reply); }
-    void on_refused(std::string_view line) override { data_.note("link: " + std::string(line)); }
+    void on_refused(std::string_view line) override {
+        data_.log_line("link: " + std::string(line));
+    }
 
 private:
-    void dial();
-    void seek(bool seeking);
-    bool rejects_origin(const link::Remote& peer);
+    void update_dialed_peers();
+    void set_dialing_seeds(bool dialing);
+    bool reject_if_other_backup(const link::Remote& peer);
 
     const DataDirectory& data_;
     const NodeOptions& options_;
@@ -63,11 +64,11 @@ private:
     OutgoingFrames& outgoing_;
     PeerGate gate_;
     std::unique_ptr<link::Links> links_;
-    std::map<std::string, std::function<void(const std::string&, Reply)>, std::less<>> served_;
+    std::map<std::string, std::function<void(const std::string&, Reply)>, std::less<>> handlers_;
     std::map<NodeId, link::Place> moved_to_;  // addresses that operators gave to this node
-    bool seeking_ = false;                    // no peer is found: the seeds are asked, too
+    bool dialing_seeds_ = false;              // no peer is reachable, so seeds are dialed
     MonoMs linked_at_ = 0;                    // when a link was last open
-    MonoMs led_at_ = 0;                       // when the control group last had a known leader
+    MonoMs leader_seen_at_ = 0;               // when the control group last had a known leader
 };
 
 }  // namespace causeway::node

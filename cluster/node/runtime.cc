@@ -23,7 +23,7 @@ Node::Runtime::Runtime(std::unique_ptr<DataDirectory> opened, Clock& clock, cons
       scrub({host.core(), host.control(), host, data.writer(), backup_source,
              std::bind_front(&Runtime::rewrite_store, this)}) {}
 
-Opened Node::Runtime::start() {
+OpenResult Node::Runtime::start() {
     for (const auto& lane : lanes.hosts()) {
         if (auto opened = lane->open(); !opened) {
             return opened;
@@ -32,20 +32,21 @@ Opened Node::Runtime::start() {
     if (auto opened = host.open(); !opened) {
         return opened;
     }
-    host.peers().serve(kBackupMethod, [this](const std::string& body, PeerLinks::Reply reply) {
-        CutRequest request;
-        decode(body, request) ? backup_source.take(request, std::move(reply))
-                              : reply(fail("a malformed request"));
-    });
+    host.peers().add_handler(
+        kBackupMethod, [this](const std::string& body, PeerLinks::Reply reply) {
+            CutRequest request;
+            decode(body, request) ? backup_source.handle_request(request, std::move(reply))
+                                  : reply(fail("a malformed request"));
+        });
     if (auto opened = campus.open(); !opened) {
         return opened;
     }
     tick_.start(0, kTickMs);
-    // Behind the links' hook and before that of a lane, which may be given work by both.
+    // This hook runs after that of the links and before that of a lane, which both may give work.
     hook_ = loop.at_turn_end([this] {
         host.core().end_turn();
-        if (pace_.resting && !may_rest()) {
-            pace_.resting = false;
+        if (ticking_.idle && !is_idle()) {
+            ticking_.idle = false;
             tick_.start(kTickMs, kTickMs);
         }
     });
@@ -61,51 +62,52 @@ Opened Node::Runtime::start() {
     return {};
 }
 
-bool Node::Runtime::may_rest() {
-    const Lane* lane = data.options().core ? nullptr : lanes.hosts().front()->on_core_loop();
+bool Node::Runtime::is_idle() {
+    const Lane* lane =
+        data.options().core ? nullptr : lanes.hosts().front()->lane_if_on_core_loop();
     return lane != nullptr && lane->sets().empty() && host.control().rests() &&
-           !outgoing.crowded() && !loops.are_behind();
+           !outgoing.is_congested() && !loops.any_is_behind();
 }
 
 void Node::Runtime::on_tick() {
     constexpr MonoMs kMaintenanceMs = 200;
     const MonoMs now = host.core().clock().mono_ms();
-    outgoing.look_at_crowded();
-    if (LaneHost& first = *lanes.hosts().front(); first.on_core_loop() != nullptr) {
+    outgoing.update_congested_links();
+    if (LaneHost& first = *lanes.hosts().front(); first.lane_if_on_core_loop() != nullptr) {
         first.on_tick();
     }
     host.core().on_tick();
     campus.campus().on_tick();
     std::uint64_t taken = 0;
     for (const auto& lane : lanes.hosts()) {
-        taken += lane->taken();
+        taken += lane->commands_received();
     }
     scheduling_.set_busy(load_.is_busy(taken, now));
-    if (now - pace_.maintained_at >= kMaintenanceMs) {
-        pace_.maintained_at = now;
+    if (now - ticking_.maintained_at >= kMaintenanceMs) {
+        ticking_.maintained_at = now;
         on_maintenance();
     }
-    if (may_rest()) {
-        pace_.resting = true;
+    if (is_idle()) {
+        ticking_.idle = true;
         tick_.start(io::until_beat(now, lanes.options().ping_ms), kTickMs);
     }
 }
 
 void Node::Runtime::on_maintenance() {
     disk_keeper.on_tick();
-    host.peers().watch();
-    if (const auto line = host.control().founding().line()) {
-        data.note(*line);
+    host.peers().check_connectivity();
+    if (const auto line = host.control().founding().due_log_line()) {
+        data.log_line(*line);
     }
-    if (loops.look()) {
+    if (loops.check_backlogs()) {
         lanes.wake_apply();
     }
     backup_source.on_tick();
-    host.keep_level_mark();
+    host.update_level_mark();
 }
 
 void Node::Runtime::rewrite_store(const std::function<void(const Result<>&)>& done) {
-    lanes.after_stored(false, [this, done] {
+    lanes.run_after_stored(false, [this, done] {
         data.run_on_eraser([this, done] {
             loop.post([done, rewritten = data.store().rewrite_files()] { done(rewritten); });
         });
@@ -148,7 +150,7 @@ void Node::Runtime::stop() {
         lane->tables().stop_waiting();
     }
     if (thread_.joinable()) {
-        // Each replica is asked once. Its entry is touched only by the thread that has it.
+        // Each replica hands over once. Only its own thread touches its element of `asked`.
         std::vector<std::optional<bool>> asked(control::kSetIdMax + 1);
         const auto hand_over = [&asked](replica::Replica& replica) {
             std::optional<bool>& sent = asked[replica.group().value()];
@@ -156,8 +158,8 @@ void Node::Runtime::stop() {
             return !*sent || !replica.raft().leads();
         };
         ControlGroup& control = host.control().group();
-        // Others lead within 1 s, and gateways go on there. What still leads applies what it was
-        // given, or 3 s have gone.
+        // Wait up to 1 s for other nodes to take over the leaderships, and then up to 3 s for the
+        // sets that are still led here to apply what was submitted.
         wait_until(
             std::chrono::seconds(1),
             [&] { return control.replica() == nullptr || hand_over(*control.replica()); },

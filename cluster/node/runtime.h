@@ -25,9 +25,9 @@ public:
     Runtime& operator=(const Runtime&) = delete;
 
     // Effect: recovers the replicas, opens the links and starts the threads.
-    Opened start();
+    OpenResult start();
     void stop();
-    // Effect: ControlHost::watch(). Any thread.
+    // Registers a watcher of the control state. Any thread may call this.
     void watch(absl::AnyInvocable<void(const SharedModel&)> watcher) {
         loop.post(
             [this, watcher = std::move(watcher)]() mutable { host.watch(std::move(watcher)); });
@@ -50,7 +50,7 @@ private:
     void on_tick();
     void on_maintenance();
     // A node without replicas has nothing to do at a tick while nothing waits.
-    [[nodiscard]] bool may_rest();
+    [[nodiscard]] bool is_idle();
     void rewrite_store(const std::function<void(const Result<>&)>& done);
     // Effect: polls `of_control` on the core loop and `of_set` on each lane until true or timeout.
     void wait_until(std::chrono::milliseconds limit, const std::function<bool()>& of_control,
@@ -59,8 +59,8 @@ private:
     io::Timer tick_{loop, [this] { on_tick(); }};
     struct {
         MonoMs maintained_at = 0;
-        bool resting = false;  // The node ticks only as often as it pings.
-    } pace_{};
+        bool idle = false;  // The node ticks only as often as it pings.
+    } ticking_{};
     io::TurnHook hook_;
     io::LoadGauge load_;
     io::Scheduling scheduling_;

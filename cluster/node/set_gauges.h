@@ -13,10 +13,10 @@ namespace causeway::node {
 
 struct SetGauge {
     std::uint64_t bytes = 0;
-    std::uint32_t lane_permille = 0;  // of one thread, over the last few seconds
+    std::uint32_t lane_permille = 0;  // the recent load, in thousandths of a thread
     std::uint32_t apply_permille = 0;
-    bool copy_lacks_room = false;  // of a mirror; stays true until the replica is erased
-    MonoMs late_at = 0;            // when the set last marked a message as late; 0: never
+    bool copy_lacks_capacity = false;  // A mirror's copy ran out of disk; reset by erasing it.
+    MonoMs last_late_at = 0;           // when the set last marked a message as late; 0: never
 };
 
 class SetGauges {

@@ -7,7 +7,7 @@
 namespace causeway::node {
 
 void SetOutputs::on_applied(replica::Applied& applied) {
-    // Queues that got something: only if somebody waits for it now. Other nodes hear at the tick.
+    // Ready queues wake the lane only if a consumer waits here. Other nodes learn at the next tick.
     if (applied.urgent || (!applied.ready.queues.empty() && loops_.queues_are_waited_for())) {
         applied_.push(std::move(applied));
     } else {
@@ -16,9 +16,9 @@ void SetOutputs::on_applied(replica::Applied& applied) {
 }
 
 template <typename Message>
-void SetOutputs::answer(const replica::Route& to, Message message) {
+void SetOutputs::send_to_loop(const replica::Route& to, Message message) {
     if (to.address.node == self_) {
-        loops_.tell(to.address.loop, std::move(message));
+        loops_.send_to_loop(to.address.loop, std::move(message));
     } else {
         outgoing_.push(to.address.node, std::move(message));
     }
@@ -26,34 +26,36 @@ void SetOutputs::answer(const replica::Route& to, Message message) {
 
 void SetOutputs::on_opened(GroupId group, const replica::Route& to,
                            const replica::OpenedStream& opened) {
-    answer(to, wire::StreamOpened{group, to.address.loop, to.attachment, opened.stream,
-                                  opened.index, opened.applied, opened.layout, opened.spread});
+    send_to_loop(
+        to, wire::StreamOpened{group, to.address.loop, to.attachment, opened.stream, opened.index,
+                               opened.applied, opened.layout, opened.spread});
 }
 
 void SetOutputs::on_welcome(GroupId group, const replica::Route& to, std::uint64_t applied_seq) {
-    answer(to, wire::Welcome{group, to.address.loop, to.attachment, applied_seq});
+    send_to_loop(to, wire::Welcome{group, to.address.loop, to.attachment, applied_seq});
 }
 
 void SetOutputs::on_refused(GroupId group, const replica::Route& to, replica::AttachRefusal why) {
     using Reason = wire::StreamRefused::Reason;
-    answer(to, wire::StreamRefused{
-                   group, to.address.loop, to.attachment,
-                   why == replica::AttachRefusal::kGap ? Reason::kGap : Reason::kDead, NodeId{}});
+    send_to_loop(
+        to, wire::StreamRefused{group, to.address.loop, to.attachment,
+                                why == replica::AttachRefusal::kGap ? Reason::kGap : Reason::kDead,
+                                NodeId{}});
 }
 
 void SetOutputs::on_news(GroupId group, const replica::Route& to, Index upto,
                          std::shared_ptr<const StreamOutputs> outputs) {
     const wire::LoopId loop = to.address.loop;
     if (to.address.node == self_) {
-        loops_.tell_news(loop, {group, to.attachment, upto, std::move(outputs)}, false);
+        loops_.send_notifications(loop, {group, to.attachment, upto, std::move(outputs)}, false);
         return;
     }
     static const StreamOutputs none;
     std::string frames;
     if (!wire::append(wire::StreamNews{group, loop, to.attachment, upto, {}, 0},
                       outputs ? *outputs : none, frames)) {
-        // The loop begins a new stream, and its sessions are sent what waits in slices. To send it
-        // in parts would fill the link all the same.
+        // The frame is too large. The loop opens a new command channel, and its sessions get their
+        // backlog in slices. Sending this frame in parts would fill the link all the same.
         on_refused(group, to, replica::AttachRefusal::kGap);
         return;
     }
@@ -63,7 +65,8 @@ void SetOutputs::on_news(GroupId group, const replica::Route& to, Index upto,
 void SetOutputs::on_unlogged_news(GroupId group, const replica::Route& to, Index upto,
                                   std::shared_ptr<const StreamOutputs> outputs) {
     if (to.address.node == self_) {
-        loops_.tell_news(to.address.loop, {group, to.attachment, upto, std::move(outputs)}, true);
+        loops_.send_notifications(to.address.loop, {group, to.attachment, upto, std::move(outputs)},
+                                  true);
     } else {
         on_news(group, to, upto, std::move(outputs));
     }
@@ -71,8 +74,8 @@ void SetOutputs::on_unlogged_news(GroupId group, const replica::Route& to, Index
 
 void SetOutputs::on_records(GroupId group, const replica::Route& to, std::uint64_t question,
                             RecordsFound found) {
-    answer(to,
-           wire::RecordsRead{group, to.address.loop, to.attachment, question, std::move(found)});
+    send_to_loop(
+        to, wire::RecordsRead{group, to.address.loop, to.attachment, question, std::move(found)});
 }
 
 }  // namespace causeway::node

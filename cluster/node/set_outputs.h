@@ -37,12 +37,12 @@ public:
         return loops_.unlogged_waits(set);
     }
     [[nodiscard]] bool entries_wait(GroupId set) const override {
-        return loops_.backlog(set) > NewsBacklog::kHoldBytes;
+        return loops_.backlog(set) > NotificationBacklog::kHoldBytes;
     }
 
 private:
     template <typename Message>
-    void answer(const replica::Route& to, Message message);
+    void send_to_loop(const replica::Route& to, Message message);
 
     NodeId self_;
     GatewayLoops& loops_;

@@ -9,10 +9,10 @@
 namespace causeway::node {
 
 Result<std::unique_ptr<state::Machine>> SetTables::load(GroupId set) {
-    return load(set, held_[set]);
+    return load(set, tables_[set]);
 }
 
-Result<std::unique_ptr<state::Machine>> SetTables::load(GroupId set, Held& held) {
+Result<std::unique_ptr<state::Machine>> SetTables::load(GroupId set, OpenTable& held) {
     held.kv.reset();
     held.kv = data_.store().kv(set);
     auto machine = std::make_unique<state::Machine>(*held.kv);
@@ -22,16 +22,17 @@ Result<std::unique_ptr<state::Machine>> SetTables::load(GroupId set, Held& held)
     return machine;
 }
 
-const replica::WalReader& SetTables::keep(GroupId set, std::unique_ptr<replica::WalReader> reader) {
-    return *(held_.at(set).reader = std::move(reader));
+const replica::WalReader& SetTables::keep_reader(GroupId set,
+                                                 std::unique_ptr<replica::WalReader> reader) {
+    return *(tables_.at(set).reader = std::move(reader));
 }
 
-// What is queued for the apply thread and the loader refers to the Held, so that ends behind it.
+// Tasks on the apply thread and the loader refer to the OpenTable, so it is destroyed after them.
 void SetTables::close(GroupId set) {
     awaited_.erase(set);
     closing_[set] = [] {};
-    apply_.lend(set, [this, set,
-                      held = held_.extract(set)](std::unique_ptr<replica::SetState> lent) mutable {
+    apply_.lend(set, [this, set, held = tables_.extract(set)](
+                         std::unique_ptr<replica::SetState> lent) mutable {
         loader_.run([this, set, table = std::move(held), state = std::move(lent)]() mutable {
             state.reset();
             table = {};
@@ -49,21 +50,23 @@ void SetTables::when_closed(GroupId set, io::Task then) {
     }
 }
 
-void SetTables::shrink(const Lane& lane) {
+void SetTables::reclaim_split_space(const Lane& lane) {
     for (const auto& [id, own] : lane.sets()) {
         const SplitStatus& split = own->split();
         if (!own->is_mirror() && split.child &&
-            std::exchange(held_.at(id).shrunk_in, split.sets) != split.sets) {
-            apply_.ask(id, [this, set = id](replica::SetState& state) { shrink(set, state); });
+            std::exchange(tables_.at(id).reclaimed_at, split.sets) != split.sets) {
+            apply_.ask(id, [this, set = id](replica::SetState& state) {
+                reclaim_split_space(set, state);
+            });
         }
     }
 }
 
-// Apply thread.
-void SetTables::shrink(GroupId set, replica::SetState& state) {
+// This overload runs on the apply thread.
+void SetTables::reclaim_split_space(GroupId set, replica::SetState& state) {
     const auto again = [this, set](Lane&) {
-        if (const auto held = held_.find(set); held != held_.end()) {
-            held->second.shrunk_in = 0;
+        if (const auto held = tables_.find(set); held != tables_.end()) {
+            held->second.reclaimed_at = 0;
         }
     };
     const SetLayout* layout = state.machine().layout();
@@ -77,11 +80,11 @@ void SetTables::shrink(GroupId set, replica::SetState& state) {
     state.store();
     data_.run_on_eraser([this, set, again, slots = layout->slots.count(set)] {
         const std::uint64_t bytes = gauges_.of(set).bytes;
-        // The half that stays is written anew before the old files go.
+        // The remaining half of the rows is rewritten before the old files are deleted.
         const bool fits = data_.log_disk().free_bytes().value_or(UINT64_MAX) > bytes / 2;
-        // The set may split again, and the copies need the processor and the disk.
+        // During growth this can wait, because further copies need the processor and the disk.
         constexpr std::uint64_t kAmpleCopies = 16;
-        const bool can_wait = sets_.is_growing() && data_.has_room_for(kAmpleCopies * bytes);
+        const bool can_wait = sets_.is_growing() && data_.has_capacity_for(kAmpleCopies * bytes);
         if (!fits || can_wait || !data_.store().shrink_group(set, slots)) {
             to_lane_(again);
         }
@@ -90,18 +93,18 @@ void SetTables::shrink(GroupId set, replica::SetState& state) {
 
 // --- snapshots ---------------------------------------------------------------------------------
 
-template <typename Tell>
-void SetTables::tell_exchange(GroupId set, Tell tell) {
-    to_lane_([set, tell = std::move(tell)](Lane& lane) {
+template <typename Notify>
+void SetTables::post_to_exchange(GroupId set, Notify notify) {
+    to_lane_([set, notify = std::move(notify)](Lane& lane) {
         if (SetReplica* held = lane.find_set(set)) {
-            tell(held->snapshots());
+            notify(held->snapshots());
         }
     });
 }
 
 template <typename Task>
-void SetTables::on_loader(GroupId set, Task task) {
-    apply_.ask(set, [this, task, &held = held_.at(set)](replica::SetState&) {
+void SetTables::run_on_loader(GroupId set, Task task) {
+    apply_.ask(set, [this, task, &held = tables_.at(set)](replica::SetState&) {
         loader_.run([task, &held] { task(held); });
     });
 }
@@ -112,25 +115,25 @@ void SetTables::open_snapshot(GroupId group) {
 }
 
 void SetTables::open_parent_snapshot(GroupId child, GroupId parent) {
-    on_loader(child, [this, child, parent](Held& held) {
+    run_on_loader(child, [this, child, parent](OpenTable& held) {
         held.snapshot = data_.store().snapshot_reader(parent);
-        tell_exchange(child, [applied = held.snapshot->applied()](SnapshotExchange& exchange) {
+        post_to_exchange(child, [applied = held.snapshot->applied()](SnapshotExchange& exchange) {
             exchange.on_opened(applied);
         });
     });
 }
 
 void SetTables::close_snapshot(GroupId group) {
-    on_loader(group, [](Held& held) { held.snapshot.reset(); });
+    run_on_loader(group, [](OpenTable& held) { held.snapshot.reset(); });
 }
 
 void SetTables::read_snapshot(GroupId group, NodeId to, replica::TransferId transfer,
                               const replica::SnapshotRead& read) {
-    // Small, so that heartbeats do not wait behind it.
+    // A piece is small, so that heartbeats do not wait behind it on a link.
     static constexpr std::size_t kPieceBytes = 256U << 10;
-    on_loader(group, [this, group, to, transfer, read](Held& held) {
+    run_on_loader(group, [this, group, to, transfer, read](OpenTable& held) {
         if (held.snapshot) {
-            tell_exchange(
+            post_to_exchange(
                 group,
                 [to, transfer, pieces = replica::read_pieces(*held.snapshot, read, kPieceBytes)](
                     SnapshotExchange& exchange) { exchange.on_pieces(to, transfer, pieces); });
@@ -139,7 +142,7 @@ void SetTables::read_snapshot(GroupId group, NodeId to, replica::TransferId tran
 }
 
 void SetTables::take_snapshot(GroupId group, bool begin) {
-    on_loader(group, [this, group, begin](Held& held) {
+    run_on_loader(group, [this, group, begin](OpenTable& held) {
         if (held.installer) {
             held.installer->abandon();
             held.installer.reset();
@@ -152,24 +155,24 @@ void SetTables::take_snapshot(GroupId group, bool begin) {
 
 void SetTables::add_snapshot(GroupId group, replica::TransferId transfer, std::uint64_t number,
                              const SharedBytes& bytes) {
-    on_loader(group, [this, group, transfer, number, bytes](Held& held) {
-        const bool added = held.installer && add(group, held, bytes.view());
-        tell_exchange(group, [transfer, number, added](SnapshotExchange& exchange) {
+    run_on_loader(group, [this, group, transfer, number, bytes](OpenTable& held) {
+        const bool added = held.installer && add_chunk(group, held, bytes.view());
+        post_to_exchange(group, [transfer, number, added](SnapshotExchange& exchange) {
             exchange.on_added(transfer, number, added);
         });
     });
 }
 
-// Nobody needs a mirror yet, so no publish shall be refused for its sake.
-bool SetTables::add(GroupId set, Held& held, std::string_view chunk) {
+// No client needs a mirror yet, so its copy stops before low disk space would refuse publishes.
+bool SetTables::add_chunk(GroupId set, OpenTable& held, std::string_view chunk) {
     if (sets_.is_mirror(set)) {
-        if (gauges_.of(set).copy_lacks_room) {
+        if (gauges_.of(set).copy_lacks_capacity) {
             return false;
         }
-        if (!data_.has_room_for(chunk.size() + data_.options().disk_reserve_bytes / 4)) {
-            gauges_.change(set, [](SetGauge& gauge) { gauge.copy_lacks_room = true; });
-            data_.note("the copy for the new set " + std::to_string(set.value()) +
-                       " stops before it reaches store.disk_reserve_bytes: free some space");
+        if (!data_.has_capacity_for(chunk.size() + data_.options().disk_reserve_bytes / 4)) {
+            gauges_.change(set, [](SetGauge& gauge) { gauge.copy_lacks_capacity = true; });
+            data_.log_line("the copy for the new set " + std::to_string(set.value()) +
+                           " stops before it reaches store.disk_reserve_bytes: free some space");
             return false;
         }
     }
@@ -178,15 +181,15 @@ bool SetTables::add(GroupId set, Held& held, std::string_view chunk) {
 
 void SetTables::install_snapshot(GroupId group, const raft::SnapshotMeta& meta) {
     apply_.lend(group, [this, group, meta,
-                        &held = held_.at(group)](std::unique_ptr<replica::SetState> lent) {
+                        &held = tables_.at(group)](std::unique_ptr<replica::SetState> lent) {
         loader_.run([this, group, meta, &held, state = std::move(lent)]() mutable {
             install(held, std::move(state), group, meta);
         });
     });
 }
 
-// Until it is done this replica has no state to go on with: it waits for space.
-void SetTables::install(Held& held, std::unique_ptr<replica::SetState> state, GroupId set,
+// The replica has no usable state until the installation ends, so it retries until there is space.
+void SetTables::install(OpenTable& held, std::unique_ptr<replica::SetState> state, GroupId set,
                         const raft::SnapshotMeta& meta) {
     constexpr auto kAgain = std::chrono::milliseconds(100);
     while (!held.installer->finish(meta.index, replica::encode(meta))) {
@@ -200,11 +203,11 @@ void SetTables::install(Held& held, std::unique_ptr<replica::SetState> state, Gr
     state->drop();
     auto machine = load(set, held);
     if (!machine) {
-        data_.end(machine.error().message);
+        data_.exit_as_damaged(machine.error().message);
         return;
     }
     state->replace(std::move(*machine));
-    tell_exchange(set, [](SnapshotExchange& exchange) { exchange.on_installed(); });
+    post_to_exchange(set, [](SnapshotExchange& exchange) { exchange.on_installed(); });
     apply_.adopt(set, std::move(state));
 }
 
@@ -212,11 +215,11 @@ void SetTables::install(Held& held, std::unique_ptr<replica::SetState> state, Gr
 
 void SetTables::await_flush(Lane& lane, const std::shared_ptr<void>& token) {
     for (const auto& [set, held] : lane.sets()) {
-        awaited_[set] = Awaited{held->replica().applied(), token};
+        awaited_[set] = AwaitedFlush{held->replica().applied(), token};
     }
 }
 
-void SetTables::look_for_flush(const std::function<void(Lane&, GroupId)>& flushed) {
+void SetTables::poll_flush(const std::function<void(Lane&, GroupId)>& flushed) {
     for (const auto& item : awaited_) {
         // Reading the store may block, so the apply thread does it.
         apply_.ask(item.first, [this, set = item.first, flushed](replica::SetState&) {
@@ -225,7 +228,7 @@ void SetTables::look_for_flush(const std::function<void(Lane&, GroupId)>& flushe
                     const auto awaited = awaited_.find(set);
                     if (awaited != awaited_.end() && durable >= awaited->second.applied) {
                         awaited_.erase(awaited);
-                        held_.at(set).flushed = durable;
+                        tables_.at(set).flushed = durable;
                         flushed(lane, set);
                     }
                 });

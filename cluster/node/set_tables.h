@@ -19,7 +19,7 @@ namespace causeway::node {
 
 class SetTables final : public SnapshotStore {
 public:
-    // `to_lane`: runs a task on the lane's loop; any thread.
+    // A ToLane runs a task on the lane's loop, and may be called from any thread.
     using ToLane = std::function<void(LaneMail::LaneTask)>;
     SetTables(DataDirectory& data, const CurrentSets& sets, SetGauges& gauges, ToLane to_lane)
         : data_(data), sets_(sets), gauges_(gauges), to_lane_(std::move(to_lane)) {}
@@ -27,22 +27,22 @@ public:
     // The thread's set states use the tables, so the thread ends before the tables do.
     [[nodiscard]] replica::ApplyThread& apply_thread() { return apply_; }
     [[nodiscard]] Worker& loader() { return loader_; }
-    // Effect: opens the set's table, and returns its state. Error: damage.
+    // Opens the set's table, and returns its state machine. Fails if the table is damaged.
     Result<std::unique_ptr<state::Machine>> load(GroupId set);
-    // The applied index of a table that was just loaded.
-    [[nodiscard]] Index applied(GroupId set) const { return held_.at(set).kv->applied(); }
-    // Effect: keeps the reader for as long as the table.
-    const replica::WalReader& keep(GroupId set, std::unique_ptr<replica::WalReader> reader);
+    // Returns the applied index of a table that was just loaded.
+    [[nodiscard]] Index applied(GroupId set) const { return tables_.at(set).kv->applied(); }
+    // Keeps the set's log reader alive for as long as its table, and returns it.
+    const replica::WalReader& keep_reader(GroupId set, std::unique_ptr<replica::WalReader> reader);
     // Effect: destroys the set's state and table, after the work that is queued for them.
     void close(GroupId set);
     // Effect: `then` runs on the lane's loop once the set is closed; at once if it was not open.
     void when_closed(GroupId set, io::Task then);
-    // Effect: the rows that halves of splits have erased leave the disk. Call it now and then.
-    void shrink(const Lane& lane);
-    // Effect: an installation that waits for space gives up. Any thread.
+    // Frees the disk space of the rows that were erased after splits. Call it now and then.
+    void reclaim_split_space(const Lane& lane);
+    // Makes a snapshot installation that waits for disk space give up. Any thread may call this.
     void stop_waiting() { stopping_ = true; }
 
-    // SnapshotStore, and the snapshots of Ports.
+    // These implement SnapshotStore and the snapshot methods of Ports.
     void open_snapshot(GroupId group) override;
     void open_parent_snapshot(GroupId child, GroupId parent);
     void close_snapshot(GroupId group) override;
@@ -55,45 +55,45 @@ public:
 
     // Effect: waits for a flush of all that the sets have applied, and holds `token` until then.
     void await_flush(Lane& lane, const std::shared_ptr<void>& token);
-    // Effect: looks at the store, and calls `flushed` for each set whose flush has ended.
-    void look_for_flush(const std::function<void(Lane&, GroupId)>& flushed);
-    // The index that the set had applied at its last flush.
-    [[nodiscard]] Index flushed(GroupId set) const { return held_.at(set).flushed; }
+    // Polls the store, and calls `flushed` for each set whose flush has ended.
+    void poll_flush(const std::function<void(Lane&, GroupId)>& flushed);
+    // Returns the index that the set had applied at its last flush.
+    [[nodiscard]] Index flushed(GroupId set) const { return tables_.at(set).flushed; }
 
 private:
-    struct Held {
+    struct OpenTable {
         std::unique_ptr<state::Kv> kv;
         std::unique_ptr<replica::WalReader> reader;
         Index flushed;
-        std::uint32_t shrunk_in = 1;  // number of sets at the last shrink, even one in progress
-        // Loader only.
+        std::uint32_t reclaimed_at = 1;  // the set count when space was last reclaimed
+        // Only the loader thread uses the following members.
         std::unique_ptr<state::SnapshotReader> snapshot;
         std::unique_ptr<state::SnapshotInstaller> installer;
     };
-    struct Awaited {
+    struct AwaitedFlush {
         Index applied;
         std::shared_ptr<void> token;
     };
 
-    Result<std::unique_ptr<state::Machine>> load(GroupId set, Held& held);
-    void shrink(GroupId set, replica::SetState& state);
+    Result<std::unique_ptr<state::Machine>> load(GroupId set, OpenTable& held);
+    void reclaim_split_space(GroupId set, replica::SetState& state);
     // Effect: `task` runs on the loader with the set's Held, in order with the set's work.
     template <typename Task>
-    void on_loader(GroupId set, Task task);
+    void run_on_loader(GroupId set, Task task);
     // Both run on the loader.
-    bool add(GroupId set, Held& held, std::string_view chunk);
-    void install(Held& held, std::unique_ptr<replica::SetState> state, GroupId set,
+    bool add_chunk(GroupId set, OpenTable& held, std::string_view chunk);
+    void install(OpenTable& held, std::unique_ptr<replica::SetState> state, GroupId set,
                  const raft::SnapshotMeta& meta);
-    // Any thread. Effect: `tell` gets the set's SnapshotExchange, if the set is still held.
-    template <typename Tell>
-    void tell_exchange(GroupId set, Tell tell);
+    // Calls `notify` on the lane with the set's SnapshotExchange, if the set is still held.
+    template <typename Notify>
+    void post_to_exchange(GroupId set, Notify notify);
 
     DataDirectory& data_;
     const CurrentSets& sets_;
     SetGauges& gauges_;
     ToLane to_lane_;
-    std::map<GroupId, Held> held_;
-    std::map<GroupId, Awaited> awaited_;
+    std::map<GroupId, OpenTable> tables_;
+    std::map<GroupId, AwaitedFlush> awaited_;
     std::map<GroupId, io::Task> closing_;  // each with its when_closed() task
     std::atomic<bool> stopping_{false};
     replica::ApplyThread apply_;

@@ -13,7 +13,7 @@ class Worker {
 public:
     explicit Worker(std::string name) : name_(std::move(name)) {}
 
-    // The tasks of one caller stay in order.
+    // Queues a task. The tasks of one caller run in order.
     void run(replica::ApplyThread::Task task) {
         std::call_once(started_, [this] { thread_.start(name_); });
         thread_.run_there(std::move(task));
@@ -27,7 +27,7 @@ public:
 private:
     std::string name_;
     std::once_flag started_;
-    replica::ApplyThread thread_;  // without sets
+    replica::ApplyThread thread_;  // This apply thread has no sets, and only runs tasks.
 };
 
 }  // namespace causeway::node

@@ -34,7 +34,7 @@ ZoneLimit::ZoneLimit(const control::Model& model) : model_(model) {
     }
 }
 
-std::size_t ZoneLimit::neighbours(const std::vector<NodeId>& voters, NodeId node) const {
+std::size_t ZoneLimit::voters_in_same_zone(const std::vector<NodeId>& voters, NodeId node) const {
     const std::string_view zone = zone_of(model_, node);
     const auto is_neighbour = [&](NodeId id) { return id != node && zone_of(model_, id) == zone; };
     return zone.empty() ? 0 : static_cast<std::size_t>(std::ranges::count_if(voters, is_neighbour));

@@ -13,18 +13,18 @@ namespace causeway::placement {
 
 class ZoneLimit {
 public:
-    // Picks the lowest limit at which the eligible nodes can fill a group. `model` must outlive
-    // this.
+    // Picks the lowest limit at which the eligible nodes fill a group. `model` must outlive this.
     explicit ZoneLimit(const control::Model& model);
 
-    // Whether the zone of `node` stays within the limit if `node` is added to `voters`.
+    // Returns whether the zone of `node` stays within the limit if `node` is added to `voters`.
     [[nodiscard]] bool admits(const std::vector<NodeId>& voters, NodeId node) const {
-        return neighbours(voters, node) < voters_max_;
+        return voters_in_same_zone(voters, node) < voters_max_;
     }
 
 private:
-    // How many of `voters` are in the zone of `node`, not counting `node` itself.
-    [[nodiscard]] std::size_t neighbours(const std::vector<NodeId>& voters, NodeId node) const;
+    // Returns how many of `voters` are in the zone of `node`, not counting `node` itself.
+    [[nodiscard]] std::size_t voters_in_same_zone(const std::vector<NodeId>& voters,
+                                                  NodeId node) const;
 
     const control::Model& model_;
     std::size_t voters_max_ = 1;
@@ -41,7 +41,7 @@ struct Survival {
     std::vector<NodeId> zoneless{};  // Core nodes without a zone, if others have one.
 };
 
-// Which losses the cluster survives besides the nodes that are not `alive`, by the recorded voters.
+// Returns which further losses the recorded voters survive, besides the nodes not in `alive`.
 [[nodiscard]] Survival survival_of(const control::Model& model, const std::set<NodeId>& alive);
 
 }  // namespace causeway::placement

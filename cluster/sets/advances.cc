@@ -5,7 +5,7 @@
 namespace causeway::node {
 namespace {
 
-// The stream has the record already.
+// Returns the outputs without the capture by the stream that the record comes from.
 std::string without_capture_by(std::string_view stream, std::string_view outputs) {
     std::string kept;
     ByteReader in(outputs);

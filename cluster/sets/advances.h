@@ -1,4 +1,4 @@
-// Routing the records that a stream publishes, before their command is logged. A lane's loop.
+// Runs the rules on the records that a stream publishes, before they are logged. A lane's loop.
 #pragma once
 
 #include <string>

@@ -5,23 +5,26 @@
 #include <string>
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/base/seeded_bug.h"
 
 namespace causeway::node {
 
 void CampusSide::committed(std::vector<raft::Entry> entries) {
-    if (cut_ != 0 && !CAUSEWAY_BUG(kSendsWhileHeld)) {
-        std::ranges::move(entries, std::back_inserter(held_));
+    if (held_for_cut_ != 0 && !CAUSEWAY_BUG(kSendsWhileHeld)) {
+        std::ranges::move(entries, std::back_inserter(held_entries_));
         return;
     }
     for (const raft::Entry& entry : entries) {
-        given_ = entry.index;
-        weighted_bytes_ += entry.payload.size() - (weight_ == kWeight ? mean_entry_bytes() : 0);
-        weight_ = std::min(weight_ + 1, kWeight);
+        CW_CHECK(entry.index > last_given_to_apply_, "INV-same-state: an entry is out of order");
+        last_given_to_apply_ = entry.index;
+        weighted_bytes_ += entry.payload.size() -
+                           (mean_entry_count_ == kMeanEntryCountMax ? mean_entry_bytes() : 0);
+        mean_entry_count_ = std::min(mean_entry_count_ + 1, kMeanEntryCountMax);
         ByteReader fields(std::string_view{});
         const auto kind = first_command(entry.payload.view(), fields);
         if (kind == CommandKind::kCampus || kind == CommandKind::kSplit) {
-            unsettled_ = entry.index;
+            last_campus_or_split_entry_ = entry.index;
         }
     }
     order_.committed(std::move(entries));
@@ -43,23 +46,23 @@ void CampusSide::end() {
 }
 
 void CampusSide::tick(MonoMs now) {
-    if (cut_ != 0 && now >= held_until_) {
+    if (held_for_cut_ != 0 && now >= held_until_) {
         release();
     }
 }
 
 std::optional<Index> CampusSide::hold(std::uint64_t cut, MonoMs until) {
     release();
-    if (replica_.applied() < unsettled_) {
+    if (replica_.applied() < last_campus_or_split_entry_) {
         return std::nullopt;
     }
-    cut_ = cut;
+    held_for_cut_ = cut;
     held_until_ = until;
-    return std::max(given_, replica_.applied());
+    return std::max(last_given_to_apply_, replica_.applied());
 }
 
 bool CampusSide::release(std::uint64_t cut) {
-    const bool held = cut_ == cut;
+    const bool held = held_for_cut_ == cut;
     if (held) {
         release();
     }
@@ -67,9 +70,9 @@ bool CampusSide::release(std::uint64_t cut) {
 }
 
 void CampusSide::release() {
-    cut_ = 0;
-    if (!held_.empty()) {
-        committed(std::exchange(held_, {}));
+    held_for_cut_ = 0;
+    if (!held_entries_.empty()) {
+        committed(std::exchange(held_entries_, {}));
     }
 }
 

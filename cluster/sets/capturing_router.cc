@@ -8,16 +8,16 @@
 
 namespace causeway::node {
 
-bool CapturingRouter::use(const streaming::Captures& captures) {
+bool CapturingRouter::set_captures(const streaming::Captures& captures) {
     if (captures == captures_) {
         return false;
     }
     captures_ = captures;
-    index();
+    rebuild_trie();
     return true;
 }
 
-void CapturingRouter::declare(const std::vector<std::string>& commands) {
+void CapturingRouter::set_declared_streams(const std::vector<std::string>& commands) {
     declared_.clear();
     for (const std::string& bytes : commands) {
         ByteReader in(bytes);
@@ -29,11 +29,11 @@ void CapturingRouter::declare(const std::vector<std::string>& commands) {
             declared_.push_back({filter, std::string(stream.name)});
         }
     }
-    index();
+    rebuild_trie();
 }
 
-void CapturingRouter::index() {
-    streams_ = std::make_unique<TopicTrie<Taker>>();
+void CapturingRouter::rebuild_trie() {
+    streams_ = std::make_unique<TopicTrie<CapturingStream>>();
     if (captures_) {
         for (const streaming::Capture& capture : *captures_) {
             streams_->insert(capture.filter, {capture.stream, false});
@@ -50,19 +50,19 @@ void CapturingRouter::index() {
 bool CapturingRouter::interested(std::string_view topic) const {
     bool captured = false;
     if (streams_) {
-        streams_->match(topic, [&captured](const Taker&) { captured = true; });
+        streams_->match(topic, [&captured](const CapturingStream&) { captured = true; });
     }
     return captured || rules_.interested(topic);
 }
 
-void CapturingRouter::capture(std::string_view topic, std::string& outputs) {
+void CapturingRouter::append_captures(std::string_view topic, std::string& outputs) {
     matched_.clear();
     if (streams_) {
-        streams_->match(topic, [this](const Taker& one) { matched_.push_back(one); });
+        streams_->match(topic, [this](const CapturingStream& one) { matched_.push_back(one); });
     }
     std::ranges::sort(matched_);
     RouteOutput output;
-    for (const Taker& taker : matched_) {
+    for (const CapturingStream& taker : matched_) {
         if (std::exchange(output.target, taker.stream) == taker.stream) {
             continue;
         }
@@ -72,18 +72,18 @@ void CapturingRouter::capture(std::string_view topic, std::string& outputs) {
     }
 }
 
-void CapturingRouter::capture_released(std::string_view topic, std::string& outputs) {
+void CapturingRouter::append_captures_of_redrive(std::string_view topic, std::string& outputs) {
     ByteReader in(outputs);
     for (RouteOutput output; next_route_output(in, output);) {
         if (output.kind == RouteKind::kRepublish && output.key == kReleasedKey) {
-            return capture(topic, outputs);
+            return append_captures(topic, outputs);
         }
     }
 }
 
 std::uint64_t CapturingRouter::route(const Publish& publish, SetMs now, std::string& outputs) {
     const std::size_t begin = outputs.size();
-    capture(publish.topic, outputs);
+    append_captures(publish.topic, outputs);
     const std::size_t end = outputs.size();
     // Whoever calls for a topic that no stream captures has asked interested() already.
     const bool wanted =

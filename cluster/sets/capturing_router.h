@@ -1,5 +1,5 @@
-// Adds to the rules' outputs for a publish one output for each stream that captures its topic.
-// Events and recalls are not captured, and go to the rules directly. Deterministic; a lane's loop.
+// Adds one output for each stream that captures a publish's topic to those of the rules. Events and
+// deferred rule runs are not captured. Deterministic; a lane's loop.
 #pragma once
 
 #include <memory>
@@ -17,17 +17,17 @@ class CapturingRouter final : public Router {
 public:
     explicit CapturingRouter(Router& rules) : rules_(rules) {}
 
-    // Effect: publishes are matched against `captures` from now on. True: they have changed.
-    bool use(const streaming::Captures& captures);
+    // Matches publishes against `captures` from now on. Returns true if they have changed.
+    bool set_captures(const streaming::Captures& captures);
     // Effect: publishes are also matched against the captures in Router::declarations(), which hold
     // before the set has heard of their streams.
-    void declare(const std::vector<std::string>& commands);
-    // The router to ask about a publish. Without captures it is the rules' router, so nothing is
-    // added to the cost of a message.
-    [[nodiscard]] Router& in_charge() { return streams_ ? *this : rules_; }
+    void set_declared_streams(const std::vector<std::string>& commands);
+    // Returns the router for publishes. Without captures that is the rules' own router, so that a
+    // message costs no more.
+    [[nodiscard]] Router& effective_router() { return streams_ ? *this : rules_; }
 
-    // Effect: if the outputs of a redrive let a rejected message through, its captures join them.
-    void capture_released(std::string_view topic, std::string& outputs);
+    // Appends the streams' captures if the outputs of a redrive let a rejected message through.
+    void append_captures_of_redrive(std::string_view topic, std::string& outputs);
 
     std::uint64_t route(const Publish& publish, SetMs now, std::string& outputs) override;
     [[nodiscard]] bool interested(std::string_view topic) const override;
@@ -36,21 +36,22 @@ public:
     }
 
 private:
-    struct Taker {
+    struct CapturingStream {
         std::string_view stream{};
         bool only_declared = false;
 
-        auto operator<=>(const Taker&) const = default;  // NOLINT(modernize-use-nullptr)
+        auto operator<=>(const CapturingStream&) const = default;  // NOLINT(modernize-use-nullptr)
     };
 
-    void index();
-    void capture(std::string_view topic, std::string& outputs);
+    void rebuild_trie();
+    void append_captures(std::string_view topic, std::string& outputs);
 
     Router& rules_;
     streaming::Captures captures_;
     std::vector<streaming::Capture> declared_;
-    std::unique_ptr<TopicTrie<Taker>> streams_;  // views `captures_` and `declared_`; null if empty
-    std::vector<Taker> matched_;
+    std::unique_ptr<TopicTrie<CapturingStream>>
+        streams_;  // views `captures_` and `declared_`; null if empty
+    std::vector<CapturingStream> matched_;
 };
 
 }  // namespace causeway::node

@@ -19,8 +19,8 @@ public:
         refilled_at_ = now;
         credit_ = std::clamp(credit_ + passed_ms * rate_, -kDebtMs * rate_, kBurstMs * rate_);
     }
-    // The bytes that may be read now; 0: wait.
-    [[nodiscard]] std::uint64_t allowed() const {
+    // Returns the bytes that may be read now, or 0 if the copy must wait.
+    [[nodiscard]] std::uint64_t allowed_bytes() const {
         if (rate_ == 0) {
             return std::numeric_limits<std::uint64_t>::max();
         }
@@ -30,7 +30,7 @@ public:
         spent_ += bytes;
         credit_ -= static_cast<std::int64_t>(bytes) * kMsPerS;
     }
-    [[nodiscard]] std::uint64_t spent() const { return spent_; }
+    [[nodiscard]] std::uint64_t spent_bytes() const { return spent_; }
 
 private:
     static constexpr std::uint64_t kRateMax = std::uint64_t{1} << 40U;

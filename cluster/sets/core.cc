@@ -121,7 +121,7 @@ void Core::compare_clocks() {
 }
 
 void Core::set_wall_at_boot(std::uint64_t wall_ms, std::uint64_t error_ms) {
-    if (const AgreedWall wall{wall_ms, error_ms}; wall != wall_) {
+    if (const AgreedWallClock wall{wall_ms, error_ms}; wall != wall_) {
         wall_ = wall;
         tell_lanes([wall](Lane& lane) { lane.view().wall = wall; });
     }
@@ -361,7 +361,7 @@ void Core::on_streams(GroupId set, MonoMs since, const std::vector<state::LiveSt
         if (silent || gone) {
             tell_lane(set, [set, since, dead = stream.stream](Lane& lane) {
                 SetReplica* led = lane.find_set(set);
-                if (led != nullptr && led->serving() && led->serving_since() == since) {
+                if (led != nullptr && led->serving() && led->leadership()->since == since) {
                     led->declare_dead(dead);
                 }
             });

@@ -166,7 +166,7 @@ private:
     std::map<GroupId, MonoMs> led_at_;     // when a leader of each was last heard
     std::set<GroupId> leaderless_;
     bool disk_low_ = false;
-    AgreedWall wall_;
+    AgreedWallClock wall_;
     MonoMs pinged_at_ = 0;
     MonoMs woke_at_ = 0;     // from its last stall
     MonoMs agreed_at_ = 0;   // a majority of the clocks

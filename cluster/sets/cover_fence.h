@@ -17,32 +17,32 @@ namespace causeway::node {
 
 class CoverFence {
 public:
-    // How long a partner that hands back nothing is awaited. It has time to elect a leader.
-    static constexpr MonoMs kPatienceMs = 3'000;
+    // The fence waits this long for a silent partner, which may have to elect a leader.
+    static constexpr MonoMs kPartnerTimeoutMs = 3'000;
 
     explicit CoverFence(CoverStatus status) : status_(std::move(status)) {}
 
     [[nodiscard]] bool is_up() const { return !awaited_.empty(); }
     [[nodiscard]] const CoverStatus& status() const { return status_; }
-    // The number of this set's cover of `set`, until its mark is acknowledged; 0: there is none.
-    [[nodiscard]] CoverNumber held_for(GroupId set) const;
+    // Returns the number of this set's cover of `set` until its end is acknowledged, or else 0.
+    [[nodiscard]] CoverNumber cover_number_for(GroupId set) const;
 
-    // Notes a report that `partner` covers this set. True: the fence waits for that cover.
-    bool hear(GroupId partner, CoverNumber number, MonoMs now);
-    // An awaited partner sends items from `first` on. 0: this set makes it wait, so no timeout.
+    // Notes that `partner` covers this set. Returns true if the fence waits for that cover.
+    bool await_cover(GroupId partner, CoverNumber number, MonoMs now);
+    // Notes that a partner hands back items from `first` on. 0 means that this set delays it.
     void on_items(GroupId partner, std::uint64_t first, MonoMs now);
-    // True: the new status has taken the fence down.
+    // Returns true if the new status has taken the fence down.
     bool on_applied(CoverStatus status);
-    // Effect: restarts the timeout of every awaited partner.
-    void on_lead(MonoMs now);
-    // The orders by which the leader gives up waiting for partners, each once per kPatienceMs.
-    [[nodiscard]] std::vector<CoverOrder> overdue(MonoMs now);
+    // Restarts the timeout of every awaited partner.
+    void restart_timeouts(MonoMs now);
+    // Returns the orders that give up waiting for partners, each once per timeout.
+    [[nodiscard]] std::vector<CoverOrder> take_overdue_orders(MonoMs now);
 
 private:
     struct Awaited {
         CoverNumber number = 0;
         std::uint64_t first = 0;  // the first item of the partner's last frame
-        MonoMs moved_at = 0;
+        MonoMs progress_at = 0;
     };
 
     CoverStatus status_;

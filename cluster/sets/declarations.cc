@@ -9,13 +9,6 @@
 
 namespace causeway::node {
 
-void Declarations::reset(bool is_new_term) {
-    proposed_limits_.reset();
-    announced_ = 0;
-    prepared_ = 0;
-    proposed_level_ = is_new_term ? 0 : proposed_level_;
-}
-
 void Declarations::propose_layout() {
     if (view_.slots.sets().size() < 2) {
         return;  // one set owns every topic, which is what a state without a layout does
@@ -24,9 +17,6 @@ void Declarations::propose_layout() {
 }
 
 void Declarations::propose_queues() {
-    if (!set_.serving()) {
-        return;
-    }
     for (const QueueDeclaration& queue : view_.queues) {
         QueueDeclare command;
         command.queue = queue.name;
@@ -51,28 +41,16 @@ void Declarations::propose_queues() {
 void Declarations::propose_limits() {
     StateLimits wanted = view_.limits;
     wanted.events = view_.router.events();
-    wanted.level = std::max(applied_limits_.level, proposed_level_);
+    // A replica that is away is not waited for, because no older program can come back by now.
     const std::uint32_t in_force = CAUSEWAY_BUG(kRiseBeforeTheCluster) ? kLevel : view_.level;
-    // A set does not wait for a replica that is away if it would go on evicting, or if rules make
-    // records, as they do once the cluster has the level. No older program can come back by then.
-    const bool needed = view_.level >= kLevelOfBackpressure ||
-                        (view_.level >= kLevelOfStreaming && view_.router.has_streams());
-    if (wanted.level < in_force && (needed || all_know(in_force))) {
-        wanted.level = in_force;
-    }
-    wanted = limits_by_disk(wanted, proposed_limits_.value_or(applied_limits_), view_.disk,
-                            set_.on_disk());
-    wanted.wills_skip_rules =
-        wanted.level >= kLevelOfStorms && !capturing_.in_charge().reads_messages();
-    wanted.disk_low = wanted.level >= kLevelOfBackpressure && view_.disk_low;
+    wanted.level = std::max({applied_limits_.level, proposed_level_, in_force});
+    wanted = limits_by_disk(wanted, proposed_limits_.value_or(applied_limits_), set_.on_disk());
+    wanted.wills_skip_rules = !capturing_.effective_router().reads_messages();
+    wanted.disk_low = view_.disk_low;
     reset_later_limits(wanted);
-    if (wanted.level < kLevelOfStreaming) {
-        wanted.streams_bytes_max = StateLimits{}.streams_bytes_max;
-    } else if (view_.disk_low) {
+    if (view_.disk_low) {
         // Records from other sets are never refused, so the set counts as full and tells them.
         wanted.streams_bytes_max = 1;
-    }
-    if (view_.disk_low) {
         // Events and timers are not refused, and must not fill large outboxes from the reserve.
         wanted.outbox.bytes_max = std::min(wanted.outbox.bytes_max, StateLimits{}.outbox.bytes_max);
     }
@@ -88,26 +66,26 @@ void Declarations::propose_limits() {
     }
 }
 
-// Without waiting for a tick: a rule sees every will of what is proposed after it became active.
-void Declarations::notice_new_rules() {
-    prepare_streams();
+// This does not wait for a tick, so that a new rule sees the wills of all later commands.
+void Declarations::propose_for_new_rules() {
+    propose_streams();
     const StateLimits& limits = proposed_limits_ ? *proposed_limits_ : applied_limits_;
-    if (limits.wills_skip_rules && capturing_.in_charge().reads_messages()) {
+    if (limits.wills_skip_rules && capturing_.effective_router().reads_messages()) {
         propose_limits();
     }
 }
 
-// Rules may change between any two messages, so this is also asked after they have run, and
+// Rules may change between any two messages, so the leader also calls this after they have run, and
 // before their outputs go into the entry.
-void Declarations::prepare_streams() {
+void Declarations::propose_streams() {
     const std::uint64_t generation = view_.router.generation();
-    if (generation == prepared_ || view_.level < kLevelOfStreaming) {
+    if (generation == proposed_generation_) {
         return;
     }
-    prepared_ = generation;
+    proposed_generation_ = generation;
     if (view_.router.has_streams()) {
         const std::vector<std::string> commands = view_.router.declarations();
-        capturing_.declare(commands);
+        capturing_.set_declared_streams(commands);
         propose_limits();
         for (const std::string& command : commands) {
             set_.propose(command);
@@ -116,22 +94,11 @@ void Declarations::prepare_streams() {
 }
 
 void Declarations::announce(const Announce& command) {
-    if (!set_.serving() || set_.level() < kLevelOfInsight || command.number <= announced_) {
+    if (command.number <= last_announced_) {
         return;
     }
-    announced_ = command.number;
+    last_announced_ = command.number;
     set_.propose_own(command);
-}
-
-// Whoever is away may come back with an older program.
-bool Declarations::all_know(std::uint32_t level) const {
-    const raft::Configuration& members = set_.replica().raft().configuration();
-    const auto knows = [this, level](NodeId node) {
-        const auto found = view_.levels.find(node);
-        return node == view_.self || (found != view_.levels.end() && found->second >= level);
-    };
-    return std::all_of(members.voters.begin(), members.voters.end(), knows) &&
-           std::all_of(members.learners.begin(), members.learners.end(), knows);
 }
 
 }  // namespace causeway::node

@@ -16,33 +16,32 @@ class SetReplica;
 class Declarations {
 public:
     Declarations(SetReplica& set, NodeView& view, CapturingRouter& capturing,
-                 const StateLimits& applied_limits)
-        : set_(set), view_(view), capturing_(capturing), applied_limits_(applied_limits) {}
+                 const StateLimits& applied_limits, std::uint32_t& proposed_level)
+        : set_(set),
+          view_(view),
+          capturing_(capturing),
+          applied_limits_(applied_limits),
+          proposed_level_(proposed_level) {}
 
-    // Effect: all is to be proposed anew, because the replica's role has changed.
-    void reset(bool is_new_term);
     void propose_layout();
     void propose_queues();
-    // Proposes what apply decides by: the limits, and the events that the rules ask for.
+    // Proposes the set's limits and level, and the events that the rules ask for, if they changed.
     void propose_limits();
-    void notice_new_rules();
-    // Effect: proposes what must come before the rules' records: the level, and the declarations.
-    void prepare_streams();
-    // Effect: proposes `command` if this node leads and has not proposed it as the current leader.
+    void propose_for_new_rules();
+    // Proposes the limits and the streams of new rules, which must precede those rules' records.
+    void propose_streams();
+    // Proposes `command` unless this leadership has proposed its number or a higher one.
     void announce(const Announce& command);
 
 private:
-    [[nodiscard]] bool all_know(std::uint32_t level) const;
-
     SetReplica& set_;
     NodeView& view_;
     CapturingRouter& capturing_;
     const StateLimits& applied_limits_;
-    std::uint64_t prepared_ =
-        0;  // the Router::generation() for which this leader has run prepare_streams()
-    std::optional<StateLimits> proposed_limits_;  // by this leader
-    std::uint32_t proposed_level_ = 0;            // in this term; it may not be applied yet
-    std::uint64_t announced_ = 0;                 // the last number announced by this leader
+    std::uint32_t& proposed_level_;  // in this term, which may have had an earlier leadership
+    std::uint64_t proposed_generation_ = 0;  // the Router::generation() whose streams are proposed
+    std::optional<StateLimits> proposed_limits_;
+    std::uint64_t last_announced_ = 0;
 };
 
 }  // namespace causeway::node

@@ -1,5 +1,5 @@
-// Says how long the room for backlogs will last, by how they have grown in the last two minutes.
-// Pure; core loop.
+// Estimates when the disk's capacity for backlogs runs out, from their growth in the last two
+// minutes. Pure; core loop.
 #pragma once
 
 #include <array>
@@ -13,31 +13,31 @@
 
 namespace causeway::node {
 
-struct BacklogRoom {
+struct BacklogCapacity {
     state::DiskBytes held{};  // as backlogs_of() returns it
     std::uint64_t held_bytes = 0;
     std::uint64_t pool_bytes = 0;
     std::uint64_t left_bytes = 0;      // of the pool, or of the free space if that is less
     std::optional<MonoMs> lasts_ms{};  // nullopt: the backlogs do not grow
 
-    // The bytes of each kind, with its name for operators.
+    // Returns the bytes of each kind of backlog, with its name for operators.
     [[nodiscard]] std::array<std::pair<std::uint64_t, const char*>, 7> by_kind() const {
         return {{{held.inboxes, "inboxes"},
                  {held.queues, "queues"},
                  {held.outboxes, "outboxes"},
                  {held.streams, "streams"},
                  {held.parked, "parking"},
-                 {held.ways, "ways"},
+                 {held.peer_channels, "ways"},
                  {held.covers, "standbys"}}};
     }
 };
 
 class DiskForecast {
 public:
-    // Effect: takes a measurement. `free_bytes` is the free space beyond the reserve.
-    void look(const state::DiskBytes& held, std::uint64_t pool_bytes, std::uint64_t free_bytes,
-              MonoMs now);
-    [[nodiscard]] const BacklogRoom& room() const { return room_; }
+    // Takes a measurement. `free_bytes` is the free space beyond the reserve.
+    void measure(const state::DiskBytes& held, std::uint64_t pool_bytes, std::uint64_t free_bytes,
+                 MonoMs now);
+    [[nodiscard]] const BacklogCapacity& capacity() const { return capacity_; }
 
 private:
     struct Sample {
@@ -46,7 +46,7 @@ private:
     };
 
     std::deque<Sample> samples_;
-    BacklogRoom room_;
+    BacklogCapacity capacity_;
 };
 
 }  // namespace causeway::node

@@ -13,65 +13,69 @@ namespace {
 using state::DiskBytes;
 
 constexpr std::uint64_t kUnknownDiskBytes = 128ULL << 30;
-// Each kind may hold one of so many parts of the pool, however full the others are.
-constexpr std::uint64_t kOwnParts = 64;
+// Each kind of backlog may hold this fraction of the pool, however full the others are.
+constexpr std::uint64_t kGuaranteedShareDivisor = 64;
 // When the free space is short, backlogs below this are not the cause.
 constexpr std::uint64_t kScarceBytesMin = 256U << 20;
 // An outbox or a cover may hold so much however full the others are.
-constexpr std::uint64_t kOneOfManyBytesMin = 8U << 20;
+constexpr std::uint64_t kSinkOrCoverBytesMin = 8U << 20;
 constexpr std::uint64_t kNeverReached = 1ULL << 50;
 
 using Kind = std::uint64_t DiskBytes::*;
-constexpr std::array<Kind, 7> kKinds{&DiskBytes::inboxes, &DiskBytes::outboxes, &DiskBytes::streams,
-                                     &DiskBytes::queues,  &DiskBytes::covers,   &DiskBytes::ways,
-                                     &DiskBytes::parked};
+constexpr std::array<Kind, 7> kKinds{
+    &DiskBytes::inboxes, &DiskBytes::outboxes,      &DiskBytes::streams, &DiskBytes::queues,
+    &DiskBytes::covers,  &DiskBytes::peer_channels, &DiskBytes::parked};
 
-std::uint64_t left_of(std::uint64_t all, std::uint64_t taken) { return all - std::min(all, taken); }
+std::uint64_t subtract_or_zero(std::uint64_t all, std::uint64_t taken) {
+    return all - std::min(all, taken);
+}
 
 // Rounds down by less than a 64th. Each change of a limit is an entry in the log, so small ones are
 // left out.
-std::uint64_t in_steps(std::uint64_t bytes) {
+std::uint64_t round_down(std::uint64_t bytes) {
     const std::uint64_t step = std::max<std::uint64_t>(std::bit_floor(bytes) / 64, 1);
     return std::max<std::uint64_t>(bytes - bytes % step, 1);
 }
 
 // Each sink has the same limit, and so has each covered set. Each may take 31/32 of what the others
 // leave, so any number of them fit together, and a full one leaves room for the others.
-std::uint64_t for_one_of_many(std::uint64_t allowed, std::uint64_t used) {
-    const std::uint64_t most = std::min(allowed - allowed / 32, 31 * left_of(allowed, used));
-    return std::max(in_steps(most), kOneOfManyBytesMin);
+std::uint64_t limit_per_sink_or_cover(std::uint64_t allowed, std::uint64_t used) {
+    const std::uint64_t most =
+        std::min(allowed - allowed / 32, 31 * subtract_or_zero(allowed, used));
+    return std::max(round_down(most), kSinkOrCoverBytesMin);
 }
 
-// The limit of a kind that drops falls only to a little above what the set holds, and follows as
-// that drains. So it deletes nothing that another kind grows, or that a leader has a smaller disk.
-std::uint64_t sparing(std::uint64_t allowed, std::uint64_t held, std::uint64_t logged) {
-    return std::max(in_steps(allowed), std::min(logged, in_steps(held + held / 32)));
+// Returns the limit for a kind of backlog that drops when it is full. The limit stays a little
+// above what the set holds, so neither another kind's growth nor a smaller disk deletes messages.
+std::uint64_t limit_without_drops(std::uint64_t allowed, std::uint64_t held, std::uint64_t logged) {
+    return std::max(round_down(allowed), std::min(logged, round_down(held + held / 32)));
 }
 
 DiskBytes backlogs_in(const SetOnDisk& set) {
     DiskBytes held = set.used;
-    held.queues = left_of(held.queues, held.parked);
-    held.streams = left_of(held.streams, held.spare);
+    held.queues = subtract_or_zero(held.queues, held.parked);
+    held.streams = subtract_or_zero(held.streams, held.spare);
     return held;
 }
 
-// What others hold counts in steps, so that ordinary traffic changes no limit.
-std::uint64_t counted(std::uint64_t pool, std::uint64_t others) {
+// Returns the usage of the others in coarse steps, so that ordinary traffic changes no limit.
+std::uint64_t coarse_usage(std::uint64_t pool, std::uint64_t others) {
     return others - others % std::max<std::uint64_t>(pool / 256, 1);
 }
 
 // Spare records may fill what no backlog needs, and each set has a right to an equal part of that.
-std::uint64_t room_with_spare(std::uint64_t pool, const DiskBytes& all, const DiskBytes& own,
-                              std::uint64_t sets) {
-    const std::uint64_t others = left_of(sum_of(all) + all.spare, own.streams + own.spare);
-    const std::uint64_t unused = left_of(pool, counted(pool, sum_of(all)));
-    return std::max(left_of(pool, counted(pool, others)),
-                    counted(pool, own.streams) + std::max(unused / sets, pool / kOwnParts));
+std::uint64_t capacity_with_spare_records(std::uint64_t pool, const DiskBytes& all,
+                                          const DiskBytes& own, std::uint64_t sets) {
+    const std::uint64_t others = subtract_or_zero(sum_of(all) + all.spare, own.streams + own.spare);
+    const std::uint64_t unused = subtract_or_zero(pool, coarse_usage(pool, sum_of(all)));
+    return std::max(
+        subtract_or_zero(pool, coarse_usage(pool, others)),
+        coarse_usage(pool, own.streams) + std::max(unused / sets, pool / kGuaranteedShareDivisor));
 }
 
-// Inboxes drop only while they are the largest kind, and only in the sets that hold most of them.
-// What they keep against other kinds they give up for a smaller set whose inboxes run short.
-void choose_yielding_inboxes(const DiskBytes& all, SetsOnDisk& sets) {
+// Inboxes drop messages only while they are the largest kind of backlog, and only in the sets that
+// hold most of them. Those sets also give up capacity to a smaller set whose inboxes run short.
+void choose_inboxes_that_drop(const DiskBytes& all, SetsOnDisk& sets) {
     const bool is_largest =
         std::ranges::all_of(kKinds, [&all](Kind kind) { return all.*kind <= all.inboxes; });
     std::uint64_t most = 0;
@@ -93,48 +97,35 @@ void choose_yielding_inboxes(const DiskBytes& all, SetsOnDisk& sets) {
     }
 }
 
-// These are the numbers of version 1.11. Its leaders would lower any higher ones and evict.
-StateLimits limits_before_shares(const DiskPlan& plan) {
-    constexpr std::uint64_t kInboxShareMax = 32ULL << 30;
-    const std::uint64_t disk = plan.disk_bytes;
-    const std::uint64_t sets = std::max<std::uint32_t>(plan.founding_sets, 1);
-    StateLimits limits;
-    limits.inbox.bytes_max = 256U << 20;
-    limits.all_inboxes_bytes_max =
-        (disk == 0 ? kInboxShareMax : std::min(disk / 4, kInboxShareMax)) / sets;
-    limits.outbox.bytes_max =
-        std::max(disk / 8 / std::min<std::uint64_t>(sets, 8), limits.outbox.bytes_max);
-    return limits;
-}
-
 StateLimits limits_of_shares(const SetOnDisk& set, const StateLimits& logged) {
     const DiskAllowance& allowed = set.allowed;
     const DiskBytes& used = set.used;
     StateLimits limits;
     limits.inbox.bytes_max = kNeverReached;
     limits.all_inboxes_bytes_max =
-        sparing(allowed.inboxes, std::min(used.inboxes, allowed.inboxes_kept),
-                logged.all_inboxes_bytes_max);
-    limits.outbox.bytes_max = for_one_of_many(allowed.outboxes, used.outboxes);
-    limits.streams_bytes_max = in_steps(allowed.streams);
-    limits.queues_bytes_max = in_steps(allowed.queues + used.parked);  // Apply counts both.
-    limits.cover_bytes_max = for_one_of_many(allowed.covers, used.covers);
+        limit_without_drops(allowed.inboxes, std::min(used.inboxes, allowed.inboxes_kept),
+                            logged.all_inboxes_bytes_max);
+    limits.outbox.bytes_max = limit_per_sink_or_cover(allowed.outboxes, used.outboxes);
+    limits.streams_bytes_max = round_down(allowed.streams);
+    limits.queues_bytes_max = round_down(allowed.queues + used.parked);  // Apply counts both.
+    limits.cover_bytes_max = limit_per_sink_or_cover(allowed.covers, used.covers);
     limits.parked_bytes_max =
-        std::max(sparing(allowed.parked, used.parked, logged.parked_bytes_max), kOneOfManyBytesMin);
-    limits.peer.bytes_max = in_steps(allowed.ways);
+        std::max(limit_without_drops(allowed.parked, used.parked, logged.parked_bytes_max),
+                 kSinkOrCoverBytesMin);
+    limits.peer.bytes_max = round_down(allowed.peer_channels);
     limits.peer.messages_max = kNeverReached;
     return limits;
 }
 
 }  // namespace
 
-std::uint64_t pool_of(const DiskPlan& plan) {
+std::uint64_t pool_bytes_of(const DiskPlan& plan) {
     const std::uint64_t disk = plan.disk_bytes == 0 ? kUnknownDiskBytes : plan.disk_bytes;
     // The log seldom reaches its bound, so a hub also works on a disk that is smaller than that.
-    return std::max(left_of(disk, plan.kept_bytes), disk / 4) / 32 * 25;
+    return std::max(subtract_or_zero(disk, plan.kept_bytes), disk / 4) / 32 * 25;
 }
 
-DiskAllowance shares_of(const DiskPlan& plan) {
+DiskAllowance allowance_of_sole_set(const DiskPlan& plan) {
     SetsOnDisk alone{{GroupId(1), {}}};
     divide_disk(plan, alone);
     return alone.begin()->second.allowed;
@@ -161,7 +152,7 @@ std::uint64_t sum_of(const DiskBytes& backlogs) {
 }
 
 void divide_disk(const DiskPlan& plan, SetsOnDisk& sets) {
-    const std::uint64_t whole = pool_of(plan);
+    const std::uint64_t whole = pool_bytes_of(plan);
     const std::uint64_t refusing =
         plan.scarce_bytes == 0 ? whole
                                : std::min(whole, std::max(plan.scarce_bytes, kScarceBytesMin));
@@ -175,26 +166,25 @@ void divide_disk(const DiskPlan& plan, SetsOnDisk& sets) {
             const bool refuses = kind == &DiskBytes::queues || kind == &DiskBytes::outboxes ||
                                  kind == &DiskBytes::streams;
             const std::uint64_t pool = refuses ? refusing : whole;
-            const std::uint64_t others = counted(pool, of_others(sum_of(all), own.*kind));
-            set.allowed.*kind =
-                std::max(fair_room({others, pool}, 0), pool / kOwnParts / sets.size());
+            const std::uint64_t others = coarse_usage(pool, of_others(sum_of(all), own.*kind));
+            set.allowed.*kind = std::max(fair_room({others, pool}, 0),
+                                         pool / kGuaranteedShareDivisor / sets.size());
         }
         if (const std::uint64_t ways = plan.ways_bytes_max; ways != kByDisk) {
             const std::uint64_t kept = ways / 4 / sets.size();
-            set.allowed.ways = std::max(left_of(ways, of_others(all.ways, own.ways)), kept);
+            set.allowed.peer_channels = std::max(
+                subtract_or_zero(ways, of_others(all.peer_channels, own.peer_channels)), kept);
         }
         if (own.spare != 0) {
-            set.allowed.streams =
-                std::min(set.allowed.streams, room_with_spare(refusing, all, own, sets.size()));
+            set.allowed.streams = std::min(
+                set.allowed.streams, capacity_with_spare_records(refusing, all, own, sets.size()));
         }
     }
-    choose_yielding_inboxes(all, sets);
+    choose_inboxes_that_drop(all, sets);
 }
 
-StateLimits limits_by_disk(StateLimits wanted, const StateLimits& logged, const DiskPlan& plan,
-                           const SetOnDisk& set) {
-    const StateLimits derived = wanted.level < kLevelOfBackpressure ? limits_before_shares(plan)
-                                                                    : limits_of_shares(set, logged);
+StateLimits limits_by_disk(StateLimits wanted, const StateLimits& logged, const SetOnDisk& set) {
+    const StateLimits derived = limits_of_shares(set, logged);
     const auto derive = [](std::uint64_t& limit, std::uint64_t by_disk) {
         limit = limit == kByDisk ? by_disk : limit;
     };
@@ -212,23 +202,8 @@ StateLimits limits_by_disk(StateLimits wanted, const StateLimits& logged, const 
 }
 
 void reset_later_limits(StateLimits& wanted) {
-    if (wanted.level == 0) {
-        wanted.all_inboxes_bytes_max = StateLimits{}.all_inboxes_bytes_max;
-    }
-    if (wanted.level < kLevelOfParking) {
-        wanted.parked_bytes_max = StateLimits{}.parked_bytes_max;
-    }
-    if (wanted.level < kLevelOfCovers) {
-        wanted.cover_bytes_max = StateLimits{}.cover_bytes_max;
-    }
-    if (wanted.level < kLevelOfOwners) {
-        wanted.queues_bytes_max = StateLimits{}.queues_bytes_max;
-    }
     if (wanted.level < kLevelOfOnePool) {
         wanted.inboxes_yield = StateLimits{}.inboxes_yield;
-    }
-    if (wanted.level < kLevelOfFoldedInterests) {
-        wanted.peer.unfolded_filters_max = StateLimits{}.peer.unfolded_filters_max;
     }
     if (wanted.level < kLevelOfWrittenAges) {
         wanted.session_abandoned_after_s = StateLimits{}.session_abandoned_after_s;
@@ -237,7 +212,7 @@ void reset_later_limits(StateLimits& wanted) {
 
 StateLimits highest_limits(StateLimits configured, const DiskPlan& plan) {
     configured.level = kLevel;
-    return limits_by_disk(configured, {}, plan, {.allowed = shares_of(plan)});
+    return limits_by_disk(configured, {}, {.allowed = allowance_of_sole_set(plan)});
 }
 
 }  // namespace causeway::node

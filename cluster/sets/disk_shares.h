@@ -16,28 +16,27 @@ inline constexpr std::uint64_t kByDisk = 0;
 
 struct DiskPlan {
     std::uint64_t disk_bytes = 0;  // The size of the file system, or 0 if that is unknown.
-    std::uint64_t kept_bytes = 0;  // The log and the reserve take so much.
+    std::uint64_t kept_bytes = 0;  // The log and the reserve take these bytes.
     std::uint64_t ways_bytes_max = kByDisk;
-    std::uint32_t founding_sets = 1;
-    // What the backlogs held when the free space ran short, and most of what was still free; 0: it
-    // is not short. Queues, outboxes and streams make do with that, if it is less than the pool.
+    // If free space is short, this is what the backlogs held then, plus most of the free space;
+    // else 0. It limits queues, outboxes and streams, if it is less than the pool.
     std::uint64_t scarce_bytes = 0;
 };
 
-// What all backlogs of the node may hold together. The rest is left for retained messages, devices,
-// the reserves of small users and the store's compactions.
-[[nodiscard]] std::uint64_t pool_of(const DiskPlan& plan);
+// Returns the bytes that all backlogs of the node may hold together. The rest is left for retained
+// messages, devices, the reserves of small users and the store's compactions.
+[[nodiscard]] std::uint64_t pool_bytes_of(const DiskPlan& plan);
 
 struct DiskAllowance : state::DiskBytes {
-    // Up to this, the set's inboxes keep what they hold even if other kinds need the room.
+    // The set's inboxes keep up to these bytes even if other backlogs need the capacity.
     std::uint64_t inboxes_kept = 0;
     bool inboxes_yield = false;  // as StateLimits has it
 
     friend bool operator==(const DiskAllowance&, const DiskAllowance&) = default;
 };
 
-// What a set is allowed that has the disk to itself.
-[[nodiscard]] DiskAllowance shares_of(const DiskPlan& plan);
+// Returns the allowance of a set that has the disk to itself.
+[[nodiscard]] DiskAllowance allowance_of_sole_set(const DiskPlan& plan);
 
 struct SetOnDisk {
     state::DiskBytes used{};
@@ -47,25 +46,25 @@ struct SetOnDisk {
 };
 using SetsOnDisk = std::map<GroupId, SetOnDisk>;
 
-// What the sets hold together, with each byte in one kind. So `queues` is without `parked`, and
-// `streams` without `spare`.
+// Returns the backlogs of all sets, with each byte in one kind. So `queues` is without `parked`,
+// and `streams` without `spare`.
 [[nodiscard]] state::DiskBytes backlogs_of(const SetsOnDisk& sets);
-// The sum of what backlogs_of() has returned, without `spare`.
+// Returns the sum of all kinds of backlog, without `spare`.
 [[nodiscard]] std::uint64_t sum_of(const state::DiskBytes& backlogs);
 
-// Effect: sets what each of the node's sets is allowed. Each kind in each set claims of the pool as
-// an owner claims of a budget (fair_room()), and has a small part whatever the others hold.
+// Sets the allowance of each set. Each kind of backlog in each set gets a fair share of the pool,
+// as an owner does of a budget, and has a small part whatever the others hold.
 void divide_disk(const DiskPlan& plan, SetsOnDisk& sets);
 
-// Returns `wanted` with a number for each limit that is kByDisk, as it is to be logged at
-// `wanted.level`. `logged` are the set's limits so far.
+// Returns `wanted` with a number for each limit that is kByDisk. `logged` are the set's limits so
+// far.
 [[nodiscard]] StateLimits limits_by_disk(StateLimits wanted, const StateLimits& logged,
-                                         const DiskPlan& plan, const SetOnDisk& set);
+                                         const SetOnDisk& set);
 
-// Effect: resets the limits that `wanted.level` cannot log to the values that decoding gives them.
+// Resets the limits that `wanted.level` cannot log to the values that decoding gives them.
 void reset_later_limits(StateLimits& wanted);
 
-// The limits of a set that has the disk to itself, at the newest level.
+// Returns the limits of a set that has the disk to itself, at the newest level.
 [[nodiscard]] StateLimits highest_limits(StateLimits configured, const DiskPlan& plan);
 
 }  // namespace causeway::node

@@ -5,33 +5,33 @@
 namespace causeway::node {
 namespace {
 
-constexpr MonoMs kTellAgainMs = 60'000;
+constexpr MonoMs kLogAgainMs = 60'000;
 constexpr std::uint64_t kCushionBytesMax = 512U << 20;
 
 std::string mib(std::uint64_t bytes) { return std::to_string(bytes >> 20U) + " MiB"; }
 
 }  // namespace
 
-std::optional<std::string> DiskWatch::look(std::optional<std::uint64_t> free_bytes,
-                                           const wal::WriterStatus& log, MonoMs now,
-                                           bool store_waits) {
+std::optional<std::string> DiskWatch::measure(std::optional<std::uint64_t> free_bytes,
+                                              const wal::WriterStatus& log, MonoMs now,
+                                              bool store_waits) {
     free_bytes_ = free_bytes.value_or(free_bytes_);
-    // Twice the reserve ends the shortage, so that it does not flicker.
+    // The shortage ends only at twice the reserve, so that the state does not flap.
     const bool little = free_bytes_ < (low_ ? reserve_bytes_ * 2 : reserve_bytes_);
-    // A quota, or a disk that was filled since the last look: the rest is for what frees space.
+    // The log can run out through a quota, or on a disk that was filled since the last measurement.
     const bool log_ends = !log.log.prepare_error.empty() &&
                           (log.stalled || log.log.free_reserve_bytes < segment_bytes_ / 4);
     low_ = little || log_ends || store_waits;
     const std::uint64_t cushion = std::min(2 * reserve_bytes_, kCushionBytesMax);
     scarce_ = low_ || free_bytes_ < reserve_bytes_ + (scarce_ ? 2 * cushion : cushion);
-    if (low_ ? told_at_ && now - *told_at_ < kTellAgainMs : !told_) {
+    if (low_ ? logged_at_ && now - *logged_at_ < kLogAgainMs : !logged_as_low_) {
         return std::nullopt;
     }
-    told_ = low_;
+    logged_as_low_ = low_;
     if (!low_) {
         return "there is room on the disk again, " + mib(free_bytes_) + ": publishes are taken";
     }
-    told_at_ = now;
+    logged_at_ = now;
     const std::string why =
         little ? "store.disk_reserve_bytes keeps " + mib(reserve_bytes_) +
                      " and ends this at twice as much"

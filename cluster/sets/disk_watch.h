@@ -21,20 +21,20 @@ public:
     DiskWatch(std::uint64_t reserve_bytes, std::uint64_t segment_bytes)
         : reserve_bytes_(reserve_bytes), segment_bytes_(segment_bytes) {}
 
-    // Effect: takes a measurement; `free_bytes` nullopt: it failed, and the last value stays.
-    // Returns a line for the program's log, if any: when the disk becomes full, every minute while
-    // it is, and when it recovers. What recurs within a minute is not told again. `store_waits`:
-    // the store takes no commit until it finds space.
-    std::optional<std::string> look(std::optional<std::uint64_t> free_bytes,
-                                    const wal::WriterStatus& log, MonoMs now,
-                                    bool store_waits = false);
+    // Takes a measurement; `free_bytes` nullopt: it failed, and the last value stays. Returns a
+    // line for the program's log, if any: when the disk becomes full, every minute while it is, and
+    // when it recovers. What recurs within a minute is not told again. `store_waits`: the store
+    // takes no commit until it finds space.
+    std::optional<std::string> measure(std::optional<std::uint64_t> free_bytes,
+                                       const wal::WriterStatus& log, MonoMs now,
+                                       bool store_waits = false);
 
     [[nodiscard]] bool low() const { return low_; }
-    // The disk is full, or soon will be. The largest backlogs that can refuse do so from here on.
+    // Returns whether the disk is nearly full. The largest backlogs then refuse more, if they can.
     [[nodiscard]] bool scarce() const { return scarce_; }
-    // Whether a snapshot may arrive. It leaves half of the reserve for the work that frees space.
-    // `unwritten_bytes` are those that the store has yet to write.
-    [[nodiscard]] bool takes_chunks(std::uint64_t unwritten_bytes) const {
+    // Returns whether a snapshot may arrive. It leaves half of the reserve for the work that frees
+    // space. `unwritten_bytes` are those that the store has yet to write.
+    [[nodiscard]] bool accepts_chunks(std::uint64_t unwritten_bytes) const {
         return free_bytes_ > reserve_bytes_ / 2 + unwritten_bytes;
     }
     [[nodiscard]] std::uint64_t free_bytes() const { return free_bytes_; }
@@ -45,8 +45,8 @@ private:
     std::uint64_t free_bytes_ = std::numeric_limits<std::uint64_t>::max();
     bool low_ = false;
     bool scarce_ = false;
-    bool told_ = false;  // the last line said that the disk is full
-    std::optional<MonoMs> told_at_;
+    bool logged_as_low_ = false;  // the last line said that the disk is full
+    std::optional<MonoMs> logged_at_;
 };
 
 }  // namespace causeway::node

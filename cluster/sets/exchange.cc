@@ -1,4 +1,4 @@
-// What the leader of a set takes from other sets. Ways sends its own items.
+// What the leader of a set takes from other sets. PeerChannels sends its own items.
 #include <algorithm>
 #include <utility>
 
@@ -16,8 +16,9 @@ constexpr MonoMs kStandsStillMs = 5'000;
 
 void SetReplica::take(const wire::PeerItemsAck& ack) {
     const SplitStage stage = split().stage;
-    if (serving_ && ways_.take(ack, stage == SplitStage::kHalf || stage == SplitStage::kWitness)) {
-        delay_.add_exchange(delay_.is_batching(), [&] {
+    const bool splitting = stage == SplitStage::kHalf || stage == SplitStage::kWitness;
+    if (leadership_ && leadership_->peer_channels.take(ack, splitting)) {
+        delay_.add_peer_traffic(delay_.is_batching(), [&] {
             propose_own(PeerAcked{ack.to, ack.accepted});
         });
     }
@@ -25,17 +26,17 @@ void SetReplica::take(const wire::PeerItemsAck& ack) {
 
 bool SetReplica::meets_cover(const wire::PeerItems& items) {
     const MonoMs now_ms = view_.clock.mono_ms();
-    const bool awaited = fence_.hear(items.from, items.cover, now_ms);
+    const bool awaited = fence_.await_cover(items.from, items.cover, now_ms);
     if (items.first == 0) {
         return true;
     }
     const auto moves = [this](GroupId set) {
-        const MonoMs acked_at = ways_.acked_at(set);
-        return view_.clock.mono_ms() - std::max(acked_at, serving_since_) < kStandsStillMs;
+        const MonoMs acked_at = leadership_->peer_channels.acked_at(set);
+        return view_.clock.mono_ms() - std::max(acked_at, leadership_->since) < kStandsStillMs;
     };
     // What has come back from a partner may have filled what it goes into.
-    const bool waits = serving_ && (in_order_.size() > kForRulesMax ||
-                                    std::ranges::any_of(fence_.status().crowded, moves));
+    const bool waits = leadership_ && (leadership_->to_propose.size() > kForRulesMax ||
+                                       std::ranges::any_of(fence_.status().crowded, moves));
     if (awaited) {
         fence_.on_items(items.from, waits ? 0 : items.first, now_ms);
     }
@@ -43,7 +44,7 @@ bool SetReplica::meets_cover(const wire::PeerItems& items) {
 }
 
 void SetReplica::take(const Sender& from, wire::PeerItems& items) {
-    if ((items.cover != 0 && meets_cover(items)) || !serving_) {
+    if ((items.cover != 0 && meets_cover(items)) || !leadership_) {
         return;  // sent again, to whoever leads then
     }
     if (items.first == 0) {
@@ -52,7 +53,7 @@ void SetReplica::take(const Sender& from, wire::PeerItems& items) {
         if (leader != view_.leaders.end() && items.term < leader->second.term) {
             return;
         }
-        if (from_peers_bytes_ + order_.peer_bytes() + arrivals_.waiting_bytes() >=
+        if (from_peers_bytes_ + order_.peer_bytes() + leadership_->arrivals.waiting_bytes() >=
             view_.exchange.from_peers_bytes_max) {
             ByteReader in(items.items);
             std::string_view command;
@@ -61,33 +62,35 @@ void SetReplica::take(const Sender& from, wire::PeerItems& items) {
             }
             return;
         }
-        counters_.unlogged_dropped += arrivals_.take_unlogged(items);
+        counters_.unlogged_dropped += leadership_->arrivals.take_unlogged(items);
         return;
     }
-    if (CAUSEWAY_BUG(kReceiverWaitsForWay) && ways_.has_backlog()) {
+    if (CAUSEWAY_BUG(kReceiverWaitsForWay) && leadership_->peer_channels.has_backlog()) {
         return;
     }
     // Items can make work for the rules, which wait for nothing. So the sender's window bounds it.
-    if (!in_order_.empty() && level() >= kLevelOfBackpressure) {
-        in_order_.emplace_back(ItemsBehind{from.node, std::move(items)});
+    if (!leadership_->to_propose.empty()) {
+        leadership_->to_propose.emplace_back(Leadership::QueuedItems{from.node, std::move(items)});
     } else {
-        delay_.add_exchange(items.batched, [&] { propose_items(from.node, items); });
+        delay_.add_peer_traffic(items.batched, [&] { propose_items(from.node, items); });
     }
 }
 
 void SetReplica::propose_items(NodeId from, const wire::PeerItems& items) {
-    if (arrivals_.holds(from, items) || !arrivals_.is_due(items)) {
+    if (leadership_->arrivals.defer_if_costly(from, items) ||
+        !leadership_->arrivals.is_in_sequence(items)) {
         return;
     }
     const auto number_part = [&](bool feed) {
         return await([this, from, set = items.from, feed](const CommandResult& result) {
-            ways_.acknowledge(from, set, ByteReader(result.detail).varint(), feed);
-            for (PeerArrivals::Held& held : arrivals_.on_part_applied(set)) {
+            leadership_->peer_channels.acknowledge(from, set, ByteReader(result.detail).varint(),
+                                                   feed);
+            for (auto& held : leadership_->arrivals.on_part_applied(set)) {
                 take(Sender{held.from}, held.items);
             }
         });
     };
-    arrivals_.take_items(from, items, number_part, now());
+    leadership_->arrivals.take_items(from, items, number_part, now());
 }
 
 }  // namespace causeway::node

@@ -77,7 +77,7 @@ DateMs date_of(SetReplica& set) { return set.time().date(set.now()); }
 std::uint64_t route_event(Router& router, const state::SelfItem& item, SetReplica& set,
                           std::string& outputs) {
     const DateMs now = date_of(set);
-    if (keyed::is_recall(item.event)) {
+    if (keyed::is_deferred_run(item.event)) {
         return router.route_recall(item.event, now, outputs);
     }
     if (is_original(item.event)) {
@@ -106,14 +106,14 @@ std::uint64_t route_self(Router& router, const state::SelfItem& item, SetMs now,
 }
 
 // The node's view may be a ping old when that set has already taken a cover back.
-bool is_leaderless(GroupId set, const NodeView& view, const Ways& ways) {
+bool is_leaderless(GroupId set, const NodeView& view, const PeerChannels& peer_channels) {
     constexpr MonoMs kHeardMs = 1'000;
-    return view.leaderless.contains(set) && view.clock.mono_ms() - ways.acked_at(set) >= kHeardMs;
+    return view.leaderless.contains(set) && view.clock.mono_ms() - peer_channels.acked_at(set) >= kHeardMs;
 }
 
 }  // namespace
 
-Intake::Intake(const Uses& uses)
+Intake::Intake(const Dependencies& uses, PeerChannels& peer_channels, Declarations& declarations)
     : set_(uses.set),
       view_(uses.view),
       replica_(uses.replica),
@@ -122,23 +122,26 @@ Intake::Intake(const Uses& uses)
       costs_(uses.costs),
       capturing_(uses.capturing),
       counters_(uses.counters),
-      prefixes_(view_.clock.mono_ms()),
-      awake_at_(view_.clock.mono_ms()) {}
+      awake_at_(uses.awake_at),
+      peer_channels_(peer_channels),
+      declarations_(declarations),
+      prefixes_(view_.clock.mono_ms()) {}
 
 // --- streams -----------------------------------------------------------------------------------
 
-void Intake::refuse(const Sender& from, wire::LoopId loop, wire::Attachment attachment) {
+void refuse_attachment(const NodeView& view, const replica::Replica& replica, NodeId node,
+                       wire::LoopId loop, wire::Attachment attachment) {
     wire::StreamRefused refused;
-    refused.set = set_.id();
+    refused.set = replica.group();
     refused.loop = loop;
     refused.attachment = attachment;
-    refused.leader = replica_.leader();
-    view_.answer_loop(from.node, refused);
+    refused.leader = replica.leader();
+    view.send_to_loop(node, refused);
 }
 
 void Intake::take(const Sender& from, const wire::OpenStream& open) {
-    if (!set_.serving() || fence_.is_up()) {
-        refuse(from, open.loop, open.attachment);
+    if (fence_.is_up()) {
+        refuse_attachment(view_, replica_, from.node, open.loop, open.attachment);
         return;
     }
     const std::uint64_t seq = set_.await([this, from, open](const CommandResult& result) {
@@ -154,7 +157,7 @@ void Intake::take(const Sender& from, const wire::OpenStream& open) {
         // The applied side answers, so that what it sends afterwards comes afterwards.
         const replica::Route route{{from.node, open.loop}, open.attachment};
         view_.ports.apply(set_.id(), replica::OpenRoute{route, stream});
-        loops_are_warned_ = false;
+        loops_were_braked_ = false;
     });
     std::string command;
     encode(CommandHeader{CommandKind::kHello, 0, seq},
@@ -163,65 +166,49 @@ void Intake::take(const Sender& from, const wire::OpenStream& open) {
 }
 
 void Intake::take(const Sender& from, const wire::AttachStream& attach) {
-    if (!set_.serving()) {
-        refuse(from, attach.loop, attach.attachment);
-        return;
-    }
     Attached& attached = attached_[{from.node, attach.loop}];
     if (attached.newer_than(from, attach.attachment)) {
         return;
     }
     attached = Attached{from.uuid, from.boot, attach.attachment, attach.stream};
     // The welcome waits behind all that apply has to do, and would be void if the loop tried again.
-    view_.answer_loop(from.node,
+    view_.send_to_loop(from.node,
                       wire::StreamNews{set_.id(), attach.loop, attach.attachment, {}, {}});
     const replica::Route route{{from.node, attach.loop}, attach.attachment};
     view_.ports.apply(set_.id(), replica::AttachRoute{route, attach.stream, attach.received});
-    loops_are_warned_ = false;
+    loops_were_braked_ = false;
 }
 
-void Intake::perform(const Sender& from, wire::Commands& commands) {
-    if (!set_.serving()) {
-        refuse(from, commands.loop, commands.attachment);
+void Intake::propose_commands(const Sender& from, wire::Commands& commands) {
+    if (spread_pause_.is_paused()) {
+        paused_commands_.emplace_back(from, std::move(commands));
         return;
     }
-    if (pause_.holds()) {
-        paused_.emplace_back(from, std::move(commands));
-        return;
-    }
-    notice_stall();
+    drop_attachments_if_stalled();
     const auto attached = attached_.find({from.node, commands.loop});
     if (attached == attached_.end() || attached->second.attachment != commands.attachment ||
         attached->second.stream != commands.stream) {
         ++counters_.detached_commands;
         if (attached == attached_.end()) {
-            refuse(from, commands.loop, commands.attachment);
+            refuse_attachment(view_, replica_, from.node, commands.loop, commands.attachment);
         }
         return;
     }
-    set_.declarations().notice_new_rules();
+    declarations_.propose_for_new_rules();
     ByteReader in(commands.frames);
     ByteReader unlogged(commands.unlogged);
     std::string_view command;
     const SetMs arrived = set_.now();
     order_.begin(commands.stream);
-    while (next_frame(in, command) && !meets_fence(command)) {
+    while (next_frame(in, command) && !is_stopped_by_fence(command)) {
         take_unlogged(unlogged, command);
         take_command(command, commands.stream, arrived);
     }
     for (; fence_.is_up() && next_frame(unlogged, command); ++counters_.unlogged_dropped) {
-        order_.take_out(command);
+        order_.remove_from_batch(command);
     }
     take_unlogged(unlogged, {});
     order_.end(commands.unlogged);
-}
-
-void Intake::reset() {
-    attached_.clear();
-    pause_ = {};
-    paused_.clear();
-    unapplied_ = {};
-    prefixes_ = PrefixSampler(view_.clock.mono_ms());
 }
 
 void Intake::add_cost(std::uint64_t cost) {
@@ -230,31 +217,31 @@ void Intake::add_cost(std::uint64_t cost) {
 }
 
 void Intake::adjust_brake() {
-    if (!costs_.has_wide_filters() || !set_.serving()) {
+    if (!costs_.has_wide_filters()) {
         return;
     }
     if (replica_.waiting_bytes() == 0) {
-        unapplied_.proposed(replica_.raft().log().last());
+        unapplied_.on_proposed(replica_.raft().log().last());
     }
-    unapplied_.applied(replica_.applied());
+    unapplied_.on_applied(replica_.applied());
     // A loop that has met the brake starts slowly, so not even the first burst is large.
-    if (!std::exchange(loops_are_warned_, true)) {
-        set_.ways().set_overloaded(true);
+    if (!std::exchange(loops_were_braked_, true)) {
+        peer_channels_.set_overloaded(true);
     }
-    set_.ways().set_overloaded(unapplied_.is_high());
+    peer_channels_.set_overloaded(unapplied_.is_high());
 }
 
-void Intake::go_on_spreading(std::optional<SpreadTurn> turn) {
+void Intake::update_spread_pause(std::optional<SpreadTurn> turn) {
     if (turn) {
-        pause_.see(*turn);
+        spread_pause_.set_turn(*turn);
     }
     const MonoMs now_ms = view_.clock.mono_ms();
-    if (pause_.holds() && pause_.ends(now_ms, set_.ways().is_any_away())) {
-        for (auto& [from, commands] : std::exchange(paused_, {})) {
-            perform(from, commands);
+    if (spread_pause_.is_paused() && spread_pause_.try_end(now_ms, peer_channels_.is_any_receiver_silent())) {
+        for (auto& [from, commands] : std::exchange(paused_commands_, {})) {
+            propose_commands(from, commands);
         }
     }
-    if (view_.leaderless.empty() && !fence_.is_up() && pause_.begins(now_ms)) {
+    if (view_.leaderless.empty() && !fence_.is_up() && spread_pause_.try_begin(now_ms)) {
         // Apply reports at once on a command with a number.
         const std::uint64_t seq = set_.await([](const CommandResult&) {});
         std::string command;
@@ -264,13 +251,13 @@ void Intake::go_on_spreading(std::optional<SpreadTurn> turn) {
     }
 }
 
-bool Intake::meets_fence(std::string_view command) {
+bool Intake::is_stopped_by_fence(std::string_view command) {
     if (command.starts_with(static_cast<char>(CommandKind::kCover))) {
         ByteReader in(command);
         CommandHeader header;
         if (CoverOrder order; decode_header(in, header) && decode(in, order) &&
                               order.action == CoverOrder::Action::kReturn) {
-            fence_.hear(order.set, order.number, view_.clock.mono_ms());
+            fence_.await_cover(order.set, order.number, view_.clock.mono_ms());
         }
     }
     return fence_.is_up();
@@ -286,12 +273,12 @@ void Intake::drop_attachments() {
         attached_.clear();
     }
     for (const auto& [loop, attachment] : in_order) {
-        refuse(Sender{loop.first}, loop.second, attachment);
+        refuse_attachment(view_, replica_, loop.first, loop.second, attachment);
     }
 }
 
 // Its sockets may be read before that of the partner.
-void Intake::notice_stall() {
+void Intake::drop_attachments_if_stalled() {
     constexpr MonoMs kStallMs = 2'000;
     const MonoMs now_ms = view_.clock.mono_ms();
     if (now_ms - std::exchange(awake_at_, now_ms) >= kStallMs && view_.leaders.size() > 1) {
@@ -301,8 +288,8 @@ void Intake::notice_stall() {
 
 void Intake::take(const Sender& from, wire::ReadRecords& read) {
     const auto attached = attached_.find({from.node, read.loop});
-    if (!set_.serving() || attached == attached_.end()) {
-        refuse(from, read.loop, read.attachment);
+    if (attached == attached_.end()) {
+        refuse_attachment(view_, replica_, from.node, read.loop, read.attachment);
         return;
     }
     if (attached->second.attachment == read.attachment) {
@@ -332,18 +319,18 @@ void Intake::take_command(std::string_view command, StreamId stream, SetMs arriv
         add_publish(command, in, arrived);
     } else if (CoverOrder order; header.kind == CommandKind::kCover && decode(in, order)) {
         if (order.action == CoverOrder::Action::kAsk &&
-            is_leaderless(order.set, view_, set_.ways())) {
+            is_leaderless(order.set, view_, peer_channels_)) {
             order.action = CoverOrder::Action::kBegin;
         }
         frame_in_place(replica_.open_entry(arrived),
                        [&](std::string& out) { encode(header, order, out); });
     } else if (header.kind == CommandKind::kCursor) {
         const std::string routed = route_advance(command, router(), date_of(set_));
-        set_.declarations().prepare_streams();
+        declarations_.propose_streams();
         append_frame(routed, replica_.open_entry(arrived));
     } else {
-        if (prefixes_.picks() && takes_space(header.kind, in)) {
-            prefixes_.note_other();
+        if (prefixes_.should_sample() && takes_space(header.kind, in)) {
+            prefixes_.tally_other_command();
         }
         const auto client = client_of(header.kind, in);
         append_frame(command,
@@ -364,16 +351,15 @@ void Intake::add_publish(std::string_view command, ByteReader fields, SetMs arri
     std::uint64_t rule_version = 0;
     if (sound && is_for_rules(router(), publish)) {
         rule_version = router().route(publish, date_of(set_), outputs_);
-        set_.declarations().prepare_streams();
+        declarations_.propose_streams();
     }
     std::string& entry = order_.open_entry(UnloggedOrder::key_of(publish.client_id), arrived);
     frame_in_place(entry, [&](std::string& out) {
         const bool has_more = outputs_.size() != publish.outputs.size();
         append_routed_publish(command, has_more ? outputs_ : std::string_view(), rule_version, out,
-                              view_.logs_senders(),
-                              set_.level() >= kLevelOfOwners ? holder_to_log(publish, outputs_) : std::string());
+                              view_.keeps_for_campus, holder_to_log(publish, outputs_));
     });
-    add_cost(costs_.of(publish.topic, outputs_));
+    add_cost(costs_.cost_of(publish.topic, outputs_));
     if (const auto mark = trace::mark_in(publish.body)) {
         replica_.steps().add(*mark);
     }
@@ -395,11 +381,11 @@ void Intake::add_run(const CommandHeader& header, const PublishRun& run, SetMs a
         if (count == 0) {
             break;
         }
-        set_.declarations().prepare_streams();
+        declarations_.propose_streams();
         counters_.commands += count;
         counters_.publishes += count;
         frame_in_place(order_.open_entry(UnloggedOrder::key_of(run.client_id), arrived),
-                       [&](std::string& out) { parts.append_part(out, view_.logs_senders(), set_.level() >= kLevelOfOwners); });
+                       [&](std::string& out) { parts.append_part(out, view_.keeps_for_campus); });
         add_cost(parts.part_cost());
     }
 }
@@ -415,7 +401,7 @@ void Intake::add_refusal(const CommandHeader& header, ByteReader fields, std::st
         refused.publisher = publisher_of(publish);
         refused.epoch = publish.epoch;
         refused.packet_id = publish.qos == 2 ? publish.packet_id : std::uint16_t{0};
-        refused.mark = set_.level() >= kLevelOfRefusalOrder ? mark_of(publish) : PublishMark{};
+        refused.mark = mark_of(publish);
     }
     frame_in_place(entry, [&](std::string& out) { encode(header, refused, out); });
 }
@@ -457,15 +443,14 @@ void Intake::route_unlogged(std::string_view command) {
     outputs_.clear();
     if (for_rules) {
         publish.rule_version = router().route(publish, date_of(set_), outputs_);
-        set_.declarations().prepare_streams();
+        declarations_.propose_streams();
     }
     const UnloggedOrder::Keys client{UnloggedOrder::key_of(publish.client_id), publish.epoch};
     // The log also decides about what is rejected, which so reaches no subscriber.
     publish.qos0.live = is_rejected(outputs_) ||
-                        (publish.retain && !view_.disk_low && set_.level() >= kLevelOfOneBroker &&
-                         !CAUSEWAY_BUG(kRetainBehindDelivery));
+                        (publish.retain && !view_.disk_low && !CAUSEWAY_BUG(kRetainBehindDelivery));
     if (!publish.qos0.live) {
-        order_.place(client, command);
+        order_.place_publish(client, command);
     }
     if (outputs_.empty() && !publish.retain) {
         return;
@@ -480,18 +465,18 @@ void Intake::route_unlogged(std::string_view command) {
             frame_in_place(order_.open_entry(client[0], set_.now()), [](std::string& out) {
                 encode(CommandHeader{}, Refused{ResultCode::kQuotaExceeded}, out);
             });
-            order_.was_logged(command);
+            order_.remove_logged_publish(command);
         }
         return;
     }
     const std::string holder = holder_to_log(publish, outputs_);
-    if (!holder.empty() && set_.level() >= kLevelOfOwners) {
+    if (!holder.empty()) {
         publish.holder = holder;
     }
     publish.outputs = outputs_;
     publish.outputs_only = true;
     publish.epoch = publish.qos0.live ? publish.epoch : 0;
-    if (!publish.retain || !view_.logs_senders()) {
+    if (!publish.retain || !view_.keeps_for_campus) {
         publish.username = {};
         publish.peer_host = {};
         publish.device = {};
@@ -499,28 +484,28 @@ void Intake::route_unlogged(std::string_view command) {
     frame_in_place(
         publish.qos0.live ? order_.open_entry(client[0], set_.now()) : replica_.open_entry(set_.now()),
         [&](std::string& out) { encode(CommandHeader{}, publish, out); });
-    add_cost(costs_.of(publish.qos0.live ? publish.topic : std::string_view(), outputs_));
+    add_cost(costs_.cost_of(publish.qos0.live ? publish.topic : std::string_view(), outputs_));
     if (publish.qos0.live) {
-        order_.was_logged(command);
+        order_.remove_logged_publish(command);
     }
     if (mark) {
         replica_.steps().add(*mark);
     }
 }
 
-bool Intake::propose_self(const state::SelfItem& item) {
+bool Intake::propose_self_item(const state::SelfItem& item) {
     SelfPublish command;
     command.n = item.n;
     outputs_.clear();
     command.rule_version = item.event.empty() ? route_self(router(), item, date_of(set_), outputs_)
                                               : route_event(view_.router, item, set_, outputs_);
     if (is_original(item.event)) {
-        capturing_.capture_released(item.topic, outputs_);
+        capturing_.append_captures_of_redrive(item.topic, outputs_);
     }
     command.outputs = outputs_;
-    set_.declarations().prepare_streams();
+    declarations_.propose_streams();
     set_.propose_own(command);
-    replica_.add_cost(costs_.of({}, outputs_));
+    replica_.add_cost(costs_.cost_of({}, outputs_));
     return command.rule_version != 0 || !item.event.empty();
 }
 

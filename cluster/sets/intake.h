@@ -14,8 +14,10 @@
 
 #include "cluster/sets/capturing_router.h"
 #include "cluster/sets/cover_fence.h"
+#include "cluster/sets/declarations.h"
 #include "cluster/sets/node_view.h"
 #include "cluster/sets/peer_arrivals.h"
+#include "cluster/sets/peer_channels.h"
 #include "cluster/sets/prefix_sampler.h"
 #include "cluster/sets/spread_pause.h"
 #include "cluster/sets/unapplied_cost.h"
@@ -25,7 +27,7 @@
 
 namespace causeway::node {
 
-// The node of the gateway loop that sent a frame, with its data directory's uuid and its boot.
+// Names the node that sent a frame, with the uuid of its data directory and its boot number.
 struct Sender {
     NodeId node;
     std::uint64_t uuid = 0;
@@ -43,11 +45,13 @@ struct SetCounters {
     std::uint64_t gateways_down = 0;
 };
 
-class SetReplica;
+// Tells a gateway loop that this replica has no such attachment, and which node leads the set.
+void refuse_attachment(const NodeView& view, const replica::Replica& replica, NodeId node,
+                       wire::LoopId loop, wire::Attachment attachment);
 
 class Intake {
 public:
-    struct Uses {
+    struct Dependencies {
         SetReplica& set;
         NodeView& view;
         replica::Replica& replica;
@@ -56,28 +60,27 @@ public:
         PublishCosts& costs;
         CapturingRouter& capturing;
         SetCounters& counters;
+        MonoMs& awake_at;  // when the lane was last seen to run, also before this leadership
     };
-    explicit Intake(const Uses& uses);
+    Intake(const Dependencies& uses, PeerChannels& peer_channels, Declarations& declarations);
 
     void take(const Sender& from, const wire::OpenStream& open);
     void take(const Sender& from, const wire::AttachStream& attach);
     void take(const Sender& from, wire::ReadRecords& read);
-    // perform() and propose_self() are called when their input is next in the set's order.
-    void perform(const Sender& from, wire::Commands& commands);
-    // True: rules were evaluated.
-    bool propose_self(const state::SelfItem& item);
+    // SetReplica calls these two when their input is next in the order of proposals.
+    void propose_commands(const Sender& from, wire::Commands& commands);
+    // Proposes a will or an event with the outputs of its rules. Returns true if rules ran.
+    bool propose_self_item(const state::SelfItem& item);
 
-    // Effect: makes all gateway loops attach anew, and send the commands that they have by then.
+    // Makes all gateway loops attach anew and resend the commands that they still have.
     void drop_attachments();
-    // Effect: drop_attachments(), if this thread has stalled so long that a cover may have begun.
-    void notice_stall();
-    // Effect: forgets the attachments without telling the loops: the replica's role has changed.
-    void reset();
+    // Drops the attachments if this thread has stalled so long that a cover may have begun.
+    void drop_attachments_if_stalled();
 
-    // Effect: begins or ends the pause in which the set spreads a prefix. Call with each report of
-    // apply, and without `turn` at each tick.
-    void go_on_spreading(std::optional<SpreadTurn> turn = {});
-    // Effect: brakes the publishers while costly publishes wait for apply. Call after each drain.
+    // Begins or ends the pause in which the set spreads a prefix. Call with each report of apply,
+    // and without `turn` at each tick.
+    void update_spread_pause(std::optional<SpreadTurn> turn = {});
+    // Brakes the publishers while costly publishes wait for apply. Call after each drain.
     void adjust_brake();
     PrefixSampler& prefixes() { return prefixes_; }
 
@@ -95,19 +98,18 @@ private:
         }
     };
 
-    void refuse(const Sender& from, wire::LoopId loop, wire::Attachment attachment);
-    // True: this command of a gateway and all after it wait for the cover fence to come down.
-    bool meets_fence(std::string_view command);
+    // Returns true if this command and all after it must wait for the cover fence to come down.
+    bool is_stopped_by_fence(std::string_view command);
     void take_command(std::string_view command, StreamId stream, SetMs arrived);
-    // `fields`: the command after its header.
+    // Adds a publish to the open entry. `fields` is the command after its header.
     void add_publish(std::string_view command, ByteReader fields, SetMs arrived);
     void add_run(const CommandHeader& header, const PublishRun& run, SetMs arrived);
     void add_refusal(const CommandHeader& header, ByteReader fields, std::string& entry);
     void add_cost(std::uint64_t cost);
     void take_unlogged(ByteReader& unlogged, std::string_view next);
     void route_unlogged(std::string_view command);
-    // The rules, with the captures of streams.
-    Router& router() { return capturing_.in_charge(); }
+    // Returns the router of the rules, with the captures of streams.
+    Router& router() { return capturing_.effective_router(); }
 
     SetReplica& set_;
     NodeView& view_;
@@ -117,14 +119,17 @@ private:
     PublishCosts& costs_;
     CapturingRouter& capturing_;
     SetCounters& counters_;
+    MonoMs& awake_at_;
+    PeerChannels& peer_channels_;
+    Declarations& declarations_;
     // The newest attachment of each gateway loop, by {node, loop}.
     absl::flat_hash_map<std::pair<NodeId, wire::LoopId>, Attached> attached_;
-    SpreadPause pause_;
-    std::vector<std::pair<Sender, wire::Commands>> paused_;  // bounded by the gateways' windows
+    SpreadPause spread_pause_;
+    std::vector<std::pair<Sender, wire::Commands>>
+        paused_commands_;  // bounded by the gateways' windows
     PrefixSampler prefixes_;
     UnappliedCost unapplied_;
-    bool loops_are_warned_ = false;  // All that are attached have met the brake.
-    MonoMs awake_at_ = 0;
+    bool loops_were_braked_ = false;  // All attached loops were braked once.
     std::string outputs_;
 };
 

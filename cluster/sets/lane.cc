@@ -31,15 +31,15 @@ Lane::Lane(const CoreOptions& options, std::size_t index, NodeView view, LaneMai
 SetReplica& Lane::add_set(const replica::ReplicaOptions& options, const raft::Start& start,
                           const raft::LogReader& reader, const state::Machine& machine) {
     replica::ReplicaOptions with = options;
-    // Followers' outputs reach nobody: a message and two wake-ups less per entry.
+    // A follower's outputs reach nobody, so it may learn of commits late, which saves messages.
     with.raft.announce_commit_at_tick = true;
     sets_[options.group] = std::make_unique<SetReplica>(with, start, reader, view_, machine);
-    share_windows();
+    divide_send_window();
     return *find_set(options.group);
 }
 
 // The sets share one link to each node, and a link whose queue overflows is reset.
-void Lane::share_windows() {
+void Lane::divide_send_window() {
     constexpr std::size_t kAllWindowsBytes = 32U << 20;
     for (const auto& [id, held] : sets_) {
         held->replica().narrow_window(kAllWindowsBytes /
@@ -49,7 +49,7 @@ void Lane::share_windows() {
 
 void Lane::remove_set(GroupId id) {
     sets_.at(id)->campus().end();
-    add_counters(of_removed_, sets_.at(id)->counters());
+    add_counters(counters_of_removed_, sets_.at(id)->counters());
     sets_.erase(id);
     with_work_.erase(id);
 }
@@ -69,14 +69,14 @@ const Lane::Sets& Lane::sets() {
 }
 
 SetCounters Lane::counters() const {
-    SetCounters sum = of_removed_;
+    SetCounters sum = counters_of_removed_;
     for (const auto& [id, held] : sets_) {
         add_counters(sum, held->counters());
     }
     return sum;
 }
 
-bool Lane::leaves_behind(NodeId peer) const {
+bool Lane::has_outdated_replica_on(NodeId peer) const {
     return std::any_of(sets_.begin(), sets_.end(), [peer](const auto& item) {
         const SetReplica& held = *item.second;
         const raft::Configuration& members = held.replica().raft().configuration();
@@ -89,24 +89,24 @@ bool Lane::leaves_behind(NodeId peer) const {
 void Lane::on_tick() {
     constexpr MonoMs kWatchMs = 1'000;
     const MonoMs now = view_.clock.mono_ms();
-    const bool beats = now - beaten_at_ >= options_.ping_ms;
-    const bool watches = now - watched_at_ >= kWatchMs;
-    beaten_at_ = beats ? now : beaten_at_;
-    watched_at_ = watches ? now : watched_at_;
+    const bool beats = now - heartbeat_at_ >= options_.ping_ms;
+    const bool watches = now - streams_listed_at_ >= kWatchMs;
+    heartbeat_at_ = beats ? now : heartbeat_at_;
+    streams_listed_at_ = watches ? now : streams_listed_at_;
     for (const auto& [id, held] : sets()) {
         held->tick(now);
         if (beats) {
             held->beat();
-            tell_of_slow_entries(*held);
+            broadcast_slow_entries(*held);
         }
         if (watches && held->serving()) {
             view_.ports.list_streams(id);
         }
     }
-    tell_changes();
+    broadcast_changes();
 }
 
-void Lane::tell_of_slow_entries(const SetReplica& set) {
+void Lane::broadcast_slow_entries(const SetReplica& set) {
     constexpr MonoMs kMsPerTick = 10;
     const wire::SlowEntries slow{set.id(),
                                  set.replica().log_watch().slow_entry_ticks() * kMsPerTick};
@@ -116,21 +116,23 @@ void Lane::tell_of_slow_entries(const SetReplica& set) {
     }
 }
 
-// Consumers and devices may be anywhere. Once a tick, however many messages come.
-void Lane::tell_changes() {
+// Consumers and devices may be on any node, so all nodes get the changes, once per tick.
+void Lane::broadcast_changes() {
     constexpr std::size_t kNames = 256;  // of a frame: 32 KiB at most
-    while (!view_.untold.ready_queues.empty()) {
+    while (!view_.pending_broadcast.ready_queues.empty()) {
         wire::QueuesReady ready;
-        while (!view_.untold.ready_queues.empty() && ready.queues.size() < kNames) {
-            ready.queues.push_back(std::move(
-                view_.untold.ready_queues.extract(view_.untold.ready_queues.begin()).value()));
+        while (!view_.pending_broadcast.ready_queues.empty() && ready.queues.size() < kNames) {
+            ready.queues.push_back(
+                std::move(view_.pending_broadcast.ready_queues
+                              .extract(view_.pending_broadcast.ready_queues.begin())
+                              .value()));
         }
         if (senders_.size() > 1) {
             mail_.to_core(
                 [frame = wire::Frame(std::move(ready))](Core& core) { core.send_to_all(frame); });
         }
     }
-    for (auto& [set, changed] : std::exchange(view_.untold.changed_records, {})) {
+    for (auto& [set, changed] : std::exchange(view_.pending_broadcast.changed_records, {})) {
         wire::RecordsChanged told{set, changed.index, {}};
         told.keys.assign(changed.keys.begin(), changed.keys.end());
         view_.ports.tell_loops(told);
@@ -152,14 +154,13 @@ void Lane::on_applied(replica::Applied& applied) {
 }
 
 void Lane::on_streams(GroupId set, std::vector<state::LiveStream> streams) {
-    const SetReplica* led = find_set(set);
+    SetReplica* led = find_set(set);
     std::erase_if(streams, [this](const state::LiveStream& stream) {
         return stream.node == options_.uuid && stream.boot == options_.boot;
     });
     if (led != nullptr && led->serving() && !streams.empty()) {
-        mail_.to_core([set, since = led->serving_since(), all = std::move(streams)](Core& core) {
-            core.on_streams(set, since, all);
-        });
+        mail_.to_core([set, since = led->leadership()->since,
+                       all = std::move(streams)](Core& core) { core.on_streams(set, since, all); });
     }
 }
 
@@ -185,7 +186,7 @@ void Lane::drain(SetReplica& set) {
     set.drain();
     const LeaderIs leader = set.leader();
     const Term term = leader.node ? leader.term : Term{};
-    if (std::exchange(led_[set.id()], term) == term) {
+    if (std::exchange(led_terms_[set.id()], term) == term) {
         return;
     }
     with_work_.insert(set.id());  // A new leader has made proposals while it was drained.
@@ -203,12 +204,12 @@ void Lane::on_leader(const LeaderIs& leader) {
         return;
     }
     if (view_.leaders.insert_or_assign(leader.set, leader).second) {
-        share_windows();
+        divide_send_window();
     }
     if (leader.node && (leader.node != known.node || leader.term != known.term)) {
         for (const auto& [id, held] : sets()) {
             if (id != leader.set && held->serving()) {
-                held->ways().retry(leader.set);
+                held->leadership()->peer_channels.retry(leader.set);
             }
         }
     }
@@ -225,7 +226,7 @@ void Lane::on_peer_up(const Sender& peer, std::uint32_t level) {
     if (std::exchange(senders_[peer.node], peer).boot == peer.boot) {
         return;
     }
-    // All that the peer says from here on comes from its new process.
+    // The peer has restarted, so all its further messages come from a new process.
     for (const auto& [id, held] : sets()) {
         held->replica().report_restarted(peer.node);
     }
@@ -257,7 +258,7 @@ void Lane::take(NodeId from, wire::RaftFrame& frame) {
 }
 
 void Lane::take(NodeId from, wire::PeerItems& items) {
-    // Before its ping, perhaps: what its predecessor sent is late from now on.
+    // Items may reveal a new leader before its ping does. Frames of the old one are stale then.
     const auto known = view_.leaders.find(items.from);
     if (known != view_.leaders.end() && items.term > known->second.term) {
         on_leader(LeaderIs{items.from, from, items.term});
@@ -269,18 +270,20 @@ void Lane::take(NodeId from, wire::PeerItems& items) {
 
 template <typename Message>
 void Lane::take(NodeId from, Message& message) {
-    if constexpr (kIsOfStream<Message>) {
+    if constexpr (kIsCommandChannelFrame<Message>) {
         const Sender who = sender(from);
         if (SetReplica* to = find_set(message.set); to != nullptr && who.uuid != 0) {
             if constexpr (kIsOneOf<Message, wire::Commands>) {
                 to->take(who, message);
+            } else if (Leadership* leadership = to->leadership()) {
+                leadership->intake.take(who, message);
             } else {
-                to->intake().take(who, message);
+                refuse_attachment(view_, to->replica(), who.node, message.loop, message.attachment);
             }
         }
     } else if constexpr (kIsOneOf<Message, wire::SnapshotChunk>) {
         if (SetReplica* to = find_set(message.group)) {
-            to->snapshots().take(from, message, view_.snapshot_room.takes_chunks);
+            to->snapshots().take(from, message, view_.snapshot_capacity.accepts_chunks);
         }
     } else if constexpr (kIsOneOf<Message, wire::SnapshotAck>) {
         if (SetReplica* to = find_set(message.group)) {

@@ -25,36 +25,36 @@ public:
     // `index` counts from 0. All that is passed by reference must outlive the lane.
     Lane(const CoreOptions& options, std::size_t index, NodeView view, LaneMail& mail);
 
-    // Effect: the node holds a replica of this set. Before the first event, or later.
+    // Adds a replica of a set to this lane, before the first event or later.
     SetReplica& add_set(const replica::ReplicaOptions& options, const raft::Start& start,
                         const raft::LogReader& reader, const state::Machine& machine);
-    // Effect: the node holds the replica no more; answers that still come for it are ignored.
+    // Removes the replica. Answers that still come for it are ignored.
     void remove_set(GroupId id);
-    // The caller may give the replica work, so end_turn() will visit it. Null: the set is not held.
+    // Returns the replica or null. The caller may give it work, so end_turn() will visit it.
     [[nodiscard]] SetReplica* find_set(GroupId id);
     using Sets = std::map<GroupId, std::unique_ptr<SetReplica>>;
     [[nodiscard]] const Sets& sets();
     [[nodiscard]] const Sets& sets() const { return sets_; }
     [[nodiscard]] std::size_t index() const { return index_; }
-    // Whether the set runs on this lane whenever the node holds it.
+    // Returns whether the set runs on this lane whenever the node holds it.
     [[nodiscard]] bool owns(GroupId set) const { return options_.lane_of(set) == index_; }
-    // The sums over all replicas, including those that were removed.
+    // Returns the sums over all replicas, including those that were removed.
     [[nodiscard]] SetCounters counters() const;
     [[nodiscard]] NodeView& view() { return view_; }
     void to_core(LaneMail::CoreTask task) { mail_.to_core(std::move(task)); }
-    // Whether a replica on `peer` is stalled because its program is too old: see performs_alike().
-    [[nodiscard]] bool leaves_behind(NodeId peer) const;
+    // Returns whether a replica on `peer` is stalled because its program lacks the set's level.
+    [[nodiscard]] bool has_outdated_replica_on(NodeId peer) const;
 
     // Call every 10 ms of the boot clock, and only once after a stall.
     void on_tick();
-    // A frame for which set_of() names a set of this lane, from a peer or from this node.
+    // Takes a frame for a set of this lane, from a peer or from this node.
     void on_frame(NodeId from, wire::Frame& frame);
     void on_appended(GroupId set, std::uint64_t seq);
     void on_applied(replica::Applied& applied);
-    // The answer to Ports::list_streams(), every second while the set is led here.
+    // Takes the answer to Ports::list_streams(), which a leader asks for every second.
     void on_streams(GroupId set, std::vector<state::LiveStream> streams);
-    // Effect: does what the sets with work ask for. Call once at the end of each turn, and let
-    // there be one at Batching::propose_at.
+    // Does what the sets with work ask for. Call once at the end of each turn, and let there be one
+    // at Batching::propose_at.
     void end_turn();
 
     // --- from Core -----------------------------------------------------------------------------
@@ -71,9 +71,9 @@ private:
     template <typename Message>
     void take(NodeId from, Message& message);
     [[nodiscard]] Sender sender(NodeId node) const;
-    void share_windows();
-    void tell_changes();
-    void tell_of_slow_entries(const SetReplica& set);
+    void divide_send_window();
+    void broadcast_changes();
+    void broadcast_slow_entries(const SetReplica& set);
     void drain(SetReplica& set);
 
     CoreOptions options_;
@@ -83,11 +83,11 @@ private:
     Sets sets_;
     absl::btree_set<GroupId> with_work_;
     bool all_have_work_ = false;
-    std::map<GroupId, Term> led_;  // the sets led here, as Core was last told
-    SetCounters of_removed_;
+    std::map<GroupId, Term> led_terms_;  // the sets led here, as last reported to Core
+    SetCounters counters_of_removed_;
     std::map<NodeId, Sender> senders_;
-    MonoMs beaten_at_ = 0;
-    MonoMs watched_at_ = 0;
+    MonoMs heartbeat_at_ = 0;
+    MonoMs streams_listed_at_ = 0;
 };
 
 void add_counters(SetCounters& sum, const SetCounters& one);

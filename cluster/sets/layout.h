@@ -39,15 +39,15 @@ struct CoreOptions {
 
 template <typename Frame, typename... Kinds>
 inline constexpr bool kIsOneOf = (std::is_same_v<Frame, Kinds> || ...);
-// Whether a frame belongs to a command channel, from a gateway loop to the leader of a set.
+// Returns whether a frame belongs to a command channel, from a gateway loop to the leader of a set.
 template <typename Frame>
-inline constexpr bool kIsOfStream =
+inline constexpr bool kIsCommandChannelFrame =
     kIsOneOf<Frame, wire::OpenStream, wire::AttachStream, wire::Commands, wire::ReadRecords>;
 
-// The set whose replica takes the frame; 0: it is for the node or for the control group.
+// Returns the set whose replica takes the frame, or 0 for the node or the control group.
 inline GroupId set_of(const wire::Frame& frame) {
     const auto addressee = []<typename Frame>(const Frame& one) {
-        if constexpr (kIsOfStream<Frame>) {
+        if constexpr (kIsCommandChannelFrame<Frame>) {
             return one.set;
         } else if constexpr (kIsOneOf<Frame, wire::RaftFrame, wire::SnapshotChunk,
                                       wire::SnapshotAck>) {

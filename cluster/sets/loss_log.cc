@@ -5,19 +5,19 @@
 namespace causeway::node {
 namespace {
 
-constexpr MonoMs kBetweenMs = 10'000;
+constexpr MonoMs kLineIntervalMs = 10'000;
 
 }  // namespace
 
-std::optional<std::string> LossLog::line(MonoMs now) {
-    if (losses_.empty() || (said_at_ && now < *said_at_ + kBetweenMs)) {
+std::optional<std::string> LossLog::take_due_line(MonoMs now) {
+    if (losses_.empty() || (logged_at_ && now < *logged_at_ + kLineIntervalMs)) {
         return std::nullopt;
     }
-    said_at_ = now;
-    return rest();
+    logged_at_ = now;
+    return take_line();
 }
 
-std::optional<std::string> LossLog::rest() {
+std::optional<std::string> LossLog::take_line() {
     if (losses_.empty()) {
         return std::nullopt;
     }

@@ -13,14 +13,14 @@ namespace causeway::node {
 class LossLog {
 public:
     void add(const Losses& losses) { losses_.add(losses); }
-    // The line that is due for the program's log now, if any.
-    std::optional<std::string> line(MonoMs now);
-    // A line about the losses that were not logged yet, even if it is not due.
-    std::optional<std::string> rest();
+    // Returns the line that is due for the program's log now, if any.
+    std::optional<std::string> take_due_line(MonoMs now);
+    // Returns a line about the losses that were not logged yet, even if it is not due.
+    std::optional<std::string> take_line();
 
 private:
     Losses losses_;
-    std::optional<MonoMs> said_at_;
+    std::optional<MonoMs> logged_at_;
 };
 
 }  // namespace causeway::node

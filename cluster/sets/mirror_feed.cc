@@ -5,64 +5,64 @@
 
 namespace causeway::node {
 
-void MirrorFeed::want_division() {
+void MirrorFeed::request_division() {
     constexpr MonoMs kWantedMs = 1'000;
-    wanted_until_ = view_.clock.mono_ms() + kWantedMs;
+    division_requested_until_ = view_.clock.mono_ms() + kWantedMs;
 }
 
-// Clients of the child's slots will wait for as long as it lags, so the lag is measured in time.
-bool MirrorFeed::is_close_behind(Index followed) {
+// The child's clients will wait for as long as the mirror lags, so the lag is measured in time.
+bool MirrorFeed::is_mirror_caught_up(Index followed) {
     const MonoMs now = view_.clock.mono_ms();
-    if (!mark_ || now - marked_at_ > view_.follow.close_ms) {
-        mark_ = parent_.raft().log().commit();
-        marked_at_ = now;
+    if (!sampled_commit_ || now - sampled_at_ > view_.follow.division_lag_ms_max) {
+        sampled_commit_ = parent_.raft().log().commit();
+        sampled_at_ = now;
     }
-    return followed >= mark_;
+    return followed >= sampled_commit_;
 }
 
 std::optional<Split> MirrorFeed::take(NodeId from, const wire::FetchEntries& fetch) {
     constexpr MonoMs kReleaseMs = 1'000;
-    // A release is an entry too, and must not be the reason for the next one.
+    // Releasing the log takes an entry too, which must not be the reason for the next release.
     constexpr std::uint64_t kReleasedMin = 8;
     const MonoMs now = view_.clock.mono_ms();
     if (fetch.child < split_.child) {
-        return std::nullopt;  // it was abandoned, and must not displace its successor's question
+        return std::nullopt;  // An abandoned child must not displace its successor's fetch.
     }
-    questions_[from] = Question{fetch, now};
+    pending_fetches_[from] = PendingFetch{fetch, now};
     if (!parent_.serving() || split_.stage != SplitStage::kPrepared ||
         split_.child != fetch.child) {
         return std::nullopt;
     }
-    if (now < wanted_until_ && is_close_behind(fetch.followed)) {
-        forget_division();
+    if (now < division_requested_until_ && is_mirror_caught_up(fetch.followed)) {
+        cancel_division();
         return Split{Split::Action::kDivide, fetch.parent, fetch.child, fetch.followed};
     }
     if (fetch.followed >= raft::after(split_.kept_from, kReleasedMin) &&
-        now - released_at_ >= kReleaseMs) {
-        released_at_ = now;
+        now - log_released_at_ >= kReleaseMs) {
+        log_released_at_ = now;
         return Split{Split::Action::kPrepare, fetch.parent, fetch.child, fetch.followed};
     }
     return std::nullopt;
 }
 
-void MirrorFeed::answer() {
-    for (auto at = questions_.begin(); at != questions_.end();) {
-        const auto& [node, question] = *at;
+void MirrorFeed::answer_fetches() {
+    for (auto at = pending_fetches_.begin(); at != pending_fetches_.end();) {
+        const auto& [node, pending] = *at;
         const bool room = view_.ports.link_has_room(node);
         const bool waits =
-            parent_.raft().leads() && parent_.raft().log().commit() <= question.fetch.after;
-        if ((waits || !room) && view_.clock.mono_ms() - question.at < view_.follow.poll_ms) {
+            parent_.raft().leads() && parent_.raft().log().commit() <= pending.fetch.after;
+        if ((waits || !room) && view_.clock.mono_ms() - pending.at < view_.follow.poll_ms) {
             ++at;
             continue;
         }
         if (room) {
-            view_.ports.send(node, read(question.fetch));
+            view_.ports.send(node, read(pending.fetch));
         }
-        at = questions_.erase(at);
+        at = pending_fetches_.erase(at);
     }
 }
 
-// As much as one append of Raft holds. A larger entry goes alone, as it does there.
+// Returns as many entries as one append of Raft holds. A larger entry goes alone.
 wire::ParentEntries MirrorFeed::read(const wire::FetchEntries& fetch) const {
     using Source = wire::ParentEntries::Source;
     const raft::Log& log = parent_.raft().log();

@@ -16,36 +16,36 @@ namespace causeway::node {
 
 class MirrorFeed {
 public:
-    // `split`: always what the parent has applied.
+    // `split` must always be the status that the parent has applied.
     MirrorFeed(const replica::Replica& parent, const SplitStatus& split, const NodeView& view)
         : parent_(parent), split_(split), view_(view) {}
 
-    // Effect: keeps the fetch for answer(). Returns what the leader proposes because of it.
+    // Keeps the fetch for answer_fetches(). Returns what the leader must propose because of it.
     [[nodiscard]] std::optional<Split> take(NodeId from, const wire::FetchEntries& fetch);
-    // Effect: answers the fetches that need not wait any longer. Call after each Replica::drain().
-    void answer();
-    // Effect: for a moment, take() divides if it hears that the mirror is close behind.
-    void want_division();
+    // Answers the fetches that need not wait any longer. Call after each Replica::drain().
+    void answer_fetches();
+    // For the next second, take() orders the division once a fetch shows the mirror caught up.
+    void request_division();
     // Call when the replica's role has changed, or the split is given up.
-    void forget_division() { wanted_until_ = 0; }
+    void cancel_division() { division_requested_until_ = 0; }
 
 private:
-    struct Question {
+    struct PendingFetch {
         wire::FetchEntries fetch{};
         MonoMs at = 0;
     };
 
     [[nodiscard]] wire::ParentEntries read(const wire::FetchEntries& fetch) const;
-    [[nodiscard]] bool is_close_behind(Index followed);
+    [[nodiscard]] bool is_mirror_caught_up(Index followed);
 
     const replica::Replica& parent_;
     const SplitStatus& split_;
     const NodeView& view_;
-    std::map<NodeId, Question> questions_;  // the last fetch of each node
-    MonoMs wanted_until_ = 0;
-    Index mark_;  // what was committed at marked_at_
-    MonoMs marked_at_ = 0;
-    MonoMs released_at_ = 0;
+    std::map<NodeId, PendingFetch> pending_fetches_;  // the last fetch of each node
+    MonoMs division_requested_until_ = 0;
+    Index sampled_commit_;  // the commit index at sampled_at_
+    MonoMs sampled_at_ = 0;
+    MonoMs log_released_at_ = 0;
 };
 
 }  // namespace causeway::node

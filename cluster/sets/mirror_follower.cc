@@ -33,15 +33,15 @@ void MirrorFollower::take(NodeId from, const wire::ParentEntries& given) {
         asked_at_.reset();
         // A busy follower may always have something, but only the leader can divide.
         constexpr MonoMs kRoundMs = 1'000;
-        if (round_.empty() || view_.clock.mono_ms() - round_at_ >= kRoundMs) {
+        if (nodes_to_ask_.empty() || view_.clock.mono_ms() - round_at_ >= kRoundMs) {
             begin_round();
         }
-    } else if (asked_at_ && from == round_.front()) {
-        served ? asked_at_.reset() : pass_on();
+    } else if (asked_at_ && from == nodes_to_ask_.front()) {
+        served ? asked_at_.reset() : try_next_node();
     }
 }
 
-void MirrorFollower::go_on() {
+void MirrorFollower::propose_and_fetch() {
     while (!waiting_.empty() && child_.propose(waiting_.front())) {
         waiting_.pop_front();
         proposed_ = proposed_.next();
@@ -49,26 +49,28 @@ void MirrorFollower::go_on() {
     if (!waiting_.empty()) {
         return;
     }
-    // What it proposed before it tried to hand over has been applied since.
+    // Entries that were proposed before a failed hand-over may have been applied since.
     if (proposed_ < split_.followed) {
         proposed_ = split_.followed;
         asked_at_.reset();
     }
     const MonoMs now = view_.clock.mono_ms();
-    if (asked_at_ && (now - *asked_at_ >= view_.follow.silence_ms || !is_there(round_.front()))) {
-        pass_on();
+    if (asked_at_ &&
+        (now - *asked_at_ >= view_.follow.silence_ms || !is_connected(nodes_to_ask_.front()))) {
+        try_next_node();
     }
-    if (view_.leader_of(split_.parent).node != leader_ || (round_.empty() && now >= rests_until_)) {
+    if (view_.leader_of(split_.parent).node != leader_ ||
+        (nodes_to_ask_.empty() && now >= next_round_at_)) {
         begin_round();
     }
-    if (!asked_at_ && !round_.empty()) {
+    if (!asked_at_ && !nodes_to_ask_.empty()) {
         asked_at_ = now;
-        view_.ports.send(round_.front(), wire::FetchEntries{split_.parent, child_.group(),
-                                                            proposed_, split_.followed});
+        view_.ports.send(nodes_to_ask_.front(), wire::FetchEntries{split_.parent, child_.group(),
+                                                                   proposed_, split_.followed});
     }
 }
 
-bool MirrorFollower::is_there(NodeId node) const {
+bool MirrorFollower::is_connected(NodeId node) const {
     return node == view_.self || view_.levels.contains(node);
 }
 
@@ -76,16 +78,16 @@ void MirrorFollower::begin_round() {
     leader_ = view_.leader_of(split_.parent).node;
     round_at_ = view_.clock.mono_ms();
     asked_at_.reset();
-    round_.assign(1, view_.self);
+    nodes_to_ask_.assign(1, view_.self);
     for (const auto& [node, level] : view_.levels) {
-        node == leader_ ? round_.push_front(node) : round_.push_back(node);
+        node == leader_ ? nodes_to_ask_.push_front(node) : nodes_to_ask_.push_back(node);
     }
 }
 
-void MirrorFollower::pass_on() {
+void MirrorFollower::try_next_node() {
     asked_at_.reset();
-    round_.pop_front();
-    rests_until_ = view_.clock.mono_ms() + view_.follow.poll_ms;
+    nodes_to_ask_.pop_front();
+    next_round_at_ = view_.clock.mono_ms() + view_.follow.poll_ms;
 }
 
 bool MirrorFollower::stranded() const {

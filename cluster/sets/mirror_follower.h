@@ -18,20 +18,20 @@ namespace causeway::node {
 
 class MirrorFollower {
 public:
-    // `split`: always what the child has applied.
+    // `split` must always be the status that the child has applied.
     MirrorFollower(replica::Replica& child, const SplitStatus& split, const NodeView& view)
         : child_(child), split_(split), view_(view), proposed_(split.followed) {}
 
     void take(NodeId from, const wire::ParentEntries& given);
-    // Effect: proposes the fetched entries, and asks for more. Call before each Replica::drain().
-    void go_on();
-    // For a long while, replicas have said that the next entry is compacted, and none has had it.
+    // Proposes the fetched entries, and asks for more. Call before each Replica::drain().
+    void propose_and_fetch();
+    // Returns whether the next entry has long been compacted on every replica that has answered.
     [[nodiscard]] bool stranded() const;
 
 private:
-    [[nodiscard]] bool is_there(NodeId node) const;
+    [[nodiscard]] bool is_connected(NodeId node) const;
     void begin_round();
-    void pass_on();
+    void try_next_node();
 
     replica::Replica& child_;
     const SplitStatus& split_;
@@ -39,10 +39,10 @@ private:
     Index proposed_;                   // the last proposed entry, as an index of the parent's log
     std::deque<SharedBytes> waiting_;  // the entries after `proposed_`, from one answer
     NodeId leader_;                    // of the parent, when the round began
-    std::deque<NodeId> round_;         // the nodes to ask, in order
+    std::deque<NodeId> nodes_to_ask_;  // the nodes to ask, in order
     MonoMs round_at_ = 0;
     std::optional<MonoMs> asked_at_;
-    MonoMs rests_until_ = 0;  // after a round in which nobody had anything
+    MonoMs next_round_at_ = 0;  // after a round in which nobody had anything
     std::optional<MonoMs> compacted_since_;
 };
 

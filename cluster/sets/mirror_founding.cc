@@ -6,7 +6,7 @@
 namespace causeway::node {
 
 bool MirrorFounding::begin(Index prepared) {
-    if (under_way() || child_.term() || child_.applied()) {
+    if (in_progress() || child_.term() || child_.applied()) {
         return false;
     }
     stage_ = Stage::kOpening;
@@ -15,7 +15,7 @@ bool MirrorFounding::begin(Index prepared) {
     return true;
 }
 
-void MirrorFounding::begin_with(std::string chunk) {
+void MirrorFounding::begin_with_chunk(std::string chunk) {
     if (begin(Index(1))) {
         stage_ = Stage::kAllRead;
         store_.take_snapshot(child_.group(), true);
@@ -34,20 +34,20 @@ void MirrorFounding::on_opened(Index applied) {
     read_next();
 }
 
-// One chunk's worth at a time, since the entries of the lane's other sets wait behind it.
+// Reads one chunk at a time, since the entries of the lane's other sets wait behind the read.
 void MirrorFounding::read_next() {
-    if (stage_ != Stage::kCopying || unanswered_ != 0 || pace_.allowed() == 0) {
+    if (stage_ != Stage::kCopying || pending_store_calls_ != 0 || pace_.allowed_bytes() == 0) {
         return;
     }
     const replica::SnapshotSenderOptions& limits = child_.options().snapshots;
-    const auto bytes = std::min<std::uint64_t>(state::kChunkBytesMax, pace_.allowed());
-    ++unanswered_;
+    const auto bytes = std::min<std::uint64_t>(state::kChunkBytesMax, pace_.allowed_bytes());
+    ++pending_store_calls_;
     store_.read_snapshot(child_.group(), child_.raft().id(), 0,
                          {next_, limits.window_chunks, bytes, limits.piece_bytes_max});
 }
 
 void MirrorFounding::on_pieces(const replica::SnapshotPieces& pieces) {
-    --unanswered_;
+    --pending_store_calls_;
     for (const replica::SnapshotPiece& piece : pieces) {
         add(piece.at.number, piece.bytes);
         next_ = piece.next;
@@ -60,14 +60,14 @@ void MirrorFounding::on_pieces(const replica::SnapshotPieces& pieces) {
 }
 
 void MirrorFounding::add(std::uint64_t number, const SharedBytes& chunk) {
-    ++unanswered_;
+    ++pending_store_calls_;
     pace_.spend(chunk.size());
     store_.add_snapshot(child_.group(), 0, number, chunk);
 }
 
 void MirrorFounding::on_added(bool added) {
     stage_ = added ? stage_ : Stage::kFailed;
-    if (--unanswered_ != 0) {
+    if (--pending_store_calls_ != 0) {
         return;
     }
     if (stage_ == Stage::kFailed) {
@@ -87,8 +87,8 @@ void MirrorFounding::install() {
     const NodeId self = child_.raft().id();
     raft::InstallSnapshot snapshot{{index_, Term(1), {}}};
     snapshot.meta.configuration.voters.push_back(self);
-    child_.step(raft::Message{kNobody, self, Term(1), std::move(snapshot)});
-    child_.report_disconnected(kNobody);  // so it stands for election soon
+    child_.step(raft::Message{kPlaceholderLeader, self, Term(1), std::move(snapshot)});
+    child_.report_disconnected(kPlaceholderLeader);  // so it stands for election soon
 }
 
 void MirrorFounding::on_installed() { stage_ = Stage::kIdle; }

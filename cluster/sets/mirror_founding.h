@@ -19,18 +19,18 @@ namespace causeway::node {
 class MirrorFounding {
 public:
     // Raft takes a snapshot only from a leader, so this id stands in for one. No node has it.
-    static constexpr NodeId kNobody{~std::uint64_t{0}};
+    static constexpr NodeId kPlaceholderLeader{~std::uint64_t{0}};
 
     MirrorFounding(replica::Replica& child, SnapshotStore& store, CopyPace& pace)
         : child_(child), store_(store), pace_(pace) {}
 
-    // True: the founding has begun, and the caller opens the parent's table. `prepared`: a table
-    // that has not applied this entry is of no use.
+    // Returns true if the founding has begun. The caller then opens the parent's table, which must
+    // have applied the entry `prepared`.
     [[nodiscard]] bool begin(Index prepared);
-    // As begin(), but the table is this one chunk. Founds a set that a second campus lacks.
-    void begin_with(std::string chunk);
-    // While true, the store's answers go to this object, and the replica must hear no other node.
-    [[nodiscard]] bool under_way() const { return stage_ != Stage::kIdle; }
+    // Founds a set that a second campus lacks, with this one chunk as its table.
+    void begin_with_chunk(std::string chunk);
+    // While this is true, the store answers this object, and the replica takes no Raft messages.
+    [[nodiscard]] bool in_progress() const { return stage_ != Stage::kIdle; }
     void tick() { read_next(); }
 
     void on_opened(Index applied);
@@ -52,7 +52,7 @@ private:
     Stage stage_ = Stage::kIdle;
     Index index_;  // of the parent's table; until that is open, the least that will do
     state::SnapshotPosition next_;
-    std::uint64_t unanswered_ = 0;  // one read, or the adds of what it gave
+    std::uint64_t pending_store_calls_ = 0;  // one read, or the adds of its chunks
 };
 
 }  // namespace causeway::node

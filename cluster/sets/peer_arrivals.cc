@@ -10,11 +10,11 @@
 namespace causeway::node {
 namespace {
 
-// Twice a sender's window. It sends again what is dropped beyond that.
-constexpr std::size_t kHeldFramesMax = 64;
+// This is twice a sender's window. The sender repeats the frames that are dropped beyond it.
+constexpr std::size_t kDeferredFramesMax = 64;
 
-// Calls visit(command, the item it comes behind, its client) for each publish.
-void each_copy(std::string_view frames, auto visit) {
+// Calls `visit` with each publish, the number of the item that it follows, and its client.
+void for_each_publish(std::string_view frames, auto visit) {
     ByteReader in(frames);
     for (std::string_view command; next_frame(in, command);) {
         ByteReader fields(command);
@@ -28,16 +28,10 @@ void each_copy(std::string_view frames, auto visit) {
 
 }  // namespace
 
-void PeerArrivals::reset() {
-    senders_.clear();
-    waiting_bytes_ = 0;
-    begun_ = false;
-}
-
 void PeerArrivals::begin(const std::map<GroupId, std::uint64_t>& accepted) {
-    begun_ = true;
+    knows_accepted_ = true;
     for (const auto& [set, n] : accepted) {
-        release(senders_[set], n);
+        release_unlogged(senders_[set], n);
     }
 }
 
@@ -48,18 +42,18 @@ std::uint64_t PeerArrivals::take_unlogged(wire::PeerItems& publishes) {
         sender.term = publishes.term;
         for (const auto& [n, frames] : std::exchange(sender.waiting, {})) {
             waiting_bytes_ -= frames.size();
-            each_copy(frames, [&](auto&&...) { ++dropped; });
+            for_each_publish(frames, [&](auto&&...) { ++dropped; });
         }
     }
     order_.begin(0);
-    each_copy(publishes.items, [&](std::string_view command, std::uint64_t behind,
-                                   const UnloggedOrder::Keys& client) {
+    for_each_publish(publishes.items, [&](std::string_view command, std::uint64_t behind,
+                                          const UnloggedOrder::Keys& client) {
         if (behind <= sender.proposed) {
-            order_.place(client, command);
+            order_.place_publish(client, command);
             return;
         }
-        const std::string_view frame = order_.take_out(command);
-        if (begun_) {
+        const std::string_view frame = order_.remove_from_batch(command);
+        if (knows_accepted_) {
             sender.waiting[behind].append(frame);
             waiting_bytes_ += frame.size();
         } else {
@@ -70,20 +64,21 @@ std::uint64_t PeerArrivals::take_unlogged(wire::PeerItems& publishes) {
     return dropped;
 }
 
-void PeerArrivals::release(Sender& sender, std::uint64_t n) {
+void PeerArrivals::release_unlogged(Sender& sender, std::uint64_t n) {
     sender.proposed = std::max(sender.proposed, n);
     while (!sender.waiting.empty() && sender.waiting.begin()->first <= n) {
         std::string frames = std::move(sender.waiting.extract(sender.waiting.begin()).mapped());
         waiting_bytes_ -= frames.size();
         order_.begin(0);
-        each_copy(frames,
-                  [this](std::string_view command, std::uint64_t,
-                         const UnloggedOrder::Keys& client) { order_.place(client, command); });
+        for_each_publish(frames, [this](std::string_view command, std::uint64_t,
+                                        const UnloggedOrder::Keys& client) {
+            order_.place_publish(client, command);
+        });
         order_.end(frames);
     }
 }
 
-bool PeerArrivals::is_due(const wire::PeerItems& items) {
+bool PeerArrivals::is_in_sequence(const wire::PeerItems& items) {
     if (!items.ahead || CAUSEWAY_BUG(kQos0PassesLostFrame)) {
         return true;
     }
@@ -95,21 +90,21 @@ bool PeerArrivals::is_due(const wire::PeerItems& items) {
     return items.first <= proposed + 1 && n > proposed;
 }
 
-bool PeerArrivals::holds(NodeId from, const wire::PeerItems& items) {
+bool PeerArrivals::defer_if_costly(NodeId from, const wire::PeerItems& items) {
     Sender& sender = senders_[items.from];
     if (!items.ahead) {
-        sender.held.clear();  // The sender has gone back, and sends them again.
+        sender.deferred.clear();  // The sender has timed out, and resends these frames.
     }
     if (sender.cost < limits_.unapplied_cost_max) {
         return false;
     }
-    if (sender.held.size() < kHeldFramesMax) {
-        sender.held.push_back({from, items});
+    if (sender.deferred.size() < kDeferredFramesMax) {
+        sender.deferred.push_back({from, items});
     }
     return true;
 }
 
-void PeerArrivals::learn(const state::ItemCosts& measured) {
+void PeerArrivals::update_item_costs(const state::ItemCosts& measured) {
     for (const auto& [set, cost] : measured) {
         if (const auto sender = senders_.find(set); sender != senders_.end()) {
             sender->second.item_cost = cost;
@@ -117,13 +112,13 @@ void PeerArrivals::learn(const state::ItemCosts& measured) {
     }
 }
 
-std::vector<PeerArrivals::Held> PeerArrivals::on_part_applied(GroupId sender) {
+std::vector<PeerArrivals::DeferredFrame> PeerArrivals::on_part_applied(GroupId sender) {
     Sender& known = senders_[sender];
     if (!known.parts.empty()) {
         known.cost -= known.parts.front();
         known.parts.pop_front();
     }
-    return std::exchange(known.held, {});
+    return std::exchange(known.deferred, {});
 }
 
 // Nothing else is put into the entry meanwhile, so a part can be added to it after its items were
@@ -153,12 +148,12 @@ void PeerArrivals::take_items(NodeId from, const wire::PeerItems& items, NumberP
          left = in.rest().size()) {
         if (sender.cost >= limits_.unapplied_cost_max) {
             add_part(part.items.size() - left, number_part(feed));
-            sender.held.push_back(
+            sender.deferred.push_back(
                 {from, wire::PeerItems{items.from, items.to, next, std::string(part.items),
                                        items.term, items.cover, true}});
             return;
         }
-        release(sender, n - 1);  // those between were evicted
+        release_unlogged(sender, n - 1);  // A gap in the numbers means evicted items.
         if (PeerItem item; n > sender.proposed && decode(bytes, item)) {
             const UnloggedOrder::Key client = UnloggedOrder::key_of(item.client_id);
             if (order_.waits_for_last_entry(client) || replica_.entry_is_costly()) {
@@ -171,13 +166,13 @@ void PeerArrivals::take_items(NodeId from, const wire::PeerItems& items, NumberP
             order_.note_logged(client);
             feed = feed || item.kind == PeerItemKind::kPublish ||
                    item.kind == PeerItemKind::kObservation || item.kind == PeerItemKind::kShadow;
-            const std::uint64_t cost = costs_.of(item.topic);
+            const std::uint64_t cost = costs_.cost_of(item.topic);
             replica_.add_cost(cost);
             const std::uint64_t expected = std::max(1 + cost, sender.item_cost);
             sender.cost += expected;
             part_cost += expected;
         }
-        release(sender, n);
+        release_unlogged(sender, n);
         next = n + 1;
     }
     add_part(part.items.size(), number_part(feed));

@@ -27,35 +27,33 @@ public:
                  const ExchangeLimits& limits)
         : replica_(replica), order_(order), costs_(costs), limits_(limits) {}
 
-    // Effect: what waits is dropped, because the replica has begun or ceased to lead.
-    void reset();
-    // `accepted`: how far each channel was applied when leading began. Until then nothing can wait.
+    // Notes how far each peer channel was applied when the leadership began. Before this call, a
+    // QoS 0 publish that would have to wait is dropped.
     void begin(const std::map<GroupId, std::uint64_t>& accepted);
 
     // Returns how many publishes were dropped.
     std::uint64_t take_unlogged(wire::PeerItems& publishes);
-    // False: the frame was pipelined, and comes after a lost one or has nothing new. It needs no
-    // answer, since a sender that hears nothing goes back to a single frame.
-    [[nodiscard]] bool is_due(const wire::PeerItems& items);
-    // Effect: proposes as many of the items as their cost allows, and holds the rest. Each part is
-    // answered, so that a set which takes long for a frame does not seem offline. `number_part`
-    // gives the number for a part's result, and is told whether any item so far may lead to items
-    // for further sets.
+    // Returns false if a pipelined frame follows a lost one or has nothing new. It needs no answer,
+    // since a sender without an acknowledgement falls back to a single frame.
+    [[nodiscard]] bool is_in_sequence(const wire::PeerItems& items);
+    // Proposes as many items as their cost allows, and defers the rest. Each part is acknowledged,
+    // so that a slow set does not seem offline. `number_part` returns the number for a part's
+    // result. Its argument says whether an item so far may lead to items for further sets.
     using NumberPart = absl::FunctionRef<std::uint64_t(bool feed)>;
     void take_items(NodeId from, const wire::PeerItems& items, NumberPart number_part, SetMs now);
 
-    // Every command and every read of the set waits behind the items in its log. So a sender's
-    // frames wait here while its unapplied items cost ExchangeLimits::unapplied_cost_max.
-    struct Held {
+    // All commands and reads of the set wait behind the items in its log. So a sender's frames are
+    // deferred while its unapplied items cost ExchangeLimits::unapplied_cost_max.
+    struct DeferredFrame {
         NodeId from;
         wire::PeerItems items;
     };
-    [[nodiscard]] bool holds(NodeId from, const wire::PeerItems& items);
+    [[nodiscard]] bool defer_if_costly(NodeId from, const wire::PeerItems& items);
     // Effect: a sender's next items are expected to cost at least as much as its last ones.
     // PublishCosts does not see narrow filters, of which many can match one topic.
-    void learn(const state::ItemCosts& measured);
+    void update_item_costs(const state::ItemCosts& measured);
     // Call with the result of each part. Returns the frames that are to be taken again.
-    [[nodiscard]] std::vector<Held> on_part_applied(GroupId sender);
+    [[nodiscard]] std::vector<DeferredFrame> on_part_applied(GroupId sender);
 
     [[nodiscard]] std::size_t waiting_bytes() const { return waiting_bytes_; }
 
@@ -68,12 +66,12 @@ private:
         Term term;                                     // of the leader that sent what waits
         std::map<std::uint64_t, std::string> waiting;  // frames, by the item they come after
         std::deque<std::uint64_t> parts;               // the cost of each unapplied part
-        std::uint64_t cost = 0;                        // of all these
+        std::uint64_t cost = 0;                        // the sum of `parts`
         std::uint64_t item_cost = kFirstItemCost;
-        std::vector<Held> held;
+        std::vector<DeferredFrame> deferred;
     };
-    // Effect: passes on the QoS 0 publishes that wait for items up to `n`.
-    void release(Sender& sender, std::uint64_t n);
+    // Passes on the QoS 0 publishes that wait for items up to `n`.
+    void release_unlogged(Sender& sender, std::uint64_t n);
 
     replica::Replica& replica_;
     UnloggedOrder& order_;
@@ -81,7 +79,7 @@ private:
     const ExchangeLimits& limits_;
     std::map<GroupId, Sender> senders_;
     std::size_t waiting_bytes_ = 0;
-    bool begun_ = false;
+    bool knows_accepted_ = false;
 };
 
 }  // namespace causeway::node

@@ -67,7 +67,7 @@ public:
     virtual void open_parent_snapshot(GroupId child, GroupId parent) = 0;
     // So much waits to be sent to some node that what can wait should.
     [[nodiscard]] virtual bool links_crowded() const { return false; }
-    // The most that a gateway loop of this node has yet to take of the set: NewsBacklog::bytes().
+    // The most that a gateway loop of this node has yet to take of the set: NotificationBacklog::bytes().
     [[nodiscard]] virtual std::size_t loops_backlog(GroupId) const { return 0; }
     // Names of sinks that got something, on the node that leads.
     virtual void sinks_ready(GroupId set, std::vector<std::string> sinks) = 0;

@@ -10,8 +10,8 @@
 namespace causeway::node {
 namespace {
 
-// Spreading would give it another route. QoS 2 and a covered publish are not sent to the owner, and
-// a device's request and a publish of the API keep their route.
+// Returns whether spreading its prefix would change the publish's route. It would not for QoS 2, a
+// covered publish, a device's request or a publish of the API.
 bool is_direct_publish(const Publish& publish) {
     return !publish.at_home && publish.qos != 2 && publish.cover == 0 && publish.epoch != 0 &&
            publish.outputs.empty();
@@ -21,17 +21,17 @@ bool is_direct_publish(const Publish& publish) {
 
 // The gaps grow within a window, so that a slow set still shows its clients. They are random, or
 // publishers that take turns could hide between the samples.
-bool PrefixSampler::draw() {
+bool PrefixSampler::draw_next_gap() {
     constexpr std::uint64_t kCommandsPerStep = 256;
     constexpr std::uint64_t kMeanGapMax = 16;
     weight_ = gap_;
     commands_ += weight_;
     const std::uint64_t mean = std::min(1 + commands_ / kCommandsPerStep, kMeanGapMax);
-    left_ = gap_ = random_.between(1, 2 * mean);
+    until_sample_ = gap_ = random_.between(1, 2 * mean);
     return true;
 }
 
-void PrefixSampler::note(const Publish& publish) {
+void PrefixSampler::tally_publish(const Publish& publish) {
     messages_ += weight_;
     const std::string_view prefix = device_key(publish.topic);
     if (!is_direct_publish(publish) || prefix.size() > kSpreadPrefixBytesMax) {
@@ -66,7 +66,7 @@ void PrefixSampler::tick(MonoMs now) {
     if (now < begun_at_ + kWindowMs) {
         return;
     }
-    found_.clear();
+    hot_prefixes_.clear();
     for (Tally& tally : tallies_) {
         const std::uint64_t certain = tally.messages - tally.inherited;
         PrefixLoad load{std::move(tally.prefix),
@@ -74,10 +74,10 @@ void PrefixSampler::tick(MonoMs now) {
                         static_cast<std::uint32_t>(certain * 100 / messages_),
                         static_cast<std::uint32_t>(tally.clients.size())};
         if ((load.is_busy() || load.is_dominant()) && why_not_a_prefix(load.prefix).empty()) {
-            found_.push_back(std::move(load));
+            hot_prefixes_.push_back(std::move(load));
         }
     }
-    std::ranges::sort(found_, {}, &PrefixLoad::prefix);
+    std::ranges::sort(hot_prefixes_, {}, &PrefixLoad::prefix);
     tallies_.clear();
     commands_ = messages_ = 0;
     begun_at_ = now;

@@ -13,7 +13,7 @@
 
 namespace causeway::node {
 
-// What connections publish under one prefix straight to its owner.
+// Measures what connections publish under one prefix directly to the set that owns it.
 struct PrefixLoad {
     static constexpr std::uint32_t kBusyPerS = 2'000;
     static constexpr std::uint32_t kBusyClients = 64;
@@ -23,13 +23,12 @@ struct PrefixLoad {
     std::string prefix{};
     std::uint32_t per_s = 0;
     std::uint32_t percent = 0;  // of all messages that gateways send the set
-    // Up to kBusyClients. Client ids that share their first two levels have one home, and count
-    // once.
+    // Counts up to kBusyClients. Client ids with the same first two levels count as one.
     std::uint32_t clients = 0;
 
-    // It is worth spreading, however much room its set has left.
+    // Returns whether the prefix is worth spreading, however much capacity its set has left.
     [[nodiscard]] bool is_busy() const { return per_s >= kBusyPerS && clients >= kBusyClients; }
-    // Most messages of its set would stay together in a split.
+    // Returns whether the prefix has most messages of its set, which a split would not divide.
     [[nodiscard]] bool is_dominant() const { return per_s >= kDominantPerS && percent > 50; }
     bool operator==(const PrefixLoad&) const = default;
 };
@@ -37,25 +36,25 @@ struct PrefixLoad {
 class PrefixSampler {
 public:
     static constexpr MonoMs kWindowMs = 4'000;
-    // A prefix with more than one in so many of the messages is always found.
+    // The sampler always finds a prefix that has more than 1/kPrefixesMax of the messages.
     static constexpr std::size_t kPrefixesMax = 16;
 
     explicit PrefixSampler(MonoMs now) : begun_at_(now) {}
 
     // Call for each publish.
     void count(const Publish& publish) {
-        if (picks()) {
-            note(publish);
+        if (should_sample()) {
+            tally_publish(publish);
         }
     }
-    // Call for each other command. After true, call note_other() if it brings messages.
-    bool picks() { return --left_ == 0 && draw(); }
-    void note_other() { messages_ += weight_; }
+    // Call for each other command. After true, call tally_other_command() if it brings messages.
+    bool should_sample() { return --until_sample_ == 0 && draw_next_gap(); }
+    void tally_other_command() { messages_ += weight_; }
 
-    // Effect: ends the window if it is over.
+    // Ends the window if it is over.
     void tick(MonoMs now);
-    // The busy and the dominant prefixes of the last window, in the order of their names.
-    [[nodiscard]] const std::vector<PrefixLoad>& found() const { return found_; }
+    // Returns the busy and the dominant prefixes of the last window, sorted by name.
+    [[nodiscard]] const std::vector<PrefixLoad>& hot_prefixes() const { return hot_prefixes_; }
 
 private:
     struct Tally {
@@ -65,19 +64,19 @@ private:
         std::vector<std::size_t> clients;  // hashes
     };
 
-    bool draw();
-    void note(const Publish& publish);
+    bool draw_next_gap();
+    void tally_publish(const Publish& publish);
     Tally& tally_of(std::string_view prefix);
 
-    std::uint64_t left_ = 1;    // up to the next sample
-    std::uint64_t gap_ = 1;     // from the last sample to the next
-    std::uint64_t weight_ = 1;  // the last sample stands for so many commands
+    std::uint64_t until_sample_ = 1;  // up to the next sample
+    std::uint64_t gap_ = 1;           // from the last sample to the next
+    std::uint64_t weight_ = 1;        // the last sample stands for so many commands
     std::uint64_t commands_ = 0;
     std::uint64_t messages_ = 0;
     MonoMs begun_at_;
     Random random_{1};
     std::vector<Tally> tallies_;
-    std::vector<PrefixLoad> found_;
+    std::vector<PrefixLoad> hot_prefixes_;
 };
 
 }  // namespace causeway::node

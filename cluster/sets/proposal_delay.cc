@@ -28,7 +28,7 @@ void ProposalDelay::add_within(MonoMs delay_ms, Add add) {
     }
 }
 
-bool ProposalDelay::holds() {
+bool ProposalDelay::is_delaying() {
     if (delayed_bytes_ != 0 &&
         (view_.batching.propose_at == Batching::kNever || delayed_bytes_ >= kDelayedBytesMax ||
          delayed_bytes_ != replica_.waiting_bytes())) {

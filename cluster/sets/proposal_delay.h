@@ -18,18 +18,18 @@ public:
     ProposalDelay(const replica::Replica& replica, NodeView& view)
         : replica_(replica), view_(view) {}
 
-    // Each runs `add`, which adds to the open entry. A gateway's batch waits for those of the other
-    // loops, which were sent at the same beat. What sets tell each other waits for the next beat.
+    // Both run `add`, which adds to the open entry. A gateway's batch waits for the other loops'
+    // batches of the same beat. Items and acknowledgements of other sets wait for the next beat.
     using Add = absl::FunctionRef<void()>;
     void add_commands(bool batched, Add add);
-    void add_exchange(bool batched, Add add) {
+    void add_peer_traffic(bool batched, Add add) {
         add_within(batched ? view_.batching.beat_ms : 0, add);
     }
 
-    // Whether the last frame of a gateway was a batch. Then nobody is in a hurry for what follows.
+    // Returns whether the last frame of a gateway was a batch, so that its effects may wait too.
     [[nodiscard]] bool is_batching() const { return is_batching_; }
-    // Whether the open entry is kept back now.
-    [[nodiscard]] bool holds();
+    // Returns whether the open entry is kept back now.
+    [[nodiscard]] bool is_delaying();
 
 private:
     void add_within(MonoMs delay_ms, Add add);

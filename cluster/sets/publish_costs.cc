@@ -6,39 +6,39 @@ namespace causeway::node {
 
 void PublishCosts::update(const state::WidthChanges& changes, bool anew) {
     if (anew) {
-        widths_.reset();
+        subscription_counts_.reset();
     }
     const auto any = [](std::int64_t) { return true; };
     for (const auto& [filter, change] : changes) {
-        if (widths_ == nullptr) {
-            widths_ = std::make_unique<TopicTrie<std::int64_t>>();
+        if (subscription_counts_ == nullptr) {
+            subscription_counts_ = std::make_unique<TopicTrie<std::int64_t>>();
         }
-        const std::int64_t* before = widths_->find(filter, any);
+        const std::int64_t* before = subscription_counts_->find(filter, any);
         const std::int64_t width = (before == nullptr ? 0 : *before) + change;
-        widths_->erase(filter, any);
+        subscription_counts_->erase(filter, any);
         if (width > 0) {
-            widths_->insert(filter, width);
+            subscription_counts_->insert(filter, width);
         }
     }
 }
 
-void PublishCosts::weigh(EventMask events) {
+void PublishCosts::set_wanted_events(EventMask events) {
     constexpr std::uint64_t kCostWithEvent = 8;
     constexpr EventMask kOfCopies =
         mask_of(EventKind::kMessageDelivered) | mask_of(EventKind::kMessageDropped);
     copy_cost_ = (events & kOfCopies) == 0 ? 1 : kCostWithEvent;
 }
 
-std::uint64_t PublishCosts::look_up(std::string_view topic, std::string_view outputs) const {
+std::uint64_t PublishCosts::sum_matches(std::string_view topic, std::string_view outputs) const {
     std::uint64_t cost = 0;
     const auto add = [&cost](std::int64_t width) { cost += static_cast<std::uint64_t>(width); };
     if (!topic.empty()) {
-        widths_->match(topic, add);
+        subscription_counts_->match(topic, add);
     }
     ByteReader in(outputs);
     for (RouteOutput output; next_route_output(in, output);) {
         if (output.kind == RouteKind::kRepublish) {
-            widths_->match(output.target, add);
+            subscription_counts_->match(output.target, add);
         }
     }
     return cost * copy_cost_;

@@ -16,20 +16,21 @@ class PublishCosts {
 public:
     // With `anew`, the known subscription counts are dropped before `changes` are added.
     void update(const state::WidthChanges& changes, bool anew);
-    // Effect: a copy costs more if rules want an event of what becomes of it.
-    void weigh(EventMask events);
-    // Whether a filter has been wide since this leader began.
-    [[nodiscard]] bool has_wide_filters() const { return widths_ != nullptr; }
+    // Makes each copy cost more if rules want an event of its delivery or drop.
+    void set_wanted_events(EventMask events);
+    // Returns whether some filter has had many subscriptions since this leader began.
+    [[nodiscard]] bool has_wide_filters() const { return subscription_counts_ != nullptr; }
 
-    // `outputs` are those of the rules, whose republishes count too.
-    [[nodiscard]] std::uint64_t of(std::string_view topic, std::string_view outputs = {}) const {
-        return widths_ == nullptr ? 0 : look_up(topic, outputs);
+    // Returns the cost of a publish, including the republishes among the rules' `outputs`.
+    [[nodiscard]] std::uint64_t cost_of(std::string_view topic,
+                                        std::string_view outputs = {}) const {
+        return subscription_counts_ == nullptr ? 0 : sum_matches(topic, outputs);
     }
 
 private:
-    [[nodiscard]] std::uint64_t look_up(std::string_view topic, std::string_view outputs) const;
+    [[nodiscard]] std::uint64_t sum_matches(std::string_view topic, std::string_view outputs) const;
 
-    std::unique_ptr<TopicTrie<std::int64_t>> widths_;  // It is null until a filter is wide.
+    std::unique_ptr<TopicTrie<std::int64_t>> subscription_counts_;  // null without wide filters
     std::uint64_t copy_cost_ = 1;
 };
 

@@ -15,12 +15,14 @@ tl::unexpected<RecoveryError> not_recovered(RecoveryFault fault, const Error& er
 
 }  // namespace
 
-bool Recovery::founds(GroupId group) const {
+bool Recovery::is_founder_of(GroupId group) const {
     return !founders_.voters.empty() &&
            (group.value() <= founding_sets_ || CAUSEWAY_BUG(kFounderFoundsChild));
 }
 
-bool Recovery::holds(GroupId group) const { return founds(group) || replica::knows(log_, group); }
+bool Recovery::has_replica(GroupId group) const {
+    return is_founder_of(group) || replica::knows(log_, group);
+}
 
 std::vector<GroupId> Recovery::sets(std::vector<GroupId> stored) const {
     for (std::uint32_t set = 1; set <= founding_sets_ && !founders_.voters.empty(); ++set) {
@@ -38,7 +40,7 @@ std::vector<GroupId> Recovery::sets(std::vector<GroupId> stored) const {
 tl::expected<RecoveredReplica, RecoveryError> Recovery::open_replica(
     const replica::ReplicaOptions& options, Index applied, std::string_view origin) {
     const GroupId group = options.group;
-    const raft::Configuration first = founds(group) ? founders_ : raft::Configuration{};
+    const raft::Configuration first = is_founder_of(group) ? founders_ : raft::Configuration{};
     if (!replica::knows(log_, group) && applied.value() == 0) {
         if (auto written = append_(replica::bootstrap_batch(group, first)); !written) {
             return not_recovered(RecoveryFault::kNotWritten, written.error());

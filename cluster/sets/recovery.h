@@ -44,19 +44,19 @@ public:
           founding_sets_(founding_sets),
           append_(std::move(append)) {}
 
-    // Whether this node founds the group or has it in its log. Others open when a leader calls.
-    [[nodiscard]] bool holds(GroupId group) const;
-    // The sets to open, ascending: those for which holds() is true, and those with a table in the
-    // store. A crash may have come before the log was told of such a table.
+    // Returns whether this node founds the group or has it in its log. Others are opened later.
+    [[nodiscard]] bool has_replica(GroupId group) const;
+    // Returns the sets to open, ascending: those of has_replica(), and those with a table in the
+    // store, which a crash may have left unrecorded in the log.
     [[nodiscard]] std::vector<GroupId> sets(std::vector<GroupId> stored) const;
 
-    // Effect: the log is told of a group that begins, and of a snapshot that was installed just
+    // Opens a replica, and records in the log a new group or a snapshot that was installed just
     // before a crash. `applied` and `origin` are those of the group's durable state.
     tl::expected<RecoveredReplica, RecoveryError> open_replica(
         const replica::ReplicaOptions& options, Index applied, std::string_view origin);
 
 private:
-    [[nodiscard]] bool founds(GroupId group) const;
+    [[nodiscard]] bool is_founder_of(GroupId group) const;
 
     const wal::Log& log_;
     raft::Configuration founders_;

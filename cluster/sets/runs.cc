@@ -17,12 +17,12 @@ std::size_t RunRouter::route_part(SetMs now, std::string& outputs, PrefixSampler
             header_ = reader_.header();
             part_.topic = publish.topic;
         }
-        topic_cost_ = reader_.repeats_topic() ? topic_cost_ : costs_.of(publish.topic);
+        topic_cost_ = reader_.repeats_topic() ? topic_cost_ : costs_.cost_of(publish.topic);
         part_cost_ += topic_cost_;
         interested_ = reader_.repeats_topic() ? interested_ : router_.interested(publish.topic);
         if (!interested_) {
-            if (publish.retain && holder_.empty()) {
-                holder_ = holder_to_log(publish, {});
+            if (publish.retain && tenant_and_member_.empty()) {
+                tenant_and_member_ = holder_to_log(publish, {});
             }
             continue;
         }
@@ -32,10 +32,10 @@ std::size_t RunRouter::route_part(SetMs now, std::string& outputs, PrefixSampler
         outputs.clear();
         const std::uint64_t rule_version = router_.route(publish, now, outputs);
         append_run_routed({outputs, rule_version}, routed_);
-        if (holder_.empty()) {
-            holder_ = holder_to_log(publish, outputs);
+        if (tenant_and_member_.empty()) {
+            tenant_and_member_ = holder_to_log(publish, outputs);
         }
-        part_cost_ += costs_.of({}, outputs);
+        part_cost_ += costs_.cost_of({}, outputs);
     }
     part_.epoch = run_.epoch;
     part_.client_id = run_.client_id;
@@ -47,11 +47,9 @@ std::size_t RunRouter::route_part(SetMs now, std::string& outputs, PrefixSampler
     return count;
 }
 
-void RunRouter::append_part(std::string& out, bool with_context, bool with_holder) const {
+void RunRouter::append_part(std::string& out, bool with_context) const {
     PublishRun part = part_;
-    if (with_holder) {
-        part.holder = holder_;
-    }
+    part.holder = tenant_and_member_;
     if (with_context) {
         part.username = run_.username;
         part.peer_host = run_.peer_host;

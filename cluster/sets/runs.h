@@ -23,11 +23,11 @@ public:
         : router_(router), costs_(costs), run_(run), reader_(header, run) {}
 
     [[nodiscard]] bool done() const { return reader_.rest().empty(); }
-    // Effect: evaluates the rules for the next part. Returns how many messages it has; 0: the
-    // remaining bytes are no messages. `outputs` is scratch. `prefixes` counts each message.
+    // Evaluates the rules for the next part. Returns how many messages it has; 0: the remaining
+    // bytes are no messages. `outputs` is scratch. `prefixes` counts each message.
     std::size_t route_part(SetMs now, std::string& outputs, PrefixSampler* prefixes = nullptr);
-    // Effect: appends the command for the part that route_part() has last routed.
-    void append_part(std::string& out, bool with_context = false, bool with_holder = false) const;
+    // Appends the command for the part that route_part() has last routed.
+    void append_part(std::string& out, bool with_context = false) const;
     [[nodiscard]] std::uint64_t part_cost() const { return part_cost_; }
 
 private:
@@ -40,8 +40,8 @@ private:
     CommandHeader header_;
     PublishRun part_;
     std::string routed_;
-    std::string holder_;       // once a message of the run retains anything
-    bool interested_ = false;  // the router is interested in the topic of the last message
+    std::string tenant_and_member_;  // once a message of the run retains anything
+    bool interested_ = false;        // the router is interested in the topic of the last message
 };
 
 }  // namespace causeway::node

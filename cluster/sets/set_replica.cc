@@ -4,7 +4,8 @@
 #include <iterator>
 #include <utility>
 
-#include "cluster/client/news_backlog.h"
+#include "cluster/client/notification_backlog.h"
+#include "core/base/check.h"
 #include "core/base/seeded_bug.h"
 #include "core/message/command_parts.h"
 #include "core/message/peer.h"
@@ -23,7 +24,7 @@ void note_changed(NodeView& view, GroupId set, Index applied, std::vector<std::s
         return;
     }
     constexpr std::size_t kNamed = 1'024;
-    NodeView::Changed& changed = view.untold.changed_records[set];
+    NodeView::Changed& changed = view.pending_broadcast.changed_records[set];
     changed.index = applied;
     changed.all = changed.all || changed.keys.size() + keys.size() > kNamed;
     if (changed.all) {
@@ -89,14 +90,14 @@ SetReplica::SetReplica(const replica::ReplicaOptions& options, const raft::Start
       campus_(replica_, order_, machine.campus()),
       fence_(machine.covers()),
       applied_limits_(machine.limits()),
-      on_disk_{.used = machine.disk_use(), .allowed = shares_of(view.disk)} {
+      on_disk_{.used = machine.disk_use(), .allowed = allowance_of_sole_set(view.disk)} {
     replica_.observe_time(machine.time(), view_.clock.mono_ms());
     time_.observe(machine.time(), machine.calendar(), level(), view_.read_clocks());
     had_time_at_ = view_.clock.mono_ms();
 }
 
 LeaderIs SetReplica::leader() const {
-    if (serving_) {
+    if (leadership_) {
         return LeaderIs{id(), view_.self, replica_.term()};
     }
     return LeaderIs{id(), NodeId{}, replica_.term()};
@@ -108,7 +109,11 @@ SetMs SetReplica::now() {
 }
 
 void SetReplica::tick(MonoMs now_ms) {
-    intake_.notice_stall();
+    if (leadership_) {
+        leadership_->intake.drop_attachments_if_stalled();
+    } else {
+        awake_at_ = view_.clock.mono_ms();
+    }
     replica_.tick();
     campus_.tick(now_ms);
     if (!replica_.lacks_time()) {
@@ -119,26 +124,32 @@ void SetReplica::tick(MonoMs now_ms) {
         handed_over_at_ = now_ms;
         replica_.hand_over();
     }
-    counters_.braked_ms += ways_.tick(now_ms);
+    const bool braked =
+        leadership_ ? leadership_->peer_channels.tick(now_ms) : has_filling_node(view_, replica_);
+    counters_.braked_ms += braked ? now_ms - ticked_at_ : 0;
+    ticked_at_ = now_ms;
     snapshots_.tick(now_ms, is_mirror() ? std::optional(view_.follow.copy_bytes_per_s) : std::nullopt);
-    if (serving_ && step_at_ != 0 && step_at_ <= now()) {
+    if (!leadership_) {
+        return;
+    }
+    Leadership& lead = *leadership_;
+    if (lead.next_step_at != 0 && lead.next_step_at <= now()) {
         propose_step();
     }
-    if (work_since_ != 0 && (quiet_work_ || !sending_waits()) && !step_pace_.rests(now_ms)) {
+    if (lead.long_work_since != 0 && (lead.has_quiet_work || !sending_waits()) &&
+        !lead.step_pace.is_resting(now_ms)) {
         propose_step();
     }
-    if (serving_) {
-        if (const auto command = time_.tick(now(), view_.read_clocks())) {
-            propose_own(*command);
-        }
-        declarations_.propose_limits();  // the rules may ask for other events than before
-        declarations_.prepare_streams();
-        for (const CoverOrder& order : fence_.overdue(now_ms)) {
-            propose_own(order);
-        }
-        intake_.go_on_spreading();
-        intake_.prefixes().tick(now_ms);
+    if (const auto command = time_.tick(now(), view_.read_clocks())) {
+        propose_own(*command);
     }
+    lead.declarations.propose_limits();  // the rules may ask for other events than before
+    lead.declarations.propose_streams();
+    for (const CoverOrder& order : fence_.take_overdue_orders(now_ms)) {
+        propose_own(order);
+    }
+    lead.intake.update_spread_pause();
+    lead.intake.prefixes().tick(now_ms);
 }
 
 void SetReplica::step(raft::Message message) {
@@ -152,12 +163,14 @@ void SetReplica::drain() {
     replica_.know_time(time_.knows_time(view_.read_clocks()));
     propose_in_order();
     if (follower_) {
-        follower_->go_on();
+        follower_->propose_and_fetch();
     }
-    replica_.drain(delay_.holds());
-    intake_.adjust_brake();
+    replica_.drain(delay_.is_delaying());
+    if (leadership_) {
+        leadership_->intake.adjust_brake();
+    }
     snapshots_.after_drain();
-    feed_.answer();
+    feed_.answer_fetches();
 }
 
 void SetReplica::nudge() {
@@ -176,36 +189,43 @@ Index SetReplica::compaction_limit() const {
 // What follows from an entry is proposed behind what the entry left for the rules: apply tells of
 // that first. So a device's "online" comes behind what rules make of its last connection's will.
 void SetReplica::take(const Sender& from, wire::Commands& commands) {
-    if (serving_ && !in_order_.empty()) {
-        in_order_.emplace_back(Behind{from, std::move(commands)});
+    if (leadership_ && !leadership_->to_propose.empty()) {
+        leadership_->to_propose.emplace_back(Leadership::QueuedCommands{from, std::move(commands)});
         return;
     }
-    delay_.add_commands(commands.batched, [&] { intake_.perform(from, commands); });
+    delay_.add_commands(commands.batched, [&] {
+        if (leadership_) {
+            leadership_->intake.propose_commands(from, commands);
+        } else {
+            refuse_attachment(view_, replica_, from.node, commands.loop, commands.attachment);
+        }
+    });
 }
 
 void SetReplica::propose(std::string_view command) {
-    if (serving_) {
+    if (leadership_) {
         append_frame(command, replica_.open_entry(now()));
     }
 }
 
-std::uint64_t SetReplica::await(Done done) {
-    waiting_[next_seq_] = std::move(done);
+std::uint64_t SetReplica::await(Leadership::OnResult done) {
+    CW_CHECK(serving());
+    leadership_->awaited_results[next_seq_] = std::move(done);
     return next_seq_++;
 }
 
 void SetReplica::propose_step() {
-    if (!serving_ || step_pace_.in_flight()) {
+    if (!leadership_ || leadership_->step_pace.in_flight()) {
         return;
     }
-    declarations_.notice_new_rules();
+    leadership_->declarations.propose_for_new_rules();
     const bool quiet = sending_waits();
-    step_pace_.proposed(view_.clock.mono_ms());
-    step_at_ = 0;
-    work_since_ = quiet ? work_since_ : 0;
+    leadership_->step_pace.on_proposed(view_.clock.mono_ms());
+    leadership_->next_step_at = 0;
+    leadership_->long_work_since = quiet ? leadership_->long_work_since : 0;
     scratch_.clear();
     const auto answered = [this](const CommandResult& result) {
-        step_pace_.answered(!result.detail.empty(), view_.clock.mono_ms());
+        leadership_->step_pace.on_answered(!result.detail.empty(), view_.clock.mono_ms());
     };
     encode_step(await(answered), scratch_, quiet);
     propose(scratch_);
@@ -218,21 +238,22 @@ void SetReplica::propose_in_order() {
     constexpr std::size_t kTurn = 8'192;
     constexpr std::size_t kEvaluated = 32;  // counts for so many
     std::size_t items = 0;
-    while (serving_ && items < kTurn && !in_order_.empty()) {
-        if (auto* behind = std::get_if<Behind>(&in_order_.front())) {
-            intake_.perform(behind->from, behind->commands);
-        } else if (const auto* sent = std::get_if<ItemsBehind>(&in_order_.front())) {
+    while (leadership_ && items < kTurn && !leadership_->to_propose.empty()) {
+        auto& next = leadership_->to_propose.front();
+        if (auto* behind = std::get_if<Leadership::QueuedCommands>(&next)) {
+            leadership_->intake.propose_commands(behind->from, behind->commands);
+        } else if (const auto* sent = std::get_if<Leadership::QueuedItems>(&next)) {
             propose_items(sent->from, sent->items);
         } else {
-            items +=
-                intake_.propose_self(std::get<state::SelfItem>(in_order_.front())) ? kEvaluated : 1;
+            const auto& item = std::get<state::SelfItem>(next);
+            items += leadership_->intake.propose_self_item(item) ? kEvaluated : 1;
         }
-        in_order_.pop_front();
+        leadership_->to_propose.pop_front();
     }
 }
 
 void SetReplica::declare_dead(StreamId stream) {
-    if (!serving_ || fence_.is_up()) {  // A will comes behind what its client has published.
+    if (!leadership_ || fence_.is_up()) {  // A will comes behind what its client has published.
         return;
     }
     ++counters_.gateways_down;
@@ -257,18 +278,18 @@ bool SetReplica::is_mirror() const {
 }
 
 MirrorProgress SetReplica::mirror() const {
-    return {snapshots_.founds(), snapshots_.copied_bytes(), follower_ && follower_->stranded()};
+    return {snapshots_.is_founding(), snapshots_.copied_bytes(), follower_ && follower_->stranded()};
 }
 
 bool SetReplica::order(const Split& command) {
-    if (!serving_ || level() < kLevelOfSplits || command.parent != id()) {
+    if (!leadership_ || command.parent != id()) {
         return false;
     }
     if (command.action != Split::Action::kDivide) {
-        feed_.forget_division();
+        feed_.cancel_division();
         propose_split(command);
     } else if (is_prepared_for(command.child)) {
-        feed_.want_division();
+        feed_.request_division();
     }
     return true;
 }
@@ -319,7 +340,7 @@ void SetReplica::give_to_apply(replica::Work work) {
 }
 
 void SetReplica::send(GroupId group, const raft::Message& message) {
-    if (message.to != MirrorFounding::kNobody && performs_alike(message.to)) {
+    if (message.to != MirrorFounding::kPlaceholderLeader && performs_alike(message.to)) {
         view_.ports.send(message.to, wire::RaftFrame{group, message});
     }
 }
@@ -335,7 +356,7 @@ void SetReplica::install(GroupId group, const raft::SnapshotMeta& meta) {
 
 void SetReplica::on_role(GroupId group, bool leads) {
     follower_.reset();
-    feed_.forget_division();
+    feed_.cancel_division();
     campus_.release();
     if (leads) {
         snapshots_.abandon();  // of a leader before
@@ -347,33 +368,30 @@ void SetReplica::on_role(GroupId group, bool leads) {
         }
         return;
     }
-    serving_ = serving;
-    serving_since_ = view_.clock.mono_ms();
-    fence_.on_lead(serving_since_);
-    intake_.reset();
-    waiting_.clear();
-    ways_.reset();
+    leadership_.reset();  // who leads next reads the items anew, and is sent the commands
+    fence_.restart_timeouts(view_.clock.mono_ms());
     order_.reset();
-    arrivals_.reset();
-    in_order_.clear();  // who leads next reads the items anew, and is sent the commands
-    step_pace_ = {};
-    step_at_ = 0;
-    work_since_ = 0;
     // Numbers no other leader uses: what it proposed may still come to be applied here.
     // In the same term they go on: what it proposed before it tried to hand over is in flight.
     const std::uint64_t first = (replica_.term().value() << 32U) + 1;
-    declarations_.reset(serving && next_seq_ < first);
+    if (serving) {
+        CW_CHECK(replica_.serving(), "INV-reattach: an entry of the own term comes first");
+        proposed_level_ = next_seq_ < first ? 0 : proposed_level_;
+        const Intake::Dependencies uses{*this,  view_,      replica_,  order_,   fence_,
+                                costs_, capturing_, counters_, awake_at_};
+        leadership_ = std::make_unique<Leadership>(uses, delay_, applied_limits_, proposed_level_);
+    }
     view_.ports.apply(group, replica::Serve{serving, ++reign_});
     view_.ports.role_changed(group, serving);
-    if (serving) {
+    if (leadership_) {
         next_seq_ = std::max(next_seq_, first);
         if (const auto command = time_.begin_to_lead(now(), view_.read_clocks())) {
             propose_own(*command);
         }
-        declarations_.propose_layout();
-        declarations_.propose_limits();
-        declarations_.propose_queues();
-        declarations_.prepare_streams();
+        leadership_->declarations.propose_layout();
+        leadership_->declarations.propose_limits();
+        leadership_->declarations.propose_queues();
+        leadership_->declarations.propose_streams();
     }
 }
 
@@ -382,13 +400,13 @@ void SetReplica::on_role(GroupId group, bool leads) {
 void SetReplica::on_applied(replica::Applied& applied) {
     applied_limits_ = applied.limits;
     on_disk_.used = applied.disk_use;
-    const bool other_captures = capturing_.use(applied.captures);
+    const bool other_captures = capturing_.set_captures(applied.captures);
     replica_.observe_time(applied.time, view_.clock.mono_ms());
     time_.observe(applied.time, applied.calendar, level(), view_.read_clocks());
     replica_.on_applied(applied.index);
     split_ = applied.split;
-    if (fence_.on_applied(std::move(applied.covers))) {
-        intake_.drop_attachments();
+    if (fence_.on_applied(std::move(applied.covers)) && leadership_) {
+        leadership_->intake.drop_attachments();
     }
     const bool stood_by = campus_.status().standby;
     campus_.on_applied(applied.campus);
@@ -398,29 +416,30 @@ void SetReplica::on_applied(replica::Applied& applied) {
     }
     counters_.unlogged_dropped += applied.exchange.unlogged_dropped;
     from_peers_bytes_ -= std::min(from_peers_bytes_, applied.exchange.from_peers_done);
-    arrivals_.learn(applied.exchange.item_costs);
+    if (!leadership_) {
+        return;
+    }
+    Leadership& lead = *leadership_;
+    lead.arrivals.update_item_costs(applied.exchange.item_costs);
     for (const CommandResult& result : applied.leader) {
-        if (auto found = waiting_.extract(result.seq)) {
+        if (auto found = lead.awaited_results.extract(result.seq)) {
             found.mapped()(result);
         }
     }
-    if (!serving_) {
-        return;
-    }
     if (other_captures) {
-        declarations_.notice_new_rules();
+        lead.declarations.propose_for_new_rules();
     }
     if (applied.reign == reign_) {
         costs_.update(applied.exchange.widths, applied.exchange.accepted.has_value());
-        costs_.weigh(applied.limits.events);
+        costs_.set_wanted_events(applied.limits.events);
         std::move(applied.self_items.begin(), applied.self_items.end(),
-                  std::back_inserter(in_order_));
+                  std::back_inserter(lead.to_propose));
         if (applied.exchange.accepted) {
-            arrivals_.begin(*applied.exchange.accepted);
+            lead.arrivals.begin(*applied.exchange.accepted);
         }
     }
     if (!applied.ready.queues.empty()) {
-        view_.untold.ready_queues.insert(applied.ready.queues.begin(), applied.ready.queues.end());
+        view_.pending_broadcast.ready_queues.insert(applied.ready.queues.begin(), applied.ready.queues.end());
         view_.ports.queues_ready(std::move(applied.ready.queues));
     }
     if (!applied.ready.sinks.empty()) {
@@ -429,17 +448,18 @@ void SetReplica::on_applied(replica::Applied& applied) {
     // In front of the items that came behind it.
     counters_.unlogged_dropped +=
         send_unlogged(view_, id(), replica_.term(), applied.exchange.unlogged_peers);
-    ways_.on_applied(applied);
-    intake_.go_on_spreading(applied.exchange.spread_turn);
+    lead.peer_channels.on_applied(applied);
+    lead.intake.update_spread_pause(applied.exchange.spread_turn);
     note_changed(view_, id(), replica_.applied(), applied.changed_records);
-    step_at_ = applied.next_timer;
+    lead.next_step_at = applied.next_timer;
     if (!applied.work.any) {
-        work_since_ = 0;
+        lead.long_work_since = 0;
         return;
     }
-    work_since_ = work_since_ == 0 ? view_.clock.mono_ms() : work_since_;
-    quiet_work_ = applied.work.quiet;
-    if ((quiet_work_ || !sending_waits()) && !step_pace_.rests(view_.clock.mono_ms())) {
+    lead.long_work_since = lead.long_work_since == 0 ? view_.clock.mono_ms() : lead.long_work_since;
+    lead.has_quiet_work = applied.work.quiet;
+    if ((lead.has_quiet_work || !sending_waits()) &&
+        !lead.step_pace.is_resting(view_.clock.mono_ms())) {
         propose_step();
     }
 }
@@ -447,9 +467,10 @@ void SetReplica::on_applied(replica::Applied& applied) {
 // What waits for clients comes out of it faster than a slow link takes it, and one that is full is
 // reset: all behind it would come back, and ask for the same again.
 bool SetReplica::sending_waits() const {
-    return work_since_ != 0 && view_.clock.mono_ms() - work_since_ < kCrowdedMs &&
-           (view_.ports.links_crowded() || in_order_.size() > kForRulesMax ||
-            view_.ports.loops_backlog(id()) > NewsBacklog::kTurnBytes);
+    const MonoMs since = leadership_->long_work_since;
+    return since != 0 && view_.clock.mono_ms() - since < kCrowdedMs &&
+           (view_.ports.links_crowded() || leadership_->to_propose.size() > kForRulesMax ||
+            view_.ports.loops_backlog(id()) > NotificationBacklog::kTurnBytes);
 }
 
 void SetReplica::hold(bool held) {
@@ -464,16 +485,17 @@ void SetReplica::hold(bool held) {
 
 bool SetReplica::idle() const {
     const raft::Status status = replica_.status();
-    return !serving_ ||
-           (in_order_.empty() && replica_.waiting_bytes() == 0 && status.applied == status.last);
+    return !leadership_ ||
+           (leadership_->to_propose.empty() && replica_.waiting_bytes() == 0 &&
+            status.applied == status.last);
 }
 
 void SetReplica::beat() {
-    if (!serving_) {
+    if (!leadership_) {
         return;
     }
     view_.ports.apply(id(), replica::Beat{});
-    ways_.beat();
+    leadership_->peer_channels.beat();
     // Whichever replica of a covered set leads next must know before a gateway reaches it.
     for (const auto& [set, cover] : fence_.status().held) {
         const wire::Frame frame = wire::PeerItems{id(), set, 0, {}, replica_.term(), cover};

@@ -1,36 +1,27 @@
 // One set on this node: its replica, and, while it leads, the one order in which everything goes
 // into its entries. Intake takes the commands of gateways, Declarations proposes the configuration,
-// and exchange.cc has the items of other sets.
+// and exchange.cc has the items of other sets. What only a leader has is in its Leadership.
 // Deterministic; its lane's loop only.
 #pragma once
 
 #include <cstdint>
-#include <deque>
 #include <map>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <variant>
 #include <vector>
-
-#include <absl/container/flat_hash_map.h>
-#include <absl/functional/any_invocable.h>
 
 #include "cluster/sets/campus_side.h"
 #include "cluster/sets/capturing_router.h"
 #include "cluster/sets/cover_fence.h"
-#include "cluster/sets/declarations.h"
-#include "cluster/sets/intake.h"
+#include "cluster/sets/leadership.h"
 #include "cluster/sets/mirror_feed.h"
 #include "cluster/sets/mirror_follower.h"
 #include "cluster/sets/node_view.h"
-#include "cluster/sets/peer_arrivals.h"
 #include "cluster/sets/proposal_delay.h"
 #include "cluster/sets/snapshot_exchange.h"
-#include "cluster/sets/step_pace.h"
 #include "cluster/sets/unlogged_order.h"
-#include "cluster/sets/ways.h"
 #include "core/message/router.h"
 #include "core/replica/replica.h"
 
@@ -43,8 +34,8 @@ struct MirrorProgress {
     bool stranded = false;           // MirrorFollower::stranded()
 };
 
-// Large because all that a leader does for a set must end together when it loses the lead, and goes
-// into one line of entries in an order that only one owner can keep.
+// Large because it is the one owner of the order in which commands, items of other sets and the
+// leader's own commands go into the entries of a set.
 class SetReplica final : public replica::ReplicaPorts {
 public:
     SetReplica(const replica::ReplicaOptions& options, const raft::Start& start,
@@ -54,11 +45,12 @@ public:
     replica::Replica& replica() { return replica_; }
     [[nodiscard]] const replica::Replica& replica() const { return replica_; }
     // It leads and takes commands, which a mirror and a set that stands by do not.
-    [[nodiscard]] bool serving() const { return serving_; }
+    [[nodiscard]] bool serving() const { return leadership_ != nullptr; }
+    // Returns null unless serving().
+    [[nodiscard]] Leadership* leadership() { return leadership_.get(); }
     [[nodiscard]] const SetCounters& counters() const { return counters_; }
     // Who leads as far as the replica knows: 0 nobody.
     [[nodiscard]] LeaderIs leader() const;
-    [[nodiscard]] MonoMs serving_since() const { return serving_since_; }
     [[nodiscard]] std::uint32_t level() const { return applied_limits_.level; }
     // The set keeps its use of the disk true, and the node tells it what it is allowed.
     SetOnDisk& on_disk() { return on_disk_; }
@@ -71,8 +63,7 @@ public:
     void drain();
     void on_applied(replica::Applied& applied);
 
-    // From gateway loops. The intake takes all their other frames.
-    Intake& intake() { return intake_; }
+    // From gateway loops. The leader's intake takes all their other frames.
     void take(const Sender& from, wire::Commands& commands);
 
     // Between replicas.
@@ -86,7 +77,6 @@ public:
     // Between sets.
     void take(const Sender& from, wire::PeerItems& items);
     void take(const wire::PeerItemsAck& ack);
-    Ways& ways() { return ways_; }
     [[nodiscard]] const CoverStatus& covers() const { return fence_.status(); }
 
     // Splits (docs/decisions/0051-splits.md). The status is the one applied here.
@@ -98,7 +88,7 @@ public:
     [[nodiscard]] bool is_mirror() const;
     [[nodiscard]] MirrorProgress mirror() const;
     // Effect: the parent proposes it; kDivide only if the mirror is heard close behind within a
-    // second. It may be repeated. False: it does not lead, or is below the level of splits.
+    // second. It may be repeated. False: it does not lead.
     bool order(const Split& command);
     // For Core::found_mirror().
     void found(GroupId parent, Index prepared);
@@ -121,10 +111,9 @@ public:
         encode(CommandHeader{}, command, scratch_);
         propose(scratch_);
     }
-    // Returns the number for a command of the leader's own. `done` gets its result in this reign.
-    using Done = absl::AnyInvocable<void(const CommandResult&)>;
-    std::uint64_t await(Done done);
-    Declarations& declarations() { return declarations_; }
+    // Returns the number for a command of the leader's own. `done` gets its result, unless the
+    // leadership ends first. Precondition: serving().
+    std::uint64_t await(Leadership::OnResult done);
     void declare_dead(StreamId stream);
     void beat();
 
@@ -149,16 +138,6 @@ public:
 private:
     // Hand-backs and long work wait while more items than this wait for the rules.
     static constexpr std::size_t kForRulesMax = 8'192;
-    // Commands of a gateway that wait for what was born before they were asked for.
-    struct Behind {
-        Sender from;
-        wire::Commands commands;
-    };
-    // The same for the items of another set.
-    struct ItemsBehind {
-        NodeId from;
-        wire::PeerItems items;
-    };
     // exchange.cc
     void propose_items(NodeId from, const wire::PeerItems& items);
     // True: the frame is done with, or its sender is to send it again later.
@@ -177,38 +156,29 @@ private:
     SnapshotExchange snapshots_;
     UnloggedOrder order_{replica_, [this](replica::Work work) { give_to_apply(std::move(work)); }};
     PublishCosts costs_;
-    PeerArrivals arrivals_{replica_, order_, costs_, view_.exchange};
     SplitStatus split_;
     CampusSide campus_;
     CoverFence fence_;
     MirrorFeed feed_{replica_, split_, view_};
     std::optional<MirrorFollower> follower_;  // while it leads a mirror
     CapturingRouter capturing_{view_.router};
-    bool serving_ = false;
     bool held_ = false;
     std::uint64_t messages_heard_ = 0;
-    MonoMs serving_since_ = 0;
-    absl::flat_hash_map<std::uint64_t, Done> waiting_;  // of the leader's own commands
-    std::uint64_t next_seq_ = 1;
     std::size_t from_peers_bytes_ = 0;  // QoS 0 given to apply, not handed out
     MonoMs handed_over_at_ = 0;         // because the log stalls or there is no time
     MonoMs had_time_at_ = 0;            // see Replica::lacks_time()
     Timekeeper time_{view_.clock.mono_ms()};
-    StepPace step_pace_;
-    SetMs step_at_ = 0;        // 0: no timer
-    MonoMs work_since_ = 0;    // long work waits for the links; 0: none does
-    bool quiet_work_ = false;  // some of it sends gateways nothing
     StateLimits applied_limits_;
-    Ways ways_{view_, replica_, fence_, delay_, applied_limits_};
     SetOnDisk on_disk_;
-    // To be proposed in this order: items of the set's stream to itself, as many as the state has,
-    // and what gateways and other sets sent behind them, as much as their windows let.
-    std::deque<std::variant<state::SelfItem, Behind, ItemsBehind>> in_order_;
-    std::uint64_t reign_ = 0;  // counts how often the role changed
     SetCounters counters_;
-    Declarations declarations_{*this, view_, capturing_, applied_limits_};
-    Intake intake_{{*this, view_, replica_, order_, fence_, costs_, capturing_, counters_}};
+    MonoMs ticked_at_ = 0;
     std::string scratch_;
+    // These outlive a leadership: a hand-over that fails begins another one in the same term.
+    std::uint64_t reign_ = 0;  // counts how often the role changed
+    std::uint64_t next_seq_ = 1;
+    std::uint32_t proposed_level_ = 0;         // in this term; it may not be applied yet
+    MonoMs awake_at_ = view_.clock.mono_ms();  // when the lane was last seen to run
+    std::unique_ptr<Leadership> leadership_;
 };
 
 }  // namespace causeway::node

@@ -7,7 +7,7 @@
 namespace causeway::node {
 namespace {
 
-// An offer nobody takes is closed: it keeps the log from being compacted.
+// A snapshot that no follower needs is closed, because it keeps the log from being compacted.
 constexpr MonoMs kOfferIdleMs = 3'000;
 
 }  // namespace
@@ -22,13 +22,13 @@ void SnapshotExchange::send(raft::Message install) {
     const replica::TransferId transfer = replica::transfer_id(install.term, ++transfers_);
     const NodeId to = install.to;
     senders_.erase(to);
-    unsent_.erase(to);
+    first_unsent_chunk_.erase(to);
     senders_.emplace(
         to, replica::SnapshotSender(replica_.options().snapshots, transfer, std::move(install)));
 }
 
-// A copy that repairs the set is in a hurry. One for a learner beside healthy voters is not.
-bool SnapshotExchange::only_moves() const {
+// Returns whether all transfers go to learners beside healthy voters, and so need not hurry.
+bool SnapshotExchange::sends_only_to_learners() const {
     const auto& voters = replica_.raft().configuration().voters;
     return !senders_.empty() && std::ranges::all_of(voters, [this](NodeId voter) {
         return !senders_.contains(voter) && can_read_(voter);
@@ -36,12 +36,12 @@ bool SnapshotExchange::only_moves() const {
 }
 
 void SnapshotExchange::tick(MonoMs now, std::optional<std::uint64_t> bytes_per_s) {
-    pace_.refill(now, bytes_per_s.value_or(only_moves() ? kMoveBytesPerS : 0));
+    pace_.refill(now, bytes_per_s.value_or(sends_only_to_learners() ? kMoveBytesPerS : 0));
     founding_.tick();
-    if (!stepped_) {  // else the replica is about to install what a tick might give up
+    if (!install_pending_) {  // else the replica is about to install what a tick might give up
         replica::SnapshotReceiver::Actions actions;
         receiver_.tick(actions);
-        perform(actions);
+        execute_actions(actions);
     }
     if (!replica_.raft().leads()) {
         if (offer_.state != Offer::State::kNone) {
@@ -50,15 +50,15 @@ void SnapshotExchange::tick(MonoMs now, std::optional<std::uint64_t> bytes_per_s
         catch_ups_.clear();
         return;
     }
-    settle_offer(now);
+    advance_offer(now);
     if (!catch_ups_.empty()) {
-        catch_ups_.look(replica_.raft().status().peers, replica_.applied(), now);
+        catch_ups_.update_progress(replica_.raft().status().peers, replica_.applied(), now);
     }
     bool failed = false;
     for (auto at = senders_.begin(); at != senders_.end();) {
         replica::SnapshotSender& sender = at->second;
-        if (pace_.allowed() != 0) {
-            sender.tick();  // else the silence is not the receiver's
+        if (pace_.allowed_bytes() != 0) {
+            sender.tick();  // A paused sender must not time out its receiver.
         }
         if (sender.state() == replica::TransferState::kSending) {
             read_next(sender);
@@ -77,19 +77,19 @@ void SnapshotExchange::tick(MonoMs now, std::optional<std::uint64_t> bytes_per_s
         offer_.used_at = now;
         failed = failed || !delivered;
     }
-    // One offer for try after try would keep the log and all that is erased meanwhile for ever.
+    // Reusing the snapshot for every retry would keep the log and all deleted rows for ever.
     if (failed && senders_.empty()) {
         close_offer();
     }
 }
 
-void SnapshotExchange::settle_offer(MonoMs now) {
+void SnapshotExchange::advance_offer(MonoMs now) {
     const raft::Raft& raft = replica_.raft();
     switch (offer_.state) {
         case Offer::State::kNone:
             if (replica_.take_snapshot_wish()) {
                 offer_.state = Offer::State::kOpening;
-                ++opening_;
+                ++pending_opens_;
                 store_.open_snapshot(replica_.group());
             }
             break;
@@ -122,9 +122,9 @@ void SnapshotExchange::close_offer() {
 }
 
 void SnapshotExchange::on_opened(Index applied) {
-    if (founds()) {
+    if (is_founding()) {
         founding_.on_opened(applied);
-    } else if (--opening_ == 0 && offer_.state == Offer::State::kOpening) {
+    } else if (--pending_opens_ == 0 && offer_.state == Offer::State::kOpening) {
         offer_.state = Offer::State::kOpen;
         offer_.applied = applied;
     }
@@ -133,27 +133,27 @@ void SnapshotExchange::on_opened(Index applied) {
 Index SnapshotExchange::compaction_limit() const {
     switch (offer_.state) {
         case Offer::State::kNone:
-            return catch_ups_.bound(replica_.applied());
+            return catch_ups_.compaction_limit(replica_.applied());
         case Offer::State::kOpening:
             return Index{};
         default:
-            return catch_ups_.bound(offer_.applied);
+            return catch_ups_.compaction_limit(offer_.applied);
     }
 }
 
 void SnapshotExchange::read_next(replica::SnapshotSender& sender) {
     if (!network_.link_has_room(sender.to())) {
-        return;  // the transfers of many sets together would overflow it
+        return;  // The transfers of many sets together would overflow the link.
     }
-    if (auto read = pace_.allowed() != 0 ? sender.next_read() : std::nullopt) {
-        read->bytes = std::min(read->bytes, pace_.allowed());
+    if (auto read = pace_.allowed_bytes() != 0 ? sender.next_read() : std::nullopt) {
+        read->bytes = std::min(read->bytes, pace_.allowed_bytes());
         store_.read_snapshot(replica_.group(), sender.to(), sender.transfer(), *read);
     }
 }
 
 void SnapshotExchange::on_pieces(NodeId to, replica::TransferId transfer,
                                  const replica::SnapshotPieces& pieces) {
-    if (founds()) {
+    if (is_founding()) {
         founding_.on_pieces(pieces);
         return;
     }
@@ -164,7 +164,7 @@ void SnapshotExchange::on_pieces(NodeId to, replica::TransferId transfer,
     for (const replica::SnapshotChunk& chunk : found->second.on_pieces(pieces)) {
         if (can_read_(to) && network_.link_has_room(to)) {
             pace_.spend(chunk.bytes.size());
-            std::uint64_t& unsent = unsent_[to];
+            std::uint64_t& unsent = first_unsent_chunk_[to];
             repeated_bytes_ += chunk.number < unsent ? chunk.bytes.size() : 0;
             unsent = std::max(unsent, chunk.number + 1);
             network_.send(to, wire::SnapshotChunk{replica_.group(), chunk.meta, chunk.transfer,
@@ -190,11 +190,11 @@ void SnapshotExchange::on_peer_reset(NodeId peer) {
 
 // --- the follower ------------------------------------------------------------------------------
 
-void SnapshotExchange::take(NodeId from, wire::SnapshotChunk& chunk, bool has_room) {
-    if (stepped_ || founds()) {
-        return;  // it might replace what the replica is about to install, and is sent again
+void SnapshotExchange::take(NodeId from, wire::SnapshotChunk& chunk, bool has_capacity) {
+    if (install_pending_ || is_founding()) {
+        return;  // The chunk might replace what is about to be installed. It is sent again.
     }
-    if (!has_room && receiver_.busy() && chunk.number != 0) {
+    if (!has_capacity && receiver_.busy() && chunk.number != 0) {
         return;
     }
     receiving_from_ = from;
@@ -202,20 +202,20 @@ void SnapshotExchange::take(NodeId from, wire::SnapshotChunk& chunk, bool has_ro
     receiver_.on_chunk(replica::SnapshotChunk{std::move(chunk.meta), chunk.transfer, chunk.number,
                                               chunk.last, std::move(chunk.bytes)},
                        actions);
-    perform(actions);
+    execute_actions(actions);
 }
 
 void SnapshotExchange::on_added(replica::TransferId transfer, std::uint64_t number, bool added) {
-    if (founds()) {
+    if (is_founding()) {
         founding_.on_added(added);
         return;
     }
     replica::SnapshotReceiver::Actions actions;
     receiver_.on_added(transfer, number, added, actions);
-    perform(actions);
+    execute_actions(actions);
 }
 
-void SnapshotExchange::perform(const replica::SnapshotReceiver::Actions& actions) {
+void SnapshotExchange::execute_actions(const replica::SnapshotReceiver::Actions& actions) {
     using Receiving = replica::SnapshotReceiver;
     for (const Receiving::Action& action : actions) {
         if (const auto* begin = std::get_if<Receiving::Begin>(&action)) {
@@ -231,11 +231,11 @@ void SnapshotExchange::perform(const replica::SnapshotReceiver::Actions& actions
                           wire::SnapshotAck{replica_.group(), ack.transfer, ack.next, ack.refused});
         }
     }
-    replica_.hold_elections(receiver_.coming() || held_);
+    replica_.hold_elections(receiver_.coming() || elections_held_);
 }
 
 void SnapshotExchange::step(raft::Message message) {
-    if (founds()) {
+    if (is_founding()) {
         return;
     }
     if (const auto* install = std::get_if<raft::InstallSnapshot>(&message.body)) {
@@ -243,13 +243,13 @@ void SnapshotExchange::step(raft::Message message) {
         if (!holds && install->meta.index > replica_.raft().status().commit) {
             return;
         }
-        stepped_ = stepped_ || holds;
+        install_pending_ = install_pending_ || holds;
     }
     replica_.step(std::move(message));
 }
 
 void SnapshotExchange::after_drain() {
-    if (std::exchange(stepped_, false) && !replica_.installing()) {
+    if (std::exchange(install_pending_, false) && !replica_.installing()) {
         abandon();
     }
 }
@@ -257,18 +257,18 @@ void SnapshotExchange::after_drain() {
 void SnapshotExchange::abandon() {
     replica::SnapshotReceiver::Actions actions;
     receiver_.abandon(actions);
-    perform(actions);
+    execute_actions(actions);
 }
 
 void SnapshotExchange::hold_elections(bool held) {
-    held_ = held;
-    replica_.hold_elections(receiver_.coming() || held_);
+    elections_held_ = held;
+    replica_.hold_elections(receiver_.coming() || elections_held_);
 }
 
 void SnapshotExchange::on_installed() {
     founding_.on_installed();
     receiver_.installed();
-    replica_.hold_elections(receiver_.coming() || held_);
+    replica_.hold_elections(receiver_.coming() || elections_held_);
     replica_.on_installed();
 }
 

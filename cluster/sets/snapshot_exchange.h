@@ -22,10 +22,10 @@ namespace causeway::node {
 
 class SnapshotExchange {
 public:
-    // Whether the program of a node can read this state. One that cannot is sent no chunk.
+    // Says whether the program of a node can read this state. One that cannot is sent no chunk.
     using CanRead = std::function<bool(NodeId)>;
 
-    // Of `network` only send() is used.
+    // Only send() and link_has_room() of `network` are used.
     SnapshotExchange(replica::Replica& replica, SnapshotStore& store, NodePorts& network,
                      CanRead can_read);
 
@@ -33,51 +33,53 @@ public:
     // the copy for a replica that is moved has one, which is kMoveBytesPerS.
     void tick(MonoMs now, std::optional<std::uint64_t> bytes_per_s = std::nullopt);
     static constexpr std::uint64_t kMoveBytesPerS = 50U << 20U;
-    // See MirrorFounding::begin(): the snapshot comes from this node's table of another set.
+    // Founds a mirror from this node's table of its parent. See MirrorFounding::begin().
     [[nodiscard]] bool begin_founding(Index prepared) {
-        return !receives() && founding_.begin(prepared);
+        return !is_receiving() && founding_.begin(prepared);
     }
-    // See MirrorFounding::begin_with().
-    void found_empty(std::string chunk) {
-        if (!receives()) {
-            founding_.begin_with(std::move(chunk));
+    // Founds a set that a second campus lacks, with this one chunk as its table.
+    void found_with_chunk(std::string chunk) {
+        if (!is_receiving()) {
+            founding_.begin_with_chunk(std::move(chunk));
         }
     }
-    [[nodiscard]] bool founds() const { return founding_.under_way(); }
-    // A chunk that is repeated counts once.
-    [[nodiscard]] std::uint64_t copied_bytes() const { return pace_.spent() - repeated_bytes_; }
-    // Effect: gives the message to the replica, unless it names a snapshot that has not arrived.
+    [[nodiscard]] bool is_founding() const { return founding_.in_progress(); }
+    // Returns the bytes copied so far. A chunk that is repeated counts once.
+    [[nodiscard]] std::uint64_t copied_bytes() const {
+        return pace_.spent_bytes() - repeated_bytes_;
+    }
+    // Gives the message to the replica, unless it names a snapshot that has not arrived.
     void step(raft::Message message);
-    // Call after Replica::drain(). Effect: drops a snapshot that the replica did not want.
+    // Call after Replica::drain(). Drops a snapshot that the replica did not want.
     void after_drain();
-    // Effect: begins the transfer that ReplicaPorts::send_snapshot asks for.
+    // Begins the transfer that ReplicaPorts::send_snapshot asks for.
     void send(raft::Message install);
-    // Effect: drops what has been received, as when this replica begins to lead.
+    // Drops what has been received, as when this replica begins to lead.
     void abandon();
-    // Effect: keeps the replica from standing for election, as arriving chunks do too.
+    // Keeps the replica from standing for election, as arriving chunks do too.
     void hold_elections(bool held);
 
-    // From other nodes. Without room a transfer may begin, but then it waits: its further chunks
-    // are dropped, and the sender repeats them.
-    void take(NodeId from, wire::SnapshotChunk& chunk, bool has_room = true);
+    // These take frames of other nodes. Without disk capacity a transfer may begin, but its further
+    // chunks are dropped, and the sender repeats them.
+    void take(NodeId from, wire::SnapshotChunk& chunk, bool has_capacity = true);
     void take(NodeId from, const wire::SnapshotAck& ack);
     void on_peer_reset(NodeId peer);
 
-    // The answers of the store.
+    // These take the answers of the SnapshotStore.
     void on_opened(Index applied);
     void on_pieces(NodeId to, replica::TransferId transfer, const replica::SnapshotPieces& pieces);
     void on_added(replica::TransferId transfer, std::uint64_t number, bool added);
     // Call when the snapshot that ReplicaPorts::install asked for is durably installed.
     void on_installed();
 
-    // The log may be compacted up to here and no further.
+    // Returns the highest index up to which the log may be compacted.
     [[nodiscard]] Index compaction_limit() const;
-    // Whether a snapshot is arriving or being installed.
-    [[nodiscard]] bool receives() const {
-        return receiver_.busy() || founds() || replica_.installing();
+    // Returns whether a snapshot is arriving or being installed.
+    [[nodiscard]] bool is_receiving() const {
+        return receiver_.busy() || is_founding() || replica_.installing();
     }
-    // The index of the snapshot that is arriving; 0: none is.
-    [[nodiscard]] Index arriving() const { return receiver_.busy() ? arriving_ : Index{}; }
+    // Returns the index of the snapshot that is arriving, or 0.
+    [[nodiscard]] Index arriving_index() const { return receiver_.busy() ? arriving_ : Index{}; }
 
 private:
     // The snapshot this leader can send: one reader, for all followers that need it.
@@ -87,24 +89,26 @@ private:
         Index applied;
         MonoMs used_at = 0;
     };
-    [[nodiscard]] bool only_moves() const;
-    void settle_offer(MonoMs now);
+    [[nodiscard]] bool sends_only_to_learners() const;
+    void advance_offer(MonoMs now);
     void close_offer();
     void read_next(replica::SnapshotSender& sender);
-    void perform(const replica::SnapshotReceiver::Actions& actions);
+    void execute_actions(const replica::SnapshotReceiver::Actions& actions);
 
     replica::Replica& replica_;
     SnapshotStore& store_;
     NodePorts& network_;
     CanRead can_read_;
-    bool held_ = false;
+    bool elections_held_ = false;
     CopyPace pace_;
     MirrorFounding founding_{replica_, store_, pace_};
 
     Offer offer_;
-    std::uint32_t opening_ = 0;  // readers asked for and not yet answered; the last one counts
+    std::uint32_t pending_opens_ =
+        0;  // readers asked for and not yet answered; the last one counts
     std::map<NodeId, replica::SnapshotSender> senders_;
-    std::map<NodeId, std::uint64_t> unsent_;  // the first chunk that each sender has never sent
+    std::map<NodeId, std::uint64_t>
+        first_unsent_chunk_;  // the first chunk that each sender has never sent
     std::uint64_t repeated_bytes_ = 0;
     std::uint32_t transfers_ = 0;
     CatchUps catch_ups_;
@@ -112,7 +116,7 @@ private:
     replica::SnapshotReceiver receiver_{replica::SnapshotReceiverOptions{}};
     NodeId receiving_from_;
     Index arriving_;
-    bool stepped_ = false;  // the replica was told of the received snapshot in this turn
+    bool install_pending_ = false;  // Raft has learnt of the received snapshot in this turn.
 };
 
 }  // namespace causeway::node

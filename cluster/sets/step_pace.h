@@ -1,7 +1,6 @@
-// When a leader may propose its next step (docs/decisions/0048-pacing.md). One step is in flight at
-// a time. A step that only ends the connections of a fleet that has left holds up every command
-// behind it, and nobody waits for it. So after a slow one the set rests for three times as long.
-// Pure; the lane's loop only.
+// Decides when a leader may propose its next step of long work (docs/decisions/0048-pacing.md). One
+// step is in flight at a time. A step that only ends lost connections delays all commands behind
+// it, and nobody waits for it. So after a slow one the set rests three times as long. Pure.
 #pragma once
 
 #include <algorithm>
@@ -15,20 +14,20 @@ public:
     static constexpr MonoMs kSlowMs = 50;
     static constexpr MonoMs kRestMaxMs = 2'000;
 
-    void proposed(MonoMs now) {
+    void on_proposed(MonoMs now) {
         in_flight_ = true;
         proposed_at_ = now;
     }
-    // `can_wait`: apply has said so of the work that is left.
-    void answered(bool can_wait, MonoMs now) {
+    // `can_wait` means that apply has reported the remaining work as not urgent.
+    void on_answered(bool can_wait, MonoMs now) {
         const MonoMs took_ms = now - proposed_at_;
         in_flight_ = false;
         rests_until_ = can_wait && took_ms >= kSlowMs ? now + std::min(3 * took_ms, kRestMaxMs) : 0;
     }
 
     [[nodiscard]] bool in_flight() const { return in_flight_; }
-    // Long work waits meanwhile. A timer that is due does not.
-    [[nodiscard]] bool rests(MonoMs now) const { return now < rests_until_; }
+    // Returns whether long work must wait. A timer that is due never waits.
+    [[nodiscard]] bool is_resting(MonoMs now) const { return now < rests_until_; }
 
 private:
     bool in_flight_ = false;

@@ -11,19 +11,19 @@ namespace {
 // An entry whose date is this close to the clock is new, and a clock this close needs no correction
 // at once.
 constexpr std::uint64_t kCloseMs = 10'000;
-// So long after a start a set with a time waits for clocks that agree; then it goes on with the
-// time it has, late by what it does not know of. Who ran longer has seen the time pass.
-constexpr MonoMs kStartMs = 10'000;
-// Operators are told of a step of this size, for so long.
-constexpr std::uint64_t kToldStepMs = 60'000;
-constexpr SetMs kToldForMs = 600'000;
+// After a start, a set waits this long for the clocks to agree. It then goes on from its last time
+// stamp, and so runs late by the time that it was stopped.
+constexpr MonoMs kAgreementWaitMs = 10'000;
+// Operators are warned of a correction of this size, for kWarnForMs.
+constexpr std::uint64_t kWarnStepMs = 60'000;
+constexpr SetMs kWarnForMs = 600'000;
 
 std::uint64_t distance_of(DateMs a, DateMs b) { return std::max(a, b) - std::min(a, b); }
 
 }  // namespace
 
 bool Timekeeper::knows_time(const ClockReading& clock) const {
-    return clock.agreed != 0 || (clock.mono_ms - started_at_ >= kStartMs && time_ != 0);
+    return clock.agreed != 0 || (clock.mono_ms - started_at_ >= kAgreementWaitMs && time_ != 0);
 }
 
 void Timekeeper::observe(SetMs time, const Calendar& calendar, std::uint32_t level,
@@ -70,18 +70,18 @@ std::optional<SetClock> Timekeeper::tick(SetMs now, const ClockReading& clock) {
         return std::nullopt;
     }
     const bool differs =
-        clock.agreed != 0 && distance_of(date(now), clock.agreed) > kDiffersMs + clock.error_ms;
+        clock.agreed != 0 && distance_of(date(now), clock.agreed) > kDriftMinMs + clock.error_ms;
     if (!differs) {
         differs_since_.reset();
     } else if (!differs_since_) {
         differs_since_ = clock.mono_ms;
-    } else if (clock.mono_ms - *differs_since_ >= kLastsMs) {
+    } else if (clock.mono_ms - *differs_since_ >= kDriftLastsMs) {
         differs_since_.reset();
         offset_ = clock.agreed - now;
         return propose(now, 0);
     }
     // A set that is sealed ignores the command.
-    const bool ignored = offset_ != calendar_.offset() && now >= proposed_at_ + kLastsMs;
+    const bool ignored = offset_ != calendar_.offset() && now >= proposed_at_ + kDriftLastsMs;
     if (ignored || now >= std::max(time_, proposed_at_) + Calendar::kEntryEveryMs) {
         return propose(now, 0);
     }
@@ -93,24 +93,25 @@ SetClock Timekeeper::propose(SetMs now, SetMs stopped_at) {
     return {stopped_at, offset_};
 }
 
-TimeTrouble Timekeeper::trouble(SetMs now, const ClockReading& clock) const {
-    TimeTrouble trouble;
-    if (!keeps_calendar() && clock.agreed != 0 && distance_of(now, clock.agreed) >= kToldStepMs) {
-        trouble.ahead_ms = static_cast<std::int64_t>(now - clock.agreed);
+TimeWarnings Timekeeper::warnings(SetMs now, const ClockReading& clock) const {
+    TimeWarnings result;
+    if (!keeps_calendar() && clock.agreed != 0 && distance_of(now, clock.agreed) >= kWarnStepMs) {
+        result.ahead_ms = static_cast<std::int64_t>(now - clock.agreed);
     }
     for (std::size_t i = 0; i < calendar_.changes.size(); ++i) {
         const Calendar::Change& change = calendar_.changes[i];
         const std::int64_t step = step_of(calendar_, i);
-        if (now < change.at + kToldForMs &&
-            static_cast<std::uint64_t>(std::abs(step)) >= kToldStepMs) {
-            trouble.stepped_ms = step;
+        if (now < change.at + kWarnForMs &&
+            static_cast<std::uint64_t>(std::abs(step)) >= kWarnStepMs) {
+            result.stepped_ms = step;
         }
         if (now < calendar_.doubted_until && change.at >= calendar_.doubted_from) {
-            trouble.doubted_ms += change.gap_ms - change.void_ms;
+            result.unconfirmed_gap_ms += change.gap_ms - change.void_ms;
         }
     }
-    trouble.doubted_ms = trouble.doubted_ms >= Calendar::kGapMinMs ? trouble.doubted_ms : 0;
-    return trouble;
+    result.unconfirmed_gap_ms =
+        result.unconfirmed_gap_ms >= Calendar::kGapMinMs ? result.unconfirmed_gap_ms : 0;
+    return result;
 }
 
 }  // namespace causeway::node

@@ -13,43 +13,43 @@
 
 namespace causeway::node {
 
-// What a node's clocks show at one moment.
+// Holds what a node's clocks show at one moment.
 struct ClockReading {
     MonoMs mono_ms = 0;
     DateMs agreed = 0;           // 0: no majority agrees
     std::uint64_t error_ms = 0;  // how far the clocks that agree are from it
 };
 
-// What operators are told of a set's time. All is 0 while all is well.
-struct TimeTrouble {
-    std::int64_t ahead_ms = 0;     // of the agreed clock, where the date could not follow it
-    std::uint64_t doubted_ms = 0;  // a gap for which deletions still wait
-    std::int64_t stepped_ms = 0;   // the date was corrected by so much a short while ago
+// Holds the warnings for operators about a set's time. All are 0 if the time is right.
+struct TimeWarnings {
+    std::int64_t ahead_ms = 0;  // of the agreed clock, where the date could not follow it
+    std::uint64_t unconfirmed_gap_ms = 0;  // a gap for which deletions still wait
+    std::int64_t stepped_ms = 0;           // the date was corrected by so much a short while ago
 };
 
 class Timekeeper {
 public:
-    // A difference must be this large beyond the clocks' error, and last this long.
-    static constexpr std::uint64_t kDiffersMs = 2'000;
-    static constexpr MonoMs kLastsMs = 3'000;
+    // The date is corrected when it is off by this much beyond the clocks' error, for this long.
+    static constexpr std::uint64_t kDriftMinMs = 2'000;
+    static constexpr MonoMs kDriftLastsMs = 3'000;
 
     explicit Timekeeper(MonoMs started_at) : started_at_(started_at) {}
 
-    // Whether a leader has a time to stamp entries with.
+    // Returns whether a leader has a time to stamp entries with.
     [[nodiscard]] bool knows_time(const ClockReading& clock) const;
-    // Effect: notes the set's state as apply has left it.
+    // Notes the set's state as apply has left it.
     void observe(SetMs time, const Calendar& calendar, std::uint32_t level,
                  const ClockReading& clock);
     [[nodiscard]] const Calendar& calendar() const { return calendar_; }
 
-    // The set time by this node's clocks, for a leader's first stamp; 0: they do not tell it.
+    // Returns the set time by this node's clocks, for a leader's first stamp, or 0 if unknown.
     [[nodiscard]] SetMs estimate(const ClockReading& clock) const;
     // These take the leader's stamp, and return what it must propose before anything else.
     [[nodiscard]] std::optional<SetClock> begin_to_lead(SetMs now, const ClockReading& clock);
     [[nodiscard]] std::optional<SetClock> tick(SetMs now, const ClockReading& clock);
-    // The date at the leader's stamp, with the corrections that it has proposed.
+    // Returns the date at the leader's stamp, with the corrections that it has proposed.
     [[nodiscard]] DateMs date(SetMs now) const { return now + offset_; }
-    [[nodiscard]] TimeTrouble trouble(SetMs now, const ClockReading& clock) const;
+    [[nodiscard]] TimeWarnings warnings(SetMs now, const ClockReading& clock) const;
 
 private:
     [[nodiscard]] bool keeps_calendar() const { return level_ >= kLevelOfTwoTimes; }

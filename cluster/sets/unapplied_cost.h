@@ -1,5 +1,5 @@
-// What the publishes of gateways cost (publish_costs.h) that a leader has taken and apply has not
-// reached. Every command and every read waits behind them. Pure.
+// Sums the cost (publish_costs.h) of the publishes that a leader has taken and not yet applied.
+// Every command and every read waits behind them. Pure.
 #pragma once
 
 #include <cstdint>
@@ -18,12 +18,12 @@ public:
         unproposed_ += cost;
     }
     // Call when all that was added is in the log up to `last`.
-    void proposed(Index last) {
+    void on_proposed(Index last) {
         if (unproposed_ != 0) {
             proposed_.emplace_back(last, std::exchange(unproposed_, 0));
         }
     }
-    void applied(Index index) {
+    void on_applied(Index index) {
         for (; !proposed_.empty() && proposed_.front().first <= index; proposed_.pop_front()) {
             total_ -= proposed_.front().second;
         }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/base/hash.h"
 #include "core/base/seeded_bug.h"
 
@@ -17,14 +18,14 @@ constexpr std::size_t kFrameHeadBytes = sizeof(std::uint32_t);
 UnloggedOrder::Key UnloggedOrder::key_of(std::string_view client_id) { return hash64(client_id); }
 
 void UnloggedOrder::reset() {
-    last_ = std::vector<Last>(replica_.serving() ? kClientHashCount : 0);
-    around_.clear();
+    positions_ = std::vector<ClientPosition>(replica_.serving() ? kClientHashCount : 0);
+    batches_at_entry_.clear();
     committed_ = replica_.last_entry();
     peer_bytes_ = 0;
 }
 
 bool UnloggedOrder::waits_for_last_entry(Key client) const {
-    const Last& last = last_[client % kClientHashCount];
+    const ClientPosition& last = positions_[client % kClientHashCount];
     return last.batch != 0 && last.entry == replica_.last_entry();
 }
 
@@ -40,72 +41,74 @@ std::string& UnloggedOrder::open_entry(Key client, SetMs now) {
 void UnloggedOrder::propose_behind_all(std::string_view command, SetMs now) {
     replica_.close_entry();
     append_frame(command, replica_.open_entry(now));
-    around_[replica_.last_entry()].first = ~std::uint64_t{0};
+    batches_at_entry_[replica_.last_entry()].first = ~std::uint64_t{0};
     replica_.close_entry();
 }
 
 void UnloggedOrder::note_logged(Key client) {
-    Last& last = last_of(client);
-    last.entry = replica_.last_entry();
+    ClientPosition& last = position_of(client);
     if (last.batch != 0) {
-        std::uint64_t& first = around_[last.entry].first;
+        CW_CHECK(last.entry != replica_.last_entry(), "INV-in-turn: a command would pass QoS 0");
+        std::uint64_t& first = batches_at_entry_[replica_.last_entry()].first;
         first = std::max(first, std::exchange(last.batch, 0));
     }
+    last.entry = replica_.last_entry();
 }
 
 void UnloggedOrder::begin(StreamId stream) { open_ = Batch{stream, ++batches_, {}, 0}; }
 
-void UnloggedOrder::place(const Keys& client, std::string_view command) {
-    // Every QoS 0 message comes here, and last_of() would divide by a size that is not constant.
-    Last& by_id = last_[client[0] % kClientHashCount];
-    Last& by_epoch = last_[client[1] % kClientHashCount];
+void UnloggedOrder::place_publish(const Keys& client, std::string_view command) {
+    // Every QoS 0 message comes here, and position_of() would divide by a size that is not
+    // constant.
+    ClientPosition& by_id = positions_[client[0] % kClientHashCount];
+    ClientPosition& by_epoch = positions_[client[1] % kClientHashCount];
     const std::uint64_t entry = std::max(by_id.entry, by_epoch.entry);
     std::uint64_t number = open_.number;
     if (entry > committed_ && !CAUSEWAY_BUG(kUnloggedPassesLog)) {
         Batch& batch = batch_behind(entry);
-        const std::string_view frame = take_out(command);
+        const std::string_view frame = remove_from_batch(command);
         batch.frames.append(frame);
         peer_bytes_ += batch.stream == 0 ? frame.size() : 0;
         number = batch.number;
     }
-    by_id = Last{entry, std::max(number, by_id.batch)};
-    by_epoch = Last{entry, std::max(number, by_epoch.batch)};
+    by_id = ClientPosition{entry, std::max(number, by_id.batch)};
+    by_epoch = ClientPosition{entry, std::max(number, by_epoch.batch)};
 }
 
-void UnloggedOrder::was_logged(std::string_view command) {
-    const std::size_t bytes = take_out(command).size();
+void UnloggedOrder::remove_logged_publish(std::string_view command) {
+    const std::size_t bytes = remove_from_batch(command).size();
     batch_behind(replica_.last_entry()).logged_bytes += bytes;
 }
 
-std::string_view UnloggedOrder::take_out(std::string_view command) {
-    return taken_out_.emplace_back(command.data() - kFrameHeadBytes,
-                                   command.size() + kFrameHeadBytes);
+std::string_view UnloggedOrder::remove_from_batch(std::string_view command) {
+    return removed_frames_.emplace_back(command.data() - kFrameHeadBytes,
+                                        command.size() + kFrameHeadBytes);
 }
 
 UnloggedOrder::Batch& UnloggedOrder::batch_behind(std::uint64_t entry) {
-    std::vector<Batch>& all = around_[entry].behind;
+    std::vector<Batch>& all = batches_at_entry_[entry].behind;
     const auto found = std::ranges::find(all, open_.stream, &Batch::stream);
     return found != all.end() ? *found : all.emplace_back(Batch{open_.stream, ++batches_, {}, 0});
 }
 
 void UnloggedOrder::end(std::string& frames) {
-    if (taken_out_.empty()) {
+    if (removed_frames_.empty()) {
         open_.frames = std::move(frames);
     } else {
         const char* from = frames.data();
-        for (const std::string_view gone : taken_out_) {
+        for (const std::string_view gone : removed_frames_) {
             open_.frames.append(from, gone.data());
             from = gone.data() + gone.size();
         }
         open_.frames.append(from, std::as_const(frames).data() + frames.size());
-        taken_out_.clear();
+        removed_frames_.clear();
     }
     if (!open_.frames.empty()) {
-        give(std::move(open_));
+        give_to_apply(std::move(open_));
     }
 }
 
-void UnloggedOrder::give(Batch batch) {
+void UnloggedOrder::give_to_apply(Batch batch) {
     SharedBytes frames = SharedBytes::take(std::move(batch.frames));
     if (batch.stream == 0) {
         apply_(replica::UnloggedFromPeer{std::move(frames), batch.number, replica_.term()});
@@ -129,7 +132,7 @@ void UnloggedOrder::committed(std::vector<raft::Entry> entries) {
     for (raft::Entry& entry : entries) {
         const std::uint64_t number = replica_.take_number(entry);
         committed_ = std::max(committed_, number);
-        const auto around = around_.extract(number);
+        const auto around = batches_at_entry_.extract(number);
         if (around && around.mapped().first != 0) {
             end_run();
             apply_(replica::UnloggedFirst{around.mapped().first});
@@ -145,7 +148,7 @@ void UnloggedOrder::committed(std::vector<raft::Entry> entries) {
         for (Batch& batch : around.mapped().behind) {
             end_run();
             peer_bytes_ -= batch.stream == 0 ? batch.frames.size() : 0;
-            give(std::move(batch));
+            give_to_apply(std::move(batch));
         }
     }
     end_run();

@@ -31,44 +31,44 @@ public:
     using Keys = std::array<Key, 2>;
     [[nodiscard]] static Key key_of(std::string_view client_id);
 
-    // `apply` gives work to the applied side.
+    // `apply` hands work to the set's apply thread.
     using Apply = absl::AnyInvocable<void(replica::Work)>;
     UnloggedOrder(replica::Replica& replica, Apply apply)
         : replica_(replica), apply_(std::move(apply)) {}
 
-    // Effect: what waits is dropped, because the replica has begun or ceased to lead.
+    // Drops the QoS 0 that waits, because the replica has begun or ceased to lead.
     void reset();
 
-    // Whether this client's QoS 0 waits for the last entry, which then takes none of its commands.
+    // Returns whether the client's QoS 0 waits for the last entry, which its commands must avoid.
     [[nodiscard]] bool waits_for_last_entry(Key client) const;
-    // Replica::open_entry() for a command of this client.
+    // Returns the entry for a command of this client, which comes after the client's QoS 0.
     std::string& open_entry(Key client, SetMs now);
-    // Effect: the command gets an entry of its own, before which apply hands out all QoS 0 it has.
+    // Proposes the command in an entry of its own, before which apply delivers all earlier QoS 0.
     void propose_behind_all(std::string_view command, SetMs now);
-    // Effect: notes that the last entry has a command of this client. Precondition: no QoS 0 of the
-    // client waits for that entry.
+    // Notes that the last entry has a command of this client. Precondition: no QoS 0 of the client
+    // waits for that entry.
     void note_logged(Key client);
 
     // Begins a batch of framed QoS 0 publishes from a command channel or, with 0, from another set.
     // Between begin() and end() each `command` is a view into those frames, in their order.
     void begin(StreamId stream);
-    // Effect: the publish leaves the batch if it must wait for an entry.
-    void place(const Keys& client, std::string_view command);
-    // Effect: the publish leaves the batch, and is credited when the last entry is applied.
-    void was_logged(std::string_view command);
-    // Effect: the publish leaves the batch. Returns its frame.
-    std::string_view take_out(std::string_view command);
-    // Effect: gives the rest of the batch to apply. `frames` may be moved from.
+    // Removes the publish from the batch if it must wait for an entry of its client.
+    void place_publish(const Keys& client, std::string_view command);
+    // Removes a logged publish from the batch. Its gateway is credited when the entry is applied.
+    void remove_logged_publish(std::string_view command);
+    // Removes the publish from the batch, and returns its frame.
+    std::string_view remove_from_batch(std::string_view command);
+    // Gives the rest of the batch to apply. `frames` may be moved from.
     void end(std::string& frames);
 
-    // Effect: gives the entries to apply, and between them the QoS 0 that waited for each.
+    // Gives the entries to apply, and between them the QoS 0 that waited for each.
     void committed(std::vector<raft::Entry> entries);
 
-    // The bytes of QoS 0 from other sets that wait here.
+    // Returns the bytes of QoS 0 from other sets that wait here.
     [[nodiscard]] std::size_t peer_bytes() const { return peer_bytes_; }
 
 private:
-    struct Last {
+    struct ClientPosition {
         std::uint64_t entry = 0;  // has the client's last command, or its last QoS 0 waits for it
         std::uint64_t batch = 0;  // has the client's last QoS 0; 0: a command came after that
     };
@@ -78,22 +78,24 @@ private:
         std::string frames;
         std::size_t logged_bytes = 0;
     };
-    struct Around {
+    struct BatchesAtEntry {
         std::uint64_t first = 0;  // the batch that goes in front of the entry; 0: none
         std::vector<Batch> behind;
     };
-    [[nodiscard]] Last& last_of(Key client) { return last_[client % last_.size()]; }
+    [[nodiscard]] ClientPosition& position_of(Key client) {
+        return positions_[client % positions_.size()];
+    }
     Batch& batch_behind(std::uint64_t entry);
-    void give(Batch batch);
+    void give_to_apply(Batch batch);
 
     replica::Replica& replica_;
     Apply apply_;
-    std::vector<Last> last_;                  // by hash; empty while the replica does not lead
-    std::map<std::uint64_t, Around> around_;  // by the number of the entry
-    std::uint64_t committed_ = 0;             // the number of the last entry given to apply
+    std::vector<ClientPosition> positions_;  // by hash; empty while the replica does not lead
+    std::map<std::uint64_t, BatchesAtEntry> batches_at_entry_;  // by the number of the entry
+    std::uint64_t committed_ = 0;  // the number of the last entry given to apply
     std::uint64_t batches_ = 0;
     Batch open_;  // between begin() and end(), without its frames
-    std::vector<std::string_view> taken_out_;
+    std::vector<std::string_view> removed_frames_;
     std::size_t peer_bytes_ = 0;
 };
 

@@ -1,6 +1,8 @@
 #include "core/base/digits.h"
 
+#include <algorithm>
 #include <array>
+#include <utility>
 
 namespace causeway {
 namespace {
@@ -10,26 +12,20 @@ constexpr std::string_view kStandard =
 constexpr std::string_view kUrl =
     "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
 
-std::string encode_base64(std::string_view bytes, std::string_view alphabet, bool pad) {
-    std::string out;
-    out.reserve((bytes.size() + 2) / 3 * 4);
-    std::uint32_t group = 0;
-    unsigned bits = 0;
-    for (const char c : bytes) {
-        group = group << 8 | static_cast<unsigned char>(c);
-        bits += 8;
-        while (bits >= 6) {
-            bits -= 6;
-            out.push_back(alphabet[group >> bits & 63U]);
+void write_sextets(std::string_view bytes, std::string_view alphabet, std::string& out) {
+    const std::size_t start = out.size();
+    out.resize(start + (bytes.size() + 2) / 3 * 4);
+    char* to = out.data() + start;
+    for (std::size_t i = 0; i < bytes.size(); i += 3) {
+        const std::size_t count = std::min<std::size_t>(3, bytes.size() - i);
+        std::uint32_t group = 0;
+        for (std::size_t k = 0; k < 3; ++k) {
+            group = group << 8 | (k < count ? static_cast<unsigned char>(bytes[i + k]) : 0U);
+        }
+        for (std::size_t k = 0; k < 4; ++k) {
+            *to++ = k <= count ? alphabet[group >> (18 - 6 * k) & 63U] : '=';
         }
     }
-    if (bits != 0) {
-        out.push_back(alphabet[group << (6 - bits) & 63U]);
-    }
-    while (pad && out.size() % 4 != 0) {
-        out.push_back('=');
-    }
-    return out;
 }
 
 using Sextets = std::array<std::int8_t, 256>;
@@ -45,31 +41,43 @@ constexpr Sextets values_of(std::string_view alphabet) {
     return values;
 }
 
-// Strict: what is left of the last character must be zero, so that no two texts mean the same.
-std::optional<std::string> decode_base64(std::string_view text, const Sextets& values) {
-    if (text.size() % 4 == 1) {
-        return std::nullopt;
-    }
-    std::string out;
-    out.reserve(text.size() / 4 * 3 + 2);
+constexpr Sextets kStandardSextets = values_of(kStandard);
+constexpr Sextets kUrlSextets = values_of(kUrl);
+
+// Appends the bytes of a text without padding. Returns the bits that are left of its last
+// character, or nullopt if it is not base64.
+std::optional<std::uint32_t> read_sextets(std::string_view text, const Sextets& values,
+                                          bool skips_white_space, std::string& out) {
+    const std::size_t start = out.size();
+    out.resize(start + text.size() / 4 * 3 + 2);
+    char* to = out.data() + start;
     std::uint32_t group = 0;
     unsigned bits = 0;
     for (const char c : text) {
         const std::int8_t value = values[static_cast<unsigned char>(c)];
         if (value < 0) {
+            if (skips_white_space && (c == '\n' || c == '\r' || c == ' ' || c == '\t')) {
+                continue;
+            }
+            out.resize(start);
             return std::nullopt;
         }
-        group = (group << 6 | static_cast<std::uint32_t>(value)) & 0xFFFFFU;
+        group = group << 6 | static_cast<std::uint32_t>(value);
         bits += 6;
         if (bits >= 8) {
             bits -= 8;
-            out.push_back(static_cast<char>(group >> bits));
+            *to++ = static_cast<char>(group >> bits);
         }
     }
-    if ((group & ((1U << bits) - 1)) != 0) {
-        return std::nullopt;
-    }
-    return out;
+    out.resize(static_cast<std::size_t>(to - out.data()));
+    return bits == 6 ? std::nullopt : std::optional(group & ((1U << bits) - 1));
+}
+
+// What is left of the last character must be zero, so that no two texts mean the same.
+std::optional<std::string> read_sextets_strictly(std::string_view text, const Sextets& values) {
+    std::string out;
+    const bool is_exact = read_sextets(text, values, false, out) == 0U;
+    return is_exact ? std::optional(std::move(out)) : std::nullopt;
 }
 
 }  // namespace
@@ -119,22 +127,39 @@ std::optional<std::string> from_hex(std::string_view text) {
     return out;
 }
 
-std::string to_base64(std::string_view bytes) { return encode_base64(bytes, kStandard, true); }
-std::string to_base64url(std::string_view bytes) { return encode_base64(bytes, kUrl, false); }
+void append_base64(std::string_view bytes, std::string& out) {
+    write_sextets(bytes, kStandard, out);
+}
+
+std::string to_base64(std::string_view bytes) {
+    std::string out;
+    append_base64(bytes, out);
+    return out;
+}
+
+std::string to_base64url(std::string_view bytes) {
+    std::string out;
+    write_sextets(bytes, kUrl, out);
+    out.resize((bytes.size() * 4 + 2) / 3);
+    return out;
+}
 
 std::optional<std::string> from_base64(std::string_view text) {
-    static constexpr Sextets kValues = values_of(kStandard);
     if (text.size() % 4 == 0) {
         for (int i = 0; i < 2 && text.ends_with('='); ++i) {
             text.remove_suffix(1);
         }
     }
-    return decode_base64(text, kValues);
+    return read_sextets_strictly(text, kStandardSextets);
 }
 
 std::optional<std::string> from_base64url(std::string_view text) {
-    static constexpr Sextets kValues = values_of(kUrl);
-    return decode_base64(text, kValues);
+    return read_sextets_strictly(text, kUrlSextets);
+}
+
+bool decode_base64(std::string_view text, std::string& out) {
+    text = text.substr(0, text.find_last_not_of("=\r\n \t") + 1);
+    return read_sextets(text, kStandardSextets, true, out).has_value();
 }
 
 void append_percent(char byte, std::string& out) {

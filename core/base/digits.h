@@ -19,12 +19,16 @@ void append_hex(std::string_view bytes, std::string& out);
 // Accepts upper and lower case; nullopt: not hexadecimal.
 [[nodiscard]] std::optional<std::string> from_hex(std::string_view text);
 
-// Base64 of «RFC 4648» §4. Writing pads; reading is strict, but padding is optional. The URL form
-// (§5) has no padding.
+// Base64 of «RFC 4648» §4. Writing pads. Reading is strict, as credentials need it, but padding is
+// optional. The URL form (§5) has no padding.
+void append_base64(std::string_view bytes, std::string& out);
 [[nodiscard]] std::string to_base64(std::string_view bytes);
 [[nodiscard]] std::optional<std::string> from_base64(std::string_view text);
 [[nodiscard]] std::string to_base64url(std::string_view bytes);
 [[nodiscard]] std::optional<std::string> from_base64url(std::string_view text);
+// Appends the bytes of base64 as other programs write it: with white space, any padding, and stray
+// bits in the last character. False: `text` is something else, and `out` may have gained a part.
+[[nodiscard]] bool decode_base64(std::string_view text, std::string& out);
 
 // Effect: appends the byte as %XX.
 void append_percent(char byte, std::string& out);

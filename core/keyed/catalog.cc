@@ -4,7 +4,7 @@
 
 namespace causeway::keyed {
 
-std::string catalog_of(const std::map<std::uint64_t, std::string>& entries) {
+std::string encode_catalog(const std::map<std::uint64_t, std::string>& entries) {
     std::string bytes;
     if (entries.empty()) {
         return bytes;
@@ -22,7 +22,7 @@ std::string catalog_of(const std::map<std::uint64_t, std::string>& entries) {
     return bytes;
 }
 
-std::string_view look_up(std::string_view catalog, std::uint64_t id) {
+std::string_view find_in_catalog(std::string_view catalog, std::uint64_t id) {
     ByteReader in(catalog);
     const std::string_view index = in.raw(in.u32() * kCatalogEntryBytes);
     const auto id_at = [&](std::size_t i) {
@@ -47,15 +47,15 @@ std::string_view look_up(std::string_view catalog, std::uint64_t id) {
     return {};
 }
 
-std::string excerpt_of(std::string_view catalog, std::string_view ids) {
+std::string catalog_excerpt(std::string_view catalog, std::string_view ids) {
     std::map<std::uint64_t, std::string> found;
     for (ByteReader in(ids); !in.at_end();) {
         const std::uint64_t id = in.u64();
-        if (const std::string_view value = look_up(catalog, id); !value.empty()) {
+        if (const std::string_view value = find_in_catalog(catalog, id); !value.empty()) {
             found.try_emplace(id, value);
         }
     }
-    return catalog_of(found);
+    return encode_catalog(found);
 }
 
 }  // namespace causeway::keyed

@@ -11,14 +11,14 @@
 
 namespace causeway::keyed {
 
-// The bytes that an entry takes beside its value.
+// An entry takes this many bytes in addition to its value.
 inline constexpr std::size_t kCatalogEntryBytes = 12;
 
 // Encodes a catalog, which is empty if there are no entries. Precondition: no value is empty.
-[[nodiscard]] std::string catalog_of(const std::map<std::uint64_t, std::string>& entries);
+[[nodiscard]] std::string encode_catalog(const std::map<std::uint64_t, std::string>& entries);
 // Returns the value of `id`; empty if the catalog has no such id.
-[[nodiscard]] std::string_view look_up(std::string_view catalog, std::uint64_t id);
-// The catalog of those entries whose ids are in `ids`, as one u64 after another.
-[[nodiscard]] std::string excerpt_of(std::string_view catalog, std::string_view ids);
+[[nodiscard]] std::string_view find_in_catalog(std::string_view catalog, std::uint64_t id);
+// Returns a catalog of the entries whose ids are in `ids`, which is a sequence of u64.
+[[nodiscard]] std::string catalog_excerpt(std::string_view catalog, std::string_view ids);
 
 }  // namespace causeway::keyed

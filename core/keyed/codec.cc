@@ -1,4 +1,4 @@
-// The codec of what fields.h describes; declared in model.h.
+// Implements encode() and decode() of model.h from the descriptions in fields.h.
 #include "core/base/flat_reader.h"
 #include "core/base/flat_writer.h"
 #include "core/keyed/fields.h"
@@ -8,9 +8,9 @@ namespace {
 
 constexpr std::string_view kQueryPrefix{"\0k", 2};
 
-// Without flat::read(), which would inline each of these large descriptions.
+// Decodes a record. It avoids flat::read(), which would inline each large description.
 template <typename Record>
-bool read_anew(std::string_view bytes, Record& out) {
+bool decode_record(std::string_view bytes, Record& out) {
     out = Record{};
     ByteReader in(bytes);
     flat::Reader<flat::Refuse::kOverflow> reader(in);
@@ -30,13 +30,13 @@ Totals& Totals::operator+=(const Totals& other) {
 }
 
 void encode(const Observation& observation, std::string& out) { flat::write(observation, out); }
-void encode(const Recall& recall, std::string& out) { flat::write(recall, out); }
+void encode(const DeferredRun& run, std::string& out) { flat::write(run, out); }
 void encode(const Row& row, std::string& out) { flat::write(row, out); }
 void encode(const View& view, std::string& out) { flat::write(view, out); }
-bool decode(std::string_view in, Observation& out) { return read_anew(in, out); }
-bool decode(std::string_view in, Recall& out) { return read_anew(in, out); }
-bool decode(std::string_view in, Row& out) { return read_anew(in, out); }
-bool decode(std::string_view in, View& out) { return read_anew(in, out); }
+bool decode(std::string_view in, Observation& out) { return decode_record(in, out); }
+bool decode(std::string_view in, DeferredRun& out) { return decode_record(in, out); }
+bool decode(std::string_view in, Row& out) { return decode_record(in, out); }
+bool decode(std::string_view in, View& out) { return decode_record(in, out); }
 
 std::string record_key_of(const Query& query) {
     std::string key(kQueryPrefix);
@@ -47,7 +47,7 @@ std::string record_key_of(const Query& query) {
 std::optional<Query> query_of(std::string_view record_key) {
     Query query;
     if (!record_key.starts_with(kQueryPrefix) ||
-        !read_anew(record_key.substr(kQueryPrefix.size()), query)) {
+        !decode_record(record_key.substr(kQueryPrefix.size()), query)) {
         return std::nullopt;
     }
     return query;

@@ -96,10 +96,10 @@ void fields(auto& a, flat::Is<Result> auto& v) {
     fields(a, v.summary);
 }
 
-void fields(auto& a, flat::Is<Recall> auto& v) {
+void fields(auto& a, flat::Is<DeferredRun> auto& v) {
     bool has_start = v.window_start.has_value();
     bool has_payload = v.payload.has_value();
-    a.constant("mark", kRecallMark);
+    a.constant("mark", kDeferredRunMark);
     fields(a, v.name);
     a.string("key", v.key);
     a.packed(flat::bits<0x03>("occasion (0 late, 1 message, 2 timer, 3 no room)", v.occasion),
@@ -131,7 +131,7 @@ void fields(auto& a, flat::Is<Observation> auto& v) {
     time_field(a, "at", v.at);
     a.packed(flat::bits<0x01>("always", v.always), flat::bits<0x02>("has identity", has_identity),
              flat::bits<0x04>("has own time", has_time), flat::bits<0x08>("waits", waits),
-             flat::bits<0x10>("recalls late", v.recalls_late),
+             flat::bits<0x10>("recalls late", v.runs_rule_if_late),
              flat::bits<0x20>("has shifts", has_shifts),
              flat::bits<0x40>("cuts windows, from level 22", v.cuts_windows),
              flat::bits<0x80>("has payload, from level 22", has_payload));
@@ -146,8 +146,8 @@ void fields(auto& a, flat::Is<Observation> auto& v) {
     a.when("has own time and no window", has_time && v.window.size == 0,
            [&] { time_field(a, "late", v.window.late); });
     a.optional("has payload", has_payload, v.payload);
-    a.trailing("a device has sent the birth, from level 17", !v.holder.empty(),
-               [&] { a.string("key of the device", v.holder); });
+    a.trailing("a device has sent the birth, from level 17", !v.device_key.empty(),
+               [&] { a.string("key of the device", v.device_key); });
 }
 
 void fields(auto& a, flat::Is<Pane> auto& v) {

@@ -10,23 +10,22 @@
 namespace causeway::keyed {
 namespace {
 
-// A recall asks once_per() a little after its own time, and must still find what was let through.
+// A deferred run calls once_per() a little late, so its last pass is kept this much longer.
 constexpr SetMs kOncePerKeptMs = 60'000;
-// A message without a window may lie so far ahead. Until then, the key's other messages are late.
+// The own time of a message without a window may be at most this far in the future.
 constexpr SetMs kAheadMaxMs = 3'600'000;
-// A catalog notes so seldom that it is in use, since its whole row is then written again.
+// A lookup renews a catalog's expiry only this often, since that rewrites the whole row.
 constexpr SetMs kCatalogUseMs = 86'400'000;
 
-bool is_of_window(Function function) { return function >= Function::kCount; }
+bool is_window_function(Function function) { return function >= Function::kCount; }
 
-bool remembers(const Row& row) { return !row.cells.empty() || !row.recent.empty() || row.own_time; }
+bool has_state(const Row& row) { return !row.cells.empty() || !row.recent.empty() || row.own_time; }
 
-bool is_of_catalog(const Observation& observation) {
+bool is_catalog_input(const Observation& observation) {
     return !observation.inputs.empty() && observation.inputs[0].function == Function::kCatalog;
 }
 
-// The most that the window's clocks have shown by `time`. So it stands still while they repeat an
-// hour.
+// Returns the highest local time reached by `time`. It stands still during a repeated hour.
 SetMs local_time(const Window& window, SetMs time) {
     const std::vector<Shift>& shifts = window.shifts;
     SetMs local = shifts.empty() ? time : 0;
@@ -37,20 +36,20 @@ SetMs local_time(const Window& window, SetMs time) {
     return local;
 }
 
-// The end of the hop in which `time` lies, on the window's clocks.
+// Returns the end of the hop in which `time` lies, on the window's clocks.
 SetMs end_of_hop(const Window& window, SetMs time) {
     const SetMs local = local_time(window, time);
     return local - (local + window.offset) % window.hop + window.hop;
 }
 
-// When the period of a held_for() or absent_for() is over, by the time that it goes by.
+// Returns when the period of a held_for() or absent_for() ends; nullopt if none is running.
 std::optional<SetMs> end_of_period(const Cell& cell) {
     const bool waits = cell.function == Function::kHeldFor || cell.function == Function::kAbsentFor;
     return waits && cell.since && !cell.fired ? std::optional(*cell.since + cell.period)
                                               : std::nullopt;
 }
 
-// After its last message a key's own time waits for LATE, and then runs with the set's.
+// Converts a key's own time to the set's. After the last message it pauses for LATE, then runs.
 SetMs set_time_of(const Row& row, SetMs time) {
     return row.own_time ? row.at + row.window.late + time - std::min(time, *row.own_time) : time;
 }
@@ -63,7 +62,7 @@ struct Timer {
 
 std::optional<Timer> first_timer(const Row& row) {
     if (const auto end = next_window_end(row)) {
-        return Timer{moment_of(row.window, *end) + row.window.late, 0, 0};
+        return Timer{date_of_local(row.window, *end) + row.window.late, 0, 0};
     }
     std::optional<Timer> first;
     for (std::size_t i = 0; i < row.cells.size(); ++i) {
@@ -80,7 +79,7 @@ SetMs end_of_once_per(const Row& row) {
 }
 
 SetMs next_due(const Row& row, SetMs expires_at) {
-    SetMs due = remembers(row) ? expires_at : ~SetMs{0};
+    SetMs due = has_state(row) ? expires_at : ~SetMs{0};
     if (const auto timer = first_timer(row)) {
         due = std::min(due, timer->at);
     }
@@ -105,8 +104,8 @@ Summary summary_of(const Input& input, SetMs time) {
     return one;
 }
 
-// Effect: the cell of a function without a window takes the input. Result: the function's flag.
-bool feed(Cell& cell, const Input& input, SetMs at) {
+// Applies the input to the cell of a function without a window. Returns the function's flag.
+bool update_cell(Cell& cell, const Input& input, SetMs at) {
     const bool lasted = cell.since && (cell.fired || at - *cell.since >= cell.period);
     switch (cell.function) {
         case Function::kChanged: {
@@ -133,11 +132,11 @@ bool feed(Cell& cell, const Input& input, SetMs at) {
     }
 }
 
-// One key, from its stored row to its Change.
-class Turn {
+// Decodes the row of one key, applies a message or timers to it, and produces the Change.
+class KeyUpdate {
 public:
-    Turn(std::string_view stored, const Name& name, std::string_view key, const Totals& totals,
-         const Calendar& calendar)
+    KeyUpdate(std::string_view stored, const Name& name, std::string_view key, const Totals& totals,
+              const Calendar& calendar)
         : calendar_(calendar),
           name_(name),
           key_(key),
@@ -152,13 +151,13 @@ public:
 
     [[nodiscard]] SetMs last_message_at() const { return row_.at; }
 
-    void pass_time(SetMs now) {
+    void run_due_timers(SetMs now) {
         close_windows_ahead(now);
         for (auto timer = first_timer(row_); timer && timer->at <= now; timer = first_timer(row_)) {
-            fire(*timer);
+            fire_timer(*timer);
             row_.once_per_kept_until = row_.once_per == 0 ? 0 : now + kOncePerKeptMs;
         }
-        if (remembers(row_) && expires_at() <= now) {
+        if (has_state(row_) && expires_at() <= now) {
             ++totals_.expired;
             row_.cells.clear();
             row_.recent.clear();
@@ -169,43 +168,44 @@ public:
         }
     }
 
-    void take(const Observation& observation, SetMs at) {
+    void apply_message(const Observation& observation, SetMs at) {
         if (is_repeated(observation) || is_late(observation, at)) {
             return;
         }
         const auto own_time = observation.window.size == 0 ? observation.own_time : std::nullopt;
         if (own_time) {
-            pass_own_time(*own_time, at);
+            run_own_time_timers(*own_time, at);
         }
-        if (observation.cuts_windows && is_of_other_rule(row_, observation)) {
+        if (observation.cuts_windows && is_from_edited_rule(row_, observation)) {
             cut_windows(observation, at);
         }
         const SetMs kept_period = match_cells(observation);
-        Recall recall = recall_at(at, Occasion::kMessage);
-        const bool runs = observation.window.size == 0 ? feed_cells(observation, recall)
-                                                       : feed_window(observation, recall);
+        DeferredRun run = make_run(at, Occasion::kMessage);
+        const bool runs = observation.window.size == 0 ? update_cells(observation, run)
+                                                       : add_to_window(observation, run);
         const auto given = [](const Input& input) { return input.given; };
-        const bool heard = std::any_of(observation.inputs.begin(), observation.inputs.end(), given);
-        if (heard || observation.identity) {
-            note_message(at, observation.budget.expire + kept_period);
+        const bool has_input =
+            std::any_of(observation.inputs.begin(), observation.inputs.end(), given);
+        if (has_input || observation.identity) {
+            record_message_time(at, observation.budget.expire + kept_period);
             row_.own_time = own_time;
         }
-        if (heard) {
+        if (has_input) {
             row_.message = observation.message;
             row_.from_event = observation.from_event;
         }
-        note_identity(observation);
+        record_identity(observation);
         if (runs) {
-            recall.message = observation.message;
-            recall.from_event = observation.from_event;
-            change_.recalls.push_back(std::move(recall));
+            run.message = observation.message;
+            run.from_event = observation.from_event;
+            change_.deferred_runs.push_back(std::move(run));
         }
     }
 
-    void take_catalog(const Observation& observation, SetMs at) {
+    void apply_catalog(const Observation& observation, SetMs at) {
         const Input& input = observation.inputs[0];
         if (input.flag || at - row_.at >= kCatalogUseMs) {
-            note_message(at, observation.budget.expire);
+            record_message_time(at, observation.budget.expire);
         }
         if (input.flag) {
             row_.cells.assign(input.value.empty() ? 0 : 1, Cell{});
@@ -215,42 +215,43 @@ public:
             }
             return;
         }
-        Result& result = recall_message(observation, at, Occasion::kMessage).results.emplace_back();
+        Result& result =
+            defer_message_run(observation, at, Occasion::kMessage).results.emplace_back();
         result.cell = input.cell;
         if (!row_.cells.empty()) {
-            result.summary.last = excerpt_of(row_.cells[0].held.last, input.value);
+            result.summary.last = catalog_excerpt(row_.cells[0].held.last, input.value);
         }
     }
 
-    void ask_once_per(const Observation& observation) {
+    void apply_once_per(const Observation& observation) {
         if (row_.once_per != 0 && observation.at < row_.let_through_at + observation.once_per) {
             ++totals_.held_back;
         } else {
             row_.let_through_at = observation.at;
-            change_.recalls.push_back(*observation.waiting);
-            change_.recalls.back().let_through = true;
-            change_.recalls.back().from_event = observation.from_event;
+            change_.deferred_runs.push_back(*observation.waiting);
+            change_.deferred_runs.back().let_through = true;
+            change_.deferred_runs.back().from_event = observation.from_event;
         }
         row_.once_per = observation.once_per;
     }
 
     void refuse(const Observation& observation, SetMs at) {
         ++totals_.refused;
-        if (is_of_catalog(observation)) {
+        if (is_catalog_input(observation)) {
             row_.cells.clear();  // An outdated catalog would give wrong answers.
         } else {
-            recall_message(observation, at, Occasion::kNoRoom);
+            defer_message_run(observation, at, Occasion::kOverBudget);
         }
     }
 
-    // Effect: `totals` are those after the change.
+    // Returns the new row and the deferred runs, and updates `totals`.
     Change finish(Totals& totals) {
         drop_blank_cells(row_);
         if (!first_timer(row_)) {
             row_.message = {};
             row_.from_event = false;
         }
-        if (remembers(row_) || row_.once_per != 0) {
+        if (has_state(row_) || row_.once_per != 0) {
             const SetMs due = next_due(row_, expires_at()) - calendar_.offset();
             change_.due = static_cast<std::int64_t>(due) > 0 ? due : 1;
             to_set_times(row_, stored_at_, calendar_);
@@ -265,25 +266,25 @@ public:
     }
 
 private:
-    void note_message(SetMs at, SetMs expire) {
+    void record_message_time(SetMs at, SetMs expire) {
         row_.at = at;
         row_.expire = expire;
         stored_at_ = at - calendar_.offset();
     }
 
-    // Not before the windows close that wait for dates which came twice.
+    // Returns when the key expires. Windows that wait out a backward clock step delay that.
     [[nodiscard]] SetMs expires_at() const {
         const SetMs end =
             calendar_.end_of(stored_at_, stored_at_ + row_.expire) + calendar_.offset();
         return row_.window.hop == 0 ? end : std::max(end, calendar_.repeats_until() + row_.expire);
     }
 
-    // Windows stand still while dates come twice, so that none opens again.
+    // Returns the time for windows. It pauses after a backward clock step, so none reopens.
     [[nodiscard]] SetMs window_time(SetMs at) const {
         return std::max(at, calendar_.repeats_until());
     }
 
-    // After a longer step back they begin anew, and those of the wrong dates end at once.
+    // After a long backward clock step, closes the windows that now lie in the future.
     void close_windows_ahead(SetMs now) {
         const Window& window = row_.window;
         if (calendar_.changes.empty() || window.hop == 0) {
@@ -295,20 +296,19 @@ private:
             return;
         }
         while (next_window_end(row_)) {
-            fire({now, 0, 0});
+            fire_timer({now, 0, 0});
         }
         row_.open_from = 0;
     }
 
-    // Effect: the open windows give their results now, and the edited rule has the rest of their
-    // time. Those that go by the messages' own time cannot be divided at a moment, and keep their
-    // bounds.
+    // Closes the open windows now, because their rule was edited. The new rule gets the rest of
+    // their time. Windows by the messages' own time cannot be cut, and keep their bounds.
     void cut_windows(const Observation& observation, SetMs at) {
         const SetMs open_from = row_.open_from;
         while (next_window_end(row_)) {
-            fire({at, 0, 0});
-            if (Recall& part = change_.recalls.back(); row_.window.late == 0) {
-                part.window_start = start_of(part, row_.window);
+            fire_timer({at, 0, 0});
+            if (DeferredRun& part = change_.deferred_runs.back(); row_.window.late == 0) {
+                part.window_start = window_start_of(part, row_.window);
                 part.window_end = std::max(*part.window_start, std::min(part.window_end, at));
             }
         }
@@ -317,33 +317,33 @@ private:
         row_.cut_at = observation.own_time ? 0 : at;
     }
 
-    [[nodiscard]] Recall recall_at(SetMs at, Occasion occasion) const {
-        Recall recall;
-        recall.name = name_;
-        recall.key = key_;
-        recall.occasion = occasion;
-        recall.at = at;
-        return recall;
+    [[nodiscard]] DeferredRun make_run(SetMs at, Occasion occasion) const {
+        DeferredRun run;
+        run.name = name_;
+        run.key = key_;
+        run.occasion = occasion;
+        run.at = at;
+        return run;
     }
 
-    Recall& recall_message(const Observation& observation, SetMs at, Occasion occasion) {
-        Recall& recall = change_.recalls.emplace_back(recall_at(at, occasion));
-        recall.from_event = observation.from_event;
-        recall.message = observation.waiting ? observation.waiting->message : observation.message;
-        recall.payload = observation.payload;
-        return recall;
+    DeferredRun& defer_message_run(const Observation& observation, SetMs at, Occasion occasion) {
+        DeferredRun& run = change_.deferred_runs.emplace_back(make_run(at, occasion));
+        run.from_event = observation.from_event;
+        run.message = observation.waiting ? observation.waiting->message : observation.message;
+        run.payload = observation.payload;
+        return run;
     }
 
-    // Effect: does what was due by the key's own time before a message of that time.
-    void pass_own_time(SetMs time, SetMs at) {
+    // Fires the timers that are due, by the key's own time, before a message of that time.
+    void run_own_time_timers(SetMs time, SetMs at) {
         if (!row_.own_time) {
             return;
         }
         for (auto timer = first_timer(row_); timer && timer->period_end <= time;
              timer = first_timer(row_)) {
-            fire({at, timer->cell, timer->period_end});
+            fire_timer({at, timer->cell, timer->period_end});
         }
-        // An alarm that a timer has raised needs its end, even if a backlog shows that it was none.
+        // An alarm that a timer raised must get its end, even if delayed messages prove it false.
         for (Cell& cell : row_.cells) {
             const bool ends =
                 cell.function == Function::kEndedAfter || cell.function == Function::kBackAfter;
@@ -353,22 +353,22 @@ private:
         }
     }
 
-    void fire(const Timer& timer) {
+    void fire_timer(const Timer& timer) {
         ++totals_.timers;
-        Recall& recall = change_.recalls.emplace_back(recall_at(timer.at, Occasion::kTimer));
-        recall.cause = row_.cells[timer.cell].id;
-        recall.message = row_.message;
-        recall.from_event = row_.from_event;
+        DeferredRun& run = change_.deferred_runs.emplace_back(make_run(timer.at, Occasion::kTimer));
+        run.cause = row_.cells[timer.cell].id;
+        run.message = row_.message;
+        run.from_event = row_.from_event;
         if (const auto end = next_window_end(row_)) {
-            tell_window(*end, recall);
+            fill_window_results(*end, run);
             row_.open_from = *end + row_.window.hop;
             drop_panes(row_, row_.open_from);
         } else {
             for (Cell& cell : row_.cells) {
                 const bool due = end_of_period(cell) == timer.period_end;
-                recall.results.push_back({cell.id, due, cell.held});
+                run.results.push_back({cell.id, due, cell.held});
                 // previous() is the value before the message with which the rule runs.
-                recall.results.back().summary.last = cell.held.first;
+                run.results.back().summary.last = cell.held.first;
                 cell.fired = cell.fired || due;
                 cell.since =
                     due && cell.function == Function::kAbsentFor ? std::nullopt : cell.since;
@@ -377,17 +377,17 @@ private:
         drop_blank_cells(row_);
     }
 
-    void tell_window(SetMs end, Recall& recall) const {
-        recall.window_end = moment_of(row_.window, end);
+    void fill_window_results(SetMs end, DeferredRun& run) const {
+        run.window_end = date_of_local(row_.window, end);
         if (!row_.window.shifts.empty()) {
-            recall.window_start = moment_of(row_.window, end - std::min(end, row_.window.size));
+            run.window_start = date_of_local(row_.window, end - std::min(end, row_.window.size));
         }
-        if (row_.cut_at > start_of(recall, row_.window) && row_.cut_at <= recall.window_end) {
-            recall.window_start = row_.cut_at;
+        if (row_.cut_at > window_start_of(run, row_.window) && row_.cut_at <= run.window_end) {
+            run.window_start = row_.cut_at;
         }
-        recall.has_all_cells = row_.has_all_cells;
+        run.has_all_cells = row_.has_all_cells;
         for (const Cell& cell : row_.cells) {
-            recall.results.push_back({cell.id, false, in_window(cell, row_.window, end)});
+            run.results.push_back({cell.id, false, window_summary(cell, row_.window, end)});
         }
     }
 
@@ -398,7 +398,7 @@ private:
         return repeated;
     }
 
-    void note_identity(const Observation& observation) {
+    void record_identity(const Observation& observation) {
         if (!observation.identity) {
             return;
         }
@@ -408,8 +408,8 @@ private:
         row_.recent.push_back(*observation.identity);
     }
 
-    // All its windows are closed, it is older than the key's last message, or its time lies ahead.
-    // Effect: it is recalled as late then, and also if only some of its windows are closed.
+    // Returns whether the message missed all its windows, precedes the key's last message, or lies
+    // in the future. May add a kLate run, also if the message missed only some of its windows.
     bool is_late(const Observation& observation, SetMs at) {
         if (!observation.own_time) {
             return false;
@@ -424,34 +424,34 @@ private:
             missed = late ? row_.own_time.value_or(0) : 0;
         } else if (!late) {
             const SetMs first = end_of_hop(window, time);
-            // Before level 6, windows that a longer LATE could not open again were not looked at.
+            // Only `runs_rule_if_late` looks at windows that a longer LATE could not open again.
             const SetMs open =
                 std::max(now < window.late ? 0 : end_of_hop(window, now - window.late),
-                         observation.recalls_late ? reopened_from(window) : 0);
+                         observation.runs_rule_if_late ? first_open_end(window) : 0);
             late = first + window.size <= open;
             missed = first >= open
                          ? 0
-                         : moment_of(window, std::min(first + window.size, open) - window.hop);
+                         : date_of_local(window, std::min(first + window.size, open) - window.hop);
         }
         totals_.late += late ? 1 : 0;
-        if (observation.recalls_late && (late || missed != 0)) {
-            Recall& recall = recall_message(observation, at, Occasion::kLate);
-            recall.cause = time;
-            recall.window_end = missed;
-            recall.let_through = !late;
+        if (observation.runs_rule_if_late && (late || missed != 0)) {
+            DeferredRun& run = defer_message_run(observation, at, Occasion::kLate);
+            run.cause = time;
+            run.window_end = missed;
+            run.let_through = !late;
         }
         return late;
     }
 
-    // Closed windows stay so if only LATE has changed.
-    [[nodiscard]] SetMs reopened_from(const Window& window) const {
+    // Returns the end of the first open window. Closed windows stay closed if only LATE changed.
+    [[nodiscard]] SetMs first_open_end(const Window& window) const {
         const bool same = window.hop == row_.window.hop && window.offset == row_.window.offset &&
                           window.shifts.empty() == row_.window.shifts.empty();
         return same ? row_.open_from : 0;
     }
 
-    // Effect: the row has a cell for each input, in their order. Those of an earlier rule go.
-    // Result: the longest period that a cell keeps because its input names none.
+    // Gives the row one cell for each input, in order, and drops those of an earlier rule. Returns
+    // the longest period that a cell keeps because its input names none.
     SetMs match_cells(const Observation& observation) {
         SetMs kept_period = 0;
         std::vector<Cell> cells(observation.inputs.size());
@@ -473,7 +473,7 @@ private:
         }
         row_.cells = std::move(cells);
         row_.has_all_cells = observation.cuts_windows && observation.window.size != 0;
-        row_.open_from = reopened_from(observation.window);
+        row_.open_from = first_open_end(observation.window);
         // A message without a time of its own says nothing about LATE.
         const SetMs late = row_.window.late;
         row_.window = observation.window;
@@ -483,18 +483,18 @@ private:
         return kept_period;
     }
 
-    // Result: the rule is to run.
-    bool feed_cells(const Observation& observation, Recall& recall) {
+    // Updates the cells of the functions without a window. Returns whether the rule must run.
+    bool update_cells(const Observation& observation, DeferredRun& run) {
         bool runs = observation.always;
         for (std::size_t i = 0; i < row_.cells.size(); ++i) {
             Cell& cell = row_.cells[i];
             const Input& input = observation.inputs[i];
-            Result& result = recall.results.emplace_back(Result{cell.id, false, {}});
+            Result& result = run.results.emplace_back(Result{cell.id, false, {}});
             if (cell.function == Function::kPrevious) {
                 result.summary = cell.held;
             }
-            result.flag = input.given && !is_of_window(cell.function) &&
-                          feed(cell, input, observation.own_time.value_or(recall.at));
+            result.flag = input.given && !is_window_function(cell.function) &&
+                          update_cell(cell, input, observation.own_time.value_or(run.at));
             if (cell.function == Function::kCounter) {
                 result.summary = cell.held;
             }
@@ -503,10 +503,10 @@ private:
         return runs;
     }
 
-    // The first cell counts all messages, so it has every pane that another has.
-    bool feed_window(const Observation& observation, Recall& recall) {
+    // Adds the message to its pane in each cell. Returns whether the rule must run now.
+    bool add_to_window(const Observation& observation, DeferredRun& run) {
         const Window& window = row_.window;
-        const SetMs at = window.hop == 0 ? recall.at : window_time(recall.at);
+        const SetMs at = window.hop == 0 ? run.at : window_time(run.at);
         const SetMs time = observation.own_time.value_or(at);
         SetMs end = window.hop == 0 ? at : end_of_hop(window, time);
         if (window.hop == 0) {
@@ -524,7 +524,7 @@ private:
             }
         }
         if (window.hop == 0) {
-            tell_window(at, recall);
+            fill_window_results(at, run);
         }
         return window.hop == 0;
     }
@@ -539,8 +539,8 @@ private:
     Change change_;
 };
 
-// A key that is there may grow beyond the budget: to refuse its message would fire its timers.
-bool fits(const Totals& before, const Totals& after, const Budget& budget) {
+// Returns whether a change fits. An existing key may exceed the budget, or its timers would fire.
+bool fits_budget(const Totals& before, const Totals& after, const Budget& budget) {
     if (after.keys > before.keys) {
         return after.keys <= budget.keys_max && after.bytes <= budget.bytes_max;
     }
@@ -549,41 +549,41 @@ bool fits(const Totals& before, const Totals& after, const Budget& budget) {
 
 }  // namespace
 
-std::optional<SetMs> timer_of(const Row& row, const Cell& cell) {
+std::optional<SetMs> timer_due_at(const Row& row, const Cell& cell) {
     const auto end = end_of_period(cell);
     return end ? std::optional(set_time_of(row, *end)) : std::nullopt;
 }
 
 Change observe(std::string_view row, const Observation& observation, SetMs now, Totals& totals,
                const Calendar& calendar) {
-    Turn turn(row, observation.name, observation.key, totals, calendar);
-    const SetMs at = std::max({observation.at, now + calendar.offset(), turn.last_message_at()});
+    KeyUpdate update(row, observation.name, observation.key, totals, calendar);
+    const SetMs at = std::max({observation.at, now + calendar.offset(), update.last_message_at()});
     if (observation.waiting) {
-        turn.ask_once_per(observation);
-    } else if (is_of_catalog(observation)) {
-        turn.pass_time(at);
-        turn.take_catalog(observation, at);
+        update.apply_once_per(observation);
+    } else if (is_catalog_input(observation)) {
+        update.run_due_timers(at);
+        update.apply_catalog(observation, at);
     } else {
-        turn.pass_time(at);
-        turn.take(observation, at);
+        update.run_due_timers(at);
+        update.apply_message(observation, at);
     }
     Totals after;
-    Change change = turn.finish(after);
-    if (change.row.size() <= kRowBytesMax && fits(totals, after, observation.budget)) {
+    Change change = update.finish(after);
+    if (change.row.size() <= kRowBytesMax && fits_budget(totals, after, observation.budget)) {
         totals = after;
         return change;
     }
-    Turn refusal(row, observation.name, observation.key, totals, calendar);
-    refusal.pass_time(at);
+    KeyUpdate refusal(row, observation.name, observation.key, totals, calendar);
+    refusal.run_due_timers(at);
     refusal.refuse(observation, at);
     return refusal.finish(totals);
 }
 
 Change advance(std::string_view row, const Name& name, std::string_view key, SetMs now,
                Totals& totals, const Calendar& calendar) {
-    Turn turn(row, name, key, totals, calendar);
-    turn.pass_time(now + calendar.offset());
-    return turn.finish(totals);
+    KeyUpdate update(row, name, key, totals, calendar);
+    update.run_due_timers(now + calendar.offset());
+    return update.finish(totals);
 }
 
 }  // namespace causeway::keyed

@@ -18,27 +18,27 @@ namespace causeway::keyed {
 struct Change {
     std::string row;  // empty: nothing is left of the key
     SetMs due = 0;    // advance() has nothing to do before this time
-    std::vector<Recall> recalls;
+    std::vector<DeferredRun> deferred_runs;
 };
 
-// `row` is what the last Change of this key gave, or empty. `totals` are those of its Name.
-// A message counts at its own time stamp or at `now`, whichever is later. If the budget refuses it,
-// the key stays as it was, and there is a recall with Occasion::kNoRoom.
-// `now` and Change::due are set times, and the times of observations and recalls are dates.
+// Applies a message to a key. `row` is what the last Change of this key gave, or empty. `totals`
+// are those of its Name. A message counts at its own time stamp or at `now`, whichever is later. If
+// the budget refuses it, the key stays as it was, and there is a deferred run with
+// Occasion::kOverBudget. `now` and Change::due are set times, and all other times are dates.
 [[nodiscard]] Change observe(std::string_view row, const Observation& observation, SetMs now,
                              Totals& totals, const Calendar& calendar = {});
 [[nodiscard]] Change advance(std::string_view row, const Name& name, std::string_view key,
                              SetMs now, Totals& totals, const Calendar& calendar = {});
-// The row with dates in the place of its set times, as the functions below take it.
+// Returns the row with dates in the place of its set times, as the functions below take it.
 [[nodiscard]] std::string with_dates(std::string_view row, const Calendar& calendar);
 
-// When the cell's held_for() or absent_for() fires, unless a message comes first.
-[[nodiscard]] std::optional<SetMs> timer_of(const Row& row, const Cell& cell);
-// The end of the row's first open window that has a message. A sliding one has none.
+// Returns when the cell's held_for() or absent_for() fires, unless a message comes first.
+[[nodiscard]] std::optional<SetMs> timer_due_at(const Row& row, const Cell& cell);
+// Returns the end of the row's first open window that has a message. A sliding one has none.
 [[nodiscard]] std::optional<SetMs> next_window_end(const Row& row);
-// The date at which the clocks of the window's zone show `local`, such as a window's end.
-[[nodiscard]] SetMs moment_of(const Window& window, SetMs local);
-// The summary of the cell's values in the window that ends at `end`.
-[[nodiscard]] Summary in_window(const Cell& cell, const Window& window, SetMs end);
+// Returns the date at which the clocks of the window's zone show `local`, such as a window's end.
+[[nodiscard]] SetMs date_of_local(const Window& window, SetMs local);
+// Returns the summary of the cell's values in the window that ends at `end`.
+[[nodiscard]] Summary window_summary(const Cell& cell, const Window& window, SetMs end);
 
 }  // namespace causeway::keyed

@@ -1,6 +1,6 @@
 // The state that rules keep by key, and what goes in and out of it. The leader evaluates the
 // arguments of a rule's functions and logs them as an Observation. Apply changes the key's Row by
-// that and by time (key.h), and asks for the rest of the rule with a Recall. So no SQL runs in
+// that and by time (key.h), and asks for the rest of the rule with a DeferredRun. So no SQL runs in
 // apply: docs/decisions/0034-rules-with-memory.md. Plain values; any thread.
 #pragma once
 
@@ -41,7 +41,7 @@ enum class Function : std::uint8_t {
     kEnds,     // first and last
     kSpread,   // percentiles
     // A catalog (catalog.h), the only input of its observation. With `flag`, the input's value is
-    // the key's new catalog. Without, the value lists ids, and their excerpt is recalled.
+    // the key's new catalog. Without, the value lists ids, and their excerpt is returned.
     kCatalog,
 };
 
@@ -67,7 +67,7 @@ struct Window {
     SetMs hop = 0;
     SetMs offset = 0;  // a window ends where time + offset is a multiple of hop
     SetMs late = 0;    // grace after a window's end; without a window, the delay of timers
-    // Ascending, the first from 0. With shifts, the ends of panes are in the zone's local time.
+    // The shifts ascend, the first from 0. With shifts, panes end in the zone's local time.
     std::vector<Shift> shifts{};
 
     friend bool operator==(const Window&, const Window&) = default;
@@ -86,7 +86,7 @@ struct Input {
     Function function = Function::kChanged;
     SetMs period = 0;    // 0: the cell keeps its period
     bool given = false;  // false: the message has no input for this function
-    // The condition; for a counter: start from zero; for kChanged: the result of a first value.
+    // Holds the condition. For a counter it means "reset"; for kChanged, the first value's result.
     bool flag = false;
     Number number;
     std::string value;
@@ -102,7 +102,7 @@ struct Budget {
 inline constexpr std::string_view kBirthsId = "$sparkplug";
 inline constexpr Budget kBirthsBudget{1'000'000, 1U << 30U, SetMs{366} * 86'400'000};
 
-// What one function gives.
+// Holds the result of one stateful function for one run of its rule.
 struct Result {
     std::uint64_t cell = 0;
     bool flag = false;
@@ -113,12 +113,12 @@ struct Result {
 enum class Occasion : std::uint8_t {
     kLate,  // the message's own time kept it out of the state, or out of some of its windows
     kMessage,
-    kTimer,   // a timer has fired or a window has ended; the message is the key's last one
-    kNoRoom,  // the budget has refused the message
+    kTimer,       // a timer has fired or a window has ended; the message is the key's last one
+    kOverBudget,  // the budget has refused the message
 };
 
 // A request from apply to run the rest of a rule.
-struct Recall {
+struct DeferredRun {
     Name name;
     std::string key;
     Occasion occasion = Occasion::kMessage;
@@ -130,14 +130,14 @@ struct Recall {
     SetMs window_end = 0;
     std::vector<Result> results;
     Message message;
-    bool from_event = false;              // an event led to the recall; stored beside these bytes
+    bool from_event = false;              // an event led to the run; stored beside these bytes
     std::optional<SetMs> window_start{};  // of a window with shifts, or one that an edit has cut
     bool has_all_cells = false;  // `results` has each function of the rule that filled the window
-    std::optional<std::string> payload{};  // Observation::payload, if the message was turned away
+    std::optional<std::string> payload{};  // Observation::payload, if late or refused
 
-    // The message was late, or the budget has refused it.
-    [[nodiscard]] bool is_turned_away() const {
-        return occasion == Occasion::kLate || occasion == Occasion::kNoRoom;
+    // Returns whether the message was late, or the budget has refused it.
+    [[nodiscard]] bool is_late_or_refused() const {
+        return occasion == Occasion::kLate || occasion == Occasion::kOverBudget;
     }
 };
 
@@ -153,17 +153,17 @@ struct Observation {
     std::optional<SetMs> own_time;  // if set, windows and periods go by it, not by arrival
     std::vector<Input> inputs;
     Message message;
-    // The period of once_per(). Nothing else is observed, and `waiting` is recalled unless another
-    // recall was let through within the period.
+    // The period of once_per(). Nothing else is observed, and `waiting` runs unless another run was
+    // let through within the period.
     SetMs once_per = 0;
-    std::optional<Recall> waiting;
-    bool from_event = false;    // an event led to the observation
-    bool recalls_late = false;  // else a late message is only counted
-    std::string holder{};       // of a birth, from level 17 on: the key of its device
+    std::optional<DeferredRun> waiting;
+    bool from_event = false;         // an event led to the observation
+    bool runs_rule_if_late = false;  // else a late message is only counted
+    std::string device_key{};        // of a birth: the key of its device
     // From level 22 on: a rule with other functions ends the key's open windows, and begins anew.
     bool cuts_windows = false;
-    // From level 22 on, so that the message can be parked if it is turned away. It is empty if
-    // `message` has it. A view into the message, or into the bytes that were decoded.
+    // Holds the payload (from level 22 on), so that a late or refused message can be parked. It is
+    // empty if `message` has it, and points into the message or the decoded bytes.
     std::optional<std::string_view> payload{};
 };
 
@@ -178,7 +178,7 @@ struct Cell {
     std::uint64_t id = 0;
     Function function = Function::kChanged;
     SetMs period = 0;
-    std::optional<SetMs> since;  // since when the condition holds, or nothing was heard
+    std::optional<SetMs> since;  // start of the condition, or of the silence
     bool fired = false;          // the timer has fired; without a timer: the period has passed
     Summary held;
     std::vector<Pane> panes;  // ascending
@@ -186,7 +186,7 @@ struct Cell {
 
 // The state of one key.
 struct Row {
-    SetMs at = 0;  // of its last message
+    SetMs at = 0;  // time of the key's last message
     SetMs expire = 0;
     std::vector<Cell> cells;
     std::vector<std::uint64_t> recent;  // identities, the newest last
@@ -195,7 +195,7 @@ struct Row {
     Message message;      // the last one, while a timer runs
     SetMs once_per = 0;   // 0: nothing was let through lately
     SetMs let_through_at = 0;
-    SetMs once_per_kept_until = 0;    // for the recalls of timers that have fired late
+    SetMs once_per_kept_until = 0;    // for the runs of timers that have fired late
     bool from_event = false;          // an event led to `message`
     std::optional<SetMs> own_time{};  // of its last message, if periods go by that
     bool has_all_cells = false;       // while a window is open, its blank cells are kept too
@@ -207,12 +207,12 @@ struct Totals {
     std::uint64_t keys = 0;
     std::uint64_t bytes = 0;
     std::uint64_t timers = 0;     // timers that have fired, and windows that have closed
-    std::uint64_t held_back = 0;  // by once_per()
+    std::uint64_t held_back = 0;  // runs that once_per() has suppressed
     std::uint64_t late = 0;       // messages whose own time lay in no open window
     std::uint64_t repeated = 0;
-    std::uint64_t refused = 0;  // by the budget
-    std::uint64_t expired = 0;  // keys
-    std::uint64_t dropped = 0;  // recalls, because too many waited for the rules
+    std::uint64_t refused = 0;  // messages that the budget has refused
+    std::uint64_t expired = 0;  // keys that have expired
+    std::uint64_t dropped = 0;  // deferred runs dropped because too many waited
 
     Totals& operator+=(const Totals& other);
 };
@@ -241,18 +241,18 @@ struct View {
 
 // encode() appends. decode() returns false for invalid bytes. docs/formats/rule-state.md.
 void encode(const Observation& observation, std::string& out);
-void encode(const Recall& recall, std::string& out);
+void encode(const DeferredRun& run, std::string& out);
 void encode(const Row& row, std::string& out);
 void encode(const View& view, std::string& out);
 bool decode(std::string_view in, Observation& out);
-bool decode(std::string_view in, Recall& out);
+bool decode(std::string_view in, DeferredRun& out);
 bool decode(std::string_view in, Row& out);
 bool decode(std::string_view in, View& out);
 
-// A recall waits among the events of its set, and no event begins with this byte.
-inline constexpr std::uint8_t kRecallMark = 0x80;
-[[nodiscard]] inline bool is_recall(std::string_view event) {
-    return event.starts_with(static_cast<char>(kRecallMark));
+// A deferred run is queued among its set's events, and no event begins with this byte.
+inline constexpr std::uint8_t kDeferredRunMark = 0x80;
+[[nodiscard]] inline bool is_deferred_run(std::string_view event) {
+    return event.starts_with(static_cast<char>(kDeferredRunMark));
 }
 
 // A query travels as the key of a record that no device can have.

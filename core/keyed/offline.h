@@ -15,25 +15,25 @@ namespace causeway::keyed {
 
 class OfflineKeys {
 public:
-    // Effect: moves the clock forward, never back, to the observation's time. Call advance() first.
-    std::vector<Recall> observe(const Observation& observation);
-    // Effect: moves the clock to the next due time, and does what is due. Returns nullopt if
-    // nothing is due by `until`; the clock is then at `until`.
-    std::optional<std::vector<Recall>> advance(SetMs until);
+    // Moves the clock forward, never back, to the observation's time. Call advance() first.
+    std::vector<DeferredRun> observe(const Observation& observation);
+    // Moves the clock to the next due time, and does what is due. Returns nullopt if nothing is due
+    // by `until`; the clock is then at `until`.
+    std::optional<std::vector<DeferredRun>> advance(SetMs until);
 
     [[nodiscard]] SetMs now() const { return now_; }
     [[nodiscard]] const std::map<Name, Totals>& totals() const { return totals_; }
 
 private:
     using Id = std::pair<Name, std::string>;
-    struct Held {
+    struct StoredRow {
         std::string row;
         SetMs due = 0;
     };
-    std::vector<Recall> keep(const Id& id, Change change);
+    std::vector<DeferredRun> store_change(const Id& id, Change change);
 
     SetMs now_ = 0;
-    std::map<Id, Held> rows_;
+    std::map<Id, StoredRow> rows_;
     std::set<std::pair<SetMs, Id>> due_;
     std::map<Name, Totals> totals_;
 };

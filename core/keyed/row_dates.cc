@@ -7,7 +7,7 @@
 namespace causeway::keyed {
 namespace {
 
-// `by` is in two's complement. A time stays above 0, which stands for none.
+// Adds `by`, in two's complement, to the time. The time stays above 0, which stands for none.
 void move_time(SetMs& time, std::uint64_t by) {
     if (time != 0) {
         time = static_cast<SetMs>(std::max<std::int64_t>(static_cast<std::int64_t>(time + by), 1));

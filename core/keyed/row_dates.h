@@ -8,9 +8,9 @@
 
 namespace causeway::keyed {
 
-// Effect: each set time of the row becomes the date that lies as long before the present one.
+// Converts each set time in the row to a date, and preserves its age.
 void to_dates(Row& row, const Calendar& calendar);
-// The reverse, for a row whose last message has this set time.
+// Converts the row's dates back to set times. `last_message_at` is a set time.
 void to_set_times(Row& row, SetMs last_message_at, const Calendar& calendar);
 
 }  // namespace causeway::keyed

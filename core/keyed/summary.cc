@@ -13,12 +13,12 @@ bool less(Number a, Number b) {
     return a.is_decimal || b.is_decimal ? a.decimal() < b.decimal() : a.integer() < b.integer();
 }
 
-std::uint64_t place_of(double value) {
+std::uint64_t sort_key_of(double value) {
     const auto bits = std::bit_cast<std::uint64_t>(value == 0 ? 0.0 : value);
     return (bits & kSign) != 0 ? ~bits : bits | kSign;
 }
 
-// The middle of the bucket, within what was really seen.
+// Returns the middle of the bucket, clamped to the summary's minimum and maximum.
 double value_of(const Summary& summary, const Bucket& bucket) {
     const std::uint64_t half = (std::uint64_t{1} << summary.shift) / 2;
     const std::uint64_t place = bucket.place << summary.shift | half;
@@ -26,7 +26,7 @@ double value_of(const Summary& summary, const Bucket& bucket) {
     return std::fmin(std::fmax(value, summary.min.decimal()), summary.max.decimal());
 }
 
-// Effect: drops `bits` more of each place, and joins the buckets that become one.
+// Drops `bits` more low bits of each bucket's place, and merges buckets that become equal.
 void coarsen(std::vector<Bucket>& buckets, unsigned bits) {
     std::size_t kept = 0;
     for (Bucket bucket : buckets) {
@@ -57,8 +57,8 @@ void merge_buckets(Summary& into, const Summary& other) {
     }
 }
 
-// Of rank `rank`, from 0.
-double ranked(const Summary& summary, std::uint64_t rank) {
+// Returns the value at this position in ascending order, counted from 0.
+double value_at_rank(const Summary& summary, std::uint64_t rank) {
     if (rank == 0 || rank + 1 >= summary.count) {
         return (rank == 0 ? summary.min : summary.max).decimal();
     }
@@ -88,7 +88,7 @@ Summary summary_of(Number number, bool spread) {
     one.has_numbers = true;
     one.sum = one.min = one.max = number;
     if (spread) {
-        one.buckets.push_back({place_of(number.decimal()), 1});
+        one.buckets.push_back({sort_key_of(number.decimal()), 1});
     }
     return one;
 }
@@ -118,8 +118,8 @@ double percentile(const Summary& summary, double fraction) {
     const double place = fraction * static_cast<double>(summary.count - 1);
     const auto below = static_cast<std::uint64_t>(place);
     const double weight = place - static_cast<double>(below);
-    const double low = ranked(summary, below);
-    return weight == 0 ? low : std::lerp(low, ranked(summary, below + 1), weight);
+    const double low = value_at_rank(summary, below);
+    return weight == 0 ? low : std::lerp(low, value_at_rank(summary, below + 1), weight);
 }
 
 }  // namespace causeway::keyed

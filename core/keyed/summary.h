@@ -29,13 +29,13 @@ struct Number {
 // A sum beyond the largest decimal is infinite, and stays so.
 [[nodiscard]] Number operator+(Number a, Number b);
 
-// Values that are the same but for their last Summary::shift bits.
+// Counts the values that are equal except for their last Summary::shift bits.
 struct Bucket {
     std::uint64_t place = 0;  // ascends with the value
     std::uint64_t count = 0;
 };
 
-// The most buckets. With more distinct values, their low bits are dropped until they fit.
+// A summary has at most this many buckets. Beyond that, values lose low bits until they fit.
 inline constexpr std::size_t kBucketsMax = 512;
 
 struct Summary {
@@ -53,13 +53,12 @@ struct Summary {
     std::vector<Bucket> buckets;  // ascending
 };
 
-// The summary of one finite number. With `spread` it has the number's bucket too.
+// Returns the summary of one finite number. With `spread` it has the number's bucket too.
 [[nodiscard]] Summary summary_of(Number number, bool spread);
-// Effect: `into` also covers what `later` does. Of two values with one time, that of `later` is
-// last.
+// Adds the values of `later` to `into`. Of two values with one time, that of `later` is last.
 void merge(Summary& into, const Summary& later);
-// The value below which `fraction` (0 to 1) of all lie, interpolated between its two neighbours.
-// Precondition: there are buckets.
+// Returns the value below which `fraction` (0 to 1) of all lie, interpolated between its two
+// neighbours. Precondition: there are buckets.
 [[nodiscard]] double percentile(const Summary& summary, double fraction);
 
 }  // namespace causeway::keyed

@@ -1,4 +1,4 @@
-// What key.h and panes.h say of the windows of a row.
+// Implements the functions of key.h and panes.h that deal with a row's windows.
 #include <algorithm>
 
 #include "core/keyed/key.h"
@@ -6,7 +6,7 @@
 
 namespace causeway::keyed {
 
-SetMs moment_of(const Window& window, SetMs local) {
+SetMs date_of_local(const Window& window, SetMs local) {
     const std::vector<Shift>& shifts = window.shifts;
     for (std::size_t i = 0; i < shifts.size(); ++i) {
         const SetMs time = std::max(shifts[i].from, local - std::min(local, shifts[i].offset));
@@ -24,7 +24,7 @@ std::optional<SetMs> next_window_end(const Row& row) {
     return std::max(row.open_from, row.cells[0].panes.front().end);
 }
 
-Summary in_window(const Cell& cell, const Window& window, SetMs end) {
+Summary window_summary(const Cell& cell, const Window& window, SetMs end) {
     Summary all;
     for (const Pane& pane : cell.panes) {
         if (pane.end <= end && pane.end + window.size > end) {
@@ -58,7 +58,7 @@ void drop_blank_cells(Row& row) {
     }
 }
 
-bool is_of_other_rule(const Row& row, const Observation& observation) {
+bool is_from_edited_rule(const Row& row, const Observation& observation) {
     const auto is_new = [&](const Input& input) {
         return std::ranges::find(row.cells, input.cell, &Cell::id) == row.cells.end();
     };
@@ -66,9 +66,8 @@ bool is_of_other_rule(const Row& row, const Observation& observation) {
            (observation.window.size == 0 || std::ranges::any_of(observation.inputs, is_new));
 }
 
-SetMs start_of(const Recall& recall, const Window& window) {
-    return recall.window_start.value_or(recall.window_end -
-                                        std::min(recall.window_end, window.size));
+SetMs window_start_of(const DeferredRun& run, const Window& window) {
+    return run.window_start.value_or(run.window_end - std::min(run.window_end, window.size));
 }
 
 }  // namespace causeway::keyed

@@ -10,9 +10,11 @@
 
 #include <absl/strings/ascii.h>
 #include <absl/strings/escaping.h>
+#include <absl/strings/str_replace.h>
 #include <absl/strings/str_split.h>
 
 #include "core/base/check.h"
+#include "core/base/digits.h"
 #include "core/base/encoding.h"
 #include "core/crypto/crypto.h"
 
@@ -92,8 +94,8 @@ std::optional<std::string> key_bytes_of(const std::string& word) {
         return absl::HexStringToBytes(word);
     }
     std::string bytes;
-    const bool read =
-        absl::Base64Unescape(word, &bytes) || absl::WebSafeBase64Unescape(word, &bytes);
+    // The URL form is taken too.
+    const bool read = decode_base64(absl::StrReplaceAll(word, {{"-", "+"}, {"_", "/"}}), bytes);
     return read && bytes.size() == kKeyBytes ? std::optional(bytes) : std::nullopt;
 }
 
@@ -170,6 +172,6 @@ Result<std::vector<Key>> parse_keys(std::string_view text) {
     return keys;
 }
 
-std::string key_text(std::string_view bytes) { return absl::Base64Escape(std::string(bytes)); }
+std::string key_text(std::string_view bytes) { return to_base64(bytes); }
 
 }  // namespace causeway::keyring

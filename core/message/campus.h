@@ -1,5 +1,5 @@
 // What a set is told about a second campus, and what it says of its part in it
-// (docs/decisions/0052-second-campus.md). All from kLevelOfCampuses on. Pure; any thread.
+// (docs/decisions/0052-second-campus.md). Pure; any thread.
 #pragma once
 
 #include <compare>

@@ -1,5 +1,6 @@
-// The records that reserve client ids for devices (gateway/admin/api/client_ids.h). They share the
-// table of devices, but a set does not count them as devices, and a scan does not return them.
+// The records that reserve client ids for devices (gateway/admin/api/devices/client_ids.h). They
+// share the table of devices, but a set does not count them as devices, and a scan does not return
+// them.
 #pragma once
 
 #include <string_view>

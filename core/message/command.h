@@ -55,28 +55,28 @@ enum class CommandKind : std::uint8_t {
     kPeerAcked,   // another set has applied items of this set's stream to it (peer.h)
     kRecordPut,
     kRecordDelete,
-    kQueue,     // queues and their topics from level 3 on (core/queue/command.h)
-    kSteer,     // an operator changes a session or retained messages, from level 4 on (steer.h)
-    kAnnounce,  // an alarm was raised or cleared; from level 4 on
-    kForget,    // an operator clears the state of a rule; from level 5 on
-    kNextPage,  // a client has taken a page of retained messages; from level 6 on
-    kBarrier,   // a client waits for what it has under way to other sets; from level 6 on
-    kReadable,  // the permissions of a connected client have changed; from level 6 on
-    kRun,       // publishes of one connection in a row (run.h); from level 7 on
-    // From level 8 on (core/streaming).
+    kQueue,     // queues and their topics (core/queue/command.h)
+    kSteer,     // an operator changes a session or retained messages (steer.h)
+    kAnnounce,  // an alarm was raised or cleared
+    kForget,    // an operator clears the state of a rule
+    kNextPage,  // a client has taken a page of retained messages
+    kBarrier,   // a client waits for what it has under way to other sets
+    kReadable,  // the permissions of a connected client have changed
+    kRun,       // publishes of one connection in a row (run.h)
+    // The next three are described in core/streaming.
     kStreaming,      // streams and their partitions
     kConsumerGroup,  // the members and offsets of a consumer group
     kCursor,         // records of a partition go to rules or subscribers, and a cursor moves
-    // From level 9 on (split.h).
+    // The commands of a split (split.h).
     kSplit,
     kFollow,
     kCrossed,
-    kCampus,  // an order about a second campus (campus.h); from level 10 on
-    kCover,   // an order about a set without a leader (cover.h); from level 10 on
-    kShadow,  // shadows, commands to devices and jobs (core/shadow); from level 11 on
-    kSpread,  // an order about a spread prefix (spread.h); from level 16 on
-    kQuota,   // what a quota leaves an owner in this set (usage.h); from level 17 on
-    kSeen,    // when devices were last connected (seen.h); from level 18 on
+    kCampus,  // an order about a second campus (campus.h)
+    kCover,   // an order about a set without a leader (cover.h)
+    kShadow,  // shadows, commands to devices and jobs (core/shadow)
+    kSpread,  // an order about a spread prefix (spread.h)
+    kQuota,   // what a quota leaves an owner in this set (usage.h)
+    kSeen,    // when devices were last connected (seen.h)
     kReread,  // a gateway reads deliveries that it did not keep (reread.h); from level 22 on
     kClock,   // the date was corrected, or the set has not run (clock.h); from level 22 on
 };
@@ -124,8 +124,8 @@ struct WillView {
 
 inline constexpr std::uint32_t kNeverExpires = 0xFFFFFFFF;
 
-// An incarnation tells apart the devices that have had one key. The record of each that was added
-// from level 15 on has a random one, which is at least kFirstIncarnation.
+// An incarnation tells apart the devices that have had one key. The record of a new device has a
+// random one, which is at least kFirstIncarnation.
 inline constexpr std::uint64_t kUnregistered = 1;
 inline constexpr std::uint64_t kUnnumbered = 2;
 inline constexpr std::uint64_t kFirstIncarnation = 3;
@@ -133,15 +133,15 @@ inline constexpr std::uint64_t kFirstIncarnation = 3;
 // The identity of all clients that have proven no name. Any other identity is larger.
 inline constexpr std::uint64_t kAnonymous = 1;
 
-// Who opens a session. Apply ignores it below kLevelOfUsers.
+// Who opens a session.
 struct Opener {
     std::string_view device{};       // its key; empty: it is no registered device
     std::string_view readable{};     // read_filter.h
-    std::uint32_t sessions_max = 0;  // in one set, of a user or from level 17 any device; 0: none
+    std::uint32_t sessions_max = 0;  // in one set, of a user or a device; 0: none
     bool user = false;               // nobody else may take the session
     bool own_id = false;             // the device's record gives it this client id
     bool refuse_when_full = false;   // its full inbox refuses publishers, and drops nothing
-    // From level 15 on. Without an incarnation, neither is told.
+    // Without an incarnation, neither is told.
     std::uint64_t incarnation = 0;
     bool takes_commands = false;
     // Apply ignores these two below kLevelOfProvenNames.
@@ -161,7 +161,7 @@ struct Open {
     std::uint16_t receive_maximum = 65535;
     bool clean_start = false;
     std::optional<WillView> will;
-    std::string_view peer_host{};  // for events; ignored below kLevelOfInsight
+    std::string_view peer_host{};  // for events
     Opener opener{};
 };
 // The detail of kQuotaExceeded if it is the user that has too many sessions, and not the set.
@@ -209,7 +209,7 @@ struct Publish {
         // { string }. A string that begins with NUL goes on with PeerItem::passed for the
         // subscription behind it.
         std::string_view groups;
-        // With `outputs_only`, from level 6 on: subscribers get it with this command, even if the
+        // With `outputs_only`: subscribers get it with this command, even if the
         // rest is refused.
         bool live = false;
     } qos0{};
@@ -220,11 +220,10 @@ struct Publish {
     // Tagged: it is replayed, and another campus accepted it at this time.
     SetMs first_at = 0;
 
-    // Its prefix is spread (spread.h), so the client's home takes it. From level 16 on.
+    // Its prefix is spread (spread.h), so the client's home takes it.
     bool at_home = false;
 
     // Tagged: whose are the messages that it retains (usage.h). The leader adds it for a device.
-    // Apply ignores it below kLevelOfOwners.
     std::string_view holder{};
 
     // The topic or client id whose set takes a publish below QoS 2.
@@ -294,14 +293,14 @@ struct NextPage {
     std::uint64_t epoch = 0;
 };
 
-// Replaces Opener::readable. Below level 6 it is kInvalid and changes nothing, in every program.
+// Replaces Opener::readable.
 struct Readable {
     std::uint64_t epoch = 0;
     std::string_view filter;
 };
 
 // It is settled when these sets have applied all that this one had for them of this client, or
-// after 5 s. Below level 6 it is kInvalid and changes nothing, in every program.
+// after 5 s.
 struct Barrier {
     std::string_view client_id;
     absl::InlinedVector<GroupId, 2> sets;
@@ -337,10 +336,9 @@ struct OutboxDone {
     bool delivered = true;
     std::string_view reason;       // why not, when not delivered
     std::string_view dead_letter;  // queue that gets it then; empty: counted and dropped
-    // So many numbers behind `n` were delivered too; at most kOutboxFollowingMax count. Only from
-    // kLevelOfDestinations on.
+    // So many numbers behind `n` were delivered too; at most kOutboxFollowingMax count.
     std::uint64_t following = 0;
-    // From kLevelOfParking on. kParked: it is parked unless `dead_letter` takes it. kOvertaken: no
+    // kParked: it is parked unless `dead_letter` takes it. kOvertaken: no
     // delivery ends, but the children of a split need not wait for those up to `n` any more.
     enum class Fate : std::uint8_t { kPlain, kParked, kOvertaken };
     Fate fate = Fate::kPlain;
@@ -354,7 +352,7 @@ struct Refused {
     std::uint64_t epoch = 0;
     std::uint16_t packet_id = 0;
     std::uint64_t publisher = 0;  // of a publish: publisher_of()
-    PublishMark mark{};           // from kLevelOfRefusalOrder on
+    PublishMark mark{};
 };
 
 // A record is a key with a value that the core does not look into: what is known of a device
@@ -365,8 +363,8 @@ struct Refused {
 inline constexpr std::uint64_t kNoRecord = 0;
 inline constexpr std::uint64_t kAnyRevision = ~std::uint64_t{0};
 inline constexpr std::size_t kRecordKeyBytesMax = 256;
-inline constexpr std::size_t kRecordValueBytesMax = 16U << 10;
-inline constexpr std::size_t kLargeRecordValueBytesMax = 64U << 10;  // from kLevelOfUsers on
+inline constexpr std::size_t kRecordValueBytesMax = 16U << 10;  // only for the replay of old logs
+inline constexpr std::size_t kLargeRecordValueBytesMax = 64U << 10;
 
 struct RecordPut {
     std::string_view key;
@@ -439,8 +437,8 @@ struct StateLimits {
     } outbox{};
     struct Peer {
         std::uint64_t messages_max = 100'000;  // of the stream to one other set
-        std::uint64_t bytes_max = 256U << 20;  // from kLevelOfBackpressure on, of all together
-        // From kLevelOfFoldedInterests on, a set folds beyond so many filters with one fold.
+        std::uint64_t bytes_max = 256U << 20;  // of all together
+        // A set folds beyond so many filters with one fold.
         std::uint64_t unfolded_filters_max = 1'024;
         bool operator==(const Peer&) const = default;
     } peer{};
@@ -449,18 +447,18 @@ struct StateLimits {
     RecordLimits records{};
     EventMask events = 0;     // no limit, but decided with them: the events that are made
     std::uint32_t level = 0;  // at which the entries behind it are performed (level.h)
-    // Of the set's inboxes together. Only in levels from 1.
+    // Of the set's inboxes together.
     std::uint64_t all_inboxes_bytes_max = ~std::uint64_t{0};
-    bool wills_skip_rules = false;  // no rule reads messages. Only from kLevelOfStorms on.
-    // Of the partitions of the set together. Only from kLevelOfStreaming on.
+    bool wills_skip_rules = false;  // no rule reads messages
+    // Of the partitions of the set together.
     std::uint64_t streams_bytes_max = 32ULL << 30;
-    // That it holds for one set without a leader. Only from kLevelOfCovers on.
+    // That it holds for one set without a leader.
     std::uint64_t cover_bytes_max = 1U << 30;
-    // The leader's disk is nearly full. Only from kLevelOfBackpressure on.
+    // The leader's disk is nearly full.
     bool disk_low = false;
-    // Of its parking queues together, or kNoParking. Only from kLevelOfParking on.
+    // Of its parking queues together, or kNoParking.
     std::uint64_t parked_bytes_max = 1U << 30;
-    // Of its queues together. Only from kLevelOfOwners on.
+    // Of its queues together.
     std::uint64_t queues_bytes_max = ~std::uint64_t{0};
     // False: another kind of backlog or another set has filled the disk, so no inbox drops at
     // `all_inboxes_bytes_max`. Only from kLevelOfOnePool on.
@@ -550,7 +548,7 @@ bool decode(std::string_view in, OpenAnswer& out);
 // What is parked has the rule as its target, the cause as its key and the original as its tags.
 // Without a body it is the publish itself, or the republish whose ordinal is its delay. Without
 // tags it stands for as many as its delay says, for which the entry had no room.
-// From kLevelOfParking on, the tags of a delivery to a sink are its original, and its delay is the
+// The tags of a delivery to a sink are its original, and its delay is the
 // age from which the deliveries of that sink give way in a full outbox.
 // A rejection has the reason as its key. It comes first, and then only
 // the other outputs are performed. From kLevelOfValidation on.

@@ -1,6 +1,6 @@
 // Covers (docs/decisions/0053-standby-sets.md). While a set has no leader, another one, its
 // partner, takes publishes and queue sends in its place. It holds them in its peer channel to that
-// set, and ends the cover with a mark after them. From kLevelOfCovers on. Pure; any thread.
+// set, and ends the cover with a mark after them. Pure; any thread.
 #pragma once
 
 #include <cstdint>

@@ -2,7 +2,7 @@
 // has the device key of the client id as whole levels that reach beyond its first two. Its *fold*
 // is the filter with `+` for each such level behind the first two, and the place of the key. A fold
 // stands for all topics that it matches and whose name at that place hashes to the set that told
-// it. From kLevelOfFoldedInterests on. Pure; any thread.
+// it. Pure; any thread.
 //
 //   fold := u8 0xFF, u8 levels before the name, u8 levels of the name, filter
 #pragma once

@@ -39,8 +39,6 @@ public:
     virtual void done(std::string_view sink, std::uint64_t n, bool delivered,
                       std::string_view reason, std::string_view dead_letter) = 0;
 
-    // False: at the last read() the set's format level had no parking yet.
-    [[nodiscard]] virtual bool can_park() const { return true; }
     // Effect: as done() for one that was not delivered, but it is parked where that would drop it.
     virtual void park(std::string_view sink, std::uint64_t n, std::string_view reason,
                       std::string_view dead_letter) {

@@ -74,7 +74,7 @@ struct StreamOutputs {
     std::vector<Settled> settled;
     std::uint64_t unlogged_bytes_done = 0;  // QoS 0 bytes handled: credit for the sender
     bool dead = false;  // the stream was declared dead: close its connections, say HELLO again
-    std::uint32_t level = 0;  // of the set, from kLevelOfRuns on; 0: it is not told
+    std::uint32_t level = 0;  // of the set; 0: it is not told
     // Behind all of the above the set has split, and this is its child (split.h); 0: it has not.
     GroupId child{};
     Brake brake = Brake::kUnchanged;

@@ -53,24 +53,24 @@ enum class PeerItemKind : std::uint8_t {
     kGroup,         // a message for one member of the shared subscription `filter`
     kQueue,         // `body` is a command of core/queue/command.h, without a header
     kObservation,   // `body` is one of core/keyed/model.h, for a key of the receiving set
-    // Sets make these from level 6 on, and every set performs them.
+    // Every set applies the kinds below, whatever its own format level.
     kMark,        // behind all of `client_id`; with a `session`, kMarkPassed is wanted
     kMarkPassed,  // the wills of that client have reached the sets of their subscribers
     kPageAsk,     // as kRetainedAsk, but only one page of the topics behind `after`
     kPage,        // the answer
     kPresence,    // the members of the shared subscription `filter` in the sending set
-    kStreaming,   // from level 8 on: `body` is a Notice of core/streaming/command.h
-    // From level 9 on (split.h).
+    kStreaming,   // `body` is a Notice of core/streaming/command.h
+    // The items of a split (split.h).
     kSplit,        // the sending set has split, and `session` is its child
     kSplitKnown,   // the last item for both halves: behind it the sender tells them apart
     kSplitReady,   // the sending half has told all its interests
     kOutboxClear,  // the parent has ended what it held for the sink `body` when it split
-    // From level 10 on (cover.h).
+    // The next two belong to a cover (cover.h).
     kCovered,   // `body` is a Covered
     kCoverEnd,  // the mark behind all of the cover `session`
-    kShadow,    // from level 11 on: `body` is a shadow::Request
-    kShortage,  // from level 13 on: `body` is a state::Shortage
-    kSpread,    // from level 16 on: `body` is a SpreadNotice
+    kShadow,    // `body` is a shadow::Request
+    kShortage,  // `body` is a state::Shortage
+    kSpread,    // `body` is a SpreadNotice
     // From level 22 on: `body` is the key of a device whose record was deleted.
     kDeviceDeleted,
 };
@@ -110,14 +110,14 @@ struct PeerItem {
     struct {
         std::string_view messages;  // { string }, each an item of kind kMessage
         bool resumed = false;       // the ask is answered even if nothing is found
-        std::uint64_t start = 0;  // from level 17 on: a state::ReplayStart of the topics' set
+        std::uint64_t start = 0;    // a state::ReplayStart of the topics' set
     } page{};
     Presence presence{};
     // Groups, { varint set }. A set is named once if none of its connected members may read the
     // message, and twice if none of those that are away may either.
     std::string_view passed{};
     bool qos0_only = false;  // an interest: no subscription has asked for more than QoS 0
-    std::string_view holder{};  // a publish that is retained, from level 17 on (usage.h)
+    std::string_view holder{};  // a publish that is retained (usage.h)
 };
 
 void encode(const CommandHeader& header, const SetLayout& command, std::string& out);

@@ -26,7 +26,7 @@ public:
         return 0;
     }
 
-    // The same for the rest of a rule with memory: an encoded keyed::Recall.
+    // The same for the rest of a rule with memory: an encoded keyed::DeferredRun.
     virtual std::uint64_t route_recall(std::string_view /*recall*/, SetMs /*now*/,
                                        std::string& /*outputs*/) {
         return 0;

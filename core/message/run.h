@@ -1,6 +1,6 @@
 // A run: what one connection published in a row at QoS 1 to one set, as one command
 // (docs/formats/commands.md, "Runs"). It stands for one Publish for each of its messages, and takes
-// as many numbers of its command channel. From kLevelOfRuns on. Pure; any thread.
+// as many numbers of its command channel. Pure; any thread.
 #pragma once
 
 #include <cstddef>

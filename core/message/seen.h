@@ -21,8 +21,7 @@ struct SeenDevice {
 
 // A device's date falls only with the set's, so the command may be repeated. A key without a
 // record is ignored.
-// kMoved: some key belongs to another set, and only the others were noted. Below kLevelOfLastSeen
-// it is kInvalid.
+// kMoved: some key belongs to another set, and only the others were noted.
 struct DevicesSeen {
     static constexpr std::size_t kDevicesMax = 256;
 

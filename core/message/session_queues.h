@@ -1,6 +1,6 @@
-// What a set tells a gateway of the queues that a session consumes. From kLevelOfQueues on it
-// follows every OpenAnswer, and the codes of a SUBSCRIBE that names a queue. Views live as long as
-// the bytes they were decoded from. Pure; any thread.
+// What a set tells a gateway of the queues that a session consumes. It follows every OpenAnswer,
+// and the codes of a SUBSCRIBE that names a queue. Views live as long as the bytes they were
+// decoded from. Pure; any thread.
 #pragma once
 
 #include <cstddef>
@@ -37,7 +37,7 @@ struct SessionQueues {
 
 void encode(const SessionQueues& queues, std::string& out);
 bool decode(std::string_view in, SessionQueues& out);
-// Reads the queues from an OPEN's result detail. nullopt below kLevelOfQueues: the set keeps none.
+// Reads the queues from an OPEN's result detail. Returns nullopt if it lists none.
 [[nodiscard]] std::optional<SessionQueues> queues_of_open(std::string_view detail);
 
 }  // namespace causeway

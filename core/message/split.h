@@ -1,5 +1,5 @@
 // How a set splits in two (docs/decisions/0051-splits.md): the commands, and what a set says of its
-// part in it. All from kLevelOfSplits on. Pure; any thread.
+// part in it. Pure; any thread.
 #pragma once
 
 #include <cstdint>

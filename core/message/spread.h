@@ -1,8 +1,7 @@
 // Spread prefixes (docs/decisions/0070-spread-prefixes.md). A prefix is the first two levels of a
 // topic, and its set is its owner. What a connection publishes under a spread prefix is logged in
 // the client's home, where rules and shared subscriptions are served. It goes on to the owner only
-// if it is retained or a plain subscription may match. All from kLevelOfSpreading on. Pure; any
-// thread.
+// if it is retained or a plain subscription may match. Pure; any thread.
 #pragma once
 
 #include <algorithm>
@@ -45,7 +44,7 @@ private:
 struct SpreadOrder {
     enum class Action : std::uint8_t {
         // For the set of kSpreadListSlot. A prefix that is listed already is kOk. kQuotaExceeded:
-        // the list is full. kInvalid: it is no prefix, or the set is below the level.
+        // the list is full. kInvalid: it is no prefix.
         kList = 1,
         // The owner's leader proposes it at SpreadTurn::kDue, and holds the gateways' commands.
         kClose,

@@ -1,6 +1,6 @@
-// What operators read and change of the sessions and retained messages of a set, from level 4 on.
-// A query travels through the Records port like those of core/queue/query.h, and a set below that
-// level finds nothing under its key. Pure; any thread.
+// What operators read and change of the sessions and retained messages of a set.
+// A query travels through the Records port like those of core/queue/query.h.
+// Pure; any thread.
 #pragma once
 
 #include <cstddef>
@@ -27,7 +27,7 @@ struct Query {
         kSubscribers,  // the sessions that get the topic `text`, with the matching subscriptions
         kRetained,     // the retained messages that match the filter `text`; empty: all
         kRetainedOne,  // the retained message of the topic `text`
-        kLosses,       // the losses that no operator has cleared; a set below level 13 has none
+        kLosses,       // the losses that no operator has cleared
     };
     Kind kind{};
     std::string text{};
@@ -86,7 +86,7 @@ struct View {
     std::string stopped_at{};
     std::vector<SessionView> sessions{};
     std::vector<MessageView> retained{};
-    // `user` and `filtered` are for kSession, and for kNamed with one name; from level 6 on.
+    // `user` and `filtered` are for kSession, and for kNamed with one name.
     std::string user{};     // the key of the user that the session belongs to; empty: of nobody
     bool filtered = false;  // the set withholds the messages that the session may not read
     Losses losses{};        // of kLosses
@@ -99,7 +99,7 @@ struct Command {
         kClearInbox,      // a slice of the numbers in (after, upto]
         kUnsubscribe,     // from the filters in `names`
         kForgetRetained,  // of the topics in `names`
-        kClearLosses,     // from level 13 on; kStale unless the count of losses is `upto`
+        kClearLosses,     // kStale unless the count of losses is `upto`
     };
     Action action{};
     std::uint64_t session = 0;  // the session's id, so that no later session of the client is hit

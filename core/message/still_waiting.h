@@ -5,7 +5,7 @@
 
 namespace causeway {
 
-// As the detail of a Settled, from level 17 on: the real answer is still to come.
+// As the detail of a Settled: the real answer is still to come.
 inline constexpr std::string_view kStillWaiting = "\xFF";
 
 }  // namespace causeway

@@ -91,7 +91,7 @@ struct Allowance {
     friend bool operator==(const Allowance&, const Allowance&) = default;
 };
 
-// Replaces all allowances of the owner. Below kLevelOfOwners it is kInvalid.
+// Replaces all allowances of the owner.
 struct SetQuota {
     std::string owner;
     std::vector<Allowance> allowances;  // ascending by budget
@@ -115,7 +115,7 @@ struct OwnerUsage {
     std::vector<Allowance> allowances;
 };
 
-// What a set answers to a read of kUsageQuery, from kLevelOfOwners on.
+// What a set answers to a read of kUsageQuery.
 struct UsageView {
     // All that have allowances are among them, and of the others those that hold the largest parts.
     static constexpr std::size_t kOwnersMax = 4'096;

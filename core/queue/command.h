@@ -4,8 +4,8 @@
 // The set of the name is its *home*. Definitions, sends, transactions and topics go there; receipts
 // go to the set that gave them; receives, purges and jobs go to every set.
 //
-// The result is kOk with an Answer as its detail. It is kInvalid from a set below level 3,
-// whichever program runs it, and kQuotaExceeded on a low disk. Pure; any thread.
+// The result is kOk with an Answer as its detail. It is kQuotaExceeded on a low disk.
+// Pure; any thread.
 #pragma once
 
 #include <cstdint>
@@ -51,7 +51,7 @@ struct Receive {
     std::optional<std::uint32_t> visibility_timeout_s;  // none: the queue's
     std::vector<std::string_view> tags;                 // any of them; none: any message
     std::string_view consumer;
-    // A message may come with the next ones of its key. From kLevelOfEarlierReceipts on, a receive
+    // A message may come with the next ones of its key. A receive
     // without tags also gets a message that was given back while later ones of its run are leased.
     bool runs = false;
 };
@@ -65,7 +65,7 @@ struct Receipt {
         kRetry,            // the message comes back after the delay of the queue's schedule
         kReject,           // the message becomes a dead letter
         // kDelete and kHide accept any lease that the message has had, as an SQS standard queue
-        // does. Below kLevelOfEarlierReceipts a command with either has the result kInvalid.
+        // does.
         kDelete,  // the message is acknowledged
         kHide,    // the message comes back `seconds` from now, whether it is leased or not
     };

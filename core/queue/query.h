@@ -1,6 +1,6 @@
 // What is read of queues and topics without the log. A query travels through the Records port as a
-// key that no record has, and its view comes back as the value of one record. A set below level 3
-// finds nothing under that key. Pure; any thread.
+// key that no record has, and its view comes back as the value of one record.
+// Pure; any thread.
 #pragma once
 
 #include <cstdint>

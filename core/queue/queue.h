@@ -1,4 +1,4 @@
-// Queues and their topics from level 3 on: settings, messages, and why something is refused.
+// Queues and their topics: settings, messages, and why something is refused.
 // core/queue/command.h has what changes them, core/queue/query.h what reads them, and
 // docs/formats/queues.md the bytes. Views live as long as the bytes they were decoded from. Pure;
 // any thread.
@@ -41,7 +41,7 @@ inline constexpr std::string_view kRuleSource = "rule:";
 // Why a request failed. With any fault but kUnknown, nothing was done.
 enum class Fault : std::uint8_t {
     kNone = 0,
-    kInvalid,     // the command contradicts itself; below kLevelOfSplits also for kMoved
+    kInvalid,     // the command contradicts itself
     kNotFound,    // no such queue or topic in this set
     kConflict,    // another revision, or another transaction with this id
     kTooMany,     // queues or topics
@@ -57,11 +57,10 @@ enum class Fault : std::uint8_t {
     kNoRewind,  // the queue keeps nothing that was acknowledged
     // kDiskFull to kUnknown come from gateways, and are never the answer of a command.
     kDiskFull,
-    kUpgrading,    // the set is below level 3, or still moves the queue into blocks
+    kUpgrading,    // the set still moves the queue into blocks
     kUnavailable,  // the set has no leader
     kUnknown,      // the request may or may not have taken effect
-    // Sets answer kMoved from kLevelOfSplits on.
-    kMoved,  // the command is for the home, which this set is not, or no longer
+    kMoved,        // the command is for the home, which this set is not, or no longer
 };
 
 struct Settings {
@@ -82,11 +81,11 @@ struct Settings {
     // The delay after the first, second, … attempt; the last repeats. None: 1, 2, 4 … 512.
     std::vector<std::uint32_t> retry_s;
     std::string document;  // what only gateways understand, such as owner and rights
-    // From kLevelOfSplits on: any set takes the sends that need neither order nor deduplication.
+    // Any set takes the sends that need neither order nor deduplication.
     bool spread = false;
-    // From kLevelOfCovers on: a partner takes the sends while the home has no leader.
+    // A partner takes the sends while the home has no leader.
     bool standby = false;
-    // From kLevelOfOwners on: the owner (core/message/usage.h) that has made it. It never changes.
+    // The owner (core/message/usage.h) that has made it. It never changes.
     std::string holder{};
     // From kLevelOfWrittenAges on: how somebody has chosen to let messages end unread.
     struct Chosen {

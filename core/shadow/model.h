@@ -1,5 +1,5 @@
 // Shadows, commands to devices and jobs, as sets are asked for them and store them
-// (docs/formats/shadows.md). From level 11 on. Views live as long as the bytes that they were
+// (docs/formats/shadows.md). Views live as long as the bytes that they were
 // decoded from. Pure; any thread.
 #pragma once
 
@@ -23,7 +23,7 @@ inline constexpr std::size_t kWaitingCommandsMax = 64;      // per device
 inline constexpr std::size_t kPayloadBytesMax = 16U << 10;  // of a command, and of its result
 inline constexpr std::uint32_t kCommandExpiryMaxS = 30 * 86'400;
 inline constexpr SetMs kEndedCommandKeptMs = 86'400'000;
-// Limits per set. From level 15 on, jobs that have ended count only towards kEndedJobsMax.
+// Limits per set. Jobs that have ended count only towards kEndedJobsMax.
 inline constexpr std::size_t kJobsMax = 256;
 inline constexpr std::size_t kEndedJobsMax = 1'024;
 inline constexpr std::size_t kStagesMax = 16;
@@ -88,7 +88,7 @@ struct Order {
 struct DeviceCommand {
     Order order;
     std::string_view job;  // the job that is told the outcome; empty: none
-    // `silence_s` and `announces` are only for jobs, from level 15 on.
+    // `silence_s` and `announces` are only for jobs.
     std::uint32_t silence_s = 0;  // the job is told of a device that is silent this long; 0: never
     bool announces = false;       // The command is queued, and the job hears when the device asks.
 };
@@ -107,7 +107,7 @@ struct SteerCommand {
     std::uint64_t stop = 0;  // The job wants a confirmation with this number; 0: it wants none.
 };
 struct ListWaiting {};
-// A device's connection asks for the request that it may write now, from level 15 on. With a name
+// A device's connection asks for the request that it may write now. With a name
 // in the Request it asks for that command, and without one for the oldest. The answer is 200 with
 // an Offer in the place of its JSON, or 204.
 struct Take {
@@ -149,7 +149,7 @@ struct Outcome {
     State state{};
     std::string_view result;
 };
-// What a device's set tells a job besides the outcome, from level 15 on.
+// What a device's set tells a job besides the outcome.
 struct Report {
     enum class Kind : std::uint8_t {
         // kPresent, kAbsent and kRemoved are about a queued command.
@@ -251,8 +251,8 @@ struct CommandRow {
     }
 };
 
-// What a job keeps from level 15 on. In a pass it goes through its queued devices in the order of
-// their keys. The last stage calls them, and an earlier one announces its command to them.
+// The progress of a job through its stages. In a pass it goes through its queued devices in the
+// order of their keys. The last stage calls them, and an earlier one announces its command to them.
 struct Rollout {
     std::string cursor;         // the last device of the present pass
     SetMs again_at = 0;         // when a pass may retry devices reported kNoRoom; 0: none was
@@ -304,7 +304,7 @@ struct JobDeviceRow {
     enum class Mark : std::uint8_t { kNone, kAnnounced, kReached, kSilent };
     State state = State::kQueued;
     std::string_view result;  // a short result, if the device failed
-    Mark mark{};              // from level 15 on
+    Mark mark{};
 };
 
 struct Totals {

@@ -7,10 +7,10 @@
 #include <utility>
 #include <vector>
 
-#include <absl/strings/escaping.h>
 #include <simdjson.h>
 
 #include "core/base/concat.h"
+#include "core/base/digits.h"
 #include "core/base/text.h"
 #include "core/message/topic.h"
 #include "core/shadow/texts.h"
@@ -219,9 +219,8 @@ std::string as_json_value(std::string_view bytes) {
         json.resize(size);
         return json;
     }
-    return valid_utf8(bytes)
-               ? concat("\"", escaped(bytes), "\"")
-               : concat(R"({"base64":")", absl::Base64Escape(std::string(bytes)), "\"}");
+    return valid_utf8(bytes) ? concat("\"", escaped(bytes), "\"")
+                             : concat(R"({"base64":")", to_base64(bytes), "\"}");
 }
 
 }  // namespace causeway::shadow

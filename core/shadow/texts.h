@@ -43,7 +43,7 @@ struct Stamp {
 [[nodiscard]] bool tells_outcome(std::string_view command);
 struct JobForm {
     bool with_payload = false;
-    bool with_silent = false;  // from level 15 on, as is `tells_stopping`
+    bool with_silent = false;
     bool tells_stopping = false;
 };
 [[nodiscard]] std::string job_json(std::string_view name, const JobRow& job, const JobForm& form);

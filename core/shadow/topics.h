@@ -20,7 +20,6 @@ struct Features {
     bool commands = false;
     bool devices_set_desired = false;
     Dialect dialect = Dialect::kNone;
-    bool offers = false;  // Commands are on, and the cluster is at kLevelOfOffers. Never stored.
 
     [[nodiscard]] bool has(Area area) const { return area == Area::kShadow ? shadows : commands; }
     friend bool operator==(const Features&, const Features&) = default;

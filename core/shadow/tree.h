@@ -11,9 +11,8 @@
 
 namespace causeway::shadow {
 
-// Of both parts, as compact JSON. The second holds below kLevelOfHigherLimits.
+// Of both parts, as compact JSON.
 inline constexpr std::size_t kStateBytesMax = 64U << 10;
-inline constexpr std::size_t kEarlierStateBytesMax = 16U << 10;
 inline constexpr int kLevelsMax = 8;  // of objects and arrays in one part
 inline constexpr std::string_view kDesired = "desired";
 inline constexpr std::string_view kReported = "reported";

@@ -9,19 +9,19 @@
 namespace causeway::state {
 namespace {
 
-RetainerRow births_of(const Context& context, std::string_view holder) {
-    RetainerRow own;
-    get_row(context.kv, key_of(Table::kBirthsHeld, holder), own);
+DeviceUsageRow birth_usage_of(const Context& context, std::string_view tenant_member) {
+    DeviceUsageRow own;
+    get_row(context.kv, key_of(Table::kBirthsHeld, tenant_member), own);
     return own;
 }
 
-bool has_room_for_birth(const Context& context, std::string_view holder,
-                        const keyed::Totals& before, const keyed::Totals& after) {
+bool has_capacity_for_birth(const Context& context, std::string_view tenant_member,
+                            const keyed::Totals& before, const keyed::Totals& after) {
     if (after.bytes <= before.bytes) {
         return true;
     }
-    const Account& account = context.ledger.find(holder);
-    const RetainerRow own = births_of(context, holder);
+    const Account& account = context.ledger.find(tenant_member);
+    const DeviceUsageRow own = birth_usage_of(context, tenant_member);
     const Claim bytes{Budget::kBirthBytes, before.bytes, account, own.bytes};
     const std::uint64_t need = after.bytes - before.bytes;
     if (after.keys > before.keys) {
@@ -31,36 +31,38 @@ bool has_room_for_birth(const Context& context, std::string_view holder,
     // Known births may grow to twice the limit, like the keys of any rule.
     return admits(context, bytes, need) ||
            (after.bytes / 2 <= limit_of(context, Budget::kBirthBytes) &&
-            slack_of_quota(bytes) >= static_cast<std::int64_t>(need));
+            headroom_in_quota(bytes) >= static_cast<std::int64_t>(need));
 }
 
-void count_birth(Context& context, std::string_view holder, Change bytes) {
-    if (holder.empty() || bytes.before == bytes.after) {
+void charge_birth(Context& context, std::string_view tenant_member, Change bytes) {
+    if (tenant_member.empty() || bytes.before == bytes.after) {
         return;
     }
-    const RetainerRow old = births_of(context, holder);
-    const RetainerRow own{old.messages + (bytes.after != 0 ? 1 : 0) - (bytes.before != 0 ? 1 : 0),
-                          old.bytes + bytes.after - bytes.before};
-    Account& account = context.ledger.open(holder);
-    const std::string_view member = member_in(holder);
+    const DeviceUsageRow old = birth_usage_of(context, tenant_member);
+    const DeviceUsageRow own{
+        old.messages + (bytes.after != 0 ? 1 : 0) - (bytes.before != 0 ? 1 : 0),
+        old.bytes + bytes.after - bytes.before};
+    Account& account = context.ledger.open(tenant_member);
+    const std::string_view member = member_in(tenant_member);
     context.ledger.enter(account, Budget::kBirths, member, {old.messages, own.messages});
     context.ledger.enter(account, Budget::kBirthBytes, member, {old.bytes, own.bytes});
     if (own.messages == 0) {
-        context.kv.erase(key_of(Table::kBirthsHeld, holder));
+        context.kv.erase(key_of(Table::kBirthsHeld, tenant_member));
     } else {
-        put_row(context.kv, key_of(Table::kBirthsHeld, holder), own);
+        put_row(context.kv, key_of(Table::kBirthsHeld, tenant_member), own);
     }
 }
 
 }  // namespace
 
-// The size of a birth is known only once it is made. A budget of nothing then refuses it.
+// The size of a birth is known only once it is built. If it does not fit, it is applied again with
+// a budget of 0, which refuses it.
 keyed::Change observe_birth(const Context& context, std::string_view row, keyed::Observation& birth,
                             keyed::Totals& totals) {
     birth.budget.keys_max = birth.budget.bytes_max = kNoLimit;
     keyed::Totals after = totals;
     keyed::Change change = keyed::observe(row, birth, context.now(), after, context.calendar());
-    if (has_room_for_birth(context, birth.holder, totals, after)) {
+    if (has_capacity_for_birth(context, birth.device_key, totals, after)) {
         totals = after;
         return change;
     }
@@ -68,21 +70,22 @@ keyed::Change observe_birth(const Context& context, std::string_view row, keyed:
     return keyed::observe(row, birth, context.now(), totals, context.calendar());
 }
 
-void enter_birth(Context& context, std::string_view row_key, Change bytes,
-                 std::optional<std::string_view> holder) {
+void update_birth_usage(Context& context, std::string_view row_key, Change bytes,
+                        std::optional<std::string_view> tenant_member) {
     const std::string key = key_of(Table::kBirthHolder, row_key.substr(1));
     std::string former;
     if (bytes.before != 0 && context.ledger.entered(Budget::kBirths) != 0 &&
         !context.kv.get(key, former)) {
         former.clear();
     }
-    const std::string_view next = bytes.after == 0 ? std::string_view() : holder.value_or(former);
+    const std::string_view next =
+        bytes.after == 0 ? std::string_view() : tenant_member.value_or(former);
     if (next == former) {
-        count_birth(context, former, bytes);
+        charge_birth(context, former, bytes);
         return;
     }
-    count_birth(context, former, {bytes.before, 0});
-    count_birth(context, next, {0, bytes.after});
+    charge_birth(context, former, {bytes.before, 0});
+    charge_birth(context, next, {0, bytes.after});
     if (next.empty()) {
         context.kv.erase(key);
     } else {

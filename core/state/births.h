@@ -1,6 +1,6 @@
-// Sparkplug's births as a budget that owners share (INV-fair-share). KeyedState keeps them as the
-// keys of keyed::kBirthsId. A birth counts for the device that has sent it last. Its name is in a
-// row of its own, so it takes nothing from the budget. Apply thread only.
+// Limits the Sparkplug birth messages that each tenant keeps (INV-fair-share). KeyedState stores
+// them as the keys of keyed::kBirthsId. A birth counts for the device that sent it last. The
+// device's name is in a separate row, which takes nothing from the budget. Apply thread only.
 #pragma once
 
 #include <optional>
@@ -11,20 +11,20 @@
 
 namespace causeway::state {
 
-// False also for a question about a birth.
+// Returns whether the observation stores a Sparkplug birth, and does not just ask for one.
 [[nodiscard]] inline bool is_birth(const keyed::Observation& observation) {
     return observation.name.rule == keyed::kBirthsId && !observation.inputs.empty() &&
            observation.inputs[0].flag;
 }
 
-// Like keyed::observe(), but by the share and the quota of the birth's holder. Effect: overwrites
-// the limits in `birth`. Precondition: kLevelOfOwners is in force.
+// Returns what keyed::observe() does, within the share and the quota of the birth's device.
+// Overwrites the limits in `birth`. Precondition: level 21 is in force.
 [[nodiscard]] keyed::Change observe_birth(const Context& context, std::string_view row,
                                           keyed::Observation& birth, keyed::Totals& totals);
 
-// Call when the row of Table::kKeptKey with this key is replaced or changes its size. 0 bytes stand
-// for no row. Effect: it counts for `holder`, or without one for whom it did, if for anybody.
-void enter_birth(Context& context, std::string_view row_key, Change bytes,
-                 std::optional<std::string_view> holder);
+// Charges a birth that was replaced or resized to `tenant_member`, or else to whoever had it
+// before. `row_key` is its key in Table::kKeptKey, and 0 bytes stand for no row.
+void update_birth_usage(Context& context, std::string_view row_key, Change bytes,
+                        std::optional<std::string_view> tenant_member);
 
 }  // namespace causeway::state

@@ -20,29 +20,29 @@ public:
         if (!parent_) {
             return {};
         }
-        each(&BrokenSplit::begin);
-        each(&BrokenSplit::settle_witness);
-        each(&BrokenSplit::finish);
+        for_each_set(&BrokenSplit::begin_and_divide);
+        for_each_set(&BrokenSplit::settle_observer);
+        for_each_set(&BrokenSplit::finish_entry);
         return std::move(lost_);
     }
 
 private:
     using Parts = Machine::Parts;
 
-    void each(void (BrokenSplit::*step)(GroupId, Parts&)) {
+    void for_each_set(void (BrokenSplit::*step)(GroupId, Parts&)) {
         for (const auto& [id, machine] : sets_) {
             (this->*step)(id, *machine->parts_);
         }
     }
 
-    [[nodiscard]] bool is_behind(const Parts& set) const {
+    [[nodiscard]] bool lacks_layout(const Parts& set) const {
         const SetLayout* held = set.context.layout.held();
         return held == nullptr || held->slots != layout_;
     }
 
-    // 0: for this set the split is over.
+    // Returns the parent of the split as this set knows it, or 0 if the split is over for it.
     [[nodiscard]] GroupId parent_known_to(const Machine& machine) const {
-        if (!is_behind(*machine.parts_)) {
+        if (!lacks_layout(*machine.parts_)) {
             const SplitStatus split = machine.split();
             return split.divided && split.stage != SplitStage::kSettled ? split.parent : GroupId();
         }
@@ -56,44 +56,45 @@ private:
         return machine.layout()->slots.owner(Slot(slot));
     }
 
-    void begin(GroupId id, Parts& set) {
+    void begin_and_divide(GroupId id, Parts& set) {
         set.applied = set.applied.next();
         set.context.begin_entry(no_entry_, outputs_);
-        if (is_behind(set) && (id == parent_ || id == child_)) {
+        if (lacks_layout(set) && (id == parent_ || id == child_)) {
             set.splitting.divide_now(parent_, child_, set.applied);
         }
     }
 
-    void settle_witness(GroupId id, Parts& set) {
-        if (is_behind(set)) {
+    void settle_observer(GroupId id, Parts& set) {
+        if (lacks_layout(set)) {
             const std::uint64_t before = set.peers.open(parent_)->accepted;
-            deliver(parent_, id);
-            // If the mark is lost, the parent's stream is beyond the place where the child's began.
-            if (is_behind(set)) {
-                set.split_observer.take_mark(parent_, child_);
+            apply_pending_items(parent_, id);
+            // If the mark is lost, the parent's channel is past the point where the child's began.
+            if (lacks_layout(set)) {
+                set.split_observer.receive_split_mark(parent_, child_);
                 set.peers.open(child_)->accepted = before;
             }
         }
         if (SplitRow& row = set.context.split; row.stage == SplitStage::kWitness) {
-            deliver(id, child_);
-            deliver(id, parent_);
+            apply_pending_items(id, child_);
+            apply_pending_items(id, parent_);
             while (row.phase == SplitPhase::kTell && !set.interests.fit_slice(row.cursor)) {
             }
             row.begin(SplitStage::kSettled, parent_, child_, true);
         }
         // The child sends nothing up to its mark, which may be another one than the parent's.
         const auto child = sets_.find(child_);
-        const SplitWay* way =
-            child == sets_.end() ? nullptr : child->second->parts_->context.split.way_to(id);
-        if (way != nullptr) {
+        const SplitPeerChannel* channel =
+            child == sets_.end() ? nullptr
+                                 : child->second->parts_->context.split.peer_channel_to(id);
+        if (channel != nullptr) {
             Peer& peer = *set.peers.open(child_);
-            peer.accepted = std::max(peer.accepted, way->mark);
+            peer.accepted = std::max(peer.accepted, channel->mark);
             set.peers.mark(peer);
         }
     }
 
-    // Effect: `to` performs all that `from` still has for it. It is acknowledged after the start.
-    void deliver(GroupId from, GroupId to) {
+    // Makes `to` apply all peer items that `from` still has for it. The start acknowledges them.
+    void apply_pending_items(GroupId from, GroupId to) {
         constexpr std::uint64_t kBatchBytes = 1U << 20;
         if (!sets_.contains(from) || !sets_.contains(to)) {
             return;
@@ -115,7 +116,7 @@ private:
         }
     }
 
-    void finish(GroupId id, Parts& set) {
+    void finish_entry(GroupId id, Parts& set) {
         set.splitting.stop_waiting();
         set.queue_service.end_entry();
         set.keys.end_entry();
@@ -137,11 +138,12 @@ private:
     LostItems lost_;
 };
 
-bool can_reach(const Machine& set, const SlotMap& layout) {
+bool can_reach_layout(const Machine& set, const SlotMap& layout) {
+    constexpr std::uint32_t kFirstLevelWithSplits = 12;
     const SplitStatus split = set.split();
     const std::size_t sets = layout.sets().size();
     return split.sets == sets ||
-           (split.sets + 1 == sets && set.limits().level >= kLevelOfSplits &&
+           (split.sets + 1 == sets && set.limits().level >= kFirstLevelWithSplits &&
             split.stage != SplitStage::kHalf && split.stage != SplitStage::kWitness);
 }
 

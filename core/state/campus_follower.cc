@@ -15,8 +15,8 @@ namespace {
 
 using CampusAction = CampusOrder::Action;
 
-constexpr std::uint64_t kNotesMax = 65'536;
-// What one order does on the way to a cut.
+constexpr std::uint64_t kNotedEntriesMax = 65'536;
+// These limits bound the work that one order does to bring the table to a cut.
 constexpr std::size_t kErasedRowsMax = 8'192;
 constexpr std::size_t kAdvanceBytes = 2U << 20;
 
@@ -27,7 +27,7 @@ std::string campus_key(char kind, std::uint64_t number) {
 }
 std::string staged_key(std::uint64_t number) { return campus_key('s', number); }
 std::string note_key(Index index) { return campus_key('u', index.value()); }
-bool is_of_campus(std::string_view key) { return key.starts_with(key_of(Table::kCampus)); }
+bool is_campus_key(std::string_view key) { return key.starts_with(key_of(Table::kCampus)); }
 
 }  // namespace
 
@@ -65,44 +65,44 @@ void CampusFollower::apply(Index index, const SharedBytes& entry, Outputs& out) 
     const bool obeys = order && order->number > status.last;
     status.last = obeys ? order->number : status.last;
     if (!status.standby) {
-        perform(index, entry, out);
+        apply_to_parts(index, entry, out);
         if (obeys) {
-            obey_while_serving(*order, index);
+            apply_order_as_primary(*order, index);
         }
     } else if (obeys && order->action >= CampusAction::kPromote) {
         promote(*order, index, entry);
     } else if (obeys) {
-        obey_while_standing_by(*order);
-        advance(order->cut);
+        apply_order_as_standby(*order);
+        advance_to_cut(order->cut);
     } else if (CAUSEWAY_BUG(kSealedSetPerforms) && !order && !entry.empty()) {
-        perform(index, entry, out);
+        apply_to_parts(index, entry, out);
     }
     parts_->applied = index;
 }
 
 // --- a set that serves ---------------------------------------------------------------------------
 
-void CampusFollower::perform(Index index, const SharedBytes& entry, Outputs& out) {
+void CampusFollower::apply_to_parts(Index index, const SharedBytes& entry, Outputs& out) {
     Machine::Parts& parts = *parts_;
     parts.applied = index;
     if (row_.status.kept) {
-        parts.undone.emplace();
+        parts.unapplied_notes.emplace();
     }
-    parts.splitting.mirrors() ? parts.follow(entry, out) : parts.apply(entry, out);
-    const std::string undone = std::exchange(parts.undone, {}).value_or("");
-    if (undone.empty()) {
+    parts.splitting.is_mirror() ? parts.apply_mirror_entry(entry, out) : parts.apply(entry, out);
+    const std::string unapplied_notes = std::exchange(parts.unapplied_notes, {}).value_or("");
+    if (unapplied_notes.empty()) {
         return;
     }
-    if (row_.notes < kNotesMax) {
+    if (row_.notes < kNotedEntriesMax) {
         ++row_.notes;
-        kv_.put(note_key(index), undone);
+        kv_.put(note_key(index), unapplied_notes);
     } else {
         row_.status.unnoted = index;
     }
 }
 
-std::vector<Undone> CampusFollower::undone_in(Index index) const {
-    std::vector<Undone> all;
+std::vector<UnappliedCommand> CampusFollower::undone_in(Index index) const {
+    std::vector<UnappliedCommand> all;
     if (std::string bytes; row_.notes != 0 && kv_.get(note_key(index), bytes)) {
         for (ByteReader in(bytes); !in.at_end();) {
             CW_CHECK(flat::read<flat::Refuse::kOverflow>(in, all.emplace_back()));
@@ -111,11 +111,11 @@ std::vector<Undone> CampusFollower::undone_in(Index index) const {
     return all;
 }
 
-void CampusFollower::obey_while_serving(const CampusOrder& order, Index index) {
+void CampusFollower::apply_order_as_primary(const CampusOrder& order, Index index) {
     CampusStatus& status = row_.status;
     if (order.action == CampusAction::kKeep) {
         const Index upto = status.kept ? std::clamp(order.at.index, status.kept, index) : index;
-        forget_notes(upto);
+        erase_notes_upto(upto);
         status.kept = upto;
     } else if (order.action == CampusAction::kSeal) {
         status.standby = true;
@@ -123,7 +123,7 @@ void CampusFollower::obey_while_serving(const CampusOrder& order, Index index) {
     }
 }
 
-void CampusFollower::forget_notes(Index upto) {
+void CampusFollower::erase_notes_upto(Index upto) {
     std::vector<std::string> keys;
     if (row_.notes != 0) {
         kv_.scan(note_key(row_.status.kept), note_key(upto.next()),
@@ -140,7 +140,7 @@ void CampusFollower::forget_notes(Index upto) {
 
 // --- a set that stands by ------------------------------------------------------------------------
 
-// The other campus performs this entry too, and so has the same table without a copy.
+// The other campus applies this entry too, and so has the same table without a copy.
 void CampusFollower::promote(const CampusOrder& order, Index index, const SharedBytes& entry) {
     CampusStatus& status = row_.status;
     if (!order.cut.index || status.performed != order.cut) {
@@ -154,11 +154,11 @@ void CampusFollower::promote(const CampusOrder& order, Index index, const Shared
     status.base = index;
     status.kept = status.kept ? status.kept : Index(index.value() - 1);
     Outputs none;
-    perform(index, entry, none);
-    parts_->take_over(order);
+    apply_to_parts(index, entry, none);
+    parts_->finish_promotion(order);
 }
 
-void CampusFollower::obey_while_standing_by(const CampusOrder& order) {
+void CampusFollower::apply_order_as_standby(const CampusOrder& order) {
     CampusStatus& status = row_.status;
     const bool last = order.action == CampusAction::kLastChunk;
     if (order.action == CampusAction::kAttach || order.action == CampusAction::kCopy) {
@@ -187,7 +187,7 @@ void CampusFollower::begin_staging(const CampusOrder& order) {
     }
     discard_staged();
     CampusStatus& status = row_.status;
-    forget_notes(Index(~std::uint64_t{0} - 1));
+    erase_notes_upto(Index(~std::uint64_t{0} - 1));
     status.kept = status.unnoted = {};
     status.staged = order.at;
     status.staged_from = order.at.index;
@@ -209,23 +209,23 @@ void CampusFollower::discard_staged() {
     status.awaits_chunks = false;
 }
 
-void CampusFollower::advance(Position cut) {
+void CampusFollower::advance_to_cut(Position cut) {
     const CampusStatus& status = row_.status;
     if (cut.era != status.staged.era || cut.index < status.staged_from ||
         cut.index > status.staged.index || !cut.index || status.awaits_chunks) {
         return;
     }
     if (status.holder != 0 && row_.swap != CampusRow::Swap::kUnpacking) {
-        erase_slice();
+        erase_table_slice();
     }
     if (row_.swap == CampusRow::Swap::kUnpacking) {
-        unpack_slice();
+        unpack_staged_chunks();
     } else if (status.holder == 0) {
-        perform_bundles(CAUSEWAY_BUG(kPerformPastCut) ? status.staged.index : cut.index);
+        apply_staged_entries(CAUSEWAY_BUG(kPerformPastCut) ? status.staged.index : cut.index);
     }
 }
 
-void CampusFollower::erase_slice() {
+void CampusFollower::erase_table_slice() {
     if (!replaces_table()) {
         parts_->flush();  // Replicas store at different entries, and must find the same rows.
         parts_ = std::make_unique<Machine::Parts>(kv_);
@@ -236,16 +236,18 @@ void CampusFollower::erase_slice() {
     const std::string end = row_.cursor < own ? own : "\xff";
     std::vector<std::pair<std::string, std::size_t>> rows;
     std::size_t bytes = 0;
-    const auto has_room = [&] { return rows.size() < kErasedRowsMax && bytes < 8 * kAdvanceBytes; };
+    const auto has_capacity = [&] {
+        return rows.size() < kErasedRowsMax && bytes < 8 * kAdvanceBytes;
+    };
     kv_.scan(row_.cursor, end, [&](std::string_view key, std::string_view value) {
         rows.emplace_back(key, value.size());
         bytes += value.size();
-        return has_room();
+        return has_capacity();
     });
     for (const auto& [key, size] : rows) {
         kv_.erase_large(key, size);
     }
-    if (!has_room()) {
+    if (!has_capacity()) {
         row_.cursor = rows.back().first;
     } else if (end == own) {
         row_.cursor = after_prefix(own);
@@ -255,17 +257,17 @@ void CampusFollower::erase_slice() {
     }
 }
 
-SharedBytes CampusFollower::first_staged() const {
+SharedBytes CampusFollower::first_staged_row() const {
     std::string bytes;
     CW_CHECK(kv_.get(staged_key(row_.first), bytes), "what is staged stays until it is used");
     return SharedBytes::take(std::move(bytes));
 }
 
-void CampusFollower::unpack_slice() {
+void CampusFollower::unpack_staged_chunks() {
     for (std::size_t bytes = 0; row_.first != row_.chunks_end && bytes < kAdvanceBytes;) {
-        const SharedBytes chunk = first_staged();
+        const SharedBytes chunk = first_staged_row();
         visit_chunk(chunk.view(), [this](std::string_view key, std::string_view value) {
-            if (!is_of_campus(key)) {
+            if (!is_campus_key(key)) {
                 kv_.put(key, value);
             }
         });
@@ -281,10 +283,10 @@ void CampusFollower::unpack_slice() {
 }
 
 // Every cut is at the end of a bundle, because the coordinator fetches up to one and no further.
-void CampusFollower::perform_bundles(Index upto) {
+void CampusFollower::apply_staged_entries(Index upto) {
     CampusStatus& status = row_.status;
     for (std::size_t bytes = 0; row_.first != row_.next && bytes < kAdvanceBytes;) {
-        const SharedBytes bundle = first_staged();
+        const SharedBytes bundle = first_staged_row();
         ByteReader in(bundle.view());
         if (Index(in.varint()) > upto) {
             return;
@@ -296,11 +298,11 @@ void CampusFollower::perform_bundles(Index upto) {
             const std::string_view entry = in.string();
             status.performed.index = status.performed.index.next();
             Outputs none;
-            perform(status.performed.index, entry.empty() ? SharedBytes{} : bundle.slice_of(entry),
-                    none);
+            apply_to_parts(status.performed.index,
+                           entry.empty() ? SharedBytes{} : bundle.slice_of(entry), none);
             if (const auto order =
                     std::exchange(row_.attached, false) ? order_in(entry) : std::nullopt) {
-                parts_->take_over(*order);
+                parts_->finish_promotion(*order);
             }
         }
         bytes += bundle.size();

@@ -1,11 +1,11 @@
-// A set's part in a second campus (docs/decisions/0052-second-campus.md). It sees every entry
-// before the other parts. A set that serves applies its entries, and notes what it has refused. A
-// set that stands by applies only orders: it stages the other campus's table and entries as rows,
-// and applies them up to a cut. Apply thread only.
+// Applies a set's log according to the role of its campus (docs/decisions/0052-second-campus.md). A
+// set that serves applies its entries, and notes the commands that it refused. A standby set
+// applies only campus orders: it stages the other campus's table and entries as rows, and applies
+// them up to a cut, the recovery point. Apply thread only.
 //
 // Invariants (INV-one-cut):
 // - A set that stands by has no outputs.
-// - But for its rows in Table::kCampus, its table is that of the other campus at `performed`.
+// - A standby's table equals the other campus's at `performed`, apart from Table::kCampus.
 // - The table changes only on the way to a cut that the control group has recorded.
 #pragma once
 
@@ -23,31 +23,31 @@ public:
     // The follower puts new parts into `parts` when it replaces the table.
     CampusFollower(Kv& kv, std::unique_ptr<Machine::Parts>& parts) : kv_(kv), parts_(parts) {}
 
-    // False: the row is damaged.
+    // Returns false if the row is damaged.
     bool load();
     void flush();
     [[nodiscard]] const CampusStatus& status() const { return row_.status; }
-    // Whether the table is being replaced. It then mixes two states, so the other parts are empty.
+    // Returns whether the table is being replaced. The other parts are empty meanwhile.
     [[nodiscard]] bool replaces_table() const { return row_.swap != CampusRow::Swap::kNotBegun; }
 
     void apply(Index index, const SharedBytes& entry, Outputs& out);
-    [[nodiscard]] std::vector<Undone> undone_in(Index index) const;
+    [[nodiscard]] std::vector<UnappliedCommand> undone_in(Index index) const;
 
 private:
-    void perform(Index index, const SharedBytes& entry, Outputs& out);
-    void obey_while_serving(const CampusOrder& order, Index index);
-    void obey_while_standing_by(const CampusOrder& order);
+    void apply_to_parts(Index index, const SharedBytes& entry, Outputs& out);
+    void apply_order_as_primary(const CampusOrder& order, Index index);
+    void apply_order_as_standby(const CampusOrder& order);
     void promote(const CampusOrder& order, Index index, const SharedBytes& entry);
     void begin_staging(const CampusOrder& order);
     void discard_staged();
-    void forget_notes(Index upto);
+    void erase_notes_upto(Index upto);
 
-    // Effect: does a bounded slice of the work that brings the table to `cut`.
-    void advance(Position cut);
-    void erase_slice();
-    void unpack_slice();
-    void perform_bundles(Index upto);
-    [[nodiscard]] SharedBytes first_staged() const;
+    // Does a bounded slice of the work that brings the table to `cut`.
+    void advance_to_cut(Position cut);
+    void erase_table_slice();
+    void unpack_staged_chunks();
+    void apply_staged_entries(Index upto);
+    [[nodiscard]] SharedBytes first_staged_row() const;
 
     Kv& kv_;
     std::unique_ptr<Machine::Parts>& parts_;

@@ -13,7 +13,7 @@ namespace {
 
 // Acknowledged items removed with the command itself; the rest goes to the work list.
 constexpr std::uint32_t kTrimAtOnce = 1024;
-// From kLevelOfBackpressure on, a whole window of the sender is removed besides.
+// From level 21 on, a whole window of the sender is removed besides.
 constexpr std::uint64_t kWindowItems = 32 * kBatchItemsMax;
 
 }  // namespace
@@ -37,7 +37,7 @@ void Exchange::fit() {
 // A deletion is never refused, so it leaves out a set whose channel has no room even for this.
 void Exchange::on_device_deleted(std::string_view device) {
     shadows_.forget_device(device);
-    if (!context_.since(kLevelOfProvenNames) || device.empty() || is_client_id_record(device)) {
+    if (context_.below_level_22() || device.empty() || is_client_id_record(device)) {
         return;
     }
     sessions_.wills.forget_device(device);
@@ -81,7 +81,7 @@ ResultCode Exchange::accept(const PeerItems& command, std::string& answer) {
         code = in.failed() ? ResultCode::kInvalid : code;
         peers_.mark(*peer);
     }
-    ByteWriter(answer).varint(splitting_.confirmed(*peer));
+    ByteWriter(answer).varint(splitting_.confirmed_upto(*peer));
     return code;
 }
 
@@ -104,11 +104,11 @@ void Exchange::apply(GroupId from, std::string_view bytes) {
         return;
     }
     ++counters.peer.done;
-    splitting_.arrives(from, item.kind);
+    splitting_.before_peer_item(from, item.kind);
     if (item.kind == PeerItemKind::kShortage) {
-        shortages_.hear(from, item.body);
+        shortages_.receive_shortage(from, item.body);
     } else if (item.kind == PeerItemKind::kSpread) {
-        spreading_.take(from, item.body);
+        spreading_.receive_notice(from, item.body);
     } else if (!is_for_other_half(item)) {
         steps::arrived(context_, item.body, from);
         perform(from, item);
@@ -128,10 +128,10 @@ bool Exchange::is_for_other_half(const PeerItem& item) const {
 
 void Exchange::perform(GroupId from, const PeerItem& item) {
     Outgoing message = outgoing_of(item, context_.calendar(), context_.now());
-    message.will = item.will && context_.since(kLevelOfOneBroker);
+    message.will = item.will && !context_.below_level_12();
     switch (item.kind) {
         case PeerItemKind::kMessage:
-            sessions_.fanout.deliver_here(message);
+            sessions_.fanout.deliver_locally(message);
             break;
         case PeerItemKind::kPublish:
             publisher_.peer_publish(message, item.served.all);
@@ -144,16 +144,16 @@ void Exchange::perform(GroupId from, const PeerItem& item) {
             break;
         case PeerItemKind::kRetainedAsk:
         case PeerItemKind::kPageAsk:
-            replays_.take_ask(from, item);
+            replays_.receive_page_request(from, item);
             break;
         case PeerItemKind::kPage:
-            replays_.take_page(from, item);
+            replays_.receive_page(from, item);
             break;
         case PeerItemKind::kMark:
-            sessions_.late_answers.take_mark(from, item);
+            sessions_.deferred_replies.receive_mark(from, item);
             break;
         case PeerItemKind::kMarkPassed:
-            sessions_.late_answers.take_passed(from, item);
+            sessions_.deferred_replies.receive_mark_passed(from, item);
             break;
         case PeerItemKind::kPresence:
             if (sessions_.index.set_presence(from, item.filter, item.presence)) {
@@ -161,16 +161,16 @@ void Exchange::perform(GroupId from, const PeerItem& item) {
             }
             break;
         case PeerItemKind::kQueue:
-            queues_.take_from_peer(item.body);
+            queues_.receive_from_peer(item.body);
             break;
         case PeerItemKind::kStreaming:
-            streams_.take_from_peer(from, item.body);
+            streams_.receive_from_peer(from, item.body);
             break;
         case PeerItemKind::kObservation:
-            keys_.take_from_peer(item.body, item.from_event);
+            keys_.apply_observation(item.body, item.from_event);
             break;
         case PeerItemKind::kShadow:
-            shadows_.take_from_peer(item.body, item.from_event);
+            shadows_.receive_from_peer(item.body, item.from_event);
             break;
         case PeerItemKind::kDeviceDeleted:
             sessions_.wills.forget_device(item.body);
@@ -182,20 +182,21 @@ void Exchange::perform(GroupId from, const PeerItem& item) {
             sessions_.inboxes.deliver_retained_from_peer(item.session, item.filter, message);
             break;
         case PeerItemKind::kSplit:
-            shortages_.inherit(from, GroupId(static_cast<std::uint32_t>(item.session)));
-            split_observer_.take_mark(from, GroupId(static_cast<std::uint32_t>(item.session)));
+            shortages_.copy_to_child(from, GroupId(static_cast<std::uint32_t>(item.session)));
+            split_observer_.receive_split_mark(from,
+                                               GroupId(static_cast<std::uint32_t>(item.session)));
             break;
         case PeerItemKind::kSplitReady:
-            split_observer_.take_ready(from);
+            split_observer_.receive_split_ready(from);
             break;
         case PeerItemKind::kOutboxClear:
             outboxes_.take_clear(from, item.body);
             break;
         case PeerItemKind::kCovered:
-            hand_back_.take(from, item.body);
+            hand_back_.receive_held_command(from, item.body);
             break;
         case PeerItemKind::kCoverEnd:
-            hand_back_.take_mark(from, item.session);
+            hand_back_.receive_cover_end(from, item.session);
             break;
         default:  // apply() has done all that there is to do
             break;
@@ -210,10 +211,10 @@ ResultCode Exchange::acknowledged(const PeerAcked& command, std::string& answer)
     if (command.upto > peer.tail) {
         return ResultCode::kInvalid;
     }
-    if (split_observer_.concerns(command.set)) {
+    if (split_observer_.is_observed_half(command.set)) {
         advance(*peers_.open(context_.split.parent), split_observer_.acknowledged(command));
     }
-    if (!context_.split.witnesses(command.set)) {
+    if (!context_.split.observes_split_of(command.set)) {
         advance(peer, command.upto);
     }
     ByteWriter(answer).varint(peer.acked);
@@ -228,7 +229,7 @@ void Exchange::advance(Peer& peer, std::uint64_t upto) {
     const auto newly = static_cast<std::uint32_t>(std::min(upto - peer.acked, kWindowItems));
     peers_.acknowledge(peer, upto);
     bool more = false;
-    if (context_.since(kLevelOfBackpressure)) {
+    if (!context_.below_level_21()) {
         peers_.trim(peer, kTrimAtOnce + newly, more);
     } else if (!trimming) {
         peers_.trim(peer, kTrimAtOnce, more);
@@ -239,7 +240,7 @@ void Exchange::advance(Peer& peer, std::uint64_t upto) {
         trim.set = peer.set;
         work_.add(std::move(trim));
     }
-    sessions_.late_answers.peer_applied(peer.set, upto);
+    sessions_.deferred_replies.on_peer_applied(peer.set, upto);
     if (Covering::on_acknowledged(peer)) {
         spreading_.hand_over_newest_refusals(peer.set);
         Covering(context_, peers_).end(peer);

@@ -50,7 +50,7 @@ bool Fences::admit(std::string_view client_id, std::uint64_t epoch) {
     for (int i = 0; led_long && i < kForgetMax && !by_time_.empty() &&
                     by_time_.begin()->first + kKeptMs + kRefreshMs < context_.now();
          ++i) {
-        if (context_.since(kLevelOfCovers)) {
+        if (!context_.below_level_12()) {
             forgotten_at_ = by_time_.begin()->first;
             keep_leader();
         }

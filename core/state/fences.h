@@ -24,7 +24,7 @@ public:
     bool admit(std::string_view client_id, std::uint64_t epoch);
     // The same for what a partner has held, which forgets nothing for age.
     bool admit_held(std::string_view client_id, std::uint64_t epoch);
-    // Of the newest that was forgotten for age, from kLevelOfCovers on; 0: none was.
+    // Of the newest that was forgotten for age, from level 12 on; 0: none was.
     [[nodiscard]] SetMs forgotten_at() const { return forgotten_at_; }
     // Effect: nothing is forgotten for age before this leader has led for 8 s from the next admit()
     // on: the set's time may have leapt, while a gateway that stood still had not been declared

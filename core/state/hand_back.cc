@@ -11,11 +11,11 @@
 namespace causeway::state {
 namespace {
 
-// The times of two sets are compared with so much room. A cover begins later than this after the
-// last command that its set has performed.
-constexpr SetMs kSetTimesApartMs = 1'000;
+// The clocks of two sets may differ by this much. A cover begins later than this after the last
+// command that its set has applied.
+constexpr SetMs kSetClockSkewMs = 1'000;
 
-// «MQTT 5.0 §3.3.2.3.7»
+// Appends a User Property as «MQTT 5.0 §3.3.2.3.7» encodes it.
 void append_user_property(std::string_view name, std::string_view value, std::string& out) {
     constexpr char kUserProperty = 0x26;
     out.push_back(kUserProperty);
@@ -28,12 +28,12 @@ void append_user_property(std::string_view name, std::string_view value, std::st
 
 }  // namespace
 
-void HandBack::take(GroupId partner, std::string_view bytes) {
+void HandBack::receive_held_command(GroupId partner, std::string_view bytes) {
     Covered covered;
     if (!decode(bytes, covered)) {
         return;
     }
-    PeerCover& cover = uses_.covering.with(partner);
+    PeerCover& cover = uses_.covering.cover_for_update(partner);
     cover.taken = covered.number;
     if (CAUSEWAY_BUG(kServeBeforeMark)) {
         cover.closed = covered.number;
@@ -44,23 +44,24 @@ void HandBack::take(GroupId partner, std::string_view bytes) {
     decode_header(in, header);
     context_.held_since = context_.calendar().past_time_of(covered.at, context_.now());
     if (Publish publish; header.kind == CommandKind::kPublish && decode(in, publish)) {
-        take_publish(partner, publish, late);
+        apply_held_publish(partner, publish, late);
     } else if (header.kind == CommandKind::kQueue) {
-        take_send(partner, in, late);
+        apply_held_queue_send(partner, in, late);
     }
     context_.held_since = 0;
     context_.late = false;
 }
 
-void HandBack::take_mark(GroupId partner, CoverNumber number) {
-    uses_.covering.with(partner).closed = number;
+void HandBack::receive_cover_end(GroupId partner, CoverNumber number) {
+    uses_.covering.cover_for_update(partner).closed = number;
 }
 
-ResultCode HandBack::serve_anyway(const CoverOrder& order) {
+ResultCode HandBack::stop_awaiting_cover(const CoverOrder& order) {
     if (order.set == context_.layout.self() || uses_.peers.open(order.set) == nullptr) {
         return ResultCode::kInvalid;
     }
-    if (PeerCover& cover = uses_.covering.with(order.set); cover.closed < order.number) {
+    if (PeerCover& cover = uses_.covering.cover_for_update(order.set);
+        cover.closed < order.number) {
         cover.passed = std::max(cover.passed, order.number);
     }
     return ResultCode::kOk;
@@ -71,32 +72,33 @@ bool HandBack::is_superseded(const Publish& publish) {
         return !uses_.table.has_epoch(publish.epoch);
     }
     return !uses_.fences.admit_held(publish.client_id, publish.epoch) ||
-           uses_.fences.forgotten_at() + kSetTimesApartMs > context_.held_since;
+           uses_.fences.forgotten_at() + kSetClockSkewMs > context_.held_since;
 }
 
 bool HandBack::repeats_overtaken_refusal(const Publish& publish) const {
-    return publish.resent && context_.since(kLevelOfCoveredRefusals) &&
+    return publish.resent && !context_.below_level_21() &&
            uses_.refusals.is_overtaken(mark_of(publish));
 }
 
-void HandBack::take_publish(GroupId partner, const Publish& publish, bool late) {
+void HandBack::apply_held_publish(GroupId partner, const Publish& publish, bool late) {
     if (context_.half.for_both && context_.is_ghost(publish.key())) {
         return;
     }
-    uses_.spreading.note(publish);
-    // Since its prefix was spread, its client's later publishes have not passed this set.
+    uses_.spreading.on_publish(publish);
+    // Since the prefix was spread, the client's later publishes have bypassed this set.
     const bool passed = !publish.at_home && context_.spread.spread.covers(publish.topic);
-    judge(is_superseded(publish) || late || passed || repeats_overtaken_refusal(publish));
+    set_late_and_count(is_superseded(publish) || late || passed ||
+                       repeats_overtaken_refusal(publish));
     steps::arrived(context_, publish.body, partner);
     if (!context_.late) {
-        if (!uses_.refusals.empty() && context_.since(kLevelOfFairWaits)) {
-            uses_.refusals.accepted(publish);
+        if (!uses_.refusals.empty() && !context_.below_level_21()) {
+            uses_.refusals.on_accepted(publish);
         }
         uses_.publisher.publish_held(publish);
         return;
     }
     // Every subscriber shares this copy.
-    const SharedBytes bytes = SharedBytes::take(marked(publish));
+    const SharedBytes bytes = SharedBytes::take(marked_as_late(publish));
     ByteReader in(bytes.view());
     CommandHeader header;
     Publish copy;
@@ -107,24 +109,25 @@ void HandBack::take_publish(GroupId partner, const Publish& publish, bool late) 
 }
 
 // An app has no connection by which its sends could be told from those of others.
-void HandBack::take_send(GroupId partner, ByteReader fields, bool late) {
+void HandBack::apply_held_queue_send(GroupId partner, ByteReader fields, bool late) {
     const std::string_view bytes = fields.rest();
     mq::Command command;
     if (!decode(fields, command) || (context_.half.for_both && context_.is_ghost(command.name))) {
         return;
     }
-    judge(!uses_.queues.comes_last(command.name, partner, kSetTimesApartMs) || late);
-    uses_.queues.take_from_peer(bytes);
+    set_late_and_count(!uses_.queues.record_held_send(command.name, partner, kSetClockSkewMs) ||
+                       late);
+    uses_.queues.receive_from_peer(bytes);
 }
 
-void HandBack::judge(bool late) {
+void HandBack::set_late_and_count(bool late) {
     context_.late = late && !CAUSEWAY_BUG(kLateUnmarked);
     Counters& counters = context_.counters();
     ++(context_.late ? counters.cover_late : counters.cover_returned);
     context_.out->late_messages += context_.late ? 1 : 0;
 }
 
-std::string HandBack::marked(std::string_view body) const {
+std::string HandBack::marked_as_late(std::string_view body) const {
     const BodyView parts = parse_body(body);
     std::string properties(parts.properties);
     const DateMs held_on = context_.calendar().date(context_.held_since);
@@ -134,7 +137,7 @@ std::string HandBack::marked(std::string_view body) const {
     return out;
 }
 
-std::string HandBack::marked(Publish publish) const {
+std::string HandBack::marked_as_late(Publish publish) const {
     const auto is_outdated = [this](std::string_view topic) {
         return context_.layout.owns(topic) && uses_.retained.kept_at(topic) > context_.held_since;
     };
@@ -143,12 +146,12 @@ std::string HandBack::marked(Publish publish) const {
     for (RouteOutput output; next_route_output(in, output);) {
         const bool has_body =
             output.kind == RouteKind::kRepublish || output.kind == RouteKind::kStream;
-        const std::string body = has_body ? marked(output.body) : std::string(output.body);
+        const std::string body = has_body ? marked_as_late(output.body) : std::string(output.body);
         output.body = body;
         output.retain = output.retain && !is_outdated(output.target);
         append_route_output(output, outputs);
     }
-    const std::string body = marked(publish.body);
+    const std::string body = marked_as_late(publish.body);
     publish.body = body;
     publish.outputs = outputs;
     publish.retain = publish.retain && !is_outdated(publish.topic);

@@ -1,7 +1,7 @@
-// A set takes back what a partner has held for it (core/message/cover.h, INV-late-marked). Nothing
-// of it is refused. Its leader normally serves nobody meanwhile, but nothing here relies on that:
-// a message is marked as late whenever a later one of its publisher may have come first.
-// Apply thread only.
+// The receiving side of hinted handoff: a set applies the messages that a partner held while it had
+// no leader (core/message/cover.h, INV-late-marked), and refuses none. Its leader normally serves
+// nobody meanwhile, but nothing here relies on that: a message is marked as late whenever a later
+// one of its publisher may have come first. Apply thread only.
 #pragma once
 
 #include <string>
@@ -29,26 +29,26 @@ public:
     };
     HandBack(Context& context, const Uses& uses) : context_(context), uses_(uses) {}
 
-    // These two take a partner's peer items of the kinds kCovered and kCoverEnd.
-    void take(GroupId partner, std::string_view bytes);
-    void take_mark(GroupId partner, CoverNumber number);
-    // Applies CoverOrder::Action::kReturn: the rest of that cover is late.
-    ResultCode serve_anyway(const CoverOrder& order);
+    // These two functions apply a partner's peer items of the kinds kCovered and kCoverEnd.
+    void receive_held_command(GroupId partner, std::string_view bytes);
+    void receive_cover_end(GroupId partner, CoverNumber number);
+    // Applies CoverOrder::Action::kReturn. The cover's remaining messages will count as late.
+    ResultCode stop_awaiting_cover(const CoverOrder& order);
 
 private:
-    void take_publish(GroupId partner, const Publish& publish, bool late);
-    void take_send(GroupId partner, ByteReader fields, bool late);
-    // Whether the connection of the publish has been followed by another, or has ended.
+    void apply_held_publish(GroupId partner, const Publish& publish, bool late);
+    void apply_held_queue_send(GroupId partner, ByteReader fields, bool late);
+    // Returns whether the connection of the publish has been followed by another, or has ended.
     bool is_superseded(const Publish& publish);
-    // Whether this set would refuse the publish again (INV-refusal-order). The partner did not know
-    // that, and has acknowledged it.
+    // Returns whether this set would refuse the publish again (INV-refusal-order). The partner did
+    // not know that, and has acknowledged it.
     [[nodiscard]] bool repeats_overtaken_refusal(const Publish& publish) const;
-    [[nodiscard]] std::string marked(std::string_view body) const;
+    [[nodiscard]] std::string marked_as_late(std::string_view body) const;
     // Encodes the publish and its outputs marked as late, except for queue outputs, which their
     // queues mark. The retain flag is cleared where a newer message is retained.
-    [[nodiscard]] std::string marked(Publish publish) const;
-    // Effect: sets Context::late, and counts the message as late or returned.
-    void judge(bool late);
+    [[nodiscard]] std::string marked_as_late(Publish publish) const;
+    // Sets Context::late, and counts the message as late or returned.
+    void set_late_and_count(bool late);
 
     Context& context_;
     Uses uses_;

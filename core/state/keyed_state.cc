@@ -6,28 +6,28 @@
 #include "core/base/seeded_bug.h"
 #include "core/message/records.h"
 #include "core/state/births.h"
-#include "core/state/table/ghost_rows.h"
+#include "core/state/table/orphaned_rows.h"
 #include "core/state/table/rows.h"
 #include "core/state/table/tables.h"
 
 namespace causeway::state {
 namespace {
 
-constexpr SetMs kDatesDifferMs = 30'000;  // The dates of two sets differ by less.
-constexpr std::uint32_t kKeyedStep = 256;
-// Of what waits for the rules. Timers stop far below the bound of events, so they crowd none out.
-// Publishes are refused at the second bound. Older levels drop the rest at twice that.
+constexpr SetMs kSetDateSkewMs = 30'000;  // The dates of two sets differ by less.
+constexpr std::uint32_t kRowsPerStepMax = 256;
+// These limit the backlog of deferred rule runs. Timers pause far below the limit of events.
+// Publishes are refused at the second pair of limits, and older levels drop at twice that.
 constexpr std::uint64_t kTimersPauseItems = 4'096;
 constexpr std::uint64_t kTimersPauseBytes = 16U << 20;
-constexpr std::uint64_t kRecallsMax = 262'144;
-constexpr std::uint64_t kRecallBytesMax = WayReserves::kRecallBytesMax;
+constexpr std::uint64_t kDeferredRunsMax = 262'144;
+constexpr std::uint64_t kDeferredRunBytesMax = PeerChannelReserves::kDeferredRunBytesMax;
 
 const std::string& timer_prefix() {
     static const std::string prefix = key_of(Table::kKeptTimer);
     return prefix;
 }
 
-bool waits_less(Queues& queues, std::uint64_t items, std::uint64_t bytes) {
+bool is_rule_backlog_below(Queues& queues, std::uint64_t items, std::uint64_t bytes) {
     const Queue* self = queues.find(QueueKind::kSelf, "self");
     return self == nullptr || (self->messages < items && self->bytes < bytes);
 }
@@ -42,7 +42,7 @@ bool KeyedState::load() {
     bool ok = true;
     std::string prefix = key_of(Table::kKeptRule);
     context_.kv.scan(prefix, after_prefix(prefix), [&](std::string_view, std::string_view value) {
-        KeptRuleRow rule;
+        RuleStateRow rule;
         ok = decode(value, rule);
         storages_[rule.name] = rule.storage;
         rules_[rule.storage] = rule;
@@ -67,19 +67,20 @@ void KeyedState::flush() {
     dirty_.clear();
 }
 
-bool KeyedState::has_room() const {
-    return waits_less(queues_, kRecallsMax, kRecallBytesMax) ||
-           peers_.reserves().is_open(WayReserves::kRecalls);
+bool KeyedState::has_backlog_capacity() const {
+    return is_rule_backlog_below(queues_, kDeferredRunsMax, kDeferredRunBytesMax) ||
+           peers_.reserves().is_open(PeerChannelReserves::kDeferredRuns);
 }
 
-void KeyedState::take(std::string_view key, std::string_view observation) {
+void KeyedState::route_observation(std::string_view key, std::string_view observation) {
     if (context_.layout.owns(key)) {
-        return take_from_peer(observation, context_.from_event);
+        return apply_observation(observation, context_.from_event);
     }
-    send(key, observation, context_.from_event);
+    send_observation(key, observation, context_.from_event);
 }
 
-void KeyedState::send(std::string_view key, std::string_view observation, bool from_event) {
+void KeyedState::send_observation(std::string_view key, std::string_view observation,
+                                  bool from_event) {
     PeerItem item;
     item.kind = PeerItemKind::kObservation;
     item.body = observation;
@@ -87,15 +88,15 @@ void KeyedState::send(std::string_view key, std::string_view observation, bool f
     peers_.append(context_.layout.owner(key), item);
 }
 
-void KeyedState::take_from_peer(std::string_view observation, bool from_event) {
+void KeyedState::apply_observation(std::string_view observation, bool from_event) {
     const bool sound = decode(observation, observation_);
     if (sound && context_.has_moved(observation_.key)) {
         if (!context_.half.for_both) {  // Only a recovery leaves such an item.
-            send(observation_.key, observation, from_event);
+            send_observation(observation_.key, observation, from_event);
         }
         return;
     }
-    KeptRuleRow* rule = sound ? open(observation_.name) : nullptr;
+    RuleStateRow* rule = sound ? find_or_add_rule(observation_.name) : nullptr;
     if (rule == nullptr) {
         ++context_.counters().events_dropped;
         context_.lose(sound ? Loss::kRuleFull : Loss::kUnreadable,
@@ -103,22 +104,23 @@ void KeyedState::take_from_peer(std::string_view observation, bool from_event) {
         return;
     }
     observation_.from_event = from_event;
-    // It was made before the clock was put back, or in a set that was put forward first.
-    if (context_.since(kLevelOfTwoTimes) && observation_.at > context_.date() + kDatesDifferMs) {
+    // The observation is from before the clock was put back, or from a set that was put forward.
+    if (!context_.below_level_22() && observation_.at > context_.date() + kSetDateSkewMs) {
         observation_.at = context_.date();
     }
-    const KeptKeyRow before = find(*rule, observation_.key);
-    if (is_birth(observation_) && context_.since(kLevelOfOwners)) {
-        keep(*rule, observation_.key, before,
-             observe_birth(context_, before.row, observation_, rule->totals), observation_.holder);
+    const RuleKeyRow before = read_key(*rule, observation_.key);
+    if (is_birth(observation_) && !context_.below_level_21()) {
+        store_key(*rule, observation_.key, before,
+                  observe_birth(context_, before.row, observation_, rule->totals),
+                  observation_.device_key);
         return;
     }
-    keep(*rule, observation_.key, before,
-         keyed::observe(before.row, observation_, context_.now(), rule->totals,
-                        context_.calendar()));
+    store_key(*rule, observation_.key, before,
+              keyed::observe(before.row, observation_, context_.now(), rule->totals,
+                             context_.calendar()));
 }
 
-KeptRuleRow* KeyedState::open(const keyed::Name& name) {
+RuleStateRow* KeyedState::find_or_add_rule(const keyed::Name& name) {
     if (const auto found = storages_.find(name); found != storages_.end()) {
         return &rules_.at(found->second);
     }
@@ -128,14 +130,14 @@ KeptRuleRow* KeyedState::open(const keyed::Name& name) {
         if (idle == rules_.end()) {
             return nullptr;
         }
-        drop(keyed::Name(idle->second.name));
+        drop_rule(keyed::Name(idle->second.name));
     }
     const std::uint64_t storage = context_.meta.next_id++;
     storages_[name] = storage;
-    return &(rules_[storage] = KeptRuleRow{storage, name, {}});
+    return &(rules_[storage] = RuleStateRow{storage, name, {}});
 }
 
-void KeyedState::drop(const keyed::Name& name) {
+void KeyedState::drop_rule(const keyed::Name& name) {
     const std::uint64_t storage = storages_.extract(name).mapped();
     if (rules_.extract(storage).mapped().totals.keys != 0) {
         forgotten_[storage] = {};
@@ -145,22 +147,25 @@ void KeyedState::drop(const keyed::Name& name) {
     context_.kv.erase(key_of(Table::kKeptRule, storage));
 }
 
-KeptKeyRow KeyedState::find(const KeptRuleRow& rule, std::string_view key) {
-    KeptKeyRow row;
+RuleKeyRow KeyedState::read_key(const RuleStateRow& rule, std::string_view key) {
+    RuleKeyRow row;
     const bool found = context_.kv.get(key_of(Table::kKeptKey, rule.storage, key), stored_);
-    return found && decode(stored_, row) ? row : KeptKeyRow{};
+    return found && decode(stored_, row) ? row : RuleKeyRow{};
 }
 
-void KeyedState::keep(KeptRuleRow& rule, std::string_view key, KeptKeyRow before,
-                      const keyed::Change& change, std::optional<std::string_view> holder) {
+void KeyedState::store_key(RuleStateRow& rule, std::string_view key, RuleKeyRow before,
+                           const keyed::Change& change,
+                           std::optional<std::string_view> tenant_member) {
     dirty_.insert(rule.storage);
     const std::string row_key = key_of(Table::kKeptKey, rule.storage, key);
-    if ((holder || change.row.size() != before.row.size()) && rule.name.rule == keyed::kBirthsId) {
-        enter_birth(context_, row_key,
-                    {bytes_of_key(key.size(), before.row), bytes_of_key(key.size(), change.row)},
-                    holder);
+    if ((tenant_member || change.row.size() != before.row.size()) &&
+        rule.name.rule == keyed::kBirthsId) {
+        update_birth_usage(
+            context_, row_key,
+            {bytes_of_key(key.size(), before.row), bytes_of_key(key.size(), change.row)},
+            tenant_member);
     }
-    KeptKeyRow after{before.timer_at, before.timer, change.row};
+    RuleKeyRow after{before.timer_at, before.timer, change.row};
     if (after.timer_at != 0 && (change.row.empty() || change.due < after.timer_at)) {
         timers_.erase(context_.kv, timer_prefix(), after.timer_at, after.timer);
         timers_changed_ = true;
@@ -173,7 +178,7 @@ void KeyedState::keep(KeptRuleRow& rule, std::string_view key, KeptKeyRow before
             timers_.put(context_.kv, timer_prefix(), after.timer_at, after.timer, row_key);
             timers_changed_ = true;
         }
-        // A large catalog is read for every message, and seldom changes.
+        // An unchanged row is not written: a large Sparkplug catalog is read for every message.
         if (after.timer != before.timer || after.row != before.row) {
             scratch_.clear();
             encode(after, scratch_);
@@ -182,12 +187,12 @@ void KeyedState::keep(KeptRuleRow& rule, std::string_view key, KeptKeyRow before
     } else if (!before.row.empty()) {
         context_.kv.erase(row_key);
     }
-    for (const keyed::Recall& one : change.recalls) {
-        recall(rule, one);
+    for (const keyed::DeferredRun& one : change.deferred_runs) {
+        enqueue_deferred_run(rule, one);
     }
 }
 
-void KeyedState::recall(KeptRuleRow& rule, const keyed::Recall& recall) {
+void KeyedState::enqueue_deferred_run(RuleStateRow& rule, const keyed::DeferredRun& recall) {
     SelfItem told{0,  recall.message.topic, {}, recall.message.client_id, 0, false,
                   {}, context_.now()};
     encode(recall, told.event);
@@ -196,10 +201,11 @@ void KeyedState::recall(KeptRuleRow& rule, const keyed::Recall& recall) {
     item.message.client_id = told.client_id;
     item.event = told.event;
     item.from_event = recall.from_event;
-    // A recall that no event has led to is owed to an acknowledged message or a will. These are
-    // bounded where they arise: publishes are refused, other sets wait, and timers pause.
-    const bool is_owed = !recall.from_event && context_.since(kLevelOfFairWaits);
-    if (!is_owed && !waits_less(queues_, 2 * kRecallsMax, 2 * kRecallBytesMax) &&
+    // A deferred rule run that no event caused is owed to an acknowledged message or a will, so it
+    // is never dropped. Its sources are bounded: publishes are refused, sets wait, timers pause.
+    const bool is_owed = !recall.from_event && !context_.below_level_21();
+    if (!is_owed &&
+        !is_rule_backlog_below(queues_, 2 * kDeferredRunsMax, 2 * kDeferredRunBytesMax) &&
         !queues_.keeps_more_for_rules({}, item.message.client_id, item.bytes())) {
         ++rule.totals.dropped;
         context_.lose(Loss::kRuleFull, rule.name.rule);
@@ -209,30 +215,30 @@ void KeyedState::recall(KeptRuleRow& rule, const keyed::Recall& recall) {
     context_.out->self_items.push_back(std::move(told));
 }
 
-bool KeyedState::forget_key(KeptRuleRow& rule, std::string_view key) {
-    const KeptKeyRow before = find(rule, key);
+bool KeyedState::forget_key(RuleStateRow& rule, std::string_view key) {
+    const RuleKeyRow before = read_key(rule, key);
     if (before.row.empty()) {
         return false;
     }
     --rule.totals.keys;
     rule.totals.bytes -= key.size() + before.row.size();
-    keep(rule, key, before, {});
+    store_key(rule, key, before, {});
     return true;
 }
 
-ResultCode KeyedState::forget(const Forget& command, std::string& detail) {
+ResultCode KeyedState::forget_rule_state(const Forget& command, std::string& detail) {
     if (command.key && context_.has_moved(*command.key)) {
         return ResultCode::kMoved;
     }
     std::uint64_t keys = 0;
     auto at = storages_.lower_bound({std::string(command.rule), 0});
     while (at != storages_.end() && at->first.rule == command.rule) {
-        KeptRuleRow& rule = rules_.at(at++->second);
+        RuleStateRow& rule = rules_.at(at++->second);
         if (command.key) {
             keys += forget_key(rule, *command.key) ? 1 : 0;
         } else {
             keys += rule.totals.keys;
-            drop(keyed::Name(rule.name));
+            drop_rule(keyed::Name(rule.name));
         }
     }
     ByteWriter(detail).varint(keys);
@@ -240,18 +246,18 @@ ResultCode KeyedState::forget(const Forget& command, std::string& detail) {
 }
 
 void KeyedState::step() {
-    for (std::uint32_t done = 0; done < kKeyedStep; ++done) {
+    for (std::uint32_t done = 0; done < kRowsPerStepMax; ++done) {
         const DueRows::Row timer = timers_.next(context_.kv, timer_prefix());
         if (timer.at == 0 || timer.at > context_.now() || context_.meta.limits.disk_low ||
-            !waits_less(queues_, kTimersPauseItems, kTimersPauseBytes)) {
+            !is_rule_backlog_below(queues_, kTimersPauseItems, kTimersPauseBytes)) {
             break;
         }
-        fire(timer);
+        fire_timer(timer);
     }
     erase_forgotten();
 }
 
-void KeyedState::fire(const DueRows::Row& timer) {
+void KeyedState::fire_timer(const DueRows::Row& timer) {
     const std::string row_key = timers_.take(context_.kv, timer_prefix(), timer);
     timers_changed_ = true;
     ByteReader in(row_key);
@@ -260,20 +266,20 @@ void KeyedState::fire(const DueRows::Row& timer) {
     if (rule == rules_.end()) {
         return;  // forgotten
     }
-    KeptRuleRow& kept = rule->second;
+    RuleStateRow& kept = rule->second;
     const std::string_view key = in.rest();
     if (context_.is_ghost(key)) {
         forget_key(kept, key);
         return;
     }
-    KeptKeyRow before = find(kept, key);
+    RuleKeyRow before = read_key(kept, key);
     before.timer_at = 0;
     keyed::Change change = keyed::advance(before.row, kept.name, key, context_.now(), kept.totals,
                                           context_.calendar());
     if (CAUSEWAY_BUG(kTimerNotSetAgain) && !change.row.empty()) {
         change.due += 3'600'000;
     }
-    keep(kept, key, before, change);
+    store_key(kept, key, before, change);
 }
 
 void KeyedState::erase_forgotten() {
@@ -282,20 +288,20 @@ void KeyedState::erase_forgotten() {
     }
     auto& [storage, from] = *forgotten_.begin();
     const std::string prefix = key_of(Table::kKeptKey, storage);
-    std::vector<std::pair<std::string, KeptKeyRow>> rows;
+    std::vector<std::pair<std::string, RuleKeyRow>> rows;
     context_.kv.scan(prefix + from, after_prefix(prefix), [&](auto key, std::string_view value) {
-        decode(value, rows.emplace_back(key, KeptKeyRow{}).second);
-        return rows.size() < kKeyedStep;
+        decode(value, rows.emplace_back(key, RuleKeyRow{}).second);
+        return rows.size() < kRowsPerStepMax;
     });
     for (const auto& [key, row] : rows) {
         timers_.erase(context_.kv, timer_prefix(), row.timer_at, row.timer);
         context_.kv.erase(key);
         from = key.substr(prefix.size());
-        // Whether this storage held the births is no longer known.
-        enter_birth(context_, key, {bytes_of_key(from.size(), row.row), 0}, {});
+        // The forgotten rule may have been the one that keeps Sparkplug's births.
+        update_birth_usage(context_, key, {bytes_of_key(from.size(), row.row), 0}, {});
     }
     timers_changed_ = true;
-    if (rows.size() == kKeyedStep) {
+    if (rows.size() == kRowsPerStepMax) {
         context_.kv.put(key_of(Table::kForgotten, storage), from);
     } else {
         context_.kv.erase(key_of(Table::kForgotten, storage));
@@ -314,9 +320,9 @@ void KeyedState::divide() {
 }
 
 // The keys of forgotten rules are left to erase_forgotten().
-bool KeyedState::erase_ghosts(std::string& cursor) {
+bool KeyedState::erase_orphaned_keys(std::string& cursor) {
     static constexpr std::size_t kKeyAt = 9;  // behind the table and the storage
-    return erase_ghost_rows(
+    return erase_orphans_of(
         context_, Table::kKeptKey, kKeyAt, cursor, [this](std::string_view key) {
             if (const auto rule = rules_.find(ByteReader(key.substr(1)).key_u64());
                 rule != rules_.end()) {
@@ -335,7 +341,7 @@ SetMs KeyedState::next_timer() const {
     if (context_.meta.limits.disk_low) {  // an output that found its target full would be dropped
         return 0;
     }
-    return next_timer_ != 0 && waits_less(queues_, kTimersPauseItems, kTimersPauseBytes)
+    return next_timer_ != 0 && is_rule_backlog_below(queues_, kTimersPauseItems, kTimersPauseBytes)
                ? next_timer_
                : 0;
 }
@@ -345,7 +351,7 @@ bool KeyedState::has_work() const {
     return !forgotten_.empty() || (next != 0 && next <= context_.now());
 }
 
-keyed::Totals KeyedState::births() const {
+keyed::Totals KeyedState::birth_totals() const {
     const auto found = storages_.find({std::string(keyed::kBirthsId), 0});
     return found == storages_.end() ? keyed::Totals{} : rules_.at(found->second).totals;
 }
@@ -367,7 +373,7 @@ keyed::View KeyedState::read(const keyed::Query& query) const {
     const auto visit = [&](std::string_view key, std::string_view value) {
         view.more =
             view.keys.size() >= std::min(query.max, kRecordScanMax) || bytes >= kRecordScanBytes;
-        if (KeptKeyRow row;
+        if (RuleKeyRow row;
             !view.more && !context_.is_ghost(key.substr(all.size())) && decode(value, row)) {
             view.keys.push_back({std::string(key.substr(all.size())),
                                  keyed::with_dates(row.row, context_.calendar())});

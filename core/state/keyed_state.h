@@ -1,8 +1,7 @@
-// The keys of rules with memory in one set (INV-rule-state). core/keyed decides how a key changes;
-// this class keeps the rows and their timers in the table, and hands recalls to the set's peer
-// channel to itself. Memory holds only the totals of each rule and the nearest timers, however many
-// keys there are. A key belongs to the set of its slot, and an observation from elsewhere travels
-// there. Apply thread only.
+// Stores the keys of rules with memory in one set (INV-rule-state). core/keyed decides how a key
+// changes. This class keeps the rows and their timers, and appends deferred rule runs to the set's
+// peer channel to itself. Memory holds only each rule's totals and the nearest timers. A key
+// belongs to the set of its slot, to which other sets send their observations. Apply thread only.
 #pragma once
 
 #include <cstdint>
@@ -22,56 +21,56 @@ namespace causeway::state {
 
 class KeyedState {
 public:
-    // The most rules with state at one time. At the limit, rules without keys are forgotten.
+    // At most this many rules have state. At the limit, rules without keys are forgotten.
     static constexpr std::size_t kRulesMax = 4'096;
 
     KeyedState(Context& context, Queues& queues, Peers& peers)
         : context_(context), queues_(queues), peers_(peers) {}
-    // False: a row is damaged.
+    // Returns false if a row is damaged.
     bool load();
     void flush();
 
-    // False: so much waits for the rules that a publish with an observation should be refused.
-    [[nodiscard]] bool has_room() const;
-    // Effect: applies an encoded keyed::Observation, or sends it to the set of its key.
-    void take(std::string_view key, std::string_view observation);
-    void take_from_peer(std::string_view observation, bool from_event);
-    // Answer in `detail`: varint, the number of keys.
-    ResultCode forget(const Forget& command, std::string& detail);
+    // Returns false if the rules' backlog is so long that an observation should be refused.
+    [[nodiscard]] bool has_backlog_capacity() const;
+    // Applies an encoded keyed::Observation, or sends it to the set of its key.
+    void route_observation(std::string_view key, std::string_view observation);
+    void apply_observation(std::string_view observation, bool from_event);
+    // Erases one key of a rule, or all. `detail` gets the number of erased keys, as a varint.
+    ResultCode forget_rule_state(const Forget& command, std::string& detail);
 
-    // Effect: fires up to 256 timers, and erases up to 256 rows of forgotten state.
+    // Fires up to 256 timers, and erases up to 256 rows of forgotten state.
     void step();
     void end_entry();
-    // When the next timer is due. 0: none is, the disk is low, or the rules have a backlog.
+    // Returns when the next timer is due, or 0 if none is set or timers are paused.
     [[nodiscard]] SetMs next_timer() const;
     [[nodiscard]] bool has_work() const;
 
-    // Effect: the child of a split leaves to its parent what was counted so far.
+    // Applies a split. The child resets its counters, so past counts stay with the parent.
     void divide();
-    // Effect: erases a slice of what a split has given to the other half. True: nothing is left.
-    bool erase_ghosts(std::string& cursor);
+    // Erases a slice of what a split has given to the other half. Returns true if nothing is left.
+    bool erase_orphaned_keys(std::string& cursor);
 
     [[nodiscard]] keyed::View read(const keyed::Query& query) const;
-    [[nodiscard]] keyed::Totals births() const;
+    [[nodiscard]] keyed::Totals birth_totals() const;
 
 private:
-    void send(std::string_view key, std::string_view observation, bool from_event);
-    KeptRuleRow* open(const keyed::Name& name);
-    void drop(const keyed::Name& name);
-    // The views live in stored_, until the next call.
-    KeptKeyRow find(const KeptRuleRow& rule, std::string_view key);
-    // `holder`: of a birth that replaces the key's.
-    void keep(KeptRuleRow& rule, std::string_view key, KeptKeyRow before,
-              const keyed::Change& change, std::optional<std::string_view> holder = {});
-    bool forget_key(KeptRuleRow& rule, std::string_view key);
-    void recall(KeptRuleRow& rule, const keyed::Recall& recall);
-    void fire(const DueRows::Row& timer);
+    void send_observation(std::string_view key, std::string_view observation, bool from_event);
+    RuleStateRow* find_or_add_rule(const keyed::Name& name);
+    void drop_rule(const keyed::Name& name);
+    // Returns the key's row. Its views point into stored_, and are valid until the next call.
+    RuleKeyRow read_key(const RuleStateRow& rule, std::string_view key);
+    // Writes the key's row and timer. `tenant_member` is the sender of a new Sparkplug birth.
+    void store_key(RuleStateRow& rule, std::string_view key, RuleKeyRow before,
+                   const keyed::Change& change, std::optional<std::string_view> tenant_member = {});
+    bool forget_key(RuleStateRow& rule, std::string_view key);
+    void enqueue_deferred_run(RuleStateRow& rule, const keyed::DeferredRun& recall);
+    void fire_timer(const DueRows::Row& timer);
     void erase_forgotten();
 
     Context& context_;
     Queues& queues_;
     Peers& peers_;
-    std::map<std::uint64_t, KeptRuleRow> rules_;  // by storage
+    std::map<std::uint64_t, RuleStateRow> rules_;  // by storage
     std::map<keyed::Name, std::uint64_t> storages_;
     std::set<std::uint64_t> dirty_;
     std::map<std::uint64_t, std::string> forgotten_;  // storage: the key that erasing goes on from

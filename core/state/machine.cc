@@ -57,7 +57,7 @@ void Machine::apply(Index index, const SharedBytes& entry, Outputs& out) {
     standby_->apply(index, entry, out);
 }
 
-void Machine::Parts::follow(const SharedBytes& entry, Outputs& out) {
+void Machine::Parts::apply_mirror_entry(const SharedBytes& entry, Outputs& out) {
     ByteReader frames(entry.view());
     EntryHead head;
     const bool sound = decode(frames, head);
@@ -65,7 +65,7 @@ void Machine::Parts::follow(const SharedBytes& entry, Outputs& out) {
         ByteReader in(command);
         CommandHeader header;
         if (Follow next; decode_header(in, header) && header.kind == CommandKind::kFollow &&
-                         decode(in, next) && splitting.follow(next.index)) {
+                         decode(in, next) && splitting.advance_mirror(next.index)) {
             Outputs of_parent;
             of_parent.meter = out.meter;
             apply(next.entry.empty() ? SharedBytes{} : entry.slice_of(next.entry), of_parent);
@@ -93,7 +93,7 @@ void Machine::Parts::apply(const SharedBytes& entry, Outputs& out) {
         while (next_frame(in, command)) {
             apply_command(command);
         }
-        sessions.life.end_entry();
+        sessions.lifecycle.end_entry();
         do {
             queue_service.end_entry();
             keys.end_entry();
@@ -107,7 +107,7 @@ void Machine::Parts::apply(const SharedBytes& entry, Outputs& out) {
     }
     for (StreamOutputs& stream : out.streams) {
         stream.time = context.now();
-        stream.level = context.since(kLevelOfRuns) ? context.meta.limits.level : 0;
+        stream.level = context.below_level_12() ? 0 : context.meta.limits.level;
     }
     context.out = nullptr;
     context.entry = nullptr;
@@ -121,14 +121,14 @@ void Machine::Parts::apply_command(std::string_view command) {
         return;
     }
     if (header.stream == 0) {
-        CommandResult result = perform(header, in);
+        CommandResult result = dispatch_command(header, in);
         result.seq = header.seq;
         if (header.seq != 0) {
             context.out->leader.push_back(std::move(result));
         }
         return;
     }
-    if (header.kind == CommandKind::kRun && context.since(kLevelOfRuns) && apply_run(header, in)) {
+    if (header.kind == CommandKind::kRun && !context.below_level_12() && apply_run(header, in)) {
         return;
     }
     Stream* stream = streams.find(header.stream);
@@ -137,23 +137,23 @@ void Machine::Parts::apply_command(std::string_view command) {
     CommandResult result;
     if (admitted == ResultCode::kOk) {
         std::uint64_t refused_of = 0;
-        result = perform_in_order(header, in, *stream, refused_of);
+        result = apply_in_order(header, in, *stream, refused_of);
         // The command itself may have moved or removed the records of streams.
         stream = streams.find(header.stream);
         if (stream != nullptr) {
-            streams.applied(*stream, header.seq, kept_code(context, header.kind, result.code),
-                            refused_of);
+            streams.applied(*stream, header.seq,
+                            stored_result_code(context, header.kind, result.code), refused_of);
         }
     } else if (admitted == ResultCode::kDuplicate) {
         result.code = Streams::earlier_result(*stream, header.seq);
         if (CAUSEWAY_BUG(kCommandBehindSplit) && header.seq + kSplitLeap / 2 < stream->applied) {
-            perform(header, in);
+            dispatch_command(header, in);
         }
     } else {
         result.code = admitted;
     }
-    if (undone) {
-        note_outcome(header, admitted == ResultCode::kOk, result.code, result.detail);
+    if (unapplied_notes) {
+        note_if_unapplied(header, admitted == ResultCode::kOk, result.code, result.detail);
     }
     result.seq = header.seq;
     std::vector<CommandResult>& results = context.out->stream(header.stream).results;
@@ -163,12 +163,13 @@ void Machine::Parts::apply_command(std::string_view command) {
     results.push_back(std::move(result));
 }
 
-CommandResult Machine::Parts::perform(const CommandHeader& header, ByteReader& in) {
+CommandResult Machine::Parts::dispatch_command(const CommandHeader& header, ByteReader& in) {
     CommandResult result;
     switch (header.kind) {
         case CommandKind::kHello:
-            result.code = with<Hello>(
-                in, [&](const Hello& command) { return hello(command, result.detail); });
+            result.code = decoded<Hello>(in, [&](const Hello& command) {
+                return open_command_channel(command, result.detail);
+            });
             break;
         case CommandKind::kGatewayDown: {
             GatewayDown down;
@@ -178,16 +179,16 @@ CommandResult Machine::Parts::perform(const CommandHeader& header, ByteReader& i
             break;
         }
         case CommandKind::kPublish:
-            result.code = with<Publish>(in, [&](const Publish& command) {
+            result.code = decoded<Publish>(in, [&](const Publish& command) {
                 return publish_unnumbered(command, header.stream);
             });
             break;
         case CommandKind::kSelfPublish:
-            result.code = with<SelfPublish>(
+            result.code = decoded<SelfPublish>(
                 in, [&](const SelfPublish& command) { return publisher.self_publish(command); });
             break;
         case CommandKind::kAnnounce:
-            result.code = with<Announce>(
+            result.code = decoded<Announce>(
                 in, [&](const Announce& command) { return publisher.announce(command); });
             break;
         case CommandKind::kStep: {
@@ -202,16 +203,16 @@ CommandResult Machine::Parts::perform(const CommandHeader& header, ByteReader& i
             break;
         }
         case CommandKind::kRefused:
-            result.code = with<Refused>(in, [&](const Refused& command) {
+            result.code = decoded<Refused>(in, [&](const Refused& command) {
                 return publisher.refuse(command, header.stream);
             });
             break;
         case CommandKind::kSetLimits:
-            result.code = with<StateLimits>(
+            result.code = decoded<StateLimits>(
                 in, [&](const StateLimits& limits) { return set_limits(limits); });
             break;
         case CommandKind::kClock:
-            result.code = set_clock(context, sessions.life, stream_service, header, in);
+            result.code = set_clock(context, sessions.lifecycle, stream_service, header, in);
             break;
         case CommandKind::kRecordPut:
         case CommandKind::kRecordDelete:
@@ -219,7 +220,7 @@ CommandResult Machine::Parts::perform(const CommandHeader& header, ByteReader& i
         case CommandKind::kQuota:
         case CommandKind::kSeen:
         case CommandKind::kShadow:
-            result.code = perform_by_key(header, in, result.detail);
+            result.code = apply_keyed_command(header, in, result.detail);
             break;
         case CommandKind::kQueue:
         case CommandKind::kQueueDeclare:
@@ -227,12 +228,12 @@ CommandResult Machine::Parts::perform(const CommandHeader& header, ByteReader& i
         case CommandKind::kQueueReceive:
         case CommandKind::kQueueAck:
         case CommandKind::kOutboxDone:
-            result.code = perform_queue(header, in, result.detail);
+            result.code = apply_queue_command(header, in, result.detail);
             break;
         case CommandKind::kStreaming:
         case CommandKind::kConsumerGroup:
         case CommandKind::kCursor:
-            result.code = stream_service.perform(
+            result.code = stream_service.apply(
                 header.kind, in, std::bind_front(&Publisher::publish_effect, &publisher),
                 result.detail);
             break;
@@ -243,10 +244,10 @@ CommandResult Machine::Parts::perform(const CommandHeader& header, ByteReader& i
         case CommandKind::kCrossed:
         case CommandKind::kCover:
         case CommandKind::kSpread:
-            result.code = perform_peer(header, in, result.detail);
+            result.code = apply_peer_command(header, in, result.detail);
             break;
         default:
-            result.code = perform_session(header, in, result.detail);
+            result.code = apply_session_command(header, in, result.detail);
             break;
     }
     publish_wills();
@@ -255,23 +256,25 @@ CommandResult Machine::Parts::perform(const CommandHeader& header, ByteReader& i
 
 // An item of another set may have raised the level since the leader proposed these.
 ResultCode Machine::Parts::set_limits(const StateLimits& limits) {
-    const bool risen = context.since(kLevelOfQueues);
-    const bool one_broker = context.since(kLevelOfOneBroker);
-    const std::uint32_t level_before = std::exchange(context.meta.limits, limits).level;
-    stream_service.follow_limits(level_before);
-    if (!context.since(kLevelOfOwners) || context.meta.first_owned_epoch == 0) {
-        context.meta.first_owned_epoch = context.since(kLevelOfOwners) ? context.meta.next_epoch : 0;
+    const bool was_below_3 = context.below_level_3();
+    const bool was_below_12 = context.below_level_12();
+    const bool was_below_22 = context.below_level_22();
+    context.meta.limits = limits;
+    stream_service.on_limits_changed(was_below_22);
+    if (context.below_level_21()) {
+        // The row has no place for these, and memory must agree with it.
+        context.meta.first_owned_epoch = 0;
+        context.meta.losses = {};
+    } else if (context.meta.first_owned_epoch == 0) {
+        context.meta.first_owned_epoch = context.meta.next_epoch;
     }
-    if (!context.since(kLevelOfBackpressure)) {
-        context.meta.losses = {};  // The row has no place for them, and memory must agree with it.
-    }
-    if (!one_broker && context.since(kLevelOfOneBroker) && sessions.groups.after({}) != nullptr) {
+    if (was_below_12 && !context.below_level_12() && sessions.groups.after({}) != nullptr) {
         exchange.fit();  // shared subscriptions reach all sets from now on, and know what waits
     }
-    if (risen || context.since(kLevelOfQueues)) {
-        queue_service.rise();
+    if (!was_below_3 || !context.below_level_3()) {
+        queue_service.upgrade_queues();
     }
-    sessions.absences.follow_level();
+    sessions.offline_sessions.on_limits_changed();
     return ResultCode::kOk;
 }
 
@@ -285,44 +288,45 @@ void Machine::Parts::publish_wills() {
     }
 }
 
-ResultCode Machine::Parts::perform_session(const CommandHeader& header, ByteReader& in,
+ResultCode Machine::Parts::apply_session_command(const CommandHeader& header, ByteReader& in,
                                            std::string& detail) {
     const StreamId stream = header.stream;
     switch (header.kind) {
         case CommandKind::kOpen:
-            return with<Open>(in, [&](const Open& c) { return open(c, header, detail); });
+            return decoded<Open>(in, [&](const Open& c) { return open(c, header, detail); });
         case CommandKind::kClose:
-            return with<Close>(in, [&](const Close& c) { return sessions.life.close(c, stream); });
+            return decoded<Close>(
+                in, [&](const Close& c) { return sessions.lifecycle.close(c, stream); });
         case CommandKind::kSubscribe:
-            return with<Subscribe>(
+            return decoded<Subscribe>(
                 in, [&](const Subscribe& c) { return subscribe(c, header, detail); });
         case CommandKind::kNextPage:
         case CommandKind::kReread:
-            return perform_pacing(header, in, detail);
+            return apply_pacing_command(header, in, detail);
         case CommandKind::kBarrier:
-            return with<Barrier>(
-                in, [&](const Barrier& c) { return sessions.late_answers.barrier(c, header); });
+            return decoded<Barrier>(
+                in, [&](const Barrier& c) { return sessions.deferred_replies.barrier(c, header); });
         case CommandKind::kUnsubscribe:
-            return with<Unsubscribe>(in, [&](const Unsubscribe& c) {
+            return decoded<Unsubscribe>(in, [&](const Unsubscribe& c) {
                 return sessions.subscriptions.unsubscribe(c, stream, detail);
             });
         case CommandKind::kAck:
-            return with<Ack>(in, [&](const Ack& c) {
-                sessions.sharing.take_back(c, stream);
+            return decoded<Ack>(in, [&](const Ack& c) {
+                sessions.sharing.reassign_unreadable(c, stream);
                 return sessions.inboxes.acknowledge(c, stream);
             });
         case CommandKind::kReadable:
-            return with<Readable>(
-                in, [&](const Readable& c) { return sessions.life.set_readable(c, stream); });
+            return decoded<Readable>(
+                in, [&](const Readable& c) { return sessions.lifecycle.set_readable(c, stream); });
         case CommandKind::kReceived:
-            return with<Received>(
-                in, [&](const Received& c) { return sessions.inboxes.received(c, stream); });
+            return decoded<Received>(
+                in, [&](const Received& c) { return sessions.inboxes.apply_pubrec(c, stream); });
         case CommandKind::kRelease:
-            return with<Release>(
+            return decoded<Release>(
                 in, [&](const Release& c) { return sessions.incoming.release(c, stream); });
         case CommandKind::kSteer:
-            return with<steer::Command>(
-                in, [&](const steer::Command& c) { return steering.perform(c, detail); });
+            return decoded<steer::Command>(
+                in, [&](const steer::Command& c) { return admin_commands.apply(c, detail); });
         default:
             return ResultCode::kInvalid;
     }
@@ -330,13 +334,13 @@ ResultCode Machine::Parts::perform_session(const CommandHeader& header, ByteRead
 
 ResultCode Machine::Parts::open(const Open& command, const CommandHeader& header,
                                 std::string& detail) {
-    const ResultCode code = sessions.life.open(command, header.stream, detail);
+    const ResultCode code = sessions.lifecycle.open(command, header.stream, detail);
     publish_wills();
     if (code != ResultCode::kOk) {
         return code;
     }
-    replays.turn_page(*sessions.table.of_client(command.client_id));
-    return sessions.late_answers.await_wills(command, header, detail);
+    replays.start_next_page(*sessions.table.of_client(command.client_id));
+    return sessions.deferred_replies.await_wills(command, header, detail);
 }
 
 // Retained messages of the usual subscription come with its own entry.
@@ -346,7 +350,7 @@ ResultCode Machine::Parts::subscribe(const Subscribe& command, const CommandHead
     const ResultCode code = sessions.subscriptions.subscribe(command, header, detail);
     std::uint32_t left = kStepBudget;
     for (WorkItem& replay : sessions.subscriptions.take_replays()) {
-        left -= std::min(left, replays.go_on(std::move(replay), left));
+        left -= std::min(left, replays.continue_replay(std::move(replay), left));
     }
     while (idle && left != 0 && !work.empty() && context.replay_left != 0) {
         left -= std::min(left, work_slice(work.front(), left));
@@ -354,19 +358,19 @@ ResultCode Machine::Parts::subscribe(const Subscribe& command, const CommandHead
     return code;
 }
 
-ResultCode Machine::Parts::perform_queue(const CommandHeader& header, ByteReader& in,
+ResultCode Machine::Parts::apply_queue_command(const CommandHeader& header, ByteReader& in,
                                          std::string& detail) {
-    if (context.since(kLevelOfQueues) && header.kind != CommandKind::kOutboxDone) {
-        return queue_service.perform(header.kind, in, detail);
+    if (!context.below_level_3() && header.kind != CommandKind::kOutboxDone) {
+        return queue_service.apply(header.kind, in, detail);
     }
     switch (header.kind) {
         case CommandKind::kQueueDeclare:
-            return with<QueueDeclare>(in, [&](const QueueDeclare& c) {
+            return decoded<QueueDeclare>(in, [&](const QueueDeclare& c) {
                 queues.declare(c);
                 return ResultCode::kOk;
             });
         case CommandKind::kQueueSend:
-            return with<QueueSend>(in, [&](const QueueSend& c) {
+            return decoded<QueueSend>(in, [&](const QueueSend& c) {
                 Item item;
                 item.message.body = c.body;
                 item.key = c.key;
@@ -378,61 +382,65 @@ ResultCode Machine::Parts::perform_queue(const CommandHeader& header, ByteReader
                 return ResultCode::kOk;
             });
         case CommandKind::kQueueReceive:
-            return with<QueueReceive>(
+            return decoded<QueueReceive>(
                 in, [&](const QueueReceive& c) { return queues.receive(c, detail); });
         case CommandKind::kQueueAck:
-            return with<QueueAck>(in,
+            return decoded<QueueAck>(in,
                                   [&](const QueueAck& c) { return queues.acknowledge(c, detail); });
         case CommandKind::kOutboxDone:
-            return with<OutboxDone>(in, [&](const auto& c) { return Outboxes(queues).done(c); });
+            return decoded<OutboxDone>(
+                in, [&](const auto& c) { return Outboxes(queues).apply_done(c); });
         default:
             return ResultCode::kInvalid;
     }
 }
 
-ResultCode Machine::Parts::perform_by_key(const CommandHeader& header, ByteReader& in,
+ResultCode Machine::Parts::apply_keyed_command(const CommandHeader& header, ByteReader& in,
                                           std::string& detail) {
     switch (header.kind) {
         case CommandKind::kRecordPut:
-            return with<RecordPut>(in, [&](const RecordPut& c) { return records.put(c, detail); });
+            return decoded<RecordPut>(in,
+                                      [&](const RecordPut& c) { return records.put(c, detail); });
         case CommandKind::kRecordDelete:
-            return with<RecordDelete>(in, [&](const RecordDelete& c) {
+            return decoded<RecordDelete>(in, [&](const RecordDelete& c) {
                 const ResultCode code = records.erase(c);
                 exchange.on_device_deleted(code == ResultCode::kOk ? c.key : std::string_view());
                 return code;
             });
         case CommandKind::kShadow:
-            return shadows.perform(in, detail);
+            return shadows.apply(in, detail);
         case CommandKind::kQuota:
-            return with<SetQuota>(in, [&](const SetQuota& c) { return set_quota(context, c); });
+            return decoded<SetQuota>(in, [&](const SetQuota& c) { return set_quota(context, c); });
         case CommandKind::kSeen:
-            return with<DevicesSeen>(in, [&](const auto& c) { return records.note_seen(c); });
+            return decoded<DevicesSeen>(in, [&](const auto& c) { return records.note_seen(c); });
         default:
-            return with<Forget>(in, [&](const Forget& c) { return keys.forget(c, detail); });
+            return decoded<Forget>(
+                in, [&](const Forget& c) { return keys.forget_rule_state(c, detail); });
     }
 }
 
-ResultCode Machine::Parts::perform_peer(const CommandHeader& header, ByteReader& in,
+ResultCode Machine::Parts::apply_peer_command(const CommandHeader& header, ByteReader& in,
                                         std::string& detail) {
     switch (header.kind) {
         case CommandKind::kSplit:
-            return with<Split>(in, [&](const Split& c) { return splitting.perform(c, applied); });
+            return decoded<Split>(in, [&](const Split& c) { return splitting.apply(c, applied); });
         case CommandKind::kSpread:
-            return with<SpreadOrder>(in, [&](const auto& c) { return spreading.perform(c); });
+            return decoded<SpreadOrder>(in, [&](const auto& c) { return spreading.apply(c); });
         case CommandKind::kCrossed:
-            return splitting.crossed(header.stream);
+            return splitting.on_channel_crossed(header.stream);
         case CommandKind::kCover:
-            return with<CoverOrder>(in, [&](const CoverOrder& c) {
-                return c.action == CoverOrder::Action::kReturn ? hand_back.serve_anyway(c)
-                                                               : covering.ask(c, detail);
+            return decoded<CoverOrder>(in, [&](const CoverOrder& c) {
+                return c.action == CoverOrder::Action::kReturn ? hand_back.stop_awaiting_cover(c)
+                                                               : covering.apply_order(c, detail);
             });
         case CommandKind::kSetLayout:
-            return with<SetLayout>(in, [&](const SetLayout& c) { return exchange.set_layout(c); });
+            return decoded<SetLayout>(in,
+                                      [&](const SetLayout& c) { return exchange.set_layout(c); });
         case CommandKind::kPeerItems:
-            return with<PeerItems>(in,
+            return decoded<PeerItems>(in,
                                    [&](const PeerItems& c) { return exchange.accept(c, detail); });
         case CommandKind::kPeerAcked:
-            return with<PeerAcked>(
+            return decoded<PeerAcked>(
                 in, [&](const PeerAcked& c) { return exchange.acknowledged(c, detail); });
         default:
             return ResultCode::kInvalid;
@@ -444,10 +452,10 @@ std::uint32_t Machine::Parts::work_slice(WorkItem item, std::uint32_t budget) {
     std::uint32_t done = 0;
     switch (item.kind) {
         case WorkItem::Kind::kDetach:
-            done = sessions.life.detach_slice(item, budget, more);
+            done = sessions.lifecycle.detach_slice(item, budget, more);
             break;
         case WorkItem::Kind::kLeave:
-            done = sessions.life.leave_slice(item, budget, more);
+            done = sessions.lifecycle.leave_slice(item, budget, more);
             break;
         case WorkItem::Kind::kPump:
             done = sessions.inboxes.pump_slice(item, budget, more);
@@ -455,18 +463,18 @@ std::uint32_t Machine::Parts::work_slice(WorkItem item, std::uint32_t budget) {
         case WorkItem::Kind::kReplay:
         case WorkItem::Kind::kPeerReplay:
             work.pop(item);
-            return replays.go_on(std::move(item), budget);
+            return replays.continue_replay(std::move(item), budget);
         case WorkItem::Kind::kPurge:
             done = sessions.sharing.purge_slice(item, budget, more);
             break;
         case WorkItem::Kind::kRetell:
-            done = sessions.presences.retell_slice(item, budget, more);
+            done = sessions.presences.resend_slice(item, budget, more);
             break;
         case WorkItem::Kind::kTrim:
             done = exchange.trim_slice(item, budget, more);
             break;
         case WorkItem::Kind::kFit:
-            done = sessions.subscriptions.fit_slice(item, budget, more);
+            done = sessions.subscriptions.refresh_interests_slice(item, budget, more);
             break;
         case WorkItem::Kind::kRegroup:
             done = sessions.sharing.regroup_slice(item, budget, more);
@@ -481,7 +489,7 @@ std::uint32_t Machine::Parts::work_slice(WorkItem item, std::uint32_t budget) {
     return std::max<std::uint32_t>(done, 1);
 }
 
-void Machine::Parts::expire(const Timer& timer, std::uint32_t budget) {
+void Machine::Parts::fire_timer(const Timer& timer, std::uint32_t budget) {
     if (timer.kind == Timer::Kind::kRetained) {
         retained.expire(budget);
     } else if (Queue* queue = queues.find(timer.id)) {
@@ -500,11 +508,11 @@ void Machine::Parts::step(bool quiet) {
         context.timers.erase(context.timers.begin());
         std::uint32_t done = 1;
         if (timer.kind == Timer::Kind::kSession) {
-            sessions.life.on_timer(timer.id);
+            sessions.lifecycle.on_timer(timer.id);
         } else if (timer.kind == Timer::Kind::kSubscribe) {
-            done = sessions.late_answers.on_timer(timer.id);
+            done = sessions.deferred_replies.on_timer(timer.id);
         } else if (timer.kind == Timer::Kind::kFormerOwner) {
-            sessions.life.on_last_word(timer.id);
+            sessions.lifecycle.on_last_word(timer.id);
         } else {
             if (expiring.empty()) {
                 done = kept = std::min(left, kExpireBudget);
@@ -524,7 +532,7 @@ void Machine::Parts::step(bool quiet) {
     }
     for (const Timer& timer : expiring) {
         const std::size_t share = (left + kept) / expiring.size();
-        expire(timer, static_cast<std::uint32_t>(std::max<std::size_t>(share, 1)));
+        fire_timer(timer, static_cast<std::uint32_t>(std::max<std::size_t>(share, 1)));
     }
     queue_service.step();
     keys.step();

@@ -116,7 +116,7 @@ public:
     // Effect: in the place of the entry at `index`, so many numbers of leases and of the items of
     // each queue and outbox are left out. For a restored state: the cluster it was copied from has
     // used them since, and those who saw them would take new messages for old ones.
-    // From level 15 on, partitions leap by `offsets`, or else by what they can have taken until the
+    // From level 21 on, partitions leap by `offsets`, or else by what they can have taken until the
     // next entry that has a time. Each replica does this by itself, so no clock may have a part.
     void skip_numbers(Index index, std::uint64_t count, std::optional<std::uint64_t> offsets = {});
 
@@ -182,7 +182,7 @@ public:
 
     [[nodiscard]] const CampusStatus& campus() const;
     // Of an entry behind CampusStatus::kept.
-    [[nodiscard]] std::vector<Undone> undone_in(Index index) const;
+    [[nodiscard]] std::vector<UnappliedCommand> undone_in(Index index) const;
     // Empty: there is no such stream any more.
     [[nodiscard]] std::string stream_name(streaming::Id id) const;
     // A client or an operator has put something into it.

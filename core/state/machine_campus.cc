@@ -1,5 +1,4 @@
-// What the parts of a set do for a second campus: they take over from the other one, and note what
-// an export must leave out.
+// Promotes a set of the standby campus, and notes the commands that an export must leave out.
 #include "core/base/flat_reader.h"
 #include "core/base/flat_writer.h"
 #include "core/base/seeded_bug.h"
@@ -15,10 +14,10 @@ namespace {
 
 void skip_offsets(const Context& context, StreamService& streams, std::uint64_t count,
                   const LostTime& lost) {
-    if (context.since(kLevelOfLeaps)) {
-        streams.plan_leaps(lost);
-    } else {
+    if (context.below_level_21()) {
         streams.skip_offsets(lost.offsets.value_or(count));
+    } else {
+        streams.plan_leaps(lost);
     }
 }
 
@@ -37,8 +36,8 @@ void Machine::Parts::skip_numbers(std::uint64_t count) {
     queue_service.skip_numbers(count);
 }
 
-// The streams end now, and their sessions only when the grace is over.
-void Machine::Parts::take_over(const CampusOrder& promotion) {
+// The old command channels end now, but their sessions are detached only after a grace period.
+void Machine::Parts::finish_promotion(const CampusOrder& promotion) {
     for (const LiveStream& stream : streams.live()) {
         streams.declare_dead(stream.stream);
     }
@@ -49,7 +48,7 @@ void Machine::Parts::take_over(const CampusOrder& promotion) {
     context.kv.erase(key_of(Table::kAnnounced));  // Each campus numbers its own alarms.
     if (promotion.action == CampusOrder::Action::kForce) {
         skip_numbers(kSkippedNumbers);
-        // The other campus may go on serving, so no time bounds what it gives.
+        // The other campus may go on serving, so no time bounds the offsets that it assigns.
         skip_offsets(context, stream_service, kSkippedNumbers, {0, context.now(), kSkippedNumbers});
         context.meta.next_epoch += CAUSEWAY_BUG(kPromoteSkipsNoEpochs) ? 0 : kSkippedNumbers;
     }
@@ -71,9 +70,9 @@ void Machine::Parts::end_grace() {
     work.add(std::move(detach));
 }
 
-void Machine::Parts::note_outcome(const CommandHeader& header, bool performed, ResultCode code,
-                                  std::string_view detail) {
-    Undone one{header.stream, header.seq};
+void Machine::Parts::note_if_unapplied(const CommandHeader& header, bool performed, ResultCode code,
+                                       std::string_view detail) {
+    UnappliedCommand one{header.stream, header.seq};
     const bool repeated = std::exchange(context.repeated, false);
     bool failed = !performed || repeated ||
                   (code != ResultCode::kOk && code != ResultCode::kNoSubscribers &&
@@ -109,12 +108,14 @@ void Machine::Parts::note_outcome(const CommandHeader& header, bool performed, R
             return;
     }
     if (failed || !one.places.empty()) {
-        flat::write(one, *undone);
+        flat::write(one, *unapplied_notes);
     }
 }
 
 const CampusStatus& Machine::campus() const { return standby_->status(); }
-std::vector<Undone> Machine::undone_in(Index index) const { return standby_->undone_in(index); }
+std::vector<UnappliedCommand> Machine::undone_in(Index index) const {
+    return standby_->undone_in(index);
+}
 
 std::string Machine::stream_name(streaming::Id id) const {
     return parts_->stream_service.name_of(id);

@@ -1,4 +1,4 @@
-// How the command channels of gateway loops begin and end. Apply thread only.
+// Opens and closes the command channels of gateway loops. Apply thread only.
 #include <utility>
 #include <vector>
 
@@ -6,7 +6,7 @@
 
 namespace causeway::state {
 
-ResultCode Machine::Parts::hello(const Hello& command, std::string& detail) {
+ResultCode Machine::Parts::open_command_channel(const Hello& command, std::string& detail) {
     std::vector<StreamId> died;
     const StreamId next = context.meta.next_stream;
     const Stream& stream = streams.hello(command, died);
@@ -20,14 +20,13 @@ ResultCode Machine::Parts::hello(const Hello& command, std::string& detail) {
     return ResultCode::kOk;
 }
 
-// INV-dead-gateway: from now on the stream's sessions count as detached; the work list gets them
-// one by one.
+// The channel's sessions count as detached at once (INV-dead-gateway), and the work list follows.
 void Machine::Parts::gateway_down(StreamId stream) {
     context.out->stream(stream).dead = true;
     context.out->closed.push_back(stream);
     WorkItem detach;
     detach.kind = WorkItem::Kind::kDetach;
-    detach.id = context.since(kLevelOfStorms) ? 0 : stream;
+    detach.id = context.below_level_12() ? stream : 0;
     if (detach.id != 0 || !work.detaches_all()) {
         work.add(std::move(detach));
     }

@@ -1,4 +1,4 @@
-// The commands by which a gateway sets the pace of what a connection is sent.
+// Applies the commands by which a gateway paces the messages to a connection.
 #include <algorithm>
 #include <deque>
 #include <string>
@@ -61,23 +61,23 @@ void reread_items(const Items& items, const Calendar& calendar, const Session& s
 
 }  // namespace
 
-ResultCode Machine::Parts::perform_pacing(const CommandHeader& header, ByteReader& in,
-                                          std::string& detail) {
+ResultCode Machine::Parts::apply_pacing_command(const CommandHeader& header, ByteReader& in,
+                                                std::string& detail) {
     if (header.kind == CommandKind::kNextPage) {
         NextPage command;
-        if (!decode(in, command) || !context.since(kLevelOfOneBroker)) {
+        if (!decode(in, command) || context.below_level_12()) {
             return ResultCode::kInvalid;
         }
         Session* session = sessions.table.owner(command.epoch, header.stream);
         if (session == nullptr) {
             return ResultCode::kStale;
         }
-        replays.turn_page(*session);
-        sessions.sharing.attached(*session);
+        replays.start_next_page(*session);
+        sessions.sharing.on_attached(*session);
         return ResultCode::kOk;
     }
     Reread command;
-    if (!decode(in, command) || !context.since(kLevelOfRereads)) {
+    if (!decode(in, command) || context.below_level_22()) {
         return ResultCode::kInvalid;
     }
     if (!command.topic.empty()) {

@@ -1,4 +1,4 @@
-// What a Machine is made of, each part with its table. Internal to core/state.
+// Wires together the parts of a Machine, each of which owns its rows. Internal to core/state.
 #pragma once
 
 #include <cstdint>
@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include "core/state/admin_commands.h"
 #include "core/state/exchange.h"
 #include "core/state/fences.h"
 #include "core/state/keyed_state.h"
@@ -17,7 +18,6 @@
 #include "core/state/session/replays.h"
 #include "core/state/session/retained.h"
 #include "core/state/session/session_parts.h"
-#include "core/state/steering.h"
 #include "core/state/table/interests.h"
 #include "core/state/table/peers.h"
 #include "core/state/table/streams.h"
@@ -25,8 +25,9 @@
 
 namespace causeway::state {
 
-// What a command channel remembers of the result of a command.
-[[nodiscard]] ResultCode kept_code(const Context& context, CommandKind kind, ResultCode code);
+// Returns the result code that a command channel stores for a command, to answer a repeat.
+[[nodiscard]] ResultCode stored_result_code(const Context& context, CommandKind kind,
+                                            ResultCode code);
 
 // Large because it is the one place where all parts of the state are wired together.
 struct Machine::Parts {
@@ -86,56 +87,60 @@ struct Machine::Parts {
                          stream_service, retained, records, shadows}};
     SplitObserver split_observer{context, {work, peers, interests, sessions, stream_service}};
     Exchange exchange;
-    Steering steering{context, items, streams, sessions, retained};
+    AdminCommands admin_commands{context, items, streams, sessions, retained};
     Index applied;
-    std::optional<std::string> undone;  // { Undone }, of the entry at hand; nothing: none are noted
+    std::optional<std::string>
+        unapplied_notes;  // { UnappliedCommand }, of the entry at hand; nothing: none are noted
 
-    // False: a row is damaged.
+    // Returns false if a row is damaged.
     bool load();
     void flush();
     void skip_numbers(std::uint64_t count);
     void apply(const SharedBytes& entry, Outputs& out);
-    // Applies an entry of a mirror's own log.
-    void follow(const SharedBytes& entry, Outputs& out);
+    void apply_mirror_entry(const SharedBytes& entry, Outputs& out);
     void apply_command(std::string_view command);
-    // False: the bytes are no run, and nothing was done.
+    // Applies a batch of publishes. Returns false, and does nothing, if the bytes are not one.
     bool apply_run(const CommandHeader& header, ByteReader in);
-    CommandResult perform_in_order(const CommandHeader& header, ByteReader& in,
-                                   const Stream& stream, std::uint64_t& refused_of);
+    CommandResult apply_in_order(const CommandHeader& header, ByteReader& in, const Stream& stream,
+                                 std::uint64_t& refused_of);
     ResultCode publish_in_order(const CommandHeader& header, const Publish& publish,
                                 const Stream& stream, Publisher::Known& known,
                                 std::uint64_t& refused_of);
-    CommandResult perform(const CommandHeader& header, ByteReader& in);
-    ResultCode perform_session(const CommandHeader& header, ByteReader& in, std::string& detail);
+    CommandResult dispatch_command(const CommandHeader& header, ByteReader& in);
+    ResultCode apply_session_command(const CommandHeader& header, ByteReader& in,
+                                     std::string& detail);
     ResultCode open(const Open& command, const CommandHeader& header, std::string& detail);
     ResultCode subscribe(const Subscribe& command, const CommandHeader& header,
                          std::string& detail);
-    ResultCode perform_queue(const CommandHeader& header, ByteReader& in, std::string& detail);
-    ResultCode perform_by_key(const CommandHeader& header, ByteReader& in, std::string& detail);
-    ResultCode perform_peer(const CommandHeader& header, ByteReader& in, std::string& detail);
-    ResultCode hello(const Hello& command, std::string& detail);
+    ResultCode apply_queue_command(const CommandHeader& header, ByteReader& in,
+                                   std::string& detail);
+    ResultCode apply_keyed_command(const CommandHeader& header, ByteReader& in,
+                                   std::string& detail);
+    ResultCode apply_peer_command(const CommandHeader& header, ByteReader& in, std::string& detail);
+    ResultCode open_command_channel(const Hello& command, std::string& detail);
     void publish_wills();
     ResultCode set_limits(const StateLimits& limits);
-    // A publish outside every command channel: what QoS 0 has logged.
+    // Applies a publish without a sequence number, which is the logged part of a QoS 0 publish.
     ResultCode publish_unnumbered(const Publish& publish, StreamId stream);
     void gateway_down(StreamId stream);
-    // `item` is the first item of the work list, or its first quiet one.
+    // Does a slice of `item`, which is first in the work list or first among its quiet items.
     std::uint32_t work_slice(WorkItem item, std::uint32_t budget);
-    void expire(const Timer& timer, std::uint32_t budget);
+    void fire_timer(const Timer& timer, std::uint32_t budget);
     void step(bool quiet);
-    // machine_pacing.cc
-    ResultCode perform_pacing(const CommandHeader& header, ByteReader& in, std::string& detail);
-    // machine_campus.cc
-    void take_over(const CampusOrder& promotion);
+    // The next function is defined in machine_pacing.cc.
+    ResultCode apply_pacing_command(const CommandHeader& header, ByteReader& in,
+                                    std::string& detail);
+    // The next four functions are defined in machine_campus.cc.
+    void finish_promotion(const CampusOrder& promotion);
     bool load_grace();
     void end_grace();
-    void note_outcome(const CommandHeader& header, bool performed, ResultCode code,
-                      std::string_view detail);
+    void note_if_unapplied(const CommandHeader& header, bool performed, ResultCode code,
+                           std::string_view detail);
 
-    template <typename Command, typename Perform>
-    static ResultCode with(ByteReader& in, Perform perform) {
+    template <typename Command, typename Apply>
+    static ResultCode decoded(ByteReader& in, Apply apply_decoded) {
         Command command;
-        return decode(in, command) ? perform(command) : ResultCode::kInvalid;
+        return decode(in, command) ? apply_decoded(command) : ResultCode::kInvalid;
     }
 };
 

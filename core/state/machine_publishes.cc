@@ -1,4 +1,4 @@
-// The publishes of a gateway, alone, in runs and at QoS 0, and their order behind a refusal.
+// Applies a gateway's publishes, and keeps their order after a refusal.
 #include <utility>
 
 #include "core/base/seeded_bug.h"
@@ -11,14 +11,14 @@ namespace causeway::state {
 
 // Each code but kOk is kept in its channel's row, which every commit writes. A fleet may have
 // thousands of late answers, and a storm thousands of stale CLOSEs, whose result nobody reads.
-ResultCode kept_code(const Context& context, CommandKind kind, ResultCode code) {
+ResultCode stored_result_code(const Context& context, CommandKind kind, ResultCode code) {
     const bool late = kind == CommandKind::kPublish && code == ResultCode::kLater;
-    const bool unread = kind == CommandKind::kClose && context.since(kLevelOfFairWaits);
+    const bool unread = kind == CommandKind::kClose && !context.below_level_21();
     return late || unread ? ResultCode::kOk : code;
 }
 
-// Each message is admitted and performed as a command of its own would be. What is applied for the
-// first time shares no range with what is not, since a gateway skips a range that it has had.
+// Each message is admitted and applied like a command of its own. First-time and repeated messages
+// never share a range of results, since a gateway skips a range that it has already received.
 bool Machine::Parts::apply_run(const CommandHeader& header, ByteReader in) {
     PublishRun run;
     if (!decode(in, run)) {
@@ -43,13 +43,13 @@ bool Machine::Parts::apply_run(const CommandHeader& header, ByteReader in) {
         if (is_new) {
             std::uint64_t refused_of = 0;
             code = publish_in_order(reader.header(), reader.publish(), *stream, known, refused_of);
-            streams.applied(*stream, seq, kept_code(context, CommandKind::kPublish, code),
+            streams.applied(*stream, seq, stored_result_code(context, CommandKind::kPublish, code),
                             refused_of);
         } else if (code == ResultCode::kDuplicate) {
             code = Streams::earlier_result(*stream, seq);
         }
-        if (undone) {
-            note_outcome(reader.header(), is_new, code, {});
+        if (unapplied_notes) {
+            note_if_unapplied(reader.header(), is_new, code, {});
         }
         const bool alike = (code == range.code && code != ResultCode::kRejected) ||
                            CAUSEWAY_BUG(kRunAnsweredAsItsFirst);
@@ -75,12 +75,12 @@ bool Machine::Parts::apply_run(const CommandHeader& header, ByteReader in) {
 // INV-refusal-order: a publish behind a refused one is refused too, unless the gateway knew of the
 // refusal: the client may have lost its answer, and would send both again in an order that nobody
 // has seen. `refused_of`: whose publish was refused for a reason of its own.
-CommandResult Machine::Parts::perform_in_order(const CommandHeader& header, ByteReader& in,
-                                               const Stream& stream, std::uint64_t& refused_of) {
+CommandResult Machine::Parts::apply_in_order(const CommandHeader& header, ByteReader& in,
+                                             const Stream& stream, std::uint64_t& refused_of) {
     CommandResult result;
     if (header.kind == CommandKind::kPublish) {
         std::string_view outputs;
-        result.code = with<Publish>(in, [&](const Publish& publish) {
+        result.code = decoded<Publish>(in, [&](const Publish& publish) {
             Publisher::Known known;
             outputs = publish.outputs;
             return publish_in_order(header, publish, stream, known, refused_of);
@@ -92,12 +92,12 @@ CommandResult Machine::Parts::perform_in_order(const CommandHeader& header, Byte
         return result;
     }
     ByteReader again = in;
-    result = perform(header, in);
+    result = dispatch_command(header, in);
     if (Refused refused; header.kind == CommandKind::kRefused &&
                          result.code == ResultCode::kQuotaExceeded && decode(again, refused)) {
         refused_of = refused.publisher;
-        refusals.refused(refused.mark);
-        spreading.reopen();
+        refusals.on_refused(refused.mark);
+        spreading.cancel_closing();
     }
     return result;
 }
@@ -108,7 +108,7 @@ ResultCode Machine::Parts::publish_in_order(const CommandHeader& header, const P
     if (publish.cover != 0 && !covering.set_of(publish.cover)) {
         return ResultCode::kMoved;
     }
-    spreading.note(publish);
+    spreading.on_publish(publish);
     const bool follows = header.behind != 0 && !stream.not_ok.empty() && publish.epoch != 0 &&
                          !CAUSEWAY_BUG(kAcceptBehindRefused) &&
                          Streams::follows_refusal(stream, header, publisher_of(publish));
@@ -120,13 +120,13 @@ ResultCode Machine::Parts::publish_in_order(const CommandHeader& header, const P
                   : publisher.publish(publish, header.stream, known);
     if (code == ResultCode::kQuotaExceeded) {
         refused_of = for_order ? 0 : publisher_of(publish);
-        refusals.refused(mark_of(publish));
+        refusals.on_refused(mark_of(publish));
     } else if (!refusals.empty() &&
                (code == ResultCode::kOk || code == ResultCode::kNoSubscribers)) {
         if (publish.cover != 0) {
             spreading.hand_over_refusals(publish, covering.set_of(publish.cover));
         }
-        refusals.accepted(publish);
+        refusals.on_accepted(publish);
     }
     if (!for_order) {
         publish_wills();
@@ -138,12 +138,11 @@ ResultCode Machine::Parts::publish_in_order(const CommandHeader& header, const P
     }
     const bool awaits_owner = publish.at_home && publish.retain && code == ResultCode::kOk &&
                               publish.cover == 0 && !context.layout.owns(publish.topic);
-    return awaits_owner ? sessions.late_answers.await_owner(publish, header) : code;
+    return awaits_owner ? sessions.deferred_replies.await_owner(publish, header) : code;
 }
 
 ResultCode Machine::Parts::publish_unnumbered(const Publish& publish, StreamId stream) {
-    // It took the route from before a split or a spread. Later ones may have arrived by the new
-    // one.
+    // The publish was routed before a split or a spread, so later ones may have overtaken it.
     const bool direct = !publish.at_home && !publish.client_id.empty() &&
                         context.spread.spread.covers(publish.topic) &&
                         !context.layout.owns(publish.client_id);
@@ -151,7 +150,7 @@ ResultCode Machine::Parts::publish_unnumbered(const Publish& publish, StreamId s
         ++context.counters().publishes_refused;
         return ResultCode::kMoved;
     }
-    spreading.note(publish);
+    spreading.on_publish(publish);
     Publisher::Known known;
     return publisher.publish(publish, stream, known);
 }

@@ -1,4 +1,4 @@
-// What the leader, the API and the operator read of a set's state.
+// Answers the reads that the leader, the API and the operator make of a set's state.
 #include "core/state/machine_parts.h"
 #include "core/state/session/inbox_survey.h"
 #include "core/state/table/item.h"
@@ -13,15 +13,15 @@ SetFigures set_figures(const Context& context, const Peers& peers) {
     std::uint64_t bytes = 0;
     std::uint64_t fullest = 0;
     for (const auto& [set, peer] : peers.all()) {
-        figures.ways[set.value()] = {peer.tail, peer.acked, peer.messages, peer.bytes};
+        figures.peer_channels[set.value()] = {peer.tail, peer.acked, peer.messages, peer.bytes};
         bytes += peer.own_bytes();
         fullest = std::max({fullest, percent_full(peer.own_bytes(), limits.peer.bytes_max),
                             percent_full(peer.own_messages(), limits.peer.messages_max)});
     }
-    if (context.since(kLevelOfBackpressure)) {
+    if (!context.below_level_21()) {
         fullest = std::max(fullest, percent_full(bytes, limits.peer.bytes_max));
     }
-    // A way may be full before the share is, since a part of that is reserved for the other ways.
+    // One peer channel may be full before the shared limit is, as the others have a reserved part.
     figures.ways_full_percent = peers.any_is_full(false) ? 100 : fullest;
     return figures;
 }
@@ -47,19 +47,19 @@ SetMs Machine::next_timer() const {
                            p.context.grace.until, p.sessions.overflow.next_timer()}) {
         first = earlier(first, at);
     }
-    return p.splitting.mirrors() ? 0 : first;
+    return p.splitting.is_mirror() ? 0 : first;
 }
 
 bool Machine::has_work() const {
     const SetMs of_shadows = parts_->shadows.next_timer();
     const bool sends = !parts_->work.empty() || (of_shadows != 0 && of_shadows <= time());
-    return (sends && !parts_->splitting.mirrors()) || has_quiet_work();
+    return (sends && !parts_->splitting.is_mirror()) || has_quiet_work();
 }
 
 bool Machine::has_quiet_work() const {
     const Parts& p = *parts_;
     const SetMs of_streams = p.stream_service.next_timer();
-    return !p.splitting.mirrors() &&
+    return !p.splitting.is_mirror() &&
            (p.work.has_quiet() || p.queue_service.has_work() || p.keys.has_work() ||
             (of_streams != 0 && of_streams <= time()) || p.splitting.has_work() ||
             p.split_observer.has_work() || p.spreading.has_work() ||
@@ -136,9 +136,8 @@ ReadPlan Machine::plan_read(const RecordQuery& query) const {
         plan = std::move(*of_streams);
     } else if (auto view = parts_->queue_service.read(query.key)) {
         found.records.push_back(Record{{}, 0, std::move(*view)});
-    } else if (auto asked = steer::query_of(query.key);
-               asked && parts_->context.since(kLevelOfInsight)) {
-        encode(parts_->steering.read(std::move(*asked)), found.records.emplace_back().value);
+    } else if (auto asked = steer::query_of(query.key); asked && !parts_->context.below_level_5()) {
+        encode(parts_->admin_commands.read(std::move(*asked)), found.records.emplace_back().value);
     } else if (const auto kept = keyed::query_of(query.key)) {
         encode(parts_->keys.read(*kept), found.records.emplace_back().value);
     } else if (const auto of_shadows = shadow::query_of(query.key)) {
@@ -150,7 +149,7 @@ ReadPlan Machine::plan_read(const RecordQuery& query) const {
         shadow::SearchSlice slice = parts_->shadows.search(*search, parts_->records.read(devices));
         parts_->records.read_last_seen(slice);
         encode(slice, found.records.emplace_back().value);
-    } else if (query.key == kUsageQuery && parts_->context.since(kLevelOfOwners)) {
+    } else if (query.key == kUsageQuery && !parts_->context.below_level_21()) {
         const Parts& p = *parts_;
         const Meta& meta = p.context.meta;
         std::array<std::uint64_t, kBudgets> totals{meta.retained_messages,
@@ -161,10 +160,10 @@ ReadPlan Machine::plan_read(const RecordQuery& query) const {
                                                    p.sessions.table.size(),
                                                    p.sessions.store.total_bytes(),
                                                    p.stream_service.totals().records.bytes};
-        totals[static_cast<std::size_t>(Budget::kBirths)] = p.keys.births().keys;
-        totals[static_cast<std::size_t>(Budget::kBirthBytes)] = p.keys.births().bytes;
+        totals[static_cast<std::size_t>(Budget::kBirths)] = p.keys.birth_totals().keys;
+        totals[static_cast<std::size_t>(Budget::kBirthBytes)] = p.keys.birth_totals().bytes;
         encode(usage_of(p.context, totals), found.records.emplace_back().value);
-    } else if (query.key == kSpreadQuery && parts_->context.since(kLevelOfSpreading)) {
+    } else if (query.key == kSpreadQuery && !parts_->context.below_level_21()) {
         encode(parts_->spreading.view(), found.records.emplace_back().value);
     } else {
         found = parts_->records.read(query);
@@ -208,7 +207,7 @@ void Machine::survey_queues(QueueSurvey& survey) const {
         SetFigures& figures = survey.sets[survey.set] = set_figures(parts_->context, parts_->peers);
         figures.now = std::max(survey.now, time());
         figures.expiries = parts_->context.meta.expiries;
-        figures.abandoned = parts_->sessions.absences.survey(figures.now);
+        figures.abandoned = parts_->sessions.offline_sessions.survey(figures.now);
         parts_->shadows.survey(survey.stopped_jobs);
         for (const QueueStatus& outbox : parts_->queues.status(QueueKind::kOutbox)) {
             std::uint64_t& full = survey.outboxes_full_percent[outbox.name];
@@ -231,7 +230,7 @@ DiskBytes Machine::disk_use() const {
     used.spare = parts_->stream_service.spare_bytes();
     for (const auto& [set, peer] : parts_->peers.all()) {
         used.covers += peer.cover.bytes;
-        used.ways += peer.own_bytes();
+        used.peer_channels += peer.own_bytes();
     }
     return used;
 }
@@ -255,8 +254,8 @@ Statistics Machine::statistics() const {
     all.records_bytes = p.records.bytes();
     all.counters = p.context.meta.counters;
     all.losses = p.context.meta.losses;
-    all.queues = p.context.since(kLevelOfQueues) ? p.queue_service.status()
-                                                 : p.queues.status(QueueKind::kOperator);
+    all.queues = p.context.below_level_3() ? p.queues.status(QueueKind::kOperator)
+                                           : p.queue_service.status();
     all.outboxes = p.queues.status(QueueKind::kOutbox);
     all.exchange.held_interests = p.sessions.index.held_interests();
     all.exchange.asked_interests = p.interests.asked();

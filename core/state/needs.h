@@ -1,5 +1,5 @@
-// The space that a publish and its outputs need, summed up by target, so that Publisher can do all
-// of it or none (INV-all-or-nothing). Apply thread only.
+// Sums up by target the capacity that a publish and its outputs need, so that Publisher can apply
+// all of it or none (INV-all-or-nothing). Apply thread only.
 #pragma once
 
 #include <cstdint>
@@ -19,9 +19,10 @@ inline QueueKind queue_kind(RouteKind kind) {
     return kind == RouteKind::kSink ? QueueKind::kOutbox : QueueKind::kOperator;
 }
 
-class Needs {
+class CapacityNeeds {
 public:
-    Needs(const Context& context, const Retained& table) : context_(context), table_(table) {}
+    CapacityNeeds(const Context& context, const Retained& table)
+        : context_(context), table_(table) {}
 
     void add_item(const RouteOutput& output, std::uint64_t bytes) {
         Need* need = nullptr;
@@ -56,10 +57,10 @@ public:
         ++need->messages;
         need->bytes += bytes;
     }
-    // Names the target that is too full, in words; nullopt if everything fits.
-    [[nodiscard]] std::optional<std::string> lack(const Queues& queues, const Peers& peers,
-                                                  std::string_view holder) const {
-        if (!table_.has_room(retained, holder)) {
+    // Returns a description of the target that is too full, or nullopt if everything fits.
+    [[nodiscard]] std::optional<std::string> find_full_target(
+        const Queues& queues, const Peers& peers, std::string_view tenant_member) const {
+        if (!table_.has_room(retained, tenant_member)) {
             return "the table of retained messages";
         }
         for (const Need& need : items_) {

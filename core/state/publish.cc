@@ -27,8 +27,8 @@ trace::Copy copy_for(const RouteOutput& output) {
 }
 
 // Most publishes name no holder. The client id of a device begins with its product.
-WayReserves::Claim claim_of(const Publish& command, WayReserves::Kind kind) {
-    return WayReserves::claim_for(
+PeerChannelReserves::Claim claim_of(const Publish& command, PeerChannelReserves::Kind kind) {
+    return PeerChannelReserves::claim_for(
         kind, command.holder, command.client_id,
         command.topic.size() + command.body.size() + command.outputs.size());
 }
@@ -53,7 +53,7 @@ streaming::MqttRecord Publisher::record_of(const RouteOutput& output, const Orig
 std::string Publisher::shortage_for(const Publish& command) const {
     Outgoing message = qos0_message_of(command, 0);
     message.qos = command.outputs_only ? 0 : command.qos;
-    std::string full = command.cover == 0 ? shortages_.lack(message, command.at_home) : "";
+    std::string full = command.cover == 0 ? shortages_.find_full_target(message, command.at_home) : "";
     ByteReader in(command.outputs);
     for (RouteOutput output; full.empty() && next_route_output(in, output);) {
         if (output.kind == RouteKind::kRepublish) {
@@ -61,9 +61,9 @@ std::string Publisher::shortage_for(const Publish& command) const {
             message.body = output.body;
             message.qos = output.qos;
             message.retain = output.retain;
-            full = shortages_.lack(message);
+            full = shortages_.find_full_target(message);
         } else if (output.kind == RouteKind::kObservation) {
-            full = shortages_.lack(output, command.rule_version);
+            full = shortages_.find_full_target(output, command.rule_version);
         }
     }
     return full;
@@ -75,7 +75,7 @@ std::optional<std::string> Publisher::lack(const Publish& command, const Origin&
             return full + " is full";
         }
     }
-    Needs needs(context_, retained_);
+    CapacityNeeds needs(context_, retained_);
     if (!context_.layout.owns(command.topic)) {
         if (command.cover == 0 &&
             (!command.at_home || command.retain || fanout_.is_wanted_by_owner(command.topic))) {
@@ -90,14 +90,14 @@ std::optional<std::string> Publisher::lack(const Publish& command, const Origin&
         if (output.kind == RouteKind::kRepublish) {
             needs.add_republish(output, command.client_id);
         } else if (is_for_stream(output)) {
-            if (const auto full = streams_.lack(output, record_of(output, origin)); !full.empty()) {
+            if (const auto full = streams_.rejection_reason(output, record_of(output, origin)); !full.empty()) {
                 return full + " is full";
             }
         } else if (output.kind == RouteKind::kObservation || output.kind == RouteKind::kShadow) {
             const bool observes = output.kind == RouteKind::kObservation;
             if (!context_.layout.owns(output.target)) {
                 needs.add_forwarded(output.target, output.body, {});
-            } else if (observes ? !keys_.has_room() : !shadows_.has_room()) {
+            } else if (observes ? !keys_.has_backlog_capacity() : !shadows_.has_capacity()) {
                 return observes ? "too much waits for the rules" : "too many ask at once";
             }
         } else if (output.kind < RouteKind::kParked) {
@@ -112,7 +112,7 @@ std::optional<std::string> Publisher::lack(const Publish& command, const Origin&
     if (in.failed()) {
         return std::nullopt;
     }
-    const auto full = needs.lack(queues_, peers_, command.holder);
+    const auto full = needs.find_full_target(queues_, peers_, command.holder);
     return full ? *full + " is full" : "";
 }
 
@@ -123,12 +123,13 @@ ResultCode Publisher::check(const Publish& command, const Origin& origin) const 
     }
     const auto fits = [&] { return lack(command, origin) == ""; };
     const auto fits_by_ways = [&] {
-        return peers_.reserves().lend(claim_of(command, WayReserves::kWays), fits);
+        return peers_.reserves().lend(claim_of(command, PeerChannelReserves::kPeerChannels), fits);
     };
     // A publish may need either reserve, or both.
     if (cause->empty() || fits_by_ways() ||
-        (!keys_.has_room() && peers_.reserves().lend(claim_of(command, WayReserves::kRecalls),
-                                                     [&] { return fits() || fits_by_ways(); }))) {
+        (!keys_.has_backlog_capacity() &&
+         peers_.reserves().lend(claim_of(command, PeerChannelReserves::kDeferredRuns),
+                                [&] { return fits() || fits_by_ways(); }))) {
         return ResultCode::kOk;
     }
     steps::refused(context_, command.body, *cause);
@@ -190,15 +191,15 @@ void Publisher::perform_outputs(std::string_view outputs, const Origin& origin) 
             continue;
         }
         if (output.kind == RouteKind::kObservation) {
-            keys_.take(output.target, output.body);
+            keys_.route_observation(output.target, output.body);
             continue;
         }
         if (output.kind == RouteKind::kShadow) {
-            shadows_.take(output.target, output.body);
+            shadows_.route_request(output.target, output.body);
             continue;
         }
         if (is_for_stream(output)) {
-            streams_.take(output, record_of(output, origin),
+            streams_.add_output(output, record_of(output, origin),
                           origin.checked || context_.may_exceed_limits());
             continue;
         }
@@ -222,7 +223,7 @@ void Publisher::perform_outputs(std::string_view outputs, const Origin& origin) 
         const std::uint32_t delay_s = kind == QueueKind::kOperator ? output.delay_s : 0;
         queues_.put(kind, output.target, item, delay_s);
         if (kind == QueueKind::kOutbox) {
-            Outboxes(queues_).give_way_after(output.target, output.delay_s);
+            Outboxes(queues_).set_parking_age(output.target, output.delay_s);
         }
     }
 }
@@ -307,16 +308,16 @@ ResultCode Publisher::publish_logged(const Publish& command, StreamId stream, Kn
         ByteReader in(CAUSEWAY_BUG(kObserveWhatIsRepeated) ? command.outputs : "");
         for (RouteOutput output; next_route_output(in, output);) {
             if (output.kind == RouteKind::kObservation) {
-                keys_.take(output.target, output.body);
+                keys_.route_observation(output.target, output.body);
             }
         }
         return ResultCode::kOk;  // sent again: it was accepted the first time
     }
     const SetMs expires_at =
         command.expiry_s == 0 ? 0 : context_.now() + std::uint64_t{command.expiry_s} * 1000;
-    const SetMs first_at = context_.since(kLevelOfReplays)
-                               ? context_.calendar().past_time_of(command.first_at, context_.now())
-                               : 0;
+    const SetMs first_at = context_.below_level_21()
+                               ? 0
+                               : context_.calendar().past_time_of(command.first_at, context_.now());
     const Origin origin{command.topic, command.client_id, expires_at, true, command.body, first_at, command.holder};
     const bool ours = known.owns_topic ? *known.owns_topic : context_.layout.owns(command.topic);
     known.owns_topic = ours;
@@ -335,7 +336,7 @@ ResultCode Publisher::publish_logged(const Publish& command, StreamId stream, Kn
         return checked;
     }
     if (command.qos == 2 && session != nullptr) {
-        incoming_.note(*session, command.packet_id);
+        incoming_.add_packet_id(*session, command.packet_id);
     }
     ++context_.counters().publishes;
     steps::note(context_, command.body, steps::Kind::kApplied);
@@ -388,9 +389,9 @@ void Publisher::note_refusal(std::string_view outputs) {
     ByteReader in(outputs);
     for (RouteOutput output; next_route_output(in, output);) {
         if (output.kind == RouteKind::kSink) {
-            Outboxes(queues_).give_way_after(output.target, output.delay_s);
+            Outboxes(queues_).set_parking_age(output.target, output.delay_s);
         } else if (output.kind == RouteKind::kShadow && CAUSEWAY_BUG(kRefusedUpdateApplied)) {
-            shadows_.take(output.target, output.body);
+            shadows_.route_request(output.target, output.body);
         }
     }
 }
@@ -413,8 +414,8 @@ ResultCode Publisher::publish_covered(const Publish& command, const Origin& orig
     std::string held;
     encode(CommandHeader{}, part, held);
     const GroupId owner = context_.layout.owner(command.key());
-    if (code == ResultCode::kOk && !covering_.has_room(owner, held.size()) &&
-        !peers_.reserves().lend(claim_of(part, WayReserves::kCovers), [] { return true; })) {
+    if (code == ResultCode::kOk && !covering_.has_capacity(owner, held.size()) &&
+        !peers_.reserves().lend(claim_of(part, PeerChannelReserves::kCovers), [] { return true; })) {
         steps::refused(context_, command.body, "its set has no leader, and the partner is full");
         code = ResultCode::kQuotaExceeded;
     }
@@ -476,7 +477,7 @@ void Publisher::tell_unwanted(const Outgoing& message) {
 // So it is with a recall that an event has led to.
 void Publisher::perform_event_outputs(std::string_view outputs, const Item& item) {
     context_.from_event =
-        item.from_event || !(keyed::is_recall(item.event) || is_original(item.event));
+        item.from_event || !(keyed::is_deferred_run(item.event) || is_original(item.event));
     perform_outputs(
         outputs, Origin{item.message.topic, item.message.client_id, 0, false, item.message.body});
     context_.from_event = false;
@@ -503,7 +504,7 @@ void Publisher::publish_will(std::string record) {
     Item item;
     decode(shared.view(), item);
     Outgoing message = outgoing_of(item);
-    message.will = context_.since(kLevelOfOneBroker);
+    message.will = !context_.below_level_12();
     message.holder = item.key;
     const SharedBytes* entry = std::exchange(context_.entry, &shared);
     if (context_.layout.owns(message.topic)) {
@@ -518,7 +519,7 @@ void Publisher::publish_will(std::string record) {
 }
 
 // A will of level 0: the rules have seen it before anybody else.
-void Publisher::publish_late_will(const SharedBytes& record, std::string_view outputs) {
+void Publisher::replay_will_of_level_0(const SharedBytes& record, std::string_view outputs) {
     Item item;
     decode(record.view(), item);
     const Outgoing message = outgoing_of(item);
@@ -540,7 +541,7 @@ void Publisher::publish_late_will(const SharedBytes& record, std::string_view ou
 }
 
 ResultCode Publisher::announce(const Announce& command) {
-    if (!context_.since(kLevelOfInsight)) {
+    if (context_.below_level_5()) {
         return ResultCode::kInvalid;
     }
     const std::string key = key_of(Table::kAnnounced);
@@ -582,13 +583,13 @@ ResultCode Publisher::self_publish(const SelfPublish& command) {
             perform();
         }
         if (is_original(item.event) ||
-            (context_.since(kLevelOfBackpressure) && keyed::is_recall(item.event))) {
+            (!context_.below_level_21() && keyed::is_deferred_run(item.event))) {
             shortages_.note_outputs(item.event, command);
         }
         return ResultCode::kOk;
     }
     if (!item.published && !is_rejected(command.outputs)) {
-        publish_late_will(SharedBytes::copy(record), command.outputs);
+        replay_will_of_level_0(SharedBytes::copy(record), command.outputs);
         return ResultCode::kOk;
     }
     perform_outputs(command.outputs, Origin{item.message.topic, item.message.client_id,

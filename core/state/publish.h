@@ -123,7 +123,7 @@ private:
     [[nodiscard]] bool reaches_all() const;
     // Keeps a retained message, or counts that it did not fit.
     void keep(const Outgoing& message, bool is_sent = false);
-    void publish_late_will(const SharedBytes& record, std::string_view outputs);
+    void replay_will_of_level_0(const SharedBytes& record, std::string_view outputs);
     void perform_outputs(std::string_view outputs, const Origin& origin);
     void perform_event_outputs(std::string_view outputs, const Item& item);
 

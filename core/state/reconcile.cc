@@ -29,8 +29,8 @@ public:
                 held.emplace(ids[i], machines[i]);
             }
         }
-        for (const auto& [way, count] : end_broken_split(held, slots_)) {
-            missed_.push_back({way.first, way.second, count});
+        for (const auto& [channel, count] : end_broken_split(held, slots_)) {
+            missed_.push_back({channel.first, channel.second, count});
         }
         for (Machine* machine : machines) {
             sets_.emplace_back(ids[sets_.size()], *machine);
@@ -39,16 +39,16 @@ public:
 
     std::vector<MissedItems> run(std::uint64_t skipped, SetMs now) {
         for (Set& set : sets_) {
-            begin(set);
+            begin_entry(set);
         }
-        // A set that is lost knows no level.
+        // A lost set is empty and has no format level, so any set's level decides.
         const bool leaps = std::ranges::any_of(
-            sets_, [](const Set& set) { return set.parts.context.since(kLevelOfLeaps); });
+            sets_, [](const Set& set) { return !set.parts.context.below_level_21(); });
         skip_numbers(skipped, leaps ? std::optional(now) : std::nullopt);
         for (Set& from : sets_) {
             for (Set& to : sets_) {
                 if (from.id != to.id) {
-                    join_stream(from, to);
+                    align_peer_channel(from, to);
                 }
             }
         }
@@ -61,9 +61,9 @@ public:
         agree_on_streams();
         for (Set& set : sets_) {
             if (leaps) {
-                set.parts.stream_service.plan_leaps_of_lost(now);
+                set.parts.stream_service.plan_leaps_for_replaced(now);
             }
-            end(set);
+            finish_entry(set);
         }
         return std::move(missed_);
     }
@@ -81,14 +81,14 @@ private:
         GroupId id;
         Machine& machine;
         Machine::Parts& parts;
-        // These two stay as the set was before its step.
+        // These two members keep the set's state from before the reconciliation.
         Meta found_meta;
         QueueParts found_queues;
         Outputs outputs;  // Nobody is there to take them.
     };
 
-    // A set that ends before its first layout would take every queue for its own.
-    void begin(Set& set) {
+    // A set whose log ends before its first layout would take every queue for its own.
+    void begin_entry(Set& set) {
         set.parts.context.begin_entry(no_entry_, set.outputs);
         if (sets_.size() > 1) {
             set.parts.exchange.set_layout(SetLayout{set.id, slots_});
@@ -99,18 +99,18 @@ private:
         }
     }
 
-    static void end(Set& set) {
+    static void finish_entry(Set& set) {
         Machine::Parts& parts = set.parts;
         // A packet id that stayed held would swallow the client's next message with that id.
         for (const auto& [id, session] : parts.sessions.table.all()) {
             parts.sessions.incoming.release_all(*session);
         }
-        parts.sessions.presences.retell();  // another set may have lost who is present here
+        parts.sessions.presences.resend_all();  // another set may have lost who is present here
         // The control group numbers the alarms, and it may be behind this set.
         parts.context.kv.erase(key_of(Table::kAnnounced));
-        parts.shortages.begin_anew();
+        parts.shortages.reset_after_recovery();
         parts.queue_service.end_entry();
-        parts.stream_service.ask_again();
+        parts.stream_service.repeat_lost_requests();
         parts.stream_service.end_entry();
         parts.context.out = nullptr;
         parts.context.entry = nullptr;
@@ -147,9 +147,9 @@ private:
         }
     }
 
-    // INV-peer-stream needs acked <= accepted <= tail. Below it the receiver would wait for ever
-    // for items that are deleted, and above it the receiver would drop new items as repeated ones.
-    void join_stream(Set& from, Set& to) {
+    // INV-peer-stream needs acked <= accepted <= tail. Below that range the receiver would wait for
+    // ever for deleted items, and above it the receiver would drop new items as repeats.
+    void align_peer_channel(Set& from, Set& to) {
         const Peer* sender = from.parts.peers.find(to.id);
         const Peer* receiver = to.parts.peers.find(from.id);
         const std::uint64_t accepted = receiver == nullptr ? 0 : receiver->accepted;
@@ -165,16 +165,16 @@ private:
         }
     }
 
-    // The sessions decide. Interests that still wait in a stream lead to the same end, because the
-    // last item about a filter says what its sender asks now.
+    // Rebuilds the other sets' interests from what the sessions of `from` ask. Interest items that
+    // are still in a peer channel do no harm, as the last one for a filter says the same.
     void copy_interests(Set& from) {
         std::map<GroupId, std::set<std::string>> asked;
         const std::string prefix = key_of(Table::kAsked);
         from.parts.context.kv.scan(
             prefix, after_prefix(prefix), [&](std::string_view key, std::string_view row) {
-                AskedSets told;
+                PeerItemRefs told;
                 CW_CHECK(decode(row, told), "the machine has loaded the same rows");
-                for (const Asked& one : told) {
+                for (const PeerItemRef& one : told) {
                     asked[one.set].emplace(key.substr(prefix.size()));
                 }
                 return true;
@@ -194,7 +194,7 @@ private:
             for (const std::string& filter : surplus) {
                 to.parts.sessions.index.drop_interest(from.id, filter);
             }
-            // An interest that is held only at QoS 0 may have missed that more is wanted.
+            // An interest that is held at QoS 0 may have missed the item that raised its QoS.
             for (const std::string& filter : wanted) {
                 to.parts.sessions.index.add_interest(from.id, filter);
             }
@@ -217,17 +217,18 @@ private:
         }
     }
 
-    // The first set learns from all, and then all from it.
+    // The first set merges the stream definitions of all sets, and then all copy from it.
     void agree_on_streams() {
         StreamService& first = sets_.front().parts.stream_service;
         for (const Set& set : sets_) {
-            first.catch_up(set.parts.stream_service);
+            first.copy_newer_definitions(set.parts.stream_service);
         }
         for (Set& set : sets_) {
-            set.parts.stream_service.catch_up(first);
+            set.parts.stream_service.copy_newer_definitions(first);
             for (const Set& other : sets_) {
                 if (other.id != set.id) {
-                    set.parts.stream_service.learn_readers(other.id, other.parts.stream_service);
+                    set.parts.stream_service.copy_unread_offsets(other.id,
+                                                                 other.parts.stream_service);
                 }
             }
         }
@@ -258,16 +259,16 @@ private:
         }
     }
 
-    // A revision is an id of the home. So one that the home has not reached is of its lost part,
-    // and one that it has passed and does not hold was replaced or deleted there.
+    // A queue's revision is an id that its home set assigned. A revision that the home has not
+    // reached is from its lost log. One that it has passed but lacks was replaced or deleted.
     void agree_on_queue(const Part& newest) {
         const std::string& name = newest.name;
         Set& home = *std::ranges::find(sets_, slots_.set_of(name), &Set::id);
         const Part* decided = home.found_queues.find(name);
-        const bool crowded = decided != nullptr && decided->crowded;
+        const bool crowded = decided != nullptr && decided->home_is_full;
         if (revision_of(&newest) >= home.found_meta.next_id) {
             decided = &newest;
-            home.parts.queue_service.take_from_peer(bytes_of({name, newest.definition}));
+            home.parts.queue_service.receive_from_peer(bytes_of({name, newest.definition}));
         }
         for (Set& set : sets_) {
             const Part* part = set.found_queues.find(name);
@@ -276,15 +277,15 @@ private:
             }
             if (revision_of(decided) == 0 && revision_of(part) != 0) {
                 if (has_missed(home, set)) {  // Otherwise the deletion is still in the stream.
-                    set.parts.queue_service.take_from_peer(bytes_of({name, mq::Delete{}}));
+                    set.parts.queue_service.receive_from_peer(bytes_of({name, mq::Delete{}}));
                 }
                 continue;
             }
             if (revision_of(part) != revision_of(decided)) {
-                tell(home, set, {name, decided->definition});
+                send_queue_command(home, set, {name, decided->definition});
             }
-            if ((part != nullptr && part->crowded) != crowded) {
-                tell(home, set, {name, mq::Crowded{crowded}});
+            if ((part != nullptr && part->home_is_full) != crowded) {
+                send_queue_command(home, set, {name, mq::Crowded{crowded}});
             }
         }
     }
@@ -301,8 +302,8 @@ private:
         return bytes;
     }
 
-    // It goes by the stream, so that it comes behind the older definitions that wait there.
-    static void tell(Set& home, const Set& to, const mq::Command& command) {
+    // The command goes by the peer channel, so that it follows the older definitions in there.
+    static void send_queue_command(Set& home, const Set& to, const mq::Command& command) {
         const std::string bytes = bytes_of(command);
         PeerItem item;
         item.kind = PeerItemKind::kQueue;

@@ -11,7 +11,7 @@
 
 namespace causeway::state {
 
-// `count` items that set `from` has deleted as applied, but that set `to` never applied.
+// Set `from` has deleted `count` peer items as applied, but set `to` never applied them.
 struct MissedItems {
     GroupId from;
     GroupId to;
@@ -27,9 +27,9 @@ struct MissedItems {
 // - each set holds exactly the interests that the others have asked of it;
 // - the newest definition of each queue is at its home and on its way to the others, and a queue
 //   that its home has deleted is deleted everywhere;
-// - every set has the newest decisions on streams of records that any of them has heard;
+// - every set has the newest decisions on streams of records that any of them has received;
 // - epochs, ids, revisions and the numbers in queues and outboxes are `skipped` higher at least;
-// - from level 15 on, partitions leap by what they can have taken until `now`;
+// - from level 21 on, partitions leap by what they can have taken until `now`;
 // - no packet id of a client's QoS 2 publish is held, since its PUBREL may have been lost.
 // Returns the items that no set has any more.
 std::vector<MissedItems> reconcile(const std::vector<Machine*>& sets, std::uint64_t skipped,

@@ -4,7 +4,7 @@
 
 #include "core/message/client_id_record.h"
 #include "core/state/table/budgets.h"
-#include "core/state/table/ghost_rows.h"
+#include "core/state/table/orphaned_rows.h"
 #include "core/state/table/tables.h"
 
 namespace causeway::state {
@@ -55,7 +55,7 @@ void Records::changed(std::string_view key) {
 }
 
 void Records::enter(std::string_view key, const Held& held, std::uint64_t bytes) {
-    if (!context_.since(kLevelOfOwners)) {
+    if (context_.below_level_21()) {
         return;
     }
     totals_.first_owned = totals_.first_owned != 0 ? totals_.first_owned : totals_.next_revision;
@@ -71,7 +71,7 @@ void Records::enter(std::string_view key, const Held& held, std::uint64_t bytes)
 
 ResultCode Records::put(const RecordPut& command, std::string& detail) {
     const std::size_t value_bytes_max =
-        context_.since(kLevelOfUsers) ? kLargeRecordValueBytesMax : kRecordValueBytesMax;
+        context_.below_level_12() ? kRecordValueBytesMax : kLargeRecordValueBytesMax;
     if (command.key.empty() || command.key.size() > kRecordKeyBytesMax ||
         command.value.size() > value_bytes_max) {
         return ResultCode::kInvalid;
@@ -138,7 +138,7 @@ void Records::remove(std::string_view key, const Held& held) {
 }
 
 ResultCode Records::note_seen(const DevicesSeen& command) {
-    if (!context_.since(kLevelOfLastSeen)) {
+    if (context_.below_level_21()) {
         return ResultCode::kInvalid;
     }
     ResultCode code = ResultCode::kOk;
@@ -154,8 +154,7 @@ ResultCode Records::note_seen(const DevicesSeen& command) {
         LastSeenRow seen;
         const bool exists = get_row(context_.kv, key, seen) || find(device.key).revision != 0;
         // A date that lies ahead is that of a clock which was put back since.
-        const bool lies_ahead =
-            context_.since(kLevelOfTwoTimes) && seen.at_s > context_.date() / 1000;
+        const bool lies_ahead = !context_.below_level_22() && seen.at_s > context_.date() / 1000;
         if (exists && (at_s > seen.at_s || lies_ahead)) {
             put_row(context_.kv, key, LastSeenRow{at_s});
         }
@@ -164,7 +163,7 @@ ResultCode Records::note_seen(const DevicesSeen& command) {
 }
 
 bool Records::erase_ghosts(std::string& cursor) {
-    return erase_ghost_rows(context_, Table::kRecord, 1, cursor, [this](std::string_view key) {
+    return erase_orphans_of(context_, Table::kRecord, 1, cursor, [this](std::string_view key) {
         remove(key.substr(1), find(key.substr(1)));
     });
 }

@@ -3,15 +3,14 @@
 #include <algorithm>
 #include <string>
 
-#include "core/message/level.h"
 #include "core/state/table/tables.h"
 
 namespace causeway::state {
 namespace {
 
-// Keys are used in a circle: these rows are written when the disk is nearly full.
+// Row keys are reused in a ring, because these rows are written when the disk is nearly full.
 std::string key_of_refusal(std::uint64_t n) {
-    return key_of(Table::kRefused, n % RefusedPublishes::kKeptMax);
+    return key_of(Table::kRefused, n % RefusedPublishes::kRememberedMax);
 }
 
 }  // namespace
@@ -23,7 +22,7 @@ bool RefusedPublishes::load() {
         RefusedRow row;
         ok = decode(value, row) && !rows_.contains(row.n) &&
              !by_identity_.contains(identity_of(row));
-        index(row);
+        add_to_indexes(row);
         return ok;
     });
     return ok;
@@ -46,8 +45,8 @@ auto RefusedPublishes::first_of(std::uint64_t packet) const -> Identities::const
     return at != by_identity_.end() && std::get<0>(at->first) == packet ? at : by_identity_.end();
 }
 
-void RefusedPublishes::refused(const PublishMark& mark) {
-    if (mark.packet == 0 || !context_.since(kLevelOfRefusalOrder) || is_overtaken(mark)) {
+void RefusedPublishes::on_refused(const PublishMark& mark) {
+    if (mark.packet == 0 || context_.below_level_3() || is_overtaken(mark)) {
         return;
     }
     forget_packet(mark.packet);
@@ -56,7 +55,7 @@ void RefusedPublishes::refused(const PublishMark& mark) {
 
 void RefusedPublishes::append(const RefusalMark& mark) {
     const std::uint64_t n = rows_.empty() ? 0 : rows_.rbegin()->first + 1;
-    if (!rows_.empty() && rows_.begin()->first + kKeptMax <= n) {
+    if (!rows_.empty() && rows_.begin()->first + kRememberedMax <= n) {
         forget(rows_.begin()->first);
     }
     write(RefusedRow{n, mark.packet, mark.flow, mark.content, mark.overtaken});
@@ -72,8 +71,8 @@ std::vector<RefusalMark> RefusedPublishes::newest(std::size_t count) const {
     return marks;
 }
 
-std::vector<RefusalMark> RefusedPublishes::passed_by(const Publish& publish,
-                                                     std::size_t count) const {
+std::vector<RefusalMark> RefusedPublishes::overtaken_by(const Publish& publish,
+                                                        std::size_t count) const {
     const PublishMark own = mark_of(publish);
     std::vector<RefusalMark> marks;
     auto at = by_flow_.lower_bound({own.flow, ~std::uint64_t{0}});
@@ -88,9 +87,9 @@ std::vector<RefusalMark> RefusedPublishes::passed_by(const Publish& publish,
 }
 
 void RefusedPublishes::adopt(const RefusalMark& mark) {
-    const auto known = context_.since(kLevelOfReusedPacketIds)
-                           ? std::as_const(by_identity_).find(identity_of(mark))
-                           : first_of(mark.packet);
+    const auto known = context_.below_level_21()
+                           ? first_of(mark.packet)
+                           : std::as_const(by_identity_).find(identity_of(mark));
     if (known == by_identity_.cend()) {
         append(mark);
     } else if (RefusedRow row = rows_.at(known->second);
@@ -99,7 +98,7 @@ void RefusedPublishes::adopt(const RefusalMark& mark) {
     }
 }
 
-void RefusedPublishes::accepted(const Publish& publish) {
+void RefusedPublishes::on_accepted(const Publish& publish) {
     if (publish.packet_id != 0) {
         forget_packet(packet_of(publish));
         overtake_before({flow_of(publish), ~std::uint64_t{0}});
@@ -117,7 +116,7 @@ void RefusedPublishes::overtake_before(const Place& place) {
     }
 }
 
-void RefusedPublishes::index(const RefusedRow& row) {
+void RefusedPublishes::add_to_indexes(const RefusedRow& row) {
     rows_[row.n] = row;
     by_identity_[identity_of(row)] = row.n;
     by_flow_.emplace(row.flow, row.n);
@@ -127,7 +126,7 @@ void RefusedPublishes::index(const RefusedRow& row) {
 }
 
 void RefusedPublishes::write(const RefusedRow& row) {
-    index(row);
+    add_to_indexes(row);
     std::string value;
     encode(row, value);
     context_.kv.put(key_of_refusal(row.n), value);

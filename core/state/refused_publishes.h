@@ -4,8 +4,8 @@
 // refusal that was lost (docs/decisions/0005).
 //
 // A refusal is overtaken when it, or a later one of its flow, has `overtaken` set, so that every
-// step writes few rows. It is forgotten when its packet id is used again, or after kKeptMax others.
-// In memory and in the table. Apply thread only.
+// step writes few rows. It is forgotten when its packet id is used again, or after kRememberedMax
+// others. In memory and in the table. Apply thread only.
 #pragma once
 
 #include <cstdint>
@@ -23,38 +23,38 @@ namespace causeway::state {
 
 class RefusedPublishes {
 public:
-    static constexpr std::uint64_t kKeptMax = 65'536;
+    static constexpr std::uint64_t kRememberedMax = 65'536;
 
     explicit RefusedPublishes(Context& context) : context_(context) {}
     bool load();
 
     [[nodiscard]] bool empty() const { return rows_.empty(); }
-    // Whether the publish repeats a refused one, and a later one was accepted meanwhile.
+    // Returns whether the publish repeats a refused one, and a later one was accepted meanwhile.
     [[nodiscard]] bool is_overtaken(const PublishMark& mark) const;
-    void refused(const PublishMark& mark);
-    void accepted(const Publish& publish);
+    void on_refused(const PublishMark& mark);
+    void on_accepted(const Publish& publish);
 
-    // The newest refusals, the oldest of them first, for the homes of a prefix that is spread.
+    // Returns the newest `count` refusals, the oldest of them first.
     [[nodiscard]] std::vector<RefusalMark> newest(std::size_t count) const;
-    // The newest refusals that accepted() will newly overtake, marked as overtaken.
-    [[nodiscard]] std::vector<RefusalMark> passed_by(const Publish& publish,
-                                                     std::size_t count) const;
-    // Effect: remembers another set's refusal. One with the same packet id stays beside it, since
-    // nothing tells which of the two the client sent last.
+    // Returns the newest refusals that on_accepted() will newly overtake, marked as overtaken.
+    [[nodiscard]] std::vector<RefusalMark> overtaken_by(const Publish& publish,
+                                                        std::size_t count) const;
+    // Remembers another set's refusal. One with the same packet id stays beside it, since nothing
+    // tells which of the two the client sent last.
     void adopt(const RefusalMark& mark);
 
 private:
     using Place = std::pair<std::uint64_t, std::uint64_t>;  // flow, n
-    // The hashes of packet, content and flow.
+    // A refused publish is identified by the hashes of its packet id, content and flow.
     using Identity = std::tuple<std::uint64_t, std::uint64_t, std::uint64_t>;
     using Identities = absl::btree_map<Identity, std::uint64_t>;
 
     static Identity identity_of(const auto& row) { return {row.packet, row.content, row.flow}; }
-    // The first refusal of the packet id, or else the end.
+    // Returns the first refusal with this packet id, or the end.
     [[nodiscard]] Identities::const_iterator first_of(std::uint64_t packet) const;
 
     void append(const RefusalMark& mark);
-    void index(const RefusedRow& row);
+    void add_to_indexes(const RefusedRow& row);
     void write(const RefusedRow& row);
     void forget_packet(std::uint64_t packet);
     void forget(std::uint64_t n);

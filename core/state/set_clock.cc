@@ -7,14 +7,14 @@ namespace causeway::state {
 ResultCode set_clock(Context& context, Sessions& sessions, StreamService& streams,
                      const CommandHeader& header, ByteReader& in) {
     SetClock command;
-    if (header.stream != 0 || !context.since(kLevelOfTwoTimes) || !decode(in, command)) {
+    if (header.stream != 0 || context.below_level_22() || !decode(in, command)) {
         return ResultCode::kInvalid;
     }
     const Calendar before = context.calendar();
     context.meta.calendar.change(context.now(), command.stopped_at, command.offset);
     if (context.calendar() != before && context.downtime_since(0) != 0) {
         sessions.follow_calendar(before);
-        streams.follow_calendar();
+        streams.on_calendar_changed();
     }
     return ResultCode::kOk;
 }

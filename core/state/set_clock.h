@@ -7,8 +7,8 @@
 
 namespace causeway::state {
 
-// Effect: also moves the timers that are only in memory, so that they are those of a replica that
-// loads the table. kInvalid: it is not the leader's own, or the level is too low.
+// Changes the calendar, and moves the in-memory timers to where a restarted replica would set them.
+// Returns kInvalid if the command is not the leader's own, or the level is too low.
 ResultCode set_clock(Context& context, Sessions& sessions, StreamService& streams,
                      const CommandHeader& header, ByteReader& in);
 

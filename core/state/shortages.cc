@@ -16,17 +16,17 @@
 namespace causeway::state {
 namespace {
 
-// A notice names at most so much. What it leaves out grows until it gets a place.
+// These limits bound a shortage notice. A target that is left out grows until it is listed.
 constexpr std::size_t kFullTargetsMax = 256;
 constexpr std::size_t kFullInboxesMax = 64;
 constexpr std::size_t kFullInboxFilterBytesMax = 16U << 10;
-// Gateways are told of no further slow reader once their list has so many bytes.
+// The list of slow readers that gateways receive ends when it has this many bytes.
 constexpr std::size_t kSlowReadersBytesMax = 32U << 10;
-// After so many of its members, a whole owner is named if it is beyond its share or quota too.
+// Once this many of its members are listed, a tenant beyond its share or quota is listed whole.
 constexpr std::ptrdiff_t kFullMembersMax = 16;
 
-// Another member is connected, and so takes what would go to this one.
-bool has_stand_in(const Group* group, const Session& session) {
+// Returns whether the session is offline and a connected member of the group takes its messages.
+bool has_connected_substitute(const Group* group, const Session& session) {
     return group != nullptr && !session.connection.attached &&
            std::ranges::any_of(group->members, [](const Member& member) {
                return member.session != nullptr
@@ -64,44 +64,45 @@ void Shortages::store() {
     context_.kv.put(key_of(Table::kShortage), bytes);
 }
 
-void Shortages::hear(GroupId set, std::string_view bytes) {
-    std::erase_if(row_.heard, [set](const ShortageRow::Heard& one) { return one.set == set; });
+void Shortages::receive_shortage(GroupId set, std::string_view bytes) {
+    std::erase_if(row_.reported,
+                  [set](const ShortageRow::Reported& one) { return one.set == set; });
     if (Shortage told; flat::read_exactly(bytes, told) && !told.empty()) {
-        row_.heard.push_back({set, std::move(told)});
+        row_.reported.push_back({set, std::move(told)});
     }
     store();
 }
 
-void Shortages::inherit(GroupId parent, GroupId child) {
+void Shortages::copy_to_child(GroupId parent, GroupId child) {
     Shortage inherited;
     inherited.shares = row_.of(parent).shares;
     const SetLayout* layout = context_.layout.held();
     if (!inherited.empty() && layout != nullptr && layout->slots.count(child) == 0) {
-        row_.heard.push_back({child, std::move(inherited)});
+        row_.reported.push_back({child, std::move(inherited)});
         store();
     }
 }
 
-void Shortages::begin_anew() {
-    row_.heard.clear();
-    row_.sets_told = 0;
+void Shortages::reset_after_recovery() {
+    row_.reported.clear();
+    row_.sets_notified = 0;
     store();
 }
 
-const Shortage& Shortages::of_owner(std::string_view key) const {
+const Shortage& Shortages::shortage_of_owner(std::string_view key) const {
     return context_.layout.owns(key) ? row_.own : row_.of(context_.layout.owner(key));
 }
 
-bool Shortages::has_room(RouteKind kind, std::string_view name) const {
+bool Shortages::has_capacity(RouteKind kind, std::string_view name) const {
     if (kind == RouteKind::kRepublish && name.size() > 2) {
         Outgoing message;
         message.topic = name.substr(2);
         message.qos = static_cast<std::uint8_t>(name[0] - '0');
-        return !row_.any() ||
-               (lack(message).empty() && !(name[1] == 'r' && of_owner(message.topic).retained));
+        return !row_.any() || (find_full_target(message).empty() &&
+                               !(name[1] == 'r' && shortage_of_owner(message.topic).retained));
     }
     if (kind == RouteKind::kStream) {
-        return uses_.streams.has_room(name);
+        return uses_.streams.has_capacity(name);
     }
     return (kind != RouteKind::kQueue && kind != RouteKind::kSink) ||
            uses_.queues.has_room(queue_kind(kind), name, 1, 1);
@@ -111,9 +112,9 @@ void Shortages::note_outputs(std::string_view recall, const SelfPublish& command
     std::vector<FullTarget>& targets = row_.own.targets;
     ByteReader in(command.outputs);
     for (RouteOutput output; next_route_output(in, output);) {
-        keyed::Recall read;
+        keyed::DeferredRun read;
         std::string name = target_name(output);
-        if (has_room(output.kind, name) || !(is_original(recall) || decode(recall, read))) {
+        if (has_capacity(output.kind, name) || !(is_original(recall) || decode(recall, read))) {
             continue;
         }
         FullTarget full{read.name.rule, command.rule_version, output.kind, std::move(name)};
@@ -131,14 +132,15 @@ void Shortages::note_outputs(std::string_view recall, const SelfPublish& command
     }
 }
 
-FullInbox Shortages::describe(const Session& session) const {
-    FullInbox full{session.id, {}, std::string(uses_.users.readable_by(session))};
+FullInbox Shortages::describe_inbox(const Session& session) const {
+    FullInbox full{session.id, {}, std::string(uses_.users.read_filter_of(session))};
     for (const Subscription& held : session.subscriptions) {
         if (full.filters.size() >= kFullInboxFilterBytesMax) {
             break;
         }
         if (const auto shared = parse_shared_filter(held.filter);
-            held.qos != 0 && !(shared && has_stand_in(uses_.groups.find(held.filter), session))) {
+            held.qos != 0 &&
+            !(shared && has_connected_substitute(uses_.groups.find(held.filter), session))) {
             ByteWriter(full.filters).string(shared ? shared->filter : held.filter);
         }
     }
@@ -146,7 +148,7 @@ FullInbox Shortages::describe(const Session& session) const {
 }
 
 // An inbox counts as full until a tenth of it is free, or every message would make two notices.
-void Shortages::review_inboxes() {
+void Shortages::update_full_inboxes() {
     for (const FullInbox& inbox : row_.own.inboxes) {
         context_.pushes.filled_inboxes.insert(inbox.session);
     }
@@ -157,17 +159,17 @@ void Shortages::review_inboxes() {
             context_.is_ghost(session->client_id) || inboxes.size() == kFullInboxesMax) {
             continue;
         }
-        const InboxStore::Room room = uses_.inboxes.room(*session);
-        if (room.messages <= session->inbox->messages / 10 ||
-            room.bytes <= session->inbox->bytes / 10) {
-            inboxes.push_back(describe(*session));
+        const InboxStore::Size capacity = uses_.inboxes.free_capacity(*session);
+        if (capacity.messages <= session->inbox->messages / 10 ||
+            capacity.bytes <= session->inbox->bytes / 10) {
+            inboxes.push_back(describe_inbox(*session));
         }
     }
-    if (uses_.overflow.exceeds(row_.own.inboxes.empty() ? 16 : 32)) {
+    if (uses_.overflow.exceeds_limit(row_.own.inboxes.empty() ? 16 : 32)) {
         for (const Session* session : uses_.overflow.beyond_share()) {
             if (inboxes.size() < kFullInboxesMax && !session->connection.refuses_when_full &&
                 !context_.is_ghost(session->client_id)) {
-                inboxes.push_back(describe(*session));
+                inboxes.push_back(describe_inbox(*session));
             }
         }
         std::ranges::sort(inboxes, {}, &FullInbox::session);
@@ -176,63 +178,65 @@ void Shortages::review_inboxes() {
     row_.own.inboxes = std::move(inboxes);
 }
 
-void Shortages::name_slow_readers() {
+void Shortages::list_slow_readers() {
     std::string& list = context_.out->slow_readers;
     list.clear();
     for (const Session* session : uses_.overflow.slow_readers()) {
         if (list.size() < kSlowReadersBytesMax && !context_.is_ghost(session->client_id)) {
-            const FullInbox inbox = describe(*session);
+            const FullInbox inbox = describe_inbox(*session);
             append_reader(inbox.filters, inbox.readable, list);
         }
     }
 }
 
-// Only other sets need to be told, since this one asks the ledger.
-void Shortages::review_shares() {
+// Full shares are listed only for other sets, since this set can ask its own ledger.
+void Shortages::update_full_shares() {
     Shortage& own = row_.own;
-    const auto is_over = [this](const FullShare& full) {
-        return full.budget == Budget::kStreamBytes ? uses_.streams.is_relieved(full.holder)
-                                                   : !uses_.retained.is_beyond(full.holder);
+    const auto has_ended = [this](const FullShare& full) {
+        return full.budget == Budget::kStreamBytes ? uses_.streams.has_headroom(full.tenant_member)
+                                                   : !uses_.retained.is_beyond(full.tenant_member);
     };
-    changed_ = std::erase_if(own.shares, is_over) != 0 || changed_;
+    changed_ = std::erase_if(own.shares, has_ended) != 0 || changed_;
     for (FullShare& full : std::exchange(context_.pushes.filled_shares, {})) {
-        if (context_.layout.others().empty() || own.refuses(full.budget, full.holder) ||
-            is_over(full)) {
+        if (context_.layout.others().empty() || own.refuses(full.budget, full.tenant_member) ||
+            has_ended(full)) {
             continue;
         }
-        FullShare whole{full.budget, std::string(owner_in(full.holder))};
+        FullShare whole{full.budget, std::string(owner_in(full.tenant_member))};
         const auto members = std::ranges::count_if(own.shares, [&whole](const FullShare& one) {
-            return one.budget == whole.budget && owner_in(one.holder) == whole.holder;
+            return one.budget == whole.budget && owner_in(one.tenant_member) == whole.tenant_member;
         });
         if (own.shares.size() == Shortage::kSharesMax) {
             own.shares.erase(own.shares.begin());
         }
         own.shares.push_back(
-            std::move(members >= kFullMembersMax && !is_over(whole) ? whole : full));
+            std::move(members >= kFullMembersMax && !has_ended(whole) ? whole : full));
         changed_ = true;
     }
 }
 
-// A reserve is whole again once a 16th of all that it stands behind is free.
-void Shortages::review_reserves() {
-    WayReserves& reserves = uses_.peers.reserves();
-    const auto has_full_ways = [](const ShortageRow::Heard& one) { return one.shortage.ways; };
-    if (reserves.has_lent(WayReserves::kWays) && !uses_.peers.any_is_full(true) &&
-        std::ranges::none_of(row_.heard, has_full_ways)) {
-        reserves.refill(WayReserves::kWays);
+// A reserve is refilled once a 16th of the limit that it extends is free.
+void Shortages::refill_reserves() {
+    PeerChannelReserves& reserves = uses_.peers.reserves();
+    const auto has_full_channels = [](const ShortageRow::Reported& one) {
+        return one.shortage.peer_channels;
+    };
+    if (reserves.has_lent(PeerChannelReserves::kPeerChannels) && !uses_.peers.any_is_full(true) &&
+        std::ranges::none_of(row_.reported, has_full_channels)) {
+        reserves.refill(PeerChannelReserves::kPeerChannels);
     }
     const std::uint64_t limit = context_.meta.limits.cover_bytes_max;
     const auto has_full_cover = [limit](const auto& known) {
         return known.second.cover.bytes > limit - limit / 16;
     };
-    if (reserves.has_lent(WayReserves::kCovers) &&
+    if (reserves.has_lent(PeerChannelReserves::kCovers) &&
         std::ranges::none_of(uses_.peers.all(), has_full_cover)) {
-        reserves.refill(WayReserves::kCovers);
+        reserves.refill(PeerChannelReserves::kCovers);
     }
 }
 
 void Shortages::end_entry() {
-    if (!context_.since(kLevelOfBackpressure)) {
+    if (context_.below_level_21()) {
         return;
     }
     Shortage& own = row_.own;
@@ -241,24 +245,26 @@ void Shortages::end_entry() {
         changed_ = std::exchange(flag, value) != value || changed_;
     };
     set_flag(own.disk, meta.limits.disk_low);
-    set_flag(own.ways, uses_.peers.any_is_full(own.ways));
-    review_reserves();
+    set_flag(own.peer_channels, uses_.peers.any_is_full(own.peer_channels));
+    refill_reserves();
     const bool above = meta.retained_messages > meta.limits.retained.messages_max ||
                        meta.retained_bytes > meta.limits.retained.bytes_max;
     set_flag(own.retained, above && uses_.retained.is_beyond({}));
     if (!own.shares.empty() || !context_.pushes.filled_shares.empty()) {
-        review_shares();
+        update_full_shares();
     }
     if (!own.inboxes.empty() || !context_.pushes.filled_inboxes.empty() ||
-        uses_.overflow.exceeds(16)) {
-        review_inboxes();
+        uses_.overflow.exceeds_limit(16)) {
+        update_full_inboxes();
     }
-    set_flag(own.backlogs, uses_.overflow.exceeds(own.backlogs ? 10 : 8));
-    name_slow_readers();
-    const auto is_over = [this](const FullTarget& one) { return has_room(one.kind, one.name); };
-    changed_ = std::erase_if(own.targets, is_over) != 0 || changed_;
+    set_flag(own.backlogs, uses_.overflow.exceeds_limit(own.backlogs ? 10 : 8));
+    list_slow_readers();
+    const auto has_ended = [this](const FullTarget& one) {
+        return has_capacity(one.kind, one.name);
+    };
+    changed_ = std::erase_if(own.targets, has_ended) != 0 || changed_;
     const std::vector<GroupId>& others = context_.layout.others();
-    if (!std::exchange(changed_, false) && (own.empty() || row_.sets_told == others.size())) {
+    if (!std::exchange(changed_, false) && (own.empty() || row_.sets_notified == others.size())) {
         return;
     }
     std::string bytes;
@@ -269,25 +275,27 @@ void Shortages::end_entry() {
     for (const GroupId set : others) {
         uses_.peers.append(set, item);
     }
-    row_.sets_told = others.size();
+    row_.sets_notified = others.size();
     store();
 }
 
-std::string Shortages::lack(const Outgoing& message, bool at_home) const {
+std::string Shortages::find_full_target(const Outgoing& message, bool at_home) const {
     const bool ours = context_.layout.owns(message.topic);
     if (!ours && (!at_home || message.retain || uses_.fanout.is_wanted_by_owner(message.topic))) {
         const GroupId owner = context_.layout.owner(message.topic);
-        if (row_.of(owner).ways && message.qos != 0 && !uses_.peers.reserves().is_open()) {
+        if (row_.of(owner).peer_channels && message.qos != 0 && !uses_.peers.reserves().is_open()) {
             return "a way from set " + std::to_string(owner.value());
         }
-        const std::string_view holder = context_.holder_of(message.holder);
+        const std::string_view tenant_member = context_.holder_of(message.holder);
         if (message.retain && !parse_body(message.body).payload.empty() &&
-            (holder.empty() ? row_.of(owner).retained
-                            : row_.of(owner).refuses(Budget::kRetainedMessages, holder))) {
+            (tenant_member.empty()
+                 ? row_.of(owner).retained
+                 : row_.of(owner).refuses(Budget::kRetainedMessages, tenant_member))) {
             return "the table of retained messages";
         }
     }
-    if (const GroupId set = ours || at_home ? uses_.fanout.full_way(message.topic) : GroupId();
+    if (const GroupId set =
+            ours || at_home ? uses_.fanout.full_peer_channel(message.topic) : GroupId();
         set && message.qos != 0) {
         return "the way to set " + std::to_string(set.value());
     }
@@ -297,14 +305,15 @@ std::string Shortages::lack(const Outgoing& message, bool at_home) const {
         });
     };
     const bool full = refuses(row_.own) ||
-                      (message.qos != 0 && uses_.fanout.meets_full_inboxes(message.topic)) ||
-                      std::ranges::any_of(row_.heard, refuses, &ShortageRow::Heard::shortage);
+                      (message.qos != 0 && uses_.fanout.may_wait_in_full_inboxes(message.topic)) ||
+                      std::ranges::any_of(row_.reported, refuses, &ShortageRow::Reported::shortage);
     return full ? "the inbox of a subscriber" : "";
 }
 
-// Another version of the rules may have mended the rule, so it gets its own try.
-std::string Shortages::lack(const RouteOutput& observation, std::uint64_t rule_version) const {
-    const Shortage& there = of_owner(observation.target);
+// Another version of the rules may have mended the rule, so only the same version is refused.
+std::string Shortages::find_full_target(const RouteOutput& observation,
+                                        std::uint64_t rule_version) const {
+    const Shortage& there = shortage_of_owner(observation.target);
     keyed::Observation read;
     if (there.targets.empty() || !decode(observation.body, read)) {
         return {};

@@ -1,6 +1,6 @@
-// Tells all sets what is full in this one (INV-nothing-evicted). A message that was acknowledged
-// elsewhere, or arises inside apply, cannot be refused and may exceed a limit. The set then tells
-// the others, and every set refuses the publishes that would add to the excess. Apply thread only.
+// Notifies all sets of what is full in this one (INV-nothing-evicted). A message that was
+// acknowledged elsewhere, or arises inside apply, cannot be refused and may exceed a limit. The set
+// then notifies the others, and all refuse publishes that would add to it. Apply thread only.
 #pragma once
 
 #include <cstdint>
@@ -38,36 +38,34 @@ public:
     Shortages(Context& context, const Uses& uses)
         : context_(context), row_(context.shortages), uses_(uses) {}
 
-    // False: the row is damaged.
+    // Returns false if the row is damaged.
     bool load();
-    // Effect: keeps the encoded Shortage of another set.
-    void hear(GroupId set, std::string_view bytes);
-    // Call before the mark of another set's split is taken. Effect: the holders that the parent
-    // refuses count as refused by the child too, until that speaks for itself.
-    void inherit(GroupId parent, GroupId child);
-    // Effect: notes the full targets among the outputs that the rule of this keyed::Recall has
-    // made. For an original (core/queue/parking.h) they are noted without a rule, and hold up
-    // redrives.
+    void receive_shortage(GroupId set, std::string_view bytes);
+    // Call before another set's split mark is applied. The tenants and members that the parent
+    // refuses then count as refused by the child too, until the child sends its own notice.
+    void copy_to_child(GroupId parent, GroupId child);
+    // Notes which outputs of this deferred rule run have full targets. The targets of a parked
+    // original (core/queue/parking.h) are noted without a rule, and hold up redrives.
     void note_outputs(std::string_view recall, const SelfPublish& command);
-    // Effect: finds out what is full now, and tells the other sets if that has changed.
+    // Finds out what is full now, and tells the other sets if that has changed.
     void end_entry();
-    // Call after a recovery, which may lose notices. Effect: forgets what this set heard and told.
-    void begin_anew();
+    // Forgets the notices that this set received and sent. A recovery may have lost some.
+    void reset_after_recovery();
 
-    // Both overloads say in words what is too full for a message, or for a rule's observation. The
-    // result is empty if nothing is known to be full.
-    [[nodiscard]] std::string lack(const Outgoing& message, bool at_home = false) const;
-    [[nodiscard]] std::string lack(const RouteOutput& observation,
-                                   std::uint64_t rule_version) const;
+    // Both overloads return a description of what is too full for a message, or for a rule's
+    // observation. The result is empty if nothing is known to be full.
+    [[nodiscard]] std::string find_full_target(const Outgoing& message, bool at_home = false) const;
+    [[nodiscard]] std::string find_full_target(const RouteOutput& observation,
+                                               std::uint64_t rule_version) const;
 
 private:
-    [[nodiscard]] const Shortage& of_owner(std::string_view key) const;
-    [[nodiscard]] bool has_room(RouteKind kind, std::string_view name) const;
-    [[nodiscard]] FullInbox describe(const Session& session) const;
-    void review_inboxes();
-    void name_slow_readers();
-    void review_shares();
-    void review_reserves();
+    [[nodiscard]] const Shortage& shortage_of_owner(std::string_view key) const;
+    [[nodiscard]] bool has_capacity(RouteKind kind, std::string_view name) const;
+    [[nodiscard]] FullInbox describe_inbox(const Session& session) const;
+    void update_full_inboxes();
+    void list_slow_readers();
+    void update_full_shares();
+    void refill_reserves();
     void store();
 
     Context& context_;

@@ -7,7 +7,7 @@
 
 namespace causeway::state {
 
-void SplitObserver::take_mark(GroupId parent, GroupId child) {
+void SplitObserver::receive_split_mark(GroupId parent, GroupId child) {
     const SetLayout* before = context_.layout.held();
     if (before == nullptr || !child || before->slots.count(child) != 0) {
         return;
@@ -20,17 +20,19 @@ void SplitObserver::take_mark(GroupId parent, GroupId child) {
     row_.begin(SplitStage::kWitness, parent, child, true);
     row_.shared_upto = uses_.peers.fork(parent, child);
     row_.parent_acked = row_.child_acked = uses_.peers.find(parent)->acked;
-    uses_.sessions.index.repeat_memberships(parent, child);
+    uses_.sessions.index.copy_memberships(parent, child);
     uses_.work.repeat_replays(parent, child);
     uses_.interests.repeat_marks(parent, child);
-    uses_.stream_service.split_observer(parent, child);
+    uses_.stream_service.observe_split(parent, child);
 }
 
-void SplitObserver::take_ready(GroupId from) { row_.ready = row_.ready || concerns(from); }
+void SplitObserver::receive_split_ready(GroupId from) {
+    row_.ready = row_.ready || is_observed_half(from);
+}
 
 std::uint64_t SplitObserver::acknowledged(const PeerAcked& command) {
     std::uint64_t& acked = command.set == row_.parent ? row_.parent_acked : row_.child_acked;
-    // A child without a leader must not fill the stream with what only the parent needed.
+    // While the child has no leader, items that only the parent needed must not fill the channel.
     if (const std::uint64_t after = std::max(acked, row_.shared_upto);
         command.set == row_.parent && row_.child_acked < row_.shared_upto && after < command.upto) {
         uses_.peers.release(*uses_.peers.open(row_.parent), after + 1, command.upto);

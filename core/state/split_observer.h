@@ -5,7 +5,7 @@
 // - The child's peer channel continues from the mark, so none of its items overtakes the parent's.
 // - What this set had for the parent up to the mark goes to both halves under the same numbers, and
 //   is acknowledged when both have it.
-// - The parent's interests count for the child too, until the child has told its own.
+// - The parent's interests count for the child too, until the child has sent its own.
 #pragma once
 
 #include <cstdint>
@@ -27,13 +27,13 @@ public:
     };
     SplitObserver(Context& context, const Uses& uses) : context_(context), uses_(uses) {}
 
-    // Take the peer items kSplit and kSplitReady.
-    void take_mark(GroupId parent, GroupId child);
-    void take_ready(GroupId from);
-    // Effect: notes what a half has applied. Returns how far the peer channel to the parent is then
-    // acknowledged. Precondition: concerns() is true of that half.
+    // These two functions apply the peer items kSplit and kSplitReady.
+    void receive_split_mark(GroupId parent, GroupId child);
+    void receive_split_ready(GroupId from);
+    // Notes what a half has applied. Returns how far the peer channel to the parent is then
+    // acknowledged. Precondition: is_observed_half() is true of that half.
     [[nodiscard]] std::uint64_t acknowledged(const PeerAcked& command);
-    [[nodiscard]] bool concerns(GroupId set) const {
+    [[nodiscard]] bool is_observed_half(GroupId set) const {
         return row_.stage == SplitStage::kWitness && (set == row_.parent || set == row_.child);
     }
 

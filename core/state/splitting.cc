@@ -13,12 +13,12 @@
 namespace causeway::state {
 namespace {
 
-// They are divided one by one, so a set that has more declines to divide.
+// Self items and groups are divided one by one, so a set that has more declines to split.
 constexpr std::uint64_t kDividedSelfItemsMax = 1'024;
 constexpr std::size_t kDividedGroupsMax = 16'384;
-// A loop that has not crossed by then has given its stream up. Fences are kept as long.
+// A gateway loop that has not switched to the new layout by then has given its channel up.
 constexpr SetMs kCrossingMs = 40'000;
-// Sessions and subscriptions, or interests, in one step.
+// One step handles at most this many sessions and subscriptions, or interests.
 constexpr std::size_t kSplitSlice = 1'024;
 
 }  // namespace
@@ -51,7 +51,7 @@ void Splitting::flush() {
         context_.kv.put(key_of(Table::kSplit), bytes);
         stored_ = row_;
     }
-    if (mirrors()) {
+    if (is_mirror()) {
         bytes.clear();
         encode(mirror_, bytes);
         context_.kv.put(key_of(Table::kMirror), bytes);
@@ -67,24 +67,24 @@ void Splitting::set_half() {
 
 SplitStatus Splitting::status() const {
     const auto sets = static_cast<std::uint32_t>(context_.layout.others().size() + 1);
-    if (mirrors()) {
+    if (is_mirror()) {
         return {
             SplitStage::kMirror, row_.parent, mirror_.child, false, sets, mirror_.followed, {}, {}};
     }
     return {row_.stage, row_.parent, row_.child, row_.divided, sets, {}, row_.kept_from, row_.born};
 }
 
-bool Splitting::follow(Index index) {
-    const bool next = mirrors() && index == mirror_.followed.next();
+bool Splitting::advance_mirror(Index index) {
+    const bool next = is_mirror() && index == mirror_.followed.next();
     mirror_.followed = next ? index : mirror_.followed;
     return next;
 }
 
 // --- up to the entry that divides ----------------------------------------------------------------
 
-ResultCode Splitting::perform(const Split& command, Index index) {
+ResultCode Splitting::apply(const Split& command, Index index) {
     const SetLayout* layout = context_.layout.held();
-    if (!context_.since(kLevelOfSplits) || command.child <= command.parent ||
+    if (context_.below_level_12() || command.child <= command.parent ||
         (layout != nullptr && layout->self != command.parent)) {
         return ResultCode::kInvalid;
     }
@@ -102,7 +102,7 @@ ResultCode Splitting::perform(const Split& command, Index index) {
     } else if (command.action == Split::Action::kPrepare &&
                (layout == nullptr || layout->slots.count(command.parent) > 1)) {
         row_.begin(SplitStage::kPrepared, command.parent, command.child, false);
-        row_.kept_from = mirrors() ? mirror_.followed : index;
+        row_.kept_from = is_mirror() ? mirror_.followed : index;
     } else {
         return ResultCode::kInvalid;
     }
@@ -114,7 +114,7 @@ bool Splitting::end_entry(Index index) {
         return false;
     }
     const Queue* self = uses_.queues.find(QueueKind::kSelf, "self");
-    // The child's copies of what waits for other sets take up its own room for them.
+    // The child copies the items that wait for other sets, and they use up its own capacity.
     const auto crowded = [this](GroupId set) { return uses_.peers.crowded(set); };
     if ((self != nullptr && self->messages > kDividedSelfItemsMax) ||
         uses_.sessions.groups.size() > kDividedGroupsMax || context_.spread.is_pending() ||
@@ -131,7 +131,7 @@ void Splitting::divide(Index index) {
     Peers& peers = uses_.peers;
     for (const GroupId set : context_.layout.others()) {
         const std::uint64_t mark = peers.signal(set, PeerItemKind::kSplit, row_.child.value());
-        row_.ways.push_back({set, mark, peers.find(set)->accepted, mark, false});
+        row_.peer_channels.push_back({set, mark, peers.find(set)->accepted, mark, false});
     }
     const SetLayout* before = context_.layout.held();
     SetLayout layout{child ? row_.child : row_.parent,
@@ -152,9 +152,9 @@ void Splitting::divide(Index index) {
         context_.kv.erase(key_of(Table::kMirror));
         row_.kept_from = {};
         row_.born = index;
-        count_anew();
-        for (const SplitWay& way : row_.ways) {
-            peers.inherit(way.set);
+        reset_counters();
+        for (const SplitPeerChannel& channel : row_.peer_channels) {
+            peers.inherit(channel.set);
         }
         peers.signal(row_.parent, PeerItemKind::kMark);
         uses_.work.disown_purges();
@@ -162,14 +162,14 @@ void Splitting::divide(Index index) {
     uses_.work.repeat_replays(GroupId(), context_.half.other);
     divide_groups();
     uses_.queues.divide();
-    uses_.queue_service.divide();
+    uses_.queue_service.apply_split();
     uses_.keys.divide();
-    uses_.shadows.divide();
-    uses_.stream_service.divide();
+    uses_.shadows.apply_split();
+    uses_.stream_service.apply_split();
 }
 
-// What was over before the split stays in the parent's counters alone.
-void Splitting::count_anew() {
+// Resets the child's counters to what is pending. Finished work counts only in the parent.
+void Splitting::reset_counters() {
     Counters counters;
     counters.inbox.made = uses_.sessions.store.total_messages();
     for (const QueueStatus& queue : uses_.queue_service.status()) {
@@ -183,46 +183,48 @@ void Splitting::count_anew() {
     context_.meta.expiries = {};
 }
 
-// A message for a shared subscription goes to one set only, so no ghost can stand in here. Each
-// observer takes both halves for members at the mark, and is told the truth right behind it.
+// A message for a shared subscription goes to one set only, so an orphaned session cannot stand in.
+// Observers take both halves for members at the mark, and are corrected right after it.
 void Splitting::divide_groups() {
     SessionParts& sessions = uses_.sessions;
     for (Group* group = sessions.groups.after({}); group != nullptr;
          group = sessions.groups.after(group->filter)) {
-        sessions.index.replace_ghosts(*group);
+        sessions.index.replace_orphaned_members(*group);
         if (sessions.index.has_own_subscription(group->filter)) {
             uses_.interests.fit(group->filter);
         } else {
             uses_.interests.drop(group->filter);
         }
-        sessions.sharing.fit(group->filter);
+        sessions.sharing.on_layout_changed(group->filter);
     }
 }
 
-// --- what a half hears ---------------------------------------------------------------------------
+// --- what a half receives ------------------------------------------------------------------------
 
-ResultCode Splitting::crossed(StreamId stream) {
+ResultCode Splitting::on_channel_crossed(StreamId stream) {
     std::erase(row_.uncrossed, stream);
-    return context_.since(kLevelOfSplits) ? ResultCode::kOk : ResultCode::kInvalid;
+    return context_.below_level_12() ? ResultCode::kInvalid : ResultCode::kOk;
 }
 
-void Splitting::arrives(GroupId from, PeerItemKind kind) {
+void Splitting::before_peer_item(GroupId from, PeerItemKind kind) {
     if (row_.stage != SplitStage::kHalf) {
         return;
     }
-    const auto way = std::ranges::find(row_.ways, from, &SplitWay::set);
-    if (way != row_.ways.end()) {
-        context_.half.for_both = !way->known;
-        way->known = way->known || kind == PeerItemKind::kSplitKnown;
+    const auto channel = std::ranges::find(row_.peer_channels, from, &SplitPeerChannel::set);
+    if (channel != row_.peer_channels.end()) {
+        context_.half.for_both = !channel->known;
+        channel->known = channel->known || kind == PeerItemKind::kSplitKnown;
     } else if (from == context_.half.other) {
         row_.kept_from = {};  // the child has committed the split
         row_.ready = row_.ready || kind == PeerItemKind::kSplitReady;
     }
 }
 
-std::uint64_t Splitting::confirmed(const Peer& peer) const {
-    const SplitWay* way = context_.half.child ? nullptr : row_.way_to(peer.set);
-    return way != nullptr && !way->known && peer.acked < way->mark ? way->accepted : peer.accepted;
+std::uint64_t Splitting::confirmed_upto(const Peer& peer) const {
+    const SplitPeerChannel* channel =
+        context_.half.child ? nullptr : row_.peer_channel_to(peer.set);
+    return channel != nullptr && !channel->known && peer.acked < channel->mark ? channel->accepted
+                                                                               : peer.accepted;
 }
 
 // --- the steps of a half -------------------------------------------------------------------------
@@ -236,11 +238,11 @@ bool Splitting::has_work() const {
             return row_.loops_until <= context_.now() ||
                    std::ranges::none_of(row_.uncrossed,
                                         [this](StreamId id) { return uses_.streams.alive(id); });
-        case SplitPhase::kAwaitWitnesses:
-            return std::ranges::all_of(row_.ways, [this](const SplitWay& way) {
-                return way.known && uses_.peers.acknowledged(way.set, way.ready);
+        case SplitPhase::kAwaitObservers:
+            return std::ranges::all_of(row_.peer_channels, [this](const SplitPeerChannel& channel) {
+                return channel.known && uses_.peers.acknowledged(channel.set, channel.ready);
             });
-        case SplitPhase::kAwaitHalf:
+        case SplitPhase::kAwaitOtherHalf:
             return row_.ready || CAUSEWAY_BUG(kWithdrawEarly);
         default:
             return uses_.peers.slice_has_arrived() && !uses_.work.has_disowned_purge();
@@ -252,38 +254,38 @@ SetMs Splitting::next_timer() const {
 }
 
 void Splitting::step() {
-    if (has_work() && do_slice()) {
+    if (has_work() && run_phase_slice()) {
         end_phase();
     }
 }
 
-bool Splitting::do_slice() {
+bool Splitting::run_phase_slice() {
     switch (row_.phase) {
         case SplitPhase::kTell:
             return walk_sessions(false);
         case SplitPhase::kSessions:
             return walk_sessions(true);
         case SplitPhase::kInterests:
-            return uses_.sessions.index.erase_ghosts(row_.cursor, kSplitSlice);
+            return uses_.sessions.index.erase_orphaned_interests(row_.cursor, kSplitSlice);
         case SplitPhase::kRetained:
             return uses_.retained.erase_ghosts(row_.cursor);
         case SplitPhase::kRecords:
             return uses_.records.erase_ghosts(row_.cursor);
         case SplitPhase::kKeys:
-            return uses_.keys.erase_ghosts(row_.cursor);
+            return uses_.keys.erase_orphaned_keys(row_.cursor);
         case SplitPhase::kQueues:
-            return uses_.queue_service.erase_ghosts(row_.cursor);
+            return uses_.queue_service.erase_orphaned_rows(row_.cursor);
         case SplitPhase::kPartitions:
-            return uses_.stream_service.erase_ghosts(row_.cursor);
+            return uses_.stream_service.erase_orphaned_rows(row_.cursor);
         case SplitPhase::kShadows:
-            return uses_.shadows.erase_ghosts(row_.cursor);
+            return uses_.shadows.erase_orphaned_rows(row_.cursor);
         default:
             return true;
     }
 }
 
-// It erases the ghosts, or tells the interests of the other sessions.
-bool Splitting::walk_sessions(bool ghosts) {
+// Erases a slice of the orphaned sessions, or sends the interests of the other sessions.
+bool Splitting::walk_sessions(bool orphans) {
     SessionParts& sessions = uses_.sessions;
     std::uint64_t after = ByteReader(row_.cursor).varint();
     const std::uint64_t made = context_.counters().peer.made;
@@ -295,10 +297,10 @@ bool Splitting::walk_sessions(bool ghosts) {
         after = next->first;
         Session& session = *next->second;
         done += 1 + session.subscriptions.size();
-        if (const bool ghost = context_.is_ghost(session.client_id); ghost && ghosts) {
-            sessions.life.erase_ghost(session);
-        } else if (!ghost && !ghosts) {
-            sessions.subscriptions.fit(session);
+        if (const bool orphaned = context_.is_ghost(session.client_id); orphaned && orphans) {
+            sessions.lifecycle.erase_ghost(session);
+        } else if (!orphaned && !orphans) {
+            sessions.subscriptions.refresh_interests(session);
         }
     }
     uses_.peers.end_slice(made);
@@ -315,10 +317,10 @@ void Splitting::end_phase() {
         return;
     }
     if (row_.phase == SplitPhase::kAwaitLoops && context_.half.child) {
-        for (SplitWay& way : row_.ways) {
-            way.ready = uses_.peers.signal(way.set, PeerItemKind::kSplitReady);
+        for (SplitPeerChannel& channel : row_.peer_channels) {
+            channel.ready = uses_.peers.signal(channel.set, PeerItemKind::kSplitReady);
         }
-    } else if (row_.phase == SplitPhase::kAwaitWitnesses) {
+    } else if (row_.phase == SplitPhase::kAwaitObservers) {
         uses_.peers.signal(context_.half.other, PeerItemKind::kSplitReady);
     }
     row_.cursor.clear();
@@ -334,10 +336,10 @@ void Splitting::stop_waiting() {
     if (row_.stage != SplitStage::kHalf || row_.phase >= SplitPhase::kSessions) {
         return;
     }
-    while (row_.phase == SplitPhase::kTell && !do_slice()) {
+    while (row_.phase == SplitPhase::kTell && !run_phase_slice()) {
     }
-    for (SplitWay& way : row_.ways) {
-        way.known = true;
+    for (SplitPeerChannel& channel : row_.peer_channels) {
+        channel.known = true;
     }
     row_.ready = true;
     row_.kept_from = {};

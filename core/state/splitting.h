@@ -1,12 +1,12 @@
-// A split in the parent and in the child (docs/decisions/0051-splits.md). Both halves begin with
-// the whole table. What belongs to the other half stays as a ghost, so that the entry which divides
-// does no work for each session or message, and steps erase it later. Apply thread only.
+// Applies a split in the parent and in the child (docs/decisions/0051-splits.md). Both halves begin
+// with the whole table. The other half's rows stay as orphaned rows, which steps erase later, so
+// the entry that divides does no work for each session or message. Apply thread only.
 //
 // Invariants (INV-one-set-acts):
-// - Nothing acts on a ghost. Its subscriptions stand for the interests of the other half, and its
-//   epoch is a fence.
-// - Ghosts stay until the other half has told its interests to all sets, and until no gateway holds
-//   a command from before the split.
+// - Nothing acts on an orphaned session. Its subscriptions stand for the interests of the other
+//   half, and its epoch is a fence.
+// - Orphaned rows stay until the other half has sent its interests to all sets, and until no
+//   gateway holds a command from before the split.
 // - The parent confirms no item from after the split to a set that does not know of the child.
 #pragma once
 
@@ -42,43 +42,43 @@ public:
     };
     Splitting(Context& context, const Uses& uses) : context_(context), uses_(uses) {}
 
-    // Call after the layout is loaded and before every other part. False: a row is damaged.
+    // Returns false if a row is damaged. Call after loading the layout, before all other parts.
     bool load();
     void flush();
     [[nodiscard]] SplitStatus status() const;
 
-    [[nodiscard]] bool mirrors() const { return mirror_.child.value() != 0; }
-    // For a mirror. True: `index` is the parent's next entry, and the caller must apply it.
-    [[nodiscard]] bool follow(Index index);
+    [[nodiscard]] bool is_mirror() const { return mirror_.child.value() != 0; }
+    // Returns true if `index` is the parent's next entry, which this mirror must then apply.
+    [[nodiscard]] bool advance_mirror(Index index);
 
-    // `index` is that of the current entry, in this set's own log.
-    ResultCode perform(const Split& command, Index index);
-    // True: the set has divided, and the parts must end the entry once more.
+    // Applies a Split command. `index` is that of the current entry, in this set's own log.
+    ResultCode apply(const Split& command, Index index);
+    // Returns true if the set has divided, and the parts must end the entry once more.
     bool end_entry(Index index);
 
-    ResultCode crossed(StreamId stream);
-    // Call before each item from another set. Effect: sets Half::for_both.
-    void arrives(GroupId from, PeerItemKind kind);
-    // The number up to which the other set is told that its peer items were applied.
-    [[nodiscard]] std::uint64_t confirmed(const Peer& peer) const;
+    ResultCode on_channel_crossed(StreamId stream);
+    // Call before each item from another set. Sets Half::for_both.
+    void before_peer_item(GroupId from, PeerItemKind kind);
+    // Returns the number up to which this set confirms the peer's items as applied.
+    [[nodiscard]] std::uint64_t confirmed_upto(const Peer& peer) const;
 
     [[nodiscard]] bool has_work() const;
     [[nodiscard]] SetMs next_timer() const;
     void step();
 
-    // For broken_split.h. Effect: the parent or its mirror divides where it stands.
+    // Divides the parent or its mirror at once, in its current state. broken_split.h uses it.
     void divide_now(GroupId parent, GroupId child, Index index);
-    // Effect: a half tells its interests at once, and goes on to erase its ghosts.
+    // Makes a half send its interests at once, and go on to erase its orphaned rows.
     void stop_waiting();
 
 private:
     void set_half();
     void divide(Index index);
-    void count_anew();
+    void reset_counters();
     void divide_groups();
-    // True: the current SplitPhase is over.
-    bool do_slice();
-    bool walk_sessions(bool ghosts);
+    // Does one slice of the current SplitPhase, and returns true if that phase is over.
+    bool run_phase_slice();
+    bool walk_sessions(bool orphans);
     void end_phase();
 
     Context& context_;

@@ -12,10 +12,10 @@
 namespace causeway::state {
 namespace {
 
-// Sessions and subscriptions in one step.
+// One step gives hints to at most this many sessions and subscriptions.
 constexpr std::uint64_t kHintSlice = 1'024;
-// The homes remember so many of the owner's refusals.
-constexpr std::size_t kHandedRefusalsMax = 8'192;
+// The prefix's owner sends at most this many of its refused publishes to another set.
+constexpr std::size_t kSentRefusalsMax = 8'192;
 
 std::string set_text(GroupId set) { return "set " + std::to_string(set.value()); }
 
@@ -26,7 +26,7 @@ bool Spreading::load() {
     if (context_.kv.get(key_of(Table::kSpread), bytes) && !flat::read_exactly(bytes, row_)) {
         return false;
     }
-    derive();
+    update_derived_fields();
     return true;
 }
 
@@ -34,25 +34,25 @@ void Spreading::store() {
     std::string bytes;
     flat::write(row_, bytes);
     context_.kv.put(key_of(Table::kSpread), bytes);
-    derive();
+    update_derived_fields();
 }
 
-void Spreading::derive() {
+void Spreading::update_derived_fields() {
     for (std::size_t place = 0; place < row_.prefixes.size(); ++place) {
         row_.listed.add(row_.prefixes[place]);
         if (place < row_.done) {
             row_.spread.add(row_.prefixes[place]);
         }
     }
-    const bool is_due =
-        row_.phase == SpreadPhase::kReady && context_.layout.owns(pending()) && !first_unready();
+    const bool is_due = row_.phase == SpreadPhase::kReady &&
+                        context_.layout.owns(pending_prefix()) && !first_unready_set();
     row_.turn = row_.phase == SpreadPhase::kClosing ? SpreadTurn::kClosing
                 : is_due                            ? SpreadTurn::kDue
                                                     : SpreadTurn::kNone;
 }
 
-ResultCode Spreading::perform(const SpreadOrder& command) {
-    if (!context_.since(kLevelOfSpreading)) {
+ResultCode Spreading::apply(const SpreadOrder& command) {
+    if (context_.below_level_21()) {
         return ResultCode::kInvalid;
     }
     if (command.action == SpreadOrder::Action::kClose) {
@@ -74,19 +74,19 @@ ResultCode Spreading::perform(const SpreadOrder& command) {
                         std::string(command.prefix)},
            notice);
     for (const GroupId set : context_.layout.others()) {
-        tell(set, notice);
+        send_notice(set, notice);
     }
-    list(std::string(command.prefix));
+    add_prefix(std::string(command.prefix));
     return ResultCode::kOk;
 }
 
-void Spreading::list(std::string prefix) {
+void Spreading::add_prefix(std::string prefix) {
     row_.prefixes.push_back(std::move(prefix));
     store();
 }
 
-// After a recovery a notice may be one that this set has had, or be for a prefix that it lacks.
-void Spreading::take(GroupId from, std::string_view bytes) {
+// After a recovery a notice may be a repeat, or be for a prefix that this set lacks.
+void Spreading::receive_notice(GroupId from, std::string_view bytes) {
     SpreadNotice notice;
     if (!decode(bytes, notice)) {
         return;
@@ -94,7 +94,7 @@ void Spreading::take(GroupId from, std::string_view bytes) {
     switch (notice.kind) {
         case SpreadNotice::Kind::kListed:
             if (notice.place == row_.prefixes.size() && notice.place < kSpreadPrefixesMax) {
-                list(std::move(notice.prefix));
+                add_prefix(std::move(notice.prefix));
             }
             break;
         case SpreadNotice::Kind::kReady:
@@ -124,7 +124,7 @@ void Spreading::step() {
     if (!has_work()) {
         return;
     }
-    if (tell_hints(kHintSlice)) {
+    if (send_hints(kHintSlice)) {
         row_.phase = SpreadPhase::kConfirm;
         for (const GroupId set : context_.layout.others()) {
             row_.awaited.push_back({set, uses_.peers.signal(set, PeerItemKind::kMark)});
@@ -133,7 +133,7 @@ void Spreading::step() {
     store();
 }
 
-bool Spreading::tell_hints(std::uint64_t count) {
+bool Spreading::send_hints(std::uint64_t count) {
     SessionParts& sessions = uses_.sessions;
     auto next = sessions.table.all().upper_bound(row_.cursor);
     for (std::uint64_t done = 0; next != sessions.table.all().end() && done < count; ++next) {
@@ -141,7 +141,7 @@ bool Spreading::tell_hints(std::uint64_t count) {
         const Session& session = *next->second;
         done += 1 + session.subscriptions.size();
         for (const Subscription& held : session.subscriptions) {
-            if (sessions.hints.needs_one(held.filter) && !context_.is_ghost(session.client_id)) {
+            if (sessions.hints.needs_hint(held.filter) && !context_.is_ghost(session.client_id)) {
                 sessions.hints.add(held.filter, held.qos);
             }
         }
@@ -151,7 +151,7 @@ bool Spreading::tell_hints(std::uint64_t count) {
 
 // --- the switch ----------------------------------------------------------------------------------
 
-GroupId Spreading::first_behind() const {
+GroupId Spreading::first_lagging_set() const {
     for (const auto& [set, n] : row_.awaited) {
         if (!uses_.peers.acknowledged(set, n)) {
             return set;
@@ -160,9 +160,9 @@ GroupId Spreading::first_behind() const {
     return {};
 }
 
-GroupId Spreading::first_unready() const {
+GroupId Spreading::first_unready_set() const {
     for (const GroupId set : context_.layout.others()) {
-        const auto told = std::ranges::find(row_.ready, set, &SpreadRow::OfSet::set);
+        const auto told = std::ranges::find(row_.ready, set, &SpreadRow::SetNumber::set);
         if (told == row_.ready.end() || told->n <= row_.done) {
             return set;
         }
@@ -171,56 +171,56 @@ GroupId Spreading::first_unready() const {
 }
 
 // A set is not ready while one of its sinks waits, or two sets could come to wait for each other.
-void Spreading::go_on() {
-    if (row_.phase == SpreadPhase::kConfirm && !first_behind() && !is_splitting() &&
-        Outboxes(uses_.queues).one_that_awaits().empty()) {
-        if (!context_.layout.owns(pending())) {
+void Spreading::advance_phase() {
+    if (row_.phase == SpreadPhase::kConfirm && !first_lagging_set() && !is_splitting() &&
+        Outboxes(uses_.queues).first_awaiting_sink().empty()) {
+        if (!context_.layout.owns(pending_prefix())) {
             std::string notice;
             encode(SpreadNotice{SpreadNotice::Kind::kReady, row_.done}, notice);
-            tell(context_.layout.owner(pending()), notice);
+            send_notice(context_.layout.owner(pending_prefix()), notice);
         }
         row_.phase = SpreadPhase::kReady;
         row_.awaited.clear();
         store();
     }
-    // A record that waits for its stream would go to its partition later.
+    // Closing waits until no record waits for its stream, as that would reach its partition later.
     if (std::exchange(closes_, false) && uses_.stream_service.totals().waiting == 0) {
-        close();
+        begin_closing();
     }
     if (row_.phase == SpreadPhase::kClosing &&
-        (!first_behind() || CAUSEWAY_BUG(kSpreadUndrained))) {
-        spread();
+        (!first_lagging_set() || CAUSEWAY_BUG(kSpreadUndrained))) {
+        spread_prefix();
     }
 }
 
-void Spreading::close() {
+void Spreading::begin_closing() {
     row_.phase = SpreadPhase::kClosing;
-    tell_all(
-        {SpreadNotice::Kind::kClosing, row_.done, {}, uses_.refusals.newest(kHandedRefusalsMax)});
+    send_to_all_sets(
+        {SpreadNotice::Kind::kClosing, row_.done, {}, uses_.refusals.newest(kSentRefusalsMax)});
     store();
 }
 
 void Spreading::hand_over_refusals(const Publish& publish, GroupId set) {
-    if (set && context_.since(kLevelOfFairWaits)) {
-        tell_refusals(set, uses_.refusals.passed_by(publish, kHandedRefusalsMax));
+    if (set && !context_.below_level_21()) {
+        send_refusals(set, uses_.refusals.overtaken_by(publish, kSentRefusalsMax));
     }
 }
 
 void Spreading::hand_over_newest_refusals(GroupId set) {
-    if (context_.since(kLevelOfCoveredRefusals)) {
-        tell_refusals(set, uses_.refusals.newest(kHandedRefusalsMax));
+    if (!context_.below_level_21()) {
+        send_refusals(set, uses_.refusals.newest(kSentRefusalsMax));
     }
 }
 
-void Spreading::tell_refusals(GroupId set, std::vector<RefusalMark> marks) {
+void Spreading::send_refusals(GroupId set, std::vector<RefusalMark> marks) {
     if (!marks.empty() && uses_.peers.has_room_for_control(set)) {
         std::string bytes;
         encode(SpreadNotice{SpreadNotice::Kind::kClosing, row_.done, {}, std::move(marks)}, bytes);
-        tell(set, bytes);
+        send_notice(set, bytes);
     }
 }
 
-void Spreading::reopen() {
+void Spreading::cancel_closing() {
     if (row_.phase == SpreadPhase::kClosing) {
         row_.phase = SpreadPhase::kReady;
         row_.awaited.clear();
@@ -228,12 +228,13 @@ void Spreading::reopen() {
     }
 }
 
-void Spreading::spread() {
+void Spreading::spread_prefix() {
     Outboxes outboxes(uses_.queues);
-    tell_all({SpreadNotice::Kind::kSpread, row_.done, {}, {}, outboxes.with_backlog()});
-    outboxes.bequeath(context_.layout.others());
+    send_to_all_sets(
+        {SpreadNotice::Kind::kSpread, row_.done, {}, {}, outboxes.sinks_with_backlog()});
+    outboxes.make_sets_await(context_.layout.others());
     for (const StreamId stream : uses_.streams.leap()) {
-        context_.out->stream(stream).spread = pending();
+        context_.out->stream(stream).spread = pending_prefix();
     }
     end_prefix();
 }
@@ -246,16 +247,16 @@ void Spreading::end_prefix() {
     store();
 }
 
-void Spreading::tell_all(const SpreadNotice& notice) {
+void Spreading::send_to_all_sets(const SpreadNotice& notice) {
     std::string bytes;
     encode(notice, bytes);
     row_.awaited.clear();
     for (const GroupId set : context_.layout.others()) {
-        row_.awaited.push_back({set, tell(set, bytes)});
+        row_.awaited.push_back({set, send_notice(set, bytes)});
     }
 }
 
-std::uint64_t Spreading::tell(GroupId set, std::string_view notice) {
+std::uint64_t Spreading::send_notice(GroupId set, std::string_view notice) {
     PeerItem item;
     item.kind = PeerItemKind::kSpread;
     item.body = notice;
@@ -271,17 +272,17 @@ std::string Spreading::waits_for() const {
     if (row_.phase == SpreadPhase::kTell) {
         return "the hints for its subscriptions";
     }
-    if (const GroupId set = first_behind()) {
+    if (const GroupId set = first_lagging_set()) {
         return set_text(set) + " to take what it was sent";
     }
     if (row_.phase == SpreadPhase::kConfirm) {
         return "another set to end its deliveries to the sink " +
-               std::string(Outboxes(uses_.queues).one_that_awaits());
+               std::string(Outboxes(uses_.queues).first_awaiting_sink());
     }
-    if (!context_.layout.owns(pending())) {
+    if (!context_.layout.owns(pending_prefix())) {
         return {};
     }
-    const GroupId set = first_unready();
+    const GroupId set = first_unready_set();
     return set ? set_text(set) + " to get ready" : "a moment in which its ways are empty";
 }
 
@@ -292,8 +293,8 @@ SpreadView Spreading::view() const {
 
 void Spreading::catch_up(std::vector<std::string> listed, std::uint64_t done) {
     row_ = {std::move(listed), done};
-    derive();
-    tell_hints(UINT64_MAX);
+    update_derived_fields();
+    send_hints(UINT64_MAX);
     row_.cursor = 0;
     store();
 }

@@ -1,8 +1,7 @@
-// How a prefix becomes spread (docs/decisions/0070-spread-prefixes.md, INV-spread-switch). The set
-// of kSpreadListSlot lists it and tells all others, so all work through one list in one order:
+// Spreads a hot prefix over all sets (docs/decisions/0070-spread-prefixes.md, INV-spread-switch).
+// The set of kSpreadListSlot lists it and notifies the others, so all follow one list in one order:
 //
-// 1. Each set tells its hints, waits until the others have them, and tells the owner that it is
-//    ready.
+// 1. Each set sends its hints, waits until the others have them, and reports ready to the owner.
 // 2. The owner's leader holds the gateways' commands and logs kClose. A direct publish of the
 //    prefix undoes that, and the leader tries again.
 // 3. When the other sets have applied all that the owner had for them, it spreads the prefix. The
@@ -39,30 +38,29 @@ public:
     };
     Spreading(Context& context, const Uses& uses)
         : context_(context), row_(context.spread), uses_(uses) {}
-    // Call after the layout and the split are loaded. False: the row is damaged.
+    // Call after the layout and the split are loaded. Returns false if the row is damaged.
     bool load();
 
-    ResultCode perform(const SpreadOrder& command);
-    void take(GroupId from, std::string_view notice);
-    // Call with each publish of a client that is applied.
-    void note(const Publish& publish) {
+    ResultCode apply(const SpreadOrder& command);
+    void receive_notice(GroupId from, std::string_view notice);
+    void on_publish(const Publish& publish) {
         if (row_.phase == SpreadPhase::kClosing && !publish.at_home && publish.qos != 2 &&
-            device_key(publish.topic) == pending()) {
-            reopen();
+            device_key(publish.topic) == pending_prefix()) {
+            cancel_closing();
         }
     }
-    // Call when the leader has refused a publish, whose topic the log does not have.
-    void reopen();
-    // Call before a publish that is held for `set` counts as accepted. Effect: that set hears of
-    // the refusals that it overtakes, like a home at a closing, since it will get their repeats.
+    // Undoes kClose. Call when the leader has refused a publish, as the log lacks its topic.
+    void cancel_closing();
+    // Sends `set` the refusals that a publish held for it overtakes, since that set will get their
+    // repeats. Call before the publish counts as accepted.
     void hand_over_refusals(const Publish& publish, GroupId set);
-    // Call before a cover of `set` ends. Effect: that set hears of this set's newest refusals,
-    // since it will get the publishes that overtake them, and then their repeats.
+    // Sends `set` this set's newest refusals, since it will get the publishes that overtake them,
+    // and then their repeats. Call before a cover of `set` ends.
     void hand_over_newest_refusals(GroupId set);
     // Call after all parts have appended what they had gathered for other sets.
     void end_entry() {
         if (row_.is_pending()) {
-            go_on();
+            advance_phase();
         }
     }
 
@@ -72,34 +70,34 @@ public:
     void step();
 
     [[nodiscard]] SpreadView view() const;
-    // For a recovery, with the set that has got furthest in each. Effect: this set has all those
-    // prefixes and its hints for them, and begins the pending one anew.
+    // Adopts the furthest progress that any set had made, during a recovery. This set then has all
+    // those prefixes and its hints for them, and begins the pending prefix anew.
     void catch_up(std::vector<std::string> listed, std::uint64_t done);
 
 private:
-    [[nodiscard]] std::string_view pending() const { return row_.prefixes[row_.done]; }
+    [[nodiscard]] std::string_view pending_prefix() const { return row_.prefixes[row_.done]; }
     [[nodiscard]] bool is_splitting() const {
         return context_.split.stage == SplitStage::kHalf ||
                context_.split.stage == SplitStage::kWitness;
     }
-    // A set that has not applied its item of SpreadRow::awaited, or is not ready; 0: none.
-    [[nodiscard]] GroupId first_behind() const;
-    [[nodiscard]] GroupId first_unready() const;
+    // These return a set that has not applied its awaited item, or is not ready. 0 means none.
+    [[nodiscard]] GroupId first_lagging_set() const;
+    [[nodiscard]] GroupId first_unready_set() const;
     [[nodiscard]] std::string waits_for() const;
 
-    void list(std::string prefix);
-    // Effect: gives hints to the next `count` sessions and subscriptions. True: they were the last.
-    bool tell_hints(std::uint64_t count);
-    void go_on();
-    void close();
-    void spread();
+    void add_prefix(std::string prefix);
+    // Gives hints to the next `count` sessions and subscriptions. Returns true at the end.
+    bool send_hints(std::uint64_t count);
+    void advance_phase();
+    void begin_closing();
+    void spread_prefix();
     void end_prefix();
-    // Effect: all other sets get the notice, and SpreadRow::awaited has those items.
-    void tell_all(const SpreadNotice& notice);
-    void tell_refusals(GroupId set, std::vector<RefusalMark> marks);
-    std::uint64_t tell(GroupId set, std::string_view notice);
+    // Sends the notice to all other sets, and records those items in SpreadRow::awaited.
+    void send_to_all_sets(const SpreadNotice& notice);
+    void send_refusals(GroupId set, std::vector<RefusalMark> marks);
+    std::uint64_t send_notice(GroupId set, std::string_view notice);
     void store();
-    void derive();
+    void update_derived_fields();
 
     Context& context_;
     SpreadRow& row_;

@@ -8,26 +8,26 @@
 
 namespace causeway::state {
 
-// Between sets `at_home` says that the receiver is the owner of a spread prefix, and passes it on.
+// Between sets, `at_home` says that the receiver owns a spread prefix and must pass the publish on.
 void UnloggedPublisher::publish(const Publish& command, bool from_peer) {
     Outgoing message = qos0_message_of(command, context_.now());
     steps::note(context_, command.body, steps::Kind::kApplied, {}, "at QoS 0, without the log");
     if (from_peer && !command.qos0.groups.empty()) {
-        share(command, message);
+        deliver_to_groups(command, message);
         return;
     }
     if (from_peer && !command.at_home) {
-        fanout_.deliver_unlogged_here(message);
+        fanout_.deliver_unlogged_locally(message);
         return;
     }
-    // Later ones may have reached the other half of a split already.
+    // The publish is dropped, as later ones may have reached the other half of a split already.
     if (from_peer ? !context_.layout.owns(command.topic) : context_.is_ghost(command.key())) {
         ++context_.out->unlogged_dropped;
         return;
     }
     message.groups_served = from_peer;
     const bool at_home = command.at_home && !context_.layout.owns(command.topic);
-    const Fanout::Elsewhere elsewhere = fanout_.deliver_unlogged(message, at_home);
+    const Fanout::RemoteTargets elsewhere = fanout_.deliver_unlogged(message, at_home);
     if (elsewhere.sets.empty() && elsewhere.groups.empty()) {
         return;
     }
@@ -38,15 +38,15 @@ void UnloggedPublisher::publish(const Publish& command, bool from_peer) {
     bare.peer_host = {};
     bare.device = {};
     bare.at_home = at_home;
-    name(bare, elsewhere.sets);
+    forward_to_sets(bare, elsewhere.sets);
     bare.at_home = false;
     for (const auto& [set, filters] : elsewhere.groups) {
         bare.qos0.groups = filters;
-        name(bare, {set});
+        forward_to_sets(bare, {set});
     }
 }
 
-void UnloggedPublisher::share(const Publish& command, const Outgoing& message) {
+void UnloggedPublisher::deliver_to_groups(const Publish& command, const Outgoing& message) {
     for (ByteReader in(command.qos0.groups); !in.at_end();) {
         std::string_view filter = in.string();
         std::string passed;
@@ -60,13 +60,13 @@ void UnloggedPublisher::share(const Publish& command, const Outgoing& message) {
             ByteWriter(groups).string(filter);
             Publish onward = command;
             onward.qos0.groups = groups;
-            name(onward, {*next});
+            forward_to_sets(onward, {*next});
         }
     }
 }
 
-// Sets that need no place share one frame.
-void UnloggedPublisher::name(const Publish& bare, const std::vector<GroupId>& sets) {
+// Sets for which the publish need not wait behind a peer item share one frame.
+void UnloggedPublisher::forward_to_sets(const Publish& bare, const std::vector<GroupId>& sets) {
     std::vector<UnloggedPeers>& all = context_.out->unlogged_peers;
     std::optional<std::size_t> unplaced;
     for (const GroupId set : sets) {

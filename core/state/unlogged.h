@@ -1,6 +1,6 @@
-// A publish at QoS 0, which changes no state (INV-qos0-unlogged). It goes to the connections of
-// this set, and is named for the other sets that need it. The class has no state, and is made where
-// it is needed. Apply thread only.
+// Delivers a QoS 0 publish, which changes no state (INV-qos0-unlogged). It goes to the connections
+// of this set, and is forwarded to the other sets that need it. The class has no state, and is made
+// where it is needed. Apply thread only.
 #pragma once
 
 #include <vector>
@@ -16,14 +16,14 @@ public:
     UnloggedPublisher(Context& context, const Peers& peers, SessionParts& sessions)
         : context_(context), peers_(peers), fanout_(sessions.fanout), sharing_(sessions.sharing) {}
 
-    // `from_peer`: another set has named this one for it.
+    // Delivers the publish. `from_peer` says that another set has forwarded it.
     void publish(const Publish& command, bool from_peer);
 
 private:
-    // Another set has sent it for shared subscriptions.
-    void share(const Publish& command, const Outgoing& message);
-    // Effect: the sets get the frame of this publish, each with its place in the stream to it.
-    void name(const Publish& bare, const std::vector<GroupId>& sets);
+    // Delivers a publish that another set has forwarded for shared subscriptions.
+    void deliver_to_groups(const Publish& command, const Outgoing& message);
+    // Forwards the publish to `sets`, each time with the peer item that it must not overtake.
+    void forward_to_sets(const Publish& bare, const std::vector<GroupId>& sets);
 
     Context& context_;
     const Peers& peers_;

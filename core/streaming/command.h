@@ -1,8 +1,7 @@
 // What changes a stream: the command kStreaming with its answer, and what sets tell each other.
 //
-// The result is kOk with an Answer as its detail. It is kInvalid from a set below level 8,
-// whichever program runs it, kQuotaExceeded on a low disk, and from level 9 on kMoved if the name
-// or the partition is another set's. Pure; any thread.
+// The result is kOk with an Answer as its detail. It is kQuotaExceeded on a low disk, and kMoved
+// if the name or the partition is another set's. Pure; any thread.
 #pragma once
 
 #include <cstdint>
@@ -52,8 +51,8 @@ struct NewProducer {};
 struct Append {
     PartitionId partition;
     std::string_view batch;
-    // No earlier batch of its producer is in flight or was refused on its connection. From level 15
-    // on, a partition that has lost track of the producer then takes any sequence.
+    // No earlier batch of its producer is in flight or was refused on its connection. A partition
+    // that has lost track of the producer then takes any sequence.
     bool is_first = false;
 };
 // Answers only the partition's bounds. Unlike a read, it cannot be answered by a deposed leader.

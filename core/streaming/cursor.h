@@ -138,7 +138,7 @@ struct View {
     std::vector<Job> jobs;
 };
 
-// How many offsets lie from `from` to `to`, not counting the leaps of 10¹² below level 15.
+// How many offsets lie from `from` to `to`, not counting the leaps of 10¹² in old data.
 [[nodiscard]] constexpr std::uint64_t offsets_between(Offset from, Offset to) {
     return to > from ? (to - from) % 1'000'000'000'000 : 0;
 }

@@ -133,7 +133,7 @@ struct Erase {
 struct Command {
     std::string group{};
     std::variant<Join, AwaitJoin, Sync, Heartbeat, Leave, Commit, ReadOffsets, Erase> what{};
-    std::string holder{};  // from level 17 on: the owner of a group that it makes
+    std::string holder{};  // the owner of a group that it makes
 };
 
 struct MemberView {

@@ -23,7 +23,7 @@ inline constexpr std::size_t kNameBytesMax = 249;
 inline constexpr std::uint32_t kPartitionsMax = 1'024;    // of one stream
 inline constexpr std::size_t kStreamsMax = 10'000;        // of a hub
 inline constexpr std::size_t kAllPartitionsMax = 65'536;  // of a hub
-// The same two below kLevelOfHigherLimits.
+// The same two, for the replay of old logs.
 inline constexpr std::size_t kEarlierStreamsMax = 2'048;
 inline constexpr std::size_t kEarlierPartitionsMax = 32'768;
 inline constexpr std::size_t kNamedPartitionsMax = 32'768;  // in one command of a consumer group
@@ -59,7 +59,7 @@ enum class Fault : std::uint8_t {
     // Only a gateway reports the faults below, except that kUnavailable also answers a fetch of
     // another set's partition, and a batch for a partition that is above its rate.
     kDiskFull,
-    kUpgrading,    // the set is below kLevelOfStreaming
+    kUpgrading,    // the set's format level is too low
     kUnavailable,  // the set has no leader, and nothing was done
     kUnknown,      // the command may have been applied
 };
@@ -67,7 +67,7 @@ enum class Fault : std::uint8_t {
 // What chooses the partition of a record that a capture, or a rule without a key, has made. The
 // numbers are part of the format.
 enum class PartitionBy : std::uint8_t {
-    kUnset,      // A stream from below level 15 goes by prefix. A command leaves it to the home.
+    kUnset,      // A stored stream then goes by prefix. A command leaves it to the home.
     kPublisher,  // the slot of the client id
     kTopic,      // the whole topic, as a producer's key
     kPrefix,     // the slot of the topic
@@ -111,7 +111,7 @@ struct Settings {
     std::uint8_t publish_qos = 1;
     std::vector<ForeignSetting> foreign{};
     PartitionBy partition_by{};
-    // From kLevelOfOwners on: the owner (core/message/usage.h) that has made it. It never changes.
+    // The owner (core/message/usage.h) that has made it. It never changes.
     std::string holder{};
     RetentionKind retention_kind{};
 
@@ -157,7 +157,7 @@ struct PartitionStatus {
     SetMs oldest_at = 0;            // when the oldest batch was appended; 0: there is none
     SetMs newest_at = 0;
     RecordCounts counts;
-    std::vector<Leap> leaps{};  // ascending; from level 15 on
+    std::vector<Leap> leaps{};  // ascending
 
     // The offset that the next record gets.
     [[nodiscard]] Offset next() const {

@@ -20,7 +20,7 @@ std::vector<Setting> table_of(Settings& settings) {
          {1, kPartitionsMax}},
         {.key = "partition_by", .member = by, .label = "Partition by",
          .meaning = "It [chooses the partition](../rules/stream-rules.md#partitions) of a captured record.",
-         .unset = "publisher, or topic if it compacts", .level = kLevelOfLeaps},
+         .unset = "publisher, or topic if it compacts"},
         {"delete", &s.deletes, "Delete by age and size", "The two limits of retention apply."},
         {"compact", &s.compacts, "Compact by key",
          "Older records of a key are removed. Its newest one expires only by a written retention."},

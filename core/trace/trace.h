@@ -40,7 +40,7 @@ struct Parent {
 [[nodiscard]] std::optional<Parent> parse_traceparent(std::string_view text);
 [[nodiscard]] std::string traceparent_of(const Mark& mark);
 
-// Which new messages get a mark. It is empty below kLevelOfInsight.
+// Which new messages get a mark.
 struct Selection {
     // One running trace. A message must meet all that it names.
     struct Wanted {

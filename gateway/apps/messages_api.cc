@@ -67,30 +67,21 @@ MessagesApi::MessagesApi(Submitter& submitter, Marking& marking, Authorizer& aut
 // A message of nobody's session: logged at any QoS, through the rules, answered when it is applied.
 void MessagesApi::publish(Call& call) {
     io::HttpResponder& responder = call.responder;
-    const auto body = parse_body(call);
-    if (!body) {
-        responder.respond(body.error());
+    JsonBody read(call);
+    JsonFields& body = read.fields();
+    const PublishOptions options = publish_options_of(body);
+    const std::string payload = payload_of(body);
+    const bool retain = body.flag("retain");
+    const std::string name(body.text("topic"));
+    if (!valid_topic_name(name) || is_own_topic(name)) {
+        body.refuse("topic", "must be a topic's name and none of the hub's own ($SYS, $share, $queue, $events)");
+    }
+    if (refuse_problem(body, responder)) {
         return;
     }
-    const auto options = publish_options_of(*body);
-    if (!options) {
-        responder.respond(error(400, options.error().message));
-        return;
-    }
-    if (options->replayed.at != 0 &&
+    if (options.replayed.at != 0 &&
         !access::may(call.who, {access::Need::kAdmin, {}, Area::kCluster})) {
         responder.respond(error(403, "only an admin may replay a message in a device's name"));
-        return;
-    }
-    const auto payload = payload_of(*body);
-    const Json topic = body->value("topic", Json());
-    const Json retain = body->value("retain", Json(false));
-    const std::string name = topic.is_string() ? topic.get<std::string>() : "";
-    if (!payload || !retain.is_boolean() || !valid_topic_name(name) || is_own_topic(name)) {
-        responder.respond(error(400,
-                                "topic must be a topic's name and none of the hub's own ($SYS, "
-                                "$share, $queue, $events), payload a string (with encoding utf8 "
-                                "or base64), retain a boolean"));
         return;
     }
     if (shadow::is_reserved(name, features_of_)) {
@@ -101,7 +92,7 @@ void MessagesApi::publish(Call& call) {
     }
     const bool permitted = access::may_publish(call.who, name);
     const std::string message =
-        marking_.body_of(call.request, name, options->properties, *payload, permitted);
+        marking_.body_of(call.request, name, options.properties, payload, permitted);
     const std::optional<trace::Mark> mark = trace::mark_in(message);
     if (!permitted) {
         marking_.answered(mark, "HTTP 403", trace::Outcome::kFailed);
@@ -115,18 +106,18 @@ void MessagesApi::publish(Call& call) {
         responder.respond(std::move(busy));
         return;
     }
-    if (const auto wait_s = authorizer_.pay(call.loop, call.who, {1, name.size() + payload->size()})) {
+    if (const auto wait_s = authorizer_.pay(call.loop, call.who, {1, name.size() + payload.size()})) {
         marking_.answered(mark, "HTTP 429", trace::Outcome::kFailed);
         responder.respond(Error::too_fast().response(wait_s));
         return;
     }
-    Publish command = publish_of(*options);
+    Publish command = publish_of(options);
     // The leader names a device as the holder. Older programs skip the tag.
     const std::string holder = command.device.empty() ? owner_for_caller(call.who.id) : "";
     command.holder = holder;
     command.topic = name;
     command.body = message;
-    command.retain = retain.get<bool>();
+    command.retain = retain;
     submit(command, mark, std::move(responder));
 }
 

@@ -5,9 +5,8 @@
 #include <cstdint>
 #include <string>
 
-#include "core/base/result.h"
 #include "core/base/time.h"
-#include "gateway/http/json_body.h"
+#include "gateway/http/json_fields.h"
 
 namespace causeway::api {
 
@@ -27,7 +26,7 @@ struct PublishOptions {
     Replayed replayed{};
 };
 
-// An error names the key, and what its value must be.
-[[nodiscard]] Result<PublishOptions> publish_options_of(const Json& body);
+// What is wrong becomes the problem of `body`.
+[[nodiscard]] PublishOptions publish_options_of(JsonFields& body);
 
 }  // namespace causeway::api

@@ -34,7 +34,7 @@ namespace causeway {
 enum class CallError : std::uint8_t {
     kUnavailable,  // nothing was done
     kUnknown,      // the command may have been applied
-    kUpgrading,    // the set is below the level of the feature
+    kUpgrading,    // the set's level or the program of its leader lacks the feature
     kDiskFull,
     kMoved,
 };
@@ -68,7 +68,6 @@ struct Gathered {
     std::vector<Part> parts;
     std::vector<GroupId> answered;  // the set of each part
     std::vector<GroupId> missing;
-    bool below_level = false;  // some set is below the format level, and is in neither list
 };
 
 // The value of the first record, which is how a set answers a query of a feature.
@@ -193,8 +192,6 @@ void SetClient::ask_all(std::function<void(GroupId, Tell<Part>)> ask, TakeAll<Pa
                 if (part) {
                     whole.parts.push_back(std::move(*part));
                     whole.answered.push_back(set);
-                } else if (part.error() == CallError::kUpgrading) {
-                    whole.below_level = true;
                 } else {
                     whole.missing.push_back(set);
                 }

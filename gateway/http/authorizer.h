@@ -40,7 +40,7 @@ public:
     // Returns 0, or the seconds that it must wait. Then nothing is charged, and nothing may be
     // done.
     virtual std::uint64_t pay(io::Loop& loop, const access::Principal& who, auth::Traffic sent) = 0;
-    // The owner of what the caller makes. Empty below kLevelOfOwners.
+    // The owner of what the caller makes.
     [[nodiscard]] virtual std::string holder_for(const access::Principal& who) const = 0;
     // A clause for an error, such as "token:ID has a quota of streams 20".
     [[nodiscard]] virtual std::string quota_in_words(const access::Principal& who) const = 0;

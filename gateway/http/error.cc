@@ -6,14 +6,12 @@
 
 namespace causeway::api {
 
-Error Error::of(CallError error, std::uint32_t level) {
+Error Error::of(CallError error) {
     switch (error) {
         case CallError::kDiskFull:
             return {507, "disk_full", "quota exceeded: the hub's disk is full; make room there"};
         case CallError::kUpgrading:
-            return {503, "upgrading",
-                    sentence({"nothing was done: this needs level ", std::to_string(level),
-                              "; try again when the upgrade is finished"})};
+            return {503, "upgrading", "nothing was done: try again when the upgrade is finished"};
         case CallError::kUnavailable:
         case CallError::kMoved:
             return {503, "unavailable", "nothing was done: the set has no leader; try again"};

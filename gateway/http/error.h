@@ -5,7 +5,6 @@
 #include <string_view>
 
 #include "core/io/http_message.h"
-#include "core/message/level.h"
 #include "gateway/calls/set_client.h"
 
 namespace causeway::api {
@@ -16,8 +15,7 @@ struct Error {
     std::string text;
 
     [[nodiscard]] static Error invalid(std::string why);
-    // `level` is the format level that the request needs.
-    [[nodiscard]] static Error of(CallError error, std::uint32_t level);
+    [[nodiscard]] static Error of(CallError error);
     // `name` has another revision than the request expects.
     [[nodiscard]] static Error conflict(std::string_view name);
     // The request would delete `what` at once, and lacks ?confirm=true.

@@ -46,7 +46,7 @@ bool fill_view(simdjson::dom::element from, int depth, std::size_t& left, JsonVi
         }
     } else if (from.get(flag) == simdjson::SUCCESS) {
         to.kind = flag ? JsonView::Kind::kTrue : JsonView::Kind::kFalse;
-    } else if (!from.is_null()) {
+    } else if (from.get(to.real) == simdjson::SUCCESS) {
         to.kind = JsonView::Kind::kNumber;
         if (std::uint64_t whole = 0; from.get(whole) == simdjson::SUCCESS) {
             to.number = whole;

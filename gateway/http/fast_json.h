@@ -20,6 +20,7 @@ struct JsonView {
     std::string_view text;
     std::optional<std::uint64_t> number;  // if it is whole and not negative
     std::vector<JsonView> items;
+    double real = 0;  // any number of a body
 
     // The first member of that name; null: none.
     [[nodiscard]] const JsonView* find(std::string_view name) const;

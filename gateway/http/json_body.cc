@@ -2,12 +2,9 @@
 
 #include <algorithm>
 #include <charconv>
-#include <span>
-
-#include <absl/strings/escaping.h>
+#include <utility>
 
 #include "core/base/check.h"
-#include "gateway/http/routes.h"
 
 namespace causeway::api {
 namespace {
@@ -44,18 +41,12 @@ void compare(const Json& before, const Json& after, const std::string& at, std::
     }
 }
 
-tl::expected<Json, io::HttpResponse> object_with(const io::HttpRequest& request,
-                                                 std::span<const std::string_view> keys) {
-    Json body = request.body.empty() ? Json::object() : parse_json(request.body);
-    if (!body.is_object()) {
-        return tl::unexpected(error(400, "the body must be a JSON object"));
+JsonView view_of_body(std::string_view text, std::string& problem) {
+    auto view = view_json(text);
+    if (!view) {
+        problem = view.error();
     }
-    for (const auto& [key, value] : body.items()) {
-        if (std::find(keys.begin(), keys.end(), key) == keys.end()) {
-            return tl::unexpected(error(400, "unknown key \"" + key + "\""));
-        }
-    }
-    return body;
+    return std::move(view).value_or(JsonView{});
 }
 
 }  // namespace
@@ -105,14 +96,52 @@ Json parse_json(std::string_view text) {
     return json;
 }
 
-tl::expected<Json, io::HttpResponse> parse_body(const io::HttpRequest& request,
-                                                std::initializer_list<std::string_view> keys) {
-    return object_with(request, {keys.begin(), keys.size()});
+JsonBody::JsonBody(std::string_view text)
+    : view_(view_of_body(text, problem_)), fields_(view_, {}, problem_) {
+    // A null is mostly a script's mistake, and a default such as "never expires" would hide it.
+    for (const JsonView& member : view_.items) {
+        if (member.kind == JsonView::Kind::kNull) {
+            fields_.refuse(member.key, "must not be null");
+        }
+    }
 }
 
-tl::expected<Json, io::HttpResponse> parse_body(const Call& call) {
+JsonBody::JsonBody(std::string_view text, JsonFields::Keys keys) : JsonBody(text) {
+    fields_.only(keys);
+}
+
+JsonBody::JsonBody(const Call& call) : JsonBody(std::string_view(call.request.body)) {
     CW_CHECK(call.route->body_keys.has_value());
-    return object_with(call.request, *call.route->body_keys);
+    fields_.only_of(*call.route->body_keys);
+}
+
+Handler with_body(std::function<void(Call&, JsonFields&)> handler) {
+    return [handle = std::move(handler)](Call& call) {
+        if (JsonBody body(call); !refuse_problem(body.fields(), call.responder)) {
+            handle(call, body.fields());
+        }
+    };
+}
+
+bool refuse_problem(const JsonFields& body, io::HttpResponder& responder) {
+    if (body.failed()) {
+        responder.respond(error(400, body.problem()));
+    }
+    return body.failed();
+}
+
+std::string payload_of(JsonFields& body) {
+    body.require("payload");
+    const std::string_view encoding = body.names("encoding") ? body.text("encoding") : "utf8";
+    if (encoding != "utf8" && encoding != "base64") {
+        body.refuse("encoding", "must be utf8 or base64");
+    }
+    return encoding == "base64" ? body.base64("payload") : std::string(body.text("payload"));
+}
+
+std::string text_under(const Json& json, const char* key) {
+    const auto found = json.find(key);
+    return found != json.end() && found->is_string() ? found->get<std::string>() : "";
 }
 
 std::optional<std::uint64_t> number(const Json& json, const char* key, std::uint64_t min,
@@ -126,25 +155,6 @@ std::optional<std::uint64_t> number(const Json& json, const char* key, std::uint
         return std::nullopt;
     }
     return found->get<std::uint64_t>();
-}
-
-std::optional<std::string> payload_of(const Json& json) {
-    const auto payload = json.find("payload");
-    const std::string encoding = json.value("encoding", Json("utf8")).is_string()
-                                     ? json.value("encoding", Json("utf8")).get<std::string>()
-                                     : std::string{};
-    if (payload == json.end() || !payload->is_string()) {
-        return std::nullopt;
-    }
-    const auto& text = payload->get_ref<const std::string&>();
-    if (encoding == "utf8") {
-        return text;
-    }
-    std::string bytes;
-    if (encoding == "base64" && absl::Base64Unescape(text, &bytes)) {
-        return bytes;
-    }
-    return std::nullopt;
 }
 
 std::optional<std::uint64_t> number_of(const io::HttpRequest& request, std::string_view name,

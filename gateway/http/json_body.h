@@ -2,6 +2,7 @@
 // brings in nlohmann.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <set>
 #include <string>
@@ -13,11 +14,12 @@
 
 #include "core/io/http_message.h"
 #include "core/message/output.h"
+#include "gateway/http/json_fields.h"
+#include "gateway/http/routes.h"
 
 namespace causeway::api {
 
 using Json = nlohmann::json;
-struct Call;
 
 // {"error": "...", "code": "..."} with the status.
 io::HttpResponse error(int status, std::string_view what);
@@ -38,11 +40,36 @@ Json parse_json(std::string_view text);
 // On one line; what is not UTF-8 is replaced.
 std::string compact_json(const Json& json);
 
-// An object with no other keys than `keys`; else the answer to give. An empty body is {}.
-tl::expected<Json, io::HttpResponse> parse_body(const io::HttpRequest& request,
-                                                std::initializer_list<std::string_view> keys);
-// The same with the keys that its route has.
-tl::expected<Json, io::HttpResponse> parse_body(const Call& call);
+// The body of a request, for a handler that has no Request. An empty body is {}. Keys that are
+// unknown, repeated or null are a problem. The strings live until this thread reads another body or
+// answers a request.
+class JsonBody {
+public:
+    JsonBody(std::string_view text, JsonFields::Keys keys);
+    explicit JsonBody(const Call& call);  // with the keys that its route has
+    JsonBody(const JsonBody&) = delete;
+    JsonBody& operator=(const JsonBody&) = delete;
+
+    JsonFields& fields() { return fields_; }
+
+private:
+    explicit JsonBody(std::string_view text);
+
+    std::string problem_;
+    JsonView view_;
+    JsonFields fields_;
+};
+
+// `handler` gets the fields of the call's JsonBody. One with a problem is answered in its place.
+Handler with_body(std::function<void(Call& call, JsonFields& body)> handler);
+// Effect: answers 400 if something that was read is wrong. Returns whether it has answered.
+bool refuse_problem(const JsonFields& body, io::HttpResponder& responder);
+
+// The payload of {"payload": "...", "encoding": "utf8" | "base64"}.
+std::string payload_of(JsonFields& body);
+
+// The text under `key`; empty: none.
+[[nodiscard]] std::string text_under(const Json& json, const char* key);
 
 // A whole number under `key` in [min, max], or `fallback` when absent; nullopt when it is something
 // else.
@@ -52,8 +79,5 @@ std::optional<std::uint64_t> number(const Json& json, const char* key, std::uint
 // The whole number in the query, or `fallback` when it has none; nullopt when it is something else.
 std::optional<std::uint64_t> number_of(const io::HttpRequest& request, std::string_view name,
                                        std::uint64_t fallback);
-
-// The payload of {"payload": "...", "encoding": "utf8" | "base64"}; nullopt when malformed.
-std::optional<std::string> payload_of(const Json& json);
 
 }  // namespace causeway::api

@@ -8,6 +8,7 @@
 
 #include <absl/time/time.h>
 
+#include "core/base/digits.h"
 #include "core/io/http_message.h"
 #include "core/queue/name.h"
 
@@ -142,6 +143,14 @@ std::string_view JsonFields::text(std::string_view key, std::size_t bytes_max) {
     return value->text;
 }
 
+std::string JsonFields::base64(std::string_view key) {
+    std::string bytes;
+    if (!decode_base64(text(key), bytes)) {
+        refuse(key, "must be base64");
+    }
+    return bytes;
+}
+
 std::string_view JsonFields::queue_name(std::string_view key) {
     const std::string_view name = text(key);
     if (name.empty() || is_queue_name(name)) {
@@ -235,9 +244,13 @@ std::span<const JsonView> JsonFields::members(std::string_view key, std::size_t 
 }
 
 JsonFields JsonFields::inner(std::string_view key) {
-    static const JsonView absent{JsonView::Kind::kObject, {}, {}, {}, {}};
+    static const JsonView absent{JsonView::Kind::kObject, {}, {}, {}, {}, 0};
     const JsonView* value = find(key);
     return {value == nullptr ? absent : *value, place_of(key), problem_};
+}
+
+JsonFields JsonFields::item(std::string_view key, std::size_t index) {
+    return {find(key)->items[index], place_of(item_place(key, index)), problem_};
 }
 
 PastTime JsonFields::time(std::string_view key, std::uint64_t now_ms) {

@@ -1,5 +1,5 @@
 // Reads the members of a JSON object, or the parameters of a query, and says what is wrong with
-// them and where. Inside this module. Pure; any thread.
+// them and where. Pure; any thread.
 #pragma once
 
 #include <cstddef>
@@ -44,8 +44,10 @@ public:
     // Whether the object has the key, even with the value null.
     [[nodiscard]] bool names(std::string_view key) const { return object_.find(key) != nullptr; }
     [[nodiscard]] bool failed() const { return !problem_.empty(); }
+    [[nodiscard]] const std::string& problem() const { return problem_; }
 
     std::string_view text(std::string_view key, std::size_t bytes_max = std::string_view::npos);
+    std::string base64(std::string_view key);           // the decoded bytes
     std::string_view queue_name(std::string_view key);  // or empty
     std::optional<std::uint64_t> wide(std::string_view key, std::uint64_t min, std::uint64_t max);
     std::optional<std::uint32_t> number(std::string_view key, std::uint32_t min, std::uint32_t max);
@@ -58,6 +60,8 @@ public:
     // The members of an object whose keys the client chooses. Keys have 1 to 256 bytes.
     std::span<const JsonView> members(std::string_view key, std::size_t max);
     JsonFields inner(std::string_view key);
+    // An object in a list. Precondition: list() has returned more than `index` entries.
+    JsonFields item(std::string_view key, std::size_t index);
     // Milliseconds since 1970, RFC 3339, or a time before `now_ms` such as "1h30m".
     PastTime time(std::string_view key, std::uint64_t now_ms);
 

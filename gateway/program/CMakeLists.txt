@@ -1,6 +1,6 @@
-# All of the program but cli/main.cc and serve/program.cc, so that tests link what is compiled already.
+# All of the program but cli/main.cc and serve/process/program.cc, so that tests link what is compiled already.
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS config/*.cc serve/*.cc cli/*.cc)
-list(FILTER sources EXCLUDE REGEX "/(cli/main|serve/program)\\.cc$")
+list(FILTER sources EXCLUDE REGEX "/(cli/main|serve/process/program)\\.cc$")
 add_library(gateway_program STATIC ${sources} bench/cli.cc)
 target_compile_definitions(gateway_program PUBLIC CAUSEWAY_VERSION="${PROJECT_VERSION}")
 target_link_libraries(gateway_program PUBLIC
@@ -22,9 +22,9 @@ endforeach()
 set_target_properties(gateway_program PROPERTIES UNITY_BUILD ${CAUSEWAY_UNITY} UNITY_BUILD_MODE GROUP)
 causeway_compile_as(gateway_program cold)
 
-add_executable(causeway cli/main.cc serve/program.cc)
+add_executable(causeway cli/main.cc serve/process/program.cc)
 # The same with one level more, to try upgrades with. It is never installed.
-add_executable(causeway_next cli/main.cc serve/program.cc)
+add_executable(causeway_next cli/main.cc serve/process/program.cc)
 target_compile_definitions(causeway_next PRIVATE CAUSEWAY_NEXT)
 foreach(program causeway causeway_next)
   # Of the copies of an inline function the linker keeps the first, so the optimized modules come first.

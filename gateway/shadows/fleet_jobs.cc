@@ -4,7 +4,6 @@
 
 #include <absl/strings/ascii.h>
 
-#include "core/message/level.h"
 #include "gateway/access/auth/device.h"
 #include "gateway/http/json_body.h"
 #include "gateway/shadows/fleet_request.h"
@@ -282,10 +281,6 @@ void steer_job(const FleetRequestPtr& request) {
     const std::string_view verb = request->route.segments.back();
     request->query();
     request->body();
-    if (request->api.catalogue()->level < kLevelOfShadows) {
-        request->refuse({404, "not_found", "there is no such job"});
-        return;
-    }
     request->perform({},
                      shadow::SteerJob{verb == "pause"    ? JobAction::kPause
                                       : verb == "resume" ? JobAction::kResume

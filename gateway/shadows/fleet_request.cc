@@ -109,7 +109,7 @@ bool FleetRequest::take(Called<shadow::Answer> given, Then& then) {
         given = tl::unexpected(CallError::kMoved);
     }
     if (!given) {
-        refuse(Error::of(given.error(), kLevelOfShadows));
+        refuse(Error::of(given.error()));
     } else if (then == nullptr ||
                (given->status >= 400 && !(given->status == 409 && takes_conflict))) {
         answer(std::move(*given));
@@ -132,11 +132,6 @@ void FleetRequest::answer(shadow::Answer given) {
     error["error"] = error.value("message", "") + (given.status == 409 && error.contains("version")
                                                        ? ", which is " + error["version"].dump()
                                                        : "");
-    if (error.value("message", "").starts_with("the state would have") &&
-        api.catalogue()->level < kLevelOfHigherLimits) {
-        error["error"] = error.value("message", "") + "; " +
-                         needs_level("a shadow above 16 KiB", kLevelOfHigherLimits);
-    }
     error.erase("message");
     respond(ok(error, given.status));
 }

@@ -7,6 +7,7 @@
 #include <absl/strings/str_join.h>
 #include <re2/re2.h>
 
+#include "core/base/digits.h"
 #include "rules/convert/cloudformation.h"
 #include "rules/convert/foreign_sinks.h"
 #include "rules/engine/value.h"

@@ -61,15 +61,6 @@ private:
         file_.report(offset, std::move(message));
     }
 
-    void note_novelty(const Template& text, const JsonNode& node) {
-        for (const TemplatePiece& piece : text.pieces) {
-            if ((piece.field == Field::kDevice || piece.field == Field::kProduct) &&
-                !piece.segments.empty()) {
-                file_.novel(node.offset, "a part of device or product");
-            }
-        }
-    }
-
     Template text(const JsonNode& node, Place place) {
         auto compiled = compile_template(node.text, place, program_);
         if (!compiled) {
@@ -77,7 +68,6 @@ private:
                   compiled.error().message);
             return {};
         }
-        note_novelty(*compiled, node);
         return std::move(*compiled);
     }
     Template text(const JsonNode& object, std::string_view key, Place place) {
@@ -102,7 +92,6 @@ private:
             auto compiled = compile_json_template(*node, file_.text(), program_);
             action_.body_is_json = true;
             if (compiled) {
-                note_novelty(*compiled, *node);
                 action_.body = std::move(*compiled);
             } else {
                 fault(compiled.error().offset, compiled.error().message);
@@ -131,7 +120,6 @@ private:
 
     void shadow(const JsonNode& object) {
         file_.check_keys(object, {"device", "name", "part", "body", "missing"});
-        file_.novel(object.offset, "the action shadow", kLevelOfShadows);
         action_.kind = ActionKind::kShadow;
         action_.topic = text(object, "device", Place::kKey);
         action_.target = action_.topic.source;

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "core/base/check.h"
+#include "core/base/digits.h"
 #include "core/base/hash.h"
 #include "core/message/own_topic.h"
 #include "core/message/topic.h"

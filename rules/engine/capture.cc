@@ -6,6 +6,7 @@
 #include <limits>
 #include <utility>
 
+#include "core/base/digits.h"
 #include "core/base/encoding.h"
 #include "core/message/topic.h"
 #include "rules/engine/rule_reader.h"
@@ -89,11 +90,6 @@ bool read_event(const FileReader& file, const JsonNode& node, CapturedMessage& m
 }
 
 void read_publisher(const FileReader& file, const JsonNode& node, CapturedMessage& message) {
-    for (const std::string_view key : {"peerhost", "product", "device", "device_tags"}) {
-        if (const JsonNode* found = node.find(key)) {
-            file.novel(found->offset, "'" + std::string(key) + "' in a test");
-        }
-    }
     if (node.find("peerhost") != nullptr) {
         message.peerhost = file.string(node, "peerhost", "");
     }

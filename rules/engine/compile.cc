@@ -168,7 +168,6 @@ void Compiler::lay_out(const std::vector<std::string>& name, std::uint32_t slot,
                 fail(offset, "the output has a value where this name needs an object");
                 return;
             }
-            novel(offset, "an alias inside another item");
             merges = true;
         }
         at = output_child(at, part);
@@ -270,7 +269,6 @@ Compiled Compiler::compound(const sql::Expr& expr, Node node) {
 }
 
 Compiled Compiler::each(const sql::Expr& expr, Node node) {
-    novel(expr.offset, "FOREACH in parentheses");
     if (elements_.size() == kEachDepthMax) {
         return fail(expr.offset, "more than 8 FOREACH are inside each other");
     }

@@ -49,15 +49,6 @@ bool is_call_of(const sql::Expr& expr, std::string_view function) {
            lower_case(expr.text) == function;
 }
 
-bool refused_by_version_1_1(std::string_view function, std::size_t arguments) {
-    constexpr std::pair<std::string_view, std::size_t> kFromArguments[] = {
-        {"raw_payload", 0}, {"number", 0}, {"is_json", 0}, {"lookup", 0}, {"pack", 0},
-        {"unpack", 0},      {"split", 3},  {"replace", 4}, {"decode", 3}, {"encode", 3}};
-    return std::any_of(std::begin(kFromArguments), std::end(kFromArguments), [&](const auto& row) {
-        return row.first == function && arguments >= row.second;
-    });
-}
-
 void check_date_format(const sql::Query& query, const sql::Expr& call, std::string_view function,
                        DateFormats& found) {
     const bool percent = function == "format_date" || function == "date_to_unix_ts";
@@ -181,11 +172,9 @@ Compiled Compiler::path(const sql::Expr& expr) {
     if (!expr.segments.empty() && !has_parts(*found)) {
         return fail(expr.offset, "'" + expr.text + "' has no parts");
     }
-    if (!expr.segments.empty() && (*found == Field::kDevice || *found == Field::kProduct)) {
-        novel(expr.offset, "a part of " + expr.text);
-        if (!is_path_of(*found, expr.segments)) {
-            return fail(expr.offset, std::string(kRegistryPaths));
-        }
+    if (!expr.segments.empty() && (*found == Field::kDevice || *found == Field::kProduct) &&
+        !is_path_of(*found, expr.segments)) {
+        return fail(expr.offset, std::string(kRegistryPaths));
     }
     return field(*found, expr.offset, expr.segments);
 }
@@ -290,9 +279,8 @@ void Compiler::check_definition(const sql::Expr& call, std::string_view function
         if (format.kind != sql::ExprKind::kString || format.text == "base64") {
             return;
         }
-        if (is_format(known, format.text)) {
-            novel(format.offset, "the format " + format.text);
-        } else if (program_.sql_version >= 2) {  // version 1 takes any name, with a warning
+        // Version 1 takes any name, with a warning.
+        if (!is_format(known, format.text) && program_.sql_version >= 2) {
             fail(format.offset, unknown_format_text(format.text));
         }
     }
@@ -315,9 +303,6 @@ Compiled Compiler::call(const sql::Expr& expr) {
         return fail(expr.offset, expr.text + "() takes " + wanted +
                                      (wanted == "1" ? " argument, not " : " arguments, not ") +
                                      std::to_string(expr.args.size()));
-    }
-    if (refused_by_version_1_1(spec.name, expr.args.size())) {
-        novel(expr.offset, "this call of " + std::string(spec.name) + "()");
     }
     check_definition(expr, spec.name);
     check_date_format(query_, expr, spec.name, program_.date_formats);

@@ -40,9 +40,6 @@ public:
 
 private:
     Compiled fail(std::uint32_t offset, std::string message);
-    void novel(std::uint32_t offset, std::string what) {
-        program_.novelties.push_back({offset, std::move(what)});
-    }
 
     // --- the output
     void items();

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/digits.h"
 #include "rules/engine/document.h"
 #include "rules/engine/functions.h"
 #include "rules/engine/rule_reader.h"
@@ -35,7 +36,7 @@ MadeCodec read_protobuf(const FileReader& file, const JsonNode& object) {
     }
     std::string set;
     if (!decode_base64(encoded, set)) {
-        return fail("'descriptor_set' is not base64 on one line");
+        return fail("'descriptor_set' is not base64");
     }
     return set.empty() ? make_protobuf_of_source(source, message)
                        : make_protobuf_of_set(set, message);
@@ -141,7 +142,6 @@ std::string_view Definitions::kind_of(const JsonNode& object) {
 
 void Definitions::read(const FileReader& file, const JsonNode& object) {
     const std::string_view kind = kind_of(object);
-    file.novel(object.offset, "a " + std::string(kind));
     file.string(object, "description", "");
     if (kind == "table") {
         read_table(file, object);

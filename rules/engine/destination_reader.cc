@@ -49,9 +49,6 @@ private:
         if (node == nullptr && key.required) {
             fault(object_, name, "is missing. " + std::string(key.help));
         }
-        if (node != nullptr && key.since_1_13) {
-            file_.novel(node->offset, "'" + name + "'", kLevelOfParking);
-        }
         if (key.type == SettingType::kTexts || key.type == SettingType::kTopicMaps) {
             return list(key, node);
         }

@@ -63,7 +63,7 @@ struct Evaluator::Impl {
     void resume(const RuleRun& run);
     void witnessed_rule(const RuleRun& run);
     // Result: the run has ended with an observation. Else `values` has what the rule made.
-    bool run_sql(const RuleRun& run, const keyed::Recall* recall);
+    bool run_sql(const RuleRun& run, const keyed::DeferredRun* recall);
     // Effect: lists the machine's failure, with `where` before its words.
     void fail_sql(std::uint32_t index, const std::string& where);
     // Effect: `observation` joins the evaluation. False: there is no room for it.
@@ -285,7 +285,7 @@ void Evaluator::Impl::fail_sql(std::uint32_t index, const std::string& where) {
     }
 }
 
-bool Evaluator::Impl::run_sql(const RuleRun& run, const keyed::Recall* recall) {
+bool Evaluator::Impl::run_sql(const RuleRun& run, const keyed::DeferredRun* recall) {
     const Rule& rule = set->rules[run.index];
     machine.begin_rule(rule.program);
     values.clear();
@@ -340,9 +340,8 @@ bool Evaluator::Impl::remember() {
 }
 
 std::optional<SparkplugTopic> Evaluator::Impl::sparkplug(const MessageView& message) const {
-    return message.event == nullptr && context->knows_births && context->level >= kLevelOfDeviceTime
-               ? sparkplug_topic(message.topic)
-               : std::nullopt;
+    return message.event == nullptr && context->knows_births ? sparkplug_topic(message.topic)
+                                                             : std::nullopt;
 }
 
 // Whether a rule matches or not: one that comes later needs it, and must not find an outdated one.
@@ -357,8 +356,8 @@ void Evaluator::Impl::remember_birth(const MessageView& message) {
     observation = birth_observation(std::move(topic->key), message.payload, room);
     observation.at = message.timestamp_ms;
     if (const std::string_view device = message.registry.device.value_or("");
-        !device.empty() && context->level >= kLevelOfOwners) {
-        observation.holder.append(message.registry.product.value_or("")).append("/").append(device);
+        !device.empty()) {
+        observation.device_key.append(message.registry.product.value_or("")).append("/").append(device);
     }
     Remembered& remembered = out->remembered.emplace_back(Remembered{observation.key, {}});
     encode(observation, remembered.observation);

@@ -20,13 +20,13 @@ namespace causeway::rules {
 
 struct Recalled {
     std::uint32_t rule;  // by RuleSet::rule_for()
-    const keyed::Recall& recall;
+    const keyed::DeferredRun& recall;
     const MessageView& message;  // of the recall, by read_kept_message()
 };
 
 struct RunAgain {
     std::uint32_t rule;
-    const keyed::Recall* recall;  // null: it is a first run
+    const keyed::DeferredRun* recall;  // null: it is a first run
     const MessageView& message;
     const OwedOutputs& owed;
 };

@@ -43,7 +43,7 @@ std::string shown(const Value& value) {
 // Goes through the parts of one rule, after Machine::begin_message().
 class Explainer {
 public:
-    Explainer(Machine& machine, const Rule& rule, const keyed::Recall* recall, Explanation& out)
+    Explainer(Machine& machine, const Rule& rule, const keyed::DeferredRun* recall, Explanation& out)
         : machine_(machine), rule_(rule), recall_(recall), out_(out) {}
 
     void run() {
@@ -152,7 +152,7 @@ private:
 
     Machine& machine_;
     const Rule& rule_;
-    const keyed::Recall* recall_;
+    const keyed::DeferredRun* recall_;
     Explanation& out_;
     Value element_;
 };

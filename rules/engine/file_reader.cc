@@ -30,10 +30,6 @@ FileReader::FileReader(const SourceFile& file, Diagnostics& diagnostics)
         }
     }
     marks_.push_back(characters);
-    if (const auto blanked = std::mismatch(plain_.begin(), plain_.end(), file.text.begin()).first;
-        blanked != plain_.end()) {
-        novel(static_cast<std::uint32_t>(blanked - plain_.begin()), "a comment or a last comma");
-    }
 }
 
 // Not from the start of the line: a file of many rules may be one line.

@@ -64,7 +64,7 @@ public:
     bool holds(std::uint32_t node, std::string_view word);
     // Effect: functions with memory give these results until the next begin_rule(). Without any,
     // their flags are false.
-    void recall(const keyed::Recall* recall) { recall_ = recall; }
+    void recall(const keyed::DeferredRun* recall) { recall_ = recall; }
     // Like evaluate(), but a comparison with undefined is undefined and not false, and so is one
     // with a null that the rule does not name: a missing reading says nothing to a function with
     // memory.
@@ -176,7 +176,7 @@ private:
     const Program* program_ = nullptr;
     const MessageView* message_ = nullptr;
     const EvalContext* context_ = nullptr;
-    const keyed::Recall* recall_ = nullptr;
+    const keyed::DeferredRun* recall_ = nullptr;
     std::uint64_t steps_left_ = 0;
     std::uint64_t rule_steps_left_ = 0;
     std::uint32_t current_offset_ = 0;

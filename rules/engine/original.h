@@ -41,7 +41,7 @@ struct Original {
     OwedOutputs owed;
     keyed::Message message;    // by keep_message()
     bool has_payload = false;  // false: the payload is that of the parked message
-    std::string recall;        // an encoded keyed::Recall without its message; empty: a first run
+    std::string recall;     // an encoded keyed::DeferredRun without its message; empty: a first run
     bool rejected = false;  // Nobody has had the message, so all rules and subscribers are owed it.
 };
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 
+#include "core/base/digits.h"
 #include "core/base/one_line.h"
 #include "core/message/level.h"
 #include "core/message/own_topic.h"
@@ -29,9 +30,6 @@ std::size_t size_of(const Output& output) {
 
 // A record keeps the properties of its message, but the content type only with the same payload.
 std::optional<RenderError> make_record(const Machine& machine, Output& made) {
-    if (machine.context().level < kLevelOfStreaming) {
-        return RenderError{FailReason::kType, awaits_upgrade("a stream", kLevelOfStreaming)};
-    }
     using enum streaming::MqttProperty;
     const MessageView& message = machine.message();
     if (made.key.empty() && message.topic.empty()) {
@@ -56,8 +54,7 @@ std::optional<RenderError> make_record(const Machine& machine, Output& made) {
 std::optional<RenderError> make_reject(const RenderContext& render_context, Output& made) {
     constexpr std::size_t kReasonBytesMax = 200;
     if (render_context.machine.context().level < kLevelOfValidation) {
-        return RenderError{FailReason::kType,
-                           awaits_upgrade("the action reject", kLevelOfValidation)};
+        return RenderError{FailReason::kType, awaits_upgrade("the action reject")};
     }
     made.body = first_words(made.body, kReasonBytesMax);
     if (made.body.empty()) {
@@ -158,7 +155,7 @@ std::optional<RenderError> render_output(const Action& action, const RenderConte
         return error;
     }
     if (action.kind == ActionKind::kShadow) {
-        return make_shadow_update(action, machine.context().level, made);
+        return make_shadow_update(action, made);
     }
     if (action.kind == ActionKind::kReject) {
         return make_reject(render_context, made);

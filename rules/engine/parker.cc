@@ -20,8 +20,8 @@ std::string original_bytes(const Rule& rule, const RuleRun& run, OwedOutputs owe
         rule.id, std::move(owed), keep_message(run.message, with_payload), with_payload, {}};
     original.rejected = rejected;
     // A message that the rule's state has turned away begins anew.
-    if (run.recall != nullptr && !run.recall->is_turned_away()) {
-        keyed::Recall bare = *run.recall;
+    if (run.recall != nullptr && !run.recall->is_late_or_refused()) {
+        keyed::DeferredRun bare = *run.recall;
         bare.message = {};
         encode(bare, original.recall);
     }
@@ -55,7 +55,7 @@ bool is_of_sources(const RuleSetImpl& set, const RuleRun& run) {
 
 bool is_to_park(const RuleRun& run, const EvalContext& context, const EvalLimits& limits) {
     // Where open windows have counted a late message, a redrive would count it twice.
-    if (run.recall != nullptr && run.recall->is_turned_away() &&
+    if (run.recall != nullptr && run.recall->is_late_or_refused() &&
         (run.recall->let_through || context.level < kLevelOfKeptFailures)) {
         return false;
     }
@@ -86,7 +86,7 @@ void Parker::park(const Rule& rule, const RuleRun& run, const Failure* why, Outp
         bytes += std::exchange(copied_, true) ? run.message.payload.size() : 0;
     }
     const bool lacks_payload =
-        run.recall != nullptr && run.recall->is_turned_away() && !run.recall->payload;
+        run.recall != nullptr && run.recall->is_late_or_refused() && !run.recall->payload;
     if (lacks_payload || !budget.take_to_park(bytes)) {
         out.unparked_rule = run.index;
         ++out.unparked;

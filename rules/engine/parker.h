@@ -17,7 +17,7 @@ namespace causeway::rules {
 struct RuleRun {
     std::uint32_t index = 0;
     const MessageView& message;
-    const keyed::Recall* recall = nullptr;
+    const keyed::DeferredRun* recall = nullptr;
     const OwedOutputs* owed = nullptr;  // of a run for a redrive
 };
 

@@ -84,12 +84,6 @@ struct OutputNode {
 
 inline constexpr std::uint32_t kNoNode = 0xFFFF'FFFF;
 
-// Something in a query that version 1.1 refuses.
-struct Novelty {
-    std::uint32_t offset = 0;  // in the query
-    std::string what;
-};
-
 // What the compiler has found out about the date formats of a query.
 struct DateFormats {
     struct Mistake {
@@ -131,7 +125,6 @@ struct Program {
     std::optional<Keeping> keeping;  // of a rule with memory
     bool decodes_sparkplug = false;  // or a format that only the message tells
     std::uint8_t sql_version = 1;
-    std::vector<Novelty> novelties;
     DateFormats date_formats;
     std::shared_ptr<const Definitions> definitions;  // may be null
 };

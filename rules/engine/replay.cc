@@ -5,6 +5,7 @@
 #include <map>
 #include <utility>
 
+#include "core/base/digits.h"
 #include "core/message/topic.h"
 #include "rules/engine/definitions.h"
 #include "rules/engine/json_text.h"

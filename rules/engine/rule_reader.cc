@@ -54,10 +54,6 @@ bool read_sources(const SqlPlace& place, const sql::Query& query, Rule& rule) {
         } else if (is_event_source(source.filter) && events_matching(source.filter) == 0) {
             place.report(source.offset, "SQL: there is no such event; there are " + all_events());
             good = false;
-        } else if (source.filter.starts_with("$events/alarm/")) {
-            place.file.novel(place.in_file(source.offset), "$events/alarm");
-        } else if ((events_matching(source.filter) & kShadowEvents) != 0) {
-            place.file.novel(place.in_file(source.offset), source.filter, kLevelOfShadows);
         } else if (names_foreign_events(source.filter)) {
             rule.suspicions.push_back(place.file.at(
                 place.in_file(source.offset),
@@ -92,9 +88,6 @@ bool read_sql(const FileReader& file, const JsonNode& object,
         return false;
     }
     const bool good = read_sources(place, *query, rule);
-    if (const JsonNode* version = object.find("sql_version")) {
-        file.novel(version->offset, "sql_version");
-    }
     const auto version = file.integer(object, "sql_version", {1, kSqlVersionMax, 1});
     auto program = compile_query(*query, static_cast<std::uint8_t>(version), definitions);
     if (!program) {
@@ -103,12 +96,6 @@ bool read_sql(const FileReader& file, const JsonNode& object,
             place.report(further.offset, "SQL: " + further.message);
         }
         return false;
-    }
-    if (!program->novelties.empty()) {
-        file.novel(place.in_file(program->novelties[0].offset), program->novelties[0].what);
-    }
-    if (program->keeping) {
-        file.novel(node->offset, "a rule with memory", kLevelOfRuleState);
     }
     if (query->where) {
         rule.condition_where = file.at(place.in_file(query->nodes[*query->where].offset));
@@ -346,7 +333,6 @@ std::optional<TestCase> read_test(const FileReader& file, const JsonNode& node) 
     test.name = file.string(node, "name", "");
     const JsonNode* steps = node.find("steps");
     if (steps != nullptr) {
-        file.novel(steps->offset, "'steps' in a test", kLevelOfRuleState);
         file.check_keys(node, {"name", "steps"});
         if (const std::size_t count = count_items(file, *steps); count == 0 || count > kTestsMax) {
             file.report(steps->offset, "'steps' must be an array of 1 to 1,000 messages and waits");

@@ -53,7 +53,7 @@ public:
     [[nodiscard]] Diagnostic at(std::uint32_t offset, std::string message = {}) const;
     void report(std::uint32_t offset, std::string message) const;
     // Effect: notes that `what` needs this level.
-    void novel(std::uint32_t offset, std::string what, std::uint32_t level = kLevelOfInsight) const;
+    void novel(std::uint32_t offset, std::string what, std::uint32_t level) const;
     // As JSON: see plain_json().
     [[nodiscard]] std::string_view text() const { return plain_; }
 

@@ -359,11 +359,6 @@ private:
             if (auto& kept = rule.program.keeping) {
                 // A message that is late or refused fails the rule only when it is recalled.
                 kept->needs_payload |= (set_->events & mask_of(EventKind::kRuleFailed)) != 0;
-                if (!kept->new_in_1_5.empty()) {
-                    Diagnostic found = rule.sql_where;
-                    found.message = kept->new_in_1_5;
-                    set_->novelties.emplace(kLevelOfDeviceTime, std::move(found));
-                }
             }
         }
     }
@@ -513,18 +508,24 @@ std::optional<Diagnostic> RuleSet::novelty(std::uint32_t level) const {
     if (impl_->novelties.empty() || impl_->novelties.rbegin()->first <= level) {
         return std::nullopt;
     }
-    auto [needed, found] = *impl_->novelties.rbegin();
-    found.message = awaits_upgrade(found.message, needed);
+    Diagnostic found = impl_->novelties.rbegin()->second;
+    found.message = awaits_upgrade(found.message);
     return found;
 }
 
-bool RuleSet::has_streams() const { return impl_->novelties.contains(kLevelOfStreaming); }
+bool RuleSet::has_streams() const {
+    const auto is_stream = [](const Action& action) { return action.kind == ActionKind::kStream; };
+    return !impl_->streams.empty() || std::ranges::any_of(impl_->rules, [&](const Rule& rule) {
+        return std::ranges::any_of(rule.actions, is_stream) ||
+               std::ranges::any_of(rule.error_actions, is_stream);
+    });
+}
 
 bool RuleSet::has_memory() const {
     return !impl_->with_memory.empty() || !impl_->with_births.empty();
 }
 
-std::optional<std::uint32_t> RuleSet::rule_for(const keyed::Recall& recall) const {
+std::optional<std::uint32_t> RuleSet::rule_for(const keyed::DeferredRun& recall) const {
     if (recall.name.rule == kBirthsId) {
         const auto& askers = impl_->with_births;
         const auto asker =
@@ -542,7 +543,7 @@ std::optional<std::uint32_t> RuleSet::rule_for(const keyed::Recall& recall) cons
     const bool fits = recall.occasion == keyed::Occasion::kTimer
                           ? std::ranges::count(kept.cells, recall.cause, &KeptCell::id) != 0 &&
                                 (!recall.has_all_cells || std::ranges::all_of(kept.cells, answered))
-                          : recall.is_turned_away() || std::ranges::all_of(kept.cells, answered);
+                          : recall.is_late_or_refused() || std::ranges::all_of(kept.cells, answered);
     return fits && kept.grouping == recall.name.grouping ? std::optional(found->second)
                                                          : std::nullopt;
 }

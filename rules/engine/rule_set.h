@@ -232,7 +232,7 @@ public:
     [[nodiscard]] bool has_streams() const;
     // The enabled rule that can go on with this recall. Nothing: there is none of that id, or it
     // has another key or other functions by now.
-    [[nodiscard]] std::optional<std::uint32_t> rule_for(const keyed::Recall& recall) const;
+    [[nodiscard]] std::optional<std::uint32_t> rule_for(const keyed::DeferredRun& recall) const;
     [[nodiscard]] std::vector<DecoderInfo> decoders() const;
     [[nodiscard]] const SinkConfig* find_sink(std::string_view id) const;
     // Where each of sinks() is defined; the messages are empty.

@@ -4,6 +4,7 @@
 #include <map>
 #include <utility>
 
+#include "core/base/digits.h"
 #include "core/message/topic.h"
 #include "rules/engine/memory/rehearsal.h"
 #include "rules/engine/rule.h"

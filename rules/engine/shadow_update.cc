@@ -1,16 +1,11 @@
 #include "rules/engine/shadow_update.h"
 
-#include "core/message/level.h"
 #include "core/shadow/reading.h"
 #include "core/shadow/topics.h"
 
 namespace causeway::rules {
 
-std::optional<RenderError> make_shadow_update(const Action& action, std::uint32_t level,
-                                              Output& made) {
-    if (level < kLevelOfShadows) {
-        return RenderError{FailReason::kType, awaits_upgrade("a shadow", kLevelOfShadows)};
-    }
+std::optional<RenderError> make_shadow_update(const Action& action, Output& made) {
     if (!shadow::is_addressable(made.target) || !(made.key.empty() || shadow::is_name(made.key))) {
         return RenderError{FailReason::kTemplate,
                            "the device must be PRODUCT/NAME, and a shadow's name 1 to 64 of A-Z "

@@ -11,7 +11,6 @@
 namespace causeway::rules {
 
 // Effect: the body becomes the update of one part of the shadow.
-std::optional<RenderError> make_shadow_update(const Action& action, std::uint32_t level,
-                                              Output& made);
+std::optional<RenderError> make_shadow_update(const Action& action, Output& made);
 
 }  // namespace causeway::rules

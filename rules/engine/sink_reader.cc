@@ -81,9 +81,6 @@ public:
         sink_.ordered_by_key = ordered_by == "key";
         sink_.dead_letter = file_.optional_identifier(object_, "dead_letter");
         sink_.keep_original = file_.boolean(object_, "keep_original", false);
-        if (const JsonNode* node = object_.find("keep_original")) {
-            file_.novel(node->offset, "'keep_original'", kLevelOfParking);
-        }
         return std::move(sink_);
     }
 
@@ -132,8 +129,6 @@ private:
             keys.push_back(key.name);
         }
         file_.check_keys(object_, keys);
-        file_.novel(object_.offset, "a sink of type " + std::string(kind.name),
-                    kLevelOfDestinations);
         sink_.type = type_of(kind);
         read_settings(file_, object_, kind, sink_);
         sink_.timeout_ms = number(object_, "timeout_ms", {1, 600'000, 30'000});

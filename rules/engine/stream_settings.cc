@@ -123,7 +123,6 @@ std::string read_stream_name(const FileReader& file, const JsonNode& object, std
                     "neither \".\" nor \"..\"");
         return {};
     }
-    file.novel(node->offset, "a stream", kLevelOfStreaming);
     return node->text;
 }
 

@@ -159,13 +159,6 @@ bool equal_objects(std::span<const Member> a, std::span<const Member> b) {
            });
 }
 
-int base64_digit(char c) {
-    constexpr std::string_view kAlphabet =
-        "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-    const std::size_t at = kAlphabet.find(c);
-    return at == std::string_view::npos ? -1 : static_cast<int>(at);
-}
-
 bool append_array(std::span<const Value> items, std::size_t bytes_max, std::string& out) {
     out.push_back('[');
     std::string_view between;
@@ -485,42 +478,6 @@ void append_json_string(std::string_view text, std::string& out) {
         }
     }
     out.push_back('"');
-}
-
-void append_base64(std::string_view bytes, std::string& out) {
-    constexpr std::string_view kAlphabet =
-        "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-    for (std::size_t i = 0; i < bytes.size(); i += 3) {
-        std::uint32_t group = 0;
-        const std::size_t count = std::min<std::size_t>(3, bytes.size() - i);
-        for (std::size_t k = 0; k < 3; ++k) {
-            group = group << 8 | (k < count ? static_cast<unsigned char>(bytes[i + k]) : 0U);
-        }
-        for (std::size_t k = 0; k < 4; ++k) {
-            out.push_back(k <= count ? kAlphabet[group >> (18 - 6 * k) & 63] : '=');
-        }
-    }
-}
-
-bool decode_base64(std::string_view text, std::string& out) {
-    while (text.ends_with('=')) {
-        text.remove_suffix(1);
-    }
-    std::uint32_t bits = 0;
-    unsigned count = 0;
-    for (const char c : text) {
-        const int digit = base64_digit(c);
-        if (digit < 0) {
-            return false;
-        }
-        bits = bits << 6 | static_cast<std::uint32_t>(digit);
-        count += 6;
-        if (count >= 8) {
-            count -= 8;
-            out.push_back(static_cast<char>(bits >> count & 0xFF));
-        }
-    }
-    return count < 6;
 }
 
 }  // namespace causeway::rules

@@ -202,9 +202,4 @@ bool append_text(const Value& value, std::size_t bytes_max, std::string& out);
 void append_json_string(std::string_view text, std::string& out);
 [[nodiscard]] std::string json_string(std::string_view text);
 
-void append_base64(std::string_view bytes, std::string& out);
-
-// RFC 4648, with or without padding. False: `text` is something else; `out` then holds a part.
-[[nodiscard]] bool decode_base64(std::string_view text, std::string& out);
-
 }  // namespace causeway::rules

@@ -16,22 +16,13 @@ constexpr SettingKey port_key(std::string_view fallback) {
     return {"port", kNumber, "The server's port.", false, fallback, {}, 1, 65'535};
 }
 
-constexpr SettingKey since_1_13(SettingKey key) {
-    key.since_1_13 = true;
-    return key;
-}
-
-constexpr SettingKey kRate = since_1_13({"max_per_s",
-                                         kNumber,
-                                         "The most deliveries a second of each connection; 0: any.",
-                                         false,
-                                         "0",
-                                         {},
-                                         0,
-                                         10'000'000});
-constexpr SettingKey kTimeUnit =
-    since_1_13({"time_unit", kChoice, "The unit of numbers that are times since 1970.", false,
-                "none", "none s ms us ns auto"});
+constexpr SettingKey kRate{
+    "max_per_s", kNumber,   "The most deliveries a second of each connection; 0: any.",
+    false,       "0",       {},
+    0,           10'000'000};
+constexpr SettingKey kTimeUnit{
+    "time_unit", kChoice, "The unit of numbers that are times since 1970.",
+    false,       "none",  "none s ms us ns auto"};
 
 std::string host_and_port(const SinkSettings& settings) {
     const std::string& host = settings.text("host");
@@ -47,14 +38,14 @@ constexpr SettingKey kTable{"table", kText, "The table, spelt as the server has 
 constexpr SettingKey kIdColumn{"id_column", kText, "The unique column for the delivery's id.",
                                false, "delivery_id"};
 
-constexpr SettingKey kMode = since_1_13(
-    {"mode", kChoice, "Each row once by its id, the latest row of each key, or plain inserts.",
-     false, "once", "once upsert insert"});
-constexpr SettingKey kKey = since_1_13({"key", kTexts, "The columns of an upsert's unique index."});
-constexpr SettingKey kTimeColumn = since_1_13(
-    {"time_column", kText, "The column by which an upsert knows the newer row.", false, "time"});
-constexpr SettingKey kVerifyName = since_1_13(
-    {"verify_name", kFlag, "The server's certificate must have the host's name.", false, "true"});
+constexpr SettingKey kMode{
+    "mode", kChoice, "Each row once by its id, the latest row of each key, or plain inserts.",
+    false,  "once",  "once upsert insert"};
+constexpr SettingKey kKey{"key", kTexts, "The columns of an upsert's unique index."};
+constexpr SettingKey kTimeColumn{
+    "time_column", kText, "The column by which an upsert knows the newer row.", false, "time"};
+constexpr SettingKey kVerifyName{
+    "verify_name", kFlag, "The server's certificate must have the host's name.", false, "true"};
 
 constexpr std::array kPostgresSettings{
     kHost,       port_key("5432"),
@@ -157,8 +148,8 @@ constexpr std::array kMqttSettings{
                false, "4294967295", "", 1, UINT32_MAX},
     SettingKey{"bridge_flag", kFlag, "In 3.1.1, ask as mosquitto does that RETAIN comes in too.",
                false, "true"},
-    since_1_13({"one_connection", kFlag, "Send and receive by one connection, as client_id.", false,
-                "false"}),
+    SettingKey{"one_connection", kFlag, "Send and receive by one connection, as client_id.", false,
+               "false"},
     kRate,
 };
 constexpr std::array kMqttActionKeys{

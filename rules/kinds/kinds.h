@@ -33,7 +33,6 @@ struct SettingKey {
     std::string_view choices{};  // with blanks between them
     std::uint32_t low = 0;
     std::uint32_t high = 0;
-    bool since_1_13 = false;  // programs before 1.13 refuse this key
 };
 
 // A template of an action. What it makes is the delivery's property ":name".

@@ -202,8 +202,7 @@ void Dispatcher::ended(std::uint64_t n, const DeliveryOutcome& outcome, MonoMs n
     if (delivered) {
         suspects_.delivered(attempt);
         recent_.highest_delivered = std::max(recent_.highest_delivered, n);
-    } else if (outcome.certain ? policy_ && policy_->awaits_parking
-                               : by_evidence && !suspects_.blames(attempt)) {
+    } else if (!outcome.certain && by_evidence && !suspects_.blames(attempt)) {
         ++counters_.retried;
         if (active() && n <= read_.high) {  // as in retry()
             // Without one connection, whatever was under way may have passed it.

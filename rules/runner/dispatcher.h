@@ -67,7 +67,6 @@ struct SinkPolicy {
     std::string dead_letter;                // a queue; empty: none
     bool by_evidence = false;               // else what is refused is given up at once
     bool parks = false;                     // what is given up, unless a written age has ended it
-    bool awaits_parking = false;            // of an upgrade: what is refused for certain waits
     bool age_is_written = false;
     BreakerPolicy breaker;
 

@@ -51,8 +51,6 @@ struct Runner::Impl : std::enable_shared_from_this<Runner::Impl> {
         std::string place;    // and where that leads
         bool to_destination = false;
         SinkSettings settings;
-        std::array<SinkPolicy, 2> policies;  // while the set cannot park, and when it can
-        bool can_park = true;
         bool marked = false;
         std::optional<MonoMs> wake_at;
         MonoMs next_overtaking_at = 0;
@@ -77,7 +75,6 @@ struct Runner::Impl : std::enable_shared_from_this<Runner::Impl> {
     void tell(const std::string& name, const One& one, const DeliveryOutcome& outcome);
     void read(const std::string& name, const ReadOutbox& what);
     void note_named(std::span<const SinkConfig> configs);
-    void follow_level(One& one);
     void wake();
     void lead(bool leads);
     void arm();
@@ -229,7 +226,6 @@ void Runner::Impl::read(const std::string& name, const ReadOutbox& what) {
                                                               SetMs now, std::uint64_t front) {
                     if (const auto impl = self.lock()) {
                         const auto at = impl->sinks.find(name);
-                        impl->follow_level(at->second);
                         at->second.dispatcher.taken(id, std::move(owed), now, impl->loop.now_ms());
                         at->second.dispatcher.passed(front);
                         impl->mark(*at);
@@ -250,14 +246,6 @@ void Runner::Impl::note_named(std::span<const SinkConfig> configs) {
             removed_at = loop.now_ms();
             mark(entry);
         }
-    }
-}
-
-// What has waited for parking is tried again at once.
-void Runner::Impl::follow_level(One& one) {
-    const bool can_park = outbox.can_park();
-    if (std::exchange(one.can_park, can_park) != can_park && one.dispatcher.configured()) {
-        one.dispatcher.configure(one.policies[can_park ? 1 : 0], loop.now_ms(), true);
     }
 }
 
@@ -366,9 +354,7 @@ std::vector<SinkProblem> Runner::apply(std::span<const SinkConfig> sinks, const 
         }
         if (Impl::One* one = impl_->find_or_add(config.id)) {
             impl_->replace(*one, std::move(*sink));
-            one->policies = {policy_of(config, false), policy_of(config, impl_->options.parks)};
-            one->policies[0].awaits_parking = impl_->options.parks && config.dead_letter.empty();
-            one->dispatcher.configure(one->policies[one->can_park ? 1 : 0], now,
+            one->dispatcher.configure(policy_of(config, impl_->options.parks), now,
                                       one->url != config.url || one->settings != config.settings);
             one->to_destination = kind_of(config.type) != nullptr;
             one->settings = config.settings;

@@ -121,7 +121,7 @@ def headlines(facts: Json, results: dict[str, Json]) -> str:
                      f"{median('memory-tls', 'bytes')} under TLS without a client certificate.")
     if "failover" in results:
         lines.append(f"When a leader is killed, the next PUBACK comes after {median('failover', 'surviving')} ms.")
-    return (wrapped(f"These medians were taken with {facts['version']} on {facts['cores']} cores ({facts['cpu']}), "
+    return (wrapped(f"These medians were taken on {facts['cores']} cores ({facts['cpu']}), "
                     "which the load generator shared. "
                     "[The figures](docs/bench/README.md) have the rest, each with its command.")
             + "\n" + "\n".join([*picture("docs/bench/", results),

@@ -11,8 +11,6 @@ ROOT = Path(__file__).resolve().parents[2]
 IMPORT = re.compile(r"^ *(?:from ([\w.]+) )?import (\([^)]*\)|.*)", re.MULTILINE)
 # A change to one of these that no area names can break any area.
 SHARED = ("CMake", "certs/", "cluster/", "core/", "gateway/", "rules/", "scripts/cmake/", "test/e2e/")
-E2E_LIST = "test/e2e/CMakeLists.txt"
-DECLARATION = re.compile(r"^causeway_e2e\(([^)]*)\)", re.MULTILINE)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -36,8 +34,10 @@ def declared_tests(build: str, *ctest_options: str) -> list[Test]:
     tests = []
     for test in listed["tests"]:
         stated = {one["name"]: one["value"] for one in test["properties"]}
-        tests.append(Test(test["name"], stated.get("COST", 1), stated.get("PROCESSORS", 1), stated.get("LABELS", []),
-                          test.get("command", []), stated.get("ENVIRONMENT", [])))
+        labels = stated.get("LABELS", [])
+        quarters = 4 if "background" in labels else stated.get("PROCESSORS", 1)  # It uses more than it reserves.
+        tests.append(Test(test["name"], stated.get("COST", 1), quarters, labels, test.get("command", []),
+                          stated.get("ENVIRONMENT", [])))
     return tests
 
 
@@ -73,16 +73,6 @@ def area_paths(tests: Sequence[Test]) -> dict[str, tuple[str, ...]]:
             for area, named in rows_of("test/area_paths.txt").items()}
 
 
-def tests_of_scripts(area: str, files: Sequence[str], tests: Sequence[Test]) -> list[str]:
-    """The area's tests that run or import one of the files. Empty if the files touch the area in another way too."""
-    paths = area_paths(tests)
-    named = tuple(rows_of("test/area_paths.txt")[area])
-    if any(area in touched_areas([file], paths) and (file.startswith(named) or not file.endswith(".py"))
-           for file in files):
-        return []
-    return [test.name for test in tests if f"long_{area}" in test.labels and scripts_of(test) & set(files)]
-
-
 def touched_areas(files: Iterable[str], paths: dict[str, tuple[str, ...]]) -> dict[str, float]:
     """Each file gives a weight of one, which its areas divide."""
     weights: dict[str, float] = {}
@@ -93,14 +83,6 @@ def touched_areas(files: Iterable[str], paths: dict[str, tuple[str, ...]]) -> di
         for area in areas:
             weights[area] = weights.get(area, 0) + 1 / len(areas)
     return weights
-
-
-def redeclared_areas(before: str, after: str) -> set[str] | None:
-    """The areas of the tests that two texts of E2E_LIST declare differently. None if they differ in anything else."""
-    if DECLARATION.sub("", before).split() != DECLARATION.sub("", after).split():
-        return None
-    differing = [one.split() for one in set(DECLARATION.findall(before)) ^ set(DECLARATION.findall(after))]
-    return {words[1] for words in differing} | {"threads" for words in differing if "THREADS" in words}
 
 
 def changed_since_last_release() -> list[str] | None:

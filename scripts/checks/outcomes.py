@@ -23,11 +23,15 @@ class Outcomes(NamedTuple):
                           *(f"  skipped {name}" for name in self.skipped)])
 
 
+def skipped_cases(test: str, output: str) -> list[str]:
+    return [": ".join(filter(None, (test, *found))) for found in SKIP.findall(output)]
+
+
 def read_outcomes(junit: Path) -> Outcomes:
     passed, failed, skipped = 0, [], []
     for test in ElementTree.parse(junit).iter("testcase"):
         name = test.attrib["name"]
-        skips = [": ".join(filter(None, (name, *found))) for found in SKIP.findall(test.findtext("system-out", ""))]
+        skips = skipped_cases(name, test.findtext("system-out", ""))
         if test.get("status") == "run":
             passed += 1
         elif test.find("skipped[@message='SKIP_RETURN_CODE=77']") is not None:

@@ -27,9 +27,6 @@ foreach(shell script IN ZIP_LISTS shells scripts)
 endforeach()
 execute_process(COMMAND "${causeway_root}/scripts/packaging/man_pages" "${causeway_program}" "${made}/share/man"
                 COMMAND_ERROR_IS_FATAL ANY)
-set(ENV{PYTHONPATH} "${causeway_root}/scripts")
-execute_process(COMMAND python3 -m manual.former "$ENV{DESTDIR}${prefix}/share/doc/causeway/docs"
-                COMMAND_ERROR_IS_FATAL ANY)
 # scripts/package installs MkDocs first, so only an installation from a build folder can lack the site.
 execute_process(COMMAND "${causeway_root}/scripts/site" "${made}/share/causeway/manual" RESULT_VARIABLE site_status)
 if(site_status EQUAL 2)

@@ -5,12 +5,16 @@ if(POLICY CMP0174)
   cmake_policy(SET CMP0174 NEW)
 endif()
 
-# causeway_add_test(<name> [LONG area] [SECONDS n] [QUARTERS n] [LABELS ...] COMMAND ...): one test of ctest.
+cmake_host_system_information(RESULT causeway_cores QUERY NUMBER_OF_LOGICAL_CORES)
+
+# causeway_add_test(<name> [LONG area] [SECONDS n] [QUARTERS n | BACKGROUND] [LABELS ...] COMMAND ...): one test of ctest.
 # Without LONG it belongs to the quick run. SECONDS is about how long it takes, so that the longest begin first.
 # QUARTERS is what it takes of a core on average; scripts/test starts four quarters for each core.
+# BACKGROUND is for a target that computes on one core and has no deadline. It runs at the lowest priority, in the time
+# that other tests spend waiting, and reserves one quarter. Locks keep these tests to one for each core.
 # Exit status 77 skips the test.
 function(causeway_add_test name)
-  cmake_parse_arguments(PARSE_ARGV 1 A "" "LONG;SECONDS;QUARTERS" "LABELS;COMMAND")
+  cmake_parse_arguments(PARSE_ARGV 1 A "BACKGROUND" "LONG;SECONDS;QUARTERS" "LABELS;COMMAND")
   if(A_LONG)
     list(APPEND A_LABELS long long_${A_LONG})
   endif()
@@ -21,9 +25,21 @@ function(causeway_add_test name)
     set(A_QUARTERS 4)
   endif()
   math(EXPR timeout "600 + 3 * ${A_SECONDS}")
+  set(lock)
+  if(A_BACKGROUND)
+    list(POP_FRONT A_COMMAND target)
+    list(PREPEND A_COMMAND nice -n 19 $<TARGET_FILE:${target}>)
+    list(APPEND A_LABELS background)
+    set(A_QUARTERS 1)
+    set(timeout 7200)  # Other tests may leave it no time for long.
+    get_property(core GLOBAL PROPERTY causeway_background_core)
+    math(EXPR core "(${core} + 1) % ${causeway_cores}")
+    set_property(GLOBAL PROPERTY causeway_background_core ${core})
+    set(lock RESOURCE_LOCK background_${core})
+  endif()
   add_test(NAME ${name} COMMAND ${A_COMMAND})
   set_tests_properties(${name} PROPERTIES LABELS "${A_LABELS}" COST ${A_SECONDS} PROCESSORS ${A_QUARTERS}
-                       TIMEOUT ${timeout} SKIP_RETURN_CODE 77)
+                       TIMEOUT ${timeout} SKIP_RETURN_CODE 77 ${lock})
 endfunction()
 
 # causeway_needed_by(<area> TARGET...): `scripts/test --long AREA` builds these beside the program.
@@ -67,7 +83,7 @@ function(causeway_test name)
 endfunction()
 
 # causeway_fuzz(<name> SOURCE file DEPS ...): a libFuzzer target under CAUSEWAY_FUZZ; in every other
-# build the same entry point replays test/fuzz/corpus/<name> as a test of the area `corpus`.
+# build the same entry point replays test/fuzz/corpus/<name> as a test of the area `simulation`.
 function(causeway_fuzz name)
   cmake_parse_arguments(A "" "SOURCE" "DEPS" ${ARGN})
   add_executable(fuzz_${name} ${A_SOURCE})
@@ -77,8 +93,8 @@ function(causeway_fuzz name)
   else()
     target_link_libraries(fuzz_${name} PRIVATE fuzz_replay_main)
     causeway_compile_as(fuzz_${name} cold_test)
-    causeway_built_for(corpus fuzz_${name})
-    causeway_add_test(fuzz_replay_${name} LONG corpus
+    causeway_built_for(simulation fuzz_${name})
+    causeway_add_test(fuzz_replay_${name} LONG simulation
                       COMMAND fuzz_${name} ${PROJECT_SOURCE_DIR}/test/fuzz/corpus/${name})
   endif()
   target_include_directories(fuzz_${name} PRIVATE ${PROJECT_SOURCE_DIR})

@@ -304,7 +304,7 @@ class Faults:
         self.nodes.wait("every set has the format level of the newer program", has_risen, self.limit_s)
 
     def _replace_all(self, program: str) -> None:
-        """The steps of "From 1.3.2 or earlier" in docs/operate/upgrade.md. No older leader sees a node return."""
+        """The steps of "Upgrade with all nodes stopped" in docs/operate/upgrade.md."""
         for node in self.nodes.all:
             self.say(f"  stop node {node.number}")
             self.nodes.stop(node)

@@ -3,7 +3,10 @@
 Plain apps read only half of the devices, so that the others' messages stay in their homes. The shared subscription has
 one member, which is therefore owed all of them and in order. The history knows it as a plain subscriber.
 """
+import contextlib
+import http.client
 import itertools
+import threading
 import time
 
 from fleet import Device, History, Publisher, Subscriber, far_from, names_in_each_set, set_of
@@ -21,6 +24,7 @@ RULES: list[Json] = [{"id": QUEUE, "sql": f"SELECT VALUE raw_payload() FROM '{PR
                       "actions": [{"queue": {"name": QUEUE}}]}]
 FIRST_NUMBER = 70  # The ids of its messages begin at this times 10⁹, apart from those of other workloads.
 SPREAD_LIMIT_S = 120
+WATCH_EVERY_S = 0.1
 
 
 class Spread:
@@ -40,7 +44,8 @@ class Spread:
         self.watched = next(one for one in reversed(self.publishers) if self._home_of(one) != self.owner)
         self.late = self._app("late", self.watched.topics[0])
         self._owed_to_late_from = 0
-        self.asked_us = self.ended_us = 0  # of the switch, on the history's clock
+        # The switch lasts from the request until a node first calls the prefix spread, on the history's clock.
+        self.asked_us = self.ended_us = 0
         self.at_home = 0  # publishes at QoS 1 that were logged in a home other than the owner
 
     def _app(self, name: str, topic_filter: str) -> Subscriber:
@@ -66,19 +71,33 @@ class Spread:
         self.asked_us = time.monotonic_ns() // 1000
         self.nodes.wait(f"{PREFIX} is listed", lambda: any(
             node.post(PATH, {"prefix": PREFIX})[0] == 200 for node in self.nodes.well()), SPREAD_LIMIT_S)
+        threading.Thread(target=self._watch_the_switch, daemon=True).start()
+
+    def _watch_the_switch(self) -> None:
+        """Notes the end of the switch when it happens, which may be long before the end of the fault."""
+        while self.member.running and not self.ended_us:
+            with contextlib.suppress(http.client.HTTPException, ValueError):  # The node was killed while it answered.
+                self._is_spread()
+            time.sleep(WATCH_EVERY_S)
+
+    def _is_spread(self) -> bool:
+        """Whether every set has made the switch. The first time that it has, `ended_us` is set."""
+        if self.view().get("state") != "spread":
+            return False
+        self.ended_us = self.ended_us or time.monotonic_ns() // 1000
+        return True
 
     def view(self) -> Json:
         """What a node that is well says of the prefix; nothing if it does not answer."""
         return dict(next(iter(self.nodes.well()[0].get(PATH)[1].get("prefixes", [])), {}))
 
     def await_end(self) -> None:
-        is_spread = self.nodes.within(SPREAD_LIMIT_S, lambda: self.view().get("state") == "spread")
+        is_spread = self.nodes.within(SPREAD_LIMIT_S, self._is_spread)
         require(is_spread, f"{PREFIX} is not spread {SPREAD_LIMIT_S} s after the kills: {self.view()}")
         # A gateway hears of it only behind its last result from the owner, which a publish at QoS 1 waits for.
         first = {one: one.base + one.sent for one in self.publishers if one.qos == 1}
         self.nodes.wait("the fleet goes on", lambda: all(max([0, *one.acked]) >= number
                                                          for one, number in first.items()), SPREAD_LIMIT_S)
-        self.ended_us = time.monotonic_ns() // 1000
         self._subscribe(self.late)
         self._owed_to_late_from = self.watched.base + self.watched.sent
 
@@ -90,7 +109,7 @@ class Spread:
 
     def finish(self) -> list[str]:
         """Lets the apps collect, and returns what is wrong beyond what the history's checker will say."""
-        if not self.ended_us:
+        if not self.late.subscribed:
             return [f"{PREFIX} was never spread"]
         for one in self.publishers:
             one.finish(90)
@@ -114,8 +133,9 @@ class Spread:
                 self.at_home += 1
 
     def _excuse_the_switch(self) -> None:
-        """At the switch a QoS 2 message for a shared subscription may be overtaken. The checker asks no order of what
-        was `drained`, so the deliveries of those that were under way then become that."""
+        """A QoS 2 message for a shared subscription may be overtaken if it is in flight during the switch
+        (docs/concepts/guarantees.md, "Overtaken"). The checker asks no order of what was `drained`, so the deliveries
+        of those messages become that."""
         events = self.history.events
         sent_before = {fields["id"] for kind, _, at, fields in events if kind == "sent" and at < self.ended_us}
         for index, (kind, who, at, fields) in enumerate(events):

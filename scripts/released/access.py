@@ -41,7 +41,8 @@ def fill(hub: Deployment) -> Json:
 
 def check(hub: Deployment, expected: Json, report: Report) -> None:
     report.expect("members and sets", hub.ask("GET", "cluster"), expected["cluster"])
-    for node, records in zip(hub.nodes, expected["audit"]):
+    for node in hub.nodes:
+        records = expected["audit"][int(node.folder.name[1:]) - 1]
         report.expect_each("audit log", _audit(hub, node)[:len(records)], records)
         hub.run("audit", "verify", str(node.data / "audit"))
         report.expect_soon("tokens", lambda: hub.ask("GET", "tokens", node=node)["tokens"], expected["tokens"])

@@ -8,44 +8,60 @@ from pathlib import Path
 from typing import Iterator
 
 from hub import wait_until
-from released import contents, load, queues
+from released import campus, contents, covers, load, queues
 from released.deployment import Deployment, deployment
 from released.report import Json
 
-SHAPES = {"one-node": 1, "one-node-killed": 1, "three-nodes": 3}
+NODES_BY_SHAPE = {"one-node": 1, "one-node-killed": 1, "three-nodes": 3, "three-nodes-killed": 3, "held-cover": 5,
+                  "two-campuses": 2}
 BACKUP = "three-nodes-backup.tar.xz"
-LEVEL_OF_SEALING = 6
 SEALING = {"CAUSEWAY_SEALING_KEY": hashlib.sha256(b"the sealing key of test/released").hexdigest()}
 
 
+def names_of(level: int) -> list[str]:
+    """Returns the file names of all archives that the release of this level can write."""
+    shapes = [shape for shape in NODES_BY_SHAPE if level >= 12 or shape not in ("held-cover", "two-campuses")]
+    return [f"{shape}.tar.xz" for shape in shapes] + ([BACKUP] if level >= 5 else [])
+
+
 def _pack(hub: Deployment, manifest: Json, archive: Path, *folders: Path) -> None:
-    (hub.folder / "manifest.json").write_text(json.dumps(manifest | {"nodes": len(hub.nodes), "made_s": hub.now_s()}))
+    origin = {"version": hub.version, "level": hub.level, "nodes": len(hub.nodes + hub.absent), "made_s": hub.now_s()}
+    (hub.folder / "manifest.json").write_text(json.dumps(manifest | origin))
     # last-good holds copies of private keys. The large dictionary finds what the nodes have in common.
     subprocess.run(["tar", "-cf", archive, "-I", "xz --lzma2=dict=32MiB", "-C", hub.folder, "--sort=name",
-                    "--owner=0", "--group=0", "--exclude=last-good", "manifest.json", "device.crt", "device-ca.crt",
-                    *(folder.relative_to(hub.folder) for folder in folders)], check=True)
+                    "--owner=0", "--group=0", "--exclude=last-good", "manifest.json",
+                    *(path.relative_to(hub.folder) for path in (*sorted(hub.folder.glob("*.crt")), *folders))],
+                   check=True)
+
+
+def _fill_and_end(hub: Deployment, shape: str) -> Json:
+    if shape == "held-cover":
+        return {"covers": covers.fill_and_kill(hub)}
+    if shape == "two-campuses":
+        return campus.fill_and_kill(hub)
+    if shape.endswith("killed"):
+        # A split flushes the store, and only what is logged after the last flush is replayed.
+        return {**contents.fill(hub, first=["splits"]), "load": load.fill_and_kill(hub)}
+    stored = contents.fill(hub)
+    hub.stop()
+    return stored
 
 
 def make(program: str, shape: str, archive: Path) -> None:
-    with deployment(program, SHAPES[shape]) as hub:
-        hub.configure()
-        hub.environment.update(SEALING if shape == "three-nodes" else {})  # earlier programs do not read it
-        for node in hub.nodes:
+    with deployment(program, NODES_BY_SHAPE[shape]) as hub:
+        campuses, sealed = shape == "two-campuses", shape == "three-nodes" and hub.level >= 12
+        hub.configure(campuses)
+        hub.environment.update(SEALING if sealed else {})
+        folders = [node.data for node in hub.nodes]
+        for node in hub.nodes if hub.level >= 21 else []:
             node.config["node"]["zone"] = f"zone-of-{node.folder.name}"
         hub.start()
-        level = hub.ask("GET", "cluster").get("level")
-        sealed = shape == "three-nodes" and (level or 0) >= LEVEL_OF_SEALING
         wait_until("the sealing", lambda: not sealed or hub.ask("GET", "sealing")["state"] == "sealed", 180)
-        manifest: Json = {"level": level, "sealed": sealed, "contents": contents.fill(hub)}
-        if shape == "one-node-killed":
-            manifest["contents"]["load"] = load.fill_and_kill(hub)
-        else:
-            hub.stop()
-        _pack(hub, manifest, archive, *(node.data for node in hub.nodes))
+        _pack(hub, {"sealed": sealed, "campuses": campuses, "contents": _fill_and_end(hub, shape)}, archive, *folders)
 
 
 def make_backup(program: str, source: Path, archive: Path) -> None:
-    """A full backup of a copy of `source` and an incremental one, at the level of that data."""
+    """A full backup of a copy of `source`, and an incremental one."""
     with copy_of(source, program) as (hub, expected):
         hub.start()
         node, folder = hub.nodes[0], hub.folder / "backups"
@@ -54,9 +70,7 @@ def make_backup(program: str, source: Path, archive: Path) -> None:
         hub.run(*create)
         expected["queues"]["now"]["increment"] = [queues.send(hub, "increment", b"behind the full backup")]
         hub.run(*create)
-        manifest = {"level": hub.ask("GET", "cluster")["level"], "contents": expected,
-                    "sealed": read_manifest(source).get("sealed", False),
-                    "backup_by": subprocess.check_output([program, "--version"], text=True).strip()}
+        manifest = {"backup": True, "sealed": read_manifest(source)["sealed"], "contents": expected}
         hub.stop()
         _pack(hub, manifest, archive, folder)
 
@@ -76,9 +90,9 @@ def copy_of(archive: Path, program: str) -> Iterator[tuple[Deployment, Json]]:
     with deployment(program, manifest["nodes"]) as hub:
         subprocess.run(["tar", "-xJmf", archive, "-C", hub.folder], check=True)
         hub.set_clock(manifest["made_s"] + 600)
-        hub.environment.update(SEALING if manifest.get("sealed") else {})
-        hub.configure()
-        if "backup_by" in manifest:
+        hub.environment.update(SEALING if manifest["sealed"] else {})
+        hub.configure(manifest.get("campuses", False))
+        if "backup" in manifest:
             for node in hub.nodes:
                 hub.run("backup", "restore", "backups", "--config", str(node.write_config()))
         yield hub, manifest["contents"]

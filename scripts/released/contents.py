@@ -1,23 +1,26 @@
 """All that a hub is given to store. A part's `fill` returns what its checks are later given as expected."""
-from typing import Callable
+from typing import Callable, Sequence
 
-from released import (access, ages, device_time, exchanges, identities, insight, last_seen, load, lowered, owners,
-                      pages, parking, queue_service, queues, registry, retained, rule_state, rules, runs, sessions,
-                      shadows, sinks, splits, streams, users)
+from released import (access, ages, completed, covers, device_time, exchanges, identities, insight, last_seen, load,
+                      lowered, owners, pages, parking, queue_service, queues, registry, retained, rule_state, rules,
+                      runs, sessions, shadows, sinks, splits, spreading, streams, users)
 from released.deployment import Deployment
 from released.mqtt import DAY_S
 from released.report import Json, Report
 
 Check = Callable[[Deployment, Json, Report], None]
 
-# Rules and devices are first because others use them; the audit log is last because others write to it.
-FILLS = {"rules": rules.fill, "users": users.fill, "shadows": shadows.fill, "owners": owners.fill,
-         "last_seen": last_seen.fill, "lowered": lowered.fill, "identities": identities.fill, "ages": ages.fill,
-         "registry": registry.fill, "sessions": sessions.fill, "shared": sessions.fill_shared,
-         "exchanges": exchanges.fill, "retained": retained.fill, "queues": queues.fill,
-         "queue_service": queue_service.fill, "insight": insight.fill, "rule_state": rule_state.fill,
-         "device_time": device_time.fill, "runs": runs.fill, "pages": pages.fill, "streams": streams.fill,
-         "sinks": sinks.fill, "parking": parking.fill, "splits": splits.fill, "access": access.fill}
+# Each part, with the level of the first release that can store it. Rules and devices are early because others use
+# them. Spreading is before them because it waits for the sinks, and the audit log is last because others write to it.
+FILLS = {"spreading": (21, spreading.fill), "rules": (0, rules.fill), "users": (12, users.fill),
+         "shadows": (12, shadows.fill), "owners": (21, owners.fill), "last_seen": (21, last_seen.fill),
+         "lowered": (21, lowered.fill), "identities": (22, identities.fill), "ages": (22, ages.fill),
+         "registry": (0, registry.fill), "sessions": (0, sessions.fill), "shared": (0, sessions.fill_shared),
+         "exchanges": (0, exchanges.fill), "retained": (0, retained.fill), "queues": (0, queues.fill),
+         "queue_service": (5, queue_service.fill), "insight": (5, insight.fill), "rule_state": (5, rule_state.fill),
+         "device_time": (12, device_time.fill), "runs": (12, runs.fill), "pages": (12, pages.fill),
+         "streams": (12, streams.fill), "sinks": (12, sinks.fill), "parking": (21, parking.fill),
+         "splits": (12, splits.fill), "completed": (0, completed.fill), "access": (0, access.fill)}
 CHECKS: dict[str, Check] = {
     "rules": rules.check, "registry": registry.check, "sessions": sessions.check, "shared": sessions.check_shared,
     "exchanges": exchanges.check, "retained": retained.check, "queues": queues.check, "access": access.check,
@@ -25,7 +28,8 @@ CHECKS: dict[str, Check] = {
     "rule_state": rule_state.check, "device_time": device_time.check, "runs": runs.check,
     "last_seen": last_seen.check, "lowered": lowered.check, "identities": identities.check, "ages": ages.check,
     "users": users.check, "pages": pages.check, "streams": streams.check, "splits": splits.check,
-    "shadows": shadows.check, "sinks": sinks.check, "parking": parking.check, "owners": owners.check}
+    "shadows": shadows.check, "sinks": sinks.check, "parking": parking.check, "owners": owners.check,
+    "completed": completed.check, "spreading": spreading.check, "covers": covers.check}
 # The last two replace the rules.
 LATER_CHECKS: dict[str, Check] = {"device_time": device_time.check_later, "queues": queues.check_later,
                                   "retained": retained.check_later, "rule_state": rule_state.check_later,
@@ -33,28 +37,35 @@ LATER_CHECKS: dict[str, Check] = {"device_time": device_time.check_later, "queue
                                   "parking": parking.check_later}
 
 
-def fill(hub: Deployment) -> Json:
-    return {name: part(hub) for name, part in FILLS.items()}
+def fill(hub: Deployment, first: Sequence[str] = ()) -> Json:
+    """Stores every part that the hub's program knows, beginning with those that `first` names."""
+    names = sorted(FILLS, key=lambda name: name not in first)
+    return {name: FILLS[name][1](hub) for name in names if FILLS[name][0] <= hub.level}
 
 
-def check(hub: Deployment, contents: Json, report: Report) -> None:
-    """Looks for the contents in a running hub, uses them up, and stops the hub.
-
-    The hub is restarted 16 days later on the way: leases, delays, timers and the will show only when they are due.
-    """
-    def run(name: str, part: Check) -> None:
+def _run(hub: Deployment, checks: dict[str, Check], contents: Json, report: Report) -> None:
+    for name, part in checks.items():
         try:
             part(hub, contents[name], report)
         except (AssertionError, OSError) as error:
             report.fault(name, f"the check could not go on: {error}")
 
-    for name in contents:
-        run(name, CHECKS[name])
+
+def check_now(hub: Deployment, contents: Json, report: Report) -> None:
+    """Looks for all that a running hub can show at once, and uses it up."""
+    _run(hub, {name: CHECKS[name] for name in contents}, contents, report)
+
+
+def check_later(hub: Deployment, contents: Json, report: Report) -> None:
+    """Restarts the hub 16 days later, looks for the leases, delays, timers and will that are due, and stops the hub."""
     for later_s in (16 * DAY_S, 660):  # For ten minutes after a gap, nothing expires.
         hub.stop()
         hub.set_clock(hub.now_s() + later_s)
         hub.start()
-    for name, later in LATER_CHECKS.items():
-        if name in contents:
-            run(name, later)
+    _run(hub, {name: part for name, part in LATER_CHECKS.items() if name in contents}, contents, report)
     hub.stop()
+
+
+def check(hub: Deployment, contents: Json, report: Report) -> None:
+    check_now(hub, contents, report)
+    check_later(hub, contents, report)

@@ -1,4 +1,4 @@
-"""What rules store from level 6 on: a Sparkplug birth, a timer by a device's time, and a window in a named zone.
+"""What rules store: a Sparkplug birth, a timer by a device's time, and a window in a named zone.
 
 The part `rules` applies these rules.
 """

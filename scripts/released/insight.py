@@ -1,4 +1,4 @@
-"""What is stored from level 4 on: a trace, marked messages, sessions that an operator has changed, and an alarm."""
+"""A trace, marked messages, sessions that an operator has changed, and an alarm."""
 from released.deployment import Deployment
 from released.mqtt import EVERY_PROPERTY, message
 from released.report import Json, Report

@@ -9,9 +9,9 @@ LIST = ROOT / "test/released/interfaces.txt"
 METHOD = "GET|POST|PUT|PATCH|DELETE"
 WHOLE_PATH = r"/(?:v1/|healthz|livez|readyz|metrics|sqs)"
 FLAG = r"--?[a-z][a-z0-9-]*"
-# The pages for users, which were all in one folder before 1.19.
+# The pages for users.
 MANUAL = r"docs/(?:(?:start|concepts|devices|apps|rules|operate|reference)/)?[^/]*\.md"
-# Since 1.19 these pages list every route, as scripts/reference has read it from the program.
+# These pages list every route, as scripts/reference has read it from the program.
 API_PAGES = r"docs/reference/\w+-api\.md"
 METRIC_SOURCES = r"(?!rules/destination/)(?:gateway|rules|cluster)/.*\.cc"
 METRIC = r'"(?:# TYPE )?(causeway_\w+)'
@@ -39,26 +39,10 @@ def commands_in_help(program: str, *command: str) -> Iterator[str]:
     for names in re.findall(r"^ {2,4}(-\S+)", text, re.MULTILINE):
         yield from (" ".join(["flag", *command, flag]) for flag in re.findall(FLAG, names)
                     if flag not in ("-h", "--help"))
-    # Since 1.19 the top level has several lists, such as "Commands for devices:".
+    # The top level has several lists, such as "Commands for devices:".
     below = "".join(re.findall(r"^(?:Subcommands|Commands .*):\n((?:.+\n)+)", text, re.MULTILINE))
     for word in re.findall(r"^  ([a-z][\w-]*)", below, re.MULTILINE):
         yield from commands_in_help(program, *command, word)
-
-
-def _commands_in_sources(commit: str) -> Iterator[str]:
-    """Sources do not show simply which command has which word, so `*` stands for any. Examples do show it."""
-    sources = [text for text in _files(commit, r"gateway/.*\.cc") if "CLI::App" in text]
-    code = "\n".join(sources)
-    words = set(re.findall(r'[( {]"([a-z][a-z-]*)",\s+(?:"[A-Z]+",\s+)?"[A-Z][^"]* ', code))
-    words -= set(re.findall(r'(?:(?:option|flag|positional)\w*\(|add_only\(verb,|toggle\("\S+",)\s*"([a-z-]+)"', code))
-    yield from (f"command * {word}" for word in words)
-    for names in re.findall(rf'"((?:!?{FLAG},)*!?-{FLAG})"', code):
-        yield from (f"flag * {flag}" for flag in re.findall(FLAG, names))
-    manual = "\n".join(_files(commit, rf"README\.md|{MANUAL}"))
-    for first, second, rest in re.findall(r"(?:`|    |\"  )causeway ([a-z]+) ([a-z-]+)([^`\n|&;\"]*)", manual + code):
-        if first in words and second in words:
-            yield f"command {first} {second}"
-            yield from (f"flag {first} {second} {flag}" for flag in re.findall(rf" (-{FLAG})", rest))
 
 
 def _routes_in_row(cell: str, base: str) -> Iterator[str]:
@@ -98,23 +82,13 @@ def routes_listed_in(api_page: str) -> list[str]:
     return [f"route {one}" for one in re.findall(rf"^\| `((?:{METHOD}) /\S+)` \| \[", api_page, re.MULTILINE)]
 
 
-def _routes(commit: str) -> list[str]:
-    generated = [route for page in _files(commit, API_PAGES) for route in routes_listed_in(page)]
-    return generated or [route for page in _files(commit, MANUAL) for route in routes_in(page)]
-
-
-def of_release(commit: str, program: str | None) -> set[str]:
-    [configuration] = _files(commit, r"docs/(?:reference/)?configuration\.md")
+def write(commit: str, program: str) -> None:
+    """Replaces the list with the names of this release."""
+    [configuration] = _files(commit, r"docs/reference/configuration\.md")
     code = "\n".join(_files(commit, METRIC_SOURCES))
-    return {*(commands_in_help(program) if program else _commands_in_sources(commit)), *_routes(commit),
-            *(f"key {key}" for key in re.findall(r"^\| `([a-z][^`]*)` \|", configuration, re.MULTILINE)),
-            *(f"metric {name}" for name in re.findall(METRIC, code))}
-
-
-def add(commit: str, program: str | None) -> None:
-    """Appends what no earlier release has."""
-    version = re.findall(r"project\(causeway VERSION (\S+)", _git("show", f"{commit}:CMakeLists.txt"))[0]
-    head = f"# {version}, commit {commit}, with commands and flags from its {'program' if program else 'sources'}"
-    new = sorted(of_release(commit, program) - set(listed()))
-    with LIST.open("a") as file:
-        file.write("\n".join(["", head, *new, ""]))
+    names = {*commands_in_help(program),
+             *(route for page in _files(commit, API_PAGES) for route in routes_listed_in(page)),
+             *(f"key {key}" for key in re.findall(r"^\| `([a-z][^`]*)` \|", configuration, re.MULTILINE)),
+             *(f"metric {name}" for name in re.findall(METRIC, code))}
+    head = f"# The commands, flags, configuration keys, routes and metrics of the release {commit} (README.md)."
+    LIST.write_text("\n".join([head, *sorted(names), ""]))

@@ -1,9 +1,8 @@
-"""What is stored from level 18 on: the time at which a device was last seen."""
+"""The time at which a device was last seen."""
 from released.deployment import Deployment
 from released.report import Json, Report
 from released.shadows import HASH, PASSWORD
 
-FIRST_LEVEL = 18
 SEEN, NEVER = "seen/once", "seen/never"
 # The end of the connection may be reported after fill() has read the time of its beginning.
 LATER_MAX_MS = 120_000
@@ -14,8 +13,6 @@ def _last_seen_ms(hub: Deployment, device: str) -> int:
 
 
 def fill(hub: Deployment) -> Json:
-    if hub.ask("GET", "cluster")["level"] < FIRST_LEVEL:
-        return {}
     hub.ask("PUT", "products/seen", {"auth": ["password"]})
     for device in (SEEN, NEVER):
         hub.ask("PUT", f"devices/{device}", {"passwords": [HASH]})
@@ -27,9 +24,6 @@ def fill(hub: Deployment) -> Json:
 
 
 def check(hub: Deployment, expected: Json, report: Report) -> None:
-    if not expected:
-        return
-
     def is_as_stored() -> list[bool]:
         return [0 <= _last_seen_ms(hub, SEEN) - expected["last_seen_ms"] <= LATER_MAX_MS]
 

@@ -1,16 +1,13 @@
-"""What is stored from level 19 on: a session that has lowered its QoS to 0, and a copy behind its backlog."""
+"""A session that has lowered its QoS to 0, and a copy behind its backlog."""
 from released.deployment import Deployment
 from released.report import Json, Report, shown
 
-FIRST_LEVEL = 19
 READER = "lowered/reader"
 TOPIC = f"{READER}/in"
 BACKLOG = [b"%02d" % number + b"x" * 150_000 for number in range(18)]  # More than a set pushes at once.
 
 
 def fill(hub: Deployment) -> Json:
-    if hub.ask("GET", "cluster")["level"] < FIRST_LEVEL:
-        return {}
     with hub.connect(READER) as reader, hub.connect() as publisher:
         reader.acknowledges = False
         reader.subscribe(TOPIC, 1)
@@ -22,8 +19,6 @@ def fill(hub: Deployment) -> Json:
 
 
 def check(hub: Deployment, expected: Json, report: Report) -> None:
-    if not expected:
-        return
     wanted = expected["waiting"] + [[shown(b"new"), 0]]
     with hub.connect(READER) as reader, hub.connect() as publisher:
         publisher.publish(TOPIC, b"new")

@@ -71,10 +71,12 @@ class Connection(Wire):
     def __enter__(self) -> "Connection":
         return self
 
-    def connect(self, client: str, will: Will | None, password: str, user: str = "") -> int:
+    def connect(self, client: str, will: Will | None, password: str, user: str = "",
+                properties: bytes = b"") -> int:
         """Returns CONNACK's code. A client with a name has a lasting session."""
         self.send(connect_packet(client, user or client if password else None, password or None, self.version,
-                                 clean=not client, keep_alive_s=0, expiry_s=YEAR_S if client else 0, will=will))
+                                 properties, clean=not client, keep_alive_s=0, expiry_s=YEAR_S if client else 0,
+                                 will=will))
         answer = self._answer(CONNACK)
         self.present = bool(answer[0])
         return answer[1]
@@ -85,12 +87,13 @@ class Connection(Wire):
         code = self._answer(SUBACK)[-1]
         assert code == options & 3, f"SUBACK {code:#x} for {topic_filter}"
 
-    def offer(self, topic: str, payload: bytes, flags: int, packet_id: int, properties: bytes = b"") -> None:
-        """A publish as far as its PUBACK or PUBREC."""
+    def offer(self, topic: str, payload: bytes, flags: int, packet_id: int, properties: bytes = b"") -> int:
+        """A publish as far as its PUBACK or PUBREC, whose reason code it returns."""
         body = text(topic) + struct.pack(">H", packet_id) + self._properties(properties) + payload
         self.send(packet(PUBLISH << 4 | flags, body))
         code = self._answer(PUBREC if flags & 4 else PUBACK)[2:3]
         assert code < b"\x80", f"the publish to {topic} is refused with 0x{code.hex()}"
+        return int.from_bytes(code, "big")
 
     def release(self, packet_id: int) -> None:
         self.step(PUBREL, packet_id)

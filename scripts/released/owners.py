@@ -1,4 +1,4 @@
-"""What is stored from level 17 on: the owners of a retained message, a session and a record, and a quota."""
+"""The owners of a retained message, a session and a record, and a quota."""
 from released.deployment import UNAVAILABLE, Deployment
 from released.mqtt import Connection
 from released.registry import PASSWORD, password_hash

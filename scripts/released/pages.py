@@ -3,15 +3,12 @@ from raw_client import DISCONNECT, SUBSCRIBE, packet, text
 from released.deployment import Deployment
 from released.report import Json, Report
 
-FIRST_LEVEL = 6
 READER = "paged/reader"
 TOPICS = [f"{READER}/{number}" for number in range(5)]
 PAYLOAD = b"x" * 150_000  # Two of these fill a page.
 
 
 def fill(hub: Deployment) -> Json:
-    if hub.ask("GET", "cluster")["level"] < FIRST_LEVEL:
-        return {}
     with hub.connect() as publisher:
         for topic in TOPICS:
             publisher.publish(topic, PAYLOAD, retain=True)
@@ -23,8 +20,6 @@ def fill(hub: Deployment) -> Json:
 
 
 def check(hub: Deployment, expected: Json, report: Report) -> None:
-    if not expected:
-        return
     with hub.connect(READER) as reader:
         report.wait(lambda: len(reader.poll().messages) >= len(expected["waiting"]))
         report.expect("pages", [one["topic"] for one in reader.messages], expected["waiting"])

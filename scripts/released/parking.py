@@ -1,4 +1,4 @@
-"""What is stored from level 14 on: what a rule has failed on, and a parked delivery with its original."""
+"""What a rule has failed on, and a parked delivery with its original."""
 import json
 
 from released.deployment import LINK_ADDRESS, Deployment
@@ -38,7 +38,7 @@ def check_later(hub: Deployment, _expected: Json, report: Report) -> None:
     mended = {"id": "doubles", "sql": SQL.format("int(e) * 3"), "actions": [{"queue": {"name": "tripled"}}]}
     files = [{"name": "rules.json", "text": json.dumps(mended)}]
     version = hub.ask("PUT", "rules?confirm=true", {"files": files})["active"]
-    report.wait(lambda: all(node.get("active") == version for node in hub.ask("GET", "rules")["nodes"]))
+    report.wait(lambda: hub.evaluates(version))
     for queue in QUEUES:
         hub.nodes[0].post(f"/v1/queues/{queue}/redrive", {})
 

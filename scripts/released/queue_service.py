@@ -1,4 +1,4 @@
-"""What queues have from level 3 on: settings, order, attempts, rewind, transactions, topics and a job under way."""
+"""What queues have: settings, order, attempts, rewind, transactions, topics and a job under way."""
 from released.deployment import Deployment
 from released.mqtt import DAY_S
 from released.queues import lease

@@ -14,7 +14,7 @@ PASSWORD = "correct hörse"
 PRODUCT_SECRET = "the-first-secret-of-the-meters"
 OWN_TOPICS = {"effect": "allow", "action": "both", "topics": ["${product}/${device}/#"]}
 LISTS = {"products": "products", "devices": "devices?max=1000", "bans": "bans"}
-OTHER_HASHES = {  # from level 6 on; each has its password first
+OTHER_HASHES = {  # Each has its password first.
     "mosquitto6": ("correct horse", "$6$qhIMS9Ay80hyh9if$"
                    "0UawOqXIpY0bQNY+SB4GTRULX4flIHRI3N/GiPmfzWMttGqXhqlKY/C68s5d4kn5Uu7jQi3F2f98FxeDr9NoMQ=="),
     "mosquitto7": ("correct horse", "$7$101$sNMNmqts4WO7Bxan$"
@@ -61,7 +61,7 @@ def fill(hub: Deployment) -> Json:
         "detailed": {"client_id": "its-own", "subject": "CN=detailed", "tags": {"floor": "三"},
                      "limits": {"publish_rate_max": 7}, "permissions": [OWN_TOPICS]},
         **{name: {"secrets": [_secret(name)]} for name in ("psk", "scram", "banned")}}
-    hashes = OTHER_HASHES if hub.ask("GET", "cluster").get("level", 0) >= 6 else {}
+    hashes = OTHER_HASHES if hub.level >= 12 else {}
     devices |= {name: {"passwords": [text]} for name, (_, text) in hashes.items()}
     for name, record in devices.items():
         hub.ask("PUT", f"devices/meter/{name}", record)

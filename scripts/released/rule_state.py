@@ -1,4 +1,4 @@
-"""What is stored from level 5 on: the keys of rules with memory, their timers and windows, and a canary.
+"""The keys of rules with memory, their timers and windows, and a canary.
 
 The part `rules` applies these rules and begins the canary.
 """
@@ -63,7 +63,8 @@ def _keys(hub: Deployment) -> list[Json]:
 
 
 def _all_try(hub: Deployment) -> bool:
-    return hub.ask("GET", "rules/canary").get("missing_nodes") == []
+    missing = hub.ask("GET", "rules/canary").get("missing_nodes")
+    return missing is not None and len(missing) <= len(hub.absent)
 
 
 def _try(hub: Deployment) -> None:

@@ -27,12 +27,9 @@ RULES: list[Json] = [
      "actions": [{"queue": {"name": "waiting", "body": "${clientid} came"}}]},
     {"id": "unused", "enabled": False, "sql": "SELECT * FROM '#'", "actions": []},
     {"sink": "service", "url": {"env": "CAUSEWAY_SINK_RELEASED"}, "breaker": {"failures": 0},
-     "retry": {"initial_ms": 500, "max_ms": 500, "max_age_s": YEAR_S}},
-    *rule_state.RULES, *device_time.RULES, *streams.RULES, *sinks.RULES, *parking.RULES]
-
-
-def _all_evaluate(hub: Deployment, version: int) -> bool:
-    return [node["active"] for node in hub.ask("GET", "rules")["nodes"]] == [version] * len(hub.nodes)
+     "retry": {"initial_ms": 500, "max_ms": 500, "max_age_s": YEAR_S}}]
+RULES_BY_FIRST_LEVEL = {0: RULES, 5: rule_state.RULES, 12: [*device_time.RULES, *streams.RULES, *sinks.RULES],
+                        21: parking.RULES}
 
 
 def _files(rules: list[Json]) -> list[Json]:
@@ -40,12 +37,15 @@ def _files(rules: list[Json]) -> list[Json]:
 
 
 def fill(hub: Deployment) -> Json:
-    for comment, rules in (("first", RULES[:1]), ("complete ✓", RULES), ("taken back", RULES[:2])):
+    complete = [rule for level, rules in RULES_BY_FIRST_LEVEL.items() if level <= hub.level for rule in rules]
+    for comment, rules in (("first", RULES[:1]), ("complete ✓", complete), ("taken back", RULES[:2])):
         version = hub.ask("PUT", "rules?confirm=true", {"files": _files(rules), "comment": comment})["active"]
-        wait_until("the new rules on every node", lambda: _all_evaluate(hub, version))
+        wait_until("the new rules on every node", lambda: hub.evaluates(version))
     hub.ask("POST", "rules/activate?confirm=true", {"version": 2})
-    wait_until("the step back on every node", lambda: _all_evaluate(hub, 2))
-    hub.ask("PUT", "rules?confirm=true", {"files": _files([*RULES, rule_state.TRIED]), "canary": rule_state.CANARY})
+    wait_until("the step back on every node", lambda: hub.evaluates(2))
+    if hub.level >= 5:
+        hub.ask("PUT", "rules?confirm=true",
+                {"files": _files([*complete, rule_state.TRIED]), "canary": rule_state.CANARY})
     with hub.connect() as publisher:
         for number, payload in enumerate(PAYLOADS[1:]):
             publisher.publish(f"call/{number}", payload, 2)
@@ -55,7 +55,7 @@ def fill(hub: Deployment) -> Json:
 
 def check(hub: Deployment, expected: Json, report: Report) -> None:
     hub.service.accepts = True
-    report.wait(lambda: _all_evaluate(hub, expected["active"]))
+    report.wait(lambda: hub.evaluates(expected["active"]))
     answer = hub.ask("GET", "rules")
     report.expect("active rules", answer["active"], expected["active"])
     report.expect_each("versions of the rules", answer["versions"], expected["versions"])

@@ -7,7 +7,6 @@ from released.deployment import Deployment
 from released.mqtt import DAY_S
 from released.report import Json, Report
 
-FIRST_LEVEL = 6
 QUEUE = "run.fifo"
 
 
@@ -26,8 +25,6 @@ def receive(hub: Deployment, queue: str, seconds: int = DAY_S // 2) -> dict[str,
 
 
 def fill(hub: Deployment) -> Json:
-    if hub.ask("GET", "cluster")["level"] < FIRST_LEVEL:
-        return {}
     sqs(hub, "CreateQueue", QUEUE, Attributes={"FifoQueue": "true", "ContentBasedDeduplication": "true"})
     for body in "abc":
         sqs(hub, "SendMessage", QUEUE, MessageBody=body, MessageGroupId="group")
@@ -38,8 +35,6 @@ def fill(hub: Deployment) -> Json:
 
 
 def check(hub: Deployment, expected: Json, report: Report) -> None:
-    if not expected:
-        return
     report.expect("run", hub.ask("POST", f"queues/{QUEUE}/receive", {})["messages"], [])
     first = receive(hub, QUEUE)
     report.expect("run", list(first), ["a"])

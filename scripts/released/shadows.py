@@ -1,4 +1,4 @@
-"""What is stored from level 11 on: shadows, commands in several states, a job in its first stage, and their rights."""
+"""Shadows, commands in several states, a job in its first stage, and their rights."""
 import json
 
 from released.access import Bearer
@@ -7,7 +7,6 @@ from released.mqtt import DAY_S
 from released.registry import OTHER_HASHES
 from released.report import Json, Report
 
-FIRST_LEVEL = 11
 PASSWORD, HASH = OTHER_HASHES["generated"]
 FLEET = [f"pump/p{number}" for number in range(8)]
 ONE = "pump/one"
@@ -48,8 +47,6 @@ def _fill_commands(hub: Deployment) -> None:
 
 
 def fill(hub: Deployment) -> Json:
-    if hub.ask("GET", "cluster").get("level", 0) < FIRST_LEVEL:
-        return {}
     report = Report()
     hub.ask("PUT", "products/pump", {"auth": ["password"], "shadows": True, "commands": True})
     hub.ask("PUT", "products/thing",
@@ -65,7 +62,7 @@ def fill(hub: Deployment) -> Json:
     _fill_commands(hub)
     hub.ask("PUT", JOB, {"product": "pump", "tags": {"site": "a"}, "command": "update", "payload": {"to": 2},
                          "stages": [50, 100], "stage_wait_s": DAY_S, "failures_percent_max": 50})
-    for device in FLEET[:4]:  # The first stage admits those that appear.
+    for device in FLEET[:4] if hub.level >= 21 else []:  # The first stage admits those that appear.
         with hub.connect(device, password=PASSWORD) as connection:
             connection.subscribe(f"{device}/$commands/+/request", 1)
             report.wait(lambda: connection.poll().messages)
@@ -80,8 +77,6 @@ def fill(hub: Deployment) -> Json:
 
 
 def check(hub: Deployment, expected: Json, report: Report) -> None:
-    if not expected:
-        return
     report.expect_each("shadows", _shadows(hub), expected["shadows"])
     report.expect("the version of a deleted shadow",
                   hub.ask("PATCH", f"devices/{ONE}/shadow?name=deleted", {"state": {"desired": {"a": 1}}}),

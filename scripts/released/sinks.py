@@ -1,4 +1,4 @@
-"""What is stored from level 12 on: a paused sink of InfluxDB with its backlog, and deliveries that ended as a range."""
+"""A paused sink of InfluxDB with its backlog, and deliveries that ended as a range."""
 import json
 
 from released.deployment import LINK_ADDRESS, Deployment
@@ -43,7 +43,7 @@ def check_later(hub: Deployment, expected: Json, report: Report) -> None:
     text = json.dumps(METRICS | {"url": hub.service.url})
     files = [{"name": "rules.json", "text": text}]
     version = hub.ask("PUT", "rules?confirm=true", {"files": files})["active"]
-    report.wait(lambda: all(node.get("active") == version for node in hub.ask("GET", "rules")["nodes"]))
+    report.wait(lambda: hub.evaluates(version))
     hub.ask("POST", "sinks/metrics/resume", {})
     first_s, last_s = expected["made_s"]
 

@@ -1,9 +1,7 @@
-"""What is stored from level 9 on: a queue that spreads, and a split of a set that holds the other parts."""
+"""A queue that spreads, and a split of a set that holds the other parts."""
 from released.deployment import Deployment
 from released.queues import lease
 from released.report import Json, Report
-
-FIRST_LEVEL = 9
 
 
 def grow(hub: Deployment, sets: int) -> None:
@@ -12,8 +10,6 @@ def grow(hub: Deployment, sets: int) -> None:
 
 
 def fill(hub: Deployment) -> Json:
-    if hub.ask("GET", "cluster")["level"] < FIRST_LEVEL:
-        return {}
     hub.ask("PUT", "queues/spread", {"spread": True})
     hub.ask("POST", "queues/spread/messages", {"payload": "a"})
     grow(hub, hub.ask("GET", "cluster/grow")["sets"] + 1)
@@ -23,8 +19,6 @@ def fill(hub: Deployment) -> Json:
 
 
 def check(hub: Deployment, expected: Json, report: Report) -> None:
-    if not expected:
-        return
     got: list[str] = []
 
     def received() -> list[str]:

@@ -1,4 +1,4 @@
-"""What is stored from level 8 on: streams, a producer, consumer groups and cursors."""
+"""Streams, a producer, consumer groups and cursors."""
 import base64
 import random
 import socket
@@ -12,8 +12,7 @@ from released.report import Json, Report, shown
 PRODUCE, JOIN_GROUP, HEARTBEAT, SYNC_GROUP, INIT_PRODUCER_ID = 0, 11, 12, 14, 22
 SESSION_MS = 30 * 60_000  # longer than the data is old when it is checked
 SETTINGS: dict[str, Json] = {
-    "captured": {"partitions": 3, "captures": ["captured/#", "+/captured"], "retention_ms": None,
-                 "partition_by": "topic"},
+    "captured": {"partitions": 3, "captures": ["captured/#", "+/captured"], "retention_ms": None},
     "large": {"partitions": 2, "retention_bytes": 1 << 30, "max_batch_bytes": 2 << 20},
     "keyed": {"partitions": 1, "delete": False, "compact": True, "compaction_lag_ms": 10**10,
               "tombstone_retention_ms": 10**11},
@@ -97,7 +96,8 @@ def _fill_records(hub: Deployment) -> None:
 
 def fill(hub: Deployment) -> Json:
     for name, settings in SETTINGS.items():
-        hub.ask("PUT", f"streams/{name}", settings)
+        partitioning = {"partition_by": "topic"} if name == "captured" and hub.level >= 21 else {}
+        hub.ask("PUT", f"streams/{name}", settings | partitioning)
     hub.ask("PUT", "streams/gone", {})
     hub.ask("POST", "streams/gone/records", {"records": [{"value": "deleted with its stream"}]})
     hub.ask("DELETE", "streams/gone")

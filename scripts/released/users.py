@@ -1,4 +1,4 @@
-"""What is stored from level 6 on for users: a name with an at sign, the user of a session, and its read filter."""
+"""What is stored for users: a name with an at sign, the user of a session, and its read filter."""
 from released.deployment import UNAVAILABLE, Deployment
 from released.mqtt import Connection
 from released.registry import PASSWORD, password_hash
@@ -22,9 +22,10 @@ def connect(hub: Deployment, report: Report, listener: int, client: str, user: s
 
 
 def fill(hub: Deployment) -> Json:
+    refusal = {"refuse_when_full": True} if hub.level >= 21 else {}
     hub.ask("PUT", "products/users", {
         "auth": ["password"], "filter_deliveries": True, "any_certificate": True,
-        "limits": {"sessions_max": 7, "refuse_when_full": True},
+        "limits": {"sessions_max": 7, **refusal},
         "permissions": [{"effect": "allow", "action": "subscribe", "topics": ["home/${username}"]}]})
     hub.ask("PUT", "devices/users/ann%40example.com", {"passwords": [password_hash()]})
     ann, code = connect(hub, Report(), USERS, ANN, ANN, PASSWORD)
@@ -32,7 +33,7 @@ def fill(hub: Deployment) -> Json:
         assert code == 0, code
         ann.subscribe("home/#", 1)
         ann.subscribe("+/onlooker/#", 0)
-    return {"refuse_when_full": True}
+    return refusal
 
 
 def check(hub: Deployment, expected: Json, report: Report) -> None:

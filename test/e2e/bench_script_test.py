@@ -60,18 +60,18 @@ def test_processor_time_is_that_of_the_process():
     assert time.process_time() - 1e-6 <= process.cpu_s(os.getpid()) <= time.process_time() + 1e-6
 
 
-def test_released_command_lines_reach_their_modes():
-    for mode, line in {"backup": "backup_bench NONE --sessions 5 --into 1 3",
-                       "brokers": "bench_compare --mode qos0 NONE --output x.md",
-                       "cluster": "cluster_bench --program NONE,NONE --sets 1,4 --json x --dir .",
-                       "failover": "failover --program NONE --kills 2 --json x",
-                       "fleet": "fleet_bench NONE --work 1 --json x",
-                       "registry": "registry_bench NONE --devices 1",
-                       "rules": "rules_bench --hub NONE --output x",
-                       "storm": "storm_bench NONE --tls --brokers causeway,mosquitto"}.items():
+def test_a_missing_program_is_named_by_its_mode():
+    for mode, line in {"backup": "NONE --sessions 5 --into 1 3",
+                       "brokers": "--mode qos0 NONE --output x.md",
+                       "cluster": "--program NONE,NONE --sets 1,4 --json x --dir .",
+                       "failover": "--program NONE --kills 2 --json x",
+                       "fleet": "NONE --work 1 --json x",
+                       "registry": "NONE --devices 1",
+                       "rules": "--hub NONE --output x",
+                       "storm": "NONE --tls --brokers causeway,mosquitto"}.items():
         if mode == "cluster" and machine.file_system(".") == "tmpfs":
             continue  # it refuses to measure there
-        said = script(*line.split(), status=1)
+        said = script("bench", mode, *line.split(), status=1)
         assert said.startswith(f"scripts/bench {mode}: ") and "/NONE" in said, said
 
 
@@ -270,7 +270,7 @@ def test_the_pages_are_rewritten_from_the_kept_results_of_one_program():
             assert wanted in text, (wanted, text)
         assert text.startswith("before\n") and text.endswith("after\n") and "stale" not in text, text
         assert "2,000 bytes of memory, and 7,000 under TLS" in readme.read_text()
-        assert "taken with causeway 0.0.1" in readme.read_text()
+        assert "medians were taken on" in readme.read_text() and "0.0.1" not in readme.read_text()
         assert "(docs/bench/replicated.svg)" in readme.read_text() and "(replicated.svg)" in text
         chart = ElementTree.parse(page.with_name("replicated.svg"))
         ours, theirs = (int(bar.get("width")) for bar in chart.findall("{*}rect[@x]"))

@@ -84,7 +84,7 @@ USED_UP = {
 
 # No client reaches these. The test is of the bound that comes first, and test_the_bounds_come_first has the numbers.
 KEPT_BELOW = {
-    "../cluster/sets/way_test.cc": {"SendsAWindowOnceTheReceiverHasAnswered": "frames that a leader"},
+    "../cluster/sets/peer_channel_test.cc": {"SendsAWindowOnceTheReceiverHasAnswered": "frames that a leader"},
     "../gateway/devices/server/lookups_test.cc": {"AnAbandonedLoginKeepsItsHalfOpenPlace": "lookups of devices"},
 }
 
@@ -199,7 +199,7 @@ class Budgets(unittest.TestCase):
 
     def test_the_bounds_come_first(self):
         self.assertLess(constant("cluster/sets/node_view.h", "window_frames"),
-                        constant("cluster/sets/peer_arrivals.cc", "kHeldFramesMax"))
+                        constant("cluster/sets/peer_arrivals.cc", "kDeferredFramesMax"))
         readers = [("gateway/access/transport/options.h", "half_open_max"),
                    ("gateway/calls/set_client.cc", "kReadingMax"),
                    ("gateway/access/transport/recheck.cc", "kLookupsMax"),

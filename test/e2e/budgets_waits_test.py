@@ -45,7 +45,7 @@ def put_the_way_behind(bursts=16):
 
 
 def test_subscribes_that_wait_for_another_set():
-    """A connection has at most 64 in flight, whose filters differ in their hash modulo 64 (under_way.h)."""
+    """A connection has at most 64 in flight, whose filters differ in their hash modulo 64 (cross_set_traffic.h)."""
     _, blue = neighbour()
     names = [f"{ELSEWHERE}/{n}" for n in range(1000)]
     filters = {hash_function()(name.encode(), ctypes.c_size_t(len(name))) % 64: name for name in names}.values()

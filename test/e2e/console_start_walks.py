@@ -15,9 +15,6 @@ OWN_TOPICS = [{"effect": "allow", "action": "publish", "topics": ["${product}/${
 PSK = "correct-horse-16"
 ODD_PASSWORD = "it's 100% $safe & sound"
 ODD_USER = "o'neil $(echo x) 5%"
-# A node before version 1.19 ignores the parameters that it does not know.
-AS_AN_OLDER_NODE = """(real => { window.fetch = (url, ...rest) =>
-    real(url.startsWith('./v1/devices?') ? url.replace(/&(tag|count)=[^&]*/g, '') : url, ...rest) })(fetch)"""
 # Only a package has the manual.
 WITH_THE_MANUAL = """(real => { window.fetch = (url, ...rest) =>
     url === 'docs/' ? Promise.resolve(new Response('')) : real(url, ...rest) })(fetch)"""
@@ -234,11 +231,6 @@ def test_start_who_still_has_old_firmware(walk, page):
     page.do("wait", "dialog .editor:has-text('Oslo, east')", "visible")
     assert "last_seen" not in page.texts("dialog .editor")[0]
     page.answer("Cancel")
-
-    page.do("evaluate", AS_AN_OLDER_NODE)
-    walk.open("devices?product=fan&tag=site%3DLyon")
-    page.inspect("devices-older-node", "older than version 1.19")
-    assert not page.texts("td")
     walk.role = None
 
 

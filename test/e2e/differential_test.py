@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Plays seeded random scripts against mosquitto, one hub, and three nodes with four sets, and compares what each client
-gets. docs/internals/testing.md, "The differential test", describes it."""
+gets. test/e2e/README.md, "The differential test", describes it."""
 import argparse
 import asyncio
 import collections

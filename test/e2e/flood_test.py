@@ -1,6 +1,6 @@
 """A fleet floods a hub with default limits, and apps in other sets must get all that was acknowledged.
 
-"Floods" in docs/internals/testing.md describes the load and what is demanded. With --sets 1 nothing crosses
+"Floods" in test/e2e/README.md describes the load and what is demanded. With --sets 1 nothing crosses
 between sets.
 """
 import argparse

@@ -1,9 +1,8 @@
-"""The tags of a device and the files of a version of rules at their limits, and all that waits for level 17.
+"""The tags of a device and the files of a version of rules at their limits.
 
 Usage: higher_limits_test.py PROGRAM [TEST...]
 """
 import json
-import pathlib
 import subprocess
 import sys
 
@@ -11,11 +10,9 @@ import auth_clients
 from auth_test import SECRET, open_hub, put_device, put_product
 from client import Client
 from hub import Hub, wait_until
-from released.archive import copy_of
 from runner import chosen_tests, run_tests
 
 PROGRAM = sys.argv[1]
-LEVEL_16 = pathlib.Path(__file__).parents[1] / "released/level-16/one-node.tar.xz"
 
 
 def tags(count):
@@ -75,39 +72,6 @@ def test_a_thousand_rule_files():
         client.subscribe("out")
         client.publish("in/999", "")
         client.expect('{"n":999}')
-
-
-def test_all_wait_for_level_17():
-    def send(method, path, body):
-        return wait_until("an answer", lambda: (got := node.send(method, path, body))[0] != 503 and got, 60)
-
-    def shadow(size):
-        return send("PATCH", "/v1/devices/new/d/shadow",
-                    {"state": {"desired": {"a": "x" * (size - len('{"desired":{"a":""}}'))}}})
-
-    def tries():
-        return [*(send("PUT", "/v1/products/outside", {"auth": ["jwt"], key: value})
-                  for key, value in (("outside_logins", True), ("permissions_claim", "a"), ("tags_claim", "a"))),
-                send("PUT", "/v1/quotas/new", {"sessions": 5}), send("GET", "/v1/usage", b""),
-                send("PUT", "/v1/devices/new/d", {"tags": tags(17)}), shadow(16385),
-                send("PUT", "/v1/rules?confirm=true", {"files": files(65)}),
-                send("PUT", "/v1/rules?confirm=true", {"files": files(1, 512 << 10)})]
-
-    with copy_of(LEVEL_16, PROGRAM) as (hub, _):
-        hub.start()
-        node = hub.nodes[0]
-        assert send("PUT", "/v1/products/new", {"auth": ["hmac"], "shadows": True})[0] == 201
-        assert send("PUT", "/v1/devices/new/d", {"tags": tags(16)})[0] == shadow(16384)[0] == 200
-        assert send("PUT", "/v1/rules?confirm=true", {"files": files(64)})[0] == 200
-        for status, answer in tries():
-            assert status in (409, 413) and "level 17" in answer["error"], answer
-        assert send("PUT", "/v1/quotas/new", {"connections": 5})[0] == 409
-        assert send("GET", "/v1/quotas", b"")[1]["quotas"] == []
-        assert "level 17" in json.dumps(imported(node, "new", "e", 17)["failures"])
-        hub.run("cluster", "upgrade", "finish", "--api", node.api, "--token", f"@{node.data}/api-token", "--wait", "60")
-        wait_until("the level", lambda: shadow(16385)[0] == 200, 60)
-        answers = tries()
-        assert all(status in (200, 201) for status, _ in answers), answers
 
 
 if __name__ == "__main__":

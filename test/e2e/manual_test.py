@@ -1,4 +1,4 @@
-"""The manual's site as a hub serves it at /docs/: which files it gives, the former names of pages, and the search.
+"""The manual's site as a hub serves it at /docs/: which files it gives, and the search.
 
 Usage: manual_test.py PATH_OF_CAUSEWAY FOLDER_FOR_THE_BROWSER [TEST...]
 """
@@ -12,13 +12,11 @@ import shutil
 import subprocess
 import sys
 import tempfile
-import urllib.parse
 from pathlib import Path
 
 import chromium
 import node_clients
 from hub import Hub, wait_until
-from manual import former
 from runner import run_tests
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -97,15 +95,6 @@ def test_strangers_get_only_so_many_bytes():
         assert fetch(hub, "/healthz").status == 200
 
 
-def check_former_names(hub):
-    pages = former.former_pages()
-    assert len(pages) == 66 and pages["sinks.md"] == "rules/sinks.md", "releases name these pages, so none may go"
-    for name, page in pages.items():
-        path = urllib.parse.urljoin("/docs/", fetch(hub, "/docs/" + name).headers["Location"])
-        target = "/docs/" + re.search(r'<a href="([^"]*)"', fetch(hub, path).body.decode())[1]
-        assert target == "/docs/" + page.removesuffix("md") + "html" and fetch(hub, target).status == 200, name
-
-
 def check_search(page):
     for words in ("quorum", "high availability", "disaster recovery", "throughput", "OTA"):
         page.do("evaluate", "{ const field = document.forms.search.query; field.focus(); field.select(); }")
@@ -124,7 +113,7 @@ def check_search(page):
 def check_in_a_browser(api):
     with chromium.Browser(node_clients.install_or_skip(BROWSER, chromium.install, "the browser"), 120) as page:
         page.fresh()
-        page.do("open", api + "/docs/sinks.md#secrets")
+        page.do("open", api + "/docs/rules/sinks.md#secrets")
         page.do("wait", "article #secrets", "visible")
         assert page.do("evaluate", "location.href") == api + "/docs/rules/sinks.html#secrets"
         check_search(page)
@@ -143,7 +132,6 @@ def test_the_real_site():
         subprocess.run([ROOT / "scripts/site", site], check=True)
         for file in site.rglob("*"):
             assert file.is_dir() or fetch(hub, f"/docs/{file.relative_to(site)}", "HEAD").status == 200, file
-        check_former_names(hub)
         check_in_a_browser(hub.api)
 
 

@@ -30,7 +30,7 @@ def content_of(file):
     """Its bytes, and what compression or framing would hide: all rows of a table, also overwritten ones."""
     data = file.read_bytes()
     if file.suffix == ".sst":
-        assert shutil.which("sst_dump"), "rocksdb-tools is not installed: run scripts/deps moving"
+        assert shutil.which("sst_dump"), "rocksdb-tools is not installed: run scripts/deps operating"
         rows = subprocess.check_output(["sst_dump", f"--file={file}", "--command=scan", "--output_hex"], text=True)
         values = re.findall(r" => ([0-9A-F]*)$", rows, re.MULTILINE)
         return data + bytes.fromhex("".join(values))
@@ -95,7 +95,7 @@ class Planted:
         ask(node, "PUT", "topics/sealed", {})
         ask(node, "PUT", "topics/sealed/subscriptions/web", {"url": f"{url}/topic", "secret": known["topic secret"]})
         if with_rules:
-            ask(node, "PUT", "rules", {"files": [{"name": "sealed.json", "text": json.dumps(self.rules)}]})
+            ask(node, "PUT", "rules?confirm=true", {"files": [{"name": "sealed.json", "text": json.dumps(self.rules)}]})
         return self
 
     def check(self, node):

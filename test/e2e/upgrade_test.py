@@ -2,8 +2,9 @@
 
 Usage: upgrade_test.py OLDER NEWER --checker HISTORY_CHECK [--rounds N] [--silence-ms MS] [TEST...]
 
-OLDER is this build or a released program, NEWER one of a higher level. --silence-ms also judges how long a publisher
-went without an answer, which says something only on a machine that does nothing else.
+OLDER is this build or the last release, and NEWER a program of a higher level. test/released covers older releases,
+which cannot be upgraded node by node. --silence-ms also judges how long a publisher went without an answer, which says
+something only on a machine that does nothing else.
 """
 import argparse
 import collections
@@ -16,7 +17,6 @@ import subprocess
 import threading
 import time
 
-from bursts_test import NOBODY_LISTENS, burst, client
 from fleet import History, Publisher, QueuePlan, Subscriber
 from hub import Hook, Hub, wait_until
 from local_cluster import LocalCluster
@@ -139,54 +139,24 @@ def replace_all(cluster, load, program):
 def expect_too_old(config):
     refused = run(options.older, "serve", "--config", config)
     said = refused.stdout + refused.stderr
-    assert refused.returncode == 2 and ("too old" in said or "a version this program cannot read" in said), refused
-
-
-def expect_no_memory_and_no_canary(node):
-    for sql, more in (("SELECT counter() AS n FROM 'a'", {}), ("SELECT topic FROM 'a'", {"canary": {"percent": 5}})):
-        files = [{"name": "rules.json", "text": json.dumps({"id": "new", "sql": sql})}]
-        status, answer = node.send("PUT", "/v1/rules?confirm=true", {"files": files, **more})
-        assert status == 409 and "upgrade finish" in answer["error"], answer
-
-
-def answers_to_new_sinks(node):
-    """To rules with a sink of version 1.11, and to a pause of that sink."""
-    sink = {"sink": "db", "type": "postgres", "host": "127.0.0.1", "database": "d", "user": "u", "table": "t"}
-    files = [{"name": "rules.json", "text": json.dumps(sink)}]
-    return node.send("PUT", "/v1/rules?confirm=true", {"files": files}), node.post("/v1/sinks/db/pause", {})
-
-
-def expect_bursts_answered(wire):
-    """Below level 7 no set may be sent a run, and from there on each is."""
-    messages = [(f"burst/{number // 10}", number, False) for number in range(100)]
-    for _ in range(2):
-        assert burst(wire, messages) == [NOBODY_LISTENS] * len(messages)
+    assert refused.returncode == 2 and "too old" in said, refused
 
 
 def test_node_by_node_and_back_under_load():
     with loaded_cluster() as (cluster, load):
         replaced = replace_all(cluster, load, options.newer)
         first = next(replaced)
-        with client(first, "bursts") as wire:
-            expect_bursts_answered(wire)
         early = upgrade(first, "finish")
         assert early.returncode == 1 and "replace its program" in early.stderr, early
         assert first.post("/v1/cluster/finish-upgrade", {})[0] == 409
         assert len(list(replaced)) == 2
         before = view(first)["level"]
-        if before < 5:
-            expect_no_memory_and_no_canary(first)
-        if before < 12:
-            for status, answer in answers_to_new_sinks(first):
-                assert status == 409 and "1.11" in answer["error"], answer
         assert len(list(replace_all(cluster, load, options.older))) == 3
         assert len(list(replace_all(cluster, load, options.newer))) == 3
         assert "can still come back" in run(options.newer, "cluster", "status", "--api", first.api).stdout
         level = answer_of(upgrade(first, "finish", "--json"))["level"]
         assert level > before
         wait_until("all are at the level", lambda: {one.get("level") for one in view(first)["sets"]} == {level})
-        with client(first, "bursts") as wire:
-            expect_bursts_answered(wire)
         silence_ms = load.judge()
         assert options.silence_ms is None or silence_ms <= options.silence_ms
         first.stop()

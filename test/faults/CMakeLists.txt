@@ -14,7 +14,7 @@ if(CAUSEWAY_FAULTS)
 else()
   # The program as it is shipped, and these disks.
   add_executable(causeway_with_faults ${PROJECT_SOURCE_DIR}/gateway/program/cli/main.cc
-                 ${PROJECT_SOURCE_DIR}/gateway/program/serve/program.cc)
+                 ${PROJECT_SOURCE_DIR}/gateway/program/serve/process/program.cc)
   target_link_libraries(causeway_with_faults PRIVATE $<TARGET_PROPERTY:causeway,LINK_LIBRARIES> power_cut)
   causeway_needed_by(released causeway_with_faults)
 endif()

@@ -8,7 +8,7 @@ causeway_compile_as(format_samples cold_test)
 target_link_libraries(format_samples PUBLIC cluster_campus cluster_wire core_replica)
 causeway_test(formats_test SOURCES archives_test.cc golden_test.cc DEPS format_samples)
 
-add_executable(format_tables format_tables.cc ${PROJECT_SOURCE_DIR}/gateway/program/serve/program.cc)
+add_executable(format_tables format_tables.cc ${PROJECT_SOURCE_DIR}/gateway/program/serve/process/program.cc)
 target_link_libraries(format_tables PRIVATE cluster_campus cluster_wire core_state core_wal gateway_http
                       gateway_queues_client rules_kinds gateway_program)
 causeway_compile_as(format_tables cold_test)

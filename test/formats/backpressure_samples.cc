@@ -9,8 +9,6 @@
 namespace causeway::formats {
 
 void add_backpressure_samples(std::vector<Sample>& all) {
-    all.push_back(
-        command_sample("backpressure/limits", StateLimits{.level = 13, .disk_low = true}));
     Open open;
     open.opener = {.device = "p/d", .refuse_when_full = true};
     all.push_back(command_sample("backpressure/open", open));

@@ -2,7 +2,7 @@
 #include <string>
 #include <vector>
 
-#include "cluster/campus/words.h"
+#include "cluster/campus/messages.h"
 #include "core/base/flat_reader.h"
 #include "core/base/flat_writer.h"
 #include "test/formats/samples.h"
@@ -43,7 +43,7 @@ void add_campus_samples(std::vector<Sample>& all) {
                                  4,
                                  cut,
                                  {},
-                                 campus::Heartbeat::Wish::kBack,
+                                 campus::Heartbeat::Intent::kResume,
                                  10,
                                  {5},
                                  true,
@@ -57,8 +57,8 @@ void add_campus_samples(std::vector<Sample>& all) {
     all.push_back(flat_sample(
         "campus/row",
         state::CampusRow{status, 12, 13, 14, true, state::CampusRow::Swap::kErasing, "key", 15}));
-    all.push_back(flat_sample("campus/grace", state::GraceRow{1, 300}));
-    all.push_back(flat_sample("campus/undone", state::Undone{1, 300, {2, 3}}));
+    all.push_back(flat_sample("campus/grace", state::PromotionGraceRow{1, 300}));
+    all.push_back(flat_sample("campus/undone", state::UnappliedCommand{1, 300, {2, 3}}));
     all.push_back(
         campus_word("request", campus::Request{campus::Step::kChunk, NodeId(1), GroupId(2), 3,
                                                Index(4), Index(300), 5, true, true, "bytes"}));

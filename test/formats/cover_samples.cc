@@ -17,7 +17,6 @@ void add_cover_samples(std::vector<Sample>& all) {
     all.push_back(
         command_sample("cover/order", CoverOrder{CoverOrder::Action::kReturn, GroupId(2), 300}));
     all.push_back(record_sample("cover/covered", Covered{300, GroupId(2), 3, "command"}));
-    all.push_back(command_sample("cover/limits", StateLimits{.level = 10, .cover_bytes_max = 300}));
     Publish publish;
     publish.topic = "t";
     publish.qos = 1;

@@ -6,7 +6,7 @@
 #include <map>
 #include <sstream>
 
-#include "cluster/campus/word_fields.h"
+#include "cluster/campus/message_fields.h"
 #include "cluster/control/record_fields.h"
 #include "cluster/wire/frame_fields.h"
 #include "core/message/command_fields.h"
@@ -21,9 +21,9 @@
 #include "core/state/table/campus_rows.h"
 #include "core/state/table/chunk_fields.h"
 #include "core/state/table/ledger_fields.h"
+#include "core/state/table/peer_channel_reserves.h"
 #include "core/state/table/row_fields.h"
 #include "core/state/table/spread_row.h"
-#include "core/state/table/way_reserves.h"
 #include "core/store/extent_fields.h"
 #include "core/streaming/cursor_fields.h"
 #include "core/streaming/settings.h"
@@ -94,7 +94,7 @@ std::string state_rows() {
         row<state::RefusedRow>("refused publish"),
         row<state::FenceRow>("fence"),
         row<state::FenceLeaderRow>("fence, without a client id"),
-        row<state::AskedSets>("asked"),
+        row<state::PeerItemRefs>("asked"),
         row<state::WaitingSubscribe>("waiting"),
         row<state::GroupRow>("group"),
         row<state::FormerOwnerRow>("former owner"),
@@ -111,7 +111,7 @@ std::string state_rows() {
         row<state::ShortageRow>("shortages"),
         row<state::SpreadRow>("spread"),
         row<state::AccountRow>("account"),
-        row<state::RetainerRow>("retainer"),
+        row<state::DeviceUsageRow>("retainer"),
         row<state::ReserveRow>("reserve"),
     });
 }
@@ -143,7 +143,7 @@ std::string campus_words() {
         tagged<campus::Status>("status"),
         tagged<campus::Piece>("piece"),
         tagged<campus::Replicas>("replicas"),
-        tagged<campus::ReplicaWord>("replica"),
+        tagged<campus::ReplicaReport>("replica"),
         tagged<campus::Tail>("tail"),
         tagged<campus::Tail::Entry>("entry of a tail"),
         tagged<campus::Tail::Stream>("stream of a tail"),
@@ -154,9 +154,9 @@ std::string queue_rows() {
     return records({row<state::PartRow>("part"), row<state::JobsRow>("jobs"),
                     row<state::Stored>("stored message"), row<state::MarksRow>("marks"),
                     row<state::KeyRow>("key line"), row<state::TransactionRow>("transaction"),
-                    row<state::Recollection>("recollection"),
-                    row<state::RecollectionTally>("tally"), row<state::RecollectionRange>("range"),
-                    row<state::TopicRow>("topic"), row<state::TopicCounts>("topic counts")});
+                    row<state::DedupEntry>("recollection"), row<state::DedupUsage>("tally"),
+                    row<state::DedupRange>("range"), row<state::TopicRow>("topic"),
+                    row<state::TopicCounts>("topic counts")});
 }
 
 std::string consumer_group_records() {
@@ -167,7 +167,7 @@ std::string consumer_group_records() {
 
 std::string consumer_group_rows() {
     return records({row<state::ConsumerGroupRow>("group"), row<state::ServedClockRow>("clock"),
-                    row<state::AttendanceRow>("attendance"), row<state::MemberRow>("member"),
+                    row<state::MemberStatusRow>("attendance"), row<state::MemberRow>("member"),
                     row<streaming::group::Position>("position")});
 }
 
@@ -233,10 +233,10 @@ std::vector<Table> tables() {
                   row<mq::Query>("query"), row<mq::View>("view")})},
         {"queues.md", "rows", queue_rows()},
         {"rule-state.md", "messages",
-         records({row<keyed::Observation>("observation"), row<keyed::Recall>("recall"),
+         records({row<keyed::Observation>("observation"), row<keyed::DeferredRun>("recall"),
                   row<rules::KeptMessage>("kept message"), row<rules::Original>("original")})},
         {"rule-state.md", "rows",
-         records({row<state::KeptRuleRow>("kept rule"), row<state::KeptKeyRow>("kept key"),
+         records({row<state::RuleStateRow>("kept rule"), row<state::RuleKeyRow>("kept key"),
                   row<keyed::Row>("row")})},
         {"rule-state.md", "reading",
          records({row<keyed::Query>("query"), row<keyed::View>("view")})},
@@ -248,7 +248,7 @@ std::vector<Table> tables() {
         {"streams.md", "rows",
          records({row<state::StreamTotalsRow>("totals"), row<state::UnreadRow>("unread"),
                   row<state::Partition>("partition"), row<state::ProducerRow>("producer"),
-                  row<state::UnplacedRow>("unplaced record"),
+                  row<state::PendingRecordRow>("unplaced record"),
                   row<state::BatchRow>("batch index")})},
         {"consumer-groups.md", "records", consumer_group_records()},
         {"consumer-groups.md", "actions", kinds("action", streaming::group::kActionKinds)},
@@ -271,8 +271,8 @@ std::vector<Table> tables() {
         {"control.md", "records", control_records()},
         {"control.md", "snapshot", records({tagged<control::Model>("snapshot")})},
         {"campus.md", "rows",
-         records({row<state::CampusRow>("campus"), row<state::GraceRow>("grace"),
-                  row<state::Undone>("undone")})},
+         records({row<state::CampusRow>("campus"), row<state::PromotionGraceRow>("grace"),
+                  row<state::UnappliedCommand>("undone")})},
         {"campus.md", "words", campus_words()},
     };
 }

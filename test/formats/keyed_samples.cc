@@ -25,8 +25,8 @@ void add_keyed_samples(std::vector<Sample>& all) {
     summary.last_at = 300;
     const keyed::Message message{"t", "c", "rest"};
     const keyed::Window window{600, 300, 5, 6};
-    const keyed::Recall recall{{"r", 1}, "k", keyed::Occasion::kTimer, true,   300,
-                               2,        3,   {{4, true, summary}},    message};
+    const keyed::DeferredRun recall{{"r", 1}, "k", keyed::Occasion::kTimer, true,   300,
+                                    2,        3,   {{4, true, summary}},    message};
     const keyed::Input input{4,    keyed::Function::kHeldFor,           300, true,
                              true, keyed::Number::of(std::int64_t{-1}), "v"};
     const keyed::Cell cell{4, keyed::Function::kSpread, 300, 7, true, {}, {{900, summary}}};
@@ -44,13 +44,14 @@ void add_keyed_samples(std::vector<Sample>& all) {
         keyed_sample("row", keyed::Row{300, 1, {cell}, {2, 3}, window, 4, message, 5, 6}));
     keyed::Observation later{{"r", 1}, "k", {1, 2, 3}, 300, false, {}, {}, 9, {}, message, 0, {}};
     later.window.late = 6;
-    later.recalls_late = true;
+    later.runs_rule_if_late = true;
     all.push_back(keyed_sample("observation_by_own_time", later));
     later.window = {600, 300, 0, 6, {{0, 5}, {300, 7}}};
     later.waiting.emplace(recall).window_start = 2;
     all.push_back(keyed_sample("observation_in_a_zone", later));
-    all.push_back(keyed_sample(
-        "row_of_level_6", keyed::Row{300, 1, {}, {}, later.window, 4, message, 0, 0, 0, false, 9}));
+    all.push_back(
+        keyed_sample("row_of_level_12",
+                     keyed::Row{300, 1, {}, {}, later.window, 4, message, 0, 0, 0, false, 9}));
     keyed::Observation parkable{{"r", 1}, "k", {1, 2, 3}, 300,     false, {},
                                 {},       {},  {},        message, 0,     recall};
     parkable.cuts_windows = parkable.waiting->has_all_cells = true;
@@ -61,8 +62,8 @@ void add_keyed_samples(std::vector<Sample>& all) {
         keyed_sample("row_of_level_22",
                      keyed::Row{300, 1, {}, {}, window, 4, message, 0, 0, 0, false, {}, true, 7}));
     all.push_back(keyed_sample("view", keyed::View{{{{"r", 1}, totals}}, {{"k", "row"}}, true}));
-    all.push_back(keyed_sample("rule", state::KeptRuleRow{300, {"r", 1}, totals}));
-    all.push_back(keyed_sample("key", state::KeptKeyRow{300, 2, "row"}));
+    all.push_back(keyed_sample("rule", state::RuleStateRow{300, {"r", 1}, totals}));
+    all.push_back(keyed_sample("key", state::RuleKeyRow{300, 2, "row"}));
     all.push_back(keyed_sample("peer_item", item));
     all.push_back(command_sample("keyed/forget", Forget{"r", "k"}));
 }

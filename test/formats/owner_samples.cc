@@ -13,7 +13,7 @@
 #include "core/state/table/context.h"
 #include "core/state/table/interests.h"
 #include "core/state/table/ledger_fields.h"
-#include "core/state/table/way_reserves.h"
+#include "core/state/table/peer_channel_reserves.h"
 #include "core/streaming/fields.h"
 #include "test/core/message/runs.h"
 #include "test/formats/samples.h"
@@ -30,7 +30,7 @@ void add_samples_of_apps(std::vector<Sample>& all) {
     mq::Send send;
     send.holder = "@token:a";
     all.push_back(flat_sample("owners/send", send));
-    all.push_back(flat_sample("owners/tally", state::RecollectionTally{"@token:a/q", 300}));
+    all.push_back(flat_sample("owners/tally", state::DedupUsage{"@token:a/q", 300}));
     all.push_back(flat_sample("owners/prepare", mq::Prepare{"t", {}, "@token:a"}));
     all.push_back(flat_sample("owners/decide", mq::Decide{"t", false, "@token:a"}));
     mq::DefineTopic topic;
@@ -44,11 +44,11 @@ void add_samples_of_apps(std::vector<Sample>& all) {
         flat_sample("owners/group_command",
                     streaming::group::Command{"g", streaming::group::Commit{}, "@token:a"}));
     state::ConsumerGroupRow group;
-    group.holder = "@token:a";
+    group.tenant = "@token:a";
     all.push_back(flat_sample("owners/group_row", group));
     all.push_back(flat_sample("owners/producer", state::ProducerRow{1, 300, {{2, 3, 4}}, 5, 6}));
     keyed::Observation birth;
-    birth.holder = "red/d1";
+    birth.device_key = "red/d1";
     all.push_back(record_sample("owners/birth", birth));
 }
 
@@ -58,8 +58,6 @@ void add_owner_samples(std::vector<Sample>& all) {
     const std::vector<Allowance> allowances{{Budget::kRetainedMessages, 300, 2},
                                             {Budget::kSessions, 5, kNoLimit}};
     all.push_back(command_sample("owners/quota", SetQuota{"red", allowances}));
-    all.push_back(
-        command_sample("owners/limits", StateLimits{.level = 17, .queues_bytes_max = 300}));
     all.push_back(command_sample("ages/queue_declare",
                                  QueueDeclare{.queue = "q",
                                               .retention_s = 60,
@@ -91,7 +89,7 @@ void add_owner_samples(std::vector<Sample>& all) {
     all.push_back(
         record_sample("owners/retained", state::RetainedRow{"", "c", 0, 1, 300, "red/d1", 301}));
     all.push_back(record_sample("owners/record_totals", state::RecordTotalsRow{5, 2, 300, 4}));
-    all.push_back(flat_sample("owners/retainer", state::RetainerRow{2, 300}));
+    all.push_back(flat_sample("owners/retainer", state::DeviceUsageRow{2, 300}));
     all.push_back(
         flat_sample("owners/account", state::AccountRow{{{3, {0, 1, 2}, "d1", 2}}, allowances}));
     all.push_back(flat_sample("owners/reserve", state::ReserveRow{300, {{7, 200}}}));
@@ -103,7 +101,7 @@ void add_owner_samples(std::vector<Sample>& all) {
     shortage.shares = {{Budget::kStreamBytes, "@token:a/s"}};
     all.push_back(flat_sample("owners/shortage", shortage));
     state::Meta meta;
-    meta.limits.level = 17;
+    meta.limits.level = 21;
     meta.first_owned_epoch = 300;
     all.push_back(record_sample("owners/meta", meta));
     add_samples_of_apps(all);

@@ -8,8 +8,6 @@
 namespace causeway::formats {
 
 void add_parking_samples(std::vector<Sample>& all) {
-    all.push_back(
-        command_sample("parking/limits", StateLimits{.level = 14, .parked_bytes_max = 300}));
     all.push_back(command_sample("parking/overtaken", OutboxDone{"sink", 300, false, "", "", 0,
                                                                  OutboxDone::Fate::kOvertaken}));
     mq::Message message;

@@ -118,6 +118,36 @@ void add_publishes(Samples& all) {
             Publish{0, "c", "t", "b", 0, 0, 0, false, true, "o", 0, "", ""});
 }
 
+void add_state_limits(Samples& all) {
+    command(all, "command/limits_level_0", StateLimits{});
+    command(all, "command/limits_level_5",
+            StateLimits{2,
+                        3,
+                        4,
+                        StateLimits{}.session_abandoned_after_s,
+                        {5, 6},
+                        {7, 8},
+                        {9, 10},
+                        {11, 12},
+                        {13, 14},
+                        15,
+                        16,
+                        {17, 18},
+                        19,
+                        5,
+                        20});
+    command(all, "command/limits_level_22",
+            StateLimits{.session_abandoned_after_s = 300, .level = 22, .inboxes_yield = false});
+    command(all, "command/limits_level_12",
+            StateLimits{.level = 12, .wills_skip_rules = true, .cover_bytes_max = 300});
+    command(all, "command/limits_level_21",
+            StateLimits{.peer = {.unfolded_filters_max = 300},
+                        .level = 21,
+                        .disk_low = true,
+                        .parked_bytes_max = 301,
+                        .queues_bytes_max = 302});
+}
+
 void add_commands(Samples& all) {
     command(all, "command/hello", Hello{1, 2, 300, kNonce});
     command(all, "command/gateway_down", GatewayDown{300});
@@ -151,26 +181,7 @@ void add_commands(Samples& all) {
             Refused{ResultCode::kQuotaExceeded, 300, 0, kNonce, {1, 2, 3, true}});
     command(all, "command/publish_resent",
             Publish{300, "c", "t", "b", 0, 513, 1, false, false, "", 0, "u", "h", true});
-    command(all, "command/limits_level_0", StateLimits{});
-    command(all, "command/limits_level_1",
-            StateLimits{2,
-                        3,
-                        4,
-                        StateLimits{}.session_abandoned_after_s,
-                        {5, 6},
-                        {7, 8},
-                        {9, 10},
-                        {11, 12},
-                        {13, 14},
-                        15,
-                        16,
-                        {17, 18},
-                        19,
-                        1,
-                        20});
-    command(all, "command/limits_level_22",
-            StateLimits{.session_abandoned_after_s = 300, .level = 22, .inboxes_yield = false});
-    command(all, "command/limits_level_7", StateLimits{.level = 7, .wills_skip_rules = true});
+    add_state_limits(all);
     SetLayout layout{GroupId(2), SlotMap::even(GroupId(1), 1)};
     layout.slots.assign(Slot(500), GroupId(2));
     command(all, "command/layout", layout);
@@ -376,7 +387,7 @@ void add_rows(Samples& all) {
     outbox.heirs = {{GroupId(300), 70'000, 5}};
     plain(all, "row/queue_of_a_half", outbox);
     plain(all, "row/peer", state::Peer{{}, 1, 70'000, 3, 4, 5, 6, 7, 8, 9});
-    const state::AskedSets asked{{GroupId(2), 300}, {GroupId(3), 4}};
+    const state::PeerItemRefs asked{{GroupId(2), 300}, {GroupId(3), 4}};
     plain(all, "row/asked", asked);
     plain(all, "row/waiting",
           state::WaitingSubscribe{0, 1, kNonce, 3, 4, kTime, "ab", {{1, "a/+", asked}}});
@@ -394,7 +405,7 @@ void add_rows(Samples& all) {
     split.begin(SplitStage::kHalf, GroupId(2), GroupId(300), true);
     split.cursor = "c";
     split.uncrossed = {1, 300};
-    split.ways = {{GroupId(1), 2, 3, 300, true}};
+    split.peer_channels = {{GroupId(1), 2, 3, 300, true}};
     plain(all, "row/split", split);
     plain(all, "row/mirror", state::MirrorRow{GroupId(2), Index(300)});
     all.push_back(command_sample(
@@ -525,7 +536,7 @@ void add_frames(Samples& all) {
     outputs.dead = true;
     frame(all, "frame/stream_news", wire::StreamNews{set, 2, 3, Index(300), outputs, 14});
     StreamOutputs told;
-    told.level = 7;
+    told.level = 21;
     frame(all, "frame/stream_news_level", wire::StreamNews{set, 2, 3, Index(300), told, 0});
     frame(all, "frame/ping", wire::Ping{kTime, {{set, Term(2), Index(300)}}});
     frame(all, "frame/peer_items", wire::PeerItems{set, GroupId(2), 300, "items", Term(3)});
@@ -545,7 +556,6 @@ void add_frames(Samples& all) {
     frame(all, "frame/records_read",
           wire::RecordsRead{set, 2, 3, 4, {Index(300), true, {{"key", 5, "value"}}}});
     frame(all, "frame/records_changed", wire::RecordsChanged{set, Index(300), {"a", "b", "c"}});
-    told.level = 9;
     told.child = GroupId(5);
     frame(all, "frame/stream_news_child", wire::StreamNews{set, 2, 3, Index(300), told, 0});
     frame(all, "frame/stream_opened_layout", wire::StreamOpened{set, 2, 3, 4, Index(300), 6, "l"});
@@ -553,7 +563,7 @@ void add_frames(Samples& all) {
     frame(all, "frame/parent_entries", wire::ParentEntries{set, Index(300), {}, {body, {}}});
     frame(all, "frame/slow_entries", wire::SlowEntries{set, 700});
     StreamOutputs leapt;
-    leapt.level = 16;
+    leapt.level = 21;
     leapt.spread = "a/b";
     frame(all, "frame/stream_news_spread", wire::StreamNews{set, 2, 3, Index(300), leapt, 0});
     frame(all, "frame/stream_opened_spread",
@@ -593,12 +603,12 @@ void add_control(Samples& all) {
           control::PutDocument{"kind", "name", control::kAnyDocument, "text"});
     apply("control/delete_document", control::DeleteDocument{"kind", "other", 300});
     snapshot("control/snapshot");
-    apply("control/create_cluster_level_2", control::CreateCluster{"other", 4, 3, {first}, 2});
-    apply("control/raise_level", control::RaiseLevel{2, false});
-    snapshot("control/snapshot_level_2");
+    apply("control/create_cluster_level_5", control::CreateCluster{"other", 4, 3, {first}, 5});
+    apply("control/raise_level", control::RaiseLevel{5, false});
+    snapshot("control/snapshot_level_5");
     apply("control/reseal_rules", control::ResealRules{1, {{"a.sql", "sealed"}}});
     using To = control::AdvanceSplit::To;
-    apply("control/raise_level_9", control::RaiseLevel{9, true});
+    apply("control/raise_level_12", control::RaiseLevel{12, true});
     apply("control/grow", control::Grow{6, 1'000'000, GroupId(2)});
     apply("control/raise_voters", control::RaiseVoters{5});
     apply("control/set_weights", control::SetWeights{{{GroupId(2), 7}}});
@@ -606,18 +616,17 @@ void add_control(Samples& all) {
           control::BeginSplit{GroupId(2), GroupId(300), NodeId(1), {NodeId(1)}});
     apply("control/advance_split",
           control::AdvanceSplit{GroupId(300), To::kGivingUp, control::GiveUp::kDiskFull});
-    snapshot("control/snapshot_level_9");
+    snapshot("control/snapshot_growth");
     apply("control/cancel_growth", control::CancelGrowth{});
     control::Campus campus{0, 2, control::CampusRole::kFirst, {}, 3, true, kNonce, "west", "w:1"};
     campus.cut = {"east", 4, 5, kTime, 6, {{GroupId(1), Index(300), Slot(7)}}, GroupId(8)};
     campus.newcomers = {{GroupId(301), NodeId(1)}};
-    apply("control/raise_level_10", control::RaiseLevel{10, true});
     apply("control/set_campus", control::SetCampus{campus});
     apply("control/adopt", control::Adopt{"command"});
-    snapshot("control/snapshot_level_10");
-    apply("control/raise_level_15", control::RaiseLevel{15, true});
+    snapshot("control/snapshot_level_12");
+    apply("control/raise_level_21", control::RaiseLevel{21, true});
     apply("control/set_zone", control::SetZone{NodeId(1), "a"});
-    snapshot("control/snapshot_level_15");
+    snapshot("control/snapshot_level_21");
 }
 
 template <typename Row>
@@ -632,7 +641,7 @@ void add_divided_queue(Samples& all, const mq::Counts& counts) {
     state::PartRow covered;
     covered.sent_at = kTime;
     covered.sent_by = GroupId(2);
-    covered.sent_otherwise_at = 300;
+    covered.other_set_sent_at = 300;
     queue_row(all, "queue/row_part_covered", covered);
     mq::View divided;
     divided.queues.emplace_back().settings.spread = true;
@@ -705,8 +714,8 @@ void add_queues(Samples& all) {
     queue_row(all, "queue/row_key", state::KeyRow{1, 2, 300});
     queue_row(all, "queue/row_key_run", state::KeyRow{3, 2, 300, {298, 299}, 297});
     queue_row(all, "queue/row_transaction", state::TransactionRow{transaction, kNonce});
-    queue_row(all, "queue/row_recollection", state::Recollection{kTime, 2, kNonce});
-    queue_row(all, "queue/row_range", state::RecollectionRange{1, 2, kTime});
+    queue_row(all, "queue/row_recollection", state::DedupEntry{kTime, 2, kNonce});
+    queue_row(all, "queue/row_range", state::DedupRange{1, 2, kTime});
     queue_row(all, "queue/row_topic", state::TopicRow{{1, 2, kTime}, topic});
     queue_row(all, "queue/row_topic_counts", state::TopicCounts{1, 2, 3, 300});
 }

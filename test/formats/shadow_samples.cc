@@ -136,7 +136,7 @@ void add_rows(std::vector<Sample>& all) {
     add_text("command", command_json("p/d", "id", command), all);
     add_text("job", job_json("job", job, {}), all);
 
-    // From level 15 on.
+    // From level 21 on.
     job.rollout = {"p/c", 2, 3, 4, 5, 6, 7, 300};
     all.push_back(record_sample("shadows/row_job.rollout", job));
     add_text("job.silent", job_json("job", job, {.with_silent = true}), all);

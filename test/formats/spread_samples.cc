@@ -59,8 +59,6 @@ void add_spread_samples(std::vector<Sample>& all) {
     all.push_back(record_sample("fold/item", item));
     all.push_back(record_sample("fold/subscription",
                                 state::Subscription{"", 300, 1, false, false, 0, 0, true}));
-    all.push_back(command_sample("fold/limits",
-                                 StateLimits{.peer = {.unfolded_filters_max = 300}, .level = 18}));
 }
 
 }  // namespace causeway::formats

@@ -53,7 +53,7 @@ void add_consumer_group_samples(std::vector<Sample>& all) {
     const g::Answer answer{full, true, 300, "m", "l", "p", {member}, "share", {full}, {position}};
     const g::Page page{{{"g", g::Phase::kStable, 300, "t", "p", 1, {member}, {position}}}, "h"};
     const state::ConsumerGroupRow row{300, {{g::Phase::kStable, 1, "t", "p", "l", 2, 3}}, 4, 5, 6};
-    const state::AttendanceRow attendance{state::AttendanceRow::Step::kSynced, 300};
+    const state::MemberStatusRow attendance{state::MemberStatusRow::Step::kSynced, 300};
     command("join", g::Join{who, "t", profile, true});
     command("await-join", g::AwaitJoin{who});
     command("sync", g::Sync{who, 300, {{"m", "share"}}});
@@ -107,7 +107,7 @@ void add_stream_samples(std::vector<Sample>& all) {
         stream_row_sample("partition", state::Partition{status, 14, 15, 16, 17, 18, true}));
     all.push_back(stream_row_sample("producer", state::ProducerRow{300, 1, {{2, 3, 4}}}));
     all.push_back(
-        stream_row_sample("unplaced", state::UnplacedRow{"s", {"k", "t", "c", "b", 300}}));
+        stream_row_sample("unplaced", state::PendingRecordRow{"s", {"k", "t", "c", "b", 300}}));
     all.push_back(stream_row_sample(
         "totals", state::StreamTotalsRow{{status.counts, 1, 2, 3, 4, 5, 6}, {300}}));
     all.push_back(stream_row_sample("partition.moved",
@@ -115,7 +115,7 @@ void add_stream_samples(std::vector<Sample>& all) {
     all.push_back(stream_row_sample(
         "totals.moved", state::StreamTotalsRow{{status.counts, 1, 2, 3, 4, 5, 6, 7}, {300}}));
 
-    // From level 15 on.
+    // From level 21 on.
     command("define.partition-by", s::Define{"s", 0, {.partition_by = s::PartitionBy::kTopic}});
     command("append.first", s::Append{{300, 1}, "batch", true});
     all.push_back(record_sample("streams/view.leaps",

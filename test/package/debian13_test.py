@@ -77,7 +77,7 @@ def the_package_lives_its_life(clone):
 def debian_12_opens_its_data(clone):
     program = str(clone.program)
     take_own_loopback()
-    for shape in archive.SHAPES:
+    for shape in ("one-node", "one-node-killed", "three-nodes"):
         archive.make(program, shape, clone.folder / f"{shape}.tar.xz")
     print(run(ROOT / "scripts/released_data", "check", PROGRAM, *clone.folder.glob("*.tar.xz")))
 

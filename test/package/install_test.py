@@ -45,9 +45,9 @@ def test_everything_is_below_the_prefix():
     run(PREFIX / "bin/causeway", "rules", "test", PREFIX / "share/causeway/examples/rules")
 
 
-def test_the_manual_is_there_under_its_present_and_former_names():
+def test_the_manual_is_there_as_a_site_and_as_pages():
     assert (PREFIX / "share/causeway/manual/search/search_index.json").is_file()
-    assert (PREFIX / "share/doc/causeway/docs/sinks.md").read_text() == (DOCS / "rules/sinks.md").read_text()
+    assert (PREFIX / "share/doc/causeway/docs/rules/sinks.md").read_text() == (DOCS / "rules/sinks.md").read_text()
 
 
 def test_man_pages_have_every_command_and_option():

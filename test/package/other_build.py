@@ -1,16 +1,11 @@
 """What holds between this machine's program and one that was built for another platform."""
-import collections
 import json
 import random
-import re
-import subprocess
 
 from clean_debian import run
 from released import contents, rule_state
+from released.data_files import tables_of
 from released.deployment import deployment
-
-# Each node chooses the segment and the offset. The size and the checksum behind them must agree.
-PLACE_OF_A_BATCH = re.compile(rb"^\x01(?:[\x80-\xff]*[\x00-\x7f]){2}")
 
 
 def unpacked(archive, folder):
@@ -19,21 +14,6 @@ def unpacked(archive, folder):
     run("tar", "-xf", archive, "-C", folder)
     (top,) = folder.iterdir()
     return top
-
-
-def tables_of(node):
-    """The applied index and the rows of each set. docs/formats/snapshot.md, "In the store", explains the keys."""
-    applied, rows = {}, collections.defaultdict(dict)
-    listed = subprocess.check_output(["ldb", f"--db={node.data}/store", "--try_load_options=false", "--hex", "scan"])
-    for line in listed.decode().splitlines():
-        key, value = (bytes.fromhex(word[2:]) for word in line.split(" : "))
-        number, part = int.from_bytes(key[:4], "big"), key[4]
-        if part != 0:
-            key = key[5 if part == 1 else 13:]
-            rows[number][key] = PLACE_OF_A_BATCH.sub(b"", value) if key.startswith(b"K") else value
-        elif key[5:] == b"applied":
-            applied[number] = value
-    return {number: (index, rows[number]) for number, index in applied.items()}
 
 
 def publish_decimals(hub):
@@ -64,7 +44,7 @@ def end_with_the_same_rows(program, other):
         # A node that stops may miss the last entries of a set. That set is compared after the next stop.
         for _ in range(10):
             hub.stop()
-            ours, theirs, third = map(tables_of, hub.nodes)
+            ours, theirs, third = (tables_of(node.data) for node in hub.nodes)
             for number, (index, rows) in theirs.items():
                 for same_index, same_rows in (ours[number], third[number]):
                     if same_index == index:

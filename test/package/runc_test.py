@@ -128,7 +128,7 @@ def it_starts_again_under_a_plain_fs_group(hub):
 
 def main():
     if os.geteuid() != 0 or not shutil.which("runc"):
-        skip("it needs root, and runc from `scripts/deps containers`")
+        skip("it needs root, and runc from `scripts/deps packaging`")
     with tempfile.TemporaryDirectory(prefix="causeway-runc-") as folder:
         hub = Bundle(sys.argv[1], pathlib.Path(folder))
         if why := hub.refusal():

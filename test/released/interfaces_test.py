@@ -1,4 +1,4 @@
-"""interfaces_test.py PROGRAM: the program has every command, flag, key, route and metric of every release.
+"""interfaces_test.py PROGRAM: the program has every command, flag, key, route and metric of the last release.
 
 Each check is also given a name that no release had, and must miss that one.
 """
@@ -24,7 +24,7 @@ def hold(kind, has, *made_up):
     names = [line.partition(" ")[2] for line in interface.listed() if line.startswith(kind + " ")]
     assert names and not any(map(has, made_up)), f"the check of each {kind} cannot fail"
     missing = [name for name in names if not has(name)]
-    assert not missing, f"a release had each {kind} of these, so it must keep working: {missing}"
+    assert not missing, f"the last release had each {kind} of these, so it must keep working: {missing}"
 
 
 def test_commands_and_flags():
@@ -35,17 +35,12 @@ def test_commands_and_flags():
     completed = re.findall(r"^ +'causeway ([^']+)' '", script, re.MULTILINE)
     assert sorted(commands) == sorted(map(str.split, completed)), "--help must list every command exactly once"
 
-    def has_command(name):
-        words = name.split()
-        return words in commands or (words[0] == "*" and any(one[-1] == words[1] for one in commands))
-
     def has_flag(name):
-        """A command also takes the flags of those above it. An example may name only the first two of its words."""
+        """A command also takes the flags of those above it."""
         *words, flag = name.split()
-        return any(words == ["*"] or words[:len(owner)] == owner or words == owner[:2]
-                   for owner, one in flags if one == flag)
-    hold("command", has_command, "* never", "queue serve")
-    hold("flag", has_flag, "* --never", "serve --incremental")
+        return any(words[:len(owner)] == owner for owner, one in flags if one == flag)
+    hold("command", lambda name: name.split() in commands, "never", "queue serve")
+    hold("flag", has_flag, "serve --never", "serve --incremental")
 
 
 def test_configuration_keys():
@@ -87,11 +82,5 @@ def test_routes_and_metrics():
         hold("metric", lambda name: name in names, "causeway_never")
 
 
-def test_the_release_before_this_one_is_listed():
-    before = re.findall(r"^## \[([\d.]+)\]", (interface.ROOT / "CHANGELOG.md").read_text(), re.MULTILINE)[1]
-    assert f"\n# {before}, " in interface.LIST.read_text(), f'add {before}: see "Interfaces" in test/released/README.md'
-
-
 if __name__ == "__main__":
-    run_tests([test_commands_and_flags, test_configuration_keys, test_routes_and_metrics,
-               test_the_release_before_this_one_is_listed])
+    run_tests([test_commands_and_flags, test_configuration_keys, test_routes_and_metrics])

@@ -1,7 +1,6 @@
-"""sealing_test.py PROGRAM [--old PROGRAM FOLDER] [CASE...]: old data is sealed, and then holds no secret.
+"""sealing_test.py PROGRAM [CASE...]: old data is sealed, and then holds no secret.
 
-The data is that of test/released/level-5. The kinds of secret that it lacks are added before the upgrade is finished,
-so in the formats of that level. With --old, a released program adds them, to the archives in that folder.
+The data is that of test/released/level-5. The kinds of secret that it lacks are added before the hub gets a key.
 """
 import contextlib
 import json
@@ -15,16 +14,13 @@ from rig.network_namespaces import take_own_loopback
 from runner import chosen_tests, run_tests
 from stored_secrets import Planted, found_in, new_key, wait_for_sealing
 
-PROGRAM, OLD, ARCHIVES = sys.argv[1], None, Path(__file__).parent / "level-5"
-if sys.argv[2:3] == ["--old"]:
-    OLD, ARCHIVES = sys.argv[3], Path(sys.argv[4])
-    del sys.argv[2:5]
+PROGRAM, ARCHIVES = sys.argv[1], Path(__file__).parent / "level-5"
 
 
 @contextlib.contextmanager
 def old_hub(shape):
-    """A running hub of level 5, what it holds, and all its secrets by name."""
-    with archive.copy_of(ARCHIVES / f"{shape}.tar.xz", OLD or PROGRAM) as (hub, expected):
+    """A hub that runs on old data, what it holds, and all its secrets by name."""
+    with archive.copy_of(ARCHIVES / f"{shape}.tar.xz", PROGRAM) as (hub, expected):
         for node in hub.nodes:
             node.config["store"]["flush_interval_s"] = 1
         hub.start()
@@ -47,12 +43,11 @@ def names_in(found, prefix=""):
     return {name for file, names in found.items() if file.startswith(prefix) for name in names}
 
 
-def find_all_and_upgrade(hub, secrets):
+def find_all_and_add_a_key(hub, secrets):
     """The search must work: before sealing it finds every secret, on every node and in a backup."""
     stored = secrets.keys() - {"JWT key", "TLS key"}
     assert names_in(found_in(back_up(hub, "backups"), secrets)) == stored
     hub.stop()
-    hub.program = str(Path(PROGRAM).resolve())
     new_key(hub.folder / "sealing.key")
     for node in hub.nodes:
         found = found_in(node.data, secrets)
@@ -61,8 +56,6 @@ def find_all_and_upgrade(hub, secrets):
         assert {"SQS key", "sink key", "product 0"} <= names_in(found, "control"), found
         node.config["sealing"] = {"key_file": str(hub.folder / "sealing.key")}
     hub.start()
-    wait_for_sealing(hub.nodes[0], "waiting", says="upgrade finish")
-    hub.run("cluster", "upgrade", "finish", "--api", hub.nodes[0].api, "--token", hub.nodes[0].token(), "--wait", "60")
 
 
 def find_none_and_use_all(hub, expected, planted, secrets):
@@ -83,7 +76,7 @@ def find_none_and_use_all(hub, expected, planted, secrets):
         assert access.Bearer(hub.nodes[-1], secret).get("/v1/products")[0] == status
     planted.check(hub.nodes[-1])
     planted.check_sqs(hub.nodes[-1], hub.now_s())
-    hub.ask("POST", "rules/activate", {"version": 2})
+    hub.ask("POST", "rules/activate?confirm=true", {"version": 2})
     wait_until("an earlier version", lambda: {one["active"] for one in hub.ask("GET", "rules")["nodes"]} == {2}, 60)
 
 
@@ -94,14 +87,14 @@ def test_one_node_with_recycled_segments():
                 publisher.publish("filling", bytes(250_000), retain=True)
             return found_in(max((hub.nodes[0].data / "wal").glob("*.log")), {"": planted.secrets["push secret"]})
         wait_until("a recycled segment", spare_segment_has_secrets, 180)
-        find_all_and_upgrade(hub, secrets)
+        find_all_and_add_a_key(hub, secrets)
         find_none_and_use_all(hub, expected, planted, secrets)
 
 
 def test_three_nodes_that_lose_power_on_the_way():
     with old_hub("three-nodes") as (hub, expected, planted, secrets):
         hub.environment["CAUSEWAY_WRITE_BEHIND"] = "1"
-        find_all_and_upgrade(hub, secrets)
+        find_all_and_add_a_key(hub, secrets)
         for step in ("stored values", "files of its store", "segments of its log"):
             def reached():
                 status = hub.ask("GET", "sealing")

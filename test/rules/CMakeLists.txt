@@ -19,7 +19,7 @@ causeway_add_test(rules_schema_oracle SECONDS 5
   COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/engine/schema_oracle_test.py $<TARGET_FILE:causeway>)
 # It replaces operator new, which the sanitizers have replaced already.
 if(NOT CAUSEWAY_SANITIZE)
-  causeway_test(rules_allocation_test LONG instructions SOURCES engine/allocation_test.cc DEPS rules_engine)
+  causeway_test(rules_allocation_test LONG load SOURCES engine/allocation_test.cc DEPS rules_engine)
 endif()
 causeway_fuzz(rule_parser SOURCE rule_parser_fuzz.cc DEPS rules_engine)
 causeway_fuzz(rule_evaluator SOURCE rule_evaluator_fuzz.cc DEPS rules_engine)

@@ -12,27 +12,27 @@ namespace causeway::state {
 
 template struct RowCodec<ConsumerGroupRow>;
 template struct RowCodec<ServedClockRow>;
-template struct RowCodec<AttendanceRow>;
+template struct RowCodec<MemberStatusRow>;
 template struct RowCodec<MemberRow>;
 
 namespace {
 
-// While there are members, the clock is read at least at each pulse. So a much longer gap means
-// that the set could not serve, whatever the cause was.
-constexpr SetMs kPulseMs = 1'000;
+// While there are members, the clock is read at least this often. So a much longer gap means that
+// the set could not serve, whatever the cause was.
+constexpr SetMs kClockReadMs = 1'000;
 constexpr SetMs kCountedGapMsMax = 1'500;
 constexpr SetMs kOutageMs = 2'000;
 constexpr SetMs kGraceMsMax = 10'000;
 
 constexpr SetMs kGroupReviewMs = 3'600'000;
-// A commit can arrive before its stream's definition, so an unknown stream may not be deleted.
+// A commit can precede its stream's definition, so an unknown stream's offsets stay this long.
 constexpr SetMs kUnknownStreamMs = 86'400'000;
 constexpr std::size_t kGroupStepRows = 4'096;
 constexpr std::size_t kGroupPageBytes = 512U << 10;
 // A small command can have a large answer, and all that one entry sends must fit into a frame.
 constexpr std::size_t kAnsweredBytesMax = 16U << 20;
 
-constexpr char kAttendanceRow = 'a';
+constexpr char kMemberStatusRow = 'a';
 constexpr char kMemberRow = 'm';
 constexpr std::size_t kGroupKeyBytes = 9;  // the table and the group's id
 
@@ -46,9 +46,9 @@ std::string position_key(std::uint64_t group, streaming::PartitionId partition) 
     return key;
 }
 
-std::size_t weight_of(const cg::Position& position) { return 112 + position.note.size(); }
+std::size_t position_bytes_of(const cg::Position& position) { return 112 + position.note.size(); }
 
-// False: `take` has refused a row.
+// Returns false if `take` has refused a row.
 bool load_group_rows(Kv& kv, const std::string& prefix, Kv::Visitor take) {
     bool ok = true;
     kv.scan(prefix, after_prefix(prefix), [&](std::string_view key, std::string_view row) {
@@ -64,7 +64,7 @@ bool load_member(std::string_view key, std::string_view row, Membership& group) 
     }
     ConsumerMember& member = group.members[std::string(key.substr(kGroupKeyBytes + 1))];
     return key[kGroupKeyBytes] == kMemberRow ? read_row<MemberRow>(row, member)
-                                             : read_row<AttendanceRow>(row, member);
+                                             : read_row<MemberStatusRow>(row, member);
 }
 
 std::vector<cg::Position> positions_in(const std::map<streaming::PartitionId, cg::Position>& all,
@@ -79,20 +79,20 @@ std::vector<cg::Position> positions_in(const std::map<streaming::PartitionId, cg
     return found;
 }
 
-// Nothing: the command makes the group.
-std::optional<cg::Answer> answer_without_group(const cg::Command& command, bool room) {
+// Returns the answer to a command for an unknown group; nullopt if the command creates it.
+std::optional<cg::Answer> answer_without_group(const cg::Command& command, bool has_capacity) {
     using enum cg::Refusal;
     if (const auto* join = std::get_if<cg::Join>(&command.what)) {
         if (!join->who.member.empty()) {
             return cg::Answer{.refusal = kUnknownMember, .member = join->who.member};
         }
-        return room ? std::nullopt : std::optional(cg::Answer{kFull});
+        return has_capacity ? std::nullopt : std::optional(cg::Answer{kFull});
     }
     if (const auto* commit = std::get_if<cg::Commit>(&command.what)) {
         if (static_cast<std::int32_t>(commit->generation) >= 0) {
             return cg::Answer{kIllegalGeneration};
         }
-        return room ? std::nullopt : std::optional(cg::Answer{kOffsetsFull});
+        return has_capacity ? std::nullopt : std::optional(cg::Answer{kOffsetsFull});
     }
     if (const auto* leave = std::get_if<cg::Leave>(&command.what)) {
         return cg::Answer{.left = std::vector(leave->members.size(), kUnknownMember)};
@@ -120,47 +120,48 @@ bool ConsumerGroups::load() {
         };
         const auto offset = [&](std::string_view, std::string_view row) {
             cg::Position position;
-            const bool sound = read_row(row, position);
-            group.position_bytes += weight_of(position);
+            const bool is_valid = read_row(row, position);
+            group.position_bytes += position_bytes_of(position);
             group.positions[position.partition] = position;
             by_stream_.emplace(position.partition.stream, named.first);
-            return sound;
+            return is_valid;
         };
         ok = ok && load_group_rows(kv, key_of(Table::kGroupMember, group.id), member) &&
              load_group_rows(kv, key_of(Table::kGroupOffset, group.id), offset);
         group.name = named.first;
         group.member_bytes = group.membership.bytes();
-        enter(group, Budget::kGroups, {0, 1});
-        enter(group, Budget::kGroupMemberBytes, {0, group.member_bytes});
-        enter(group, Budget::kOffsetBytes, {0, group.position_bytes});
+        update_ledger(group, Budget::kGroups, {0, 1});
+        update_ledger(group, Budget::kGroupMemberBytes, {0, group.member_bytes});
+        update_ledger(group, Budget::kOffsetBytes, {0, group.position_bytes});
         reviews_.emplace(group.review_at, group.name);
         if (group.due != 0) {
             deadlines_.emplace(group.due, group.name);
         }
     }
-    divide();
+    apply_split();
     return ok;
 }
 
-std::size_t ConsumerGroups::room(const Group& group, Budget budget, std::size_t held) const {
+std::size_t ConsumerGroups::available_bytes(const Group& group, Budget budget,
+                                            std::size_t held) const {
     return std::min<std::size_t>(cg::kGroupBytesMax - std::min(held, cg::kGroupBytesMax),
-                                 room_for(context_, claim_of(context_, budget, group.holder)));
+                                 room_for(context_, claim_of(context_, budget, group.tenant)));
 }
 
-void ConsumerGroups::enter(const Group& group, Budget budget, Change change) {
+void ConsumerGroups::update_ledger(const Group& group, Budget budget, Change change) {
     if (change.before != change.after) {
-        context_.ledger.enter(context_.ledger.open(group.holder), budget, change);
+        context_.ledger.enter(context_.ledger.open(group.tenant), budget, change);
     }
 }
 
-void ConsumerGroups::divide() {
-    const auto of_ghost = [this](const auto& timer) { return context_.is_ghost(timer.second); };
-    std::erase_if(deadlines_, of_ghost);
-    std::erase_if(reviews_, of_ghost);
-    std::erase_if(by_stream_, of_ghost);
+void ConsumerGroups::apply_split() {
+    const auto is_of_orphan = [this](const auto& timer) { return context_.is_ghost(timer.second); };
+    std::erase_if(deadlines_, is_of_orphan);
+    std::erase_if(reviews_, is_of_orphan);
+    std::erase_if(by_stream_, is_of_orphan);
 }
 
-bool ConsumerGroups::erase_ghosts(std::string& cursor) {
+bool ConsumerGroups::erase_orphaned_rows(std::string& cursor) {
     std::size_t rows = 0;
     for (auto at = groups_.lower_bound(cursor); at != groups_.end(); ++rows) {
         Group& group = at++->second;
@@ -176,7 +177,7 @@ bool ConsumerGroups::erase_ghosts(std::string& cursor) {
     return true;
 }
 
-void ConsumerGroups::read_clock() {
+void ConsumerGroups::advance_clock() {
     const SetMs gap = context_.now() - std::min(clock_.read_at, context_.now());
     if (gap == 0) {
         return;
@@ -192,7 +193,7 @@ void ConsumerGroups::read_clock() {
     put_row(context_.kv, key_of(Table::kGroupMember), clock_);
 }
 
-ResultCode ConsumerGroups::perform(ByteReader& in, std::string& detail) {
+ResultCode ConsumerGroups::apply(ByteReader& in, std::string& detail) {
     cg::Command command;
     if (!decode(in, command)) {
         return ResultCode::kInvalid;
@@ -204,39 +205,39 @@ ResultCode ConsumerGroups::perform(ByteReader& in, std::string& detail) {
         return ResultCode::kQuotaExceeded;
     }
     const cg::Refusal refusal = cg::refusal_of(command);
-    cg::encode(refusal == cg::Refusal::kNone ? perform(command) : cg::Answer{refusal}, detail);
+    cg::encode(refusal == cg::Refusal::kNone ? apply(command) : cg::Answer{refusal}, detail);
     context_.pushes.bytes += detail.size();
     return ResultCode::kOk;
 }
 
-cg::Answer ConsumerGroups::perform(const cg::Command& command) {
+cg::Answer ConsumerGroups::apply(const cg::Command& command) {
     if (const auto found = groups_.find(command.group); found != groups_.end()) {
-        return perform(command, found->second);
+        return apply(command, found->second);
     }
-    const std::string_view holder = context_.holder_of(command.holder);
+    const std::string_view tenant = context_.holder_of(command.holder);
     if (!answer_without_group(command, true)) {
-        make_room(holder);
+        evict_unused_group(tenant);
     }
-    const bool has_room = admits(context_, claim_of(context_, Budget::kGroups, holder), 1);
-    if (auto answer = answer_without_group(command, has_room)) {
+    const bool has_capacity = admits(context_, claim_of(context_, Budget::kGroups, tenant), 1);
+    if (auto answer = answer_without_group(command, has_capacity)) {
         return std::move(*answer);
     }
     Group& group = groups_[command.group];
     group.name = command.group;
-    group.holder = holder;
-    enter(group, Budget::kGroups, {0, 1});
+    group.tenant = tenant;
+    update_ledger(group, Budget::kGroups, {0, 1});
     group.id = context_.meta.next_id++;
     group.review_at = context_.now() + kGroupReviewMs;
     reviews_.emplace(group.review_at, group.name);
     store(group);
-    cg::Answer answer = perform(command, group);
+    cg::Answer answer = apply(command, group);
     if (group.membership.members.empty() && group.positions.empty()) {
         erase(group);
     }
     return answer;
 }
 
-cg::Answer ConsumerGroups::perform(const cg::Command& command, Group& group) {
+cg::Answer ConsumerGroups::apply(const cg::Command& command, Group& group) {
     const auto* what = &command.what;
     if (const auto* offsets = std::get_if<cg::ReadOffsets>(what)) {
         return {.positions = positions_in(group.positions, *offsets)};
@@ -252,14 +253,14 @@ cg::Answer ConsumerGroups::perform(const cg::Command& command, Group& group) {
         }
         return {};
     }
-    read_clock();
+    advance_clock();
     Rebalancer members(group.membership, clock_.served,
-                       room(group, Budget::kGroupMemberBytes, group.member_bytes));
+                       available_bytes(group, Budget::kGroupMemberBytes, group.member_bytes));
     cg::Answer answer;
     if (const auto* heartbeat = std::get_if<cg::Heartbeat>(what)) {
         answer.refusal = members.heartbeat(*heartbeat);
     } else if (const auto* offsets = std::get_if<cg::Commit>(what)) {
-        const cg::Refusal refusal = members.admit(*offsets);
+        const cg::Refusal refusal = members.check_commit(*offsets);
         answer.refusal = refusal == cg::Refusal::kNone ? commit(*offsets, group) : refusal;
     } else {
         if (const auto* join = std::get_if<cg::Join>(what)) {
@@ -286,14 +287,14 @@ cg::Refusal ConsumerGroups::commit(const cg::Commit& command, Group& group) {
     std::size_t after = 0;
     for (const auto& [partition, position] : newest) {
         const auto found = group.positions.find(partition);
-        before += found == group.positions.end() ? 0 : weight_of(found->second);
-        after += weight_of(*position);
+        before += found == group.positions.end() ? 0 : position_bytes_of(found->second);
+        after += position_bytes_of(*position);
     }
-    if (after > before + room(group, Budget::kOffsetBytes, group.position_bytes)) {
+    if (after > before + available_bytes(group, Budget::kOffsetBytes, group.position_bytes)) {
         return cg::Refusal::kOffsetsFull;
     }
     group.position_bytes = group.position_bytes - before + after;
-    enter(group, Budget::kOffsetBytes, {before, after});
+    update_ledger(group, Budget::kOffsetBytes, {before, after});
     for (const auto& [partition, position] : newest) {
         cg::Position& kept = group.positions[partition];
         if (by_stream_.emplace(partition.stream, group.name).second ||
@@ -313,18 +314,18 @@ cg::Refusal ConsumerGroups::commit(const cg::Commit& command, Group& group) {
 void ConsumerGroups::store_members(const Group& group, const Rebalancer::Changes& changes) {
     Kv& kv = context_.kv;
     const auto& members = group.membership.members;
-    for (const std::string& id : changes.attendances) {
-        put_row<AttendanceRow>(kv, member_key(group.id, kAttendanceRow, id), members.at(id));
+    for (const std::string& id : changes.statuses) {
+        put_row<MemberStatusRow>(kv, member_key(group.id, kMemberStatusRow, id), members.at(id));
     }
     for (const std::string& id : changes.members) {
         if (const auto found = members.find(id); found != members.end()) {
             put_row<MemberRow>(kv, member_key(group.id, kMemberRow, id), found->second);
         } else {
             kv.erase(member_key(group.id, kMemberRow, id));
-            kv.erase(member_key(group.id, kAttendanceRow, id));
+            kv.erase(member_key(group.id, kMemberStatusRow, id));
         }
     }
-    if (changes.news) {
+    if (changes.notify_waiters) {
         context_.out->ready_queues.push_back(cg::news_of(group.name));
     }
 }
@@ -339,19 +340,19 @@ void ConsumerGroups::store(Group& group) {
         deadlines_.emplace(group.due, group.name);
     }
     const std::size_t before = std::exchange(group.member_bytes, group.membership.bytes());
-    enter(group, Budget::kGroupMemberBytes, {before, group.member_bytes});
+    update_ledger(group, Budget::kGroupMemberBytes, {before, group.member_bytes});
     put_row<ConsumerGroupRow>(context_.kv, key_of(Table::kConsumerGroup, group.name), group);
 }
 
 void ConsumerGroups::drop_positions(Group& group,
-                                    absl::FunctionRef<bool(const cg::Position&)> goes) {
+                                    absl::FunctionRef<bool(const cg::Position&)> should_drop) {
     for (auto one = group.positions.begin(); one != group.positions.end();) {
-        if (!goes(one->second)) {
+        if (!should_drop(one->second)) {
             ++one;
             continue;
         }
-        group.position_bytes -= weight_of(one->second);
-        enter(group, Budget::kOffsetBytes, {weight_of(one->second), 0});
+        group.position_bytes -= position_bytes_of(one->second);
+        update_ledger(group, Budget::kOffsetBytes, {position_bytes_of(one->second), 0});
         context_.kv.erase(position_key(group.id, one->first));
         const streaming::Id stream = one->first.stream;
         one = group.positions.erase(one);
@@ -367,20 +368,20 @@ void ConsumerGroups::erase(Group& group) {
     drop_positions(group, [](const cg::Position&) { return true; });
     for (const auto& [id, invited] : group.membership.members) {
         context_.kv.erase(member_key(group.id, kMemberRow, id));
-        context_.kv.erase(member_key(group.id, kAttendanceRow, id));
+        context_.kv.erase(member_key(group.id, kMemberStatusRow, id));
     }
-    enter(group, Budget::kGroupMemberBytes, {group.member_bytes, 0});
-    enter(group, Budget::kGroups, {1, 0});
+    update_ledger(group, Budget::kGroupMemberBytes, {group.member_bytes, 0});
+    update_ledger(group, Budget::kGroups, {1, 0});
     deadlines_.erase({group.due, group.name});
     reviews_.erase({group.review_at, group.name});
     context_.kv.erase(key_of(Table::kConsumerGroup, group.name));
     groups_.erase(groups_.find(group.name));
 }
 
-void ConsumerGroups::review(Group& group) {
+void ConsumerGroups::expire_offsets(Group& group) {
     const SetMs now = context_.now();
     const bool unused = group.membership.members.empty();
-    const bool expires = unused && !context_.since(kLevelOfWrittenAges);
+    const bool expires = unused && context_.below_level_22();
     drop_positions(group, [&](const cg::Position& position) {
         const SetMs at = position.committed_at;
         return (expires && now >= std::max(at, group.used_at) + cg::kOffsetRetentionMs) ||
@@ -396,17 +397,17 @@ void ConsumerGroups::review(Group& group) {
     store(group);
 }
 
-void ConsumerGroups::make_room(std::string_view holder) {
+void ConsumerGroups::evict_unused_group(std::string_view tenant) {
     constexpr std::size_t kOffsetBytesOfGroup = 128U << 10;  // enough for the largest stream
-    if (!context_.since(kLevelOfWrittenAges) ||
-        (admits(context_, claim_of(context_, Budget::kGroups, holder), 1) &&
-         admits(context_, claim_of(context_, Budget::kOffsetBytes, holder), kOffsetBytesOfGroup))) {
+    if (context_.below_level_22() ||
+        (admits(context_, claim_of(context_, Budget::kGroups, tenant), 1) &&
+         admits(context_, claim_of(context_, Budget::kOffsetBytes, tenant), kOffsetBytesOfGroup))) {
         return;
     }
     Group* longest = nullptr;
     SetMs since = context_.now();
     for (auto& [name, group] : groups_) {
-        if (group.holder != holder || !group.membership.members.empty() || group.used_at >= since ||
+        if (group.tenant != tenant || !group.membership.members.empty() || group.used_at >= since ||
             context_.is_ghost(name)) {
             continue;
         }
@@ -444,9 +445,9 @@ streaming::Unread ConsumerGroups::unread(streaming::Id stream) const {
 }
 
 void ConsumerGroups::step() {
-    constexpr std::size_t kRowsOfGroup = 16;  // what looking at a group counts as
+    constexpr std::size_t kRowsOfGroup = 16;  // the cost of visiting a group, in rows
     if (!deadlines_.empty()) {
-        read_clock();
+        advance_clock();
     }
     std::size_t rows = 0;
     while (rows < kGroupStepRows && !deadlines_.empty() &&
@@ -462,7 +463,7 @@ void ConsumerGroups::step() {
            reviews_.begin()->first <= context_.now()) {
         Group& group = groups_.at(reviews_.begin()->second);
         rows += kRowsOfGroup + group.positions.size();
-        review(group);
+        expire_offsets(group);
     }
 }
 
@@ -472,7 +473,7 @@ SetMs ConsumerGroups::next_timer() const {
         return review_at;
     }
     const ServedMs due = std::max({deadlines_.begin()->first, clock_.grace_until, clock_.served});
-    return earlier(review_at, clock_.read_at + std::min(due - clock_.served, kPulseMs));
+    return earlier(review_at, clock_.read_at + std::min(due - clock_.served, kClockReadMs));
 }
 
 std::optional<std::string> ConsumerGroups::read(std::string_view record_key) const {

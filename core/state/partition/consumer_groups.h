@@ -24,7 +24,7 @@ struct ConsumerGroupRow {
     ServedMs due = 0;      // never later than membership.due()
     SetMs used_at = 0;     // when the group last had members
     SetMs review_at = 0;   // when old offsets are next looked for
-    std::string holder{};  // the owner that has made it; from level 17 on
+    std::string tenant{};  // who created the group; from level 21 on
 };
 
 struct ServedClockRow {
@@ -40,23 +40,23 @@ public:
     ConsumerGroups(Context& context, Readers& readers, HasStream has_stream)
         : context_(context), readers_(readers), has_stream_(std::move(has_stream)) {}
 
-    // False: a row is damaged.
+    // Returns false if a row is damaged.
     bool load();
-    // Applies a kConsumerGroup command. Precondition: the set is at kLevelOfStreaming.
-    ResultCode perform(ByteReader& in, std::string& detail);
-    // Effect: a bounded slice of what is due.
+    // Applies a kConsumerGroup command. Precondition: the set is at level 12.
+    ResultCode apply(ByteReader& in, std::string& detail);
+    // Expires members and old offsets that are due, within a bounded amount of work.
     void step();
     [[nodiscard]] SetMs next_timer() const;
     // Returns the encoded page; nullopt if the key is not a query of groups.
     [[nodiscard]] std::optional<std::string> read(std::string_view record_key) const;
-    // What the groups that have an offset in the stream have not read. In a partition for which
-    // such a group has none, that is everything.
+    // Returns the first unread offsets of the groups that have an offset in the stream. A partition
+    // in which such a group has no offset is wholly unread.
     [[nodiscard]] streaming::Unread unread(streaming::Id stream) const;
 
-    // Effect: at a split, drops the timers of the groups that go to the other half.
-    void divide();
-    // Effect: erases a slice of what a split has given to the other half. True: nothing is left.
-    bool erase_ghosts(std::string& cursor);
+    // Drops the timers of the groups that a split gives to the other half.
+    void apply_split();
+    // Erases some of the groups that a split gave to the other half. Returns true if none is left.
+    bool erase_orphaned_rows(std::string& cursor);
 
 private:
     struct Group : ConsumerGroupRow {
@@ -67,28 +67,29 @@ private:
     };
     using Timers = std::set<std::pair<std::uint64_t, std::string>>;  // with the groups' names
 
-    cg::Answer perform(const cg::Command& command);
-    cg::Answer perform(const cg::Command& command, Group& group);
+    cg::Answer apply(const cg::Command& command);
+    cg::Answer apply(const cg::Command& command, Group& group);
     cg::Refusal commit(const cg::Commit& command, Group& group);
-    void drop_positions(Group& group, absl::FunctionRef<bool(const cg::Position&)> goes);
-    void review(Group& group);
-    // Effect: if the holder is short of room for a new group, the one of its groups ends that was
-    // unused longest, and for at least kOffsetRetentionMs of running time.
-    void make_room(std::string_view holder);
+    void drop_positions(Group& group, absl::FunctionRef<bool(const cg::Position&)> should_drop);
+    void expire_offsets(Group& group);
+    // If the tenant lacks capacity for a new group, erases its longest unused one, provided that
+    // was unused for at least kOffsetRetentionMs of running time.
+    void evict_unused_group(std::string_view tenant);
     void erase(Group& group);
-    void read_clock();
-    // How much more the group may have of a budget of which it has `held`.
-    [[nodiscard]] std::size_t room(const Group& group, Budget budget, std::size_t held) const;
-    void enter(const Group& group, Budget budget, Change change);
+    void advance_clock();
+    // Returns how much more of the budget the group may use, given that it uses `held`.
+    [[nodiscard]] std::size_t available_bytes(const Group& group, Budget budget,
+                                              std::size_t held) const;
+    void update_ledger(const Group& group, Budget budget, Change change);
     void store_members(const Group& group, const Rebalancer::Changes& changes);
-    // Effect: updates the group's timer, byte count and row from its membership.
+    // Updates the group's timer, byte count and row from its membership.
     void store(Group& group);
 
     Context& context_;
     Readers& readers_;
     HasStream has_stream_;
     std::map<std::string, Group> groups_;
-    // Each stream with the names of the groups that have an offset in it. Ghosts are left out.
+    // Maps each stream to the groups that have an offset in it. Orphaned groups are left out.
     std::set<std::pair<streaming::Id, std::string>> by_stream_;
     ServedClockRow clock_;
     Timers deadlines_;  // of the groups with members, in served time

@@ -57,14 +57,15 @@ std::vector<Row> job_rows(Kv& kv, const std::string& prefix) {
     return rows;
 }
 
-bool is_through(Kv& kv, const cursor::JobId& backfill) {
+bool is_backfill_done(Kv& kv, const cursor::JobId& backfill) {
     const auto all = job_rows<cursor::Cursor>(kv, job_key(backfill, "c"));
     return std::all_of(all.begin(), all.end(), [](const auto& at) { return at.next >= at.end; });
 }
 
 }  // namespace
 
-void Cursors::follow(const streaming::Definition& stream, const std::vector<cursor::Cursor>& ends) {
+void Cursors::update_jobs(const streaming::Definition& stream,
+                          const std::vector<cursor::Cursor>& ends) {
     const bool publishes = !stream.settings.publish_topic.empty();
     for (const auto& [kind, wanted] :
          {std::pair(cursor::Kind::kPublishing, publishes),
@@ -76,7 +77,7 @@ void Cursors::follow(const streaming::Definition& stream, const std::vector<curs
         const bool exists = get_job_row(context_.kv, job_key(job.id), job);
         if (wanted && !ends.empty()) {
             job.version = stream.revision;
-            announce(job);
+            store_and_notify(job);
         } else if (exists) {
             end(job, cursor::State::kCancelled);
         }
@@ -89,7 +90,7 @@ void Cursors::follow(const streaming::Definition& stream, const std::vector<curs
     }
 }
 
-void Cursors::drop(streaming::Id stream) {
+void Cursors::end_jobs(streaming::Id stream) {
     readers_.note_change(stream);
     for (Job& job : job_rows<Job>(context_.kv, job_prefix("j", stream))) {
         if (job.state == cursor::State::kRunning) {
@@ -98,15 +99,15 @@ void Cursors::drop(streaming::Id stream) {
     }
 }
 
-void Cursors::divide() {
+void Cursors::apply_split() {
     for (Job& job : job_rows<Job>(context_.kv, job_prefix("j", 0))) {
         if (job.id.kind != cursor::Kind::kBackfill || context_.half.child) {
-            divide(job);
+            apply_split(job);
         }
     }
 }
 
-void Cursors::divide(Job& job) {
+void Cursors::apply_split(Job& job) {
     const streaming::Definition* stream = definitions_.find(job.id.stream);
     const auto works_in = [&](GroupId set) {
         return job.id.kind != cursor::Kind::kBackfill && stream != nullptr &&
@@ -115,7 +116,7 @@ void Cursors::divide(Job& job) {
     };
     const bool stays = works_in(context_.layout.self());
     for (const auto& one : job_rows<cursor::Cursor>(context_.kv, job_key(job.id, "c"))) {
-        if (!stays || definitions_.elsewhere({job.id.stream, one.partition})) {
+        if (!stays || definitions_.remote_set_of({job.id.stream, one.partition})) {
             context_.kv.erase(cursor_key(job.id, one.partition));
         }
     }
@@ -124,13 +125,13 @@ void Cursors::divide(Job& job) {
         return;
     }
     if (context_.half.child && works_in(context_.half.other)) {
-        job.counts = {};  // Readers add those of the parent.
+        job.counts = {};  // A query adds the parent's counts.
     }
     job.waits = false;
     put_job_row(context_.kv, job_key(job.id), job);
 }
 
-void Cursors::announce(const Job& job) {
+void Cursors::store_and_notify(const Job& job) {
     readers_.note_change(job.id.stream);
     put_job_row(context_.kv, job_key(job.id), job);
     context_.out->changed_records.push_back(std::string(streaming::kStreamChanged) + job.stream);
@@ -143,13 +144,13 @@ void Cursors::end(Job& job, cursor::State state) {
     job.state = state;
     job.waits = false;
     job.ended_at = context_.date();
-    announce(job);
+    store_and_notify(job);
     if (job.id.kind != cursor::Kind::kBackfill) {
         context_.kv.erase(job_key(job.id));
     }
 }
 
-ResultCode Cursors::perform(ByteReader& in, PublishEffect publish, std::string& detail) {
+ResultCode Cursors::apply(ByteReader& in, PublishEffect publish, std::string& detail) {
     cursor::Command command;
     if (!cursor::decode(in, command)) {
         return ResultCode::kInvalid;
@@ -162,13 +163,13 @@ ResultCode Cursors::perform(ByteReader& in, PublishEffect publish, std::string& 
             return ResultCode::kMoved;
         }
         answer = start(std::move(started->job));
-    } else if (const auto* steered = std::get_if<cursor::Steer>(&command)) {
-        answer = steer(*steered);
+    } else if (const auto* admin = std::get_if<cursor::Steer>(&command)) {
+        answer = apply_admin_command(*admin);
     } else if (const auto* marked = std::get_if<cursor::Mark>(&command)) {
-        if (definitions_.elsewhere(marked->partition)) {
+        if (definitions_.remote_set_of(marked->partition)) {
             return ResultCode::kMoved;
         }
-        answer = mark(*marked);
+        answer = mark_compacted(*marked);
     }
     cursor::encode(answer, detail);
     return ResultCode::kOk;
@@ -185,7 +186,7 @@ cursor::Answer Cursors::advance(const cursor::Advance& command, PublishEffect pu
     if (at.next != command.from) {
         return {streaming::Fault::kConflict, at.next};
     }
-    at.next = take_effects(command, publish, job.counts);
+    at.next = apply_effects(command, publish, job.counts);
     const std::uint64_t passed = cursor::offsets_between(command.from, at.next);
     job.counts.passed += passed;
     job.counts.missed += command.missed ? passed : 0;
@@ -193,7 +194,7 @@ cursor::Answer Cursors::advance(const cursor::Advance& command, PublishEffect pu
     put_job_row(context_.kv, key, at);
     readers_.note_progress(job.id.stream);
     if (job.id.kind == cursor::Kind::kBackfill && job.counts.passed >= job.backfill.offsets &&
-        is_through(context_.kv, job.id)) {
+        is_backfill_done(context_.kv, job.id)) {
         end(job, cursor::State::kDone);
     } else {
         put_job_row(context_.kv, job_key(job.id), job);
@@ -201,17 +202,17 @@ cursor::Answer Cursors::advance(const cursor::Advance& command, PublishEffect pu
     return {job.waits ? streaming::Fault::kFull : streaming::Fault::kNone, at.next};
 }
 
-// A record can wait where it is, so it leaves a busy way to those who cannot.
-streaming::Offset Cursors::take_effects(const cursor::Advance& command, PublishEffect publish,
-                                        cursor::Counts& counts) {
+// A record can wait in its partition, so it leaves a busy peer channel to other messages.
+streaming::Offset Cursors::apply_effects(const cursor::Advance& command, PublishEffect publish,
+                                         cursor::Counts& counts) {
     using cursor::Outcome;
-    const auto performs = [&](const cursor::Effect& effect) {
+    const auto applies = [&](const cursor::Effect& effect) {
         return std::none_of(peers_.all().begin(), peers_.all().end(),
                             [&](const auto& peer) { return peers_.busy(peer.first); }) &&
                publish(publish_of(command, effect)) != ResultCode::kQuotaExceeded;
     };
     for (const cursor::Effect& effect : command.effects) {
-        if (!effect.topic.empty() && !performs(effect)) {
+        if (!effect.topic.empty() && !applies(effect)) {
             return effect.offset;
         }
         counts.taken += effect.outcome == Outcome::kTaken ? 1 : 0;
@@ -249,15 +250,15 @@ cursor::Answer Cursors::start(Job job) {
         job.backfill.offsets += cursor::offsets_between(range.next, range.end);
         put_job_row(context_.kv, cursor_key(job.id, range.partition), range);
     }
-    if (is_through(context_.kv, job.id)) {
+    if (is_backfill_done(context_.kv, job.id)) {
         end(job, cursor::State::kDone);
     } else {
-        announce(job);
+        store_and_notify(job);
     }
     return {streaming::Fault::kNone, job.id.number};
 }
 
-cursor::Answer Cursors::steer(const cursor::Steer& command) {
+cursor::Answer Cursors::apply_admin_command(const cursor::Steer& command) {
     Job job;
     if (command.job.kind != cursor::Kind::kBackfill ||
         !get_job_row(context_.kv, job_key(command.job), job)) {
@@ -268,14 +269,14 @@ cursor::Answer Cursors::steer(const cursor::Steer& command) {
     }
     if (command.state == cursor::State::kRunning) {
         job.version = command.version;
-        announce(job);
+        store_and_notify(job);
     } else {
         end(job, command.state);
     }
     return {streaming::Fault::kNone, job.id.number};
 }
 
-cursor::Answer Cursors::mark(const cursor::Mark& command) {
+cursor::Answer Cursors::mark_compacted(const cursor::Mark& command) {
     const cursor::JobId id{command.partition.stream, cursor::Kind::kCompaction, 0};
     if (Job job; !get_job_row(context_.kv, job_key(id), job)) {
         return {streaming::Fault::kNotFound};

@@ -27,21 +27,20 @@ public:
             Readers& readers)
         : context_(context), peers_(peers), definitions_(definitions), readers_(readers) {}
 
-    // Effect: the set has the jobs that the definition asks for. `ends` has each partition of this
-    // set with its end, which is where publishing begins.
-    void follow(const streaming::Definition& stream,
-                const std::vector<streaming::cursor::Cursor>& ends);
-    // Effect: the jobs of a deleted stream end.
-    void drop(streaming::Id stream);
-    // Effect: at a split, cursors go with their partitions.
-    // Backfills stay in the parent, which their ids name.
-    void divide();
+    // Starts and ends the stream's jobs as its definition asks. `ends` has each partition of this
+    // set with its end offset, where publishing begins.
+    void update_jobs(const streaming::Definition& stream,
+                     const std::vector<streaming::cursor::Cursor>& ends);
+    // Ends the running jobs of a deleted stream.
+    void end_jobs(streaming::Id stream);
+    // At a split, moves the cursors with their partitions. Backfills stay in the parent set.
+    void apply_split();
 
     // Applies a kCursor command, whose fields are in `in`.
-    ResultCode perform(ByteReader& in, PublishEffect publish, std::string& detail);
+    ResultCode apply(ByteReader& in, PublishEffect publish, std::string& detail);
     // Answers a query for jobs; nullopt if the key is no such query.
     [[nodiscard]] std::optional<std::string> read(std::string_view record_key) const;
-    // What the stream's publishing and backfills in this set have still to read.
+    // Returns the first offsets that this set's publishing and backfills have not read.
     [[nodiscard]] streaming::Unread unread(streaming::Id stream) const;
 
 private:
@@ -49,17 +48,17 @@ private:
     using Job = streaming::cursor::Job;
 
     Answer advance(const streaming::cursor::Advance& command, PublishEffect publish);
-    // Returns the cursor's new offset.
-    streaming::Offset take_effects(const streaming::cursor::Advance& command, PublishEffect publish,
-                                   streaming::cursor::Counts& counts);
-    void divide(Job& job);
+    // Publishes the command's effects in order until one is refused. Returns the new offset.
+    streaming::Offset apply_effects(const streaming::cursor::Advance& command,
+                                    PublishEffect publish, streaming::cursor::Counts& counts);
+    void apply_split(Job& job);
     Answer start(Job job);
-    Answer steer(const streaming::cursor::Steer& command);
-    Answer mark(const streaming::cursor::Mark& command);
-    // Effect: ends the job and erases its cursors. Only a backfill is remembered.
+    Answer apply_admin_command(const streaming::cursor::Steer& command);
+    Answer mark_compacted(const streaming::cursor::Mark& command);
+    // Ends the job and erases its cursors. Only a backfill is remembered.
     void end(Job& job, streaming::cursor::State state);
-    // Effect: stores the job, and has the leader look at its jobs again.
-    void announce(const Job& job);
+    // Stores the job, and has the leader look at its jobs again.
+    void store_and_notify(const Job& job);
 
     Context& context_;
     const Peers& peers_;

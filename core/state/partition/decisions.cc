@@ -7,12 +7,12 @@
 namespace causeway::state {
 namespace {
 
-// Another way to choose partitions breaks a stream's order once, so only a request changes it.
+// Fills in `partition_by`. A change breaks the stream's order once, so it must be explicit.
 streaming::Settings with_partitioning(const Context& context, streaming::Settings wanted,
                                       const streaming::Definition* known) {
     using streaming::PartitionBy;
     PartitionBy& by = wanted.partition_by;
-    if (!context.since(kLevelOfLeaps)) {
+    if (context.below_level_21()) {
         by = PartitionBy::kUnset;
     } else if (by == PartitionBy::kUnset && known != nullptr) {
         by = known->settings.partition_by;
@@ -22,12 +22,12 @@ streaming::Settings with_partitioning(const Context& context, streaming::Setting
     return wanted;
 }
 
-// Returns the settings with what a command has left to the home.
-streaming::Settings completed(const Context& context, streaming::Settings wanted,
-                              const streaming::Definition* known) {
+// Returns the settings, with the values that the command left unset filled in.
+streaming::Settings with_defaults(const Context& context, streaming::Settings wanted,
+                                  const streaming::Definition* known) {
     using streaming::RetentionKind;
     RetentionKind& kind = wanted.retention_kind;
-    if (!context.since(kLevelOfWrittenAges)) {
+    if (context.below_level_22()) {
         kind = RetentionKind::kUnset;
     } else if (kind == RetentionKind::kUnset && known != nullptr) {
         kind = known->settings.retention_kind;
@@ -39,7 +39,7 @@ streaming::Settings completed(const Context& context, streaming::Settings wanted
 
 }  // namespace
 
-bool StreamDecisions::can_tell_others() const {
+bool StreamDecisions::can_broadcast() const {
     return std::ranges::all_of(context_.layout.others(),
                                [this](GroupId set) { return peers_.has_room_for_control(set); });
 }
@@ -47,7 +47,7 @@ bool StreamDecisions::can_tell_others() const {
 streaming::Answer StreamDecisions::define(const streaming::Define& command, bool declared) {
     using streaming::Fault;
     const streaming::Definition* known = definitions_.find(command.name);
-    streaming::Settings settings = completed(context_, command.settings, known);
+    streaming::Settings settings = with_defaults(context_, command.settings, known);
     settings.holder =
         known == nullptr ? context_.holder_of(command.settings.holder) : known->settings.holder;
     if (!context_.layout.owns(command.name) || !streaming::is_stream_name(command.name) ||
@@ -67,14 +67,14 @@ streaming::Answer StreamDecisions::define(const streaming::Define& command, bool
     if (settings.partitions < before) {
         return {Fault::kInvalid};
     }
-    if (!definitions_.has_room(known == nullptr ? 1 : 0, settings.partitions - before,
-                               settings.holder)) {
+    if (!definitions_.has_capacity(known == nullptr ? 1 : 0, settings.partitions - before,
+                                   settings.holder)) {
         return {Fault::kTooMany};
     }
-    if (!declared && !can_tell_others()) {
+    if (!declared && !can_broadcast()) {
         return {Fault::kFull};
     }
-    return {Fault::kNone, decide(command.name, settings)};
+    return {Fault::kNone, issue_definition(command.name, settings)};
 }
 
 streaming::Answer StreamDecisions::erase(std::string_view name) {
@@ -82,12 +82,12 @@ streaming::Answer StreamDecisions::erase(std::string_view name) {
     if (!context_.layout.owns(name) || definitions_.find(name) == nullptr) {
         return {Fault::kNotFound};
     }
-    if (!can_tell_others()) {
+    if (!can_broadcast()) {
         return {Fault::kFull};
     }
     const streaming::Erased erased{name, context_.meta.next_id++};
-    follow(erased);
-    intake_.tell_others(erased);
+    apply_decision(erased);
+    intake_.broadcast(erased);
     return {Fault::kNone, erased.revision};
 }
 
@@ -97,17 +97,17 @@ streaming::Answer StreamDecisions::declare(const streaming::Declare& command) {
         if (known == nullptr) {
             // An older program would not pass on what it does not know.
             streaming::Declare passed{command.name, command.settings};
-            if (!context_.since(kLevelOfWrittenAges)) {
+            if (context_.below_level_22()) {
                 passed.settings.retention_kind = {};
             }
-            intake_.tell(context_.layout.owner(command.name), passed);
+            intake_.send_to(context_.layout.owner(command.name), passed);
         }
         return {};
     }
     streaming::Define wanted{command.name, 0, command.settings};
     if (known != nullptr) {
         wanted.expected = known->revision;
-        if (context_.since(kLevelOfWrittenAges)) {
+        if (!context_.below_level_22()) {
             wanted.settings = declared_over(known->settings, command.settings, command.left_out);
             if (command.unconfirmed && keeps_less(known->settings, wanted.settings)) {
                 wanted.settings = with_retention_of(known->settings, wanted.settings);
@@ -120,67 +120,68 @@ streaming::Answer StreamDecisions::declare(const streaming::Declare& command) {
     if (answer.fault != streaming::Fault::kTooMany) {
         return answer;
     }
-    // Its retention matters more than its partitions: the default one would delete records.
+    // The stream's retention matters more than its partitions: the default would delete records.
     wanted.settings.partitions = known == nullptr ? 1 : known->settings.partitions;
     return define(wanted, true);
 }
 
-void StreamDecisions::want(std::string_view name) {
+void StreamDecisions::request_definition(std::string_view name) {
     if (!context_.layout.owns(name)) {
-        intake_.tell(context_.layout.owner(name), streaming::Wanted{name});
+        intake_.send_to(context_.layout.owner(name), streaming::Wanted{name});
     } else if (definitions_.find(name) == nullptr) {
-        decide(name, completed(context_, {}, nullptr));
+        issue_definition(name, with_defaults(context_, {}, nullptr));
     }
 }
 
-std::uint64_t StreamDecisions::decide(std::string_view name, const streaming::Settings& settings) {
-    const streaming::Definition definition = definitions_.revise(name, settings);
-    intake_.tell_others(definition);
-    follow(definition);
+std::uint64_t StreamDecisions::issue_definition(std::string_view name,
+                                                const streaming::Settings& settings) {
+    const streaming::Definition definition = definitions_.next_revision(name, settings);
+    intake_.broadcast(definition);
+    apply_decision(definition);
     return definition.revision;
 }
 
-void StreamDecisions::follow(const streaming::Definition& definition) {
-    if (definitions_.hear(slot_of(definition.name), definition.revision)) {
+void StreamDecisions::apply_decision(const streaming::Definition& definition) {
+    if (definitions_.record_revision(slot_of(definition.name), definition.revision)) {
         put(definition);
     }
 }
 
-void StreamDecisions::follow(const streaming::Erased& erased) {
+void StreamDecisions::apply_decision(const streaming::Erased& erased) {
     const streaming::Definition* known = definitions_.find(erased.name);
-    if (definitions_.hear(slot_of(erased.name), erased.revision) && known != nullptr) {
+    if (definitions_.record_revision(slot_of(erased.name), erased.revision) && known != nullptr) {
         remove(*known);
     }
 }
 
 void StreamDecisions::put(const streaming::Definition& definition) {
-    intake_.seal();
+    intake_.flush_batches();
     if (const streaming::Definition* known = definitions_.find(definition.name);
         known != nullptr && known->id != definition.id) {
         remove(*known);
     }
     definitions_.put(definition);
-    partitions_.give_away(definition.id);
+    partitions_.hand_over(definition.id);
     std::vector<streaming::cursor::Cursor> ends;
     for (std::uint32_t index = 0; index < definition.slots.size(); ++index) {
         if (context_.layout.owner(definition.slots[index]) == context_.layout.self()) {
             ends.push_back({index, partitions_.open({definition.id, index}).end});
         }
     }
-    cursors_.follow(definition, ends);
-    intake_.release(*definitions_.find(definition.name));
+    cursors_.update_jobs(definition, ends);
+    intake_.release_pending(*definitions_.find(definition.name));
 }
 
 void StreamDecisions::remove(const streaming::Definition& definition) {
-    intake_.seal();
-    cursors_.drop(definition.id);
-    partitions_.doom(definition.id);
+    intake_.flush_batches();
+    cursors_.end_jobs(definition.id);
+    partitions_.mark_deleted(definition.id);
     definitions_.erase(definition);
 }
 
-void StreamDecisions::catch_up(const StreamDefinitions& other) {
+void StreamDecisions::copy_newer_definitions(const StreamDefinitions& other) {
     const auto is_behind = [&](std::string_view name) {
-        return definitions_.heard(slot_of(name)) < other.heard(slot_of(name));
+        return definitions_.latest_revision(slot_of(name)) < other.latest_revision(slot_of(name));
     };
     for (auto at = definitions_.all().begin(); at != definitions_.all().end();) {
         const streaming::Definition& own = at++->second;
@@ -194,22 +195,22 @@ void StreamDecisions::catch_up(const StreamDefinitions& other) {
         }
     }
     for (std::uint16_t slot = 0; slot < kSlots; ++slot) {
-        definitions_.hear(Slot(slot), other.heard(Slot(slot)));
+        definitions_.record_revision(Slot(slot), other.latest_revision(Slot(slot)));
     }
 }
 
-void StreamDecisions::ask_again() {
+void StreamDecisions::repeat_lost_requests() {
     for (const auto& [id, partition] : partitions_.all()) {
-        if (!partition.doomed && definitions_.find(id.stream) == nullptr) {
-            partitions_.doom(id.stream);
+        if (!partition.is_deleted && definitions_.find(id.stream) == nullptr) {
+            partitions_.mark_deleted(id.stream);
         }
     }
-    for (const std::string& name : intake_.awaited()) {
-        want(name);
+    for (const std::string& name : intake_.awaited_streams()) {
+        request_definition(name);
     }
-    // The end of the entry tells of a set that is still full.
+    // A set that is still full announces that again at the end of the entry.
     if (!definitions_.all().empty()) {
-        intake_.tell_others(streaming::Crowded{false});
+        intake_.broadcast(streaming::Crowded{false});
     }
     intake_.set_full(context_.layout.self(), false);
     for (const GroupId set : context_.layout.others()) {

@@ -21,26 +21,26 @@ public:
           intake_(intake),
           cursors_(cursors) {}
 
-    // A `declared` stream is not asked for again, so a full peer channel does not refuse it.
+    // Creates or changes a stream. A `declared` one is never retried, so full channels are ignored.
     streaming::Answer define(const streaming::Define& command, bool declared = false);
     streaming::Answer erase(std::string_view name);
     streaming::Answer declare(const streaming::Declare& command);
-    // Effect: the stream is made with defaults, here or by its home. No limit refuses that, since
-    // records that were acknowledged wait for it.
-    void want(std::string_view name);
+    // Creates the stream with defaults, here or in its home set. No limit refuses that, since
+    // acknowledged records wait for it.
+    void request_definition(std::string_view name);
 
-    // These two apply what a stream's home has decided.
-    void follow(const streaming::Definition& definition);
-    void follow(const streaming::Erased& erased);
+    // Both overloads apply what a stream's home set has decided.
+    void apply_decision(const streaming::Definition& definition);
+    void apply_decision(const streaming::Erased& erased);
 
-    // For reconcile.h. Effect: where `other` has heard later decisions, they hold here too.
-    void catch_up(const StreamDefinitions& other);
-    // Call after catch_up() with all sets. Effect: nothing waits for a notice that was lost.
-    void ask_again();
+    // Adopts the definitions and deletions of which `other` has a newer revision (reconcile.h).
+    void copy_newer_definitions(const StreamDefinitions& other);
+    // Repeats the notices that a recovery may have lost. Call it after copy_newer_definitions().
+    void repeat_lost_requests();
 
 private:
-    [[nodiscard]] bool can_tell_others() const;
-    std::uint64_t decide(std::string_view name, const streaming::Settings& settings);
+    [[nodiscard]] bool can_broadcast() const;
+    std::uint64_t issue_definition(std::string_view name, const streaming::Settings& settings);
     void put(const streaming::Definition& definition);
     void remove(const streaming::Definition& definition);
 

@@ -6,11 +6,12 @@
 namespace causeway::state {
 
 bool StreamDefinitions::load() {
-    return load_table<streaming::Definition>(context_.kv, Table::kStreamDefinition,
-                                             [this](ByteReader, const auto& row) { keep(row); }) &&
+    return load_table<streaming::Definition>(
+               context_.kv, Table::kStreamDefinition,
+               [this](ByteReader, const auto& row) { add_to_memory(row); }) &&
            load_table<std::uint64_t>(
                context_.kv, Table::kStreamHeard,
-               [this](ByteReader key, std::uint64_t row) { heard_[key.key_u64()] = row; });
+               [this](ByteReader key, std::uint64_t row) { revisions_[key.key_u64()] = row; });
 }
 
 const streaming::Definition* StreamDefinitions::find(std::string_view name) const {
@@ -25,44 +26,44 @@ const streaming::Definition* StreamDefinitions::find(streaming::Id id) const {
 
 bool StreamDefinitions::was_deleted(streaming::Id id) const {
     return find(id) == nullptr &&
-           id / kSlots <= heard(Slot(static_cast<std::uint16_t>(id % kSlots)));
+           id / kSlots <= latest_revision(Slot(static_cast<std::uint16_t>(id % kSlots)));
 }
 
-GroupId StreamDefinitions::elsewhere(streaming::PartitionId id) const {
+GroupId StreamDefinitions::remote_set_of(streaming::PartitionId id) const {
     const streaming::Definition* stream = find(id.stream);
-    if (!context_.since(kLevelOfSplits) || stream == nullptr || id.index >= stream->slots.size()) {
+    if (context_.below_level_12() || stream == nullptr || id.index >= stream->slots.size()) {
         return {};
     }
     const GroupId set = context_.layout.owner(stream->slots[id.index]);
     return set == context_.layout.self() ? GroupId() : set;
 }
 
-std::uint64_t StreamDefinitions::heard(Slot slot) const {
-    const auto found = heard_.find(slot.value());
-    return found == heard_.end() ? 0 : found->second;
+std::uint64_t StreamDefinitions::latest_revision(Slot slot) const {
+    const auto found = revisions_.find(slot.value());
+    return found == revisions_.end() ? 0 : found->second;
 }
 
-bool StreamDefinitions::hear(Slot slot, std::uint64_t revision) {
-    if (revision <= heard(slot)) {
+bool StreamDefinitions::record_revision(Slot slot, std::uint64_t revision) {
+    if (revision <= latest_revision(slot)) {
         return false;
     }
-    heard_[slot.value()] = revision;
+    revisions_[slot.value()] = revision;
     put_row(context_.kv, key_of(Table::kStreamHeard, slot.value()), revision);
     return true;
 }
 
-bool StreamDefinitions::has_room(std::size_t streams, std::size_t partitions,
-                                 std::string_view holder) const {
+bool StreamDefinitions::has_capacity(std::size_t streams, std::size_t partitions,
+                                     std::string_view tenant) const {
     const auto fits = [&](Budget budget, std::size_t need) {
-        return need == 0 || admits(context_, claim_of(context_, budget, holder), need);
+        return need == 0 || admits(context_, claim_of(context_, budget, tenant), need);
     };
     return fits(Budget::kStreams, streams) && fits(Budget::kPartitions, partitions);
 }
 
-void StreamDefinitions::enter(const streaming::Definition& definition, bool comes) {
+void StreamDefinitions::update_ledger(const streaming::Definition& definition, bool added) {
     Account& account = context_.ledger.open(definition.settings.holder);
-    const auto change = [comes](std::size_t count) {
-        return comes ? Change{0, count} : Change{count, 0};
+    const auto change = [added](std::size_t count) {
+        return added ? Change{0, count} : Change{count, 0};
     };
     context_.ledger.enter(account, Budget::kStreams, change(1));
     context_.ledger.enter(account, Budget::kPartitions, change(definition.slots.size()));
@@ -81,8 +82,8 @@ const streaming::Captures& StreamDefinitions::captures() const {
     return captures_;
 }
 
-streaming::Definition StreamDefinitions::revise(std::string_view name,
-                                                const streaming::Settings& settings) {
+streaming::Definition StreamDefinitions::next_revision(std::string_view name,
+                                                       const streaming::Settings& settings) {
     const streaming::Definition* known = find(name);
     streaming::Definition next = known == nullptr ? streaming::Definition{} : *known;
     next.revision = context_.meta.next_id++;
@@ -98,33 +99,33 @@ streaming::Definition StreamDefinitions::revise(std::string_view name,
     return next;
 }
 
-void StreamDefinitions::keep(const streaming::Definition& definition) {
+void StreamDefinitions::add_to_memory(const streaming::Definition& definition) {
     streaming::Definition& kept = by_name_[definition.name];
     if (!kept.name.empty()) {
-        enter(kept, false);
+        update_ledger(kept, false);
     }
-    enter(definition, true);
+    update_ledger(definition, true);
     captures_stale_ = captures_stale_ || kept.settings.captures != definition.settings.captures;
     kept = definition;
     by_id_[kept.id] = &kept;
 }
 
 void StreamDefinitions::put(const streaming::Definition& definition) {
-    keep(definition);
+    add_to_memory(definition);
     put_row(context_.kv, key_of(Table::kStreamDefinition, definition.name), definition);
-    tell_changed(definition.name);
+    notify_changed(definition.name);
 }
 
 void StreamDefinitions::erase(const streaming::Definition& definition) {
     context_.kv.erase(key_of(Table::kStreamDefinition, definition.name));
-    tell_changed(definition.name);
-    enter(definition, false);
+    notify_changed(definition.name);
+    update_ledger(definition, false);
     captures_stale_ = captures_stale_ || !definition.settings.captures.empty();
     by_id_.erase(definition.id);
     by_name_.erase(by_name_.find(definition.name));
 }
 
-void StreamDefinitions::tell_changed(std::string_view name) {
+void StreamDefinitions::notify_changed(std::string_view name) {
     context_.out->changed_records.push_back(std::string(streaming::kStreamChanged).append(name));
 }
 

@@ -1,8 +1,8 @@
 // The definitions of all streams, as this set knows them. Apply thread only.
 //
-// A home gives each decision a revision, which rises, and the sets hear its decisions in order. A
-// stream's id is made of its first revision and its name's slot. So the newest revision heard for
-// each slot tells a deleted stream from one whose definition is still on its way.
+// A home gives each decision a revision, which rises, and the sets receive its decisions in order.
+// A stream's id is made of its first revision and its name's slot. So the newest revision received
+// for each slot tells a deleted stream from one whose definition is still on its way.
 #pragma once
 
 #include <cstdint>
@@ -29,33 +29,33 @@ public:
     [[nodiscard]] const streaming::Definition* find(streaming::Id id) const;
     [[nodiscard]] const ByName& all() const { return by_name_; }
     [[nodiscard]] bool was_deleted(streaming::Id id) const;
-    // From level 9 on, the other set that has the partition. 0: this one, or it is not known yet.
-    [[nodiscard]] GroupId elsewhere(streaming::PartitionId id) const;
-    [[nodiscard]] std::uint64_t heard(Slot slot) const;
-    [[nodiscard]] bool has_room(std::size_t streams, std::size_t partitions,
-                                std::string_view holder) const;
+    // Returns the other set that has the partition; 0 if it is here, unknown, or below level 12.
+    [[nodiscard]] GroupId remote_set_of(streaming::PartitionId id) const;
+    [[nodiscard]] std::uint64_t latest_revision(Slot slot) const;
+    [[nodiscard]] bool has_capacity(std::size_t streams, std::size_t partitions,
+                                    std::string_view tenant) const;
     [[nodiscard]] const streaming::Captures& captures() const;
 
-    // For the home. Effect: takes a revision. Precondition: the partitions do not become fewer.
-    [[nodiscard]] streaming::Definition revise(std::string_view name,
-                                               const streaming::Settings& settings);
+    // Returns the stream's definition under a new revision. The partitions must not become fewer.
+    [[nodiscard]] streaming::Definition next_revision(std::string_view name,
+                                                      const streaming::Settings& settings);
     // Precondition: no other stream has its name.
     void put(const streaming::Definition& definition);
     void erase(const streaming::Definition& definition);
-    // False: this revision or a later one was heard before.
-    bool hear(Slot slot, std::uint64_t revision);
+    // Records the slot's newest revision. Returns false if it or a later one was known already.
+    bool record_revision(Slot slot, std::uint64_t revision);
 
 private:
-    void keep(const streaming::Definition& definition);
-    void tell_changed(std::string_view name);
-    // Effect: the stream comes into the ledger, or leaves it.
-    void enter(const streaming::Definition& definition, bool comes);
+    void add_to_memory(const streaming::Definition& definition);
+    void notify_changed(std::string_view name);
+    // Adds the stream and its partitions to the ledger, or removes them.
+    void update_ledger(const streaming::Definition& definition, bool added);
 
     Context& context_;
     ByName by_name_;
     std::map<streaming::Id, const streaming::Definition*> by_id_;
-    std::map<std::uint64_t, std::uint64_t> heard_;  // by slot
-    // Collected from the definitions when captures() is called.
+    std::map<std::uint64_t, std::uint64_t> revisions_;  // by slot
+    // captures() rebuilds this cache from the definitions when it is stale.
     mutable streaming::Captures captures_;
     mutable bool captures_stale_ = false;
 };

@@ -29,7 +29,7 @@ void fields(auto& a, Row& v) {
     a.varint("last offset of the oldest batch", v.oldest_last);
     a.varint("its bytes", v.oldest_bytes);
     a.varint("swept at", v.swept_at);
-    a.boolean("its stream was deleted", v.doomed);
+    a.boolean("its stream was deleted", v.is_deleted);
     const bool more = v.paid != 0 || !v.leaps.empty() || v.bytes_so_far != 0;
     a.trailing("it has moved, or more follows", v.moved || more, [&] {
         a.boolean("a split gave it to another set", v.moved);
@@ -58,11 +58,11 @@ void fields(auto& a, flat::Is<ProducerRow> auto& v) {
     a.check("at least one", !v.batches.empty());
     a.trailing("it is known, from level 17", v.stream != 0, [&] {
         a.varint("stream id", v.stream);
-        a.fixed("XXH3 of the stream's owner (0: none)", v.owner);
+        a.fixed("XXH3 of the stream's owner (0: none)", v.tenant);
     });
 }
 
-void fields(auto& a, flat::Is<UnplacedRow> auto& v) {
+void fields(auto& a, flat::Is<PendingRecordRow> auto& v) {
     a.string("stream", v.stream);
     a.string("key", v.record.key);
     a.string("topic", v.record.topic);
@@ -80,12 +80,12 @@ void fields(auto& a, flat::Is<StreamTotalsRow> auto& v) {
     a.varint("waiting", v.waiting);
     a.varint("dropped", v.dropped);
     a.list("sets that are full", v.full_sets, flat::kAnyCount);
-    const bool more = v.last_producer != 0 || v.gave_way_at != 0;
+    const bool more = v.last_producer != 0 || v.evicted_at != 0;
     a.trailing("some have moved, or more follows", v.moved != 0 || more, [&] {
         a.varint("moved", v.moved);
         a.trailing("either is set, from level 22", more, [&] {
             a.varint("newest producer id ÷ 4,096", v.last_producer);
-            a.varint("records last gave way on a low disk at", v.gave_way_at);
+            a.varint("records last gave way on a low disk at", v.evicted_at);
         });
     });
 }

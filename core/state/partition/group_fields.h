@@ -22,13 +22,13 @@ void fields(auto& a, flat::Is<ConsumerGroupRow> auto& v) {
     a.varint("due", v.due);
     a.varint("used at", v.used_at);
     a.varint("review at", v.review_at);
-    holder_field(a, v.holder);
+    holder_field(a, v.tenant);
 }
 
-void fields(auto& a, flat::Is<AttendanceRow> auto& v) {
+void fields(auto& a, flat::Is<MemberStatusRow> auto& v) {
     a.fixed("step (0 invited, 1 joined, 2 elected, 3 synced)", v.step);
-    a.check("one of these", v.step <= AttendanceRow::Step::kSynced);
-    a.varint("heard at", v.heard_at);
+    a.check("one of these", v.step <= MemberStatusRow::Step::kSynced);
+    a.varint("heard at", v.last_seen_at);
 }
 
 void fields(auto& a, flat::Is<MemberRow> auto& v) {

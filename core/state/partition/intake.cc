@@ -11,7 +11,7 @@
 namespace causeway::state {
 namespace {
 
-// What is gathered for one set is sealed at this, so that batches and items stay small.
+// The batches for one set are flushed at this size, so that batches and items stay small.
 constexpr std::size_t kGatheredBytesMax = 256U << 10;
 
 std::uint32_t partition_for(const streaming::Definition& stream,
@@ -29,7 +29,7 @@ std::uint32_t partition_for(const streaming::Definition& stream,
                : streaming::partition_of_key(record.topic, count);
 }
 
-std::uint64_t unplaced_weight(const streaming::MqttRecord& record) {
+std::uint64_t pending_bytes_of(const streaming::MqttRecord& record) {
     constexpr std::uint64_t kOfRow = 128;
     return kOfRow + record.key.size() + record.topic.size() + record.client_id.size() +
            record.body.size();
@@ -38,52 +38,53 @@ std::uint64_t unplaced_weight(const streaming::MqttRecord& record) {
 }  // namespace
 
 bool Intake::load() {
-    return load_table<UnplacedRow>(context_.kv, Table::kUnplaced,
-                                   [this](ByteReader key, const UnplacedRow& row) {
-                                       Unplaced& of_stream = unplaced_[std::string(row.stream)];
-                                       of_stream.rows.push_back(key.key_u64());
-                                       of_stream.bytes += unplaced_weight(row.record);
-                                       unplaced_bytes_ += unplaced_weight(row.record);
-                                   });
+    return load_table<PendingRecordRow>(
+        context_.kv, Table::kUnplaced, [this](ByteReader key, const PendingRecordRow& row) {
+            PendingRecords& of_stream = pending_[std::string(row.stream)];
+            of_stream.rows.push_back(key.key_u64());
+            of_stream.bytes += pending_bytes_of(row.record);
+            pending_bytes_ += pending_bytes_of(row.record);
+        });
 }
 
 bool Intake::is_full(GroupId set, const streaming::Definition& stream) const {
     if (set == context_.layout.self()) {
-        return is_full_for_all(0) || !bytes_.has_room(stream);
+        return is_full_for_all(0) || !bytes_.has_capacity(stream);
     }
     const Shortage& there = context_.shortages.of(set);
     return std::ranges::binary_search(totals_.full_sets, set.value()) ||
-           (!there.shares.empty() && there.refuses(Budget::kStreamBytes, holder_of(stream)));
+           (!there.shares.empty() && there.refuses(Budget::kStreamBytes, ledger_key_of(stream)));
 }
 
-// From level 17 on each stream is judged by its share, unless the leader's disk is nearly full.
+// From level 21 on each stream is judged by its share, unless the leader's disk is nearly full.
 bool Intake::is_full_for_all(std::uint64_t margin) const {
     const StateLimits& limits = context_.meta.limits;
-    return (!context_.since(kLevelOfOwners) || limits.disk_low) &&
+    return (context_.below_level_21() || limits.disk_low) &&
            totals_.records.bytes >= limits.streams_bytes_max - margin;
 }
 
 // A stream's part of the reserve does not depend on how far the others are beyond the limit, since
 // the records of wills and events can take them any distance.
-bool Intake::has_room_to_wait(std::string_view stream) const {
-    if (unplaced_bytes_ < kUnplacedBytesMax) {
+bool Intake::has_pending_capacity(std::string_view stream) const {
+    if (pending_bytes_ < kPendingBytesMax) {
         return true;
     }
-    const auto found = unplaced_.find(stream);
-    return context_.since(kLevelOfFairWaits) &&
-           (found == unplaced_.end() ||
-            found->second.bytes < kUnplacedBytesMax / kReserveParts / unplaced_.size());
+    const auto found = pending_.find(stream);
+    return !context_.below_level_21() &&
+           (found == pending_.end() ||
+            found->second.bytes < kPendingBytesMax / kReserveParts / pending_.size());
 }
 
-std::string Intake::lack(std::string_view stream, const streaming::MqttRecord& record) const {
+std::string Intake::rejection_reason(std::string_view stream,
+                                     const streaming::MqttRecord& record) const {
     const streaming::Definition* known = definitions_.find(stream);
     if (known == nullptr) {
-        const std::size_t wanted = unplaced_.size() + 1;
-        if (!unplaced_.contains(stream) &&
-            !definitions_.has_room(wanted, wanted * streaming::Settings{}.partitions, {})) {
+        const std::size_t wanted = pending_.size() + 1;
+        if (!pending_.contains(stream) &&
+            !definitions_.has_capacity(wanted, wanted * streaming::Settings{}.partitions, {})) {
             return "the table of streams";
         }
-        return has_room_to_wait(stream) || context_.layout.owns(stream)
+        return has_pending_capacity(stream) || context_.layout.owns(stream)
                    ? ""
                    : "the room for records that wait for their stream's definition";
     }
@@ -91,16 +92,15 @@ std::string Intake::lack(std::string_view stream, const streaming::MqttRecord& r
     if (is_full(set, *known)) {
         return "the room of the stream " + known->name;
     }
-    // Where ways evict, records take only half, or they would push out the copies for subscribers.
-    const bool full =
-        context_.since(kLevelOfBackpressure) ? !peers_.has_room(set, 1, 0) : peers_.crowded(set);
+    // Where peer channels evict, records may fill only half, to spare the subscribers' copies.
+    const bool full = context_.below_level_21() ? peers_.crowded(set) : !peers_.has_room(set, 1, 0);
     return full ? absl::StrCat("the way to set ", set.value()) : "";
 }
 
-bool Intake::has_room(std::string_view stream) const {
+bool Intake::has_capacity(std::string_view stream) const {
     const streaming::Definition* known = definitions_.find(stream);
     if (known == nullptr) {
-        return lack(stream, {}).empty();
+        return rejection_reason(stream, {}).empty();
     }
     return std::ranges::all_of(known->slots, [&](Slot slot) {
         const GroupId set = context_.layout.owner(slot);
@@ -111,8 +111,8 @@ bool Intake::has_room(std::string_view stream) const {
 void Intake::add(const streaming::Definition& stream, const streaming::MqttRecord& record) {
     const std::uint32_t index = partition_for(stream, record);
     const GroupId set = context_.layout.owner(stream.slots[index]);
-    Gathered& gathered = open_[set];
-    Open& open = gathered.partitions[{stream.id, index}];
+    SetBatches& gathered = open_[set];
+    OpenBatch& open = gathered.partitions[{stream.id, index}];
     open.name = stream.name;
     if (is_marked(record.body)) {
         open.traced.push_back(
@@ -122,56 +122,56 @@ void Intake::add(const streaming::Definition& stream, const streaming::MqttRecor
     streaming::add_message(record, open.batch);
     gathered.bytes += open.batch.size() - before;
     if (gathered.bytes >= kGatheredBytesMax) {
-        seal(set, gathered);
+        flush_batches(set, gathered);
         open_.erase(set);
     }
 }
 
-bool Intake::hold(std::string_view stream, const streaming::MqttRecord& record) {
-    Unplaced& of_stream = unplaced_[std::string(stream)];
+bool Intake::hold_pending(std::string_view stream, const streaming::MqttRecord& record) {
+    PendingRecords& of_stream = pending_[std::string(stream)];
     std::vector<std::uint64_t>& rows = of_stream.rows;
     rows.push_back(context_.meta.next_id++);
-    put_row(context_.kv, key_of(Table::kUnplaced, rows.back()), UnplacedRow{stream, record});
-    of_stream.bytes += unplaced_weight(record);
-    unplaced_bytes_ += unplaced_weight(record);
+    put_row(context_.kv, key_of(Table::kUnplaced, rows.back()), PendingRecordRow{stream, record});
+    of_stream.bytes += pending_bytes_of(record);
+    pending_bytes_ += pending_bytes_of(record);
     ++totals_.waiting;
     return rows.size() == 1;
 }
 
-void Intake::release(const streaming::Definition& stream) {
-    const auto waiting = unplaced_.extract(stream.name);
+void Intake::release_pending(const streaming::Definition& stream) {
+    const auto waiting = pending_.extract(stream.name);
     if (!waiting) {
         return;
     }
     std::string bytes;
     for (const std::uint64_t number : waiting.mapped().rows) {
         const std::string key = key_of(Table::kUnplaced, number);
-        UnplacedRow row;
+        PendingRecordRow row;
         CW_CHECK(context_.kv.get(key, bytes) && read_row(bytes, row));
         context_.kv.erase(key);
-        unplaced_bytes_ -= unplaced_weight(row.record);
+        pending_bytes_ -= pending_bytes_of(row.record);
         --totals_.waiting;
         add(stream, row.record);
     }
 }
 
-std::vector<std::string> Intake::awaited() const {
+std::vector<std::string> Intake::awaited_streams() const {
     std::vector<std::string> names;
-    names.reserve(unplaced_.size());
-    for (const auto& [name, of_stream] : unplaced_) {
+    names.reserve(pending_.size());
+    for (const auto& [name, of_stream] : pending_) {
         names.push_back(name);
     }
     return names;
 }
 
-void Intake::seal() {
+void Intake::flush_batches() {
     for (auto& [set, gathered] : open_) {
-        seal(set, gathered);
+        flush_batches(set, gathered);
     }
     open_.clear();
 }
 
-void Intake::seal(GroupId set, Gathered& gathered) {
+void Intake::flush_batches(GroupId set, SetBatches& gathered) {
     std::deque<std::string> bytes;
     streaming::Forwarded forwarded;
     for (auto& [id, open] : gathered.partitions) {
@@ -193,7 +193,7 @@ void Intake::seal(GroupId set, Gathered& gathered) {
     if (!forwarded.batches.empty() &&
         !(CAUSEWAY_BUG(kForwardedRecordEvicted) &&
           !peers_.has_room(set, context_.meta.limits.peer.messages_max / 2 + 1, 0))) {
-        tell(set, std::move(forwarded));
+        send_to(set, std::move(forwarded));
     }
 }
 
@@ -218,22 +218,23 @@ bool Intake::append(const streaming::Forwarded::Batch& batch, const streaming::B
     return true;
 }
 
-void Intake::take(const streaming::Forwarded& forwarded) {
+void Intake::receive_forwarded(const streaming::Forwarded& forwarded) {
     for (const streaming::Forwarded::Batch& batch : forwarded.batches) {
         if (const auto head = streaming::head_of(batch.bytes);
             head && head->size == batch.bytes.size()) {
-            take(batch, *head);
+            receive_forwarded(batch, *head);
         }
     }
 }
 
-// The halves may differ in what they know of the stream. So of what goes to both, the parent counts
-// all, as if it had come just before the split.
-void Intake::take(const streaming::Forwarded::Batch& batch, const streaming::BatchHead& head) {
+// The halves of a split may know different things about the stream. So the parent counts a batch
+// that goes to both, as if it had come just before the split.
+void Intake::receive_forwarded(const streaming::Forwarded::Batch& batch,
+                               const streaming::BatchHead& head) {
     const Half& half = context_.half;
     const std::uint32_t counted = half.for_both && half.child ? 0 : head.count;
     totals_.arrived += counted;
-    if (const GroupId owner = definitions_.elsewhere(batch.partition); !owner) {
+    if (const GroupId owner = definitions_.remote_set_of(batch.partition); !owner) {
         (append(batch, head) ? totals_.routed : totals_.dropped) += counted;
     } else if (half.for_both) {
         totals_.routed += counted;
@@ -241,14 +242,14 @@ void Intake::take(const streaming::Forwarded::Batch& batch, const streaming::Bat
         totals_.moved += counted;
     } else {  // Only a recovery leaves such an item.
         totals_.forwarded += counted;
-        tell(owner, streaming::Forwarded{{batch}});
+        send_to(owner, streaming::Forwarded{{batch}});
     }
 }
 
-bool Intake::give_away(std::uint64_t number, Unplaced& of_stream) {
+bool Intake::hand_over(std::uint64_t number, PendingRecords& of_stream) {
     const std::string key = key_of(Table::kUnplaced, number);
     std::string bytes;
-    UnplacedRow row;
+    PendingRecordRow row;
     CW_CHECK(context_.kv.get(key, bytes) && read_row(bytes, row));
     const bool at_home =
         !row.record.client_id.empty() && context_.spread.spread.covers(row.record.topic);
@@ -257,19 +258,19 @@ bool Intake::give_away(std::uint64_t number, Unplaced& of_stream) {
         return false;
     }
     context_.kv.erase(key);
-    of_stream.bytes -= unplaced_weight(row.record);
-    unplaced_bytes_ -= unplaced_weight(row.record);
+    of_stream.bytes -= pending_bytes_of(row.record);
+    pending_bytes_ -= pending_bytes_of(row.record);
     return true;
 }
 
-void Intake::divide() {
+void Intake::apply_split() {
     const Half& half = context_.half;
     std::uint64_t kept = 0;
-    for (auto at = unplaced_.begin(); at != unplaced_.end();) {
+    for (auto at = pending_.begin(); at != pending_.end();) {
         std::vector<std::uint64_t>& rows = at->second.rows;
-        std::erase_if(rows, [&](std::uint64_t number) { return give_away(number, at->second); });
+        std::erase_if(rows, [&](std::uint64_t number) { return hand_over(number, at->second); });
         kept += rows.size();
-        at = rows.empty() ? unplaced_.erase(at) : std::next(at);
+        at = rows.empty() ? pending_.erase(at) : std::next(at);
     }
     if (half.child) {
         totals_.arrived = kept;
@@ -278,26 +279,26 @@ void Intake::divide() {
     }
     totals_.waiting = kept;
 
-    // A set that was alone has called itself 0.
+    // A cluster's only set has the id 0 in this list.
     const GroupId self = context_.layout.self();
     const std::uint32_t parent = (half.child ? half.other : self).value();
     if (std::erase_if(totals_.full_sets,
                       [parent](auto set) { return set == parent || set == 0; }) != 0) {
         set_full(self, is_full_for_all(0));
-        tell_others(streaming::Crowded{is_full_for_all(0)});
+        broadcast(streaming::Crowded{is_full_for_all(0)});
     }
 }
 
-// The others hear of room only when a hundredth is free, or they would be told with every batch.
+// The set stays "full" until a hundredth is free, or every batch would cause a notice.
 void Intake::end_entry() {
-    seal();
+    flush_batches();
     const GroupId self = context_.layout.self();
     const std::uint64_t limit = context_.meta.limits.streams_bytes_max;
-    const bool told = std::ranges::binary_search(totals_.full_sets, self.value());
-    const bool full = is_full_for_all(told ? limit / 100 : 0);
-    if (full != told) {
+    const bool announced = std::ranges::binary_search(totals_.full_sets, self.value());
+    const bool full = is_full_for_all(announced ? limit / 100 : 0);
+    if (full != announced) {
         set_full(self, full);
-        tell_others(streaming::Crowded{full});
+        broadcast(streaming::Crowded{full});
     }
 }
 
@@ -309,7 +310,7 @@ void Intake::set_full(GroupId set, bool full) {
     }
 }
 
-void Intake::tell(GroupId set, const streaming::Notice& notice) {
+void Intake::send_to(GroupId set, const streaming::Notice& notice) {
     std::string bytes;
     streaming::encode(notice, bytes);
     PeerItem item;
@@ -318,9 +319,9 @@ void Intake::tell(GroupId set, const streaming::Notice& notice) {
     peers_.append(set, item);
 }
 
-void Intake::tell_others(const streaming::Notice& notice) {
+void Intake::broadcast(const streaming::Notice& notice) {
     for (const GroupId set : context_.layout.others()) {
-        tell(set, notice);
+        send_to(set, notice);
     }
 }
 

@@ -7,13 +7,13 @@ namespace {
 
 constexpr std::uint64_t kOffsetsPerMs = 2'000;
 constexpr SetMs kSavedMs = 1'000;  // An idle partition saves up no more than this.
-// The largest batch costs less, so a greater debt comes from a wrong clock, and is forgiven.
+// No batch costs this much time, so a greater debt comes from a wrong clock, and is forgiven.
 constexpr SetMs kDebtMaxMs = 1'500;
 constexpr SetMs kClocksDifferMs = 10'000;
-// In Partition::paid, beside the time of the state that was kept.
+// This bit of Partition::paid marks an owed leap. The other bits hold the restored state's time.
 constexpr std::uint64_t kOwesLeap = std::uint64_t{1} << 63U;
 
-// Up to when its offsets are paid for, in the time that one takes.
+// Returns up to when the partition's offsets are paid for, in units of one offset's time.
 std::uint64_t paid_until(const Partition& partition, SetMs now) {
     const bool forgiven = partition.paid > (now + kDebtMaxMs) * kOffsetsPerMs;
     return forgiven ? now * kOffsetsPerMs
@@ -27,16 +27,16 @@ std::uint64_t offsets_within(SetMs from, SetMs until) {
            kOffsetsPerMs;
 }
 
-bool is_in_debt(const Partition& partition, SetMs now) {
+bool exceeds_offset_rate(const Partition& partition, SetMs now) {
     return paid_until(partition, now) > now * kOffsetsPerMs;
 }
 
-void pay_offsets(Partition& partition, std::uint64_t count, SetMs now) {
+void charge_offsets(Partition& partition, std::uint64_t count, SetMs now) {
     partition.paid = paid_until(partition, now) + count;
 }
 
-// Nothing is saved up afterwards. So a later restore of the same state leaps past all that this one
-// can have given meanwhile.
+// A leap leaves no saved time. So a later restore of the same state leaps past all offsets that
+// this one can have assigned meanwhile.
 void plan_leap(Partition& partition, const LostTime& lost) {
     const SetMs from = owes_leap(partition) ? partition.paid - kOwesLeap : lost.from;
     if (!lost.until && !lost.offsets) {

@@ -1,7 +1,7 @@
 // How far a partition's offsets leap when its hub is restored to an earlier state (promise 10,
 // docs/decisions/0068-leaps.md). Each offset costs set time, and a partition that has spent more
 // time than has passed is in debt and takes no producer's batch. So a copy of the partition and the
-// time since then bound the offsets that the lost hub can have assigned. From level 15 on. Pure.
+// time since then bound the offsets that the lost hub can have assigned. From level 21 on. Pure.
 #pragma once
 
 #include <cstdint>
@@ -12,7 +12,7 @@
 
 namespace causeway::state {
 
-// Below level 15, a restore adds this at once to each partition's end offset and to a set's ids.
+// Below level 21, a restore adds this at once to each partition's end offset and to a set's ids.
 inline constexpr std::uint64_t kFixedLeap = 1'000'000'000'000;
 
 // The period whose records a restore has lost.
@@ -23,12 +23,12 @@ struct LostTime {
     std::optional<std::uint64_t> offsets{};  // a leap chosen by the operator, not computed
 };
 
-// The most offsets that a partition can have assigned between the two times.
+// Returns the most offsets that a partition can have assigned between the two times.
 [[nodiscard]] std::uint64_t offsets_within(SetMs from, SetMs until);
-[[nodiscard]] bool is_in_debt(const Partition& partition, SetMs now);
-void pay_offsets(Partition& partition, std::uint64_t count, SetMs now);
-// Effect: the partition's next record gets an offset that was not assigned during `lost`. If the
-// end of that period is needed but unknown, the partition owes its leap until the next call.
+[[nodiscard]] bool exceeds_offset_rate(const Partition& partition, SetMs now);
+void charge_offsets(Partition& partition, std::uint64_t count, SetMs now);
+// Gives the partition's next record an offset that was not assigned during `lost`. If the end of
+// that period is needed but unknown, the partition owes its leap until the next call.
 void plan_leap(Partition& partition, const LostTime& lost);
 [[nodiscard]] bool owes_leap(const Partition& partition);
 

@@ -9,16 +9,16 @@
 namespace causeway::state {
 namespace {
 
-// Each of the first members makes the group wait so long for another, up to the second bound.
+// A new group waits kGatherMs after each member for another, and at most kGatherMsMax in all.
 constexpr ServedMs kGatherMs = 500;
 constexpr ServedMs kGatherMsMax = 3'000;
-constexpr std::uint32_t kGenerationMax = 0x7FFF'FFFF;  // Kafka's is signed
+constexpr std::uint32_t kGenerationMax = 0x7FFF'FFFF;  // Kafka's generation is signed
 
-bool has_entered(const ConsumerMember& member) {
-    return member.step != AttendanceRow::Step::kInvited;
+bool is_admitted(const ConsumerMember& member) {
+    return member.step != MemberStatusRow::Step::kInvited;
 }
 
-// The constants stand for the id and for the objects around the strings.
+// Estimates a member's memory. The constants stand for its id and the objects' overhead.
 std::size_t member_bytes(const std::string& instance, const cg::Profile& profile) {
     std::size_t bytes = 384 + instance.size() + profile.client_id.size() + profile.host.size();
     for (const cg::Protocol& protocol : profile.protocols) {
@@ -48,7 +48,7 @@ std::string member_id_for(const cg::Join& join, std::uint64_t serial) {
     return id.append("-").append(std::to_string(serial));
 }
 
-// Until when members may join, or after that ask for their assignments.
+// Returns until when members may join, or, in the next phase, ask for their assignments.
 ServedMs phase_deadline(const Membership& group) {
     std::uint32_t longest = kGatherMs;
     for (const auto& [id, member] : group.members) {
@@ -71,8 +71,8 @@ ServedMs Membership::due() const {
     ServedMs first = generation.not_before != 0 ? generation.not_before : ~ServedMs{0};
     bool waits = generation.phase == cg::Phase::kJoining;
     for (const auto& [id, member] : members) {
-        first = std::min(first, member.heard_at + member.profile.session_ms);
-        waits = waits || member.step == AttendanceRow::Step::kElected;
+        first = std::min(first, member.last_seen_at + member.profile.session_ms);
+        waits = waits || member.step == MemberStatusRow::Step::kElected;
     }
     if (members.empty()) {
         return 0;
@@ -87,8 +87,8 @@ cg::Description Membership::describe(bool with_members) const {
                          .protocol_type = generation.protocol_type,
                          .protocol = stable ? generation.protocol : ""};
     for (const auto& [id, member] : members) {
-        view.member_count += has_entered(member) ? 1 : 0;
-        if (with_members && has_entered(member)) {
+        view.member_count += is_admitted(member) ? 1 : 0;
+        if (with_members && is_admitted(member)) {
             view.members.push_back({{id, member.instance},
                                     member.profile.client_id,
                                     member.profile.host,
@@ -99,7 +99,7 @@ cg::Description Membership::describe(bool with_members) const {
     return view;
 }
 
-std::string Rebalancer::holder_of(const std::string& instance) const {
+std::string Rebalancer::member_of_instance(const std::string& instance) const {
     if (!instance.empty()) {
         for (const auto& [id, member] : group_.members) {
             if (member.instance == instance) {
@@ -110,35 +110,36 @@ std::string Rebalancer::holder_of(const std::string& instance) const {
     return {};
 }
 
-cg::Refusal Rebalancer::identify(const cg::Identity& who) const {
+cg::Refusal Rebalancer::check_identity(const cg::Identity& who) const {
     const auto found = group_.members.find(who.member);
-    if (found != group_.members.end() && has_entered(found->second) &&
+    if (found != group_.members.end() && is_admitted(found->second) &&
         (who.instance.empty() || who.instance == found->second.instance)) {
         return cg::Refusal::kNone;
     }
-    return holder_of(who.instance).empty() ? cg::Refusal::kUnknownMember : cg::Refusal::kFenced;
+    return member_of_instance(who.instance).empty() ? cg::Refusal::kUnknownMember
+                                                    : cg::Refusal::kFenced;
 }
 
-cg::Refusal Rebalancer::hear_in(std::uint32_t generation, const cg::Identity& who) {
-    if (const cg::Refusal refusal = identify(who); refusal != cg::Refusal::kNone) {
+cg::Refusal Rebalancer::touch_in_generation(std::uint32_t generation, const cg::Identity& who) {
+    if (const cg::Refusal refusal = check_identity(who); refusal != cg::Refusal::kNone) {
         return refusal;
     }
     if (generation != generation_.number) {
         return cg::Refusal::kIllegalGeneration;
     }
-    hear(who.member);
+    touch_member(who.member);
     return cg::Refusal::kNone;
 }
 
-ConsumerMember& Rebalancer::hear(const std::string& id) {
+ConsumerMember& Rebalancer::touch_member(const std::string& id) {
     ConsumerMember& member = group_.members[id];
-    member.heard_at = now_;
-    changes_.attendances.insert(id);
+    member.last_seen_at = now_;
+    changes_.statuses.insert(id);
     return member;
 }
 
 void Rebalancer::remove(const std::string& id) {
-    const bool entered = has_entered(group_.members.at(id));
+    const bool entered = is_admitted(group_.members.at(id));
     group_.members.erase(id);
     changes_.members.insert(id);
     if (entered) {
@@ -146,19 +147,19 @@ void Rebalancer::remove(const std::string& id) {
     }
 }
 
-bool Rebalancer::all_speak(const std::string& protocol, const std::string& except) const {
+bool Rebalancer::all_support(const std::string& protocol, const std::string& except) const {
     return std::all_of(group_.members.begin(), group_.members.end(), [&](const auto& one) {
-        return !has_entered(one.second) || one.first == except ||
+        return !is_admitted(one.second) || one.first == except ||
                protocol_named(one.second, protocol) != nullptr;
     });
 }
 
-// Each member votes for its first protocol that all speak. The leader's order breaks a tie.
-std::string Rebalancer::vote() const {
+// Each member votes for its first protocol that all support. The leader's order breaks a tie.
+std::string Rebalancer::elect_protocol() const {
     const auto& candidates = group_.members.at(generation_.leader).profile.protocols;
     std::map<std::string, std::size_t> votes;
     for (const cg::Protocol& protocol : candidates) {
-        if (all_speak(protocol.name, {})) {
+        if (all_support(protocol.name, {})) {
             votes[protocol.name] = 0;
         }
     }
@@ -176,9 +177,9 @@ std::string Rebalancer::vote() const {
         ->name;
 }
 
-cg::Refusal Rebalancer::check(const cg::Join& command, const std::string& former) const {
+cg::Refusal Rebalancer::check_join(const cg::Join& command, const std::string& former) const {
     const auto& offered = command.profile.protocols;
-    const auto shared = [&](const cg::Protocol& one) { return all_speak(one.name, former); };
+    const auto shared = [&](const cg::Protocol& one) { return all_support(one.name, former); };
     if (generation_.phase != cg::Phase::kEmpty &&
         (command.protocol_type != generation_.protocol_type ||
          std::none_of(offered.begin(), offered.end(), shared))) {
@@ -186,35 +187,38 @@ cg::Refusal Rebalancer::check(const cg::Join& command, const std::string& former
     }
     const auto found = group_.members.find(former);
     const bool known = found != group_.members.end();
-    const bool invited = known && !has_entered(found->second) && command.who.instance.empty();
+    const bool invited = known && !is_admitted(found->second) && command.who.instance.empty();
     if (!command.who.member.empty() && !invited) {
-        if (const cg::Refusal refusal = identify(command.who); refusal != cg::Refusal::kNone) {
+        if (const cg::Refusal refusal = check_identity(command.who);
+            refusal != cg::Refusal::kNone) {
             return refusal;
         }
     }
     const std::size_t had = known ? member_bytes(command.who.instance, found->second.profile) : 0;
-    const bool fits = member_bytes(command.who.instance, command.profile) <= had + room_ &&
-                      (known || group_.members.size() < cg::kMembersMax);
+    const bool fits =
+        member_bytes(command.who.instance, command.profile) <= had + growth_bytes_max_ &&
+        (known || group_.members.size() < cg::kMembersMax);
     return fits ? cg::Refusal::kNone : cg::Refusal::kFull;
 }
 
 cg::Answer Rebalancer::join(const cg::Join& command, std::uint64_t serial) {
     const bool nameless = command.who.member.empty();
-    const std::string former = nameless ? holder_of(command.who.instance) : command.who.member;
-    if (const cg::Refusal refusal = check(command, former); refusal != cg::Refusal::kNone) {
+    const std::string former =
+        nameless ? member_of_instance(command.who.instance) : command.who.member;
+    if (const cg::Refusal refusal = check_join(command, former); refusal != cg::Refusal::kNone) {
         return {.refusal = refusal, .member = command.who.member};
     }
     const std::string id = nameless ? member_id_for(command, serial) : former;
     changes_.members.insert(id);
     if (nameless && !former.empty()) {
-        return replace(former, id, command);
+        return replace_static_member(former, id, command);
     }
-    ConsumerMember& member = hear(id);
+    ConsumerMember& member = touch_member(id);
     if (nameless && command.id_required && command.who.instance.empty()) {
         member.profile.session_ms = command.profile.session_ms;
         return {.refusal = cg::Refusal::kMemberIdRequired, .member = id};
     }
-    if (!has_entered(member)) {
+    if (!is_admitted(member)) {
         const bool gathers = generation_.phase == cg::Phase::kEmpty || generation_.not_before != 0;
         member.instance = command.who.instance;
         generation_.protocol_type = command.protocol_type;
@@ -226,41 +230,41 @@ cg::Answer Rebalancer::join(const cg::Join& command, std::uint64_t serial) {
         begin_joining();
     }
     member.profile = cg::Profile(command.profile);
-    return enter(id);
+    return complete_join(id);
 }
 
 // A static member has started again. In a stable group it inherits its assignment.
-cg::Answer Rebalancer::replace(const std::string& former, const std::string& id,
-                               const cg::Join& command) {
+cg::Answer Rebalancer::replace_static_member(const std::string& former, const std::string& id,
+                                             const cg::Join& command) {
     auto node = group_.members.extract(former);
     node.key() = id;
     group_.members.insert(std::move(node));
-    hear(id).profile = cg::Profile(command.profile);
+    touch_member(id).profile = cg::Profile(command.profile);
     changes_.members.insert(former);
-    changes_.news = true;
-    // It is not told that it leads, or it would make assignments that nobody takes.
+    changes_.notify_waiters = true;
+    // The member is not told that it leads, or it would make assignments that nobody takes.
     const std::string leader = generation_.leader;
     generation_.leader = leader == former ? id : leader;
-    if (generation_.phase == cg::Phase::kStable && vote() == generation_.protocol) {
+    if (generation_.phase == cg::Phase::kStable && elect_protocol() == generation_.protocol) {
         return {.generation = generation_.number,
                 .member = id,
                 .leader = leader,
                 .protocol = generation_.protocol};
     }
     begin_joining();
-    return enter(id);
+    return complete_join(id);
 }
 
 cg::Answer Rebalancer::await_join(const cg::Identity& who) {
-    if (const cg::Refusal refusal = identify(who); refusal != cg::Refusal::kNone) {
+    if (const cg::Refusal refusal = check_identity(who); refusal != cg::Refusal::kNone) {
         return {.refusal = refusal, .member = who.member};
     }
-    return enter(who.member);
+    return complete_join(who.member);
 }
 
 // A member that has missed a whole generation while it waited joins the next one.
-cg::Answer Rebalancer::enter(const std::string& id) {
-    ConsumerMember& own = hear(id);
+cg::Answer Rebalancer::complete_join(const std::string& id) {
+    ConsumerMember& own = touch_member(id);
     if (generation_.phase == cg::Phase::kJoining) {
         own.step = Step::kJoined;
         end_joining(false);
@@ -274,7 +278,7 @@ cg::Answer Rebalancer::enter(const std::string& id) {
                       .protocol = generation_.protocol};
     if (id == generation_.leader) {
         for (const auto& [other, member] : group_.members) {
-            if (has_entered(member)) {
+            if (is_admitted(member)) {
                 answer.members.push_back({.who = {other, member.instance},
                                           .metadata = metadata_for(member, generation_.protocol)});
             }
@@ -285,13 +289,14 @@ cg::Answer Rebalancer::enter(const std::string& id) {
 
 void Rebalancer::begin_joining() {
     if (generation_.phase != cg::Phase::kJoining) {
-        changes_.news = changes_.news || generation_.phase == cg::Phase::kSyncing;
+        changes_.notify_waiters =
+            changes_.notify_waiters || generation_.phase == cg::Phase::kSyncing;
         generation_.phase = cg::Phase::kJoining;
         generation_.began_at = now_;
     }
 }
 
-// Once it is overdue, only static members can be missing. They stay in the group.
+// Once joining is overdue, only static members can be missing. They stay in the group.
 void Rebalancer::end_joining(bool overdue) {
     if (generation_.phase != cg::Phase::kJoining) {
         return;
@@ -300,7 +305,7 @@ void Rebalancer::end_joining(bool overdue) {
     bool missing = false;
     for (const auto& [id, member] : group_.members) {
         if (member.step != Step::kJoined) {
-            missing = missing || has_entered(member);
+            missing = missing || is_admitted(member);
         } else if (leader == nullptr || id == generation_.leader) {
             leader = &id;
         }
@@ -318,17 +323,17 @@ void Rebalancer::end_joining(bool overdue) {
     generation_.number = generation_.number % kGenerationMax + 1;
     generation_.phase = leader == nullptr ? cg::Phase::kEmpty : cg::Phase::kSyncing;
     generation_.leader = leader == nullptr ? "" : *leader;
-    generation_.protocol = leader == nullptr ? "" : vote();
-    changes_.news = true;
+    generation_.protocol = leader == nullptr ? "" : elect_protocol();
+    changes_.notify_waiters = true;
     for (auto& [id, member] : group_.members) {
-        if (has_entered(member)) {
+        if (is_admitted(member)) {
             member.step = Step::kElected;
-            changes_.attendances.insert(id);
+            changes_.statuses.insert(id);
         }
     }
 }
 
-bool Rebalancer::assign(const cg::Sync& command) {
+bool Rebalancer::store_assignments(const cg::Sync& command) {
     std::map<std::string_view, std::string_view> shares;
     for (const cg::Sync::Share& share : command.shares) {
         shares[share.member] = share.assignment;
@@ -339,23 +344,23 @@ bool Rebalancer::assign(const cg::Sync& command) {
         before += member.assignment.size();
         after += shares[id].size();
     }
-    if (after > before + room_) {
+    if (after > before + growth_bytes_max_) {
         return false;
     }
     for (auto& [id, member] : group_.members) {
         if (member.assignment != shares[id]) {
-            // Assigning would keep the memory of a larger one, which is no longer counted.
+            // A swap frees the memory of a larger assignment, which is no longer counted.
             std::string(shares[id]).swap(member.assignment);
             changes_.members.insert(id);
         }
     }
     generation_.phase = cg::Phase::kStable;
-    changes_.news = true;
+    changes_.notify_waiters = true;
     return true;
 }
 
 cg::Answer Rebalancer::sync(const cg::Sync& command) {
-    if (const auto refusal = hear_in(command.generation, command.who);
+    if (const auto refusal = touch_in_generation(command.generation, command.who);
         refusal != cg::Refusal::kNone) {
         return {refusal};
     }
@@ -363,10 +368,10 @@ cg::Answer Rebalancer::sync(const cg::Sync& command) {
         return {cg::Refusal::kRebalancing};
     }
     if (generation_.phase == cg::Phase::kSyncing && command.who.member == generation_.leader &&
-        !assign(command)) {
+        !store_assignments(command)) {
         return {cg::Refusal::kFull};
     }
-    ConsumerMember& member = hear(command.who.member);
+    ConsumerMember& member = touch_member(command.who.member);
     member.step = Step::kSynced;
     if (generation_.phase == cg::Phase::kSyncing) {
         return {.pending = true};
@@ -375,7 +380,7 @@ cg::Answer Rebalancer::sync(const cg::Sync& command) {
 }
 
 cg::Refusal Rebalancer::heartbeat(const cg::Heartbeat& command) {
-    const cg::Refusal refusal = hear_in(command.generation, command.who);
+    const cg::Refusal refusal = touch_in_generation(command.generation, command.who);
     return refusal == cg::Refusal::kNone && generation_.phase == cg::Phase::kJoining
                ? cg::Refusal::kRebalancing
                : refusal;
@@ -383,11 +388,11 @@ cg::Refusal Rebalancer::heartbeat(const cg::Heartbeat& command) {
 
 // INV-group-generation. While members join, the old generation still holds, so that they can commit
 // what they are about to give up.
-cg::Refusal Rebalancer::admit(const cg::Commit& command) {
+cg::Refusal Rebalancer::check_commit(const cg::Commit& command) {
     if (command.generation > kGenerationMax && generation_.phase == cg::Phase::kEmpty) {
         return cg::Refusal::kNone;
     }
-    const cg::Refusal refusal = hear_in(
+    const cg::Refusal refusal = touch_in_generation(
         CAUSEWAY_BUG(kOldGenerationCommits) ? generation_.number : command.generation, command.who);
     return refusal == cg::Refusal::kNone && generation_.phase == cg::Phase::kSyncing
                ? cg::Refusal::kRebalancing
@@ -398,9 +403,9 @@ cg::Answer Rebalancer::leave(const cg::Leave& command) {
     cg::Answer answer;
     for (const cg::Identity& who : command.members) {
         // An operator removes a static member by its instance id alone.
-        const std::string id = who.member.empty() ? holder_of(who.instance) : who.member;
+        const std::string id = who.member.empty() ? member_of_instance(who.instance) : who.member;
         const bool plain = who.instance.empty() && group_.members.contains(id);
-        answer.left.push_back(plain ? cg::Refusal::kNone : identify({id, who.instance}));
+        answer.left.push_back(plain ? cg::Refusal::kNone : check_identity({id, who.instance}));
         if (answer.left.back() == cg::Refusal::kNone) {
             remove(id);
         }
@@ -416,7 +421,7 @@ void Rebalancer::expire() {
     for (const auto& [id, member] : group_.members) {
         const bool lags = joining ? member.step > Step::kJoined && member.instance.empty()
                                   : member.step == Step::kElected;
-        if (now_ >= member.heard_at + member.profile.session_ms || (overdue && lags)) {
+        if (now_ >= member.last_seen_at + member.profile.session_ms || (overdue && lags)) {
             gone.push_back(id);
         }
     }

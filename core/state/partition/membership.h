@@ -16,7 +16,7 @@ namespace causeway::state {
 
 namespace cg = streaming::group;
 
-// Set time without the spans in which the set applied nothing, and so could not hear members.
+// Counts set time, less the outages in which members could not reach the set.
 using ServedMs = std::uint64_t;
 
 struct GenerationRow {
@@ -30,7 +30,7 @@ struct GenerationRow {
 };
 
 // A member has two rows, so that a heartbeat writes only the small one.
-struct AttendanceRow {
+struct MemberStatusRow {
     enum class Step : std::uint8_t {
         kInvited,  // has been given a member id, and is no member until it joins with that id
         kJoined,   // has joined the next generation
@@ -38,22 +38,22 @@ struct AttendanceRow {
         kSynced,
     };
     Step step{};
-    ServedMs heard_at = 0;
+    ServedMs last_seen_at = 0;
 };
 struct MemberRow {
     std::string instance{};
     cg::Profile profile{};
     std::string assignment{};
 };
-struct ConsumerMember : MemberRow, AttendanceRow {};
+struct ConsumerMember : MemberRow, MemberStatusRow {};
 
 struct Membership {
     GenerationRow generation{};
     std::map<std::string, ConsumerMember> members{};  // by id
 
-    // An estimate of the membership's memory.
+    // Returns an estimate of the membership's memory.
     [[nodiscard]] std::size_t bytes() const;
-    // When Rebalancer::expire() must next be called; 0: there are no members.
+    // Returns when Rebalancer::expire() must next be called; 0: there are no members.
     [[nodiscard]] ServedMs due() const;
     [[nodiscard]] cg::Description describe(bool with_members) const;
 };
@@ -62,52 +62,56 @@ struct Membership {
 class Rebalancer {
 public:
     struct Changes {
-        std::set<std::string> attendances{};  // ids of members whose AttendanceRow changed
-        std::set<std::string> members{};      // ids of members whose MemberRow changed or is gone
-        bool news = false;                    // notify the members whose answer was pending
+        std::set<std::string> statuses{};  // ids of members whose MemberStatusRow changed
+        std::set<std::string> members{};   // ids of members whose MemberRow changed or is gone
+        bool notify_waiters = false;       // notify the members whose answer was pending
     };
 
-    // The membership grows by at most `room` bytes.
-    Rebalancer(Membership& group, ServedMs now, std::size_t room)
-        : generation_(group.generation), group_(group), now_(now), room_(room) {}
+    // The membership grows by at most `growth_bytes_max` bytes.
+    Rebalancer(Membership& group, ServedMs now, std::size_t growth_bytes_max)
+        : generation_(group.generation),
+          group_(group),
+          now_(now),
+          growth_bytes_max_(growth_bytes_max) {}
 
     // A new member's id is made from `serial`, which must never be used again.
     cg::Answer join(const cg::Join& command, std::uint64_t serial);
     cg::Answer await_join(const cg::Identity& who);
     cg::Answer sync(const cg::Sync& command);
     cg::Answer leave(const cg::Leave& command);
-    // Effect: removes the members that have timed out.
+    // Removes the members that have timed out.
     void expire();
-    // heartbeat() and admit() change only an AttendanceRow, so due() does not come earlier.
+    // heartbeat() and check_commit() change only a MemberStatusRow, so due() does not come earlier.
     cg::Refusal heartbeat(const cg::Heartbeat& command);
-    cg::Refusal admit(const cg::Commit& command);
+    cg::Refusal check_commit(const cg::Commit& command);
 
     [[nodiscard]] const Changes& changes() const { return changes_; }
 
 private:
-    using Step = AttendanceRow::Step;
+    using Step = MemberStatusRow::Step;
 
-    // The id of the member with this instance id. Empty: there is none.
-    [[nodiscard]] std::string holder_of(const std::string& instance) const;
-    [[nodiscard]] cg::Refusal identify(const cg::Identity& who) const;
-    // Effect: if `who` is a member of that generation, notes that it was heard from.
-    cg::Refusal hear_in(std::uint32_t generation, const cg::Identity& who);
-    ConsumerMember& hear(const std::string& id);
+    // Returns the id of the member with this instance id; empty if there is none.
+    [[nodiscard]] std::string member_of_instance(const std::string& instance) const;
+    [[nodiscard]] cg::Refusal check_identity(const cg::Identity& who) const;
+    // Renews the session of `who` if it is a member of that generation. Else returns the refusal.
+    cg::Refusal touch_in_generation(std::uint32_t generation, const cg::Identity& who);
+    ConsumerMember& touch_member(const std::string& id);
     void remove(const std::string& id);
 
-    [[nodiscard]] cg::Refusal check(const cg::Join& command, const std::string& former) const;
-    [[nodiscard]] bool all_speak(const std::string& protocol, const std::string& except) const;
-    [[nodiscard]] std::string vote() const;
-    cg::Answer replace(const std::string& former, const std::string& id, const cg::Join& command);
-    cg::Answer enter(const std::string& id);
-    [[nodiscard]] bool assign(const cg::Sync& command);
+    [[nodiscard]] cg::Refusal check_join(const cg::Join& command, const std::string& former) const;
+    [[nodiscard]] bool all_support(const std::string& protocol, const std::string& except) const;
+    [[nodiscard]] std::string elect_protocol() const;
+    cg::Answer replace_static_member(const std::string& former, const std::string& id,
+                                     const cg::Join& command);
+    cg::Answer complete_join(const std::string& id);
+    [[nodiscard]] bool store_assignments(const cg::Sync& command);
     void begin_joining();
     void end_joining(bool overdue);
 
     GenerationRow& generation_;
     Membership& group_;
     ServedMs now_;
-    std::size_t room_;
+    std::size_t growth_bytes_max_;
     Changes changes_;
 };
 

@@ -7,7 +7,7 @@ template struct RowCodec<streaming::Definition>;
 template struct RowCodec<BatchRow>;
 template struct RowCodec<Partition>;
 template struct RowCodec<ProducerRow>;
-template struct RowCodec<UnplacedRow>;
+template struct RowCodec<PendingRecordRow>;
 template struct RowCodec<StreamTotalsRow>;
 template struct RowCodec<UnreadRow>;
 

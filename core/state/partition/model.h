@@ -15,36 +15,36 @@
 
 namespace causeway::state {
 
-// What retention, fetches and the search by time know of a batch without reading it.
+// Describes a batch, so that retention, fetches and the search by time need not read it.
 struct BatchRow {
     std::uint32_t bytes = 0;
     std::uint32_t count = 0;
     std::uint32_t last_delta = 0;
     bool produced = false;  // by a producer; false: by rules
     SetMs at = 0;
-    std::uint64_t timestamp = 0;         // the highest of its records
+    std::uint64_t timestamp = 0;         // the highest timestamp of its records
     std::uint64_t timestamp_so_far = 0;  // the highest of this and all earlier batches
     std::uint64_t bytes_so_far = 0;      // of this and all earlier batches; 0: from below level 22
 };
 
 struct Partition : streaming::PartitionStatus {
-    std::uint64_t storage = 0;  // in the keys of its rows
+    std::uint64_t storage = 0;  // the id in the keys of its rows
     std::uint64_t timestamp_so_far = 0;
     // The last offset and size of the oldest batch, if any. Scans begin there, past erased rows.
     streaming::Offset oldest_last = 0;
     std::uint32_t oldest_bytes = 0;
-    SetMs swept_at = 0;      // when retention last found nothing more to erase
-    bool doomed = false;     // its stream was deleted, and steps erase its rows
-    bool moved = false;      // doomed because another set has it; counts in no totals here
-    std::uint64_t paid = 0;  // set time that its offsets have used up (leaps.h); from level 15 on
-    std::uint64_t bytes_so_far = 0;  // that of its last batch
-    // In memory only.
+    SetMs swept_at = 0;       // when retention last found nothing more to erase
+    bool is_deleted = false;  // its stream was deleted, and steps erase its rows
+    bool moved = false;       // deleted here since another set has it; not in the totals
+    std::uint64_t paid = 0;   // set time that its offsets have used up (leaps.h); from level 21 on
+    std::uint64_t bytes_so_far = 0;  // as in the BatchRow of its last batch
+    // The remaining members are kept only in memory.
     streaming::Offset unread_from = streaming::Unread::kNothing;
     std::uint64_t unread_bytes = 0;  // It may be an estimate, so apply decides nothing by it.
     std::uint64_t spare_bytes = 0;   // as entered in StreamBytes; apply only asks whether it is 0
-    SetMs spare_since = 0;           // its place there
+    SetMs spare_since = 0;           // its key in StreamBytes::spare_
     SetMs due = 0;
-    std::uint64_t entered = 0;  // its bytes in the ledger
+    std::uint64_t ledger_bytes = 0;  // its bytes in the ledger
     bool changed = false;
 };
 
@@ -59,21 +59,21 @@ struct ProducerRow {
     std::uint16_t epoch = 0;
     SetMs at = 0;
     absl::InlinedVector<Batch, kBatchesMax> batches;  // oldest first
-    // Both are 0 until its first batch from level 17 on. The row outlives the stream's definition.
+    // These two are 0 until the first batch from level 21 on. The row may outlive its stream.
     streaming::Id stream = 0;
-    std::uint64_t owner = 0;  // a hash of the stream's owner; 0: it has none
+    std::uint64_t tenant = 0;  // a hash of the stream's tenant; 0: it has none
 };
 
-struct UnplacedRow {
+struct PendingRecordRow {
     std::string_view stream;
     streaming::MqttRecord record;
 };
 
 struct StreamTotalsRow : streaming::Totals {
     std::vector<std::uint32_t> full_sets;  // ascending; may include this set
-    // From level 22 on.
+    // The next two members are stored from level 22 on.
     std::uint64_t last_producer = 0;  // the newest producer id, without the set's number
-    SetMs gave_way_at = 0;            // when records last gave way on a low disk
+    SetMs evicted_at = 0;             // when a low disk last caused an eviction
 };
 
 struct UnreadRow {
@@ -81,8 +81,8 @@ struct UnreadRow {
     SetMs due = 0;  // of the set's own row: when its readers are next looked at; 0: no need
 };
 
-// Effect: calls take(key, row) for each row of the table. `key` reads the bytes after the table's
-// letter. False: a row is damaged.
+// Calls take(key, row) for each row of the table. `key` reads the bytes after the table's letter.
+// Returns false if a row is damaged.
 template <typename Row>
 bool load_table(Kv& kv, Table table, auto take) {
     bool ok = true;

@@ -8,9 +8,9 @@
 namespace causeway::state {
 namespace {
 
-constexpr std::uint32_t kSweptInStep = 1'024;  // batches
-constexpr std::uint32_t kSweepCost = 8;        // looking at a partition counts for so many
-// Each dropped range slows the store's reads for a while, so fewer are erased one by one.
+constexpr std::uint32_t kSweptInStep = 1'024;  // batches that one step may erase
+constexpr std::uint32_t kSweepCost = 8;        // the cost of visiting a partition, in batches
+// Dropping a key range slows the store's reads for a while, so fewer records are erased singly.
 constexpr std::uint64_t kDroppedRecordsMin = 32;
 constexpr std::uint32_t kNoBudget = ~std::uint32_t{0};
 
@@ -29,14 +29,14 @@ void erase_batch(Kv& kv, const Partition& partition, streaming::Offset last, std
 
 bool Partitions::load() {
     may_owe_leaps_ = true;
-    const bool sound =
+    const bool ok =
         load_table<Partition>(context_.kv, Table::kPartition,
                               [this](ByteReader, const Partition& row) { all_[row.id] = row; });
-    review(0);
-    return sound;
+    refresh_retention(0);
+    return ok;
 }
 
-void Partitions::review(streaming::Id stream) {
+void Partitions::refresh_retention(streaming::Id stream) {
     for (auto at = all_.lower_bound({stream, 0});
          at != all_.end() && (stream == 0 || at->first.stream == stream); ++at) {
         Partition& partition = at->second;
@@ -44,8 +44,8 @@ void Partitions::review(streaming::Id stream) {
         if (std::exchange(partition.unread_from, from) != from) {
             partition.unread_bytes = bytes_from(*this, partition, from);
         }
-        schedule(partition);
-        bytes_.enter(partition);
+        schedule_sweep(partition);
+        bytes_.update_ledger(partition);
     }
 }
 
@@ -64,7 +64,7 @@ void Partitions::flush() {
 
 const Partition* Partitions::find(streaming::PartitionId id) const {
     const auto found = all_.find(id);
-    return found == all_.end() || found->second.doomed ? nullptr : &found->second;
+    return found == all_.end() || found->second.is_deleted ? nullptr : &found->second;
 }
 
 Partition* Partitions::find(streaming::PartitionId id) {
@@ -81,52 +81,52 @@ Partition& Partitions::open(streaming::PartitionId id) {
         const std::uint64_t leaps = partition.storage / kFixedLeap;
         const std::uint64_t since = leaps - std::min(leaps, id.stream / kSlots / kFixedLeap);
         partition.end = since * kFixedLeap;
-        if (since != 0 && context_.since(kLevelOfLeaps)) {
+        if (since != 0 && !context_.below_level_21()) {
             const streaming::Definition* stream = definitions_.find(id.stream);
             partition.end +=
                 stream == nullptr ? 0 : offsets_within(stream->created_at, context_.now());
             partition.start = partition.end;
         }
     }
-    mark(partition);
+    mark_changed(partition);
     return partition;
 }
 
-void Partitions::doom(streaming::Id stream) {
+void Partitions::mark_deleted(streaming::Id stream) {
     for (auto at = all_.lower_bound({stream, 0}); at != all_.end() && at->first.stream == stream;
          ++at) {
-        at->second.doomed = true;
+        at->second.is_deleted = true;
         truncate(at->second, at->second.end);
         context_.out->ready_queues.push_back(streaming::news_of(at->first));
     }
 }
 
-void Partitions::give_away(Partition& partition) {
+void Partitions::hand_over(Partition& partition) {
     if (std::exchange(partition.moved, true)) {
         return;
     }
     totals_.moved += partition.counts.retained;
     totals_.records.retained -= partition.counts.retained;
     totals_.records.bytes -= partition.counts.bytes;
-    partition.doomed = true;
+    partition.is_deleted = true;
     truncate(partition, partition.end);
 }
 
-void Partitions::give_away(streaming::Id stream) {
+void Partitions::hand_over(streaming::Id stream) {
     for (auto at = all_.lower_bound({stream, 0}); at != all_.end() && at->first.stream == stream;
          ++at) {
-        if (definitions_.elsewhere(at->first)) {
-            give_away(at->second);
+        if (definitions_.remote_set_of(at->first)) {
+            hand_over(at->second);
         }
     }
 }
 
 // The parent goes on counting the records of deleted streams, and keeps all history.
-void Partitions::divide() {
+void Partitions::apply_split() {
     const bool child = context_.half.child;
     for (auto& [id, partition] : all_) {
-        if (partition.doomed ? child : static_cast<bool>(definitions_.elsewhere(id))) {
-            give_away(partition);
+        if (partition.is_deleted ? child : static_cast<bool>(definitions_.remote_set_of(id))) {
+            hand_over(partition);
         }
     }
     if (child) {
@@ -136,7 +136,7 @@ void Partitions::divide() {
     }
 }
 
-bool Partitions::has_ghosts() const {
+bool Partitions::has_orphaned_rows() const {
     return std::ranges::any_of(all_, [](const auto& one) { return one.second.moved; });
 }
 
@@ -145,8 +145,8 @@ streaming::Offset Partitions::append(Partition& partition, const streaming::Batc
     if (CAUSEWAY_BUG(kEmptiedBeginsAtZero) && partition.counts.bytes == 0) {
         partition.start = partition.end = 0;
     }
-    if (context_.since(kLevelOfLeaps)) {
-        pay_offsets(partition, std::uint64_t{head.last_delta} + 1, context_.now());
+    if (!context_.below_level_21()) {
+        charge_offsets(partition, std::uint64_t{head.last_delta} + 1, context_.now());
     }
     const streaming::Offset base = partition.next();
     const streaming::Offset last = base + head.last_delta;
@@ -154,7 +154,7 @@ streaming::Offset Partitions::append(Partition& partition, const streaming::Batc
                  context_.now()};
     row.timestamp = static_cast<std::uint64_t>(std::max<std::int64_t>(head.max_timestamp, 0));
     row.timestamp_so_far = std::max(partition.timestamp_so_far, row.timestamp);
-    if (context_.since(kLevelOfOnePool)) {
+    if (!context_.below_level_22()) {
         row.bytes_so_far = partition.bytes_so_far += row.bytes;
     }
     scratch_.assign(batch);
@@ -174,14 +174,14 @@ streaming::Offset Partitions::append(Partition& partition, const streaming::Batc
     partition.dirty_bytes += row.bytes;
     partition.timestamp_so_far = row.timestamp_so_far;
     partition.unread_bytes += last < partition.unread_from ? 0 : row.bytes;
-    mark(partition);
-    // Steps mostly make room in time. Where they have not, the batch takes the place of spare ones.
+    mark_changed(partition);
+    // Steps usually evict in time. If they have not, the new batch evicts spare batches now.
     if (bytes_.spare_bytes() != 0) {
         if (bytes_.is_at_quota(partition.id.stream)) {
-            give_way(partition.id.stream, row.bytes, kNoBudget);
+            evict_spare(partition.id.stream, row.bytes, kNoBudget);
         }
         if (totals_.records.bytes >= context_.meta.limits.streams_bytes_max) {
-            give_way(0, row.bytes, kNoBudget);
+            evict_spare(0, row.bytes, kNoBudget);
         }
     }
     bytes_.note_if_full(partition.id.stream);
@@ -194,17 +194,17 @@ streaming::Fault Partitions::truncate(Partition& partition, streaming::Offset be
         return streaming::Fault::kOutOfRange;
     }
     partition.start = std::max(partition.start, before);
-    mark(partition);
+    mark_changed(partition);
     return streaming::Fault::kNone;
 }
 
-// It ends at the first swap that fails, or a tombstone could go while its key's record stays.
+// Compaction stops at a failed swap, or a tombstone could go while its key's record stays.
 streaming::Fault Partitions::compact(Partition& partition, const streaming::Compact& command,
                                      std::uint64_t& swapped) {
     using streaming::Fault;
     Fault fault = Fault::kNone;
     for (const streaming::Compact::Swap& one : command.swaps) {
-        if (const Fault result = swap(partition, one); result == Fault::kNone) {
+        if (const Fault result = replace_batch(partition, one); result == Fault::kNone) {
             ++swapped;
         } else if (result != Fault::kNotFound) {
             fault = result;
@@ -221,11 +221,12 @@ streaming::Fault Partitions::compact(Partition& partition, const streaming::Comp
         set_oldest(partition, last, row);
         return false;
     });
-    mark(partition);
+    mark_changed(partition);
     return fault;
 }
 
-streaming::Fault Partitions::swap(Partition& partition, const streaming::Compact::Swap& with) {
+streaming::Fault Partitions::replace_batch(Partition& partition,
+                                           const streaming::Compact::Swap& with) {
     using streaming::Fault;
     const std::string key = key_of(Table::kBatchIndex, partition.storage, with.last);
     BatchRow row;
@@ -237,7 +238,7 @@ streaming::Fault Partitions::swap(Partition& partition, const streaming::Compact
     }
     if (with.batch.empty()) {
         erase_batch(context_.kv, partition, with.last, row.bytes);
-        count_gone(partition, &streaming::RecordCounts::compacted, row.count, row.bytes);
+        count_removed(partition, &streaming::RecordCounts::compacted, row.count, row.bytes);
         return Fault::kNone;
     }
     const auto head = streaming::head_of(with.batch);
@@ -247,7 +248,8 @@ streaming::Fault Partitions::swap(Partition& partition, const streaming::Compact
     }
     partition.counts.bytes += head->size;
     totals_.records.bytes += head->size;
-    count_gone(partition, &streaming::RecordCounts::compacted, row.count - head->count, row.bytes);
+    count_removed(partition, &streaming::RecordCounts::compacted, row.count - head->count,
+                  row.bytes);
     erase_batch(context_.kv, partition, with.last, row.bytes);
     row.count = head->count;
     row.bytes = static_cast<std::uint32_t>(head->size);
@@ -259,14 +261,14 @@ streaming::Fault Partitions::swap(Partition& partition, const streaming::Compact
 void Partitions::skip_offsets(std::uint64_t count) {
     for (auto& [id, partition] : all_) {
         partition.end += count;
-        mark(partition);
+        mark_changed(partition);
     }
 }
 
 void Partitions::plan_leaps(const LostTime& lost) {
     for (auto& [id, partition] : all_) {
         plan_leap(partition, lost);
-        mark(partition);
+        mark_changed(partition);
     }
     may_owe_leaps_ = true;
 }
@@ -278,23 +280,23 @@ void Partitions::plan_owed_leaps() {
     for (auto& [id, partition] : all_) {
         if (owes_leap(partition)) {
             plan_leap(partition, {.until = context_.now()});
-            mark(partition);
+            mark_changed(partition);
         }
     }
 }
 
-void Partitions::plan_leaps_of_lost(SetMs now) {
+void Partitions::plan_leaps_for_replaced(SetMs now) {
     for (auto& [id, partition] : all_) {
         const streaming::Definition* stream = definitions_.find(id.stream);
         if (!partition.leaps.empty() || stream == nullptr) {
             continue;
         }
-        if (partition.counts.appended == 0) {  // Its consumers must not find themselves before it.
+        if (partition.counts.appended == 0) {  // Keep its consumers' offsets in range.
             partition.leaps = {{0, partition.end}};
             partition.start = partition.end = 0;
         }
         plan_leap(partition, {stream->created_at, now});
-        mark(partition);
+        mark_changed(partition);
     }
 }
 
@@ -312,7 +314,7 @@ void Partitions::scan(const Partition& partition, streaming::Offset from, Visito
         });
 }
 
-void Partitions::schedule(Partition& partition) {
+void Partitions::schedule_sweep(Partition& partition) {
     const SetMs due = next_sweep(context_, definitions_.find(partition.id.stream), partition);
     if (due != partition.due) {
         due_.erase({partition.due, partition.id});
@@ -323,14 +325,14 @@ void Partitions::schedule(Partition& partition) {
     }
 }
 
-void Partitions::mark(Partition& partition) {
+void Partitions::mark_changed(Partition& partition) {
     partition.dirty_bytes = std::min(partition.dirty_bytes, partition.counts.bytes);
     partition.unread_bytes = std::min(partition.unread_bytes, partition.counts.bytes);
     if (partition.counts.bytes == 0) {
         set_oldest(partition, 0, {});
     }
-    bytes_.enter(partition);
-    schedule(partition);
+    bytes_.update_ledger(partition);
+    schedule_sweep(partition);
     if (!std::exchange(partition.changed, true)) {
         changed_.push_back(partition.id);
     }
@@ -338,7 +340,7 @@ void Partitions::mark(Partition& partition) {
 
 SetMs Partitions::next_timer() const {
     return earlier(due_.empty() ? 0 : due_.begin()->first,
-                   bytes_.spare_bytes() == 0 ? 0 : when_room_is_needed(context_, totals_));
+                   bytes_.spare_bytes() == 0 ? 0 : next_eviction_at(context_, totals_));
 }
 
 void Partitions::step() {
@@ -350,12 +352,12 @@ void Partitions::step() {
             drop_rows(partition);
         }
         const streaming::Definition* stream = definitions_.find(id.stream);
-        sweep(partition, budget, [&] { return has_expired(context_, stream, partition); });
+        erase_oldest(partition, budget, [&] { return has_expired(context_, stream, partition); });
         if (budget != 0) {
             partition.swept_at = context_.now();
         }
-        mark(partition);
-        if (partition.doomed) {
+        mark_changed(partition);
+        if (partition.is_deleted) {
             producers_.forget(partition, budget);
             if (budget != 0) {
                 due_.erase({partition.due, id});
@@ -364,16 +366,16 @@ void Partitions::step() {
         }
         budget -= std::min(budget, kSweepCost);
     }
-    const SetMs needed_at = when_room_is_needed(context_, totals_);
+    const SetMs needed_at = next_eviction_at(context_, totals_);
     if (bytes_.spare_bytes() == 0 || needed_at == 0 || needed_at > context_.now()) {
         return;
     }
-    totals_.gave_way_at = context_.meta.limits.disk_low ? context_.now() : 0;
-    give_way(0, room_needed(context_, totals_), kSweptInStep);
+    totals_.evicted_at = context_.meta.limits.disk_low ? context_.now() : 0;
+    evict_spare(0, bytes_to_evict(context_, totals_), kSweptInStep);
 }
 
 // Batches of the same second count as equally old, so that one scan erases many.
-void Partitions::give_way(streaming::Id stream, std::uint64_t bytes, std::uint32_t budget) {
+void Partitions::evict_spare(streaming::Id stream, std::uint64_t bytes, std::uint32_t budget) {
     const std::uint64_t aim = totals_.records.bytes - std::min(totals_.records.bytes, bytes);
     while (budget != 0 && totals_.records.bytes > aim) {
         Partition* partition = find(bytes_.oldest_spare(stream));
@@ -381,17 +383,17 @@ void Partitions::give_way(streaming::Id stream, std::uint64_t bytes, std::uint32
             return;
         }
         const SetMs until = partition->oldest_at + kSweepEveryMs;
-        sweep(*partition, budget, [&] {
+        erase_oldest(*partition, budget, [&] {
             return totals_.records.bytes > aim && partition->oldest_at <= until &&
-                   bytes_.spare_of(*partition) != 0;
+                   bytes_.spare_bytes_of(*partition) != 0;
         });
-        mark(*partition);
+        mark_changed(*partition);
         budget -= std::min(budget, kSweepCost);
     }
 }
 
-void Partitions::sweep(Partition& partition, std::uint32_t& budget,
-                       absl::FunctionRef<bool()> expires) {
+void Partitions::erase_oldest(Partition& partition, std::uint32_t& budget,
+                              absl::FunctionRef<bool()> expires) {
     using Counts = streaming::RecordCounts;
     std::uint64_t unread = 0;
     std::vector<std::pair<streaming::Offset, std::uint32_t>> gone;
@@ -405,7 +407,8 @@ void Partitions::sweep(Partition& partition, std::uint32_t& budget,
         if (const auto from = std::max(partition.unread_from, partition.start); last >= from) {
             unread += std::min<std::uint64_t>(row.count, last + 1 - from);
         }
-        count_gone(partition, deleted ? &Counts::deleted : &Counts::expired, row.count, row.bytes);
+        count_removed(partition, deleted ? &Counts::deleted : &Counts::expired, row.count,
+                      row.bytes);
         partition.start = std::max(partition.start, last + 1);
         gone.emplace_back(last, row.bytes);
         return true;
@@ -418,20 +421,20 @@ void Partitions::sweep(Partition& partition, std::uint32_t& budget,
     }
 }
 
-// Its records were counted as moved, so no batch needs to be looked at.
+// The partition's records were counted as moved, so no batch needs to be read.
 void Partitions::drop_rows(Partition& partition) {
     for (const Table table : {Table::kBatchIndex, Table::kBatch}) {
         const std::string rows = key_of(table, partition.storage);
         context_.kv.drop(rows, after_prefix(rows));
     }
-    count_gone(partition, &streaming::RecordCounts::deleted, partition.counts.retained,
-               partition.counts.bytes);
+    count_removed(partition, &streaming::RecordCounts::deleted, partition.counts.retained,
+                  partition.counts.bytes);
 }
 
-void Partitions::count_gone(Partition& partition, Fate fate, std::uint64_t records,
-                            std::uint64_t bytes) {
+void Partitions::count_removed(Partition& partition, RemovalCounter counter, std::uint64_t records,
+                               std::uint64_t bytes) {
     const auto count_in = [&](streaming::RecordCounts& counts) {
-        counts.*fate += records;
+        counts.*counter += records;
         counts.retained -= records;
         counts.bytes -= bytes;
     };

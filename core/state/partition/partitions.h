@@ -36,60 +36,62 @@ public:
     bool load();
     void flush();
 
-    // Null: the partition is not in this set, or its stream was deleted.
+    // Returns null if the partition is not in this set, or its stream was deleted.
     [[nodiscard]] Partition* find(streaming::PartitionId id);
     [[nodiscard]] const Partition* find(streaming::PartitionId id) const;
-    // Includes the doomed partitions, whose rows are being erased.
+    // Returns all partitions, including the deleted ones whose rows are being erased.
     [[nodiscard]] const std::map<streaming::PartitionId, Partition>& all() const { return all_; }
-    // Effect: creates the partition if it is new. Its retention follows its stream's definition.
+    // Creates the partition if it is new. Its retention follows its stream's definition.
     Partition& open(streaming::PartitionId id);
     // Call when the stream's readers have moved, or with 0 when the set's limits have changed.
-    void review(streaming::Id stream);
-    void doom(streaming::Id stream);
-    // Effect: the stream's partitions that are another set's count as moved, and steps erase them.
-    void give_away(streaming::Id stream);
-    // Effect: give_away() for all streams, at a split. A partition whose definition has not arrived
+    void refresh_retention(streaming::Id stream);
+    void mark_deleted(streaming::Id stream);
+    // Marks the stream's partitions that another set owns as moved. Later steps erase them.
+    void hand_over(streaming::Id stream);
+    // Calls hand_over() for all streams, at a split. A partition whose definition has not arrived
     // has no known slot, so both halves keep it until the definition comes.
-    void divide();
-    [[nodiscard]] bool has_ghosts() const;
+    void apply_split();
+    [[nodiscard]] bool has_orphaned_rows() const;
 
-    // Returns the base offset.
+    // Appends the batch to the partition, and returns its base offset.
     streaming::Offset append(Partition& partition, const streaming::BatchHead& head,
                              std::string_view batch, bool produced);
     streaming::Fault truncate(Partition& partition, streaming::Offset before);
     streaming::Fault compact(Partition& partition, const streaming::Compact& command,
                              std::uint64_t& swapped);
-    // Effect: each partition's end offset rises by `count` at once, for a restore below level 15.
+    // Raises each partition's end offset by `count` at once, for a restore below level 21.
     void skip_offsets(std::uint64_t count);
-    // Effect: each partition leaps with its next record.
+    // Makes each partition's next record skip the offsets that may have been lost.
     void plan_leaps(const LostTime& lost);
-    // Effect: plans the leaps that partitions owe, with the set's time as the lost period's end.
+    // Plans the leaps that partitions owe, with the set's time as the lost period's end.
     void plan_owed_leaps();
-    // Effect: plans leaps for the partitions that a recovery has made to replace lost ones.
-    void plan_leaps_of_lost(SetMs now);
+    // Plans leaps for the partitions that a recovery has made to replace lost ones.
+    void plan_leaps_for_replaced(SetMs now);
 
-    // Effect: visits the batches that end at `from` or later, until `visit` returns false.
+    // Visits the batches that end at `from` or later, until `visit` returns false.
     using Visitor = absl::FunctionRef<bool(streaming::Offset last, const BatchRow& row)>;
     void scan(const Partition& partition, streaming::Offset from, Visitor visit) const;
 
-    // Effect: erases a slice of the batches that are due for removal, or that must give way.
+    // Erases a slice of the batches that are due for removal, or that must be evicted.
     void step();
     [[nodiscard]] SetMs next_timer() const;
 
 private:
-    using Fate = std::uint64_t streaming::RecordCounts::*;
+    using RemovalCounter = std::uint64_t streaming::RecordCounts::*;
 
-    void give_away(Partition& partition);
-    void schedule(Partition& partition);
-    void mark(Partition& partition);
-    // Effect: erases the oldest batches while they are truncated or `expires` says so of them.
-    void sweep(Partition& partition, std::uint32_t& budget, absl::FunctionRef<bool()> expires);
-    // Effect: erases the oldest spare batches of the stream, or of all if it is 0, until so many
-    // bytes are free or `budget` is spent.
-    void give_way(streaming::Id stream, std::uint64_t bytes, std::uint32_t budget);
-    streaming::Fault swap(Partition& partition, const streaming::Compact::Swap& with);
+    void hand_over(Partition& partition);
+    void schedule_sweep(Partition& partition);
+    void mark_changed(Partition& partition);
+    // Erases the oldest batches while they are truncated or `expires` returns true.
+    void erase_oldest(Partition& partition, std::uint32_t& budget,
+                      absl::FunctionRef<bool()> expires);
+    // Erases the oldest spare batches of the stream, or of all if it is 0, until so many bytes are
+    // free or `budget` is spent.
+    void evict_spare(streaming::Id stream, std::uint64_t bytes, std::uint32_t budget);
+    streaming::Fault replace_batch(Partition& partition, const streaming::Compact::Swap& with);
     void drop_rows(Partition& partition);
-    void count_gone(Partition& partition, Fate fate, std::uint64_t records, std::uint64_t bytes);
+    void count_removed(Partition& partition, RemovalCounter counter, std::uint64_t records,
+                       std::uint64_t bytes);
 
     Context& context_;
     const StreamDefinitions& definitions_;

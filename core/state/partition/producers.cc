@@ -8,10 +8,10 @@
 
 namespace causeway::state {
 
-void Producers::Ranking::count(std::uint64_t group, std::uint64_t member, bool comes) {
+void Producers::Ranking::count(std::uint64_t group, std::uint64_t member, bool added) {
     std::int64_t& pairs = counts_[{group, member}];
     by_count_.erase({group, -pairs, member});
-    pairs += comes ? 1 : -1;
+    pairs += added ? 1 : -1;
     if (pairs == 0) {
         counts_.erase({group, member});
     } else {
@@ -31,12 +31,13 @@ bool Producers::load() {
                                        const Key key{in.key_u64(), in.key_u64()};
                                        rows_.emplace(key, row);
                                        index_age(key, row, true);
-                                       index_user(row, true);
+                                       index_tenant(row, true);
                                    });
 }
 
-Producers::Verdict Producers::judge(const Partition& partition, const streaming::BatchHead& head,
-                                    bool is_first) const {
+Producers::Verdict Producers::check_sequence(const Partition& partition,
+                                             const streaming::BatchHead& head,
+                                             bool is_first) const {
     using streaming::Fault;
     if (head.producer < 0) {
         return {};
@@ -46,12 +47,12 @@ Producers::Verdict Producers::judge(const Partition& partition, const streaming:
     }
     const auto sequence = static_cast<std::uint32_t>(head.sequence);
     const auto found = rows_.find(Key(partition.storage, head.producer));
-    const bool may_resume = is_first && context_.since(kLevelOfLeaps);
+    const bool may_resume = is_first && !context_.below_level_21();
     if (found == rows_.end()) {
         return {sequence == 0 || may_resume ? Fault::kNone : Fault::kUnknownProducer};
     }
     const ProducerRow& row = found->second;
-    // What it sent behind its last known batch may be lost in a leap.
+    // The producer's batches after its last known one may have been lost in a restore.
     const streaming::Offset last = row.batches.back().base;
     const bool resumes =
         may_resume && ((!partition.leaps.empty() && last < partition.leaps.back().from) ||
@@ -75,8 +76,8 @@ Producers::Verdict Producers::judge(const Partition& partition, const streaming:
     return {follows || resumes ? Fault::kNone : Fault::kOutOfSequence};
 }
 
-void Producers::note(const Partition& partition, const streaming::BatchHead& head,
-                     streaming::Offset base, std::string_view owner) {
+void Producers::record_batch(const Partition& partition, const streaming::BatchHead& head,
+                             streaming::Offset base, std::string_view tenant) {
     if (head.producer < 0) {
         return;
     }
@@ -87,15 +88,15 @@ void Producers::note(const Partition& partition, const streaming::BatchHead& hea
     const auto [found, is_new] = rows_.try_emplace(key);
     ProducerRow& row = found->second;
     if (is_new) {
-        index_user(row, true);
+        index_tenant(row, true);
     } else {
         index_age(key, row, false);
     }
-    if (row.stream == 0 && context_.since(kLevelOfOwners)) {
-        index_user(row, false);
+    if (row.stream == 0 && !context_.below_level_21()) {
+        index_tenant(row, false);
         row.stream = partition.id.stream;
-        row.owner = owner.empty() ? 0 : hash64(owner);
-        index_user(row, true);
+        row.tenant = tenant.empty() ? 0 : hash64(tenant);
+        index_tenant(row, true);
     }
     row.at = context_.now();
     index_age(key, row, true);
@@ -119,33 +120,34 @@ void Producers::forget(const Partition& partition, std::uint32_t& budget) {
     }
 }
 
-// Below kLevelOfOwners, all pairs count for owner 0 and stream 0.
+// Below level 21, all pairs count for tenant 0 and stream 0.
 Producers::Key Producers::next_to_forget() const {
     if (const auto& [at, oldest] = *by_age_.begin(); at + kEndedAfterMs <= context_.now()) {
         return oldest;
     }
-    const std::uint64_t owner = owners_.largest(0);
-    return std::get<Key>(*by_user_and_age_.lower_bound({owner, streams_.largest(owner), 0, Key{}}));
+    const std::uint64_t tenant = tenants_.largest(0);
+    return std::get<Key>(
+        *by_tenant_and_age_.lower_bound({tenant, streams_.largest(tenant), 0, Key{}}));
 }
 
-void Producers::index_age(Key key, const ProducerRow& row, bool comes) {
-    if (comes) {
+void Producers::index_age(Key key, const ProducerRow& row, bool added) {
+    if (added) {
         by_age_.emplace(row.at, key);
-        by_user_and_age_.emplace(row.owner, row.stream, row.at, key);
+        by_tenant_and_age_.emplace(row.tenant, row.stream, row.at, key);
     } else {
         by_age_.erase({row.at, key});
-        by_user_and_age_.erase({row.owner, row.stream, row.at, key});
+        by_tenant_and_age_.erase({row.tenant, row.stream, row.at, key});
     }
 }
 
-void Producers::index_user(const ProducerRow& row, bool comes) {
-    owners_.count(0, row.owner, comes);
-    streams_.count(row.owner, row.stream, comes);
+void Producers::index_tenant(const ProducerRow& row, bool added) {
+    tenants_.count(0, row.tenant, added);
+    streams_.count(row.tenant, row.stream, added);
 }
 
 void Producers::erase(Key key) {
     index_age(key, rows_.at(key), false);
-    index_user(rows_.at(key), false);
+    index_tenant(rows_.at(key), false);
     rows_.erase(key);
     context_.kv.erase(key_of(Table::kProducer, key.first, key.second));
 }

@@ -7,8 +7,8 @@
 namespace causeway::state {
 namespace {
 
-constexpr SetMs kTellProgressMs = 1'000;
-constexpr std::size_t kStreamsToldInStep = 64;
+constexpr SetMs kSendProgressMs = 1'000;
+constexpr std::size_t kStreamsSentInStep = 64;
 
 std::string unread_prefix() { return key_of(Table::kCursor, "u"); }
 
@@ -24,19 +24,19 @@ bool has_more_unread(const streaming::Unread& now, const streaming::Unread& befo
 }  // namespace
 
 bool Readers::load() {
-    bool sound = true;
+    bool ok = true;
     const std::string prefix = unread_prefix();
     context_.kv.scan(prefix, after_prefix(prefix), [&](std::string_view key, std::string_view row) {
         ByteReader in(key.substr(prefix.size()));
         const streaming::Id stream = in.key_u64();
         UnreadRow& kept = rows_[{stream, GroupId(static_cast<std::uint32_t>(in.key_u64()))}];
-        sound = read_row(row, kept);
+        ok = read_row(row, kept);
         if (kept.due != 0) {
             due_.emplace(kept.due, stream);
         }
-        return sound;
+        return ok;
     });
-    return sound;
+    return ok;
 }
 
 void Readers::put(Key key, UnreadRow row) {
@@ -72,24 +72,24 @@ streaming::Offset Readers::unread_from(streaming::PartitionId partition) const {
     return from;
 }
 
-// A stream without a row has nothing unread, so no progress can change what was told of it.
+// A stream without a row has nothing unread, so no progress can change what other sets were sent.
 void Readers::note_progress(streaming::Id stream) {
     const auto found = rows_.find({stream, GroupId()});
     if (found != rows_.end() && found->second.due == 0) {
-        // On whole seconds, so that one step serves many streams.
-        const SetMs due = (context_.now() / kTellProgressMs + 1) * kTellProgressMs;
+        // The timer is rounded to whole seconds, so that one step serves many streams.
+        const SetMs due = (context_.now() / kSendProgressMs + 1) * kSendProgressMs;
         put(found->first, {found->second.unread, due});
     }
 }
 
 void Readers::note_change(streaming::Id stream) {
-    // A set below the level may have heard of readers from one that has risen before it.
-    if (context_.since(kLevelOfWrittenAges) || !rows_.empty()) {
+    // A set below level 22 may have received offsets from a set that reached it earlier.
+    if (!context_.below_level_22() || !rows_.empty()) {
         changed_.insert(stream);
     }
 }
 
-bool Readers::can_tell() const {
+bool Readers::can_broadcast() const {
     return std::ranges::all_of(context_.layout.others(),
                                [this](GroupId set) { return peers_.has_room_for_control(set); });
 }
@@ -101,13 +101,13 @@ void Readers::end_entry() {
                  at != rows_.end() && at->first.first == stream;) {
                 put(at++->first, {});
             }
-        } else if (context_.since(kLevelOfWrittenAges)) {
+        } else if (!context_.below_level_22()) {
             const streaming::Unread now = ports_.collect(stream);
-            streaming::Unread told = own_row(stream).unread;
-            if (has_more_unread(now, told)) {
-                told.add(now);
-                // A full way gets one last notice, which no later change can make untrue.
-                announce(stream, can_tell() ? told : streaming::Unread{.rest = true});
+            streaming::Unread announced = own_row(stream).unread;
+            if (has_more_unread(now, announced)) {
+                announced.add(now);
+                // A full peer channel gets one last notice, "all is unread", which stays safe.
+                send_unread(stream, can_broadcast() ? announced : streaming::Unread{.rest = true});
             }
             if (own_row(stream).unread != now) {
                 note_progress(stream);
@@ -118,21 +118,21 @@ void Readers::end_entry() {
 
 void Readers::step() {
     for (std::size_t count = 0;
-         count < kStreamsToldInStep && !due_.empty() && due_.begin()->first <= context_.now();
+         count < kStreamsSentInStep && !due_.empty() && due_.begin()->first <= context_.now();
          ++count) {
         const streaming::Id stream = due_.begin()->second;
         put({stream, GroupId()}, {own_row(stream).unread, 0});
-        if (!can_tell()) {
+        if (!can_broadcast()) {
             note_progress(stream);
         } else if (const auto now = ports_.collect(stream); now != own_row(stream).unread) {
-            announce(stream, now);
+            send_unread(stream, now);
         }
     }
 }
 
 // A set without a partition may get one when the stream grows. So it must know whether there are
 // readers, but not how far they are.
-void Readers::announce(streaming::Id stream, const streaming::Unread& unread) {
+void Readers::send_unread(streaming::Id stream, const streaming::Unread& unread) {
     const UnreadRow before = own_row(stream);
     const streaming::Definition* known = definitions_.find(stream);
     const bool to_all = known == nullptr || unread.from.size() > known->slots.size() ||
@@ -141,22 +141,22 @@ void Readers::announce(streaming::Id stream, const streaming::Unread& unread) {
     for (const GroupId set : context_.layout.others()) {
         const auto is_there = [&](Slot slot) { return context_.layout.owner(slot) == set; };
         if (to_all || std::ranges::any_of(known->slots, is_there)) {
-            ports_.tell(set, {stream, unread});
+            ports_.send_to(set, {stream, unread});
         }
     }
     put({stream, GroupId()}, {unread, before.due});
     ports_.changed(stream);
 }
 
-void Readers::hear(GroupId from, const streaming::Awaited& notice) {
+void Readers::receive_unread(GroupId from, const streaming::Awaited& notice) {
     if (!definitions_.was_deleted(notice.stream)) {
         put({notice.stream, from}, {notice.unread});
         ports_.changed(notice.stream);
     }
 }
 
-void Readers::divide() {
-    split_observer(GroupId(), context_.half.other);
+void Readers::apply_split() {
+    observe_split(GroupId(), context_.half.other);
     std::vector<streaming::Id> streams;
     for (const auto& [key, row] : rows_) {
         if (!key.second) {
@@ -168,7 +168,7 @@ void Readers::divide() {
     }
 }
 
-void Readers::split_observer(GroupId parent, GroupId child) {
+void Readers::observe_split(GroupId parent, GroupId child) {
     for (const auto& [key, row] : std::map(rows_)) {
         if (key.second == parent) {
             put({key.first, child}, {row.unread});
@@ -176,7 +176,7 @@ void Readers::split_observer(GroupId parent, GroupId child) {
     }
 }
 
-void Readers::learn(GroupId set, const Readers& other) {
+void Readers::copy_unread_offsets(GroupId set, const Readers& other) {
     for (auto at = rows_.begin(); at != rows_.end();) {
         if (const Key key = at++->first; key.second == set) {
             put(key, {});
@@ -185,7 +185,7 @@ void Readers::learn(GroupId set, const Readers& other) {
     }
     for (const auto& [key, row] : other.rows_) {
         if (!key.second) {
-            hear(set, {key.first, row.unread});
+            receive_unread(set, {key.first, row.unread});
         }
     }
 }

@@ -38,7 +38,7 @@ public:
         const auto& all = partitions_.all();
         for (auto at = all.lower_bound({query.stream, 0});
              at != all.end() && (query.stream == 0 || at->first.stream == query.stream); ++at) {
-            if (!at->second.doomed) {
+            if (!at->second.is_deleted) {
                 view_.partitions.push_back(at->second);
                 for (const streaming::Leap& leap : at->second.leaps) {
                     view_.leaps.push_back({at->first, leap});
@@ -54,7 +54,7 @@ public:
             fetched.next = from.offset;
             const Partition* partition = partitions_.find(from.partition);
             if (partition == nullptr) {
-                fetched.fault = definitions_.elsewhere(from.partition)
+                fetched.fault = definitions_.remote_set_of(from.partition)
                                     ? streaming::Fault::kUnavailable
                                     : streaming::Fault::kNotFound;
                 continue;
@@ -163,7 +163,7 @@ streaming::Offset offset_by_time(const Partitions& partitions, const Partition& 
         });
         high = low > middle ? high : middle;
     }
-    // The record that raised it may be gone.
+    // The record with that timestamp may have been erased, so the search goes on linearly.
     std::uint32_t left = streaming::kFetchBatchesMax;
     streaming::Offset found = partition.end;
     partitions.scan(partition, low, [&](streaming::Offset last, const BatchRow& row) {

@@ -13,7 +13,7 @@ namespace causeway::state {
                                         const StreamDefinitions& definitions,
                                         const Partitions& partitions, const Context& context);
 
-// No record before the returned offset has this timestamp or a later one.
+// Returns an offset before which no record has this timestamp or a later one.
 [[nodiscard]] streaming::Offset offset_by_time(const Partitions& partitions,
                                                const Partition& partition, std::uint64_t timestamp);
 

@@ -8,21 +8,21 @@ namespace {
 constexpr SetMs kDueNow = 1;
 // Kafka's clients say "for ever" with the largest number, which no timer could hold.
 constexpr SetMs kRetentionMsMax = 1ULL << 42;
-// Steps make room from a 32nd below the limit, and go on to twice as far below it.
+// Steps evict once the streams are within a 32nd of their limit, and free twice that margin.
 constexpr std::uint64_t kHeadroomParts = 32;
-// A low disk does not say how much it lacks, and the store frees space late. So only so much gives
-// way in a second.
+// A low disk does not say how much it lacks, and the store frees space late. So at most this many
+// bytes are evicted in a second.
 constexpr std::uint64_t kLowDiskBytes = 16U << 20;
 
 // What retention needs to know of a batch.
 struct AgingBatch {
     SetMs at = 0;
-    std::uint64_t bytes_behind = 0;  // of the later batches
+    std::uint64_t bytes_behind = 0;  // the size of all later batches
     bool unread = false;
 };
 
-// When the batch may be erased; 0: never, unless something changes. As in Kafka, retention by size
-// leaves at least that size.
+// Returns when the batch may be erased; 0: never, unless something changes. As in Kafka, retention
+// by size leaves at least that size.
 SetMs expiry_of_batch(const Context& context, const streaming::Settings& settings,
                       AgingBatch batch) {
     if (!settings.deletes) {
@@ -32,7 +32,7 @@ SetMs expiry_of_batch(const Context& context, const streaming::Settings& setting
         return kDueNow;
     }
     const SetMs retention_ms = settings.retention_ms.value_or(kRetentionMsMax);
-    if (has_written_age(settings) || !context.since(kLevelOfWrittenAges)) {
+    if (has_written_age(settings) || context.below_level_22()) {
         return retention_ms < kRetentionMsMax
                    ? context.calendar().end_of(batch.at, batch.at + retention_ms)
                    : 0;
@@ -52,9 +52,9 @@ SetMs expiry_of_oldest(const Context& context, const streaming::Definition* stre
                             partition.oldest_last >= partition.unread_from});
 }
 
-bool has_come(const Context& context, SetMs at) { return at != 0 && at <= context.now(); }
+bool is_past(const Context& context, SetMs at) { return at != 0 && at <= context.now(); }
 
-// The bytes of the batches after this one.
+// Returns the total size of the partition's batches after this one.
 std::uint64_t bytes_behind(const Partition& partition, streaming::Offset last,
                            const BatchRow& row) {
     const streaming::RecordCounts& held = partition.counts;
@@ -65,16 +65,17 @@ std::uint64_t bytes_behind(const Partition& partition, streaming::Offset last,
     return std::min(bytes, held.bytes - row.bytes);
 }
 
-// The first offset from `low` on whose batch does not expire under the settings.
-streaming::Offset first_kept(const Context& context, const Partitions& partitions,
-                             const Partition& partition, const streaming::Settings& settings,
-                             streaming::Offset low) {
+// Returns the first offset from `low` on whose batch does not expire under the settings.
+streaming::Offset first_retained_offset(const Context& context, const Partitions& partitions,
+                                        const Partition& partition,
+                                        const streaming::Settings& settings,
+                                        streaming::Offset low) {
     for (streaming::Offset high = partition.end; low < high;) {
         const streaming::Offset middle = low + (high - low) / 2;
         partitions.scan(partition, middle, [&](streaming::Offset last, const BatchRow& row) {
             const AgingBatch batch{row.at, bytes_behind(partition, last, row),
                                    last >= partition.unread_from};
-            low = has_come(context, expiry_of_batch(context, settings, batch)) ? last + 1 : low;
+            low = is_past(context, expiry_of_batch(context, settings, batch)) ? last + 1 : low;
             return false;
         });
         high = low > middle ? high : middle;
@@ -86,29 +87,29 @@ streaming::Offset first_kept(const Context& context, const Partitions& partition
 
 bool has_expired(const Context& context, const streaming::Definition* stream,
                  const Partition& partition) {
-    return has_come(context, expiry_of_oldest(context, stream, partition));
+    return is_past(context, expiry_of_oldest(context, stream, partition));
 }
 
 SetMs next_sweep(const Context& context, const streaming::Definition* stream,
                  const Partition& partition) {
-    if (partition.doomed ||
+    if (partition.is_deleted ||
         (partition.counts.bytes != 0 && partition.oldest_last < partition.start)) {
         return kDueNow;
     }
-    // On whole seconds, so that one step serves many batches and partitions.
+    // Sweeps are rounded to whole seconds, so that one step serves many batches and partitions.
     const SetMs due = expiry_of_oldest(context, stream, partition);
     return due == 0 ? 0 : (std::max(due, partition.swept_at) / kSweepEveryMs + 1) * kSweepEveryMs;
 }
 
-SetMs when_room_is_needed(const Context& context, const StreamTotalsRow& totals) {
+SetMs next_eviction_at(const Context& context, const StreamTotalsRow& totals) {
     const std::uint64_t limit = context.meta.limits.streams_bytes_max;
     if (totals.records.bytes <= limit - limit / kHeadroomParts) {
         return 0;
     }
-    return context.meta.limits.disk_low ? totals.gave_way_at + kSweepEveryMs : kDueNow;
+    return context.meta.limits.disk_low ? totals.evicted_at + kSweepEveryMs : kDueNow;
 }
 
-std::uint64_t room_needed(const Context& context, const StreamTotalsRow& totals) {
+std::uint64_t bytes_to_evict(const Context& context, const StreamTotalsRow& totals) {
     const std::uint64_t limit = context.meta.limits.streams_bytes_max;
     const std::uint64_t bytes = totals.records.bytes - (limit - 2 * (limit / kHeadroomParts));
     return context.meta.limits.disk_low ? std::min(bytes, kLowDiskBytes) : bytes;
@@ -136,12 +137,12 @@ streaming::RecordCounts deleted_by(const Context& context, const Partitions& par
     partitions.scan(partition, 0, [&](streaming::Offset last, const BatchRow& row) {
         const AgingBatch batch{row.at, left.bytes - row.bytes, last >= partition.unread_from};
         const bool truncated = last < partition.start;
-        if (!truncated && !has_come(context, expiry_of_batch(context, change.after, batch))) {
+        if (!truncated && !is_past(context, expiry_of_batch(context, change.after, batch))) {
             return false;
         }
         left.retained -= row.count;
         left.bytes -= row.bytes;
-        if (!truncated && !has_come(context, expiry_of_batch(context, change.before, batch))) {
+        if (!truncated && !is_past(context, expiry_of_batch(context, change.before, batch))) {
             gone.expired += row.count;
             gone.bytes += row.bytes;
         }
@@ -150,8 +151,9 @@ streaming::RecordCounts deleted_by(const Context& context, const Partitions& par
         return budget != 0;
     });
     if (uncounted < partition.end) {
-        const auto from = first_kept(context, partitions, partition, change.before, uncounted);
-        const auto to = first_kept(context, partitions, partition, change.after, from);
+        const auto from =
+            first_retained_offset(context, partitions, partition, change.before, uncounted);
+        const auto to = first_retained_offset(context, partitions, partition, change.after, from);
         const std::uint64_t bytes = bytes_from(partitions, partition, from);
         gone.expired += std::min(lag_of(partition, from) - lag_of(partition, to), left.retained);
         gone.bytes += bytes - std::min(bytes, bytes_from(partitions, partition, to));

@@ -32,8 +32,9 @@ struct StreamService::Parts {
                  unread.add(cursors.unread(id));
                  return unread;
              },
-         .tell = [this](GroupId set, const streaming::Awaited& told) { intake.tell(set, told); },
-         .changed = [this](streaming::Id id) { partitions.review(id); }}};
+         .send_to = [this](GroupId set,
+                           const streaming::Awaited& notice) { intake.send_to(set, notice); },
+         .changed = [this](streaming::Id id) { partitions.refresh_retention(id); }}};
     Partitions partitions{context, definitions, readers, producers, stream_bytes, totals};
     Intake intake{context, peers, definitions, partitions, stream_bytes, totals};
     Cursors cursors{context, peers, definitions, readers};
@@ -44,7 +45,7 @@ struct StreamService::Parts {
     template <typename Action>
     [[nodiscard]] bool has_moved(const Action& action) const {
         if constexpr (requires { action.partition; }) {
-            return static_cast<bool>(definitions.elsewhere(action.partition));
+            return static_cast<bool>(definitions.remote_set_of(action.partition));
         } else if constexpr (std::is_same_v<Action, streaming::Define> ||
                              std::is_same_v<Action, streaming::Delete>) {
             return context.has_moved(action.name);
@@ -56,39 +57,40 @@ struct StreamService::Parts {
         return context.half.for_both && !context.layout.owns(name);
     }
 
-    Answer perform(const streaming::Define& command) { return decisions.define(command); }
-    Answer perform(const streaming::Delete& command) { return decisions.erase(command.name); }
-    Answer perform(const streaming::Declare& command) { return decisions.declare(command); }
-    Answer perform(const streaming::NewProducer& /*command*/) {
+    Answer apply(const streaming::Define& command) { return decisions.define(command); }
+    Answer apply(const streaming::Delete& command) { return decisions.erase(command.name); }
+    Answer apply(const streaming::Declare& command) { return decisions.declare(command); }
+    Answer apply(const streaming::NewProducer& /*command*/) {
         constexpr unsigned kSetBits = 12;
         std::uint64_t number = context.meta.next_id++;
-        if (context.since(kLevelOfTwoTimes)) {
+        if (!context.below_level_22()) {
             number = totals.last_producer =
                 next_producer(totals.last_producer, number, context.now());
         }
         return {Fault::kNone, number << kSetBits | context.layout.self().value()};
     }
-    Answer perform(const auto& command) {
-        intake.seal();
+    Answer apply(const auto& command) {
+        intake.flush_batches();
         Partition* partition = partitions.find(command.partition);
         const streaming::Definition* stream = definitions.find(command.partition.stream);
         if (partition == nullptr || stream == nullptr) {
             return {Fault::kNotFound};
         }
-        Answer answer = perform(command, *partition, stream->settings);
+        Answer answer = apply(command, *partition, stream->settings);
         answer.start = partition->start;
         answer.end = partition->end;
         return answer;
     }
 
-    Answer perform(const streaming::Append& command, Partition& partition,
-                   const streaming::Settings& settings) {
+    Answer apply(const streaming::Append& command, Partition& partition,
+                 const streaming::Settings& settings) {
         const auto head = streaming::head_of(command.batch);
         if (!head || head->size != command.batch.size() || head->count == 0 ||
             head->count - 1 != head->last_delta) {
             return {Fault::kInvalid};
         }
-        const Producers::Verdict verdict = producers.judge(partition, *head, command.is_first);
+        const Producers::Verdict verdict =
+            producers.check_sequence(partition, *head, command.is_first);
         if (verdict.repeats) {
             return {Fault::kNone, *verdict.repeats};
         }
@@ -98,29 +100,29 @@ struct StreamService::Parts {
         if (intake.is_full(context.layout.self(), *definitions.find(partition.id.stream))) {
             return {Fault::kFull};
         }
-        if (is_in_debt(partition, context.now())) {
+        if (exceeds_offset_rate(partition, context.now())) {
             return {Fault::kUnavailable};
         }
         if (verdict.fault != Fault::kNone) {
             return {verdict.fault};
         }
         const streaming::Offset base = partitions.append(partition, *head, command.batch, true);
-        producers.note(partition, *head, base, settings.holder);
+        producers.record_batch(partition, *head, base, settings.holder);
         return {Fault::kNone, base};
     }
-    Answer perform(const streaming::Locate& command, Partition& partition,
-                   const streaming::Settings& /*settings*/) const {
+    Answer apply(const streaming::Locate& command, Partition& partition,
+                 const streaming::Settings& /*settings*/) const {
         if (command.timestamp) {
             return {Fault::kNone, offset_by_time(partitions, partition, *command.timestamp)};
         }
         return {Fault::kNone, partition.next() == partition.end ? 0 : partition.next()};
     }
-    Answer perform(const streaming::Truncate& command, Partition& partition,
-                   const streaming::Settings& /*settings*/) {
+    Answer apply(const streaming::Truncate& command, Partition& partition,
+                 const streaming::Settings& /*settings*/) {
         return {partitions.truncate(partition, command.before.value_or(partition.end))};
     }
-    Answer perform(const streaming::Compact& command, Partition& partition,
-                   const streaming::Settings& settings) {
+    Answer apply(const streaming::Compact& command, Partition& partition,
+                 const streaming::Settings& settings) {
         Answer answer{Fault::kConflict};
         if (settings.compacts) {
             answer.fault = partitions.compact(partition, command, answer.number);
@@ -128,30 +130,32 @@ struct StreamService::Parts {
         return answer;
     }
 
-    void take(GroupId /*from*/, const auto& decision) { decisions.follow(decision); }
-    void take(GroupId /*from*/, const streaming::Wanted& wanted) {
+    void receive(GroupId /*from*/, const auto& decision) { decisions.apply_decision(decision); }
+    void receive(GroupId /*from*/, const streaming::Wanted& wanted) {
         if (!is_for_other_half(wanted.name)) {
-            decisions.want(wanted.name);
+            decisions.request_definition(wanted.name);
         }
     }
-    // It only makes the stream: the home's own leader may have declared newer settings.
-    void take(GroupId /*from*/, const streaming::Declare& declared) {
+    // A forwarded declaration only creates the stream: the home may have newer settings.
+    void receive(GroupId /*from*/, const streaming::Declare& declared) {
         if (definitions.find(declared.name) == nullptr && !is_for_other_half(declared.name)) {
             decisions.declare(declared);
         }
     }
-    void take(GroupId /*from*/, const streaming::Forwarded& forwarded) {
-        intake.seal();
-        intake.take(forwarded);
+    void receive(GroupId /*from*/, const streaming::Forwarded& forwarded) {
+        intake.flush_batches();
+        intake.receive_forwarded(forwarded);
     }
-    void take(GroupId from, const streaming::Crowded& crowded) {
+    void receive(GroupId from, const streaming::Crowded& crowded) {
         intake.set_full(from, crowded.full);
     }
-    void take(GroupId from, const streaming::Awaited& awaited) { readers.hear(from, awaited); }
+    void receive(GroupId from, const streaming::Awaited& awaited) {
+        readers.receive_unread(from, awaited);
+    }
 
     // A leader may capture for a stream that an earlier entry deletes. `retain` says that the
     // stream is declared, so that its definition is still to come.
-    [[nodiscard]] bool is_void(const RouteOutput& output) const {
+    [[nodiscard]] bool is_for_deleted_stream(const RouteOutput& output) const {
         return output.kind == RouteKind::kCapture && !output.retain &&
                definitions.find(output.target) == nullptr;
     }
@@ -193,22 +197,22 @@ void StreamService::flush() {
 
 void StreamService::begin_entry() { parts_->partitions.plan_owed_leaps(); }
 
-void StreamService::follow_calendar() { parts_->partitions.review(0); }
+void StreamService::on_calendar_changed() { parts_->partitions.refresh_retention(0); }
 
 void StreamService::end_entry() {
     parts_->readers.end_entry();
     parts_->intake.end_entry();
 }
 
-void StreamService::follow_limits(std::uint32_t level_before) {
+void StreamService::on_limits_changed(bool was_below_level_22) {
     Parts& p = *parts_;
-    if (level_before < kLevelOfWrittenAges) {
+    if (was_below_level_22) {
         for (const auto& [name, stream] : p.definitions.all()) {
             p.readers.note_change(stream.id);
         }
         p.readers.end_entry();
     }
-    p.partitions.review(0);
+    p.partitions.refresh_retention(0);
 }
 
 void StreamService::step() {
@@ -222,17 +226,17 @@ SetMs StreamService::next_timer() const {
                    parts_->readers.next_timer());
 }
 
-ResultCode StreamService::perform(CommandKind kind, ByteReader& in, PublishEffect publish,
-                                  std::string& detail) {
+ResultCode StreamService::apply(CommandKind kind, ByteReader& in, PublishEffect publish,
+                                std::string& detail) {
     Parts& p = *parts_;
-    if (!p.context.since(kLevelOfStreaming)) {
+    if (p.context.below_level_12()) {
         return ResultCode::kInvalid;
     }
     if (kind == CommandKind::kConsumerGroup) {
-        return p.groups.perform(in, detail);
+        return p.groups.apply(in, detail);
     }
     if (kind == CommandKind::kCursor) {
-        return p.cursors.perform(in, publish, detail);
+        return p.cursors.apply(in, publish, detail);
     }
     streaming::Command command;
     if (kind != CommandKind::kStreaming || !decode(in, command)) {
@@ -241,51 +245,53 @@ ResultCode StreamService::perform(CommandKind kind, ByteReader& in, PublishEffec
     if (std::visit([&p](const auto& action) { return p.has_moved(action); }, command)) {
         return ResultCode::kMoved;
     }
-    encode(std::visit([&p](const auto& action) { return p.perform(action); }, command), detail);
+    encode(std::visit([&p](const auto& action) { return p.apply(action); }, command), detail);
     return ResultCode::kOk;
 }
 
-void StreamService::take_from_peer(GroupId from, std::string_view notice) {
+void StreamService::receive_from_peer(GroupId from, std::string_view notice) {
     if (streaming::Notice read; decode(notice, read)) {
-        std::visit([&](const auto& one) { parts_->take(from, one); }, read);
+        std::visit([&](const auto& one) { parts_->receive(from, one); }, read);
     }
 }
 
-std::string StreamService::lack(const RouteOutput& output,
-                                const streaming::MqttRecord& record) const {
-    return parts_->is_void(output) ? "" : parts_->intake.lack(output.target, record);
+std::string StreamService::rejection_reason(const RouteOutput& output,
+                                            const streaming::MqttRecord& record) const {
+    return parts_->is_for_deleted_stream(output)
+               ? ""
+               : parts_->intake.rejection_reason(output.target, record);
 }
 
-bool StreamService::has_room(std::string_view stream) const {
-    return parts_->intake.has_room(stream);
+bool StreamService::has_capacity(std::string_view stream) const {
+    return parts_->intake.has_capacity(stream);
 }
 
-bool StreamService::is_relieved(std::string_view holder) const {
-    return parts_->stream_bytes.is_relieved(holder);
+bool StreamService::has_headroom(std::string_view ledger_key) const {
+    return parts_->stream_bytes.has_headroom(ledger_key);
 }
 
-void StreamService::take(const RouteOutput& output, const streaming::MqttRecord& record,
-                         bool checked) {
+void StreamService::add_output(const RouteOutput& output, const streaming::MqttRecord& record,
+                               bool checked) {
     Parts& p = *parts_;
-    if (p.is_void(output)) {
+    if (p.is_for_deleted_stream(output)) {
         return;
     }
     ++p.totals.made;
-    if (const std::string full = checked ? "" : lack(output, record); !full.empty()) {
+    if (const std::string full = checked ? "" : rejection_reason(output, record); !full.empty()) {
         ++p.totals.dropped;
         p.context.lose(Loss::kStreamFull, output.target);
         steps::dropped(p.context, record.body, {trace::Branch::kStream, output.target},
                        full + " is full");
     } else if (const streaming::Definition* stream = p.definitions.find(output.target)) {
         p.intake.add(*stream, record);
-    } else if (p.intake.hold(output.target, record)) {
-        p.decisions.want(output.target);
+    } else if (p.intake.hold_pending(output.target, record)) {
+        p.decisions.request_definition(output.target);
     }
 }
 
 std::optional<ReadPlan> StreamService::read(std::string_view record_key) const {
     const Parts& p = *parts_;
-    if (!p.context.since(kLevelOfStreaming)) {
+    if (p.context.below_level_12()) {
         return std::nullopt;
     }
     auto page = p.groups.read(record_key);
@@ -311,22 +317,22 @@ const streaming::Captures& StreamService::captures() const {
     return parts_->definitions.captures();
 }
 
-void StreamService::divide() {
+void StreamService::apply_split() {
     Parts& p = *parts_;
-    p.partitions.divide();
-    p.intake.divide();
-    p.cursors.divide();
-    p.groups.divide();
-    p.readers.divide();
+    p.partitions.apply_split();
+    p.intake.apply_split();
+    p.cursors.apply_split();
+    p.groups.apply_split();
+    p.readers.apply_split();
 }
 
-// step() erases the partitions.
-bool StreamService::erase_ghosts(std::string& cursor) {
-    return parts_->groups.erase_ghosts(cursor) && !parts_->partitions.has_ghosts();
+// This erases only the groups. step() erases the partitions.
+bool StreamService::erase_orphaned_rows(std::string& cursor) {
+    return parts_->groups.erase_orphaned_rows(cursor) && !parts_->partitions.has_orphaned_rows();
 }
 
-void StreamService::split_observer(GroupId parent, GroupId child) {
-    parts_->readers.split_observer(parent, child);
+void StreamService::observe_split(GroupId parent, GroupId child) {
+    parts_->readers.observe_split(parent, child);
     parts_->intake.set_full(child,
                             std::ranges::binary_search(parts_->totals.full_sets, parent.value()));
 }
@@ -340,16 +346,18 @@ void StreamService::skip_offsets(std::uint64_t count) { parts_->partitions.skip_
 
 void StreamService::plan_leaps(const LostTime& lost) { parts_->partitions.plan_leaps(lost); }
 
-void StreamService::plan_leaps_of_lost(SetMs now) { parts_->partitions.plan_leaps_of_lost(now); }
-
-void StreamService::catch_up(const StreamService& other) {
-    parts_->decisions.catch_up(other.parts_->definitions);
+void StreamService::plan_leaps_for_replaced(SetMs now) {
+    parts_->partitions.plan_leaps_for_replaced(now);
 }
 
-void StreamService::ask_again() { parts_->decisions.ask_again(); }
+void StreamService::copy_newer_definitions(const StreamService& other) {
+    parts_->decisions.copy_newer_definitions(other.parts_->definitions);
+}
 
-void StreamService::learn_readers(GroupId set, const StreamService& other) {
-    parts_->readers.learn(set, other.parts_->readers);
+void StreamService::repeat_lost_requests() { parts_->decisions.repeat_lost_requests(); }
+
+void StreamService::copy_unread_offsets(GroupId set, const StreamService& other) {
+    parts_->readers.copy_unread_offsets(set, other.parts_->readers);
 }
 
 }  // namespace causeway::state

@@ -1,6 +1,6 @@
 // The state machine's interface to the streams of one set (docs/formats/streams.md). Outputs of
 // rules and notices from other sets are applied at any format level of the set, because they are
-// made only when level 8 is in force in the cluster. Apply thread only.
+// made only when level 12 is in force in the cluster. Apply thread only.
 #pragma once
 
 #include <cstdint>
@@ -32,53 +32,52 @@ public:
     // Call before the commands of an entry that has a time stamp.
     void begin_entry();
     void end_entry();
-    // Call when the set's limits have changed. `level_before` is the level that they had.
-    void follow_limits(std::uint32_t level_before);
+    // Call when the set's limits have changed.
+    void on_limits_changed(bool was_below_level_22);
     void step();
-    // Effect: sets the timers anew, after a change of the calendar.
-    void follow_calendar();
-    // When step() is next due. A time in the past means that work is waiting. 0: no timer.
+    // Reschedules the retention timers after the clock was corrected.
+    void on_calendar_changed();
+    // Returns when step() is next due. A time in the past means that work is waiting. 0: no timer.
     [[nodiscard]] SetMs next_timer() const;
 
-    // Applies a command that format level 8 introduced.
-    ResultCode perform(CommandKind kind, ByteReader& in, PublishEffect publish,
-                       std::string& detail);
-    void take_from_peer(GroupId from, std::string_view notice);
+    // Applies a command for streams, consumer groups or cursors. Below level 12 it is kInvalid.
+    ResultCode apply(CommandKind kind, ByteReader& in, PublishEffect publish, std::string& detail);
+    void receive_from_peer(GroupId from, std::string_view notice);
 
-    // Says in words what is too full for an output of kind kStream or kCapture. Empty: it fits.
-    [[nodiscard]] std::string lack(const RouteOutput& output,
-                                   const streaming::MqttRecord& record) const;
-    [[nodiscard]] bool has_room(std::string_view stream) const;
-    // Whether the stream of a FullShare takes records again.
-    [[nodiscard]] bool is_relieved(std::string_view holder) const;
-    // Unless `checked` is set, a record that does not fit is dropped and counted.
-    void take(const RouteOutput& output, const streaming::MqttRecord& record, bool checked);
+    // Returns the name of what is too full for a kStream or kCapture output; empty if it fits.
+    [[nodiscard]] std::string rejection_reason(const RouteOutput& output,
+                                               const streaming::MqttRecord& record) const;
+    [[nodiscard]] bool has_capacity(std::string_view stream) const;
+    // Returns whether the stream of a FullShare takes records again.
+    [[nodiscard]] bool has_headroom(std::string_view ledger_key) const;
+    // Adds the record to its stream. Unless `checked`, it is dropped and counted if that is full.
+    void add_output(const RouteOutput& output, const streaming::MqttRecord& record, bool checked);
 
-    // Nothing: the key is no query of streams.
+    // Plans the read for a query of streams. Returns nullopt if the key is no such query.
     [[nodiscard]] std::optional<ReadPlan> read(std::string_view record_key) const;
     [[nodiscard]] const streaming::Totals& totals() const;
-    // The bytes of the records that give way when room is needed.
+    // Returns the bytes of the records that may be evicted when capacity is needed.
     [[nodiscard]] std::uint64_t spare_bytes() const;
     [[nodiscard]] const streaming::Captures& captures() const;
-    // Empty: there is no such stream.
+    // Returns the stream's name; empty if there is no such stream.
     [[nodiscard]] std::string name_of(streaming::Id id) const;
 
-    // Call in both halves of a split, with the new layout. Effect: each keeps what it now owns.
-    void divide();
-    // Effect: erases a slice of what a split has given to the other half. True: nothing is left.
-    bool erase_ghosts(std::string& cursor);
+    // Keeps only what this half of a split owns. Call it in both halves, with the new layout.
+    void apply_split();
+    // Erases some rows that a split gave to the other half. Returns true if none is left.
+    bool erase_orphaned_rows(std::string& cursor);
     // Call in each set that only observes a split. Effect: the child counts as full if its parent
     // did, and as having the parent's readers, until the child says otherwise.
-    void split_observer(GroupId parent, GroupId child);
+    void observe_split(GroupId parent, GroupId child);
 
     void skip_offsets(std::uint64_t count);
     void plan_leaps(const LostTime& lost);
-    void plan_leaps_of_lost(SetMs now);
-    // For reconcile.h: see StreamDecisions.
-    void catch_up(const StreamService& other);
-    void ask_again();
-    // For reconcile.h. Effect: this set knows what the readers in the other one have not read.
-    void learn_readers(GroupId set, const StreamService& other);
+    void plan_leaps_for_replaced(SetMs now);
+    // A recovery (reconcile.h) calls these two. StreamDecisions explains them.
+    void copy_newer_definitions(const StreamService& other);
+    void repeat_lost_requests();
+    // In a recovery, copies what the readers in the other set have not read (reconcile.h).
+    void copy_unread_offsets(GroupId set, const StreamService& other);
 
 private:
     struct Parts;

@@ -5,13 +5,13 @@
 
 namespace causeway::state {
 
-// A stream keeps a little for those who read without a group. Otherwise its records would go as
-// they come while other streams fill the set.
-std::uint64_t StreamBytes::spare_of(const Partition& partition) const {
+// A stream keeps a few records for consumers without a group. Otherwise they would be evicted on
+// arrival while other streams fill the set.
+std::uint64_t StreamBytes::spare_bytes_of(const Partition& partition) const {
     constexpr std::uint64_t kKeptBytesMax = 1U << 20;
     const streaming::Definition* stream = definitions_.find(partition.id.stream);
-    if (!context_.since(kLevelOfOnePool) || stream == nullptr || !gives_way(stream->settings) ||
-        partition.doomed || partition.oldest_last >= partition.unread_from) {
+    if (context_.below_level_22() || stream == nullptr || !gives_way(stream->settings) ||
+        partition.is_deleted || partition.oldest_last >= partition.unread_from) {
         return 0;
     }
     const StateLimits& limits = context_.meta.limits;
@@ -23,7 +23,7 @@ std::uint64_t StreamBytes::spare_of(const Partition& partition) const {
     return held <= kept ? 0 : std::max<std::uint64_t>(rest, partition.oldest_bytes);
 }
 
-void StreamBytes::enter_spare(Partition& partition, std::uint64_t bytes) {
+void StreamBytes::set_spare_bytes(Partition& partition, std::uint64_t bytes) {
     const bool was_spare = partition.spare_bytes != 0;
     spare_bytes_ += bytes - std::exchange(partition.spare_bytes, bytes);
     if (was_spare == (bytes != 0) && (!was_spare || partition.spare_since == partition.oldest_at)) {
@@ -44,22 +44,23 @@ streaming::PartitionId StreamBytes::oldest_spare(streaming::Id id) const {
                                                               : std::get<2>(*first);
 }
 
-void StreamBytes::enter(Partition& partition) {
-    enter_spare(partition, spare_of(partition));
+void StreamBytes::update_ledger(Partition& partition) {
+    set_spare_bytes(partition, spare_bytes_of(partition));
     const streaming::Definition* stream = definitions_.find(partition.id.stream);
     if (stream == nullptr) {
         return;
     }
-    const bool counts = !partition.doomed && partition.id.index < stream->slots.size();
+    const bool counts = !partition.is_deleted && partition.id.index < stream->slots.size();
     const std::uint64_t bytes = counts ? partition.counts.bytes : 0;
-    if (bytes == partition.entered) {
+    if (bytes == partition.ledger_bytes) {
         return;
     }
-    std::uint64_t& of_stream = entered_[stream->id];
-    const Change change{of_stream, of_stream - std::exchange(partition.entered, bytes) + bytes};
+    std::uint64_t& of_stream = ledger_bytes_[stream->id];
+    const Change change{of_stream,
+                        of_stream - std::exchange(partition.ledger_bytes, bytes) + bytes};
     of_stream = change.after;
     if (change.after == 0) {
-        entered_.erase(stream->id);
+        ledger_bytes_.erase(stream->id);
     }
     context_.ledger.enter(context_.ledger.open(stream->settings.holder), Budget::kStreamBytes,
                           stream->name, change);
@@ -67,41 +68,41 @@ void StreamBytes::enter(Partition& partition) {
 
 void StreamBytes::note_if_full(streaming::Id id) {
     const streaming::Definition* stream = definitions_.find(id);
-    if (stream != nullptr && context_.since(kLevelOfOwners) && !has_room(*stream)) {
-        context_.pushes.filled_shares.push_back({Budget::kStreamBytes, holder_of(*stream)});
+    if (stream != nullptr && !context_.below_level_21() && !has_capacity(*stream)) {
+        context_.pushes.filled_shares.push_back({Budget::kStreamBytes, ledger_key_of(*stream)});
     }
 }
 
 Claim StreamBytes::claim_for(const streaming::Definition& stream) const {
-    const auto found = entered_.find(stream.id);
+    const auto found = ledger_bytes_.find(stream.id);
     return {Budget::kStreamBytes, totals_.records.bytes,
             context_.ledger.find(stream.settings.holder),
-            found == entered_.end() ? 0 : found->second};
+            found == ledger_bytes_.end() ? 0 : found->second};
 }
 
 bool StreamBytes::fits(const Claim& claim, std::uint64_t need, streaming::Id id) const {
     const auto needed = static_cast<std::int64_t>(need);
-    return (!spare_.empty() || slack_of_share(context_, claim, need) >= needed) &&
-           (slack_of_quota(claim) >= needed || (id != 0 && oldest_spare(id).stream != 0));
+    return (!spare_.empty() || headroom_in_share(context_, claim, need) >= needed) &&
+           (headroom_in_quota(claim) >= needed || (id != 0 && oldest_spare(id).stream != 0));
 }
 
-bool StreamBytes::has_room(const streaming::Definition& stream) const {
+bool StreamBytes::has_capacity(const streaming::Definition& stream) const {
     return fits(claim_for(stream), 1, stream.id);
 }
 
 bool StreamBytes::is_at_quota(streaming::Id id) const {
     const streaming::Definition* stream = definitions_.find(id);
-    return stream != nullptr && slack_of_quota(claim_for(*stream)) <= 0;
+    return stream != nullptr && headroom_in_quota(claim_for(*stream)) <= 0;
 }
 
-bool StreamBytes::is_relieved(std::string_view holder) const {
-    if (member_in(holder).empty()) {
+bool StreamBytes::has_headroom(std::string_view ledger_key) const {
+    if (member_in(ledger_key).empty()) {
         const std::uint64_t total = totals_.records.bytes;
-        const Account& account = context_.ledger.find(holder);
+        const Account& account = context_.ledger.find(ledger_key);
         return fits({Budget::kStreamBytes, total, account, total, true},
                     1 + account[Budget::kStreamBytes].held / 100, 0);
     }
-    const streaming::Definition* stream = definitions_.find(member_in(holder));
+    const streaming::Definition* stream = definitions_.find(member_in(ledger_key));
     if (stream == nullptr) {
         return true;
     }

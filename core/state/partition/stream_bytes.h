@@ -1,5 +1,5 @@
-// What each stream holds in this set, as a member of its owner in the ledger, and which of its
-// records are *spare*: they give way when room is needed. Apply thread only.
+// Tracks the bytes of each stream in this set, in its tenant's ledger account, and which of its
+// records are *spare*: they are evicted when capacity is needed. Apply thread only.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +16,7 @@
 
 namespace causeway::state {
 
-[[nodiscard]] inline std::string holder_of(const streaming::Definition& stream) {
+[[nodiscard]] inline std::string ledger_key_of(const streaming::Definition& stream) {
     return stream.settings.holder + "/" + stream.name;
 }
 
@@ -26,36 +26,36 @@ public:
                 const streaming::Totals& totals)
         : context_(context), definitions_(definitions), totals_(totals) {}
 
-    // Call after each change of the partition. It counts while its stream's definition has it.
-    void enter(Partition& partition);
-    // Effect: if the stream has no room left, the other sets are told at the end of the entry.
+    // Updates the ledger after a change of the partition, which counts while its stream has it.
+    void update_ledger(Partition& partition);
+    // If the stream is full, has the other sets notified at the end of the entry.
     void note_if_full(streaming::Id id);
 
-    // Spare records count as room, since an append beyond the limit deletes as many bytes of them.
-    [[nodiscard]] bool has_room(const streaming::Definition& stream) const;
-    // Whether the holder of a FullShare has room for a hundredth more than it holds, or is gone.
-    // With less, the other sets would be told of every batch.
-    [[nodiscard]] bool is_relieved(std::string_view holder) const;
+    // Returns whether the stream may grow. Spare records count as free, as appends evict them.
+    [[nodiscard]] bool has_capacity(const streaming::Definition& stream) const;
+    // Returns whether the tenant or stream of a FullShare can grow by a hundredth, or is gone. With
+    // a smaller margin, every batch would cause a notice to the other sets.
+    [[nodiscard]] bool has_headroom(std::string_view ledger_key) const;
 
     [[nodiscard]] bool is_at_quota(streaming::Id id) const;
 
     [[nodiscard]] std::uint64_t spare_bytes() const { return spare_bytes_; }
-    // About how many of its bytes are spare. It is 0 exactly if its oldest batch is not.
-    [[nodiscard]] std::uint64_t spare_of(const Partition& partition) const;
-    // The partition with the oldest spare batch, in one stream or in all if `id` is 0. Its stream
-    // is 0 if there is none.
+    // Estimates the partition's spare bytes. Returns 0 exactly if its oldest batch is not spare.
+    [[nodiscard]] std::uint64_t spare_bytes_of(const Partition& partition) const;
+    // Returns the partition with the oldest spare batch, in one stream or in all if `id` is 0. Its
+    // stream is 0 if there is none.
     [[nodiscard]] streaming::PartitionId oldest_spare(streaming::Id id) const;
 
 private:
-    void enter_spare(Partition& partition, std::uint64_t bytes);
-    // Whether the claimant may have `need` more, if need be in place of spare records.
+    void set_spare_bytes(Partition& partition, std::uint64_t bytes);
+    // Returns whether the claim may grow by `need`, if necessary by evicting spare records.
     [[nodiscard]] bool fits(const Claim& claim, std::uint64_t need, streaming::Id id) const;
     [[nodiscard]] Claim claim_for(const streaming::Definition& stream) const;
 
     Context& context_;
     const StreamDefinitions& definitions_;
     const streaming::Totals& totals_;
-    absl::flat_hash_map<streaming::Id, std::uint64_t> entered_;  // none is 0
+    absl::flat_hash_map<streaming::Id, std::uint64_t> ledger_bytes_;  // by stream; no value is 0
     // Each partition with spare records is here under its stream's id, and under 0.
     absl::btree_set<std::tuple<streaming::Id, SetMs, streaming::PartitionId>> spare_;
     std::uint64_t spare_bytes_ = 0;

@@ -7,7 +7,7 @@
 namespace causeway::state {
 namespace {
 
-// For all sets together, since a node may hold a replica of each.
+// All sets share this cache size, since a node may hold a replica of each.
 constexpr std::size_t kBlockCacheBytes = 32U << 20;
 constexpr std::size_t kBlockCacheBytesMin = 2U << 20;
 
@@ -76,7 +76,7 @@ mq::Message message_of(const Item& item) {
     return message;
 }
 
-std::pair<SetMs, SetMs> times_of(const mq::Filter& filter, const Calendar& calendar) {
+std::pair<SetMs, SetMs> sent_time_bounds(const mq::Filter& filter, const Calendar& calendar) {
     std::int64_t least = 0;
     std::int64_t most = 0;
     for (const Calendar::Change& change : calendar.changes) {
@@ -87,7 +87,7 @@ std::pair<SetMs, SetMs> times_of(const mq::Filter& filter, const Calendar& calen
             filter.sent_before == 0 ? 0 : filter.sent_before + static_cast<SetMs>(-least)};
 }
 
-bool passes(const mq::Filter& filter, const Place& place, const Calendar& calendar) {
+bool matches_filter(const mq::Filter& filter, const MessageRef& place, const Calendar& calendar) {
     const DateMs sent_on = calendar.date(place.block.sent_at);
     const mq::Message& message = place.stored().message;
     return (filter.n == 0 || filter.n == place.n()) && sent_on >= filter.sent_from &&
@@ -98,7 +98,7 @@ bool passes(const mq::Filter& filter, const Place& place, const Calendar& calend
            message.reason.find(filter.reason) != std::string_view::npos;
 }
 
-Block& Blocks::keep(std::uint64_t storage, std::uint64_t last, std::string row) {
+Block& Blocks::add_to_cache(std::uint64_t storage, std::uint64_t last, std::string row) {
     Block& block = cache_.emplace_back();
     block.storage = storage;
     block.last = last;
@@ -116,7 +116,7 @@ Block& Blocks::keep(std::uint64_t storage, std::uint64_t last, std::string row) 
 }
 
 Block& Blocks::load(std::uint64_t storage, std::uint64_t last, std::string row) {
-    Block& block = keep(storage, last, std::move(row));
+    Block& block = add_to_cache(storage, last, std::move(row));
     block.has_marks_row =
         get_row<MarksRow>(context_.kv, key_of(Table::kMarks, storage, last), block);
     CW_CHECK(block.marks.size() == block.size());
@@ -124,14 +124,14 @@ Block& Blocks::load(std::uint64_t storage, std::uint64_t last, std::string row) 
     return block;
 }
 
-void Blocks::forget(const Block& block) {
+void Blocks::remove_from_cache(const Block& block) {
     cache_bytes_ -= memory_of(block);
     const auto found = by_number_.find({block.storage, block.last});
     cache_.erase(found->second);
     by_number_.erase(found);
 }
 
-Block* Blocks::cached(std::uint64_t storage, std::uint64_t n) {
+Block* Blocks::find_cached(std::uint64_t storage, std::uint64_t n) {
     const auto found = by_number_.lower_bound({storage, n});
     if (found == by_number_.end() || found->first.first != storage || found->second->first() > n) {
         return nullptr;
@@ -142,13 +142,13 @@ Block* Blocks::cached(std::uint64_t storage, std::uint64_t n) {
 
 Block& Blocks::add(Part& part, std::uint64_t last, std::string row) {
     context_.kv.put(key_of(Table::kBlock, part.storage, last), row);
-    Block& block = keep(part.storage, last, std::move(row));
-    change(Place{part, block});
+    Block& block = add_to_cache(part.storage, last, std::move(row));
+    mutable_mark(MessageRef{part, block});
     return block;
 }
 
 Block& Blocks::at(const Part& part, std::uint64_t last) {
-    if (Block* block = cached(part.storage, last)) {
+    if (Block* block = find_cached(part.storage, last)) {
         return *block;
     }
     std::string row;
@@ -156,13 +156,13 @@ Block& Blocks::at(const Part& part, std::uint64_t last) {
     return load(part.storage, last, std::move(row));
 }
 
-std::optional<Place> Blocks::find(Part& part, std::uint64_t n) {
+std::optional<MessageRef> Blocks::find(Part& part, std::uint64_t n) {
     if (n == 0 || n > part.tail) {
         return std::nullopt;
     }
-    Block* block = cached(part.storage, n);
-    if (block == nullptr && context_.logged && n > part.adopted && n <= part.adopt_upto) {
-        block = adopt(part, n);
+    Block* block = find_cached(part.storage, n);
+    if (block == nullptr && context_.logged && n > part.converted_upto && n <= part.legacy_upto) {
+        block = convert_legacy(part, n);
     }
     if (block == nullptr) {
         std::uint64_t last = 0;
@@ -174,7 +174,7 @@ std::optional<Place> Blocks::find(Part& part, std::uint64_t n) {
                              row = value;
                              return false;
                          });
-        // One that is in memory begins behind n, or it would have been found there.
+        // A cached block begins after n, or find_cached() would have returned it.
         if (last != 0 && !by_number_.contains({part.storage, last})) {
             block = &load(part.storage, last, std::move(row));
         }
@@ -182,11 +182,11 @@ std::optional<Place> Blocks::find(Part& part, std::uint64_t n) {
     if (block == nullptr || block->first() > n) {
         return std::nullopt;
     }
-    return Place{part, *block, n - block->first()};
+    return MessageRef{part, *block, n - block->first()};
 }
 
 // An item that was leased or delayed has counted as leased until now.
-Block* Blocks::adopt(Part& part, std::uint64_t n) {
+Block* Blocks::convert_legacy(Part& part, std::uint64_t n) {
     std::string record;
     Item item;
     if (!items_.get(part.storage, n, record, item)) {
@@ -213,12 +213,12 @@ Block* Blocks::adopt(Part& part, std::uint64_t n) {
     return &block;
 }
 
-std::int64_t Blocks::adopt_some(Part& part) {
+std::int64_t Blocks::convert_legacy_items(Part& part) {
     constexpr std::size_t kBytesMax = 1U << 20;
     std::vector<std::uint64_t> numbers;
     std::size_t bytes = 0;
     bool all = true;
-    items_.scan(part.storage, part.adopted + 1, part.adopt_upto,
+    items_.scan(part.storage, part.converted_upto + 1, part.legacy_upto,
                 [&](std::uint64_t n, std::string_view record) {
                     numbers.push_back(n);
                     bytes += record.size();
@@ -227,22 +227,22 @@ std::int64_t Blocks::adopt_some(Part& part) {
                 });
     std::int64_t cost = 1;
     for (const std::uint64_t n : numbers) {
-        const Block* block = adopt(part, n);
+        const Block* block = convert_legacy(part, n);
         CW_CHECK(block != nullptr);
         cost += block->cost();
     }
-    part.adopted = all ? part.adopt_upto : numbers.back();
-    parts_.mark(part);
+    part.converted_upto = all ? part.legacy_upto : numbers.back();
+    parts_.mark_dirty(part);
     write();
     return cost;
 }
 
-Mark& Blocks::change(const Place& place) {
+Mark& Blocks::mutable_mark(const MessageRef& place) {
     if (!place.block.touched) {
         place.block.touched = true;
         touched_.emplace_back(&place.part, &place.block);
         touched_cost_ += place.block.cost();
-        parts_.mark(place.part);
+        parts_.mark_dirty(place.part);
     }
     return place.block.marks[place.index];
 }
@@ -253,25 +253,25 @@ void Blocks::write() {
     }
     touched_.clear();
     touched_cost_ = 0;
-    trim();
+    trim_cache();
 }
 
-// By what has changed and not by what is in memory, so that all replicas write alike.
+// The decision depends on the changes and not on the cache, so that all replicas write alike.
 void Blocks::write_if_large() {
     constexpr std::int64_t kCostMax = 2048;
     if (touched_cost_ >= kCostMax) {
         write();
     } else {
-        trim();
+        trim_cache();
     }
 }
 
-void Blocks::trim() {
+void Blocks::trim_cache() {
     const std::size_t sets = context_.layout.others().size() + 1;
     const std::size_t bytes_max = std::max(kBlockCacheBytesMin, kBlockCacheBytes / sets);
     for (auto next = cache_.begin(); cache_bytes_ > bytes_max && next != cache_.end();) {
         if (const Block& block = *next++; !block.touched) {
-            forget(block);
+            remove_from_cache(block);
         }
     }
 }
@@ -302,7 +302,7 @@ void Blocks::write(Part& part, Block& block) {
             context_.kv.erase(marks_key);
         }
         erase_row(key_of(Table::kBlock, block.storage, block.last), block.row);
-        forget(block);
+        remove_from_cache(block);
     } else if (block.has_marks_row ||
                std::any_of(block.marks.begin(), block.marks.end(), changed)) {
         block.has_marks_row = true;

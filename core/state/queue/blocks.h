@@ -33,20 +33,20 @@ struct Block : MarksRow {
     std::string row;
     std::vector<Stored> messages;    // with views into `row`
     Listings listed;                 // the block's entries in due lists; sorted
-    std::uint64_t shared_bytes = 0;  // of the bodies that are not in `row`
+    std::uint64_t shared_bytes = 0;  // size of the shared bodies, which are not in `row`
     bool has_marks_row = false;
     bool touched = false;
 
     [[nodiscard]] std::size_t size() const { return messages.size(); }
     [[nodiscard]] std::uint64_t first() const { return last + 1 - size(); }
-    // The cost of looking at the block, in units of about the time that one message takes.
+    // Returns the cost of looking at the block, in units of about the time that one message takes.
     [[nodiscard]] std::int64_t cost() const {
         return static_cast<std::int64_t>(4 + size() + (row.size() + shared_bytes) / 2048);
     }
 };
 
 // Refers to one message. Like a Block&, it is valid until Blocks::write() or write_if_large().
-struct Place {
+struct MessageRef {
     Part& part;
     Block& block;
     std::size_t index = 0;
@@ -57,46 +57,48 @@ struct Place {
 };
 
 [[nodiscard]] mq::Message message_of(const Item& item);
-[[nodiscard]] bool passes(const mq::Filter& filter, const Place& place, const Calendar& calendar);
-// The set times between which all messages lie that the filter's dates let pass; 0: no bound.
-[[nodiscard]] std::pair<SetMs, SetMs> times_of(const mq::Filter& filter, const Calendar& calendar);
+[[nodiscard]] bool matches_filter(const mq::Filter& filter, const MessageRef& place,
+                                  const Calendar& calendar);
+// Returns the range of set times that covers the filter's dates; 0 means no bound.
+[[nodiscard]] std::pair<SetMs, SetMs> sent_time_bounds(const mq::Filter& filter,
+                                                       const Calendar& calendar);
 
 class Blocks {
 public:
     Blocks(Context& context, Items& items, QueueParts& parts, DueLists& due_lists)
         : context_(context), items_(items), parts_(parts), due_lists_(due_lists) {}
 
-    // Effect: stores `row`, which is a varint time and Stored records. All its messages are ready.
+    // Stores `row`, which is a varint time and Stored records. All its messages are ready.
     Block& add(Part& part, std::uint64_t last, std::string row);
-    // The block that ends with message `last`, which a due list names.
+    // Returns the block that ends with message `last`, which a due list names.
     Block& at(const Part& part, std::uint64_t last);
-    // Effect: if message `n` is still an item, as levels below 3 store it, it becomes a block.
-    std::optional<Place> find(Part& part, std::uint64_t n);
-    // Effect: the next items that a level below 3 has stored become blocks. Returns the cost.
-    std::int64_t adopt_some(Part& part);
+    // Returns message `n`, if it exists. An item from below level 3 is converted to a block first.
+    std::optional<MessageRef> find(Part& part, std::uint64_t n);
+    // Converts the next items from below level 3 to blocks. Returns the cost.
+    std::int64_t convert_legacy_items(Part& part);
 
-    // Effect: the next write() stores the returned mark.
-    Mark& change(const Place& place);
-    // Effect: writes all changes to the table and the due lists, and erases emptied blocks.
+    // Returns the message's mark for a change, which the next write() stores.
+    Mark& mutable_mark(const MessageRef& place);
+    // Writes all changes to the table and the due lists, and erases emptied blocks.
     void write();
     // Calls write() only if the changed blocks take much memory. For loops over many blocks.
     void write_if_large();
 
-    // Effect: stores a body that `users` Stored records share. Returns its id.
+    // Stores a body that `users` Stored records share. Returns its id.
     std::uint64_t share_body(std::string_view body, std::uint64_t users);
-    // Effect: erases a block's row, and the shared bodies that no other block uses.
+    // Erases a block's row, and the shared bodies that no other block uses.
     void erase_row(std::string_view key, std::string_view row);
 
 private:
     using Cache = std::list<Block>;
 
-    Block& keep(std::uint64_t storage, std::uint64_t last, std::string row);
+    Block& add_to_cache(std::uint64_t storage, std::uint64_t last, std::string row);
     Block& load(std::uint64_t storage, std::uint64_t last, std::string row);
-    Block* cached(std::uint64_t storage, std::uint64_t n);
-    Block* adopt(Part& part, std::uint64_t n);
+    Block* find_cached(std::uint64_t storage, std::uint64_t n);
+    Block* convert_legacy(Part& part, std::uint64_t n);
     void write(Part& part, Block& block);
-    void forget(const Block& block);
-    void trim();
+    void remove_from_cache(const Block& block);
+    void trim_cache();
 
     Context& context_;
     Items& items_;

@@ -28,18 +28,18 @@ public:
     void end_entry() { entry_bytes_ = 0; }
 
 private:
-    struct Taking;
+    struct ReceiveState;
 
-    std::uint64_t next_block(Part& part, Taking& taking);
-    [[nodiscard]] bool wants_more(const Taking& taking) const;
-    void take(const Place& place, Taking& taking);
-    void hand_out(const Place& place, Taking& taking);
-    void make_dead_letter(const Place& place, std::string_view reason);
-    mq::Fault check(const Part& part, const std::optional<Place>& place,
-                    const mq::Receipt& receipt) const;
+    std::uint64_t next_block(Part& part, ReceiveState& progress);
+    [[nodiscard]] bool wants_more(const ReceiveState& progress) const;
+    void try_lease(const MessageRef& place, ReceiveState& progress);
+    void lease_to_consumer(const MessageRef& place, ReceiveState& progress);
+    void make_dead_letter(const MessageRef& place, std::string_view reason);
+    mq::Fault check_receipt(const Part& part, const std::optional<MessageRef>& place,
+                            const mq::Receipt& receipt) const;
     bool check_all(Part& part, const mq::Settle& command, mq::Answer& answer);
-    void perform(const Place& place, const mq::Receipt& receipt);
-    void release(const Place& place, const mq::Receipt& receipt);
+    void apply(const MessageRef& place, const mq::Receipt& receipt);
+    void release(const MessageRef& place, const mq::Receipt& receipt);
 
     Context& context_;
     DueLists& due_lists_;
@@ -47,7 +47,7 @@ private:
     QueueMessages& messages_;
     Sending& sending_;
     Queues& events_;
-    std::string taken_;
+    std::string leased_;
     std::size_t entry_bytes_ = 0;  // returned by the receives of the current entry
 };
 

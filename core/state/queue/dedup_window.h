@@ -1,8 +1,8 @@
 // Remembers ids for a fixed time, in the table and not in memory. After the table's letter, the key
-// `i` scope id holds a Recollection, `n` number holds that key in order of arrival, `t` scope holds
-// a RecollectionTally, and the letter alone holds the RecollectionRange. Apply thread only.
+// `i` scope id holds a DedupEntry, `n` number holds that key in order of arrival, `t` scope holds
+// a DedupUsage, and the letter alone holds the DedupRange. Apply thread only.
 //
-// From kLevelOfOwners on the ids count as Budget::kQueueBytes until they are forgotten, even if
+// From level 21 on the ids count as Budget::kQueueBytes until they are forgotten, even if
 // their queue is deleted before.
 #pragma once
 
@@ -23,7 +23,7 @@ public:
     // The queue or topic within which an id is unique.
     struct Scope {
         std::uint64_t id = 0;
-        std::string_view holder;
+        std::string_view tenant;
         std::string_view name;
 
         static Scope of(const Part& part) { return {part.id, part.settings().holder, part.name}; }
@@ -31,40 +31,40 @@ public:
 
     DedupWindow(Context& context, Table table, SetMs window_ms)
         : context_(context), table_(table), window_ms_(window_ms) {}
-    // False: a row is damaged.
+    // Returns false if a row is damaged.
     bool load();
     void flush();
 
-    // The empty id is never remembered.
-    [[nodiscard]] std::optional<Recollection> find(std::uint64_t scope, std::string_view id) const;
-    // Whether the share and the quota of its owner leave room to remember the id.
-    [[nodiscard]] bool has_room(const Scope& scope, std::string_view id) const;
+    // Returns the id's entry, unless it has expired. The empty id is never remembered.
+    [[nodiscard]] std::optional<DedupEntry> find(std::uint64_t scope, std::string_view id) const;
+    // Returns whether the tenant's share and quota allow remembering the id.
+    [[nodiscard]] bool has_capacity(const Scope& scope, std::string_view id) const;
     void add(const Scope& scope, std::string_view id, std::uint64_t n, std::uint64_t uid);
 
-    // Effect: erases up to `max` ids that have expired.
-    void forget(std::uint32_t max);
+    // Erases up to `max` ids that have expired.
+    void erase_expired(std::uint32_t max);
     [[nodiscard]] SetMs next_timer() const { return range_.timer_at; }
-    // Effect: in one slice of the numbers from `from` up to `end`, erases the ids whose scope
-    // `is_ghost`. Returns where the next slice begins.
-    std::uint64_t erase_ghosts(std::uint64_t from, std::uint64_t end,
-                               absl::FunctionRef<bool(std::uint64_t scope)> is_ghost);
-    [[nodiscard]] const RecollectionRange& range() const { return range_; }
+    // Erases the ids of orphaned scopes in one slice of the numbers from `from` up to `end`.
+    // Returns where the next slice begins.
+    std::uint64_t erase_orphaned_rows(std::uint64_t from, std::uint64_t end,
+                                      absl::FunctionRef<bool(std::uint64_t scope)> is_orphaned);
+    [[nodiscard]] const DedupRange& range() const { return range_; }
 
 private:
-    void pass_gap();
-    [[nodiscard]] RecollectionTally tally_of(std::uint64_t scope) const;
-    RecollectionTally& changing(std::uint64_t scope);
+    void skip_missing_rows();
+    [[nodiscard]] DedupUsage usage_of(std::uint64_t scope) const;
+    DedupUsage& mutable_usage(std::uint64_t scope);
     void charge(const Scope& scope, std::string_view id);
     void refund(std::string_view by_id);
-    void set_bytes(RecollectionTally& tally, std::uint64_t bytes);
+    void set_bytes(DedupUsage& usage, std::uint64_t bytes);
     [[nodiscard]] std::string key(char kind, std::uint64_t number, std::string_view id = {}) const;
 
     Context& context_;
     Table table_;
     SetMs window_ms_;
-    RecollectionRange range_;
+    DedupRange range_;
     bool dirty_ = false;
-    std::map<std::uint64_t, RecollectionTally> changed_;  // by scope, since the last flush()
+    std::map<std::uint64_t, DedupUsage> changed_;  // by scope, since the last flush()
 };
 
 }  // namespace causeway::state

@@ -21,7 +21,8 @@ mq::Settings with_declared(mq::Settings settings, const auto& declared) {
 
 // A declaration changes only what it writes. But a retention goes with the line that wrote it, so
 // that a rollback of the rules ends the deleting. `is_empty`: no set has a message of the queue.
-mq::Settings with_written(const mq::Settings& held, const QueueDeclare& command, bool is_empty) {
+mq::Settings with_explicit_settings(const mq::Settings& held, const QueueDeclare& command,
+                                    bool is_empty) {
     mq::Settings settings = with_declared(held, command);
     const auto keep = [&](bool left_out, auto member) {
         if (left_out) {
@@ -44,8 +45,8 @@ mq::Settings with_written(const mq::Settings& held, const QueueDeclare& command,
     return settings;
 }
 
-// What rule files and SQS stored below kLevelOfWrittenAges where nobody wrote a value. Only they
-// gave a queue limits of its own unasked, which tells their four days from those of a PUT.
+// Removes the default limits that rule files and SQS stored below level 22. Only they gave a queue
+// limits unasked, which distinguishes their four days from those set by a PUT.
 mq::Settings without_former_defaults(mq::Settings settings) {
     constexpr std::uint32_t kRetentionS = 345'600;
     constexpr std::uint64_t kMessagesMax = 1'000'000;
@@ -82,10 +83,10 @@ mq::Fault Definitions::define(std::string_view name, const mq::Define& command,
     if (command.expected != kAnyRevision && command.expected != answer.number) {
         return mq::Fault::kConflict;
     }
-    if (known == nullptr && !parts_.has_room(settings.holder)) {
+    if (known == nullptr && !parts_.has_capacity(settings.holder)) {
         return mq::Fault::kTooMany;
     }
-    if (!sending_.can_tell_others()) {
+    if (!sending_.can_broadcast()) {
         return mq::Fault::kFull;
     }
     Part& part = parts_.open(name);
@@ -98,21 +99,21 @@ mq::Fault Definitions::define(std::string_view name, const mq::Define& command,
 void Definitions::declare(const QueueDeclare& command) {
     Part& part = parts_.open(command.queue);
     const bool is_empty = part.counts.messages == 0 && context_.layout.others().empty();
-    take_everywhere(part, context_.since(kLevelOfWrittenAges)
-                              ? with_written(part.settings(), command, is_empty)
-                              : with_declared(part.settings(), command));
+    adopt_settings(part, context_.below_level_22()
+                             ? with_declared(part.settings(), command)
+                             : with_explicit_settings(part.settings(), command, is_empty));
 }
 
 void Definitions::drop_former_defaults() {
     for (auto& [name, part] : parts_.all()) {
         if (mq::Settings settings = without_former_defaults(part.settings());
             settings != part.settings()) {
-            take_everywhere(part, std::move(settings));
+            adopt_settings(part, std::move(settings));
         }
     }
 }
 
-void Definitions::take_everywhere(Part& part, mq::Settings settings) {
+void Definitions::adopt_settings(Part& part, mq::Settings settings) {
     const bool changes = settings != part.settings();
     if (context_.layout.owns(part.name) && (changes || part.definition.revision.number == 0)) {
         revise(part, std::move(settings));
@@ -125,13 +126,13 @@ void Definitions::revise(Part& part, mq::Settings settings) {
     const mq::Revision revision{context_.meta.next_id++, part.definition.revision.created_at,
                                 context_.date()};
     store(part, {revision, std::move(settings)});
-    sending_.tell_others({part.name, part.definition});
+    sending_.broadcast({part.name, part.definition});
 }
 
 void Definitions::store(Part& part, mq::Defined definition) {
-    messages_.seal(part);
+    messages_.seal_block(part);
     part.definition = std::move(definition);
-    parts_.enter(part);
+    parts_.add_to_ledger(part);
     put_row(context_.kv, key_of(Table::kDefinition, part.name), part.definition);
     context_.out->changed_records.push_back(std::string(mq::kQueueChanged) + part.name);
     // A retention or a timeout may be shorter now.
@@ -140,11 +141,11 @@ void Definitions::store(Part& part, mq::Defined definition) {
     }
 }
 
-void Definitions::adopt(const Queue& queue) {
+void Definitions::convert_legacy(const Queue& queue) {
     Part& part = parts_.open(queue.name);
     part.storage = queue.id;
     part.tail = queue.tail;
-    part.adopt_upto = queue.messages == 0 ? 0 : queue.tail;
+    part.legacy_upto = queue.messages == 0 ? 0 : queue.tail;
     part.counts.messages = queue.messages;
     part.counts.leased = queue.leased;
     part.counts.bytes = queue.bytes;
@@ -156,7 +157,7 @@ void Definitions::adopt(const Queue& queue) {
 }
 
 std::uint64_t Definitions::purge(Part& part) {
-    messages_.seal_all();
+    messages_.seal_blocks();
     mq::Counts& counts = part.counts;
     const std::uint64_t purged = counts.messages;
     if (purged + counts.kept != 0) {
@@ -166,16 +167,16 @@ std::uint64_t Definitions::purge(Part& part) {
     context_.counters().queue.evicted += purged;
     counts.messages = counts.leased = counts.delayed = counts.behind = counts.bytes = 0;
     counts.kept = counts.kept_bytes = 0;
-    part.adopted = part.adopt_upto = 0;
-    parts_.mark(part);
+    part.converted_upto = part.legacy_upto = 0;
+    parts_.mark_dirty(part);
     return purged;
 }
 
 mq::Fault Definitions::erase_everywhere(std::string_view name) {
-    if (!sending_.can_tell_others()) {
+    if (!sending_.can_broadcast()) {
         return mq::Fault::kFull;
     }
-    sending_.tell_others({name, mq::Delete{}});
+    sending_.broadcast({name, mq::Delete{}});
     return erase(name);
 }
 
@@ -193,10 +194,10 @@ mq::Fault Definitions::erase(std::string_view name) {
     return mq::Fault::kNone;
 }
 
-void Definitions::divide(Part& part) {
+void Definitions::apply_split(Part& part) {
     const bool child = context_.half.child;
     if (child ? context_.layout.owns(part.name) : !context_.is_ghost(part.name)) {
-        keep_whole(part);
+        keep_after_split(part);
         return;
     }
     context_.counters().queue.moved += part.counts.messages;
@@ -206,25 +207,25 @@ void Definitions::divide(Part& part) {
     if (part.counts.transactions != 0) {
         trash_.add(part.id);
     }
-    parts_.renew(part);
+    parts_.reset_part(part);
     if (!child) {
         part.divided = true;
         part.origin = context_.layout.self();
-        part.rank = context_.half.other;  // its own has gone with the messages
+        part.rank = context_.half.other;  // its old rank left with the messages
         part.moved_upto = part.tail;
     }
 }
 
 // The messages keep their uids and their places in browsing, though the set's id may be new.
-void Definitions::keep_whole(Part& part) {
-    const bool was_alone = context_.layout.others().size() == 1;  // and had no id then
+void Definitions::keep_after_split(Part& part) {
+    const bool was_alone = context_.layout.others().size() == 1;  // a single set had no id
     if (part.divided || !(was_alone || context_.half.child)) {
         return;
     }
     part.divided = true;
     part.rank = context_.half.child ? context_.half.other : context_.layout.self();
     part.origin = was_alone ? GroupId() : part.rank;
-    parts_.mark(part);
+    parts_.mark_dirty(part);
 }
 
 }  // namespace causeway::state

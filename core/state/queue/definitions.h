@@ -18,26 +18,26 @@ public:
         : context_(context), parts_(parts), messages_(messages), sending_(sending), trash_(trash) {}
 
     mq::Fault define(std::string_view name, const mq::Define& command, mq::Answer& answer);
-    // Effect: the settings that a rule file has are replaced, and the others stay.
+    // Replaces the settings that a rule file declares, and keeps the others.
     void declare(const QueueDeclare& command);
-    // At the rise to kLevelOfWrittenAges. Effect: no queue has an age or a size that nobody wrote.
+    // Removes the ages and sizes that nobody chose from all queues, on reaching level 22.
     void drop_former_defaults();
-    // Effect: `definition` becomes the part's definition.
+    // Stores `definition` as the part's definition, and notifies the gateways.
     void store(Part& part, mq::Defined definition);
-    // Effect: a queue stored by a level below 3 becomes a Part. Its items are converted in steps.
-    void adopt(const Queue& queue);
+    // Converts a queue from below level 3 to a Part. Later steps convert its items.
+    void convert_legacy(const Queue& queue);
 
     std::uint64_t purge(Part& part);
     mq::Fault erase_everywhere(std::string_view name);
     mq::Fault erase(std::string_view name);
-    // At a split, in both halves. Effect: the part is whole in the child if that is its home, and
-    // else in the parent. The other half keeps the definition.
-    void divide(Part& part);
+    // Runs in both halves of a split. The child keeps the messages if it is the queue's home, and
+    // else the parent does. The other half keeps only the definition.
+    void apply_split(Part& part);
 
 private:
-    void keep_whole(Part& part);
-    // For a change that every set makes by itself. Only the home counts it as a revision.
-    void take_everywhere(Part& part, mq::Settings settings);
+    void keep_after_split(Part& part);
+    // Applies settings that every set computes by itself. Only the home counts a revision.
+    void adopt_settings(Part& part, mq::Settings settings);
     void revise(Part& part, mq::Settings settings);
 
     Context& context_;

@@ -8,7 +8,7 @@
 namespace causeway::state {
 namespace {
 
-// Of one generation: about 8 MiB each.
+// These limits keep each generation of the cache at about 8 MiB.
 constexpr std::size_t kFrontsMax = 50'000;
 constexpr std::size_t kFrontRowsMax = 400'000;
 
@@ -24,7 +24,7 @@ DueList ready_list(std::string_view consumer, std::string_view tag) {
                                            : DueList{hash64(tag, hash64(consumer)) | kNamed};
 }
 
-void DueLists::with(std::uint64_t owner, DueList list, auto use) {
+void DueLists::with_front(std::uint64_t owner, DueList list, auto use) {
     if (young_.size() >= kFrontsMax || young_rows_ >= kFrontRowsMax) {
         old_ = std::exchange(young_, {});
         young_rows_ = 0;
@@ -40,25 +40,26 @@ void DueLists::with(std::uint64_t owner, DueList list, auto use) {
 }
 
 void DueLists::put(std::uint64_t owner, DueList list, Row row) {
-    with(owner, list, [&](DueRows& rows, const auto& key) { rows.put(kv_, key, row.at, row.n); });
+    with_front(owner, list,
+               [&](DueRows& rows, const auto& key) { rows.put(kv_, key, row.at, row.n); });
 }
 
 void DueLists::erase(std::uint64_t owner, DueList list, Row row) {
-    with(owner, list, [&](DueRows& rows, const auto& key) {
+    with_front(owner, list, [&](DueRows& rows, const auto& key) {
         rows.erase(kv_, key, row.at, row.n);
-        // The front moves along. Else the next look would pass all that was erased since the last.
+        // Advance the cached front now, or the next lookup would scan all the erased rows.
         static_cast<void>(rows.next(kv_, key));
     });
 }
 
 DueLists::Row DueLists::first(std::uint64_t owner, DueList list) {
     Row row;
-    with(owner, list, [&](DueRows& rows, const auto& key) { row = rows.next(kv_, key); });
+    with_front(owner, list, [&](DueRows& rows, const auto& key) { row = rows.next(kv_, key); });
     return row;
 }
 
-std::vector<DueLists::Row> DueLists::behind(std::uint64_t owner, DueList list, Row row,
-                                            std::size_t max) {
+std::vector<DueLists::Row> DueLists::rows_after(std::uint64_t owner, DueList list, Row row,
+                                                std::size_t max) {
     std::vector<Row> rows;
     const Row front = first(owner, list);
     if (front.n == 0) {

@@ -22,7 +22,7 @@ enum class DueList : std::uint64_t {
     kReady,     // blocks with messages that anybody may receive, by number
     kAhead,     // blocks with ready messages that are Mark::ahead, which no other list offers
 };
-// Like kReady, but of messages that are reserved for `consumer` and have `tag`. Both may be empty.
+// Returns the list of ready messages reserved for `consumer` that have `tag`. Both may be empty.
 [[nodiscard]] DueList ready_list(std::string_view consumer, std::string_view tag);
 
 class DueLists {
@@ -33,13 +33,13 @@ public:
 
     void put(std::uint64_t owner, DueList list, Row row);
     void erase(std::uint64_t owner, DueList list, Row row);
-    // The first row of the list. Its number is 0 if the list is empty.
+    // Returns the first row of the list. Its number is 0 if the list is empty.
     [[nodiscard]] Row first(std::uint64_t owner, DueList list);
-    [[nodiscard]] std::vector<Row> behind(std::uint64_t owner, DueList list, Row row,
-                                          std::size_t max);
+    [[nodiscard]] std::vector<Row> rows_after(std::uint64_t owner, DueList list, Row row,
+                                              std::size_t max);
 
 private:
-    void with(std::uint64_t owner, DueList list, auto use);
+    void with_front(std::uint64_t owner, DueList list, auto use);
 
     Kv& kv_;
     // Caches the fronts of lists in two generations. One unused for a whole generation is dropped.

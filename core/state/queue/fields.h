@@ -12,9 +12,9 @@ void fields(auto& a, flat::Is<PartRow> auto& v) {
     a.varint("storage", v.storage);
     a.varint("tail", v.tail);
     a.varint("timer at", v.timer_at);
-    a.varint("adopted", v.adopted);
-    a.varint("adopt upto", v.adopt_upto);
-    a.boolean("crowded", v.crowded);
+    a.varint("adopted", v.converted_upto);
+    a.varint("adopt upto", v.legacy_upto);
+    a.boolean("crowded", v.home_is_full);
     fields(a, v.counts);
     const bool timed = v.sent_at != 0 || v.parking;
     a.trailing("any of it is set, from level 9", v.divided || timed, [&] {
@@ -25,7 +25,7 @@ void fields(auto& a, flat::Is<PartRow> auto& v) {
         a.trailing("it is known, from level 10", timed, [&] {
             a.varint("last send came at", v.sent_at);
             a.varint("taken by which set", v.sent_by);
-            a.varint("last one by another set came at", v.sent_otherwise_at);
+            a.varint("last one by another set came at", v.other_set_sent_at);
             a.trailing("it is set, from level 14", v.parking,
                        [&] { a.boolean("parking", v.parking); });
         });
@@ -79,18 +79,18 @@ void fields(auto& a, flat::Is<TransactionRow> auto& v) {
     a.fixed("content", v.content);
 }
 
-void fields(auto& a, flat::Is<Recollection> auto& v) {
+void fields(auto& a, flat::Is<DedupEntry> auto& v) {
     a.varint("until", v.until);
     a.varint("n", v.n);
     a.fixed("uid", v.uid);
 }
 
-void fields(auto& a, flat::Is<RecollectionTally> auto& v) {
-    a.string("owner and name", v.holder);
+void fields(auto& a, flat::Is<DedupUsage> auto& v) {
+    a.string("owner and name", v.ledger_key);
     a.varint("bytes", v.bytes);
 }
 
-void fields(auto& a, flat::Is<RecollectionRange> auto& v) {
+void fields(auto& a, flat::Is<DedupRange> auto& v) {
     a.varint("first", v.first);
     a.varint("end", v.end);
     a.varint("timer at", v.timer_at);
@@ -106,7 +106,7 @@ void fields(auto& a, flat::Is<TopicCounts> auto& v) {
 void fields(auto& a, flat::Is<TopicRow> auto& v) {
     fields(a, v.revision);
     fields(a, v.settings);
-    holder_field(a, v.holder);
+    holder_field(a, v.tenant);
 }
 
 }  // namespace causeway::state

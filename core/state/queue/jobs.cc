@@ -6,7 +6,6 @@
 
 #include "core/base/seeded_bug.h"
 #include "core/keyed/model.h"
-#include "core/message/level.h"
 #include "core/queue/name.h"
 #include "core/state/queue/steps.h"
 
@@ -15,12 +14,12 @@ namespace {
 
 using JobKind = mq::JobOrder::Kind;
 
-// Steps come with the leader's ticks. A job catches up on so much, but not on a time without
+// A job makes up for at most this much lost time, so it does not burst after a time without a
 // leader.
 constexpr SetMs kJobCatchUpMs = 250;
-constexpr SetMs kJobWaitMs = 1'000;  // for room
+constexpr SetMs kJobWaitMs = 1'000;  // the pause while the target is full
 constexpr SetMs kRerunsWaitMs = 20;
-// Publishes wait behind what the rules have yet to see, so a redrive adds only so much to that.
+// Publishes queue behind the rules' backlog, so a redrive adds at most this much to it.
 constexpr std::uint64_t kOriginalsMax = 8'192;
 constexpr std::uint64_t kOriginalBytesMax = 16U << 20;
 
@@ -38,9 +37,9 @@ Tally tally_of(std::string_view outputs) {
 }
 
 bool will_be_parked(const SelfItem& item) {
-    keyed::Recall recall;
-    return keyed::is_recall(item.event) && decode(item.event, recall) && recall.is_turned_away() &&
-           !recall.let_through;
+    keyed::DeferredRun run;
+    return keyed::is_deferred_run(item.event) && decode(item.event, run) &&
+           run.is_late_or_refused() && !run.let_through;
 }
 
 }  // namespace
@@ -74,7 +73,7 @@ mq::Fault Jobs::start(Part& part, const mq::JobOrder& order) {
     if (work.jobs.size() == mq::kJobsMax) {
         work.jobs.erase(work.jobs.begin());
     }
-    messages_.seal_all();
+    messages_.seal_blocks();
     mq::Job& job = work.jobs.emplace_back();
     job.order = order;
     if (order.ago_ms != 0) {
@@ -82,11 +81,11 @@ mq::Fault Jobs::start(Part& part, const mq::JobOrder& order) {
     }
     job.started_at = context_.now();
     job.total = rewind ? part.counts.kept : part.counts.messages;
-    work.cursor = {times_of(order.filter, context_.calendar()).first, 0};
+    work.cursor = {sent_time_bounds(order.filter, context_.calendar()).first, 0};
     work.upto = part.tail;
     work.next_at_us = context_.now() * 1000;
     if (order.filter.n != 0) {
-        const std::optional<Place> only = blocks_.find(part, order.filter.n);
+        const std::optional<MessageRef> only = blocks_.find(part, order.filter.n);
         work.cursor = {only ? only->block.sent_at : 0, order.filter.n - 1};
         work.upto = only ? order.filter.n : 0;
         job.total = only ? 1 : 0;
@@ -106,8 +105,8 @@ mq::Fault Jobs::cancel(Part& part, std::uint64_t id) {
     return mq::Fault::kNone;
 }
 
-void Jobs::pass_time(Part& part, std::int64_t& budget) {
-    if (next_due(part) == 0 || next_due(part) > context_.now() || part.adopting()) {
+void Jobs::run_due_work(Part& part, std::int64_t& budget) {
+    if (next_due(part) == 0 || next_due(part) > context_.now() || part.has_legacy_items()) {
         return;
     }
     JobsRow& work = part.work;
@@ -116,9 +115,10 @@ void Jobs::pass_time(Part& part, std::int64_t& budget) {
     work.next_at_us = std::max(work.next_at_us,
                                (context_.now() - std::min(context_.now(), kJobCatchUpMs)) * 1000);
     const DueList list = job.order.kind == JobKind::kRewind ? DueList::kKept : DueList::kLive;
-    const SetMs sent_before = times_of(job.order.filter, context_.calendar()).second;
+    const SetMs sent_before = sent_time_bounds(job.order.filter, context_.calendar()).second;
     for (bool goes_on = true; goes_on && budget > 0;) {
-        const auto next = due_lists_.behind(part.storage, list, {work.cursor.at, work.cursor.n}, 1);
+        const auto next =
+            due_lists_.rows_after(part.storage, list, {work.cursor.at, work.cursor.n}, 1);
         if (next.empty() || work.cursor.n >= work.upto ||
             (sent_before != 0 && next.front().at >= sent_before)) {
             if (job.reruns.waiting != 0) {
@@ -131,32 +131,32 @@ void Jobs::pass_time(Part& part, std::int64_t& budget) {
         }
         Block& block = blocks_.at(part, next.front().n);
         budget -= block.cost();
-        goes_on = go_through(part, block, job);
+        goes_on = process_block(part, block, job);
         blocks_.write();
     }
     put_row(context_.kv, key_of(Table::kJobs, part.name), work);
 }
 
-bool Jobs::go_through(Part& part, Block& block, mq::Job& job) {
+bool Jobs::process_block(Part& part, Block& block, mq::Job& job) {
     JobsRow& work = part.work;
     const mq::JobOrder& order = job.order;
     const bool rewind = order.kind == JobKind::kRewind;
     for (std::uint64_t n = std::max(block.first(), work.cursor.n + 1); n <= block.last; ++n) {
-        // If it waits here, it need not pass what was erased before this block again.
+        // If the job pauses here, it need not scan the erased rows before this block again.
         work.cursor = {block.sent_at, n - 1};
-        const Place place{part, block, n - block.first()};
+        const MessageRef place{part, block, n - block.first()};
         const Mark& mark = place.mark();
-        // What is acknowledged while a rewind runs is not what it was ordered for.
+        // A rewind skips the messages that were acknowledged after it began.
         const bool counts = n <= work.upto && (rewind ? mark.standing == mq::Standing::kKept &&
                                                             mark.at <= job.started_at
                                                       : mark.live());
-        if (counts && passes(order.filter, place, context_.calendar()) &&
+        if (counts && matches_filter(order.filter, place, context_.calendar()) &&
             (!rewind || context_.calendar().date(mark.at) >= order.since)) {
             if (work.next_at_us / 1000 > context_.now()) {
                 return false;
             }
             const Handled handled = handle(place, job);
-            if (handled == Handled::kNoRoom) {
+            if (handled == Handled::kTargetFull) {
                 job.state = mq::Job::State::kTargetFull;
                 work.next_at_us = (context_.now() + kJobWaitMs) * 1000;
                 return false;
@@ -172,7 +172,7 @@ bool Jobs::go_through(Part& part, Block& block, mq::Job& job) {
     return true;
 }
 
-Jobs::Handled Jobs::handle(const Place& place, mq::Job& job) {
+Jobs::Handled Jobs::handle(const MessageRef& place, mq::Job& job) {
     const mq::JobOrder& order = job.order;
     if (order.kind == JobKind::kRedrive) {
         return redrive(place, job);
@@ -190,7 +190,7 @@ Jobs::Handled Jobs::handle(const Place& place, mq::Job& job) {
     return Handled::kDone;
 }
 
-bool Jobs::give_to_rule(const mq::Message& message, const Part& part, mq::Job& job) {
+bool Jobs::submit_for_rerun(const mq::Message& message, const Part& part, mq::Job& job) {
     Queue& self = outboxes_.open(QueueKind::kSelf, "self");
     const auto of_redrive = [](const FullTarget& one) { return one.rule.empty(); };
     if (std::ranges::any_of(context_.shortages.own.targets, of_redrive) ||
@@ -202,7 +202,7 @@ bool Jobs::give_to_rule(const mq::Message& message, const Part& part, mq::Job& j
     item.message = {message.topic, message.client_id, message.body};
     item.event = message.original;
     item.from_event = message.from_event;
-    if (context_.since(kLevelOfKeptFailures)) {
+    if (!context_.below_level_22()) {
         item.key = part.name;
         item.lease = job.order.id;
         ++job.reruns.waiting;
@@ -215,24 +215,24 @@ bool Jobs::give_to_rule(const mq::Message& message, const Part& part, mq::Job& j
 }
 
 void Jobs::end_rerun(Part* part, const Item& item, std::string_view outputs,
-                     absl::FunctionRef<void()> perform) {
+                     absl::FunctionRef<void()> apply) {
     const std::span<mq::Job> jobs = part == nullptr ? std::span<mq::Job>() : part->work.jobs;
     const auto job =
         std::ranges::find_if(jobs, [&](const mq::Job& one) { return one.order.id == item.lease; });
     if (job == jobs.end()) {
-        perform();
+        apply();
         return;
     }
     Tally tally = tally_of(outputs);
-    const std::vector<SelfItem>& told = context_.out->self_items;
-    const std::size_t told_before = told.size();
+    const std::vector<SelfItem>& self_items = context_.out->self_items;
+    const std::size_t count_before = self_items.size();
     if (tally == &mq::Reruns::filtered && job->order.discards_filtered) {
         steps::dropped(context_, item.message.body, steps::queue(part->name),
                        "filtered out, and discarded by a redrive");
     } else {
-        perform();
+        apply();
     }
-    if (std::ranges::any_of(std::span(told).subspan(told_before), will_be_parked)) {
+    if (std::ranges::any_of(std::span(self_items).subspan(count_before), will_be_parked)) {
         tally = &mq::Reruns::parked_again;
     }
     ++(job->reruns.*tally);
@@ -240,7 +240,7 @@ void Jobs::end_rerun(Part* part, const Item& item, std::string_view outputs,
     put_row(context_.kv, key_of(Table::kJobs, part->name), part->work);
 }
 
-void Jobs::divide(Part& part) {
+void Jobs::apply_split(Part& part) {
     for (mq::Job& job : part.work.jobs) {
         if (std::exchange(job.reruns.waiting, 0) != 0) {
             put_row(context_.kv, key_of(Table::kJobs, part.name), part.work);
@@ -248,7 +248,7 @@ void Jobs::divide(Part& part) {
     }
 }
 
-Jobs::Handled Jobs::redrive(const Place& place, mq::Job& job) {
+Jobs::Handled Jobs::redrive(const MessageRef& place, mq::Job& job) {
     const mq::JobOrder& order = job.order;
     mq::Message message = messages_.read(place).message;
     const std::string_view target = order.target.empty() ? message.source : order.target;
@@ -259,8 +259,8 @@ Jobs::Handled Jobs::redrive(const Place& place, mq::Job& job) {
     message.delay_s = 0;
     if (!message.original.empty() &&
         (target.starts_with(mq::kRuleSource) || target.starts_with(mq::kSinkSource))) {
-        if (!CAUSEWAY_BUG(kRedriveForgetsOriginal) && !give_to_rule(message, place.part, job)) {
-            return Handled::kNoRoom;
+        if (!CAUSEWAY_BUG(kRedriveForgetsOriginal) && !submit_for_rerun(message, place.part, job)) {
+            return Handled::kTargetFull;
         }
     } else if (target.starts_with(mq::kSinkSource)) {
         const std::string_view sink = target.substr(mq::kSinkSource.size());
@@ -269,13 +269,13 @@ Jobs::Handled Jobs::redrive(const Place& place, mq::Job& job) {
         item.key = message.key;
         item.from_event = message.from_event;
         if (!outboxes_.has_room(QueueKind::kOutbox, sink, 1, item.bytes())) {
-            return Handled::kNoRoom;
+            return Handled::kTargetFull;
         }
         outboxes_.put(QueueKind::kOutbox, sink, item, 0);
-    } else if (sending_.has_room(target, message)) {
+    } else if (sending_.has_capacity(target, message)) {
         sending_.put(target, Stored{message}, 0, place.part.settings().holder);
     } else if (!CAUSEWAY_BUG(kRedriveIntoFull)) {
-        return Handled::kNoRoom;
+        return Handled::kTargetFull;
     }
     messages_.end(place, QueueMessages::End::kRedriven);
     return Handled::kDone;

@@ -22,24 +22,24 @@ public:
 
     mq::Fault start(Part& part, const mq::JobOrder& order);
     mq::Fault cancel(Part& part, std::uint64_t id);
-    // Effect: the job goes on while `budget` is above 0 and its rate allows.
-    void pass_time(Part& part, std::int64_t& budget);
+    // Advances the part's job while `budget` is above 0 and the job's rate allows.
+    void run_due_work(Part& part, std::int64_t& budget);
     [[nodiscard]] static SetMs next_due(const Part& part);
     // See OperatorQueues::end_rerun(). `part` is the redriven queue, or null if it is gone.
     void end_rerun(Part* part, const Item& item, std::string_view outputs,
-                   absl::FunctionRef<void()> perform);
-    // At a split. Effect: no job waits for the rules, since its messages may be in the other half.
-    void divide(Part& part);
+                   absl::FunctionRef<void()> apply);
+    // At a split, stops jobs from waiting for reruns, which may now be in the other half.
+    void apply_split(Part& part);
 
 private:
-    enum class Handled : std::uint8_t { kDone, kSkipped, kNoRoom };
+    enum class Handled : std::uint8_t { kDone, kSkipped, kTargetFull };
 
-    // False: the job has to wait before it can finish the block.
-    bool go_through(Part& part, Block& block, mq::Job& job);
-    Handled handle(const Place& place, mq::Job& job);
-    Handled redrive(const Place& place, mq::Job& job);
-    // Effect: the message waits for the leader to run its rule again. False: backpressure.
-    bool give_to_rule(const mq::Message& message, const Part& part, mq::Job& job);
+    // Returns false if the job has to wait before it can finish the block.
+    bool process_block(Part& part, Block& block, mq::Job& job);
+    Handled handle(const MessageRef& place, mq::Job& job);
+    Handled redrive(const MessageRef& place, mq::Job& job);
+    // Queues the message for the leader to run its rule again. Returns false under backpressure.
+    bool submit_for_rerun(const mq::Message& message, const Part& part, mq::Job& job);
 
     Context& context_;
     DueLists& due_lists_;

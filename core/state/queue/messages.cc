@@ -6,7 +6,6 @@
 
 #include "core/base/hash.h"
 #include "core/base/seeded_bug.h"
-#include "core/message/level.h"
 #include "core/state/queue/steps.h"
 #include "core/state/table/tables.h"
 
@@ -40,7 +39,7 @@ std::uint64_t hashed_uid(GroupId set, std::uint64_t id, std::uint64_t n) {
     return hash64({reinterpret_cast<const char*>(all.data()), sizeof(all)}) | 1;
 }
 
-std::string attempts_key(const Place& place) {
+std::string attempts_key(const MessageRef& place) {
     return key_of(Table::kAttempts, place.part.storage, place.n());
 }
 
@@ -50,7 +49,7 @@ std::uint64_t QueueMessages::stage(Part& part, Stored stored) {
     if (part.staged_count == 0) {
         ByteWriter(part.staged).varint(context_.now());
         staging_.push_back(&part);
-        parts_.mark(part);
+        parts_.mark_dirty(part);
     }
     if (!stored.message.delay_s && part.settings().delay_s != 0) {
         stored.message.delay_s = part.settings().delay_s;
@@ -64,7 +63,7 @@ std::uint64_t QueueMessages::stage(Part& part, Stored stored) {
     part.counts.bytes += stored.bytes();
     part.staged_bytes += stored.bytes();
     if (++part.staged_count == kBlockMessagesMax || part.staged_bytes >= kBlockBytes) {
-        seal(part);
+        seal_block(part);
     }
     return part.tail;
 }
@@ -77,7 +76,7 @@ void QueueMessages::park(std::string_view queue, Stored stored) {
     stage(part, stored);
 }
 
-void QueueMessages::seal(Part& part) {
+void QueueMessages::seal_block(Part& part) {
     if (part.staged_count == 0) {
         return;
     }
@@ -88,13 +87,13 @@ void QueueMessages::seal(Part& part) {
         if (const std::uint32_t delay_s = block.messages[i].message.delay_s.value_or(0)) {
             block.marks[i].until = block.sent_at + ms_of(delay_s);
         }
-        enter(Place{part, block, i});
+        enqueue(MessageRef{part, block, i});
     }
 }
 
-void QueueMessages::seal_all() {
+void QueueMessages::seal_blocks() {
     for (Part* part : staging_) {
-        seal(*part);
+        seal_block(*part);
     }
     staging_.clear();
     blocks_.write();
@@ -104,11 +103,11 @@ std::uint64_t QueueMessages::uid_of(const Part& part, std::uint64_t n) const {
     return hashed_uid(part.divided ? part.origin : context_.layout.self(), part.id, n);
 }
 
-std::uint64_t QueueMessages::draw_uid() {
+std::uint64_t QueueMessages::new_uid() {
     return hashed_uid(context_.layout.self(), 0, context_.meta.next_id++);
 }
 
-mq::Held QueueMessages::read(const Place& place) {
+mq::Held QueueMessages::read(const MessageRef& place) {
     const Mark& mark = place.mark();
     const Calendar& calendar = context_.calendar();
     mq::Held held{place.n(),
@@ -134,8 +133,8 @@ mq::Held QueueMessages::read(const Place& place) {
     return held;
 }
 
-void QueueMessages::set(const Place& place, Standing standing) {
-    Mark& mark = blocks_.change(place);
+void QueueMessages::set_standing(const MessageRef& place, Standing standing) {
+    Mark& mark = blocks_.mutable_mark(place);
     if (std::uint64_t* count = count_of(place.part.counts, mark.standing)) {
         --*count;
     }
@@ -148,45 +147,46 @@ void QueueMessages::set(const Place& place, Standing standing) {
     mark.standing = standing;
 }
 
-// Who waits is told of a delayed one too, and so learns when to look again.
-void QueueMessages::bring_out(const Place& place) {
-    set(place, place.mark().until > context_.now() ? Standing::kDelayed : Standing::kReady);
+// Waiting consumers are woken for a delayed message too, and so learn when to ask again.
+void QueueMessages::make_available(const MessageRef& place) {
+    set_standing(place,
+                 place.mark().until > context_.now() ? Standing::kDelayed : Standing::kReady);
     std::vector<std::string>& ready = context_.out->ready_queues;
     if (ready.empty() || ready.back() != place.part.name) {
         ready.push_back(place.part.name);
     }
 }
 
-void QueueMessages::enter(const Place& place) {
+void QueueMessages::enqueue(const MessageRef& place) {
     if (!place.part.settings().ordered || place.stored().message.key.empty()) {
-        bring_out(place);
+        make_available(place);
         return;
     }
-    blocks_.change(place).keyed = true;
-    Line line = line_of(place);
-    if (line.row.out == 0) {
-        ++line.row.out;
-        bring_out(place);
+    blocks_.mutable_mark(place).keyed = true;
+    KeyBacklog backlog = backlog_of(place);
+    if (backlog.row.out == 0) {
+        ++backlog.row.out;
+        make_available(place);
     } else {
-        line_up(place, line);
+        add_to_backlog(place, backlog);
     }
-    advance(place.part, line);
+    advance_backlog(place.part, backlog);
 }
 
-void QueueMessages::lease(const Place& place, SetMs until, std::string_view consumer) {
+void QueueMessages::lease(const MessageRef& place, SetMs until, std::string_view consumer) {
     if (place.mark().standing == Standing::kBehind) {
-        Line line = line_of(place);
-        leave(place, line);
-        line.row.from = place.n() + 1;
-        ++line.row.out;
-        if (context_.since(kLevelOfEarlierReceipts)) {
-            std::vector<std::uint64_t>& all = line.row.followers;
+        KeyBacklog backlog = backlog_of(place);
+        leave_backlog(place, backlog);
+        backlog.row.from = place.n() + 1;
+        ++backlog.row.out;
+        if (!context_.below_level_12()) {
+            std::vector<std::uint64_t>& all = backlog.row.followers;
             all.insert(std::lower_bound(all.begin(), all.end(), place.n()), place.n());
         }
-        advance(place.part, line);
+        advance_backlog(place.part, backlog);
     }
-    set(place, Standing::kLeased);
-    Mark& mark = blocks_.change(place);
+    set_standing(place, Standing::kLeased);
+    Mark& mark = blocks_.mutable_mark(place);
     mark.lease = context_.meta.next_id++;
     mark.at = context_.now();
     mark.until = until;
@@ -196,8 +196,9 @@ void QueueMessages::lease(const Place& place, SetMs until, std::string_view cons
     steps::leased(context_, place);
 }
 
-void QueueMessages::note_attempt(const Place& place, mq::Attempt::End end, std::string_view note) {
-    Mark& mark = blocks_.change(place);
+void QueueMessages::note_attempt(const MessageRef& place, mq::Attempt::End end,
+                                 std::string_view note) {
+    Mark& mark = blocks_.mutable_mark(place);
     std::string before(place.stored().message.attempts);
     CW_CHECK(!mark.has_attempts || context_.kv.get(attempts_key(place), before));
     std::vector<mq::Attempt> all = mq::attempts_of(before);
@@ -213,42 +214,42 @@ void QueueMessages::note_attempt(const Place& place, mq::Attempt::End end, std::
     steps::released(context_, place, end, note);
 }
 
-void QueueMessages::give_back(const Place& place, SetMs at) {
-    blocks_.change(place).until = at;
+void QueueMessages::requeue(const MessageRef& place, SetMs at) {
+    blocks_.mutable_mark(place).until = at;
     if (!place.mark().keyed) {
-        bring_out(place);
+        make_available(place);
         return;
     }
-    Line line = line_of(place);
-    leave(place, line);
+    KeyBacklog backlog = backlog_of(place);
+    leave_backlog(place, backlog);
     if (CAUSEWAY_BUG(kKeyFreedByRetry) && at > context_.now()) {
-        advance(place.part, line);
+        advance_backlog(place.part, backlog);
     }
-    line_up(place, line);
-    advance(place.part, line);
+    add_to_backlog(place, backlog);
+    advance_backlog(place.part, backlog);
 }
 
-void QueueMessages::hide(const Place& place, SetMs at) {
+void QueueMessages::hide(const MessageRef& place, SetMs at) {
     if (place.mark().standing == Standing::kLeased) {
         note_attempt(place, mq::Attempt::End::kTimedOut, {});
     }
     if (place.mark().keyed || at <= context_.now()) {
-        give_back(place, at);
+        requeue(place, at);
         return;
     }
-    set(place, Standing::kLeased);
-    Mark& mark = blocks_.change(place);
+    set_standing(place, Standing::kLeased);
+    Mark& mark = blocks_.mutable_mark(place);
     mark.lease = context_.meta.next_id++;
     mark.at = context_.now();
     mark.until = at;
 }
 
-void QueueMessages::end(const Place& place, End why) {
+void QueueMessages::end(const MessageRef& place, End why) {
     steps::ended(context_, place, why);
     if (place.mark().keyed) {
-        Line line = line_of(place);
-        leave(place, line);
-        advance(place.part, line);
+        KeyBacklog backlog = backlog_of(place);
+        leave_backlog(place, backlog);
+        advance_backlog(place.part, backlog);
     }
     if (place.mark().has_attempts) {
         context_.kv.erase(attempts_key(place));
@@ -278,17 +279,17 @@ void QueueMessages::end(const Place& place, End why) {
             break;
     }
     const std::uint32_t rewind_s = why == End::kAcknowledged ? place.part.settings().rewind_s : 0;
-    set(place, rewind_s != 0 ? Standing::kKept : Standing::kGone);
+    set_standing(place, rewind_s != 0 ? Standing::kKept : Standing::kGone);
     if (rewind_s != 0) {
-        Mark& mark = blocks_.change(place);
+        Mark& mark = blocks_.mutable_mark(place);
         mark.at = context_.now();
-        // To a whole second, so that the messages of a block go together.
+        // The time is rounded up to a second, so that the messages of a block expire together.
         mark.until = (mark.at + 999) / 1000 * 1000 + ms_of(rewind_s);
         counts.kept_bytes += place.stored().bytes();
     }
 }
 
-void QueueMessages::rewind(const Place& place, std::string_view consumer) {
+void QueueMessages::rewind(const MessageRef& place, std::string_view consumer) {
     mq::Counts& counts = place.part.counts;
     counts.kept_bytes -= place.stored().bytes();
     counts.bytes += place.stored().bytes();
@@ -297,13 +298,13 @@ void QueueMessages::rewind(const Place& place, std::string_view consumer) {
     steps::note(context_, place.stored().message.body, steps::Kind::kQueued,
                 steps::queue(place.part.name), "again, by a rewind");
     ++context_.counters().queue.made;
-    set(place, Standing::kGone);
+    set_standing(place, Standing::kGone);
     if (!consumer.empty() && !CAUSEWAY_BUG(kRewindForEverybody)) {
-        Mark& mark = blocks_.change(place);
+        Mark& mark = blocks_.mutable_mark(place);
         mark.reserved = true;
         mark.consumer = consumer;
     }
-    enter(place);
+    enqueue(place);
 }
 
 // --- time ---------------------------------------------------------------------------------------
@@ -321,7 +322,7 @@ SetMs QueueMessages::next_due(const Part& part) {
     return earlier(due_lists_.first(part.storage, DueList::kDue).at, next_expiry(part));
 }
 
-void QueueMessages::pass_time(Part& part, std::int64_t& budget) {
+void QueueMessages::run_due_work(Part& part, std::int64_t& budget) {
     for (SetMs due = next_due(part); budget > 0 && due != 0 && due <= context_.now();
          due = next_due(part)) {
         const DueList list = due == next_expiry(part) ? DueList::kLive : DueList::kDue;
@@ -329,19 +330,19 @@ void QueueMessages::pass_time(Part& part, std::int64_t& budget) {
         budget -= block.cost();
         for (std::size_t i = 0; i < block.size(); ++i) {
             if (list == DueList::kDue) {
-                pass_time(Place{part, block, i});
+                run_due_work(MessageRef{part, block, i});
             } else if (block.marks[i].live()) {
-                expire(Place{part, block, i});
+                expire(MessageRef{part, block, i});
             }
         }
         blocks_.write();
     }
 }
 
-// Nobody has chosen the retention that the queue of a topic's endpoint is made with.
-void QueueMessages::expire(const Place& place) {
+// An endpoint's queue parks what expires, because no user has chosen its default retention.
+void QueueMessages::expire(const MessageRef& place) {
     const Part& part = place.part;
-    if (!context_.since(kLevelOfParking) || !context_.parks() || !part.settings().called ||
+    if (context_.below_level_21() || !context_.parks() || !part.settings().called ||
         part.settings().retention_s != kEndpointRetentionS ||
         !part.name.starts_with(kEndpointPrefix)) {
         return end(place, End::kExpired);
@@ -355,117 +356,119 @@ void QueueMessages::expire(const Place& place) {
     end(place, End::kDeadLetter);
 }
 
-void QueueMessages::pass_time(const Place& place) {
+void QueueMessages::run_due_work(const MessageRef& place) {
     const Mark& mark = place.mark();
     if (mark.until > context_.now()) {
         return;
     }
     if (mark.standing == Standing::kLeased) {
         note_attempt(place, mq::Attempt::End::kTimedOut, {});
-        give_back(place, mark.until);
+        requeue(place, mark.until);
     } else if (mark.standing == Standing::kDelayed) {
-        bring_out(place);
+        make_available(place);
     } else if (mark.standing == Standing::kKept) {
         const SetMs due = std::min(mark.until, mark.at + ms_of(place.part.settings().rewind_s));
         if (const SetMs end = context_.calendar().end_of(mark.at, due); end > context_.now()) {
-            blocks_.change(place).until = end;
+            blocks_.mutable_mark(place).until = end;
             return;
         }
         place.part.counts.kept_bytes -= place.stored().bytes();
-        set(place, Standing::kGone);
+        set_standing(place, Standing::kGone);
     }
 }
 
 // --- the lines of keys --------------------------------------------------------------------------
 
-// Two keys with one hash would share a line, which keeps the order of both.
-QueueMessages::Line QueueMessages::line_of(const Place& place) {
-    Line line{key_of(Table::kKey, place.part.storage, hash64(place.stored().message.key)), {}};
-    get_row(context_.kv, line.key, line.row);
-    return line;
+// Two keys with one hash would share a backlog, which keeps the order of both.
+QueueMessages::KeyBacklog QueueMessages::backlog_of(const MessageRef& place) {
+    KeyBacklog backlog{key_of(Table::kKey, place.part.storage, hash64(place.stored().message.key)),
+                       {}};
+    get_row(context_.kv, backlog.key, backlog.row);
+    return backlog;
 }
 
-Place QueueMessages::first_behind(Part& part, const Line& line) {
+MessageRef QueueMessages::first_in_backlog(Part& part, const KeyBacklog& backlog) {
     std::uint64_t n = 0;
-    context_.kv.scan(with_number(line.key, line.row.from), after_prefix(line.key),
+    context_.kv.scan(with_number(backlog.key, backlog.row.from), after_prefix(backlog.key),
                      [&](std::string_view key, std::string_view) {
-                         n = ByteReader(key.substr(line.key.size())).key_u64();
+                         n = ByteReader(key.substr(backlog.key.size())).key_u64();
                          return false;
                      });
-    const std::optional<Place> first = blocks_.find(part, n);
+    const std::optional<MessageRef> first = blocks_.find(part, n);
     CW_CHECK(first.has_value());
     return *first;
 }
 
-void QueueMessages::line_up(const Place& place, Line& line) {
-    context_.kv.put(with_number(line.key, place.n()), {});
-    line.row.from = line.row.behind++ == 0 ? place.n() : std::min(line.row.from, place.n());
-    set(place, Standing::kBehind);
+void QueueMessages::add_to_backlog(const MessageRef& place, KeyBacklog& backlog) {
+    context_.kv.put(with_number(backlog.key, place.n()), {});
+    backlog.row.from =
+        backlog.row.behind++ == 0 ? place.n() : std::min(backlog.row.from, place.n());
+    set_standing(place, Standing::kBehind);
 }
 
-void QueueMessages::leave(const Place& place, Line& line) {
+void QueueMessages::leave_backlog(const MessageRef& place, KeyBacklog& backlog) {
     if (place.mark().standing == Standing::kBehind) {
-        context_.kv.erase(with_number(line.key, place.n()));
-        --line.row.behind;
+        context_.kv.erase(with_number(backlog.key, place.n()));
+        --backlog.row.behind;
         return;
     }
-    --line.row.out;
-    std::erase(line.row.followers, place.n());
+    --backlog.row.out;
+    std::erase(backlog.row.followers, place.n());
     if (place.mark().ahead) {
-        blocks_.change(place).ahead = false;
-        line.row.ahead = 0;
+        blocks_.mutable_mark(place).ahead = false;
+        backlog.row.ahead = 0;
     }
 }
 
-void QueueMessages::advance(Part& part, Line& line) {
-    KeyRow& row = line.row;
+void QueueMessages::advance_backlog(Part& part, KeyBacklog& backlog) {
+    KeyRow& row = backlog.row;
     if (row.ahead != 0 && row.followers.empty()) {
-        const std::optional<Place> alone = blocks_.find(part, std::exchange(row.ahead, 0));
+        const std::optional<MessageRef> alone = blocks_.find(part, std::exchange(row.ahead, 0));
         CW_CHECK(alone.has_value());
-        blocks_.change(*alone).ahead = false;
+        blocks_.mutable_mark(*alone).ahead = false;
         if (alone->mark().standing == Standing::kReady) {
-            bring_out(*alone);  // for those who wait and take no runs
+            make_available(*alone);  // wakes consumers that take no runs
         }
     }
     if (row.behind != 0 && row.out == row.followers.size() &&
         (row.out == 0 || row.from < row.followers.front())) {
-        const Place first = first_behind(part, line);
-        // What a rewind has put there was in no run, and waits for all.
+        const MessageRef first = first_in_backlog(part, backlog);
+        // A rewound message was in no run, so it waits until no other message is out.
         const bool ahead = row.out != 0 && first.n() < row.followers.front() &&
                            first.mark().lease != 0 && !first.mark().reserved;
         if (row.out == 0 || ahead) {
-            leave(first, line);
+            leave_backlog(first, backlog);
             row.from = first.n() + 1;
             row.ahead = ahead ? first.n() : 0;
             ++row.out;
-            blocks_.change(first).ahead = ahead;
-            bring_out(first);
+            blocks_.mutable_mark(first).ahead = ahead;
+            make_available(first);
         }
     }
     if (row.out == 0) {
-        context_.kv.erase(line.key);
+        context_.kv.erase(backlog.key);
     } else {
-        put_row(context_.kv, line.key, row);
+        put_row(context_.kv, backlog.key, row);
     }
 }
 
-std::optional<Place> QueueMessages::next_of_key(const Place& place, std::uint64_t last) {
-    const Line line = line_of(place);
-    if (line.row.behind == 0) {
+std::optional<MessageRef> QueueMessages::next_of_key(const MessageRef& place, std::uint64_t last) {
+    const KeyBacklog backlog = backlog_of(place);
+    if (backlog.row.behind == 0) {
         return std::nullopt;
     }
-    const Place next = first_behind(place.part, line);
-    const std::vector<std::uint64_t>& leased = line.row.followers;
+    const MessageRef next = first_in_backlog(place.part, backlog);
+    const std::vector<std::uint64_t>& leased = backlog.row.followers;
     const auto later = std::upper_bound(leased.begin(), leased.end(), last);
     return later != leased.end() && *later < next.n() ? std::nullopt : std::optional(next);
 }
 
-bool QueueMessages::is_preceded(const Place& place) {
+bool QueueMessages::has_older_in_key(const MessageRef& place) {
     if (!place.mark().keyed || place.part.counts.rewound == 0) {
         return false;
     }
-    const Line line = line_of(place);
-    return line.row.behind != 0 && line.row.from < place.n();
+    const KeyBacklog backlog = backlog_of(place);
+    return backlog.row.behind != 0 && backlog.row.from < place.n();
 }
 
 }  // namespace causeway::state

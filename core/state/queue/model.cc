@@ -13,9 +13,9 @@ template struct RowCodec<Stored>;
 template struct RowCodec<MarksRow>;
 template struct RowCodec<KeyRow>;
 template struct RowCodec<TransactionRow>;
-template struct RowCodec<Recollection>;
-template struct RowCodec<RecollectionTally>;
-template struct RowCodec<RecollectionRange>;
+template struct RowCodec<DedupEntry>;
+template struct RowCodec<DedupUsage>;
+template struct RowCodec<DedupRange>;
 template struct RowCodec<TopicRow>;
 template struct RowCodec<TopicCounts>;
 

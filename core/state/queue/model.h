@@ -20,13 +20,13 @@ constexpr SetMs ms_of(std::uint32_t seconds) { return SetMs{seconds} * 1000; }
 // The fields of a queue's Part that change with every message.
 struct PartRow {
     std::uint64_t id = 0;
-    std::uint64_t storage = 0;  // in the keys of its messages; a purge takes a new one
+    std::uint64_t storage = 0;  // the id in its messages' keys; a purge takes a new one
     std::uint64_t tail = 0;     // number of the newest message
     SetMs timer_at = 0;         // nothing is due before; 0: nothing ever is
-    // Between these two, messages may still be items as a level below 3 has stored them.
-    std::uint64_t adopted = 0;
-    std::uint64_t adopt_upto = 0;
-    bool crowded = false;  // the queue's home set takes nothing more from other sets
+    // Messages with numbers between these two may still be stored as items from below level 3.
+    std::uint64_t converted_upto = 0;
+    std::uint64_t legacy_upto = 0;
+    bool home_is_full = false;  // the queue's home set takes nothing more from other sets
     mq::Counts counts;
     // `divided` and the next three fields are for a part that has been through a split.
     bool divided = false;
@@ -37,7 +37,7 @@ struct PartRow {
     // send, and when the last send arrived that a different set took.
     SetMs sent_at = 0;
     GroupId sent_by{};
-    SetMs sent_otherwise_at = 0;
+    SetMs other_set_sent_at = 0;
     bool parking = false;  // the hub has parked a message here
 };
 
@@ -59,15 +59,15 @@ struct Part : PartRow {
     std::uint32_t staged_count = 0;
     std::uint64_t staged_bytes = 0;
     bool dirty = false;
-    bool touched = false;        // by the current entry
-    Account* account = nullptr;  // of its owner
-    std::uint64_t entered = 0;   // its bytes in the ledger
+    bool touched = false;            // changed by the current entry
+    Account* account = nullptr;      // the ledger account of its tenant
+    std::uint64_t ledger_bytes = 0;  // its bytes in the ledger
 
     [[nodiscard]] const mq::Settings& settings() const { return definition.settings; }
     [[nodiscard]] std::uint64_t held_bytes() const {
         return counts.bytes + counts.kept_bytes + counts.prepared_bytes;
     }
-    [[nodiscard]] bool adopting() const { return adopted < adopt_upto; }
+    [[nodiscard]] bool has_legacy_items() const { return converted_upto < legacy_upto; }
     [[nodiscard]] bool has_moved(std::uint64_t n) const { return n != 0 && n <= moved_upto; }
     // The part got its id at the split. Since then both halves have given the same lease numbers,
     // so a later lease could match a message in the home set that it was never given for.
@@ -89,7 +89,7 @@ struct Stored {
 struct Mark {
     mq::Standing standing{};
     bool keyed = false;
-    bool reserved = false;  // for `consumer`
+    bool reserved = false;  // only `consumer` may receive the message
     bool has_attempts = false;
     bool ahead = false;  // the message is KeyRow::ahead, so only a receive of runs gets it
     std::uint32_t receive_count = 0;
@@ -108,12 +108,12 @@ struct MarksRow {
     std::vector<Mark> marks;
 };
 
-// The line of one key in an ordered queue.
+// Tracks the messages of one key in an ordered queue.
 struct KeyRow {
     std::uint64_t out = 0;  // messages ready, leased or delayed; more than one only in a run
     std::uint64_t behind = 0;
     std::uint64_t from = 0;  // no message that `behind` counts has a lower number
-    // From kLevelOfEarlierReceipts on: the messages that are out as later ones of a run, ascending.
+    // From level 12 on: the messages that are out as later ones of a run, ascending.
     // All are leased. At most one other message is out, and it is older.
     std::vector<std::uint64_t> followers{};
     std::uint64_t ahead = 0;  // the one older message, if it came out while there were followers
@@ -124,17 +124,17 @@ struct TransactionRow {
     std::uint64_t content = 0;  // hash of its payloads and keys
 };
 
-struct Recollection {
+struct DedupEntry {
     SetMs until = 0;
     std::uint64_t n = 0;
     std::uint64_t uid = 0;
 };
-// What the remembered ids of one queue or topic take together.
-struct RecollectionTally {
-    std::string holder;  // OWNER/NAME
+// Counts the bytes of the deduplication ids of one queue or topic.
+struct DedupUsage {
+    std::string ledger_key;  // TENANT/NAME
     std::uint64_t bytes = 0;
 };
-struct RecollectionRange {
+struct DedupRange {
     std::uint64_t first = 0;
     std::uint64_t end = 0;
     SetMs timer_at = 0;
@@ -143,7 +143,7 @@ struct RecollectionRange {
 struct TopicRow {
     mq::Revision revision;
     mq::TopicSettings settings;
-    std::string holder{};
+    std::string tenant{};
 };
 struct TopicCounts {
     std::uint64_t id = 0;

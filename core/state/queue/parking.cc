@@ -12,7 +12,7 @@ namespace {
 
 // Rules that fail on one message share its body from this size on.
 constexpr std::size_t kSharedFailureBytesMin = 1'024;
-// After the limit was lowered, one entry evicts only so much more than it has parked.
+// After the limit was lowered, one entry evicts at most this much more than it has parked.
 constexpr std::uint64_t kEvictedBeyondBytes = 1U << 20;
 
 std::uint64_t share_bytes(const Part& part) {
@@ -45,9 +45,9 @@ void Parking::park(std::string_view sink, const Item& item, std::string_view rea
 }
 
 void Parking::park_failures(std::string_view outputs, const ItemMessage& message) {
-    std::vector<ItemMessage> failed_on{message};  // and then its republishes
+    std::vector<ItemMessage> failed_on{message};  // the message, and then its republishes
     std::vector<RouteOutput> failures;
-    std::map<std::uint32_t, std::uint64_t> users;  // of each of those
+    std::map<std::uint32_t, std::uint64_t> users;  // how many failures share each body
     ByteReader in(outputs);
     for (RouteOutput output; next_route_output(in, output);) {
         if (output.kind == RouteKind::kRepublish) {

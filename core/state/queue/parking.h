@@ -10,7 +10,7 @@
 namespace causeway::state {
 
 struct ParkingUse {
-    std::uint64_t bytes = 0;  // of all parking queues, as their share counts them
+    std::uint64_t bytes = 0;  // the size of all parking queues, with overhead
     Part* largest = nullptr;
 };
 [[nodiscard]] ParkingUse parking_use(QueueParts& parts);
@@ -29,8 +29,8 @@ public:
     void park(std::string_view sink, const Item& item, std::string_view reason);
     void park_failures(std::string_view outputs, const ItemMessage& message);
 
-    // Effect: if the entry has parked more than the share holds, the oldest messages of the largest
-    // queue are lost. Precondition: nothing is staged.
+    // Drops the oldest messages of the largest parking queue while parking exceeds its share.
+    // Precondition: nothing is staged.
     void end_entry();
 
 private:

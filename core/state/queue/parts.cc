@@ -29,72 +29,72 @@ bool QueueParts::load() {
     return ok;
 }
 
-void QueueParts::enter_all() {
+void QueueParts::add_all_to_ledger() {
     for (auto& [name, part] : by_name_) {
-        enter(part);
+        add_to_ledger(part);
     }
 }
 
-void QueueParts::enter(Part& part) {
-    leave(part);
+void QueueParts::add_to_ledger(Part& part) {
+    remove_from_ledger(part);
     part.account = &context_.ledger.open(part.settings().holder);
     context_.ledger.enter(*part.account, Budget::kQueues, {0, 1});
-    enter_bytes(part, part.held_bytes());
+    set_ledger_bytes(part, part.held_bytes());
 }
 
-void QueueParts::leave(Part& part) {
+void QueueParts::remove_from_ledger(Part& part) {
     if (part.account != nullptr) {
-        enter_bytes(part, 0);
+        set_ledger_bytes(part, 0);
         context_.ledger.enter(*std::exchange(part.account, nullptr), Budget::kQueues, {1, 0});
     }
 }
 
-void QueueParts::enter_bytes(Part& part, std::uint64_t bytes) {
-    if (bytes != part.entered) {
+void QueueParts::set_ledger_bytes(Part& part, std::uint64_t bytes) {
+    if (bytes != part.ledger_bytes) {
         context_.ledger.enter(*part.account, Budget::kQueueBytes, part.name,
-                              {std::exchange(part.entered, bytes), bytes});
+                              {std::exchange(part.ledger_bytes, bytes), bytes});
     }
 }
 
 void QueueParts::end_entry() {
     for (Part* part : touched_) {
         part->touched = false;
-        enter_bytes(*part, part->held_bytes());
+        set_ledger_bytes(*part, part->held_bytes());
     }
     touched_.clear();
 }
 
-bool QueueParts::has_room(std::string_view holder) const {
-    return admits(context_, claim_of(context_, Budget::kQueues, holder), 1);
+bool QueueParts::has_capacity(std::string_view tenant) const {
+    return admits(context_, claim_of(context_, Budget::kQueues, tenant), 1);
 }
 
-std::uint64_t QueueParts::room_of(const Part& part) const {
+std::uint64_t QueueParts::capacity_of(const Part& part) const {
     constexpr Budget kBudget = Budget::kQueueBytes;
     if (context_.meta.limits.queues_bytes_max == kNoLimit &&
         (*part.account)[kBudget].max == kNoLimit) {
         return kNoLimit;
     }
     const std::uint64_t with_entered =
-        part.entered + room_for(context_, {kBudget, context_.ledger.entered(kBudget), *part.account,
-                                           part.entered});
+        part.ledger_bytes + room_for(context_, {kBudget, context_.ledger.entered(kBudget),
+                                                *part.account, part.ledger_bytes});
     return with_entered - std::min(with_entered, part.held_bytes());
 }
 
-std::uint64_t QueueParts::room_of_new() const {
-    return context_.since(kLevelOfWrittenAges)
-               ? room_for(context_, claim_of(context_, Budget::kQueueBytes, {}))
-               : kNoLimit;
+std::uint64_t QueueParts::capacity_of_new_queue() const {
+    return context_.below_level_22()
+               ? kNoLimit
+               : room_for(context_, claim_of(context_, Budget::kQueueBytes, {}));
 }
 
 // The largest queue holds at least the average, so a full pool always has one to name.
 std::uint64_t QueueParts::shared_full_percent(const Part& part) const {
-    const std::uint64_t room = room_of(part);
-    if (room == kNoLimit) {
+    const std::uint64_t capacity = capacity_of(part);
+    if (capacity == kNoLimit) {
         return 0;
     }
     const std::uint64_t total = context_.ledger.entered(Budget::kQueueBytes);
     const std::uint64_t held = part.held_bytes();
-    return std::max(percent_full(held, held + room),
+    return std::max(percent_full(held, held + capacity),
                     held >= total / by_name_.size()
                         ? percent_full(total, context_.meta.limits.queues_bytes_max)
                         : 0);
@@ -113,7 +113,7 @@ Part* QueueParts::find(std::string_view name) {
     return found == by_name_.end() ? nullptr : &found->second;
 }
 
-Part& QueueParts::open(std::string_view name, std::string_view holder) {
+Part& QueueParts::open(std::string_view name, std::string_view tenant) {
     if (Part* found = find(name)) {
         return *found;
     }
@@ -122,16 +122,16 @@ Part& QueueParts::open(std::string_view name, std::string_view holder) {
     part.id = context_.meta.next_id++;
     part.storage = context_.meta.next_id++;
     part.definition.revision = {0, context_.date(), context_.date()};
-    part.definition.settings.holder = context_.holder_of(holder);
-    enter(part);
+    part.definition.settings.holder = context_.holder_of(tenant);
+    add_to_ledger(part);
     put_row(context_.kv, key_of(Table::kDefinition, name), part.definition);
     context_.out->changed_records.push_back(std::string(mq::kQueueChanged).append(name));
-    mark(part);
+    mark_dirty(part);
     return part;
 }
 
 void QueueParts::erase(Part& part) {
-    leave(part);
+    remove_from_ledger(part);
     std::erase(touched_, &part);
     std::erase(dirty_, &part);
     timers_.erase({part.timer_at, part.id});
@@ -141,21 +141,21 @@ void QueueParts::erase(Part& part) {
     by_name_.erase(by_name_.find(part.name));
 }
 
-void QueueParts::renew(Part& part) {
+void QueueParts::reset_part(Part& part) {
     timers_.erase({part.timer_at, part.id});
     PartRow row;
     row.id = context_.meta.next_id++;
     row.storage = context_.meta.next_id++;
     row.tail = part.tail;
-    row.crowded = part.crowded;
+    row.home_is_full = part.home_is_full;
     static_cast<PartRow&>(part) = row;
     if (!std::exchange(part.work, {}).jobs.empty()) {
         context_.kv.erase(key_of(Table::kJobs, part.name));
     }
-    mark(part);
+    mark_dirty(part);
 }
 
-void QueueParts::mark(Part& part) {
+void QueueParts::mark_dirty(Part& part) {
     if (!part.touched) {
         part.touched = true;
         touched_.push_back(&part);
@@ -171,7 +171,7 @@ void QueueParts::wake_at(Part& part, SetMs at) {
         timers_.erase({part.timer_at, part.id});
         part.timer_at = at;
         timers_[{at, part.id}] = &part;
-        mark(part);
+        mark_dirty(part);
     }
 }
 
@@ -182,7 +182,7 @@ Part* QueueParts::take_due() {
     Part* part = timers_.begin()->second;
     timers_.erase(timers_.begin());
     part->timer_at = 0;
-    mark(*part);
+    mark_dirty(*part);
     return part;
 }
 

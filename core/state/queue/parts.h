@@ -20,47 +20,47 @@ public:
     using ByName = std::map<std::string, Part, std::less<>>;
 
     explicit QueueParts(Context& context) : context_(context) {}
-    // False: a row is damaged.
+    // Returns false if a row is damaged.
     bool load();
-    // Call once after load(). Effect: the parts are in the ledger.
-    void enter_all();
-    // Effect: the ledger has the bytes of the parts that the entry has changed.
+    // Adds all parts to the ledger. Call it once after load().
+    void add_all_to_ledger();
+    // Updates the ledger with the bytes of the parts that the entry has changed.
     void end_entry();
     void flush();
 
     [[nodiscard]] Part* find(std::string_view name);
-    // Effect: creates the part, for this owner, if there is none.
-    Part& open(std::string_view name, std::string_view holder = {});
-    // Whether an app may create another queue.
-    [[nodiscard]] bool has_room(std::string_view holder = {}) const;
-    // How many more bytes the share and the quota of its owner leave the part.
-    [[nodiscard]] std::uint64_t room_of(const Part& part) const;
-    // The same for a queue that does not exist yet.
-    [[nodiscard]] std::uint64_t room_of_new() const;
-    // How much of what the queues of the set or of its owner may hold is used. It is 0 for a part
-    // that holds little of that.
+    // Returns the part, and creates it for this tenant if there is none.
+    Part& open(std::string_view name, std::string_view tenant = {});
+    // Returns whether an app may create another queue.
+    [[nodiscard]] bool has_capacity(std::string_view tenant = {}) const;
+    // Returns how many more bytes the tenant's share and quota allow the part.
+    [[nodiscard]] std::uint64_t capacity_of(const Part& part) const;
+    // Returns how many bytes a queue may hold that does not exist yet.
+    [[nodiscard]] std::uint64_t capacity_of_new_queue() const;
+    // Returns how full the set's or the tenant's budget for queues is. The result is 0 for a part
+    // that holds little of that budget.
     [[nodiscard]] std::uint64_t shared_full_percent(const Part& part) const;
-    // Effect: the part counts for the owner that its definition names.
-    void enter(Part& part);
+    // Charges the part to the tenant that its definition names.
+    void add_to_ledger(Part& part);
     // Erases only the part's own rows. The Trash erases those of its messages.
     void erase(Part& part);
-    // Effect: the part gets new ids, and no counts or jobs. Definition, tail and `crowded` stay.
-    void renew(Part& part);
+    // Gives the part new ids, and clears its counts and jobs. Definition, tail and fullness stay.
+    void reset_part(Part& part);
     [[nodiscard]] ByName& all() { return by_name_; }
 
-    // Effect: the next flush() writes the PartRow.
-    void mark(Part& part);
-    // Effect: a step looks at the part no later than `at`; 0 has no effect.
+    // Makes the next flush() write the PartRow.
+    void mark_dirty(Part& part);
+    // Makes a step visit the part no later than `at`. The time 0 has no effect.
     void wake_at(Part& part, SetMs at);
-    // Effect: clears the timer of the part that is due longest, and returns it. Null: none is due.
+    // Clears the timer of the part that is due longest, and returns it; null if none is due.
     Part* take_due();
     [[nodiscard]] SetMs next_timer() const {
         return timers_.empty() ? 0 : timers_.begin()->first.first;
     }
 
 private:
-    void enter_bytes(Part& part, std::uint64_t bytes);
-    void leave(Part& part);
+    void set_ledger_bytes(Part& part, std::uint64_t bytes);
+    void remove_from_ledger(Part& part);
 
     Context& context_;
     ByName by_name_;

@@ -14,7 +14,7 @@ namespace {
 
 using QueryKind = mq::Query::Kind;
 
-constexpr std::size_t kViewBytes = 512U << 10;  // a page ends behind them
+constexpr std::size_t kViewBytes = 512U << 10;  // a page ends once it has this size
 constexpr std::int64_t kBrowseBudget = 8192;    // in Block::cost()
 
 mq::QueueView view_of(const Part& part) {
@@ -42,8 +42,8 @@ bool page_is_full(std::size_t names, std::size_t bytes, const mq::Query& query) 
     return names >= std::clamp<std::size_t>(query.max, 1, mq::kBatchMax) || bytes >= kViewBytes;
 }
 
-// The names that are `name` but for their case, in order. It follows only beginnings that some
-// queue has, since every new queue and every request for an unknown one asks for this.
+// Returns the queue names that equal `name` except for case, in order. It follows only prefixes
+// that exist, since every new queue and every request for an unknown one calls it.
 std::vector<std::string> spellings_of(const QueueParts::ByName& all, std::string_view name) {
     std::vector<std::string> found{""};
     for (const char letter : name) {
@@ -89,12 +89,12 @@ mq::View QueueReads::read(const mq::Query& query, const Calendar& calendar) {
         transactions_.list(*part, query, view);
     } else if (part->has_moved(query.filter.n)) {
         view.fault = mq::Fault::kMoved;
-    } else if (part->adopting()) {
+    } else if (part->has_legacy_items()) {
         view.fault = mq::Fault::kUpgrading;
     } else {
         query.kind == QueryKind::kOlderMessages ? count_older(*part, query, calendar, view)
                                                 : browse(*part, query, calendar, view);
-        blocks_.write();  // nothing has changed, but memory is bounded there
+        blocks_.write();  // writes nothing, but trims the block cache
     }
     return view;
 }
@@ -147,12 +147,12 @@ void QueueReads::list_topics(const mq::Query& query, mq::View& view) const {
     }
 }
 
-bool QueueReads::show(const Place& place, const mq::Query& query, const Calendar& calendar,
+bool QueueReads::show(const MessageRef& place, const mq::Query& query, const Calendar& calendar,
                       mq::View& view) {
     const bool asked = query.kind == QueryKind::kMessages
                            ? place.mark().live()
                            : place.mark().standing == mq::Standing::kKept;
-    if (!asked || !passes(query.filter, place, calendar)) {
+    if (!asked || !matches_filter(query.filter, place, calendar)) {
         return false;
     }
     mq::Held held = messages_.read(place);
@@ -166,10 +166,11 @@ bool QueueReads::show(const Place& place, const mq::Query& query, const Calendar
 
 void QueueReads::count_older(Part& part, const mq::Query& query, const Calendar& calendar,
                              mq::View& view) {
-    const SetMs sent_before = query.filter.sent_before - calendar.offset();  // it names an age
+    const SetMs sent_before =
+        query.filter.sent_before - calendar.offset();  // the date stands for an age
     mq::Counts& counts = view.queues.emplace_back().counts;
-    const auto rows = due_lists_.behind(part.storage, DueList::kLive,
-                                        {query.cursor.at, query.cursor.n}, mq::kBatchMax);
+    const auto rows = due_lists_.rows_after(part.storage, DueList::kLive,
+                                            {query.cursor.at, query.cursor.n}, mq::kBatchMax);
     std::int64_t budget = kBrowseBudget;
     for (const DueLists::Row& row : rows) {
         if (row.at >= sent_before || budget <= 0) {
@@ -194,16 +195,16 @@ void QueueReads::browse(Part& part, const mq::Query& query, const Calendar& cale
     view.cursor = query.cursor;
     view.rank = part.rank;
     if (query.filter.n != 0) {
-        if (const std::optional<Place> only = blocks_.find(part, query.filter.n)) {
+        if (const std::optional<MessageRef> only = blocks_.find(part, query.filter.n)) {
             show(*only, query, calendar, view);
         }
         return;
     }
     const DueList list = query.kind == QueryKind::kMessages ? DueList::kLive : DueList::kKept;
-    const auto [sent_from, sent_before] = times_of(query.filter, calendar);
+    const auto [sent_from, sent_before] = sent_time_bounds(query.filter, calendar);
     const DueLists::Row from =
         std::max(DueLists::Row{query.cursor.at, query.cursor.n}, DueLists::Row{sent_from, 0});
-    const auto rows = due_lists_.behind(part.storage, list, from, mq::kBatchMax);
+    const auto rows = due_lists_.rows_after(part.storage, list, from, mq::kBatchMax);
     std::uint32_t left = std::clamp(query.max, 1U, mq::kReceiveMax);
     std::int64_t budget = kBrowseBudget;
     for (const DueLists::Row& row : rows) {
@@ -212,7 +213,7 @@ void QueueReads::browse(Part& part, const mq::Query& query, const Calendar& cale
         }
         Block& block = blocks_.at(part, row.n);
         for (std::size_t i = 0; i < block.size(); ++i) {
-            const Place place{part, block, i};
+            const MessageRef place{part, block, i};
             if (left == 0 || budget <= 0 || view.messages.size() >= kViewBytes) {
                 view.more = true;
                 return;

@@ -25,8 +25,9 @@ private:
     void list_topics(const mq::Query& query, mq::View& view) const;
     void count_older(Part& part, const mq::Query& query, const Calendar& calendar, mq::View& view);
     void browse(Part& part, const mq::Query& query, const Calendar& calendar, mq::View& view);
-    // False: the query does not ask for this message.
-    bool show(const Place& place, const mq::Query& query, const Calendar& calendar, mq::View& view);
+    // Returns false if the query does not ask for this message.
+    bool show(const MessageRef& place, const mq::Query& query, const Calendar& calendar,
+              mq::View& view);
 
     QueueParts& parts_;
     DueLists& due_lists_;

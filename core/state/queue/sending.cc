@@ -10,7 +10,7 @@
 namespace causeway::state {
 namespace {
 
-// A message that has been in a queue or topic before was no duplicate then.
+// Returns the id to deduplicate by. A message from another queue or topic was checked there.
 std::string_view deduplication_id_of(const mq::Message& message) {
     return message.first_sent_at == 0 ? message.deduplication_id : std::string_view();
 }
@@ -19,8 +19,8 @@ std::string_view deduplication_id_of(const mq::Message& message) {
 
 void Sending::load() {
     for (const auto& [name, part] : parts_.all()) {
-        if (part.crowded) {
-            crowded_.insert(name);
+        if (part.home_is_full) {
+            full_queues_.insert(name);
         }
     }
 }
@@ -33,39 +33,39 @@ bool Sending::forwards(std::string_view queue, const mq::Message& message) const
     return !deduplication_id_of(message).empty() || (part != nullptr && part->settings().ordered);
 }
 
-Sending::Amount Sending::room_of(const Part* part) const {
+Sending::Amount Sending::capacity_of(const Part* part) const {
     const StateLimits& limits = context_.meta.limits;
-    Amount room{limits.queue.messages_max, limits.queue.bytes_max};
+    Amount capacity{limits.queue.messages_max, limits.queue.bytes_max};
     if (part != nullptr) {
         const mq::Settings& settings = part->settings();
         const mq::Counts& counts = part->counts;
-        room.messages = settings.messages_max != 0 ? settings.messages_max : room.messages;
-        room.bytes = settings.bytes_max != 0 ? settings.bytes_max : room.bytes;
-        room.messages -= std::min(room.messages, counts.messages + counts.prepared);
-        room.bytes -= std::min(room.bytes, part->held_bytes());
-        room.bytes = std::min(room.bytes, parts_.room_of(*part));
+        capacity.messages = settings.messages_max != 0 ? settings.messages_max : capacity.messages;
+        capacity.bytes = settings.bytes_max != 0 ? settings.bytes_max : capacity.bytes;
+        capacity.messages -= std::min(capacity.messages, counts.messages + counts.prepared);
+        capacity.bytes -= std::min(capacity.bytes, part->held_bytes());
+        capacity.bytes = std::min(capacity.bytes, parts_.capacity_of(*part));
     } else {
-        room.bytes = std::min(room.bytes, parts_.room_of_new());
+        capacity.bytes = std::min(capacity.bytes, parts_.capacity_of_new_queue());
     }
-    return room;
+    return capacity;
 }
 
-bool Sending::has_room(std::string_view queue, bool forwarded, Amount amount) const {
+bool Sending::has_capacity(std::string_view queue, bool forwarded, Amount amount) const {
     const Part* part = parts_.find(queue);
     if (forwarded) {
         const GroupId home = context_.layout.owner(queue);
-        return (part == nullptr || !part->crowded) &&
-               (amount.cover != 0 ? Covering(context_, peers_).has_room(home, amount.bytes)
+        return (part == nullptr || !part->home_is_full) &&
+               (amount.cover != 0 ? Covering(context_, peers_).has_capacity(home, amount.bytes)
                                   : peers_.has_room(home, amount.messages, amount.bytes));
     }
-    const Amount room = room_of(part);
-    return amount.messages <= room.messages && amount.bytes <= room.bytes;
+    const Amount capacity = capacity_of(part);
+    return amount.messages <= capacity.messages && amount.bytes <= capacity.bytes;
 }
 
 mq::Fault Sending::check(std::string_view queue, const mq::Message& message, Amount& before,
-                         std::string_view holder) const {
+                         std::string_view tenant) const {
     const Part* part = parts_.find(queue);
-    if (part == nullptr && !parts_.has_room(context_.holder_of(holder))) {
+    if (part == nullptr && !parts_.has_capacity(context_.holder_of(tenant))) {
         return mq::Fault::kTooMany;
     }
     const std::uint32_t bytes_max = part == nullptr ? 0 : part->settings().message_bytes_max;
@@ -77,14 +77,14 @@ mq::Fault Sending::check(std::string_view queue, const mq::Message& message, Amo
     const bool forwarded = forwards(queue, message);
     if (const std::string_view id = deduplication_id_of(message);
         !id.empty() && !forwarded && part != nullptr &&
-        !ids_.has_room(DedupWindow::Scope::of(*part), id)) {
+        !ids_.has_capacity(DedupWindow::Scope::of(*part), id)) {
         return mq::Fault::kFull;
     }
-    const auto fits = [&] { return has_room(queue, forwarded, before); };
+    const auto fits = [&] { return has_capacity(queue, forwarded, before); };
     const auto borrows = [&] {
         return peers_.reserves().lend(
-            {before.cover != 0 ? WayReserves::kCovers : WayReserves::kWays,
-             part == nullptr ? owner_in(holder) : owner_in(part->settings().holder), queue,
+            {before.cover != 0 ? PeerChannelReserves::kCovers : PeerChannelReserves::kPeerChannels,
+             part == nullptr ? owner_in(tenant) : owner_in(part->settings().holder), queue,
              message.bytes()},
             fits);
     };
@@ -92,7 +92,7 @@ mq::Fault Sending::check(std::string_view queue, const mq::Message& message, Amo
 }
 
 mq::Outcome Sending::put(std::string_view queue, Stored stored, CoverNumber cover,
-                         std::string_view holder) {
+                         std::string_view tenant) {
     mq::Message& message = stored.message;
     std::string attributes;
     if (context_.late) {
@@ -102,20 +102,20 @@ mq::Outcome Sending::put(std::string_view queue, Stored stored, CoverNumber cove
         message.attributes = attributes;
     }
     if (forwards(queue, message)) {
-        message.uid = message.uid != 0 ? message.uid : messages_.draw_uid();
+        message.uid = message.uid != 0 ? message.uid : messages_.new_uid();
         if (cover != 0) {
-            return hold(queue, message, cover);
+            return hold_for_home(queue, message, cover);
         }
-        tell(context_.layout.owner(queue), {queue, mq::Send{{message}}});
+        send_to(context_.layout.owner(queue), {queue, mq::Send{{message}}});
         steps::forwarded(context_, message.body, context_.layout.owner(queue));
         return {{}, false, 0, message.uid};
     }
-    Part& part = parts_.open(queue, holder);
+    Part& part = parts_.open(queue, tenant);
     const std::string_view id = deduplication_id_of(message);
     if (const auto first = id.empty() ? std::nullopt : ids_.find(part.id, id)) {
         ++part.counts.duplicates;
         steps::spared(context_, message.body, steps::queue(queue), "its deduplication id is known");
-        parts_.mark(part);
+        parts_.mark_dirty(part);
         return {{}, true, first->n, first->uid};
     }
     const std::uint64_t n = messages_.stage(part, stored);
@@ -126,8 +126,9 @@ mq::Outcome Sending::put(std::string_view queue, Stored stored, CoverNumber cove
     return {{}, false, n, uid};
 }
 
-// The partner remembers the ids itself, because the home will see them all at once.
-mq::Outcome Sending::hold(std::string_view queue, const mq::Message& message, CoverNumber cover) {
+// The partner set deduplicates too, because the home will get all held messages at once.
+mq::Outcome Sending::hold_for_home(std::string_view queue, const mq::Message& message,
+                                   CoverNumber cover) {
     const auto scope = DedupWindow::Scope::of(parts_.open(queue));
     const std::string_view id = deduplication_id_of(message);
     if (const auto first = ids_.find(scope.id, id)) {
@@ -144,13 +145,13 @@ mq::Outcome Sending::hold(std::string_view queue, const mq::Message& message, Co
 
 void Sending::note_send(Part& part, GroupId by) {
     if (std::exchange(part.sent_by, by) != by) {
-        part.sent_otherwise_at = part.sent_at;
+        part.other_set_sent_at = part.sent_at;
     }
     part.sent_at = std::max({part.sent_at, context_.now(), context_.held_since});
-    parts_.mark(part);
+    parts_.mark_dirty(part);
 }
 
-// Were it forwarded, the app's next send could go straight to the home and overtake it.
+// If the send were forwarded, the app's next one could go straight to the home and overtake it.
 bool Sending::needs_home(std::string_view queue, const mq::Send& command) const {
     const Part* part = parts_.find(queue);
     return part == nullptr || !part->settings().spread ||
@@ -165,7 +166,7 @@ void Sending::send(std::string_view queue, const mq::Send& command, mq::Answer& 
         return;
     }
     if (known == nullptr && !context_.holder_of(command.holder).empty()) {
-        if (!parts_.has_room(command.holder)) {
+        if (!parts_.has_capacity(command.holder)) {
             answer.outcomes.assign(command.messages.size(), {mq::Fault::kTooMany});
             return;
         }
@@ -183,7 +184,7 @@ void Sending::send(std::string_view queue, const mq::Send& command, mq::Answer& 
         const mq::Fault fault =
             refused_keys.contains(message.key) ? mq::Fault::kFull : check(queue, message, alone);
         const Part* part = fault == mq::Fault::kNone ? nullptr : parts_.find(queue);
-        // Who repeats a send must not hear that it failed, when the first one has filled the queue.
+        // A repeated send must succeed, even if the first one has filled the queue.
         if (fault == mq::Fault::kNone ||
             (part != nullptr && ids_.find(part->id, deduplication_id_of(message)))) {
             answer.outcomes.push_back(put(queue, Stored{message}, command.cover));
@@ -197,7 +198,7 @@ void Sending::send(std::string_view queue, const mq::Send& command, mq::Answer& 
     }
 }
 
-void Sending::take_forwarded(std::string_view queue, const mq::Send& command) {
+void Sending::receive_forwarded(std::string_view queue, const mq::Send& command) {
     if (context_.half.for_both && context_.is_ghost(queue)) {
         return;
     }
@@ -206,37 +207,38 @@ void Sending::take_forwarded(std::string_view queue, const mq::Send& command) {
         put(queue, Stored{message});
     }
     Part& part = parts_.open(queue);
-    if (!part.crowded && context_.layout.owns(queue) && !has_room(queue, false, {1, 1})) {
-        set_crowded(part, true);
-        tell_others({queue, mq::Crowded{true}});
+    if (!part.home_is_full && context_.layout.owns(queue) && !has_capacity(queue, false, {1, 1})) {
+        set_home_full(part, true);
+        broadcast({queue, mq::Crowded{true}});
     }
 }
 
-void Sending::set_crowded(Part& part, bool full) {
-    part.crowded = full;
-    parts_.mark(part);
+void Sending::set_home_full(Part& part, bool full) {
+    part.home_is_full = full;
+    parts_.mark_dirty(part);
     if (full) {
-        crowded_.insert(part.name);
+        full_queues_.insert(part.name);
     }
 }
 
-// Only when a tenth is free, or every message would be told of twice.
+// A queue stays "full" until a tenth is free, or every message would cause two notices.
 void Sending::end_entry() {
-    std::erase_if(crowded_, [this](const std::string& name) {
+    std::erase_if(full_queues_, [this](const std::string& name) {
         Part* part = parts_.find(name);
-        if (part == nullptr || !part->crowded) {
+        if (part == nullptr || !part->home_is_full) {
             return true;
         }
         if (context_.layout.owns(name) &&
-            has_room(name, false, {1 + part->counts.messages / 10, 1 + part->counts.bytes / 10})) {
-            set_crowded(*part, false);
-            tell_others({name, mq::Crowded{false}});
+            has_capacity(name, false,
+                         {1 + part->counts.messages / 10, 1 + part->counts.bytes / 10})) {
+            set_home_full(*part, false);
+            broadcast({name, mq::Crowded{false}});
         }
-        return !part->crowded;
+        return !part->home_is_full;
     });
 }
 
-void Sending::tell(GroupId set, const mq::Command& command) {
+void Sending::send_to(GroupId set, const mq::Command& command) {
     std::string bytes;
     mq::encode(command, bytes);
     PeerItem item;
@@ -245,13 +247,13 @@ void Sending::tell(GroupId set, const mq::Command& command) {
     peers_.append(set, item);
 }
 
-void Sending::tell_others(const mq::Command& command) {
+void Sending::broadcast(const mq::Command& command) {
     for (const GroupId set : context_.layout.others()) {
-        tell(set, command);
+        send_to(set, command);
     }
 }
 
-bool Sending::can_tell_others() const {
+bool Sending::can_broadcast() const {
     const std::vector<GroupId>& others = context_.layout.others();
     return std::all_of(others.begin(), others.end(),
                        [this](GroupId set) { return peers_.has_room_for_control(set); });

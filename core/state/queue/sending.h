@@ -33,41 +33,43 @@ public:
     void load();
 
     [[nodiscard]] bool forwards(std::string_view queue, const mq::Message& message) const;
-    [[nodiscard]] bool has_room(std::string_view queue, bool forwarded, Amount amount) const;
-    [[nodiscard]] bool has_room(std::string_view queue, const mq::Message& message) const {
-        return has_room(queue, forwards(queue, message), {1, message.bytes()});
+    [[nodiscard]] bool has_capacity(std::string_view queue, bool forwarded, Amount amount) const;
+    [[nodiscard]] bool has_capacity(std::string_view queue, const mq::Message& message) const {
+        return has_capacity(queue, forwards(queue, message), {1, message.bytes()});
     }
-    // Whether an app may send the message after the amount `before`, to which it is added.
+    // Returns whether an app may send the message after the amount `before`, to which it is added.
     [[nodiscard]] mq::Fault check(std::string_view queue, const mq::Message& message,
-                                  Amount& before, std::string_view holder = {}) const;
-    // Effect: takes the message even if the queue is full. Creates the queue, for `holder`, if
+                                  Amount& before, std::string_view tenant = {}) const;
+    // Stores or forwards the message even if the queue is full. Creates the queue, for `tenant`, if
     // there is none.
     mq::Outcome put(std::string_view queue, Stored stored, CoverNumber cover = 0,
-                    std::string_view holder = {});
-    // Effect: notes the current message as the queue's last send (PartRow::sent_at).
+                    std::string_view tenant = {});
+    // Notes the current message as the queue's last send (PartRow::sent_at).
     void note_send(Part& part, GroupId by);
 
-    // Whether an app's send, which came to a set that is not the queue's home, needs the home.
+    // Returns whether an app's send must go to the queue's home set, and not to this one.
     [[nodiscard]] bool needs_home(std::string_view queue, const mq::Send& command) const;
     void send(std::string_view queue, const mq::Send& command, mq::Answer& answer);
-    void take_forwarded(std::string_view queue, const mq::Send& command);
-    void set_crowded(Part& part, bool full);
-    void tell_others(const mq::Command& command);
-    [[nodiscard]] bool can_tell_others() const;
-    // Effect: tells the other sets which queues are no longer full.
+    void receive_forwarded(std::string_view queue, const mq::Send& command);
+    void set_home_full(Part& part, bool full);
+    void broadcast(const mq::Command& command);
+    [[nodiscard]] bool can_broadcast() const;
+    // Tells the other sets which queues are no longer full.
     void end_entry();
 
 private:
-    [[nodiscard]] Amount room_of(const Part* part) const;
-    void tell(GroupId set, const mq::Command& command);
-    mq::Outcome hold(std::string_view queue, const mq::Message& message, CoverNumber cover);
+    [[nodiscard]] Amount capacity_of(const Part* part) const;
+    void send_to(GroupId set, const mq::Command& command);
+    mq::Outcome hold_for_home(std::string_view queue, const mq::Message& message,
+                              CoverNumber cover);
 
     Context& context_;
     QueueParts& parts_;
     QueueMessages& messages_;
     DedupWindow& ids_;
     Peers& peers_;
-    std::set<std::string> crowded_;  // full queues, wherever their home is: the layout may change
+    std::set<std::string>
+        full_queues_;  // full queues, wherever their home is: the layout may change
 };
 
 }  // namespace causeway::state

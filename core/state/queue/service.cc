@@ -6,7 +6,6 @@
 
 #include <absl/container/flat_hash_set.h>
 
-#include "core/message/level.h"
 #include "core/queue/name.h"
 #include "core/state/queue/consuming.h"
 #include "core/state/queue/definitions.h"
@@ -19,9 +18,9 @@
 namespace causeway::state {
 namespace {
 
-// Of one step, in Block::cost(): some milliseconds.
+// One step may spend this much Block::cost(), which takes some milliseconds.
 constexpr std::int64_t kQueueStepBudget = 2048;
-constexpr std::uint32_t kForgetAtOnce = 256;
+constexpr std::uint32_t kExpiredIdsInStep = 256;
 
 template <typename T, typename... Any>
 constexpr bool kIsAnyOf = (std::is_same_v<T, Any> || ...);
@@ -33,18 +32,20 @@ bool has_earlier_receipts(const mq::Command& command) {
                        [](const mq::Receipt& receipt) { return receipt.may_be_earlier(); });
 }
 
-// The lowest at which a set knows all that it asks for.
-std::uint32_t level_of(const mq::Command& command) {
+// Returns whether the command asks for something that the set's level does not have.
+bool is_above_level(const Context& context, const mq::Command& command) {
+    if (!context.below_level_22()) {
+        return false;
+    }
     if (const auto* define = std::get_if<mq::Define>(&command.action)) {
-        return define->settings.chosen.allow_qos0 ? kLevelOfWrittenAges
-               : define->settings.standby         ? kLevelOfCovers
-               : define->settings.spread          ? kLevelOfSplits
-                                                  : 0;
+        const mq::Settings& settings = define->settings;
+        return settings.chosen.allow_qos0 ||
+               (context.below_level_12() && (settings.standby || settings.spread));
     }
     if (const auto* start = std::get_if<mq::StartJob>(&command.action)) {
-        return start->order.discards_filtered ? kLevelOfKeptFailures : 0;
+        return start->order.discards_filtered;
     }
-    return has_earlier_receipts(command) ? kLevelOfEarlierReceipts : 0;
+    return context.below_level_12() && has_earlier_receipts(command);
 }
 
 bool is_for_home(const mq::Query& query) {
@@ -58,7 +59,7 @@ bool is_for_home(const mq::Query& query) {
 struct QueueService::Wiring {
     Context& context;
     Items& items;
-    Queues& older;
+    Queues& legacy_queues;
     Peers& peers;
     QueueParts parts{context};
     DueLists due_lists{context.kv};
@@ -69,15 +70,15 @@ struct QueueService::Wiring {
     QueueMessages messages{context, parts, due_lists, blocks};
     Parking parking{context, parts, due_lists, blocks, messages};
     Sending sending{context, parts, messages, ids, peers};
-    Consuming consuming{context, due_lists, blocks, messages, sending, older};
+    Consuming consuming{context, due_lists, blocks, messages, sending, legacy_queues};
     Transactions transactions{context, parts, due_lists, sending, decisions};
     Topics topics{context, blocks, messages, sending, ids};
-    Jobs jobs{context, due_lists, blocks, messages, sending, older};
+    Jobs jobs{context, due_lists, blocks, messages, sending, legacy_queues};
     Definitions definitions{context, parts, messages, sending, trash};
     QueueReads reads{parts, due_lists, blocks, messages, transactions, topics};
 
     template <typename Action>
-    void at_home(std::string_view name, const Action& action, mq::Answer& answer) {
+    void apply_at_home(std::string_view name, const Action& action, mq::Answer& answer) {
         if constexpr (kIsAnyOf<Action, mq::Define>) {
             answer.fault = definitions.define(name, action, answer);
         } else if constexpr (kIsAnyOf<Action, mq::Delete>) {
@@ -86,7 +87,7 @@ struct QueueService::Wiring {
             answer.fault = transactions.prepare(name, action);
         } else if constexpr (kIsAnyOf<Action, mq::Decide>) {
             // A rollback may overtake the prepare that would make the queue.
-            const bool opens = !action.commit && parts.has_room(action.holder);
+            const bool opens = !action.commit && parts.has_capacity(action.holder);
             Part* part = opens ? &parts.open(name, action.holder) : parts.find(name);
             answer.fault =
                 part == nullptr ? mq::Fault::kNotFound : transactions.decide(*part, action, answer);
@@ -102,7 +103,7 @@ struct QueueService::Wiring {
     }
 
     template <typename Action>
-    void in_part(Part& part, const Action& action, mq::Answer& answer) {
+    void apply_to_part(Part& part, const Action& action, mq::Answer& answer) {
         if constexpr (kIsAnyOf<Action, mq::Receive>) {
             consuming.receive(part, action, answer);
         } else if constexpr (kIsAnyOf<Action, mq::Settle>) {
@@ -116,56 +117,56 @@ struct QueueService::Wiring {
         } else {
             answer.fault = jobs.start(part, action.order);
             std::int64_t budget = kQueueStepBudget;
-            pass_time(part, budget);
+            run_due_work(part, budget);
         }
     }
 
     template <typename Action>
-    mq::Answer act(std::string_view name, const Action& action) {
+    mq::Answer apply_action(std::string_view name, const Action& action) {
         mq::Answer answer;
         if constexpr (kIsAnyOf<Action, mq::Send>) {
             sending.send(name, action, answer);
         } else if constexpr (kIsAnyOf<Action, mq::Receive, mq::Settle, mq::TakeChecks, mq::Purge,
                                       mq::CancelJob, mq::StartJob>) {
             if (Part* part = parts.find(name)) {
-                in_part(*part, action, answer);
+                apply_to_part(*part, action, answer);
             } else {
                 answer.fault = mq::Fault::kNotFound;
             }
         } else if (context.layout.owns(name)) {
-            at_home(name, action, answer);
+            apply_at_home(name, action, answer);
         } else {
             answer.fault = mq::Fault::kInvalid;
         }
         return answer;
     }
 
-    [[nodiscard]] bool is_elsewhere(std::string_view name) const {
-        return context.since(kLevelOfSplits) && !context.layout.owns(name);
+    [[nodiscard]] bool has_remote_home(std::string_view name) const {
+        return !context.below_level_12() && !context.layout.owns(name);
     }
 
     template <typename Action>
-    [[nodiscard]] bool has_missed_home(std::string_view name, const Action& action) const {
+    [[nodiscard]] bool belongs_to_other_set(std::string_view name, const Action& action) const {
         if constexpr (kIsAnyOf<Action, mq::Send>) {
-            return action.cover == 0 && is_elsewhere(name) && sending.needs_home(name, action);
+            return action.cover == 0 && has_remote_home(name) && sending.needs_home(name, action);
         } else {
             return kIsAnyOf<Action, mq::Define, mq::Delete, mq::Prepare, mq::Decide, mq::TakeChecks,
                             mq::DefineTopic, mq::DeleteTopic, mq::FanOut> &&
-                   is_elsewhere(name);
+                   has_remote_home(name);
         }
     }
 
-    ResultCode perform(const mq::Command& command, std::string& detail);
-    ResultCode perform(const QueueDeclare& command, std::string& detail);
-    ResultCode perform(const QueueSend& command, std::string& detail);
-    ResultCode perform(const QueueReceive& command, std::string& detail);
-    ResultCode perform(const QueueAck& command, std::string& detail);
-    void pass_time(Part& part, std::int64_t& budget);
+    ResultCode apply(const mq::Command& command, std::string& detail);
+    ResultCode apply(const QueueDeclare& command, std::string& detail);
+    ResultCode apply(const QueueSend& command, std::string& detail);
+    ResultCode apply(const QueueReceive& command, std::string& detail);
+    ResultCode apply(const QueueAck& command, std::string& detail);
+    void run_due_work(Part& part, std::int64_t& budget);
 };
 
-ResultCode QueueService::Wiring::perform(const mq::Command& command, std::string& detail) {
-    if (!context.since(level_of(command))) {
-        return ResultCode::kInvalid;  // as from the programs that cannot decode it
+ResultCode QueueService::Wiring::apply(const mq::Command& command, std::string& detail) {
+    if (is_above_level(context, command)) {
+        return ResultCode::kInvalid;  // as a program that cannot decode it answers
     }
     if (const auto* send = std::get_if<mq::Send>(&command.action);
         send != nullptr && send->cover != 0 && !Covering(context, peers).set_of(send->cover)) {
@@ -174,11 +175,12 @@ ResultCode QueueService::Wiring::perform(const mq::Command& command, std::string
     mq::Answer answer;
     if (!is_queue_name(command.name)) {
         answer.fault = mq::Fault::kInvalid;
-    } else if (std::visit([&](const auto& action) { return has_missed_home(command.name, action); },
-                          command.action)) {
+    } else if (std::visit(
+                   [&](const auto& action) { return belongs_to_other_set(command.name, action); },
+                   command.action)) {
         answer.fault = mq::Fault::kMoved;
     } else {
-        answer = std::visit([&](const auto& action) { return act(command.name, action); },
+        answer = std::visit([&](const auto& action) { return apply_action(command.name, action); },
                             command.action);
     }
     if (answer.fault != mq::Fault::kMoved) {
@@ -188,19 +190,19 @@ ResultCode QueueService::Wiring::perform(const mq::Command& command, std::string
     return ResultCode::kOk;
 }
 
-ResultCode QueueService::Wiring::perform(const QueueDeclare& command, std::string&) {
+ResultCode QueueService::Wiring::apply(const QueueDeclare& command, std::string&) {
     definitions.declare(command);
     return ResultCode::kOk;
 }
 
-ResultCode QueueService::Wiring::perform(const QueueSend& command, std::string& detail) {
+ResultCode QueueService::Wiring::apply(const QueueSend& command, std::string& detail) {
     mq::Message message;
     message.body = command.body;
     message.key = command.key;
     if (command.delay_s != 0) {
         message.delay_s = command.delay_s;
     }
-    const mq::Outcome outcome = act(command.queue, mq::Send{{message}}).outcomes.front();
+    const mq::Outcome outcome = apply_action(command.queue, mq::Send{{message}}).outcomes.front();
     if (outcome.fault != mq::Fault::kNone) {
         return ResultCode::kQuotaExceeded;
     }
@@ -208,13 +210,13 @@ ResultCode QueueService::Wiring::perform(const QueueSend& command, std::string& 
     return ResultCode::kOk;
 }
 
-ResultCode QueueService::Wiring::perform(const QueueReceive& command, std::string& detail) {
+ResultCode QueueService::Wiring::apply(const QueueReceive& command, std::string& detail) {
     mq::Receive receive;
     receive.max = command.max;
     if (command.visibility_timeout_s != 0) {
         receive.visibility_timeout_s = command.visibility_timeout_s;
     }
-    const mq::Answer answer = act(command.queue, receive);
+    const mq::Answer answer = apply_action(command.queue, receive);
     if (answer.fault != mq::Fault::kNone) {
         return ResultCode::kNotFound;
     }
@@ -230,7 +232,7 @@ ResultCode QueueService::Wiring::perform(const QueueReceive& command, std::strin
     return ResultCode::kOk;
 }
 
-ResultCode QueueService::Wiring::perform(const QueueAck& command, std::string& detail) {
+ResultCode QueueService::Wiring::apply(const QueueAck& command, std::string& detail) {
     mq::Settle settle;
     for (const QueueReceipt& receipt : command.receipts) {
         settle.receipts.push_back(
@@ -239,32 +241,33 @@ ResultCode QueueService::Wiring::perform(const QueueAck& command, std::string& d
     const auto code_of = [](mq::Fault fault) {
         return fault == mq::Fault::kNone ? ResultCode::kOk : ResultCode::kNotFound;
     };
-    const mq::Answer answer = act(command.queue, settle);
+    const mq::Answer answer = apply_action(command.queue, settle);
     for (const mq::Outcome& outcome : answer.outcomes) {
         detail.push_back(static_cast<char>(code_of(outcome.fault)));
     }
     return code_of(answer.fault);
 }
 
-// What is left is due now, and so comes behind the parts that have waited.
-void QueueService::Wiring::pass_time(Part& part, std::int64_t& budget) {
-    if (part.adopting()) {
-        budget -= blocks.adopt_some(part);
+// Work that exceeds the budget is rescheduled for now, and so follows the parts that have waited.
+void QueueService::Wiring::run_due_work(Part& part, std::int64_t& budget) {
+    if (part.has_legacy_items()) {
+        budget -= blocks.convert_legacy_items(part);
         context.out->ready_queues.push_back(part.name);
     }
-    transactions.pass_time(part, budget);
-    messages.pass_time(part, budget);
-    jobs.pass_time(part, budget);
+    transactions.run_due_work(part, budget);
+    messages.run_due_work(part, budget);
+    jobs.run_due_work(part, budget);
     const SetMs next = earlier(earlier(messages.next_due(part), transactions.next_due(part)),
                                Jobs::next_due(part));
-    if (part.adopting() || next != 0) {
-        parts.wake_at(part, part.adopting() ? context.now() : std::max(next, context.now()));
+    if (part.has_legacy_items() || next != 0) {
+        parts.wake_at(part,
+                      part.has_legacy_items() ? context.now() : std::max(next, context.now()));
     }
 }
 
-QueueService::QueueService(Context& context, Items& items, Queues& older, Peers& peers)
-    : wiring_(new Wiring{context, items, older, peers}) {
-    older.attach(*this, peers);
+QueueService::QueueService(Context& context, Items& items, Queues& legacy_queues, Peers& peers)
+    : wiring_(new Wiring{context, items, legacy_queues, peers}) {
+    legacy_queues.attach(*this, peers);
 }
 
 QueueService::~QueueService() = default;
@@ -274,7 +277,7 @@ bool QueueService::load() {
     if (!w.parts.load() || !w.topics.load()) {
         return false;
     }
-    w.parts.enter_all();
+    w.parts.add_all_to_ledger();
     if (!w.ids.load() || !w.decisions.load()) {
         return false;
     }
@@ -289,13 +292,15 @@ void QueueService::flush() {
     wiring_->decisions.flush();
 }
 
-void QueueService::rise() {
-    std::uint32_t& level = wiring_->context.meta.limits.level;
-    level = std::max(level, kLevelOfQueues);
-    for (const auto& queue : wiring_->older.hand_over()) {
-        wiring_->definitions.adopt(*queue);
+void QueueService::upgrade_queues() {
+    Context& context = wiring_->context;
+    if (context.below_level_3()) {
+        context.meta.limits.level = 3;
     }
-    if (level >= kLevelOfWrittenAges && wiring_->context.meta.written_ages_since == 0) {
+    for (const auto& queue : wiring_->legacy_queues.hand_over()) {
+        wiring_->definitions.convert_legacy(*queue);
+    }
+    if (!context.below_level_22() && context.meta.written_ages_since == 0) {
         wiring_->definitions.drop_former_defaults();
     }
 }
@@ -303,20 +308,20 @@ void QueueService::rise() {
 void QueueService::skip_numbers(std::uint64_t count) {
     for (auto& [name, part] : wiring_->parts.all()) {
         part.tail += count;
-        wiring_->parts.mark(part);
+        wiring_->parts.mark_dirty(part);
     }
 }
 
-void QueueService::divide() {
+void QueueService::apply_split() {
     for (auto& [name, part] : wiring_->parts.all()) {
-        wiring_->definitions.divide(part);
-        wiring_->jobs.divide(part);
+        wiring_->definitions.apply_split(part);
+        wiring_->jobs.apply_split(part);
     }
-    wiring_->topics.divide();
+    wiring_->topics.apply_split();
 }
 
-// For each kind of recollection, the cursor has the next number and the end at the first call.
-bool QueueService::erase_ghosts(std::string& cursor) {
+// For each DedupWindow, the cursor has the next number and the end at the first call.
+bool QueueService::erase_orphaned_rows(std::string& cursor) {
     Wiring& w = *wiring_;
     if (!w.trash.empty()) {
         w.trash.erase_some(kQueueStepBudget);
@@ -335,7 +340,7 @@ bool QueueService::erase_ghosts(std::string& cursor) {
     for (DedupWindow* kind : {&w.ids, &w.decisions}) {
         const std::uint64_t from = before.empty() ? 0 : in.varint();
         const std::uint64_t end = before.empty() ? kind->range().end : in.varint();
-        const std::uint64_t next = kind->erase_ghosts(
+        const std::uint64_t next = kind->erase_orphaned_rows(
             from, end, [&owners](std::uint64_t owner) { return !owners.contains(owner); });
         ByteWriter(cursor).varint(next);
         ByteWriter(cursor).varint(end);
@@ -353,18 +358,18 @@ void QueueService::park_failures(std::string_view outputs, const ItemMessage& me
 }
 
 void QueueService::end_rerun(const Item& item, std::string_view outputs,
-                             absl::FunctionRef<void()> perform) {
-    wiring_->jobs.end_rerun(wiring_->parts.find(item.key), item, outputs, perform);
+                             absl::FunctionRef<void()> apply) {
+    wiring_->jobs.end_rerun(wiring_->parts.find(item.key), item, outputs, apply);
 }
 
 std::uint64_t QueueService::parked_bytes() const { return parking_use(wiring_->parts).bytes; }
 
 void QueueService::discard(std::uint64_t id) { wiring_->trash.add(id); }
 
-ResultCode QueueService::perform(CommandKind kind, ByteReader& in, std::string& detail) {
+ResultCode QueueService::apply(CommandKind kind, ByteReader& in, std::string& detail) {
     const auto as = [&](auto command) {
         const ResultCode code =
-            decode(in, command) ? wiring_->perform(command, detail) : ResultCode::kInvalid;
+            decode(in, command) ? wiring_->apply(command, detail) : ResultCode::kInvalid;
         wiring_->blocks.write();
         return code;
     };
@@ -384,23 +389,23 @@ ResultCode QueueService::perform(CommandKind kind, ByteReader& in, std::string& 
 
 // Only a set at the level sends such an item. So the level is in force in the cluster, every
 // program knows it, and this set need not wait for its leader to say so.
-void QueueService::take_from_peer(std::string_view bytes) {
+void QueueService::receive_from_peer(std::string_view bytes) {
     Wiring& w = *wiring_;
     ByteReader in(bytes);
     mq::Command command;
     if (!decode(in, command)) {
         return;
     }
-    if (!w.context.since(kLevelOfQueues)) {
-        rise();
+    if (w.context.below_level_3()) {
+        upgrade_queues();
     }
     if (const auto* send = std::get_if<mq::Send>(&command.action)) {
-        w.sending.take_forwarded(command.name, *send);
+        w.sending.receive_forwarded(command.name, *send);
     } else if (const auto* defined = std::get_if<mq::Defined>(&command.action)) {
         w.definitions.store(w.parts.open(command.name), *defined);
     } else if (const auto* crowded = std::get_if<mq::Crowded>(&command.action);
                crowded != nullptr && !w.context.layout.owns(command.name)) {
-        w.sending.set_crowded(w.parts.open(command.name), crowded->full);
+        w.sending.set_home_full(w.parts.open(command.name), crowded->full);
     } else if (std::holds_alternative<mq::Delete>(command.action)) {
         w.definitions.erase(command.name);
     }
@@ -415,15 +420,15 @@ void QueueService::step() {
         if (part == nullptr) {
             break;
         }
-        w.pass_time(*part, budget);
+        w.run_due_work(*part, budget);
     }
     w.trash.erase_some(kQueueStepBudget);
-    w.ids.forget(kForgetAtOnce);
-    w.decisions.forget(kForgetAtOnce);
+    w.ids.erase_expired(kExpiredIdsInStep);
+    w.decisions.erase_expired(kExpiredIdsInStep);
 }
 
 void QueueService::end_entry() {
-    wiring_->messages.seal_all();
+    wiring_->messages.seal_blocks();
     wiring_->parking.end_entry();
     wiring_->parts.end_entry();
     wiring_->sending.end_entry();
@@ -443,11 +448,11 @@ bool QueueService::has_work() const {
 
 std::optional<std::string> QueueService::read(std::string_view record_key) const {
     const std::optional<mq::Query> query = mq::query_of(record_key);
-    if (!query || !wiring_->context.since(kLevelOfQueues)) {
+    if (!query || wiring_->context.below_level_3()) {
         return std::nullopt;
     }
     mq::View view;
-    if (is_for_home(*query) && wiring_->is_elsewhere(query->name)) {
+    if (is_for_home(*query) && wiring_->has_remote_home(query->name)) {
         view.fault = mq::Fault::kMoved;
     } else {
         view = wiring_->reads.read(*query, wiring_->context.calendar());
@@ -475,7 +480,7 @@ void QueueService::survey(QueueSurvey& survey) const {
 
 bool QueueService::has_room(std::string_view name, std::uint64_t messages,
                             std::uint64_t bytes) const {
-    return wiring_->sending.has_room(name, forwards(name), {messages, bytes});
+    return wiring_->sending.has_capacity(name, forwards(name), {messages, bytes});
 }
 
 bool QueueService::forwards(std::string_view name) const {
@@ -487,13 +492,13 @@ bool QueueService::is_ordered(std::string_view name) const {
     return part != nullptr && part->settings().ordered;
 }
 
-bool QueueService::comes_last(std::string_view name, GroupId partner, SetMs apart_ms) {
+bool QueueService::record_held_send(std::string_view name, GroupId partner, SetMs apart_ms) {
     Part* part = wiring_->parts.find(name);
     if (part == nullptr || !part->settings().ordered) {
         return true;
     }
     wiring_->sending.note_send(*part, partner);
-    return part->sent_otherwise_at + apart_ms <= wiring_->context.held_since;
+    return part->other_set_sent_at + apart_ms <= wiring_->context.held_since;
 }
 
 void QueueService::put(std::string_view name, const Item& item, std::uint32_t delay_s,

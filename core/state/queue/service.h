@@ -18,36 +18,36 @@ struct QueueSurvey;
 
 class QueueService final : OperatorQueues {
 public:
-    QueueService(Context& context, Items& items, Queues& older, Peers& peers);
+    QueueService(Context& context, Items& items, Queues& legacy_queues, Peers& peers);
     ~QueueService() override;
 
-    // False: a row is damaged. Takes time in proportion to the queues, not to their messages.
+    // Returns false if a row is damaged. The time it takes depends on queues, not on messages.
     bool load();
     void flush();
-    // Effect: raises the set to kLevelOfQueues at least, and takes over its operator queues.
-    void rise();
+    // Raises the set to level 3 at least, and takes over its operator queues.
+    void upgrade_queues();
     // See Machine::skip_numbers().
     void skip_numbers(std::uint64_t count);
-    // At a split, in both halves. Effect: each part and each topic stays with one of them.
-    void divide();
-    // Effect: erases a slice of the rows that a split gave to the other half. True: none is left.
-    bool erase_ghosts(std::string& cursor);
+    // Runs in both halves of a split, and leaves each part and each topic with one of them.
+    void apply_split();
+    // Erases a slice of the rows that a split gave to the other half. Returns true if none is left.
+    bool erase_orphaned_rows(std::string& cursor);
 
     // Applies kQueue, or one of the four queue commands that every format level has.
-    ResultCode perform(CommandKind kind, ByteReader& in, std::string& detail);
-    void take_from_peer(std::string_view bytes);
-    // Whether the current send, which `partner` has held, is in order. False: the queue is ordered,
-    // and got a send via another set after this one was taken, or less than `apart_ms` before.
-    bool comes_last(std::string_view name, GroupId partner, SetMs apart_ms);
-    // Effect: does a bounded slice of the work that is due.
+    ResultCode apply(CommandKind kind, ByteReader& in, std::string& detail);
+    void receive_from_peer(std::string_view bytes);
+    // Returns whether the current send, which `partner` has held, is in order. It is not if an
+    // ordered queue got a send via another set later, or less than `apart_ms` before.
+    bool record_held_send(std::string_view name, GroupId partner, SetMs apart_ms);
+    // Does a bounded slice of the work that is due.
     void step();
     void end_entry();
     [[nodiscard]] SetMs next_timer() const;
     [[nodiscard]] bool has_work() const;
 
-    // The encoded mq::View. Nothing: the key is no query, or the set is below kLevelOfQueues.
+    // Returns the encoded mq::View; nullopt if the key is no query, or the set is below level 3.
     [[nodiscard]] std::optional<std::string> read(std::string_view record_key) const;
-    // Sorted by name.
+    // Returns the status of all queues, sorted by name.
     [[nodiscard]] std::vector<QueueStatus> status() const;
     void survey(QueueSurvey& survey) const;
     [[nodiscard]] std::uint64_t parked_bytes() const;
@@ -62,7 +62,7 @@ private:
     void park(std::string_view sink, const Item& item, std::string_view reason) override;
     void park_failures(std::string_view outputs, const ItemMessage& message) override;
     void end_rerun(const Item& item, std::string_view outputs,
-                   absl::FunctionRef<void()> perform) override;
+                   absl::FunctionRef<void()> apply) override;
     void discard(std::uint64_t id) override;
 
     struct Wiring;

@@ -42,8 +42,8 @@ void queued(const Context& context, const Part& part, const mq::Message& message
     }
 }
 
-// With the number, because rules may put several copies into one queue.
-void leased(const Context& context, const Place& place) {
+// The step names the message's number, because rules may put several copies into one queue.
+void leased(const Context& context, const MessageRef& place) {
     if (const std::string_view body = place.stored().message.body; is_marked(body)) {
         const Mark& mark = place.mark();
         note(context, body, Kind::kQueueReceived, queue(place.part.name),
@@ -52,7 +52,7 @@ void leased(const Context& context, const Place& place) {
     }
 }
 
-void released(const Context& context, const Place& place, mq::Attempt::End end,
+void released(const Context& context, const MessageRef& place, mq::Attempt::End end,
               std::string_view remark) {
     constexpr std::array kWords{"its lease ran out", "given back", "to be tried again", "rejected"};
     if (const std::string_view body = place.stored().message.body; is_marked(body)) {
@@ -62,7 +62,7 @@ void released(const Context& context, const Place& place, mq::Attempt::End end,
     }
 }
 
-void ended(const Context& context, const Place& place, QueueMessages::End why) {
+void ended(const Context& context, const MessageRef& place, QueueMessages::End why) {
     const std::string_view body = place.stored().message.body;
     if (!is_marked(body)) {
         return;

@@ -50,7 +50,7 @@ struct SurveySlice {
         if (part.counts.delayed == 0 || age < survey.from.age_ms / 2) {
             return age;
         }
-        // The oldest may be one that is meant to wait.
+        // The oldest message may be delayed on purpose, so the oldest ready one counts.
         const DueLists::Row ready = due_lists.first(part.storage, DueList::kReady);
         if (ready.n == 0) {
             return 0;
@@ -64,7 +64,7 @@ struct SurveySlice {
         const mq::Settings& settings = part.settings();
         const mq::Counts& counts = part.counts;
         note_dead_letters(settings.dead_letter);
-        if (part.parking) {  // It has no limit of its own, and its messages are meant to wait.
+        if (part.parking) {  // A parking queue has no limit or age of its own.
             return note(part, &QueueFigures::parked, counts.messages);
         }
         const std::uint64_t bytes = part.held_bytes();
@@ -79,7 +79,8 @@ struct SurveySlice {
                                limits.queue.messages_max),
                        percent(bytes, settings.bytes_max, limits.queue.bytes_max),
                        parts.shared_full_percent(part)}));
-        if (survey.from.age_ms != 0 && counts.messages > counts.delayed && !part.adopting()) {
+        if (survey.from.age_ms != 0 && counts.messages > counts.delayed &&
+            !part.has_legacy_items()) {
             note(part, &QueueFigures::age_ms, age_ms(part));
         }
     }
@@ -107,7 +108,7 @@ void survey_slice(QueueParts& parts, DueLists& due_lists, Blocks& blocks, const 
             survey.after = at->first;
         }
     }
-    blocks.write();  // nothing has changed, but memory is bounded there
+    blocks.write();  // writes nothing, but trims the block cache
 }
 
 }  // namespace causeway::state

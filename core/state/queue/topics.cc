@@ -11,13 +11,13 @@
 namespace causeway::state {
 namespace {
 
-// A smaller body takes less than the rows by which it would be shared.
+// A smaller body is copied, since it takes less space than the rows that would share it.
 constexpr std::size_t kSharedBodyBytesMin = 64;
-// What one command may take, in comparisons of a word; to store four bytes counts as one. The
-// messages behind that are refused like those for a full queue, and can be sent again.
+// Limits the work of one command, in word comparisons; storing four bytes counts as one. Further
+// messages are refused like those for a full queue, and can be sent again.
 constexpr std::uint64_t kFanOutCostMax = 8U << 20;
 
-// At most, to find out whether the subscription wants the message.
+// Returns an upper bound on the cost of matching the message against the subscription.
 std::uint64_t cost_of_matching(const mq::Subscription& subscription, const mq::Message& message) {
     const auto words = [](std::string_view key) {
         return 1 + static_cast<std::uint64_t>(std::count(key.begin(), key.end(), '.'));
@@ -40,13 +40,13 @@ bool Topics::load() {
     });
     for (auto& [name, topic] : topics_) {
         ok = ok && get_row(context_.kv, key_of(Table::kTopicCounts, name), topic.counts);
-        enter(topic, {0, 1});
+        update_ledger(topic, {0, 1});
     }
     return ok;
 }
 
-void Topics::enter(const Topic& topic, Change count) {
-    context_.ledger.enter(context_.ledger.open(topic.holder), Budget::kTopics, count);
+void Topics::update_ledger(const Topic& topic, Change count) {
+    context_.ledger.enter(context_.ledger.open(topic.tenant), Budget::kTopics, count);
 }
 
 mq::Fault Topics::define(std::string_view name, const mq::DefineTopic& command,
@@ -65,14 +65,14 @@ mq::Fault Topics::define(std::string_view name, const mq::DefineTopic& command,
     if (command.expected != kAnyRevision && command.expected != answer.number) {
         return mq::Fault::kConflict;
     }
-    const std::string_view holder = context_.holder_of(command.holder);
-    if (fresh && !admits(context_, claim_of(context_, Budget::kTopics, holder), 1)) {
+    const std::string_view tenant = context_.holder_of(command.holder);
+    if (fresh && !admits(context_, claim_of(context_, Budget::kTopics, tenant), 1)) {
         return mq::Fault::kTooMany;
     }
     Topic& topic = topics_[std::string(name)];
     if (fresh) {
-        topic.holder = holder;
-        enter(topic, {0, 1});
+        topic.tenant = tenant;
+        update_ledger(topic, {0, 1});
     }
     answer.number = context_.meta.next_id++;
     topic.revision = {answer.number, earlier(topic.revision.created_at, context_.date()),
@@ -90,7 +90,7 @@ mq::Fault Topics::erase(std::string_view name) {
     if (found == topics_.end()) {
         return mq::Fault::kNotFound;
     }
-    enter(found->second, {1, 0});
+    update_ledger(found->second, {1, 0});
     topics_.erase(found);
     context_.kv.erase(key_of(Table::kTopic, name));
     context_.kv.erase(key_of(Table::kTopicCounts, name));
@@ -98,15 +98,15 @@ mq::Fault Topics::erase(std::string_view name) {
     return mq::Fault::kNone;
 }
 
-void Topics::divide() {
+void Topics::apply_split() {
     std::erase_if(topics_, [this](const auto& topic) {
-        const bool ghost = context_.is_ghost(topic.first);
-        if (ghost) {
-            enter(topic.second, {1, 0});
+        const bool is_orphaned = context_.is_ghost(topic.first);
+        if (is_orphaned) {
+            update_ledger(topic.second, {1, 0});
             context_.kv.erase(key_of(Table::kTopic, topic.first));
             context_.kv.erase(key_of(Table::kTopicCounts, topic.first));
         }
-        return ghost;
+        return is_orphaned;
     });
 }
 
@@ -117,14 +117,14 @@ mq::Fault Topics::fan_out(std::string_view name, const mq::FanOut& command, mq::
     }
     Topic& topic = found->second;
     std::set<std::string_view> refused_keys;  // some of its queues may be ordered
-    const DedupWindow::Scope scope{topic.counts.id, topic.holder, name};
+    const DedupWindow::Scope scope{topic.counts.id, topic.tenant, name};
     std::uint64_t cost = 0;
     for (const mq::Message& message : command.messages) {
         mq::Outcome outcome{mq::Fault::kFull};
         if (const auto first = ids_.find(scope.id, message.deduplication_id)) {
             outcome = {{}, true, first->n, first->uid};
         } else if (cost < kFanOutCostMax && !refused_keys.contains(message.key) &&
-                   ids_.has_room(scope, message.deduplication_id)) {
+                   ids_.has_capacity(scope, message.deduplication_id)) {
             outcome = fan_out(topic, message, answer.blamed, cost);
             if (outcome.fault == mq::Fault::kNone) {
                 ids_.add(scope, message.deduplication_id, outcome.n, outcome.uid);
@@ -155,7 +155,7 @@ mq::Outcome Topics::fan_out(Topic& topic, mq::Message message, std::string& blam
             continue;
         }
         Sending::Amount alone;
-        if (const auto fault = sending_.check(one.queue, message, alone, topic.holder);
+        if (const auto fault = sending_.check(one.queue, message, alone, topic.tenant);
             fault == mq::Fault::kNone) {
             queues.push_back(one.queue);
             here += sending_.forwards(one.queue, message) ? 0 : 1;
@@ -164,18 +164,18 @@ mq::Outcome Topics::fan_out(Topic& topic, mq::Message message, std::string& blam
             return {fault};
         }
     }
-    message.uid = messages_.draw_uid();
+    message.uid = messages_.new_uid();
     Stored shared{message};
     if (here > 1 && unmarked(message.body).size() >= kSharedBodyBytesMin) {
         shared.body_id = blocks_.share_body(message.body, here);
-        // Each copy keeps enough to be known as traced without a read.
+        // Each copy keeps the trace mark, so that tracing need not read the shared body.
         shared.message.body = message.body.substr(0, is_marked(message.body) ? kMarkBytes + 1 : 0);
         shared.body_bytes = message.body.size() - shared.message.body.size();
     }
     for (const std::string_view queue : queues) {
         const Stored copy = sending_.forwards(queue, message) ? Stored{message} : shared;
         cost += copy.message.bytes() / 4;
-        sending_.put(queue, copy, 0, topic.holder);
+        sending_.put(queue, copy, 0, topic.tenant);
     }
     ++topic.counts.published;
     topic.counts.unmatched += queues.empty() ? 1 : 0;

@@ -21,18 +21,18 @@ public:
     Topics(Context& context, Blocks& blocks, QueueMessages& messages, Sending& sending,
            DedupWindow& ids)
         : context_(context), blocks_(blocks), messages_(messages), sending_(sending), ids_(ids) {}
-    // False: a row is damaged.
+    // Returns false if a row is damaged.
     bool load();
 
     mq::Fault define(std::string_view name, const mq::DefineTopic& command, mq::Answer& answer);
     mq::Fault erase(std::string_view name);
     mq::Fault fan_out(std::string_view name, const mq::FanOut& command, mq::Answer& answer);
-    // Effect: erases the topics that a split gives to the other half.
-    void divide();
+    // Erases the topics that a split gives to the other half.
+    void apply_split();
     [[nodiscard]] const ByName& all() const { return topics_; }
 
 private:
-    void enter(const Topic& topic, Change count);
+    void update_ledger(const Topic& topic, Change count);
     mq::Outcome fan_out(Topic& topic, mq::Message message, std::string& blamed,
                         std::uint64_t& cost);
 

@@ -4,24 +4,23 @@
 
 #include "core/base/hash.h"
 #include "core/base/seeded_bug.h"
-#include "core/message/level.h"
 #include "core/state/queue/steps.h"
 #include "core/trace/context.h"
 
 namespace causeway::state {
 namespace {
 
-// A request that is repeated has a span of its own, and is the same message all the same.
+// Returns the body without its trace context, which differs between repeats of one request.
 std::string without_trace(std::string_view body) {
     const BodyView parts = parse_body(body);
     return make_body(trace::without_carried(parts.properties), parts.payload);
 }
 
-bool is_commit(const Recollection& decided) {
+bool is_commit(const DedupEntry& decided) {
     return decided.n == static_cast<std::uint64_t>(mq::Decision::kCommitted);
 }
 
-mq::Fault fault_of(const Recollection& decided) {
+mq::Fault fault_of(const DedupEntry& decided) {
     return is_commit(decided) ? mq::Fault::kCommitted : mq::Fault::kRolledBack;
 }
 
@@ -63,8 +62,8 @@ mq::Fault Transactions::prepare(std::string_view queue, const mq::Prepare& comma
     TransactionRow row;
     for (const mq::Message& message : command.messages) {
         const std::uint64_t seed = hash64(message.key, row.content);
-        row.content = context_.since(kLevelOfInsight) ? hash64(without_trace(message.body), seed)
-                                                      : hash64(message.body, seed);
+        row.content = context_.below_level_5() ? hash64(message.body, seed)
+                                               : hash64(without_trace(message.body), seed);
     }
     if (const Part* found = parts_.find(queue)) {
         if (const auto decided = decisions_.find(found->id, command.transaction);
@@ -75,11 +74,11 @@ mq::Fault Transactions::prepare(std::string_view queue, const mq::Prepare& comma
             return row_of(*found, known).content == row.content ? mq::Fault::kNone
                                                                 : mq::Fault::kConflict;
         }
-        if (!decisions_.has_room(DedupWindow::Scope::of(*found), command.transaction)) {
+        if (!decisions_.has_capacity(DedupWindow::Scope::of(*found), command.transaction)) {
             return mq::Fault::kFull;
         }
-    } else if (!decisions_.has_room({0, context_.holder_of(command.holder), queue},
-                                    command.transaction)) {
+    } else if (!decisions_.has_capacity({0, context_.holder_of(command.holder), queue},
+                                        command.transaction)) {
         return mq::Fault::kFull;
     }
     Sending::Amount amount;
@@ -105,7 +104,7 @@ mq::Fault Transactions::prepare(std::string_view queue, const mq::Prepare& comma
     ++part.counts.transactions;
     part.counts.prepared += amount.messages;
     part.counts.prepared_bytes += amount.bytes;
-    parts_.mark(part);
+    parts_.mark_dirty(part);
     parts_.wake_at(part, next_due(part));
     if (due_lists_.first(part.id, DueList::kChecks).n == number) {
         context_.out->ready_queues.push_back(std::string(mq::kChecksOf) + part.name);
@@ -124,7 +123,7 @@ mq::Fault Transactions::decide(Part& part, const mq::Decide& command, mq::Answer
             return mq::Fault::kNoTransaction;
         }
         const auto scope = DedupWindow::Scope::of(part);
-        if (!decisions_.has_room(scope, command.transaction)) {
+        if (!decisions_.has_capacity(scope, command.transaction)) {
             return mq::Fault::kFull;
         }
         decisions_.add(scope, command.transaction, static_cast<std::uint64_t>(decision), 0);
@@ -159,7 +158,7 @@ void Transactions::end(Part& part, std::uint64_t number, mq::Decision decision) 
     --part.counts.transactions;
     part.counts.prepared -= transaction.messages;
     part.counts.prepared_bytes -= transaction.bytes;
-    parts_.mark(part);
+    parts_.mark_dirty(part);
 }
 
 void Transactions::take_checks(Part& part, const mq::TakeChecks& command, mq::Answer& answer) {
@@ -187,7 +186,7 @@ SetMs Transactions::next_due(const Part& part) {
     return context_.calendar().end_of(prepared_at, prepared_at + ms_of(timeout_s));
 }
 
-void Transactions::pass_time(Part& part, std::int64_t& budget) {
+void Transactions::run_due_work(Part& part, std::int64_t& budget) {
     constexpr std::int64_t kCost = 8;
     for (; budget > 0 && next_due(part) != 0 && next_due(part) <= context_.now(); budget -= kCost) {
         end(part, due_lists_.first(part.id, DueList::kPrepared).n, mq::Decision::kRolledBack);
@@ -209,8 +208,8 @@ void Transactions::find(const Part& part, std::string_view id, mq::View& view) {
 
 void Transactions::list(const Part& part, const mq::Query& query, mq::View& view) {
     const std::size_t max = std::clamp(query.max, 1U, mq::kReceiveMax);
-    for (const DueLists::Row& row : due_lists_.behind(part.id, DueList::kPrepared,
-                                                      {query.cursor.at, query.cursor.n}, max + 1)) {
+    for (const DueLists::Row& row : due_lists_.rows_after(
+             part.id, DueList::kPrepared, {query.cursor.at, query.cursor.n}, max + 1)) {
         view.more = view.transactions.size() == max;
         if (!view.more) {
             view.transactions.push_back(

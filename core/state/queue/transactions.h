@@ -23,18 +23,18 @@ public:
     mq::Fault decide(Part& part, const mq::Decide& command, mq::Answer& answer);
     void take_checks(Part& part, const mq::TakeChecks& command, mq::Answer& answer);
 
-    // Effect: rolls back the transactions that have timed out, while `budget` is above 0.
-    void pass_time(Part& part, std::int64_t& budget);
+    // Rolls back the transactions that have timed out, while `budget` is above 0.
+    void run_due_work(Part& part, std::int64_t& budget);
     [[nodiscard]] SetMs next_due(const Part& part);
 
     void find(const Part& part, std::string_view id, mq::View& view);
     void list(const Part& part, const mq::Query& query, mq::View& view);
 
 private:
-    // 0: no transaction with this id is prepared.
+    // Returns the number of the prepared transaction with this id; 0 if there is none.
     std::uint64_t number_of(const Part& part, std::string_view id);
     TransactionRow row_of(const Part& part, std::uint64_t number);
-    // Effect: stores the row with the time of its next check-back.
+    // Stores the row with the time of its next check-back.
     void schedule(const Part& part, std::uint64_t number, TransactionRow& row);
     void end(Part& part, std::uint64_t number, mq::Decision decision);
 
@@ -42,7 +42,7 @@ private:
     QueueParts& parts_;
     DueLists& due_lists_;
     Sending& sending_;
-    DedupWindow& decisions_;  // Recollection::n holds the mq::Decision
+    DedupWindow& decisions_;  // DedupEntry::n holds the mq::Decision
 };
 
 }  // namespace causeway::state

@@ -46,7 +46,7 @@ void Trash::erase_some(std::int64_t budget) {
     }
 }
 
-// What a half erases without a name lives on in the other half.
+// Rows without a queue's name are not traced after a split: they live on in the other half.
 void Trash::note_purged(std::string_view queue, std::string_view key, std::string_view row) const {
     if (!queue.empty() || !context_.half.other) {
         steps::purged(context_, queue, key, row);

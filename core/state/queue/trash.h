@@ -22,7 +22,7 @@ public:
 
 private:
     void note_purged(std::string_view queue, std::string_view key, std::string_view row) const;
-    // False: the owner has rows left, from the key `from` on.
+    // Returns false if the owner has rows left, from the key `from` on.
     bool erase_rows(std::uint64_t owner, std::string& from, std::int64_t& budget);
 
     Context& context_;

@@ -12,28 +12,28 @@
 namespace causeway::state {
 namespace {
 
-// A client that subscribes to this hears how many messages for it were dropped.
+// A client that subscribes to this topic is notified of how many of its messages were dropped.
 constexpr std::string_view kDroppedTopic = "$SYS/session/dropped";
 
-bool wants_dropped(std::string_view filter) {
+bool matches_drop_notices(std::string_view filter) {
     return !is_shared_filter(filter) && topic_matches(filter, kDroppedTopic);
 }
 
 }  // namespace
 
-void DropNotices::count(Session& session, std::uint32_t messages) {
+void DropNotices::count_dropped(Session& session, std::uint32_t messages) {
     Inbox& inbox = *session.inbox;
     constexpr std::uint32_t kMax = std::numeric_limits<std::uint32_t>::max();
-    inbox.dropped += context_.since(1) ? std::min(messages, kMax - inbox.dropped) : 0;
+    inbox.dropped += context_.below_level_3() ? 0 : std::min(messages, kMax - inbox.dropped);
     context_.counters().inbox.evicted += messages;
     table_.mark(session);
     context_.lose(Loss::kInboxFull, session.client_id, messages);
 }
 
-// In the place of what was dropped, before the next message: at QoS 0, and again on the next
-// connection unless the client acknowledged something behind it. Until then there is no second word
-// on one connection: nobody could say which of them it has.
-void DropNotices::tell(Session& session, std::uint64_t n) {
+// The notice takes the place of the dropped messages, at QoS 0. It is repeated on the next
+// connection unless the client acknowledged a later message. Until then a connection gets no second
+// notice, because nobody could say which of the two the client has.
+void DropNotices::send_notice(Session& session, std::uint64_t n) {
     Inbox& inbox = *session.inbox;
     if (inbox.dropped == 0 || inbox.told != 0) {
         return;
@@ -44,7 +44,7 @@ void DropNotices::tell(Session& session, std::uint64_t n) {
     bool wanted = false;
     decltype(Delivery::subscription_ids) ids;
     for (const Subscription& held : session.subscriptions) {
-        if (wants_dropped(held.filter)) {
+        if (matches_drop_notices(held.filter)) {
             wanted = true;
             if (held.identifier != 0) {
                 ids.push_back(held.identifier);  // [MQTT-3.3.4-3]
@@ -63,8 +63,8 @@ void DropNotices::tell(Session& session, std::uint64_t n) {
     context_.pushes.bytes += kDroppedTopic.size() + body.size();
 }
 
-void DropNotices::confirmed(Inbox& inbox, std::uint64_t n) {
-    // Numbers in flight are close together, so that half of each is enough.
+void DropNotices::on_acknowledged(Inbox& inbox, std::uint64_t n) {
+    // Numbers in flight are close together, so their lower 32 bits are enough to compare them.
     const auto behind =
         static_cast<std::int32_t>(static_cast<std::uint32_t>(n) - inbox.told_before);
     if (inbox.told_before != 0 && behind >= 0) {
@@ -74,14 +74,15 @@ void DropNotices::confirmed(Inbox& inbox, std::uint64_t n) {
     }
 }
 
-void DropNotices::resumed(Inbox& inbox) {
+void DropNotices::on_resumed(Inbox& inbox) {
     inbox.told = 0;
     inbox.told_before = 0;
 }
 
-void DropNotices::subscribed(Session& session, std::string_view filter) {
+void DropNotices::on_subscribed(Session& session, std::string_view filter) {
     Inbox* inbox = session.inbox.get();
-    if (inbox != nullptr && inbox->told != 0 && inbox->told_before == 0 && wants_dropped(filter)) {
+    if (inbox != nullptr && inbox->told != 0 && inbox->told_before == 0 &&
+        matches_drop_notices(filter)) {
         inbox->told = 0;
         table_.mark(session);
     }

@@ -20,15 +20,15 @@ class DropNotices {
 public:
     DropNotices(Context& context, SessionTable& table) : context_(context), table_(table) {}
 
-    void count(Session& session, std::uint32_t messages);
-    // Effect: sends the drop notice, if one is owed. Message n is sent next.
-    void tell(Session& session, std::uint64_t n);
+    void count_dropped(Session& session, std::uint32_t messages);
+    // Sends the drop notice, if one is owed. Message n is sent next.
+    void send_notice(Session& session, std::uint64_t n);
     // Call when the client has message n. The caller marks the session as changed.
-    static void confirmed(Inbox& inbox, std::uint64_t n);
+    static void on_acknowledged(Inbox& inbox, std::uint64_t n);
     // Call for a new connection, which has had no notice. The caller marks the session as changed.
-    static void resumed(Inbox& inbox);
+    static void on_resumed(Inbox& inbox);
     // Call when the session has subscribed to `filter`, as it may want the drop notice now.
-    void subscribed(Session& session, std::string_view filter);
+    void on_subscribed(Session& session, std::string_view filter);
 
 private:
     Context& context_;

@@ -2,8 +2,7 @@
 
 #include <string>
 
-#include "core/message/level.h"
-#include "core/state/session/holders.h"
+#include "core/state/session/tenants.h"
 #include "core/state/table/rows.h"
 #include "core/state/table/tables.h"
 
@@ -25,9 +24,9 @@ Event event_of(EventKind kind, const Session& session) {
 
 }  // namespace
 
-void Events::keep_login(Session& session, const Open& command) {
+void Events::store_login(Session& session, const Open& command) {
     const bool wanted =
-        context_.since(kLevelOfInsight) && (context_.meta.limits.events & kEventsWithLogin) != 0;
+        !context_.below_level_5() && (context_.meta.limits.events & kEventsWithLogin) != 0;
     const std::string_view device = proven_device(command);
     // A rule that is deployed later must still learn which device has left.
     const bool is_implied = device.empty() || device == session.client_id ||
@@ -49,11 +48,11 @@ void Events::forget_login(Session& session) {
 }
 
 std::string_view Events::host_of(const Open& command) const {
-    return context_.since(kLevelOfInsight) ? command.peer_host : std::string_view{};
+    return context_.below_level_5() ? std::string_view{} : command.peer_host;
 }
 
 std::string_view Events::proven_device(const Open& command) const {
-    return context_.since(kLevelOfProvenNames) ? command.opener.device : std::string_view{};
+    return context_.below_level_22() ? std::string_view{} : command.opener.device;
 }
 
 void Events::emit(Event event, const Session& session) {
@@ -73,7 +72,7 @@ void Events::emit(Event event, const Session& session) {
     queues_.emit(event, holder);
 }
 
-void Events::opened(const Session& session, const Open& command) {
+void Events::emit_opened(const Session& session, const Open& command) {
     for (const EventKind kind : {EventKind::kClientConnected, EventKind::kClientConnack}) {
         if (!context_.wants(kind)) {
             continue;
@@ -90,7 +89,7 @@ void Events::opened(const Session& session, const Open& command) {
     }
 }
 
-void Events::refused(const Open& command, std::string_view why) {
+void Events::emit_refused(const Open& command, std::string_view why) {
     Event event;
     event.kind = EventKind::kClientConnack;
     event.client_id = command.client_id;
@@ -103,14 +102,14 @@ void Events::refused(const Open& command, std::string_view why) {
     queues_.emit(event, command.opener.device);
 }
 
-void Events::detached(const Session& session, std::string_view why) {
+void Events::emit_detached(const Session& session, std::string_view why) {
     Event event = event_of(EventKind::kClientDisconnected, session);
     event.reason = why;
     event.session_expiry_interval_s = session.expiry_s;
     emit(event, session);
 }
 
-void Events::subscription(EventKind kind, const Session& session, std::string_view filter,
+void Events::emit_subscription(EventKind kind, const Session& session, std::string_view filter,
                           std::uint8_t qos) {
     Event event = event_of(kind, session);
     event.topic = filter;
@@ -118,7 +117,7 @@ void Events::subscription(EventKind kind, const Session& session, std::string_vi
     emit(event, session);
 }
 
-void Events::copy(EventKind kind, const Session& session, const Item& item,
+void Events::emit_message_event(EventKind kind, const Session& session, const Item& item,
                   const ItemMessage& message, std::string_view why) {
     if (item.from_event || !context_.wants(kind)) {
         return;
@@ -133,7 +132,8 @@ void Events::copy(EventKind kind, const Session& session, const Item& item,
     emit(event, session);
 }
 
-void Events::copy(EventKind kind, const Session& session, std::uint64_t n, std::string_view why) {
+void Events::emit_message_event(EventKind kind, const Session& session, std::uint64_t n,
+                                std::string_view why) {
     if (!context_.wants(kind)) {
         return;
     }
@@ -143,7 +143,7 @@ void Events::copy(EventKind kind, const Session& session, std::uint64_t n, std::
     ItemMessage message;
     if (items_.get(session.id, n, record, item) && !item.received &&
         items_.message_of(item, body, message)) {
-        copy(kind, session, item, message, why);
+        emit_message_event(kind, session, item, message, why);
     }
 }
 

@@ -1,5 +1,4 @@
-// The events of sessions and their messages, for the rules (core/message/event.h). Apply thread
-// only.
+// Emits session and message events to the rules (core/message/event.h). Apply thread only.
 //
 // Invariants:
 // - An event is made only while an entry is applied and the rules ask for its kind. Otherwise it
@@ -26,21 +25,22 @@ public:
     Events(Context& context, const Items& items, Queues& queues)
         : context_(context), items_(items), queues_(queues) {}
 
-    // Effect: keeps the user name, address and device for later events, or forgets the former ones.
-    // Precondition: the session is marked as changed, and has its holder.
-    void keep_login(Session& session, const Open& command);
+    // Stores the user name, address and device for later events, or erases the former ones.
+    // Precondition: the session is marked as changed, and has its tenant.
+    void store_login(Session& session, const Open& command);
     void forget_login(Session& session);
 
-    void opened(const Session& session, const Open& command);
-    void refused(const Open& command, std::string_view why);
-    void detached(const Session& session, std::string_view why);
-    void subscription(EventKind kind, const Session& session, std::string_view filter,
-                      std::uint8_t qos);
+    void emit_opened(const Session& session, const Open& command);
+    void emit_refused(const Open& command, std::string_view why);
+    void emit_detached(const Session& session, std::string_view why);
+    void emit_subscription(EventKind kind, const Session& session, std::string_view filter,
+                           std::uint8_t qos);
     // Makes an event that says what became of `item`, this session's copy of the message.
-    void copy(EventKind kind, const Session& session, const Item& item, const ItemMessage& message,
-              std::string_view why);
+    void emit_message_event(EventKind kind, const Session& session, const Item& item,
+                            const ItemMessage& message, std::string_view why);
     // Makes an event that says what became of item `n` of the session's inbox.
-    void copy(EventKind kind, const Session& session, std::uint64_t n, std::string_view why);
+    void emit_message_event(EventKind kind, const Session& session, std::uint64_t n,
+                            std::string_view why);
 
 private:
     // Emits the event with the session's user name and address.

@@ -1,5 +1,5 @@
-// Makes room in a full inbox by dropping its oldest waiting items, and never those in flight. From
-// level 16 on, a wake-up for all requests of a device does not count. Apply thread only.
+// Frees capacity in a full inbox by dropping its oldest waiting items, never those in flight. From
+// level 21 on, a wake-up for all requests of a device does not count. Apply thread only.
 #pragma once
 
 #include <cstddef>
@@ -30,13 +30,13 @@ public:
           notices_(notices),
           users_(users) {}
 
-    // True: the inbox can now take a message of so many bytes. `woken_for` gets the session's
-    // device if a command request for it was evicted.
-    bool make_room(Session& session, std::uint64_t bytes, bool for_event, std::string& woken_for);
-    // Effect: drops the oldest waiting items that take `bytes` together, but at most 256. Returns
-    // how many they were.
+    // Returns true if the inbox can now take a message of so many bytes. `device_to_wake` gets the
+    // session's device if a command request for it was evicted.
+    bool evict_to_fit(Session& session, std::uint64_t bytes, bool for_event,
+                      std::string& device_to_wake);
+    // Drops the oldest waiting items of `bytes` in total, at most 256, and returns their number.
     std::size_t drop_oldest(Session& session, std::uint64_t bytes, bool for_event,
-                            std::string& woken_for);
+                            std::string& device_to_wake);
 
 private:
     struct Oldest {
@@ -51,9 +51,9 @@ private:
         std::uint64_t bytes = 0;
     };
     [[nodiscard]] std::size_t evicted_max() const;
-    // The oldest waiting items, up to the one with which they are as many and as large as `excess`.
-    [[nodiscard]] Oldest find_oldest(const Session& session, InboxStore::Room excess,
-                                     std::string& woken_for) const;
+    // Returns the fewest oldest waiting items that cover `excess`, in both number and bytes.
+    [[nodiscard]] Oldest find_oldest(const Session& session, InboxStore::Size excess,
+                                     std::string& device_to_wake) const;
     void evict(Session& session, const Oldest& oldest, bool for_event);
 
     Context& context_;

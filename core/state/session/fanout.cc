@@ -9,12 +9,13 @@
 namespace causeway::state {
 namespace {
 
-// Shared subscriptions of one set that a message at QoS 0 names, in bytes.
+// A QoS 0 message names at most this many bytes of shared subscriptions for one other set.
 constexpr std::size_t kGroupsBytesMax = 1U << 20;
 
 }  // namespace
 
-void Fanout::collect(const Outgoing& message, ToGroups to_groups, bool groups_only) {
+void Fanout::collect_recipients(const Outgoing& message, GroupDelivery to_groups,
+                                bool groups_only) {
     targets_.clear();
     recipients_.clear();
     sets_.clear();
@@ -29,7 +30,7 @@ void Fanout::collect(const Outgoing& message, ToGroups to_groups, bool groups_on
         }
         if (target.session == nullptr) {
             sets_.push_back(GroupId(target.identifier));
-            if (context_.split.witnesses(sets_.back()) && !context_.split.ready) {
+            if (context_.split.observes_split_of(sets_.back()) && !context_.split.ready) {
                 sets_.push_back(context_.split.child);
             }
             return;
@@ -38,7 +39,7 @@ void Fanout::collect(const Outgoing& message, ToGroups to_groups, bool groups_on
             sets_.push_back(context_.half.other);
             return;
         }
-        // Epochs of another set's clients say nothing here.
+        // An epoch identifies the publisher's connection only if the client belongs to this set.
         const bool own = message.publisher_epoch != 0 && target.session->connection.attached &&
                          target.session->epoch == message.publisher_epoch &&
                          context_.layout.owns(message.client_id);
@@ -53,10 +54,10 @@ void Fanout::collect(const Outgoing& message, ToGroups to_groups, bool groups_on
     if (!targets_.empty()) {
         merge_targets();
     }
-    if (context_.since(kLevelOfOneBroker)) {  // the index has them in any order
+    if (!context_.below_level_12()) {  // the index has them in any order
         std::ranges::sort(chosen_, {}, &Sharing::Chosen::filter);
     }
-    // A copy of their own: it may come back if the member leaves.
+    // Each shared subscription gets a separate copy, which is handed on if its member leaves.
     for (const Sharing::Chosen& chosen : chosen_) {
         if (chosen.member.session != nullptr) {
             recipients_.push_back(Sharing::recipient_of(chosen.member, chosen.filter));
@@ -64,18 +65,19 @@ void Fanout::collect(const Outgoing& message, ToGroups to_groups, bool groups_on
     }
 }
 
-void Fanout::collect_group(std::uint32_t slot, const Outgoing& message, ToGroups to_groups) {
-    if (to_groups == ToGroups::kNone ||
+void Fanout::collect_group(std::uint32_t slot, const Outgoing& message, GroupDelivery to_groups) {
+    if (to_groups == GroupDelivery::kNone ||
         (message.groups_served && !CAUSEWAY_BUG(kOwnerServesGroupsAgain))) {
         return;
     }
-    if (const auto chosen = sharing_.choose_for(slot, message, to_groups == ToGroups::kUnlogged)) {
+    if (const auto chosen =
+            sharing_.choose_for(slot, message, to_groups == GroupDelivery::kUnlogged)) {
         chosen_.push_back(*chosen);
     }
 }
 
-// One recipient a session, however many of its filters match: the highest QoS of them, every
-// identifier («MQTT 5.0 §3.3.4»).
+// Merges all matching subscriptions of a session into one recipient, with their highest QoS and
+// every identifier («MQTT 5.0 §3.3.4»).
 void Fanout::merge_targets() {
     const auto by_session = [](const Target& a, const Target& b) {
         return std::pair(a.session->id, a.identifier) < std::pair(b.session->id, b.identifier);
@@ -96,45 +98,47 @@ void Fanout::merge_targets() {
     }
 }
 
-bool Fanout::is_owed(const Target& target, GroupId set) const {
+bool Fanout::wants_above_qos0(const Target& target, GroupId set) const {
     if (target.shared || target.qos == 0) {
         return false;
     }
     if (target.session != nullptr) {
         return set == context_.half.other && context_.is_ghost(target.session->client_id);
     }
-    const GroupId holder(target.identifier);
-    return holder == set || (set == context_.split.child && context_.split.witnesses(holder));
+    const GroupId interested(target.identifier);
+    return interested == set ||
+           (set == context_.split.child && context_.split.observes_split_of(interested));
 }
 
-bool Fanout::gives_way(const Outgoing& message, GroupId set) {
-    if (!context_.since(kLevelOfBackpressure) || !peers_.busy(set)) {
+bool Fanout::is_dropped_when_busy(const Outgoing& message, GroupId set) {
+    if (context_.below_level_21() || !peers_.busy(set)) {
         return false;
     }
     bool owed = false;
-    index_.match(message.topic, [&](const Target& target) { owed = owed || is_owed(target, set); });
+    index_.match(message.topic,
+                 [&](const Target& target) { owed = owed || wants_above_qos0(target, set); });
     return !owed || message.qos == 0;
 }
 
-bool Fanout::is_owed(std::string_view topic, GroupId set) {
+bool Fanout::wants_above_qos0(std::string_view topic, GroupId set) {
     bool owed = false;
     index_.match(topic, [&](const Target& target) {
-        owed = owed || is_owed(target, set) ||
+        owed = owed || wants_above_qos0(target, set) ||
                (target.shared && sharing_.has_member_in(target.identifier, set));
     });
     return owed;
 }
 
-GroupId Fanout::full_way(std::string_view topic) {
+GroupId Fanout::full_peer_channel(std::string_view topic) {
     for (const GroupId set : context_.layout.others()) {
-        if (!peers_.has_room(set, 1, 0) && is_owed(topic, set)) {
+        if (!peers_.has_room(set, 1, 0) && wants_above_qos0(topic, set)) {
             return set;
         }
     }
     return {};
 }
 
-bool Fanout::meets_full_inboxes(std::string_view topic) {
+bool Fanout::may_wait_in_full_inboxes(std::string_view topic) {
     const ShortageRow& shortages = context_.shortages;
     bool meets = false;
     if (shortages.own.backlogs) {
@@ -145,22 +149,22 @@ bool Fanout::meets_full_inboxes(std::string_view topic) {
                      (!target.session->connection.attached || inbox->cursor < inbox->tail));
         });
     }
-    for (const ShortageRow::Heard& heard : shortages.heard) {
-        if (heard.shortage.backlogs) {
-            meets = meets || is_owed(topic, heard.set);
+    for (const ShortageRow::Reported& reported : shortages.reported) {
+        if (reported.shortage.backlogs) {
+            meets = meets || wants_above_qos0(topic, reported.set);
         }
     }
     return meets;
 }
 
 std::size_t Fanout::deliver(const Outgoing& message) {
-    collect(message, ToGroups::kLogged);
+    collect_recipients(message, GroupDelivery::kLogged);
     const std::size_t subscribers = recipients_.size();  // also some that may not read it
     deliver_collected(message, false);                   // [MQTT-4.5.0-1]
     if (!sets_.empty()) {
         const PeerItem item = peer_item_of(message, PeerItemKind::kMessage, context_.calendar());
         for (const GroupId set : sets_) {
-            if (gives_way(message, set)) {
+            if (is_dropped_when_busy(message, set)) {
                 ++context_.out->unlogged_dropped;
                 steps::dropped(
                     context_, message.body, {},
@@ -185,7 +189,7 @@ std::size_t Fanout::send_to_groups(const Outgoing& message) {
 }
 
 bool Fanout::deliver_at_home(Outgoing message, bool retain) {
-    collect(message, ToGroups::kLogged, true);
+    collect_recipients(message, GroupDelivery::kLogged, true);
     const bool to_groups = !chosen_.empty();
     deliver_collected(message, false);
     send_to_groups(message);
@@ -209,8 +213,8 @@ bool Fanout::deliver_at_home(Outgoing message, bool retain) {
 void Fanout::forward(const Outgoing& message, bool retain_only) {
     Outgoing dated = message;
     dated.holder = context_.holder_of(message.holder);
-    // It may still be on its way at a cut, and must then count as older than what is replayed.
-    if (message.retain && !message.replayed && !message.will && context_.since(kLevelOfReplays)) {
+    // The message may be in transit at a campus's cut, and must then count as older than a replay.
+    if (message.retain && !message.replayed && !message.will && !context_.below_level_21()) {
         dated.first_at = context_.accepted_at();
     }
     PeerItem item = peer_item_of(dated, PeerItemKind::kPublish, context_.calendar());
@@ -219,14 +223,14 @@ void Fanout::forward(const Outgoing& message, bool retain_only) {
     peers_.append(context_.layout.owner(message.topic), item);
 }
 
-std::size_t Fanout::deliver_here(const Outgoing& message) {
-    collect(message, ToGroups::kNone);
+std::size_t Fanout::deliver_locally(const Outgoing& message) {
+    collect_recipients(message, GroupDelivery::kNone);
     deliver_collected(message, false);
     return recipients_.size();
 }
 
-Fanout::Elsewhere Fanout::deliver_unlogged(const Outgoing& message, bool at_home) {
-    collect(message, ToGroups::kUnlogged, at_home);
+Fanout::RemoteTargets Fanout::deliver_unlogged(const Outgoing& message, bool at_home) {
+    collect_recipients(message, GroupDelivery::kUnlogged, at_home);
     if (at_home && index_.plain_qos(message.topic)) {
         sets_.push_back(context_.layout.owner(message.topic));
     }
@@ -234,7 +238,7 @@ Fanout::Elsewhere Fanout::deliver_unlogged(const Outgoing& message, bool at_home
         steps::unwanted(context_, message.body);
     }
     deliver_collected(message, true);
-    Elsewhere elsewhere;
+    RemoteTargets elsewhere;
     elsewhere.sets = sets_;
     for (const Sharing::Chosen& chosen : chosen_) {
         if (chosen.member.session != nullptr) {
@@ -250,8 +254,8 @@ Fanout::Elsewhere Fanout::deliver_unlogged(const Outgoing& message, bool at_home
     return elsewhere;
 }
 
-void Fanout::deliver_unlogged_here(const Outgoing& message) {
-    collect(message, ToGroups::kNone);
+void Fanout::deliver_unlogged_locally(const Outgoing& message) {
+    collect_recipients(message, GroupDelivery::kNone);
     deliver_collected(message, true);
 }
 
@@ -269,7 +273,7 @@ void Fanout::deliver_collected(const Outgoing& message, bool attached_only) {
         to.qos = attached_only ? 0 : std::min(to.qos, message.qos);  // [MQTT-3.8.4-8]
         to.retain = to.retain && message.retain;                     // [MQTT-3.3.1-12]
     }
-    inboxes_.keep_readers(message, recipients_);
+    inboxes_.remove_withheld(message, recipients_);
     if (!recipients_.empty()) {
         inboxes_.deliver_all(message, recipients_);
     }

@@ -4,8 +4,7 @@
 // Invariants:
 // - A session gets one copy for all its plain subscriptions that match, and one more for each group
 //   that chooses it. Another set gets its copies by that rule too.
-// - Copies for plain subscriptions are made in the order of session ids, whatever order the index
-//   has.
+// - Copies for plain subscriptions are made in the order of session ids, not that of the index.
 // - A message that came from another set is not passed on again.
 // - A message that is not in the log touches no inbox and no row.
 // - The member lists describe one message, so nothing called from here may fan out another.
@@ -31,52 +30,52 @@ public:
            Sharing& sharing)
         : context_(context), peers_(peers), index_(index), inboxes_(inboxes), sharing_(sharing) {}
 
-    // Effect: hands the message to every session with a matching subscription, appended to inboxes
-    // or pushed at once, and to the peer channels to other sets that have such sessions, one item
+    // Hands the message to every session with a matching subscription, appended to inboxes or
+    // pushed at once, and to the peer channels to other sets that have such sessions, one item
     // each. Returns how many sessions and sets it went to.
     std::size_t deliver(const Outgoing& message);
-    // For a message under a spread prefix, in its publisher's home. Effect: serves the shared
-    // subscriptions, and forwards it if the owner has to `retain` it or may have plain
-    // subscribers. False: it went nowhere.
+    // Delivers a message under a spread prefix to shared subscriptions, and forwards it if the
+    // prefix's owner has to `retain` it or may have plain subscribers. Returns false if it went
+    // nowhere. It runs in the publisher's home set.
     bool deliver_at_home(Outgoing message, bool retain);
-    // Effect: sends the message to the set that owns its topic.
+    // Sends the message to the set that owns its topic.
     void forward(const Outgoing& message, bool retain_only);
     // Delivers a message that came from another set, to the sessions of this set only.
-    std::size_t deliver_here(const Outgoing& message);
-    // An unlogged publish goes only to connections, at QoS 0. These other sets want it too.
-    struct Elsewhere {
+    std::size_t deliver_locally(const Outgoing& message);
+    // Lists the other sets that want an unlogged publish, which goes only to connections at QoS 0.
+    struct RemoteTargets {
         std::vector<GroupId> sets;
         std::map<GroupId, std::string> groups;  // shared subscriptions by set: Publish::groups
     };
-    // With `at_home` as in deliver_at_home(), and then `sets` has at most the owner.
-    Elsewhere deliver_unlogged(const Outgoing& message, bool at_home);
+    // Returns the other sets that want the message. With `at_home`, `sets` has at most the owner.
+    RemoteTargets deliver_unlogged(const Outgoing& message, bool at_home);
     // Delivers an unlogged publish that came from another set, to this set's connections only.
-    void deliver_unlogged_here(const Outgoing& message);
-    // False: a message of this topic would go to nobody.
+    void deliver_unlogged_locally(const Outgoing& message);
+    // Returns false if a message of this topic would go to nobody.
     [[nodiscard]] bool is_wanted(std::string_view topic);
-    // For a spread prefix. False: deliver_at_home() would forward only what is retained.
+    // Returns false if deliver_at_home() would forward only retained messages of this topic.
     [[nodiscard]] bool is_wanted_by_owner(std::string_view topic) {
         return index_.plain_qos(topic).has_value();
     }
-    // A set whose peer channel is full and that may get a copy above QoS 0 of this topic; 0: none.
-    [[nodiscard]] GroupId full_way(std::string_view topic);
-    // Whether a copy above QoS 0 of this topic may have to wait in a set that has
-    // Shortage::backlogs.
-    [[nodiscard]] bool meets_full_inboxes(std::string_view topic);
+    // Returns a set whose peer channel is full and that may want this topic above QoS 0, or 0.
+    [[nodiscard]] GroupId full_peer_channel(std::string_view topic);
+    // Returns whether a copy above QoS 0 may have to wait in a set whose inboxes are all full.
+    [[nodiscard]] bool may_wait_in_full_inboxes(std::string_view topic);
 
 private:
-    enum class ToGroups : std::uint8_t { kNone, kLogged, kUnlogged };
-    void collect(const Outgoing& message, ToGroups to_groups, bool groups_only = false);
+    enum class GroupDelivery : std::uint8_t { kNone, kLogged, kUnlogged };
+    void collect_recipients(const Outgoing& message, GroupDelivery to_groups,
+                            bool groups_only = false);
     // Returns how many copies went to groups of other sets.
     std::size_t send_to_groups(const Outgoing& message);
-    void collect_group(std::uint32_t slot, const Outgoing& message, ToGroups to_groups);
+    void collect_group(std::uint32_t slot, const Outgoing& message, GroupDelivery to_groups);
     void merge_targets();
-    // True: drop the copy for `set`, as it would arrive at QoS 0 and the peer channel is busy.
-    [[nodiscard]] bool gives_way(const Outgoing& message, GroupId set);
-    // Whether the target stands for subscriptions above QoS 0 in `set`.
-    [[nodiscard]] bool is_owed(const Target& target, GroupId set) const;
-    // Whether `set` may get a copy above QoS 0 of this topic.
-    [[nodiscard]] bool is_owed(std::string_view topic, GroupId set);
+    // Returns whether to drop the copy for `set`: it is wanted at QoS 0, and the channel is busy.
+    [[nodiscard]] bool is_dropped_when_busy(const Outgoing& message, GroupId set);
+    // Returns whether the target stands for subscriptions above QoS 0 in `set`.
+    [[nodiscard]] bool wants_above_qos0(const Target& target, GroupId set) const;
+    // Returns whether `set` may get a copy above QoS 0 of this topic.
+    [[nodiscard]] bool wants_above_qos0(std::string_view topic, GroupId set);
     void deliver_collected(const Outgoing& message, bool attached_only);
 
     Context& context_;

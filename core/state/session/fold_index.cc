@@ -21,11 +21,11 @@ void FoldIndex::drop(GroupId set, const Fold& fold) {
 }
 
 // A set never gains slots, so a layout that is behind gives it too many, and never too few.
-bool FoldIndex::stands_for(GroupId set, Slot slot) const {
+bool FoldIndex::serves_slot(GroupId set, Slot slot) const {
     const GroupId home = context_.layout.owner(slot);
     const SplitRow& split = context_.split;
     return home == set || !context_.layout.shared() ||
-           (home == split.child && split.witnesses(set) && !split.ready &&
+           (home == split.child && split.observes_split_of(set) && !split.ready &&
             !CAUSEWAY_BUG(kFoldForgetsChild));
 }
 
@@ -37,7 +37,7 @@ bool FoldIndex::match(std::string_view topic, std::vector<Target>& out) const {
             place = held.place;
             slot = slot_named(topic, place);
         }
-        if (stands_for(held.set, slot)) {
+        if (serves_slot(held.set, slot)) {
             Target& target = out.emplace_back();
             target.identifier = held.set.value();
             target.qos = held.qos0_only ? 0 : 2;

@@ -1,6 +1,6 @@
-// The folds that other sets have told this one (core/message/fold.h). A fold wants a topic only if
-// the name in it belongs to the fold's set, or to a child for which that set still stands
-// (INV-fold-covers). It is a part of SubscriptionIndex. Apply thread only.
+// Indexes the folds, or aggregated filters, of other sets (core/message/fold.h). A fold matches a
+// topic only if the client id in it belongs to the fold's set, or to a child for which that set
+// still stands (INV-fold-covers). It is a part of SubscriptionIndex. Apply thread only.
 #pragma once
 
 #include <cstddef>
@@ -18,11 +18,11 @@ class FoldIndex {
 public:
     explicit FoldIndex(const Context& context) : context_(context) {}
 
-    // False: the fold is held already, at that QoS.
+    // Returns false if the fold is held already, at that QoS.
     bool add(GroupId set, const Fold& fold, bool qos0_only);
     void drop(GroupId set, const Fold& fold);
 
-    // Effect: appends a target for each fold that wants the topic. True: the filter of some fold
+    // Appends a target for each fold that wants the topic. Returns true if the filter of some fold
     // matches it, so another layout may give another result.
     bool match(std::string_view topic, std::vector<Target>& out) const;
 
@@ -34,7 +34,7 @@ private:
         NamePlace place;
         bool qos0_only = false;
     };
-    [[nodiscard]] bool stands_for(GroupId set, Slot slot) const;
+    [[nodiscard]] bool serves_slot(GroupId set, Slot slot) const;
 
     const Context& context_;
     TopicTrie<Held> trie_;

@@ -8,12 +8,12 @@
 
 namespace causeway::state {
 
-void Folds::enter(const Session& session, const Subscription& held) {
+void Folds::add_subscription(const Session& session, const Subscription& held) {
     const std::string fold = fold_of(held.filter, session.client_id);
     if (fold.empty()) {
         return;
     }
-    ++alike_[hash64(fold)];
+    ++counts_by_fold_hash_[hash64(fold)];
     if (held.folded) {
         ++folded_[fold];
     }
@@ -24,15 +24,15 @@ void Folds::remove(const Session& session, const Subscription& held) {
     if (fold.empty()) {
         return;
     }
-    if (const auto alike = alike_.find(hash64(fold)); --alike->second == 0) {
-        alike_.erase(alike);
+    if (const auto alike = counts_by_fold_hash_.find(hash64(fold)); --alike->second == 0) {
+        counts_by_fold_hash_.erase(alike);
     }
     if (held.folded) {
-        leave(fold);
+        release_fold(fold);
     }
 }
 
-void Folds::leave(const std::string& fold) {
+void Folds::release_fold(const std::string& fold) {
     const bool last = --folded_.at(fold) == 0;
     if (last) {
         folded_.erase(fold);
@@ -44,9 +44,9 @@ void Folds::leave(const std::string& fold) {
 
 bool Folds::may_fold(const Session& session, const Subscription& held,
                      const std::string& fold) const {
-    if (!context_.since(kLevelOfFoldedInterests) || context_.layout.owns(held.filter) ||
+    if (context_.below_level_21() || context_.layout.owns(held.filter) ||
         !context_.layout.owns(session.client_id) ||
-        alike_.at(hash64(fold)) <= context_.meta.limits.peer.unfolded_filters_max ||
+        counts_by_fold_hash_.at(hash64(fold)) <= context_.meta.limits.peer.unfolded_filters_max ||
         index_.other_subscriber(held.filter, session) != nullptr) {
         return false;
     }
@@ -58,14 +58,14 @@ bool Folds::may_fold(const Session& session, const Subscription& held,
            (interests_.is_told(fold) && interests_.outstanding(fold).empty());
 }
 
-std::string Folds::tell(const Session& session, const Subscription& held) {
+std::string Folds::fold_and_announce(const Session& session, const Subscription& held) {
     std::string fold = fold_of(held.filter, session.client_id);
     if (fold.empty() || !(held.folded || may_fold(session, held, fold))) {
         return {};
     }
     const bool joins = !std::exchange(held.folded, true);
     const bool first = joins && ++folded_[fold] == 1;
-    // Only the copies for a filter with a wildcard of its own may give way at QoS 0.
+    // Only the copies for a filter with a wildcard of its own may be dropped at QoS 0.
     interests_.add(fold, has_wildcard(held.filter) ? held.qos : std::uint8_t{1}, first);
     if (joins) {
         interests_.drop(held.filter);
@@ -80,7 +80,7 @@ const Session* Folds::unfold(std::string_view filter, const Session& newcomer) {
         return nullptr;
     }
     interests_.add(filter, held->qos, true);
-    leave(fold_of(filter, other->client_id));
+    release_fold(fold_of(filter, other->client_id));
     return other;
 }
 

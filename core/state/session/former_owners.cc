@@ -5,8 +5,8 @@
 namespace causeway::state {
 namespace {
 
-// A loop that lives answers at once.
-constexpr SetMs kLastWordMs = 1000;
+// A session waits this long for its former owner's CLOSE. A live gateway loop answers at once.
+constexpr SetMs kCloseWaitMs = 1000;
 
 }  // namespace
 
@@ -30,7 +30,7 @@ void FormerOwners::remember(std::uint64_t session, const Former& former) {
 }
 
 void FormerOwners::await(std::uint64_t session, std::uint64_t epoch, StreamId stream) {
-    const Former former{epoch, stream, context_.now() + kLastWordMs};
+    const Former former{epoch, stream, context_.now() + kCloseWaitMs};
     std::string value;
     encode(former, value);
     context_.kv.put(key_of(Table::kFormerOwner, session), value);

@@ -20,17 +20,16 @@ public:
     explicit FormerOwners(Context& context) : context_(context) {}
     bool load();
 
-    // Effect: the session waits for this owner's CLOSE. Precondition: it waits for no other yet.
+    // Makes the session wait for this owner's CLOSE. Precondition: it waits for no other yet.
     void await(std::uint64_t session, std::uint64_t epoch, StreamId stream);
-    // Effect: the session no longer waits for a former owner.
     void forget(std::uint64_t session);
 
     [[nodiscard]] bool awaited(std::uint64_t session) const {
         return !by_session_.empty() && by_session_.contains(session);
     }
-    // The command channel of the former owner that the session waits for; 0: it waits for none.
+    // Returns the command channel of the former owner that the session waits for, or 0.
     [[nodiscard]] StreamId stream_of(std::uint64_t session) const;
-    // The session that waits for this owner; 0: none.
+    // Returns the id of the session that waits for this former owner, or 0.
     [[nodiscard]] std::uint64_t session_of(std::uint64_t epoch, StreamId stream) const;
 
 private:

@@ -43,7 +43,7 @@ struct Turn {
 // If one turn served both kinds of choice, each would make the other skip members.
 struct Turns {
     Turn all;
-    Turn own;  // among this set's sessions, for what another set has sent; from level 6 on
+    Turn own;  // among this set's sessions, for what another set has sent; from level 12 on
 };
 
 struct Group {
@@ -52,7 +52,7 @@ struct Group {
     Turns logged;
     Turns unlogged;                // QoS 0, which is not replicated
     std::optional<Presence> told;  // to the other sets; nothing: they are to be told
-    // From level 6 on: messages of it may wait for a member that is away, and no work is under
+    // From level 12 on: messages of it may wait for a member that is away, and no work is under
     // way to hand them over.
     bool stranded = false;
     bool dirty = false;

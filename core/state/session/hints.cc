@@ -26,7 +26,7 @@ bool is_own_hint(std::string_view filter, std::string_view hint) {
     return hint.substr(1) == filter && hint != hint_of_form(filter);
 }
 
-// True: it was the last.
+// Decrements the key's count, and returns true if that has reached 0.
 bool count_down(absl::btree_map<std::string, std::uint64_t>& counts, const std::string& key) {
     return --counts[key] == 0 && counts.erase(key) != 0;
 }
@@ -37,40 +37,40 @@ void Hints::load() {
     const std::string prefix = key_of(Table::kHinted);
     context_.kv.scan(prefix, after_prefix(prefix),
                      [this](std::string_view key, std::string_view row) {
-                         count(key.substr(1), hint_of(row));
+                         count_filter(key.substr(1), hint_of(row));
                          return true;
                      });
 }
 
-void Hints::count(std::string_view filter, const std::string& hint) {
+void Hints::count_filter(std::string_view filter, const std::string& hint) {
     ++filters_[hint];
     if (is_own_hint(filter, hint)) {
         ++exact_[hint_of_form(filter)];
     }
 }
 
-std::string Hints::choose(std::string_view filter) const {
+std::string Hints::choose_hint(std::string_view filter) const {
     std::string form = hint_of_form(filter);
     if (filters_.contains(form)) {
         return form;
     }
     const auto exact = exact_.find(form);
-    if (filters_.size() < kNarrowMax &&
-        (exact == exact_.end() || exact->second < kExactOfFormMax)) {
+    if (filters_.size() < kExactHintsMax &&
+        (exact == exact_.end() || exact->second < kExactHintsPerFormMax)) {
         return hint_of(filter);
     }
-    return filters_.size() < 2 * kNarrowMax ? form : hint_of(device_key(filter)) + "/#";
+    return filters_.size() < 2 * kExactHintsMax ? form : hint_of(device_key(filter)) + "/#";
 }
 
 std::string Hints::add(std::string_view filter, std::uint8_t qos) {
     const std::string key = key_of(Table::kHinted, filter);
     std::string row;
     const bool known = context_.kv.get(key, row);
-    std::string hint = known ? hint_of(row) : choose(filter);
+    std::string hint = known ? hint_of(row) : choose_hint(filter);
     const bool alone = !filters_.contains(hint);
     if (!known) {
         context_.kv.put(key, std::string_view{hint}.substr(1));
-        count(filter, hint);
+        count_filter(filter, hint);
     }
     if (context_.layout.shared()) {
         interests_.add(hint, qos, alone);
@@ -99,7 +99,7 @@ std::vector<SpreadView::Hint> Hints::view() const {
     for (const auto& [hint, filters] : filters_) {
         all.push_back({hint.substr(1), filters});
     }
-    // Those with a wildcard make the owner work most.
+    // Hints with a wildcard are listed first, because they make the prefix's owner work most.
     std::stable_partition(all.begin(), all.end(),
                           [](const auto& one) { return has_wildcard(one.filter); });
     all.resize(std::min(all.size(), kSpreadViewHintsMax));

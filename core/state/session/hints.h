@@ -1,6 +1,6 @@
-// The hints of this set (docs/decisions/0070-spread-prefixes.md). A home forwards a publish under a
-// spread prefix to its owner only if a plain subscription may match, so every set must know roughly
-// what all others subscribe to there. Apply thread only.
+// Keeps this set's routing hints (docs/decisions/0070-spread-prefixes.md). A home set forwards a
+// publish under a spread prefix to its owner only if a plain subscription may match, so every set
+// must know roughly what all others subscribe to there. Apply thread only.
 //
 // Invariants:
 // - Each plain filter of this set's sessions under a listed prefix has one row, which names its
@@ -23,21 +23,21 @@ namespace causeway::state {
 
 class Hints {
 public:
-    // The form of a filter has `+` for each level behind the prefix that has a digit. So many
-    // filters of one form are their own hints, and the form stands for all further ones.
-    static constexpr std::uint64_t kExactOfFormMax = 64;
-    // With this many hints no filter is its own any more. With twice as many no form is added, and
-    // `prefix/#` stands for the filter.
-    static constexpr std::size_t kNarrowMax = 1'024;
+    // The form of a filter has `+` for each level after the prefix that has a digit. This many
+    // filters of one form get exact hints, and the form is the hint of all further ones.
+    static constexpr std::uint64_t kExactHintsPerFormMax = 64;
+    // Beyond this many hints, no filter gets an exact one. Beyond twice as many no form is added,
+    // and `prefix/#` stands for the filter.
+    static constexpr std::size_t kExactHintsMax = 1'024;
 
     Hints(Context& context, Interests& interests) : context_(context), interests_(interests) {}
     void load();
 
-    [[nodiscard]] bool needs_one(std::string_view filter) const {
+    [[nodiscard]] bool needs_hint(std::string_view filter) const {
         return context_.spread.listed.covers(filter);
     }
-    // Effect: the filter has a hint, and all other sets are told of it. Returns its name, as
-    // Interests knows it. Precondition: needs_one().
+    // Gives the filter a hint, and announces it to all other sets. Returns the hint's name, as
+    // Interests knows it. Precondition: needs_hint() is true.
     std::string add(std::string_view filter, std::uint8_t qos);
     // Call when the last subscription to the filter has ended.
     void drop(std::string_view filter);
@@ -45,8 +45,8 @@ public:
     [[nodiscard]] std::vector<SpreadView::Hint> view() const;
 
 private:
-    [[nodiscard]] std::string choose(std::string_view filter) const;
-    void count(std::string_view filter, const std::string& hint);
+    [[nodiscard]] std::string choose_hint(std::string_view filter) const;
+    void count_filter(std::string_view filter, const std::string& hint);
 
     Context& context_;
     Interests& interests_;

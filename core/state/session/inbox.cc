@@ -60,7 +60,7 @@ bool Inboxes::load(Session& session) {
         Item item;
         ok = decode(record, item);
         const auto bytes = static_cast<std::uint32_t>(held_bytes(item, record));
-        store_.loaded(session, n, item, bytes);
+        store_.on_row_loaded(session, n, item, bytes);
         if (n <= inbox.cursor || item.received) {
             inbox.in_flight.push_back(InFlight{n, item.body_id, bytes, item.qos, item.received});
             inbox.in_flight_bytes += bytes;
@@ -74,7 +74,7 @@ void Inboxes::deliver(const Outgoing& message, const Recipient& to, std::uint64_
     if (to.durable()) {
         std::string device;
         append(*to.session, message, to, body_id, device);
-        wake_again(*to.session, device);
+        resend_wake_up(*to.session, device);
     } else if (to.session->lowered && to.qos == 0 && message.qos != 0 && !to.paced &&
                !may_be_request(message)) {
         deliver_lowered(*to.session, message, to);
@@ -83,7 +83,7 @@ void Inboxes::deliver(const Outgoing& message, const Recipient& to, std::uint64_
     }
 }
 
-void Inboxes::wake_again(Session& session, const std::string& device) {
+void Inboxes::resend_wake_up(Session& session, const std::string& device) {
     if (device.empty() || !session.connection.attached) {
         return;
     }
@@ -96,7 +96,7 @@ void Inboxes::wake_again(Session& session, const std::string& device) {
 std::size_t Inboxes::drop_oldest(Session& session, std::uint64_t bytes, bool for_event) {
     std::string device;
     const std::size_t dropped = evictions_.drop_oldest(session, bytes, for_event, device);
-    wake_again(session, device);
+    resend_wake_up(session, device);
     return dropped;
 }
 
@@ -116,17 +116,17 @@ void Inboxes::deliver_lowered(Session& session, const Outgoing& message, const R
     }
     Recipient own = to;
     own.group = {};  // No other member gets it if this one leaves.
-    std::string woken_for;
-    append(session, message, own, 0, woken_for);
+    std::string device_to_wake;
+    append(session, message, own, 0, device_to_wake);
 }
 
-void Inboxes::watch_burst(const Outgoing& message, const Recipient& to) {
-    if (to.qos == 0 || to.session->inbox || !context_.since(kLevelOfBackpressure)) {
+void Inboxes::give_inbox_on_burst(const Outgoing& message, const Recipient& to) {
+    if (to.qos == 0 || to.session->inbox || context_.below_level_21()) {
         return;
     }
     std::uint64_t& bytes = context_.pushes.direct_bytes[to.session->id];
     if (bytes >= kBurstBytes) {
-        store_.provide(*to.session);
+        store_.ensure_inbox(*to.session);
     }
     bytes += kHeldBytes + message.topic.size() + message.body.size();
 }
@@ -134,19 +134,19 @@ void Inboxes::watch_burst(const Outgoing& message, const Recipient& to) {
 void Inboxes::deliver_all(const Outgoing& message, const std::vector<Recipient>& recipients) {
     const bool is_large =
         message.body.size() >= std::max(kLargeBytes, recipients.size() * kLargeShareBytes) &&
-        context_.since(kLevelOfRereads);
+        !context_.below_level_22();
     for (const Recipient& to : recipients) {  // This comes first, as a session may be named twice.
         if (is_large && to.qos != 0) {
-            store_.provide(*to.session);
+            store_.ensure_inbox(*to.session);
         }
-        watch_burst(message, to);
+        give_inbox_on_burst(message, to);
     }
     std::uint32_t copies = 0;
     for (const Recipient& to : recipients) {
         copies += to.durable() ? 1 : 0;
     }
     // Evictions knows a request only by an item that holds its own message.
-    const bool shares = copies > 1 && !(may_be_request(message) && context_.since(kLevelOfOffers));
+    const bool shares = copies > 1 && !(may_be_request(message) && !context_.below_level_21());
     const std::uint64_t body_id = shares ? items_.put_body(message_of(message), copies) : 0;
     for (const Recipient& to : recipients) {
         deliver(message, to, body_id);
@@ -221,7 +221,7 @@ void Inboxes::push_direct(Session& session, const Outgoing& message, const Recip
         table_.mark(session);
     }
     if (context_.wants(EventKind::kMessageDelivered)) {
-        events_.copy(EventKind::kMessageDelivered, session, item_of(message, to),
+        events_.emit_message_event(EventKind::kMessageDelivered, session, item_of(message, to),
                      message_of(message), {});
     }
 }
@@ -237,12 +237,12 @@ bool Inboxes::window_open(const Session& session) const {
 
 // INV-inbox-order.
 void Inboxes::append(Session& session, const Outgoing& message, const Recipient& to,
-                     std::uint64_t body_id, std::string& woken_for) {
+                     std::uint64_t body_id, std::string& device_to_wake) {
     Inbox& inbox = *session.inbox;
     const bool is_request = may_be_request(message);
     const bool is_wake_up =
-        is_request && body_id == 0 && wakes_for_all(message.topic, message.body);
-    const bool is_free = is_wake_up && context_.since(kLevelOfFreeWakeUps);
+        is_request && body_id == 0 && is_wake_up_for_all(message.topic, message.body);
+    const bool is_free = is_wake_up && !context_.below_level_21();
     if (is_free && store_.ends_with_wake_up(session, message.topic)) {
         return;
     }
@@ -259,18 +259,21 @@ void Inboxes::append(Session& session, const Outgoing& message, const Recipient&
     const auto bytes = static_cast<std::uint32_t>(held_bytes(item, record));
     ++context_.counters().inbox.made;
     const bool is_own_request =
-        is_request && !own_device(context_, users_, session, message.topic).empty();
+        is_request && !requested_own_device(context_, users_, session, message.topic).empty();
     const bool always_fits = is_free || to.qos == 0 || store_.is_far_from_full(inbox, bytes) ||
                              store_.fits_beyond_limits(session, bytes, is_own_request);
     if (session.connection.refuses_when_full && to.qos != 0) {
-        if (const auto room = store_.room(session); room.messages <= 1 || room.bytes <= bytes) {
+        if (const auto room = store_.free_capacity(session);
+            room.messages <= 1 || room.bytes <= bytes) {
             context_.pushes.filled_inboxes.insert(session.id);
         }
-    } else if (!always_fits && !evictions_.make_room(session, bytes, item.from_event, woken_for)) {
-        events_.copy(EventKind::kMessageDropped, session, item, message_of(message), kInboxFull);
+    } else if (!always_fits &&
+               !evictions_.evict_to_fit(session, bytes, item.from_event, device_to_wake)) {
+        events_.emit_message_event(EventKind::kMessageDropped, session, item, message_of(message),
+                                   kInboxFull);
         steps::dropped(context_, message.body, steps::subscriber(session.client_id),
                        "its inbox is full");
-        notices_.count(session, 1);
+        notices_.count_dropped(session, 1);
         items_.release_body(body_id);
         return;
     }
@@ -290,7 +293,7 @@ void Inboxes::append(Session& session, const Outgoing& message, const Recipient&
         pump_later(session);
         return;
     }
-    notices_.tell(session, n);
+    notices_.send_notice(session, n);
     inbox.cursor = n;
     inbox.pushed = std::max(inbox.pushed, n);
     inbox.in_flight.push_back(InFlight{n, body_id, bytes, to.qos, false});  // [MQTT-4.3.2-3]
@@ -302,7 +305,8 @@ void Inboxes::append(Session& session, const Outgoing& message, const Recipient&
     delivery.retain = to.retain;
     delivery.subscription_ids = to.ids;
     context_.pushes.bytes += pushed_bytes(delivery);
-    events_.copy(EventKind::kMessageDelivered, session, item, message_of(message), {});
+    events_.emit_message_event(EventKind::kMessageDelivered, session, item, message_of(message),
+                               {});
 }
 
 // Walks the inbox again for a new connection: PUBREL for what was received, then, by pump(), the
@@ -319,7 +323,7 @@ void Inboxes::resume(Session& session) {
     std::erase_if(inbox.in_flight, [](const InFlight& item) { return !item.received; });
     inbox.in_flight_bytes = 0;
     session.pace = {};
-    DropNotices::resumed(inbox);
+    DropNotices::on_resumed(inbox);
     for (const InFlight& item : inbox.in_flight) {
         inbox.in_flight_bytes += item.bytes;
         Delivery& delivery = add_delivery(*context_.out, session, 0);
@@ -367,7 +371,7 @@ bool Inboxes::pump(Session& session, std::uint32_t& budget) {
         if (!pump_some(session, budget)) {
             return false;
         }
-        if (inbox.replay_waits && context_.since(kLevelOfBackpressure)) {
+        if (inbox.replay_waits && !context_.below_level_21()) {
             store_.wake_replay(session);
         }
     }
@@ -440,7 +444,8 @@ bool Inboxes::push_waiting(Session& session, std::uint64_t n, std::string_view r
     if (!found || expired || spent) {
         if (found && expired) {
             context_.note_expiry(Expiry::kMessage, message.topic, item.qos == 0 ? 0 : 1);
-            events_.copy(EventKind::kMessageDropped, session, item, message, kExpired);
+            events_.emit_message_event(EventKind::kMessageDropped, session, item, message,
+                                       kExpired);
             steps::note(context_, message.body, steps::Kind::kExpired,
                         steps::subscriber(session.client_id), "in its inbox");
         }
@@ -456,7 +461,7 @@ bool Inboxes::push_waiting(Session& session, std::uint64_t n, std::string_view r
     in_flight.insert(in_flight_at(session, n), InFlight{n, item.body_id, bytes, item.qos, false});
     inbox.in_flight_bytes += bytes;
     context_.count_replay(message.bytes() + kDeliveryBytes);
-    notices_.tell(session, n);
+    notices_.send_notice(session, n);
     auto& messages = context_.out->stream(session.stream).messages;
     messages.push_back(Message{SharedBytes::copy(message.topic), SharedBytes::copy(message.body),
                                context_.calendar().end_of(message.expires_at)});
@@ -468,7 +473,7 @@ bool Inboxes::push_waiting(Session& session, std::uint64_t n, std::string_view r
     delivery.dup = n <= inbox.pushed;  // [MQTT-3.3.1-3] [MQTT-4.3.2-2] [MQTT-4.3.3-2]
     delivery.subscription_ids = item.subscription_ids;
     if (n > inbox.pushed) {
-        events_.copy(EventKind::kMessageDelivered, session, item, message, {});
+        events_.emit_message_event(EventKind::kMessageDelivered, session, item, message, {});
     }
     inbox.pushed = std::max(inbox.pushed, n);
     return true;

@@ -11,7 +11,7 @@
 //   a gateway holds for the connection.
 // - Once a session has an inbox, nothing above QoS 0 bypasses it.
 // - While a session is `lowered`, a copy at QoS 0 of a message above QoS 0 passes no other copy. It
-//   becomes an item if others wait, is pushed at most once, and takes no other item's room.
+//   becomes an item if others wait, is pushed at most once, and displaces no other item.
 // - No item is pushed while the session waits for the CLOSE of its former owner.
 // - An item that was pushed before carries DUP and does not expire.
 // - Only the paced delivery that fills a page of retained messages is flagged as doing so.
@@ -40,9 +40,9 @@
 
 namespace causeway::state {
 
-// Effect: the inbox's client counts as a reader for a while (overflow.h).
+// Notes that the inbox's client is reading, so that it counts as an active reader (overflow.h).
 inline void note_reading(const Context& context, Inbox& inbox) {
-    if (context.since(kLevelOfOnePool)) {
+    if (!context.below_level_22()) {
         inbox.read_at_s = static_cast<std::uint32_t>(context.now() / 1000);
     }
 }
@@ -73,52 +73,50 @@ public:
           users_(uses.users),
           evictions_(context, uses.items, uses.events, uses.store, uses.notices, uses.users) {}
 
-    // Effect: reads the inbox of a session that was loaded. False: a row is damaged.
+    // Reads the inbox of a session that was loaded. Returns false if a row is damaged.
     bool load(Session& session);
 
-    // Effect: the copy is appended to the inbox if it is durable, and else pushed if a connection
-    // is there. `body_id`: the stored message that durable copies share, of which this one takes
-    // over a reference; 0: it holds its own.
+    // Appends the copy to the inbox if it is durable, and else pushes it to a connection. The copy
+    // takes over one reference to the shared body `body_id`, or holds its own if that is 0.
     void deliver(const Outgoing& message, const Recipient& to, std::uint64_t body_id = 0);
     // Calls deliver() for each recipient. A message with several durable copies is stored once.
     void deliver_all(const Outgoing& message, const std::vector<Recipient>& recipients);
-    // Effect: removes the recipients that may not read the message, or need no copy of a request.
-    void keep_readers(const Outgoing& message, std::vector<Recipient>& recipients) const {
-        if (users_.filters_any() || may_be_request(message)) {
+    // Removes the recipients that may not read the message, or need no copy of a request.
+    void remove_withheld(const Outgoing& message, std::vector<Recipient>& recipients) const {
+        if (users_.any_has_read_filter() || may_be_request(message)) {
             std::erase_if(recipients, [&](const Recipient& to) { return withholds(message, to); });
         }
     }
     // Delivers a retained message for one subscription, if the session may read it.
     void deliver_retained(Session& session, const Outgoing& message,
                           const Subscription& subscription, bool paced);
-    // Delivers a retained message from a set below level 6, if the subscription still exists.
+    // Delivers a retained message from a set below level 12, if the subscription still exists.
     void deliver_retained_from_peer(std::uint64_t session_id, std::string_view filter,
                                     const Outgoing& message);
 
     // Applies PUBACK and PUBCOMP. Ranges from a connection that is neither the owner nor an awaited
-    // former owner are ignored. From level 13 on, the range 0 to 0 gives the session an inbox.
+    // former owner are ignored. From level 21 on, the range 0 to 0 gives the session an inbox.
     ResultCode acknowledge(const Ack& command, StreamId stream);
     // Applies PUBREC. kStale: the connection is stale. kNotFound: the number is not in flight.
-    ResultCode received(const Received& command, StreamId stream);
-    // Effect: removes an item that was handed over to another member, in flight or not.
+    ResultCode apply_pubrec(const Received& command, StreamId stream);
+    // Removes an item that was handed over to another member, in flight or not.
     void withdraw(Session& session, std::uint64_t n, std::uint64_t body_id, std::uint64_t bytes);
 
-    // As Evictions::drop_oldest().
     std::size_t drop_oldest(Session& session, std::uint64_t bytes, bool for_event);
     struct Appended {
         std::uint64_t messages = 0;
         std::uint64_t bytes_of_events = 0;  // of those that rules have made of events
     };
-    // What was appended to all inboxes since the last call.
+    // Returns what was appended to all inboxes since the last call.
     [[nodiscard]] Appended take_appended() { return std::exchange(appended_, {}); }
 
-    // Effect: a new connection is sent what is not acknowledged yet.
+    // Sends a new connection the session's unacknowledged items.
     void resume(Session& session);
     // Pushes a slice of the waiting items; returns the units done and sets `more`.
     std::uint32_t pump_slice(const WorkItem& item, std::uint32_t budget, bool& more);
-    // Whether an item could be pushed now. Precondition: the session has an inbox.
+    // Returns whether an item could be pushed now. Precondition: the session has an inbox.
     [[nodiscard]] bool window_open(const Session& session) const;
-    // The sessions that, since the last call, were pushed their last waiting item or have
+    // Returns the sessions that, since the last call, were pushed their last waiting item or have
     // acknowledged something in a crowded inbox.
     [[nodiscard]] std::vector<std::uint64_t> take_caught_up() {
         return std::exchange(caught_up_, {});
@@ -126,29 +124,28 @@ public:
 
 private:
     [[nodiscard]] bool withholds(const Outgoing& message, const Recipient& to) const;
-    // The session that this connection owns, or that waits for its CLOSE as a former owner. In both
-    // cases the connection may acknowledge what its client has received.
-    [[nodiscard]] Session* receiver(std::uint64_t epoch, StreamId stream);
-    // Effect: a connected device is told again of the requests that its inbox has dropped.
-    void wake_again(Session& session, const std::string& device);
+    // Returns the session that this connection owns, or that waits for its CLOSE as a former owner.
+    // In both cases the connection may acknowledge what its client has received.
+    [[nodiscard]] Session* acknowledging_session(std::uint64_t epoch, StreamId stream);
+    // Notifies a connected device again of the command requests that its inbox has dropped.
+    void resend_wake_up(Session& session, const std::string& device);
     // Gives the session an inbox if this entry has sent it much without one.
-    void watch_burst(const Outgoing& message, const Recipient& to);
+    void give_inbox_on_burst(const Outgoing& message, const Recipient& to);
     void push_direct(Session& session, const Outgoing& message, const Recipient& to,
                      bool keeps_place = false);
     void deliver_lowered(Session& session, const Outgoing& message, const Recipient& to);
     void append(Session& session, const Outgoing& message, const Recipient& to,
-                std::uint64_t body_id, std::string& woken_for);
+                std::uint64_t body_id, std::string& device_to_wake);
     // Removes the items in flight that these ranges name, and returns how many they were.
     std::uint32_t remove_acknowledged(Session& session, std::span<const AckRange> ranges);
     // Pushes `count` waiting items at once, whether or not the work list is pushing too.
     void refill(Session& session, std::uint32_t count);
-    // Pushes waiting items while the window is open; counts those it looks at off `budget`. True:
-    // more could go at once.
+    // Pushes waiting items within the window and `budget`. Returns true if more could go at once.
     bool pump(Session& session, std::uint32_t& budget);
     bool pump_some(Session& session, std::uint32_t& budget);
     void pump_or_queue(Session& session);
     void pump_later(Session& session);
-    // False: the item must wait, and the window is closed.
+    // Pushes one waiting item. Returns false if it must wait, and the window is then closed.
     bool push_waiting(Session& session, std::uint64_t n, std::string_view record);
 
     Context& context_;

@@ -14,13 +14,13 @@ constexpr std::size_t kInFlightKeptMax = 256;
 
 }  // namespace
 
-Session* Inboxes::receiver(std::uint64_t epoch, StreamId stream) {
+Session* Inboxes::acknowledging_session(std::uint64_t epoch, StreamId stream) {
     Session* session = table_.owner(epoch, stream);
     return session != nullptr ? session : table_.find(former_owners_.session_of(epoch, stream));
 }
 
 ResultCode Inboxes::acknowledge(const Ack& command, StreamId stream) {
-    const bool refills = context_.since(kLevelOfBackpressure);
+    const bool refills = !context_.below_level_21();
     for (std::span<const AckRange> rest(command.ranges); !rest.empty();) {
         // A client that acknowledges out of order makes many ranges, and one scan serves them all.
         std::size_t count = 1;
@@ -29,14 +29,14 @@ ResultCode Inboxes::acknowledge(const Ack& command, StreamId stream) {
         }
         const std::span<const AckRange> ranges = rest.first(count);
         rest = rest.subspan(count);
-        Session* session = receiver(ranges.front().epoch, stream);
+        Session* session = acknowledging_session(ranges.front().epoch, stream);
         if (session != nullptr && refills && ranges.front().last == 0) {
-            store_.provide(*session);
+            store_.ensure_inbox(*session);
         }
         if (session == nullptr || !session->inbox) {
             continue;  // stale: the new owner gets it again
         }
-        if (store_.crowded(*session)) {
+        if (store_.is_crowded(*session)) {
             caught_up_.push_back(session->id);
         }
         const std::uint32_t freed = remove_acknowledged(*session, ranges);
@@ -62,8 +62,8 @@ std::uint32_t Inboxes::remove_acknowledged(Session& session, std::span<const Ack
                 continue;
             }
             if (at->qos != 0) {  // else the gateway has acknowledged it, and not the client
-                DropNotices::confirmed(inbox, at->n);
-                events_.copy(EventKind::kMessageAcked, session, at->n, {});
+                DropNotices::on_acknowledged(inbox, at->n);
+                events_.emit_message_event(EventKind::kMessageAcked, session, at->n, {});
             }
             store_.erase(session, at->n, at->body_id, at->bytes, at->qos == 0);
             inbox.in_flight_bytes -= at->bytes;
@@ -87,15 +87,15 @@ std::uint32_t Inboxes::remove_acknowledged(Session& session, std::span<const Ack
         session.lowered = false;
         table_.mark(session);
     }
-    if (was_full && context_.since(kLevelOfBackpressure)) {
+    if (was_full && !context_.below_level_21()) {
         push_window::widen(session, below_qos2, context_.now());
     }
     return freed;
 }
 
-// PUBREC: from here on the message is the client's; what is left is the number («MQTT 5.0 §4.3.3»).
-ResultCode Inboxes::received(const Received& command, StreamId stream) {
-    Session* session = receiver(command.epoch, stream);
+// After PUBREC the client owns the message, and only its number is kept («MQTT 5.0 §4.3.3»).
+ResultCode Inboxes::apply_pubrec(const Received& command, StreamId stream) {
+    Session* session = acknowledging_session(command.epoch, stream);
     if (session == nullptr || !session->inbox) {
         return ResultCode::kStale;
     }
@@ -107,10 +107,10 @@ ResultCode Inboxes::received(const Received& command, StreamId stream) {
     if (at->received) {
         return ResultCode::kOk;
     }
-    events_.copy(EventKind::kMessageAcked, *session, command.n, {});
+    events_.emit_message_event(EventKind::kMessageAcked, *session, command.n, {});
     Inbox& inbox = *session->inbox;
-    const std::uint32_t bytes = store_.keep_marker(*session, *at);
-    DropNotices::confirmed(inbox, command.n);
+    const std::uint32_t bytes = store_.keep_pubrec_marker(*session, *at);
+    DropNotices::on_acknowledged(inbox, command.n);
     inbox.in_flight_bytes += bytes;
     inbox.in_flight_bytes -= at->bytes;
     *at = InFlight{command.n, 0, bytes, 2, true};

@@ -5,7 +5,7 @@
 #include <limits>
 #include <tuple>
 
-#include "core/state/session/holders.h"
+#include "core/state/session/tenants.h"
 
 namespace causeway::state {
 namespace {
@@ -38,7 +38,7 @@ std::uint64_t InboxRanks::floor_of(std::uint64_t bytes) {
     return (units >> shift << shift) * kRankedBytesMin;
 }
 
-void InboxRanks::move(Session& session) {
+void InboxRanks::update_rank(Session& session) {
     const std::uint16_t rank = rank_of(session.inbox->bytes);
     if (rank == session.inbox->rank) {
         return;

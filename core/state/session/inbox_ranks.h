@@ -1,8 +1,7 @@
-// The inboxes of each owner in the order of their sizes, so that the largest is found without a
-// scan. SessionTable keeps it; apply thread only.
+// Orders the inboxes of each tenant by size, so that the largest is found without a scan.
+// SessionTable owns the object. Apply thread only.
 //
-// Invariant: the order follows from the table alone, so a replica that was restarted decides like
-// one that was not.
+// Invariant: the order follows from the table alone, so a restarted replica decides the same.
 #pragma once
 
 #include <cstdint>
@@ -23,16 +22,16 @@ public:
     // Call when the bytes of the session's inbox have changed, and after remove().
     void update(Session& session) {
         if (session.inbox->rank != 0 || session.inbox->bytes >= kRankedBytesMin) {
-            move(session);
+            update_rank(session);
         }
     }
-    // Call before the session gets another holder.
+    // Call before the session moves to another tenant or member.
     void remove(Session& session);
 
     // Visits the owner's ranked inboxes, the largest first, until the visitor returns false.
     void visit(std::string_view owner, absl::FunctionRef<bool(Session&)> visitor) const;
 
-    // The fewest bytes that have the rank of `bytes`. They are less by 16 KiB or a 64th at most.
+    // Returns the smallest size with the rank of `bytes`. It is at most 16 KiB or a 64th less.
     [[nodiscard]] static std::uint64_t floor_of(std::uint64_t bytes);
 
 private:
@@ -44,7 +43,7 @@ private:
         bool operator<(const Entry& other) const;
     };
 
-    void move(Session& session);
+    void update_rank(Session& session);
 
     absl::btree_set<Entry> entries_;
 };

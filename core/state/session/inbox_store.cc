@@ -7,8 +7,8 @@
 #include <utility>
 #include <vector>
 
-#include "core/state/session/holders.h"
 #include "core/state/session/request_copies.h"
+#include "core/state/session/tenants.h"
 #include "core/state/table/queue_survey.h"
 #include "core/state/table/tables.h"
 
@@ -16,15 +16,15 @@ namespace causeway::state {
 namespace {
 
 constexpr std::uint64_t kItemNumberMax = ~std::uint64_t{0} - 1;
-// So much may wait for a session that ends with its connection, however low the limits of an inbox
-// are. By default a gateway holds as much for a session without one.
+// This many bytes may wait for a session that ends with its connection, however low the inbox
+// limits are. By default a gateway holds as much for a session without an inbox.
 constexpr std::uint64_t kConnectionBytes = 8U << 20;
-// What the store takes for the key of a row, about.
+// The store takes about this many bytes for the key of a row.
 constexpr std::uint64_t kRowKeyBytes = 16;
-// So many requests to its own device fit into a full inbox.
+// A full inbox still takes this many command requests to the session's own device.
 constexpr std::uint64_t kRequestsBeyondMax = 64;
 
-// Numbers in 16 bits, rounded down by less than one in 2,000, up to 134 million; in order.
+// Packs a count up to 134 million into 16 bits, in order, rounded down by under one in 2,000.
 std::uint16_t packed(std::uint64_t count) {
     std::uint64_t shift = 0;
     for (; count > 0xFFF; count >>= 1U) {
@@ -37,13 +37,13 @@ std::uint64_t unpacked(std::uint16_t count) {
     return (std::uint64_t{count} & 0xFFFU) << (count >> 12U);
 }
 
-// Nobody comes back to what lies before the first item that the client may have.
+// Returns the number before the first item that is still in flight or waiting.
 std::uint64_t front_of(const Inbox& inbox) {
     return inbox.in_flight.empty() ? inbox.cursor
                                    : std::min(inbox.cursor, inbox.in_flight.front().n - 1);
 }
 
-// There is nothing between the two.
+// Notes that the inbox has no item between the numbers `before` and `next`.
 void note_gap(Inbox& inbox, std::uint64_t before, std::uint64_t next) {
     const std::uint16_t gap = packed(next - before - 1);
     if (gap > inbox.gap || (gap != 0 && inbox.gap_end <= front_of(inbox) + 1)) {
@@ -55,24 +55,25 @@ void note_gap(Inbox& inbox, std::uint64_t before, std::uint64_t next) {
 // A session that ends with its connection gets retained messages only as fast as it takes them.
 // Else each onlooker would copy the whole table into its inbox.
 bool is_behind(const Context& context, const Session& session) {
-    return context.since(kLevelOfBackpressure) && session.expiry_s == 0 && session.inbox &&
+    return !context.below_level_21() && session.expiry_s == 0 && session.inbox &&
            session.inbox->bytes >= session.inbox->in_flight_bytes + kPageBytes / 8;
 }
 
-InboxStore::Room held_by(const absl::btree_map<std::uint64_t, InboxStore::Room>& by_id,
+InboxStore::Size held_by(const absl::btree_map<std::uint64_t, InboxStore::Size>& by_id,
                          const Session& session) {
     const auto found = by_id.find(session.id);
-    return found == by_id.end() ? InboxStore::Room{} : found->second;
+    return found == by_id.end() ? InboxStore::Size{} : found->second;
 }
 
 }  // namespace
 
-void InboxStore::loaded(Session& session, std::uint64_t n, const Item& item, std::uint32_t bytes) {
+void InboxStore::on_row_loaded(Session& session, std::uint64_t n, const Item& item,
+                               std::uint32_t bytes) {
     add_item(session, item, bytes);
     if (item.body_id != 0) {
         items_.count_body(item);
     } else if (may_be_request(item.message) &&
-               wakes_for_all(item.message.topic, item.message.body)) {
+               is_wake_up_for_all(item.message.topic, item.message.body)) {
         wake_ups_[{session.id, n}] = bytes;
     }
 }
@@ -102,26 +103,26 @@ bool InboxStore::load_work() {
     return ok;
 }
 
-void InboxStore::provide(Session& session) {
+void InboxStore::ensure_inbox(Session& session) {
     if (!session.inbox) {
         session.inbox = std::make_unique<Inbox>();
-        session.inbox->replay_waits = context_.since(kLevelOfOneBroker);  // one may, for a page
+        session.inbox->replay_waits = !context_.below_level_12();  // one may, for a page
         table_.mark(session);
     }
 }
 
 void InboxStore::abandon(Session& session) {
     if (session.inbox && session.inbox->messages != 0) {
-        const bool ghost = context_.is_ghost(session.client_id);
+        const bool orphaned = context_.is_ghost(session.client_id);
         Counters& counters = context_.counters();
-        (ghost ? counters.inbox.moved : counters.inbox.session_ended) += session.inbox->messages;
+        (orphaned ? counters.inbox.moved : counters.inbox.session_ended) += session.inbox->messages;
         WorkItem purge;
-        purge.options = ghost ? WorkItem::kDisowned : 0;
+        purge.options = orphaned ? WorkItem::kDisowned : 0;
         purge.kind = WorkItem::Kind::kPurge;
         purge.id = session.id;
         purge.after = before_first(*session.inbox);
         ByteWriter(purge.text).varint(session.inbox->pushed);
-        if (context_.since(kLevelOfInsight)) {
+        if (!context_.below_level_5()) {
             purge.text += trace::cut_text(session.client_id);
         }
         work_.add(std::move(purge));
@@ -129,22 +130,22 @@ void InboxStore::abandon(Session& session) {
     if (session.inbox) {
         wake_ups_.erase(wake_ups_.lower_bound({session.id, 0}),
                         wake_ups_.lower_bound({session.id + 1, 0}));
-        at_qos0_.erase(session.id);
+        qos0_usage_.erase(session.id);
         inboxes_messages_ -= session.inbox->messages;
-        take_bytes(session, session.inbox->bytes,
-                   session.inbox->bytes - session.inbox->charged_bytes);
+        subtract_bytes(session, session.inbox->bytes,
+                       session.inbox->bytes - session.inbox->charged_bytes);
     }
 }
 
 std::uint32_t InboxStore::purge_slice(WorkItem& item, std::uint32_t budget, bool& more,
-                                      LastLook last_look) {
+                                      PurgeVisitor before_purge) {
     std::vector<std::pair<std::uint64_t, std::string>> found;
     more = false;
     items_.scan(
         item.id, item.after + 1, kItemNumberMax, [&](std::uint64_t n, std::string_view record) {
             Item read;
             decode(record, read);
-            // Of a shared subscription: the message goes to another member.
+            // A message of a shared subscription goes to another member, so its whole size counts.
             context_.count_replay(read.group.empty() ? record.size() : held_bytes(read, record));
             found.emplace_back(n, record);
             more = found.size() == budget || context_.replay_left == 0;
@@ -154,7 +155,7 @@ std::uint32_t InboxStore::purge_slice(WorkItem& item, std::uint32_t budget, bool
     for (const auto& [n, record] : found) {
         Item read;
         if (decode(record, read) && item.options != WorkItem::kDisowned) {
-            last_look(read, n <= pushed);
+            before_purge(read, n <= pushed);
         }
         items_.erase(item.id, n);
         items_.release_body(read.body_id);
@@ -166,7 +167,7 @@ std::uint32_t InboxStore::purge_slice(WorkItem& item, std::uint32_t budget, bool
 void InboxStore::charge(Session& session, std::uint64_t charged_bytes) {
     const std::uint64_t before = std::exchange(session.inbox->charged_bytes, charged_bytes);
     if (session.holder != nullptr) {
-        enter_inbox(context_, session, {before, charged_bytes});
+        charge_inbox_bytes(context_, session, {before, charged_bytes});
     }
     inboxes_bytes_ += charged_bytes - before;
     table_.ranks().update(session);
@@ -177,7 +178,7 @@ void InboxStore::add_bytes(Session& session, std::uint64_t bytes, std::uint64_t 
     charge(session, session.inbox->charged_bytes + bytes - uncharged);
 }
 
-void InboxStore::take_bytes(Session& session, std::uint64_t bytes, std::uint64_t uncharged) {
+void InboxStore::subtract_bytes(Session& session, std::uint64_t bytes, std::uint64_t uncharged) {
     Inbox& inbox = *session.inbox;
     inbox.bytes -= std::min(inbox.bytes, bytes);
     charge(session, inbox.charged_bytes - std::min(inbox.charged_bytes, bytes - uncharged));
@@ -185,7 +186,7 @@ void InboxStore::take_bytes(Session& session, std::uint64_t bytes, std::uint64_t
 
 void InboxStore::add_item(Session& session, const Item& item, std::uint64_t bytes) {
     if (item.qos == 0) {
-        Room& held = at_qos0_[session.id];
+        Size& held = qos0_usage_[session.id];
         ++held.messages;
         held.bytes += bytes;
     }
@@ -208,7 +209,7 @@ std::uint64_t InboxStore::append(Session& session, const Item& item, std::string
 }
 
 std::uint64_t InboxStore::total_bytes() const {
-    if (!context_.since(kLevelOfOnePool)) {
+    if (context_.below_level_22()) {
         return inboxes_bytes_;
     }
     // The sum is too low until the rows of ended sessions are purged.
@@ -224,7 +225,7 @@ bool InboxStore::ends_with_wake_up(const Session& session, std::string_view topi
            items_.get(session.id, inbox.tail, record, last) && last.message.topic == topic;
 }
 
-std::uint32_t InboxStore::keep_marker(Session& session, const InFlight& item) {
+std::uint32_t InboxStore::keep_pubrec_marker(Session& session, const InFlight& item) {
     Item marker;
     marker.qos = 2;
     marker.received = true;
@@ -234,7 +235,7 @@ std::uint32_t InboxStore::keep_marker(Session& session, const InFlight& item) {
     const std::uint32_t uncharged = items_.release_body(item.body_id);
     wake_ups_.erase({session.id, item.n});
     const auto bytes = static_cast<std::uint32_t>(record.size());
-    take_bytes(session, item.bytes, uncharged);
+    subtract_bytes(session, item.bytes, uncharged);
     add_bytes(session, bytes, 0);
     table_.mark(session);
     return bytes;
@@ -244,10 +245,10 @@ void InboxStore::erase(Session& session, std::uint64_t n, std::uint64_t body_id,
                        std::uint64_t bytes, bool at_qos0) {
     Inbox& inbox = *session.inbox;
     if (at_qos0) {
-        Room& held = at_qos0_[session.id];
+        Size& held = qos0_usage_[session.id];
         held.bytes -= bytes;
         if (--held.messages == 0) {
-            at_qos0_.erase(session.id);
+            qos0_usage_.erase(session.id);
         }
     }
     items_.erase(session.id, n);
@@ -257,7 +258,7 @@ void InboxStore::erase(Session& session, std::uint64_t n, std::uint64_t body_id,
     }
     --inbox.messages;
     --inboxes_messages_;
-    take_bytes(session, bytes, uncharged);
+    subtract_bytes(session, bytes, uncharged);
     table_.mark(session);
     if (inbox.replay_waits) {
         wake_replay(session);
@@ -265,7 +266,7 @@ void InboxStore::erase(Session& session, std::uint64_t n, std::uint64_t body_id,
 }
 
 std::uint64_t InboxStore::before_first(const Inbox& inbox) const {
-    return context_.since(1) ? front_of(inbox) : 0;
+    return context_.below_level_3() ? 0 : front_of(inbox);
 }
 
 // A scan takes the store several times as long as a look-up.
@@ -277,9 +278,9 @@ void InboxStore::scan_oldest(const Session& session, Items::Visitor visitor) con
     }
 }
 
-// A message that is not acknowledged stays at the front, and each connection begins there: it would
-// pass in the store all that was taken out behind it. So the widest gap that was seen is
-// remembered; a number is never used again.
+// An unacknowledged message stays at the front, where each connection begins. The store would then
+// have to skip all the erased rows after it. So the widest gap that was seen is remembered, which
+// is safe because a number is never used again.
 void InboxStore::scan(const Session& session, std::uint64_t after, Items::Visitor visitor) const {
     Inbox& inbox = *session.inbox;
     const std::uint64_t gap_end = inbox.gap_end;
@@ -303,9 +304,8 @@ void InboxStore::scan(const Session& session, std::uint64_t after, Items::Visito
     }
 }
 
-// All inboxes of the set share a bound. By its share, each leaves a 16th of what the others have
-// left, so that there is always room for those who have little. Below kLevelOfBackpressure each
-// leaves as much as it holds.
+// All inboxes of the set share a limit. By its share, each leaves free a 16th of what the others
+// have left, so small inboxes can always grow. Below level 21 each leaves as much as it holds.
 std::uint64_t InboxStore::bytes_allowed(const Session& session, bool by_share) const {
     const StateLimits& limits = context_.meta.limits;
     const Inbox& inbox = *session.inbox;
@@ -314,13 +314,12 @@ std::uint64_t InboxStore::bytes_allowed(const Session& session, bool by_share) c
         return static_cast<std::uint64_t>(
             std::max<std::int64_t>(static_cast<std::int64_t>(inbox.bytes) + slack, 0));
     };
-    const std::uint64_t beside_others = with_slack(slack_of_share(context_, claim));
-    const std::uint64_t left_free = context_.since(kLevelOfBackpressure)
-                                        ? beside_others / 16
-                                        : std::min(beside_others, inbox.bytes);
+    const std::uint64_t beside_others = with_slack(headroom_in_share(context_, claim));
+    const std::uint64_t left_free =
+        context_.below_level_21() ? std::min(beside_others, inbox.bytes) : beside_others / 16;
     const std::uint64_t shared = std::min(by_share ? beside_others - left_free : kNoLimit,
-                                          with_slack(slack_of_quota(claim)));
-    return std::min(limits.inbox.bytes_max, std::max(shared, kAlwaysBytes));
+                                          with_slack(headroom_in_quota(claim)));
+    return std::min(limits.inbox.bytes_max, std::max(shared, kGuaranteedBytes));
 }
 
 // bytes_allowed() shrinks while inboxes grow, so a share of it would warn too late. Here 50 means
@@ -328,27 +327,27 @@ std::uint64_t InboxStore::bytes_allowed(const Session& session, bool by_share) c
 std::uint64_t InboxStore::full_percent(std::uint64_t messages, std::uint64_t bytes,
                                        bool beyond_share) const {
     const StateLimits& limits = context_.meta.limits;
-    const std::uint64_t left_free = context_.since(kLevelOfBackpressure) ? bytes / 15 : bytes;
+    const std::uint64_t left_free = context_.below_level_21() ? bytes : bytes / 15;
     const std::uint64_t of_share =
-        context_.since(kLevelOfOnePool)
-            ? percent_full(beyond_share ? total_bytes() : 0, limits.all_inboxes_bytes_max)
-            : std::min(percent_full(left_free + inboxes_bytes_, limits.all_inboxes_bytes_max),
-                       percent_full(bytes, kAlwaysBytes));
+        context_.below_level_22()
+            ? std::min(percent_full(left_free + inboxes_bytes_, limits.all_inboxes_bytes_max),
+                       percent_full(bytes, kGuaranteedBytes))
+            : percent_full(beyond_share ? total_bytes() : 0, limits.all_inboxes_bytes_max);
     return std::max({of_share, percent_full(bytes, limits.inbox.bytes_max),
                      percent_full(messages, limits.inbox.messages_max)});
 }
 
 bool InboxStore::fits_at_qos0(const Session& session, std::uint64_t bytes) const {
-    const Room held = held_by(at_qos0_, session);
+    const Size held = held_by(qos0_usage_, session);
     return held.messages < context_.meta.limits.inbox.messages_max / 8 &&
            held.bytes + bytes <= bytes_allowed(session, true) / 8;
 }
 
-InboxStore::Room InboxStore::capacity(const Session& session, bool by_share) const {
-    Room all = held_by(at_qos0_, session);
+InboxStore::Size InboxStore::capacity(const Session& session, bool by_share) const {
+    Size all = held_by(qos0_usage_, session);
     all.messages += context_.meta.limits.inbox.messages_max;
     all.bytes += bytes_allowed(session, by_share);
-    if (!wake_ups_.empty() && context_.since(kLevelOfFreeWakeUps)) {
+    if (!wake_ups_.empty() && !context_.below_level_21()) {
         for (auto at = wake_ups_.lower_bound({session.id, 0});
              at != wake_ups_.end() && at->first.first == session.id; ++at) {
             ++all.messages;
@@ -362,12 +361,12 @@ bool InboxStore::fits_beyond_limits(const Session& session, std::uint64_t bytes,
                                     bool is_own_request) const {
     const Inbox& inbox = *session.inbox;
     return (session.expiry_s == 0 && inbox.bytes + bytes <= kConnectionBytes &&
-            context_.since(kLevelOfBackpressure)) ||
+            !context_.below_level_21()) ||
            (is_own_request &&
             inbox.messages < context_.meta.limits.inbox.messages_max + kRequestsBeyondMax);
 }
 
-InboxStore::Room InboxStore::room(const Session& session) const {
+InboxStore::Size InboxStore::free_capacity(const Session& session) const {
     constexpr std::uint64_t kAny = std::numeric_limits<std::uint64_t>::max();
     if (!session.inbox) {
         return {kAny, kAny};
@@ -378,14 +377,14 @@ InboxStore::Room InboxStore::room(const Session& session) const {
             bytes_max - std::min(bytes_max, inbox.bytes)};
 }
 
-bool InboxStore::crowded(const Session& session) const {
-    const Room left = room(session);
+bool InboxStore::is_crowded(const Session& session) const {
+    const Size left = free_capacity(session);
     return session.inbox && (left.messages == 0 || left.bytes < session.inbox->bytes);
 }
 
 bool InboxStore::replay_waits(Session& session, bool durable) const {
     const bool waits =
-        page_is_full(session) || (durable && (crowded(session) || is_behind(context_, session)));
+        page_is_full(session) || (durable && (is_crowded(session) || is_behind(context_, session)));
     if (session.inbox) {
         session.inbox->replay_waits |= waits;  // others of its replays may wait already
     }
@@ -394,7 +393,7 @@ bool InboxStore::replay_waits(Session& session, bool durable) const {
 
 void InboxStore::wake_replay(const Session& session) {
     Inbox& inbox = *session.inbox;
-    const Room left = room(session);
+    const Size left = free_capacity(session);
     if (left.messages >= inbox.messages && left.bytes / 2 >= inbox.bytes &&
         !page_is_full(session) && !is_behind(context_, session)) {
         inbox.replay_waits = false;

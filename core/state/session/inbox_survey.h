@@ -1,5 +1,4 @@
-// The part of a QueueSurvey that finds the fullest inboxes. It changes no state. Apply thread only,
-// between entries.
+// Finds the fullest inboxes for a QueueSurvey. It only reads. Apply thread only, between entries.
 #pragma once
 
 #include "core/state/session/inbox_store.h"
@@ -8,7 +7,7 @@
 
 namespace causeway::state {
 
-// Effect: looks at one slice of the inboxes that have a backlog, after `survey.after_client`.
+// Looks at one slice of the inboxes that have a backlog, after `survey.after_client`.
 void survey_inboxes(const Context& context, const SessionTable& table, const InboxStore& store,
                     const Overflow& overflow, QueueSurvey& survey);
 

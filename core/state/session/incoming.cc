@@ -10,7 +10,7 @@ bool Incoming::holds(const Session& session, std::uint16_t packet_id) {
     return std::binary_search(session.incoming.begin(), session.incoming.end(), packet_id);
 }
 
-void Incoming::note(Session& session, std::uint16_t packet_id) {
+void Incoming::add_packet_id(Session& session, std::uint16_t packet_id) {
     auto& incoming = session.incoming;
     incoming.insert(std::lower_bound(incoming.begin(), incoming.end(), packet_id), packet_id);
     table_.mark(session);

@@ -1,5 +1,4 @@
-// The packet ids of QoS 2 messages that clients have published and not yet released (MQTT 5.0
-// §4.3.3). Apply thread only.
+// Keeps the packet ids of clients' unreleased QoS 2 publishes (MQTT 5.0 §4.3.3). Apply thread only.
 //
 // Invariants:
 // - Session::incoming is sorted and holds no id twice.
@@ -18,11 +17,11 @@ public:
     explicit Incoming(SessionTable& table) : table_(table) {}
 
     [[nodiscard]] static bool holds(const Session& session, std::uint16_t packet_id);
-    // Precondition: the session does not hold the id.
-    void note(Session& session, std::uint16_t packet_id);
+    // Adds the packet id to the session. Precondition: the session does not hold it yet.
+    void add_packet_id(Session& session, std::uint16_t packet_id);
     // Applies PUBREL. kStale: it is not from the owner. kNotFound: the session lacks the id.
     ResultCode release(const Release& command, StreamId stream);
-    // Effect: the session holds no id, as if each had been released.
+    // Releases all packet ids of the session, as if a PUBREL had come for each.
     void release_all(Session& session);
 
 private:

@@ -10,8 +10,8 @@
 namespace causeway::state {
 namespace {
 
-// Subscriptions times rules would be too many parts. So a session gets this much memory, and some
-// more for each byte of its read filter.
+// Subscriptions times permission rules could make too many parts. So a session gets this much
+// memory, and some more for each byte of its read filter.
 constexpr std::size_t kNarrowedBytesMin = 16U << 10;
 constexpr std::size_t kNarrowedBytesPerRuleByte = 16;
 
@@ -139,8 +139,8 @@ void NarrowedIndex::match(std::string_view topic, bool all, std::vector<Target>&
         }
     };
     by_part_.match(topic, append);
-    // The code 0x10 counts subscribers that may not read the message. Two of each filter settle it,
-    // since only one can be the publisher with No Local.
+    // The reason code 0x10 (no matching subscribers) must consider sessions that may not read. Two
+    // of each filter are enough, since only one can be the publisher with No Local.
     by_filter_.match(topic, [&](Subscribers* subscribers) {
         const std::size_t size = subscribers->by_session.size();
         std::for_each_n(subscribers->by_session.begin(),

@@ -3,8 +3,7 @@
 // sessions that may not read it. Rules that deny, and rules about QoS, are left to the check at
 // delivery. It is a part of SubscriptionIndex. Apply thread only.
 //
-// Whether a subscription is held here changes only what a publish costs, so replicas may differ in
-// it and no format level is needed.
+// This index changes only what a publish costs, so replicas may differ in it at any format level.
 #pragma once
 
 #include <cstddef>
@@ -32,8 +31,7 @@ struct Target {
     bool shared = false;  // the target is a shared subscription's group
 };
 
-// Returns the filter of exactly the topics that both valid filters match. It is empty if there is
-// no such topic.
+// Returns the filter of exactly the topics that both valid filters match, or "" if none does.
 [[nodiscard]] std::string common_filter(std::string_view a, std::string_view b);
 
 class NarrowedIndex {
@@ -44,16 +42,15 @@ public:
     // Returns false if the subscription is not held here.
     bool remove(std::string_view filter, const Session& session);
     [[nodiscard]] bool contains(std::string_view filter) const { return filters_.contains(filter); }
-    // Null: no session but that one has the filter here.
+    // Returns another session that has this filter here, or null.
     [[nodiscard]] const Session* other_subscriber(std::string_view filter,
                                                   const Session& session) const;
 
-    // Effect: appends each matching subscription once if its session may be allowed to read the
-    // topic. Of the others it appends enough to tell whether the topic has subscribers, or `all`.
+    // Appends each matching subscription once if its session may be allowed to read the topic. Of
+    // the others it appends enough to tell whether the topic has subscribers, or `all`.
     void match(std::string_view topic, bool all, std::vector<Target>& out);
 
     WideFilters& wide_filters() { return wide_; }
-    // An estimate of heap memory.
     [[nodiscard]] std::size_t memory_bytes() const {
         return bytes_ + by_filter_.memory_bytes() + by_part_.memory_bytes();
     }

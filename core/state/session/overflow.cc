@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 
-#include "core/state/session/holders.h"
+#include "core/state/session/tenants.h"
 
 namespace causeway::state {
 namespace {
@@ -15,21 +15,21 @@ constexpr std::uint64_t kDroppedInAnyEntry = 256;
 
 }  // namespace
 
-bool Overflow::exceeds(std::uint64_t parts) const {
+bool Overflow::exceeds_limit(std::uint64_t parts) const {
     const std::uint64_t limit = context_.meta.limits.all_inboxes_bytes_max;
     const std::uint64_t stored = store_.total_bytes();
-    return stored > limit && context_.since(kLevelOfOnePool) &&
+    return stored > limit && !context_.below_level_22() &&
            (parts == 0 || stored - limit > limit / parts);
 }
 
-SetMs Overflow::reads_until(const Session& session) const {
+SetMs Overflow::active_reader_until(const Session& session) const {
     const SetMs at = SetMs{session.inbox->read_at_s} * 1000;
     return at == 0 ? 0 : at + kReaderSilenceMaxMs + context_.downtime_since(at);
 }
 
 // An inbox keeps whole bodies on the disk, also when the others that shared them have read them. So
 // the largest inbox of each owner counts with all of them.
-Session* Overflow::largest() const {
+Session* Overflow::largest_inbox() const {
     Session* found = nullptr;
     std::uint64_t most = 0;
     const auto weigh = [&](std::string_view owner, std::uint64_t held) {
@@ -55,7 +55,7 @@ Session* Overflow::largest() const {
 
 std::vector<Session*> Overflow::beyond_share() const {
     std::vector<Session*> found;
-    if (const Session* first = largest()) {
+    if (const Session* first = largest_inbox()) {
         table_.ranks().visit(owner_of(*first), [&](Session& session) {
             const bool alike = session.inbox->bytes >= first->inbox->bytes / 2;
             if (alike) {
@@ -69,7 +69,7 @@ std::vector<Session*> Overflow::beyond_share() const {
 
 // While the largest reader drains, smaller ones can grow faster. They wait before they are refused.
 std::vector<Session*> Overflow::slow_readers() const {
-    std::vector<Session*> found = exceeds() ? beyond_share() : std::vector<Session*>();
+    std::vector<Session*> found = exceeds_limit() ? beyond_share() : std::vector<Session*>();
     const auto add_largest_of = [&](std::string_view owner) {
         std::size_t seen = 0;
         table_.ranks().visit(owner, [&](Session& session) {
@@ -79,7 +79,7 @@ std::vector<Session*> Overflow::slow_readers() const {
             return ++seen < kBeyondShareMax;
         });
     };
-    if (exceeds(32)) {
+    if (exceeds_limit(32)) {
         add_largest_of({});
         for (const auto& [owner, account] : context_.ledger.all()) {
             if (!owner.empty() && account[Budget::kInboxBytes].held != 0) {
@@ -87,20 +87,20 @@ std::vector<Session*> Overflow::slow_readers() const {
             }
         }
     }
-    std::erase_if(found, [this](const Session* session) { return !reads(*session); });
+    std::erase_if(found, [this](const Session* session) { return !is_active_reader(*session); });
     std::ranges::sort(found, {}, &Session::id);
     found.erase(std::unique(found.begin(), found.end()), found.end());
     return found;
 }
 
-// The half of a split still counts the rows of the other one.
+// A half of a split drops nothing, because it still counts the rows of the other half.
 Session* Overflow::next_to_drop() const {
-    if (!exceeds() || !context_.meta.limits.inboxes_yield || context_.half.other) {
+    if (!exceeds_limit() || !context_.meta.limits.inboxes_yield || context_.half.other) {
         return nullptr;
     }
-    Session* session = largest();
+    Session* session = largest_inbox();
     const bool drops = session != nullptr && !session->connection.refuses_when_full &&
-                       !reads(*session) &&
+                       !is_active_reader(*session) &&
                        session->inbox->messages > session->inbox->in_flight.size();
     return drops ? session : nullptr;
 }
@@ -111,7 +111,7 @@ void Overflow::end_entry() {
     for (Session* session = next_to_drop(); session != nullptr && budget != 0;
          session = next_to_drop()) {
         const std::uint64_t before = session->inbox->bytes;
-        // No more than takes it to the next rank, where another inbox may be the largest.
+        // The inbox shrinks only to the next rank, where another inbox may be the largest.
         std::uint64_t bytes =
             std::min(store_.total_bytes() - context_.meta.limits.all_inboxes_bytes_max,
                      before - InboxRanks::floor_of(before) + 1);
@@ -125,7 +125,7 @@ void Overflow::end_entry() {
 SetMs Overflow::next_timer() const {
     SetMs first = 0;
     for (const Session* session : slow_readers()) {
-        first = earlier(first, reads_until(*session));
+        first = earlier(first, active_reader_until(*session));
     }
     return first;
 }

@@ -25,29 +25,27 @@ public:
     Overflow(Context& context, SessionTable& table, const InboxStore& store, Inboxes& inboxes)
         : context_(context), table_(table), store_(store), inboxes_(inboxes) {}
 
-    // Effect: drops what is too much, with work in proportion to what the entry has appended.
+    // Drops messages beyond the limit, with work in proportion to what the entry has appended.
     void end_entry();
-    // More is to be dropped.
     [[nodiscard]] bool has_work() const { return next_to_drop() != nullptr; }
-    // When a reader that slows publishes will count as absent; 0: there is none.
+    // Returns when a reader that slows publishes will count as absent, or 0 if there is none.
     [[nodiscard]] SetMs next_timer() const;
 
-    // Whether the inboxes hold more than their limit and one of so many `parts` of it. With 0, more
-    // than the limit.
-    [[nodiscard]] bool exceeds(std::uint64_t parts = 0) const;
-    // The largest comes first, and there are at most 64.
+    // Returns whether all inboxes exceed their limit: by over 1/`parts` of it, unless that is 0.
+    [[nodiscard]] bool exceeds_limit(std::uint64_t parts = 0) const;
+    // Returns up to 64 sessions whose inboxes are beyond their share, the largest first.
     [[nodiscard]] std::vector<Session*> beyond_share() const;
-    // The readers for which publishes should wait now, by their ids.
+    // Returns the readers for which publishes should wait now, by their ids.
     [[nodiscard]] std::vector<Session*> slow_readers() const;
 
 private:
-    // Its client has acknowledged something within the last minute, or has owed nothing until then.
-    [[nodiscard]] bool reads(const Session& session) const {
-        return reads_until(session) > context_.now();
+    // Returns whether the client acknowledged an item, or owed none, within the last minute.
+    [[nodiscard]] bool is_active_reader(const Session& session) const {
+        return active_reader_until(session) > context_.now();
     }
-    [[nodiscard]] SetMs reads_until(const Session& session) const;
-    // The largest inbox of the largest owner. Null: that owner has only very small ones.
-    [[nodiscard]] Session* largest() const;
+    [[nodiscard]] SetMs active_reader_until(const Session& session) const;
+    // Returns the largest inbox of the largest tenant, or null if it has only very small ones.
+    [[nodiscard]] Session* largest_inbox() const;
     [[nodiscard]] Session* next_to_drop() const;
 
     Context& context_;

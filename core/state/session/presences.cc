@@ -8,14 +8,14 @@
 namespace causeway::state {
 
 void Presences::touch(Group& group) {
-    if (!group.touched && wanted()) {
+    if (!group.touched && is_enabled()) {
         group.touched = true;
         touched_.push_back(group.filter);
     }
 }
 
 void Presences::touch(const Session& session) {
-    if (!wanted()) {
+    if (!is_enabled()) {
         return;
     }
     for (const Subscription& held : session.subscriptions) {
@@ -25,17 +25,17 @@ void Presences::touch(const Session& session) {
     }
 }
 
-void Presences::forget(Group& group) {
-    if (wanted()) {
+void Presences::force_resend(Group& group) {
+    if (is_enabled()) {
         group.told.reset();
         groups_.mark(group);
         touch(group);
     }
 }
 
-AskedSets Presences::tell(Group& group) {
-    AskedSets told;
-    if (!wanted() || group.members.front().session == nullptr) {  // sessions come first
+PeerItemRefs Presences::send_presence(Group& group) {
+    PeerItemRefs told;
+    if (!is_enabled() || group.members.front().session == nullptr) {  // sessions come first
         return told;
     }
     PeerItem item;
@@ -61,7 +61,7 @@ AskedSets Presences::tell(Group& group) {
     groups_.mark(group);
     for (const GroupId set : context_.layout.others()) {
         if (!peers_.crowded(set)) {  // else these would push out the messages
-            told.push_back(Asked{set, peers_.append(set, item)});
+            told.push_back(PeerItemRef{set, peers_.append(set, item)});
         } else {
             WorkItem again;
             again.kind = WorkItem::Kind::kRetell;
@@ -77,26 +77,26 @@ void Presences::end_entry() {
     for (const std::string& filter : touched_) {
         if (Group* group = groups_.find(filter)) {
             group->touched = false;
-            tell(*group);
+            send_presence(*group);
         }
     }
     touched_.clear();
 }
 
-void Presences::retell() {
-    if (wanted() && groups_.after({}) != nullptr) {
+void Presences::resend_all() {
+    if (is_enabled() && groups_.after({}) != nullptr) {
         WorkItem all;
         all.kind = WorkItem::Kind::kRetell;
         work_.add(std::move(all));
     }
 }
 
-std::uint32_t Presences::retell_slice(WorkItem& item, std::uint32_t budget, bool& more) {
+std::uint32_t Presences::resend_slice(WorkItem& item, std::uint32_t budget, bool& more) {
     std::uint32_t done = 0;
     Group* next = groups_.after(item.after_text);
     for (; next != nullptr && done < budget; next = groups_.after(item.after_text)) {
         item.after_text = next->filter;
-        forget(*next);
+        force_resend(*next);
         ++done;
     }
     more = next != nullptr;

@@ -1,6 +1,6 @@
-// Tells the other sets how many members each shared subscription has here, and how ready they are,
-// from level 6 on. A group that is touched is counted when the entry ends, and is told only if the
-// numbers have changed. Apply thread only.
+// Sends the other sets how many members each shared subscription has here, and how ready they are,
+// from level 12 on. A group that is touched is counted when the entry ends, and its numbers are
+// sent only if they have changed. Apply thread only.
 //
 // Invariants:
 // - Between two entries no group is touched.
@@ -26,22 +26,22 @@ public:
               const Streams& streams)
         : context_(context), groups_(groups), peers_(peers), work_(work), streams_(streams) {}
 
-    // Whether presences are sent: there are other sets, and the format level is 6 or higher.
-    [[nodiscard]] bool wanted() const {
-        return context_.since(kLevelOfOneBroker) && context_.layout.shared();
+    // Returns whether presences are sent, which needs other sets and level 12.
+    [[nodiscard]] bool is_enabled() const {
+        return !context_.below_level_12() && context_.layout.shared();
     }
     void touch(Group& group);
     // Touches every group that the session is a member of.
     void touch(const Session& session);
-    // Effect: the group's counts are sent even if unchanged, as its interest may be new.
-    void forget(Group& group);
-    // Effect: sends the group's counts now, before what is sent next. Returns the items sent.
-    AskedSets tell(Group& group);
+    // Has the group's counts sent even if they are unchanged, as its interest may be new.
+    void force_resend(Group& group);
+    // Sends the group's counts now, before what is sent next. Returns the items sent.
+    PeerItemRefs send_presence(Group& group);
     void end_entry();
 
-    // Effect: the work list sends the counts of all groups again.
-    void retell();
-    std::uint32_t retell_slice(WorkItem& item, std::uint32_t budget, bool& more);
+    // Has the work list send the counts of all groups again.
+    void resend_all();
+    std::uint32_t resend_slice(WorkItem& item, std::uint32_t budget, bool& more);
 
 private:
     Context& context_;

@@ -1,7 +1,7 @@
-// How many items of its inbox a connection may have been pushed and not have acknowledged. Only a
-// logged acknowledgement opens the window, so the receive maximum alone would give a client one
-// window for each commit. From level 13 on a fast client is therefore pushed items *ahead*, which
-// its gateway holds until the receive maximum allows them (docs/decisions/0064). Apply thread only.
+// Sizes the window of inbox items that a connection may have unacknowledged. Only a logged
+// acknowledgement opens the window, so the receive maximum alone would give a client one window for
+// each commit. From level 21 on a fast client is therefore pushed items *ahead*, which its gateway
+// holds until the receive maximum allows them (docs/decisions/0064). Apply thread only.
 //
 // Invariant: time alone only narrows the window, so nothing has to be pushed by a timer.
 #pragma once
@@ -17,11 +17,11 @@
 
 namespace causeway::state::push_window {
 
-inline constexpr std::size_t kAheadMax = 8'192;
-inline constexpr std::size_t kAheadMin = 16;  // A slower client is not held up by commits.
+inline constexpr std::size_t kPrefetchMax = 8'192;
+inline constexpr std::size_t kPrefetchMin = 16;  // A slower client is not held up by commits.
 inline constexpr SetMs kHalfLifeMs = 250;
-// The credit that an item pushed ahead costs, and that an acknowledgement earns. A member of a
-// shared subscription earns 1, so that it keeps only about 50 ms of work from the other members.
+// An item pushed ahead costs this credit, and an acknowledgement earns it. A member of a shared
+// subscription earns 1, so that it keeps only about 50 ms of work from the other members.
 inline constexpr std::size_t kItemCredit = 8;
 
 inline Pace pace_at(const Pace& pace, SetMs now) {
@@ -44,11 +44,11 @@ inline std::size_t size(const Context& context, const Session& session) {
     }
     const std::size_t ahead = pace_at(session.pace, context.now()).credit / kItemCredit;
     return session.connection.receive_maximum +
-           (ahead < kAheadMin ? 0 : std::min(ahead, kAheadMax));
+           (ahead < kPrefetchMin ? 0 : std::min(ahead, kPrefetchMax));
 }
 
-// Effect: the window widens, because the client has acknowledged `count` items below QoS 2. That of
-// a consumer of queues does not, since a gateway leases their messages only while it holds nothing.
+// Widens the window after the client has acknowledged `count` items below QoS 2. The window of a
+// queue consumer stays, since a gateway leases queue messages only while it holds nothing.
 inline void widen(Session& session, std::size_t count, SetMs now) {
     if (count == 0 || has_filter_under(session, kQueuePrefix)) {
         return;
@@ -56,7 +56,7 @@ inline void widen(Session& session, std::size_t count, SetMs now) {
     const std::size_t earned = count * (has_filter_under(session, "$share/") ? 1 : kItemCredit);
     session.pace = pace_at(session.pace, now);
     session.pace.credit = static_cast<std::uint32_t>(
-        std::min(session.pace.credit + earned, 2 * kAheadMax * kItemCredit));
+        std::min(session.pace.credit + earned, 2 * kPrefetchMax * kItemCredit));
 }
 
 // Returns whether the open window takes this message, and closes the window if not. A push ends a

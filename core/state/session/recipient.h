@@ -1,4 +1,4 @@
-// Who gets a copy of a message, and how a copy is addressed to a connection. Apply thread only.
+// Describes who gets a copy of a message, and addresses it to a connection. Apply thread only.
 #pragma once
 
 #include <cstdint>
@@ -20,11 +20,11 @@ struct Recipient {
     std::string_view group;                     // the shared subscription it comes by; empty: none
     bool paced = false;                         // if it bypasses the inbox, it fills the page
 
-    // Whether the copy goes through the inbox.
+    // Returns whether the copy goes through the inbox.
     [[nodiscard]] bool durable() const { return qos != 0 && session->inbox; }
 };
 
-// The message's index in the outputs for the command channel. Adds it unless it is the last there.
+// Returns the message's index in the channel's outputs, and adds it unless it is the last there.
 inline std::uint32_t message_index(Context& context, StreamId stream, const Outgoing& message) {
     auto& messages = context.out->stream(stream).messages;
     const SetMs expires_at = context.calendar().end_of(message.expires_at);

@@ -9,20 +9,20 @@
 namespace causeway::state {
 namespace {
 
-// Topics that are looked at for one page of another set, and what each costs of the entry's bytes.
+// A page for another set scans this many topics, and each costs this much of the entry's bytes.
 constexpr std::uint32_t kPageTopics = 1'024;
-constexpr std::uint64_t kLookBytes = 32;
+constexpr std::uint64_t kBytesPerScannedTopic = 32;
 
-// While it lives, the entry takes at most so many bytes more out of the table.
-class ReplayShare {
+// While this object lives, the entry reads at most `bytes` more of retained messages.
+class ScopedReplayLimit {
 public:
-    ReplayShare(Context& context, std::uint64_t bytes)
+    ScopedReplayLimit(Context& context, std::uint64_t bytes)
         : context_(context), beyond_(context.replay_left - std::min(context.replay_left, bytes)) {
         context_.replay_left -= beyond_;
     }
-    ~ReplayShare() { context_.replay_left += beyond_; }
-    ReplayShare(const ReplayShare&) = delete;
-    ReplayShare& operator=(const ReplayShare&) = delete;
+    ~ScopedReplayLimit() { context_.replay_left += beyond_; }
+    ScopedReplayLimit(const ScopedReplayLimit&) = delete;
+    ScopedReplayLimit& operator=(const ScopedReplayLimit&) = delete;
 
 private:
     Context& context_;
@@ -30,7 +30,7 @@ private:
 };
 
 bool is_paced(const Context& context) {
-    return context.since(kLevelOfOneBroker) && !CAUSEWAY_BUG(kReplayUnpaced);
+    return !context.below_level_12() && !CAUSEWAY_BUG(kReplayUnpaced);
 }
 
 }  // namespace
@@ -38,18 +38,18 @@ bool is_paced(const Context& context) {
 bool Replays::is_needless(const WorkItem& item) const {
     const bool here = item.kind == WorkItem::Kind::kReplay ? item.set.value() == 0
                                                            : item.options == WorkItem::kPage;
-    return here && context_.since(kLevelOfStorms) && retained_.lacks(item.text);
+    return here && !context_.below_level_12() && retained_.lacks(item.text);
 }
 
-std::uint32_t Replays::go_on(WorkItem item, std::uint32_t budget) {
+std::uint32_t Replays::continue_replay(WorkItem item, std::uint32_t budget) {
     if (is_needless(item)) {
         if (item.kind == WorkItem::Kind::kReplay) {
-            end(item.id);
+            end_replay(item.id);
         }
         return 1;
     }
     const bool reads_here = item.kind == WorkItem::Kind::kPeerReplay || item.set.value() == 0;
-    if (reads_here && item.after == ReplayStart::kNotYet && context_.since(kLevelOfOwners)) {
+    if (reads_here && item.after == ReplayStart::kNotYet && !context_.below_level_21()) {
         item.after = ReplayStart::at(context_.meta.next_work++);
     }
     if (budget == 0 || context_.replay_left == 0) {
@@ -57,21 +57,21 @@ std::uint32_t Replays::go_on(WorkItem item, std::uint32_t budget) {
         return 0;
     }
     if (item.kind == WorkItem::Kind::kPeerReplay) {
-        return answer(std::move(item), budget);
+        return answer_peer(std::move(item), budget);
     }
     Session* session = table_.find(item.id);
     if (session == nullptr || subscription_of(*session, item.text) == nullptr) {
-        end(item.id);
+        end_replay(item.id);
         return 1;
     }
-    if (store_.replay_waits(*session, item.options != 0 && context_.since(1))) {
-        // Its client is slow or away, and so may miss what is sent to it meanwhile.
+    if (store_.replay_waits(*session, item.options != 0 && !context_.below_level_3())) {
+        // The client is slow or offline and may miss live messages, so the replay skips nothing.
         item.after = std::min(item.after, ReplayStart::kPassesNothing);
         work_.park(std::move(item));
         return 1;
     }
     if (item.set.value() != 0) {
-        ask_page(item);
+        request_page(item);
         return 1;
     }
     bool more = false;
@@ -79,18 +79,18 @@ std::uint32_t Replays::go_on(WorkItem item, std::uint32_t budget) {
     if (more) {
         work_.add(std::move(item));
     } else {
-        end(item.id);
+        end_replay(item.id);
     }
     return done;
 }
 
-void Replays::end(std::uint64_t session_id) {
-    if (context_.since(kLevelOfOneBroker)) {
+void Replays::end_replay(std::uint64_t session_id) {
+    if (!context_.below_level_12()) {
         work_.wake_next_replay(session_id);
     }
 }
 
-void Replays::turn_page(Session& session) {
+void Replays::start_next_page(Session& session) {
     if (page_is_full(session)) {
         work_.wake_next_replay(session.id);
     }
@@ -107,12 +107,12 @@ std::uint32_t Replays::deliver_slice(Session& session, WorkItem& item, std::uint
     subscription.qos = item.options;
     const bool paced = is_paced(context_);
     std::uint64_t bytes = paced ? kPageBytes - session.page_bytes : context_.replay_left;
-    if (subscription.qos != 0 && context_.since(1)) {
-        const InboxStore::Room room = store_.room(session);
-        bytes = std::min(bytes, room.bytes);
-        budget = static_cast<std::uint32_t>(std::min<std::uint64_t>(budget, room.messages));
+    if (subscription.qos != 0 && !context_.below_level_3()) {
+        const InboxStore::Size capacity = store_.free_capacity(session);
+        bytes = std::min(bytes, capacity.bytes);
+        budget = static_cast<std::uint32_t>(std::min<std::uint64_t>(budget, capacity.messages));
     }
-    const ReplayShare share(context_, bytes);
+    const ScopedReplayLimit share(context_, bytes);
     return retained_.visit_slice(item, budget, more, [&](const Outgoing& message) {
         inboxes_.deliver_retained(session, message, subscription, paced);
     });
@@ -120,7 +120,7 @@ std::uint32_t Replays::deliver_slice(Session& session, WorkItem& item, std::uint
 
 // --- the topics are in another set ---------------------------------------------------------------
 
-void Replays::ask_page(const WorkItem& item) {
+void Replays::request_page(const WorkItem& item) {
     PeerItem ask;
     ask.kind = PeerItemKind::kPageAsk;
     ask.session = item.id;
@@ -131,12 +131,12 @@ void Replays::ask_page(const WorkItem& item) {
     peers_.append(item.set, ask);
 }
 
-void Replays::take_page(GroupId from, const PeerItem& page) {
+void Replays::receive_page(GroupId from, const PeerItem& page) {
     Session* session = table_.find(page.session);
     const Subscription* held =
         session == nullptr ? nullptr : subscription_of(*session, page.filter);
     if (held == nullptr) {
-        end(page.session);
+        end_replay(page.session);
         return;
     }
     WorkItem rest;
@@ -147,10 +147,10 @@ void Replays::take_page(GroupId from, const PeerItem& page) {
     rest.options = held->qos;
     rest.after = page.page.start;
     std::string_view after = page.after;
-    const bool has_room = !page_is_full(*session);
+    const bool has_capacity = !page_is_full(*session);
     ByteReader in(page.page.messages);
     PeerItem one;
-    while (has_room && !in.at_end() && (held->qos == 0 || !store_.crowded(*session)) &&
+    while (has_capacity && !in.at_end() && (held->qos == 0 || !store_.is_crowded(*session)) &&
            decode(in.string(), one)) {
         after = one.topic;
         const Outgoing message = outgoing_of(one, context_.calendar(), context_.now());
@@ -159,16 +159,16 @@ void Replays::take_page(GroupId from, const PeerItem& page) {
         }
     }
     if (in.at_end() && page.upto.empty()) {
-        end(session->id);
+        end_replay(session->id);
         return;
     }
     rest.after_text = std::string(in.at_end() ? page.upto : after);
-    go_on(std::move(rest), 1);
+    continue_replay(std::move(rest), 1);
 }
 
 // --- the session is in another set ---------------------------------------------------------------
 
-void Replays::take_ask(GroupId from, const PeerItem& ask) {
+void Replays::receive_page_request(GroupId from, const PeerItem& ask) {
     WorkItem replay;
     replay.kind = WorkItem::Kind::kPeerReplay;
     replay.id = ask.session;
@@ -181,10 +181,10 @@ void Replays::take_ask(GroupId from, const PeerItem& ask) {
     replay.after_text = std::string(ask.after);
     replay.after = ask.page.start;
     replay.options = ask.page.resumed ? WorkItem::kResumedPage : WorkItem::kPage;
-    go_on(std::move(replay), 1);
+    continue_replay(std::move(replay), 1);
 }
 
-std::uint32_t Replays::answer(WorkItem item, std::uint32_t budget) {
+std::uint32_t Replays::answer_peer(WorkItem item, std::uint32_t budget) {
     if (peers_.crowded(item.set)) {
         work_.park(std::move(item));
         return 1;
@@ -211,14 +211,14 @@ std::uint32_t Replays::send_page(WorkItem& item) {
     std::string messages;
     std::string one;
     bool more = false;
-    const ReplayShare share(context_, kPageBytes);
+    const ScopedReplayLimit share(context_, kPageBytes);
     const std::uint32_t done =
         retained_.visit_slice(item, kPageTopics, more, [&](const Outgoing& message) {
             one.clear();
             encode(peer_item_of(message, PeerItemKind::kMessage, context_.calendar()), one);
             ByteWriter(messages).string(one);
         });
-    context_.count_replay(done * kLookBytes);
+    context_.count_replay(done * kBytesPerScannedTopic);
     if (more || !messages.empty() || item.options == WorkItem::kResumedPage) {
         PeerItem page;
         page.kind = PeerItemKind::kPage;

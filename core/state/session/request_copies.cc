@@ -16,15 +16,15 @@ Outgoing WakeUp::message() const {
     return {.topic = topic_, .body = body_, .client_id = {}, .qos = 1, .from_event = true};
 }
 
-bool wakes_for_all(std::string_view topic, std::string_view body) {
+bool is_wake_up_for_all(std::string_view topic, std::string_view body) {
     return id_of_request(shadow::address_of(topic)) == shadow::kWakeUpId &&
            parse_body(body).payload == shadow::kWakeUp;
 }
 
-std::string_view own_device(const Context& context, const Users& users, const Session& session,
-                            std::string_view topic) {
+std::string_view requested_own_device(const Context& context, const Users& users,
+                                      const Session& session, std::string_view topic) {
     const auto address = shadow::address_of(topic);
-    if (!context.since(kLevelOfOffers) || !address || id_of_request(address).empty()) {
+    if (context.below_level_21() || !address || id_of_request(address).empty()) {
         return {};
     }
     const auto owner = session.rows.has_user ? std::nullopt : users.owner_of(session);
@@ -36,11 +36,11 @@ std::string_view own_device(const Context& context, const Users& users, const Se
 
 bool is_needless_request(const Context& context, const Users& users, const Session& session,
                          const Outgoing& message) {
-    if (!may_be_request(message) || !context.since(kLevelOfOffers) ||
+    if (!may_be_request(message) || context.below_level_21() ||
         id_of_request(shadow::address_of(message.topic)).empty()) {
         return false;
     }
-    const std::string_view device = own_device(context, users, session, message.topic);
+    const std::string_view device = requested_own_device(context, users, session, message.topic);
     if (parse_body(message.body).payload == shadow::kWakeUp) {
         return !session.connection.attached || device.empty();
     }

@@ -1,6 +1,6 @@
-// Which sessions get a copy of a command's request, from level 15 on (INV-stopped-request). For the
-// device's own connection a copy is only a wake-up, at which it asks the device's set what it may
-// write. So its session needs none while offline, and one when it is back. Apply thread only.
+// Decides which sessions get a copy of a device command's request, from level 21 on
+// (INV-stopped-request). For the device itself a copy is only a wake-up, at which its connection
+// asks the device's set. So it needs none while offline, and one on return. Apply thread only.
 #pragma once
 
 #include <optional>
@@ -19,7 +19,7 @@ namespace causeway::state {
 class WakeUp {
 public:
     explicit WakeUp(std::string_view device, std::string_view payload = shadow::kWakeUp);
-    // The result points into this object.
+    // Returns the wake-up as a message, whose views point into this object.
     [[nodiscard]] Outgoing message() const;
 
 private:
@@ -27,22 +27,22 @@ private:
     std::string body_;
 };
 
-// False: the message is neither a request nor a wake-up.
+// Returns false if the message is neither a request nor a wake-up.
 [[nodiscard]] inline bool may_be_request(const auto& message) {
     return message.client_id.empty() && message.topic.ends_with("/request");
 }
-// Whether these are the topic and the body of a WakeUp.
-[[nodiscard]] bool wakes_for_all(std::string_view topic, std::string_view body);
-// The device of a request or wake-up, if the session may be that device's. Else it is empty.
-[[nodiscard]] std::string_view own_device(const Context& context, const Users& users,
-                                          const Session& session, std::string_view topic);
-// Whether the message is a request or a wake-up that the session does not need.
+// Returns whether these are the topic and the body of a WakeUp.
+[[nodiscard]] bool is_wake_up_for_all(std::string_view topic, std::string_view body);
+// Returns the device of a request or wake-up if the session may be that device's, or else "".
+[[nodiscard]] std::string_view requested_own_device(const Context& context, const Users& users,
+                                                    const Session& session, std::string_view topic);
+// Returns whether the message is a request or a wake-up that the session does not need.
 [[nodiscard]] bool is_needless_request(const Context& context, const Users& users,
                                        const Session& session, const Outgoing& message);
-// How the session gets the device's wake-ups. Nothing: it has not subscribed to all its requests.
+// Returns how the session gets the device's wake-ups, or nullopt if no subscription matches.
 [[nodiscard]] std::optional<Recipient> recipient_of_wake_up(Session& session,
                                                             std::string_view device);
-// False: this set has the device, and no command waits for it.
+// Returns false if this set has the device, and no command waits for it.
 [[nodiscard]] bool may_have_requests(const Context& context, std::string_view device);
 
 }  // namespace causeway::state

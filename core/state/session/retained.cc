@@ -8,7 +8,7 @@
 #include "core/message/body.h"
 #include "core/message/topic.h"
 #include "core/state/table/budgets.h"
-#include "core/state/table/ghost_rows.h"
+#include "core/state/table/orphaned_rows.h"
 #include "core/state/table/rows.h"
 #include "core/state/table/steps.h"
 #include "core/state/table/tables.h"
@@ -122,7 +122,7 @@ void Retained::add_need(std::string_view topic, std::string_view body, RetainedN
 bool Retained::fits(const RetainedNeed& need, std::string_view holder, bool strictly) const {
     holder = context_.holder_of(holder);
     const Account& account = context_.ledger.find(holder);
-    const auto judge = [&](const RetainerRow& own, bool is_whole) {
+    const auto judge = [&](const DeviceUsageRow& own, bool is_whole) {
         const Meta& meta = context_.meta;
         const Claim messages{Budget::kRetainedMessages, meta.retained_messages, account,
                              own.messages, is_whole};
@@ -131,7 +131,8 @@ bool Retained::fits(const RetainedNeed& need, std::string_view holder, bool stri
                ((need.bytes == 0 && !strictly) || admits(context_, bytes, need.bytes));
     };
     // A device has at most what its owner has, so its row is read only near a limit.
-    RetainerRow own{account[Budget::kRetainedMessages].held, account[Budget::kRetainedBytes].held};
+    DeviceUsageRow own{account[Budget::kRetainedMessages].held,
+                       account[Budget::kRetainedBytes].held};
     const bool is_whole = member_in(holder).empty();
     if (const bool as_owner = judge(own, is_whole); as_owner || is_whole) {
         return as_owner;
@@ -161,9 +162,9 @@ void Retained::enter(std::string_view holder, Change bytes) {
         return;
     }
     const std::string key = key_of(Table::kRetainer, holder);
-    RetainerRow old;
+    DeviceUsageRow old;
     get_row(context_.kv, key, old);
-    const RetainerRow own{old.messages + count.after - count.before,
+    const DeviceUsageRow own{old.messages + count.after - count.before,
                           old.bytes + bytes.after - bytes.before};
     ledger.enter(account, Budget::kRetainedMessages, member, {old.messages, own.messages});
     ledger.enter(account, Budget::kRetainedBytes, member, {old.bytes, own.bytes});
@@ -197,13 +198,13 @@ bool Retained::erase(std::string_view topic) {
 }
 
 bool Retained::erase_ghosts(std::string& cursor) {
-    return erase_ghost_rows(context_, Table::kRetained, 1, cursor,
+    return erase_orphans_of(context_, Table::kRetained, 1, cursor,
                             [this](std::string_view key) { erase(key.substr(1)); });
 }
 
 // Only a hub that has gone back to an earlier state is sent replays, and its ids have leapt.
 void Retained::note_cleared(std::string_view topic, SetMs at) {
-    if (context_.since(kLevelOfReplays) && context_.meta.next_id >= kSkippedNumbers) {
+    if (!context_.below_level_21() && context_.meta.next_id >= kSkippedNumbers) {
         std::string row;
         ByteWriter(row).u64(hash64(topic));
         ByteWriter(row).varint(at);
@@ -244,7 +245,8 @@ void Retained::put(const Outgoing& message, bool is_sent) {
     scratch_.clear();
     // Without its mark, or each new subscriber would add to its trace for ever.
     encode(RetainedRow{unmarked(message.body), message.client_id, message.expires_at, message.qos,
-                       context_.since(kLevelOfCovers) ? at : 0, holder, is_sent && context_.since(kLevelOfOwners) ? context_.meta.next_work : 0},
+                       context_.below_level_12() ? 0 : at, holder,
+                       is_sent && !context_.below_level_21() ? context_.meta.next_work : 0},
            scratch_);
     context_.kv.put(key_of(Table::kRetained, message.topic), scratch_);
     ++context_.meta.retained_messages;

@@ -4,8 +4,7 @@
 // Invariants:
 // - `all` holds every session. The other two hold those whose flag `backlog` or `dropped` in
 //   Session::listed is set, which is right as of the last commit.
-// - A subscriber that keeps up never enters or leaves a list, since what is in flight to a
-//   connection is no backlog.
+// - A subscriber that keeps up never changes lists, since messages in flight are no backlog.
 #pragma once
 
 #include <string_view>
@@ -29,7 +28,7 @@ struct SessionLists {
     SessionList backlog;
     SessionList dropped;
 
-    // Effect: the session is in the lists that its inbox calls for.
+    // Adds the session to the lists that its inbox calls for, and removes it from the others.
     void update(Session& session) {
         if (const Inbox* inbox = session.inbox.get()) {
             const bool waits =

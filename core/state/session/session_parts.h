@@ -1,20 +1,18 @@
-// The parts that keep the sessions of a set, wired together. Each is given the parts it uses, all
-// of which stand above it in the list, so calls go one way only. Only the machine sees the whole.
-// Apply thread only.
+// Wires together the parts that keep the sessions of a set. Each uses only parts above it in the
+// list, so calls go in one direction. Only the machine sees the whole. Apply thread only.
 #pragma once
 
-#include "core/state/session/absences.h"
+#include "core/state/session/deferred_replies.h"
 #include "core/state/session/drop_notices.h"
 #include "core/state/session/events.h"
 #include "core/state/session/fanout.h"
 #include "core/state/session/former_owners.h"
 #include "core/state/session/groups.h"
 #include "core/state/session/hints.h"
-#include "core/state/session/holders.h"
 #include "core/state/session/inbox.h"
 #include "core/state/session/inbox_store.h"
 #include "core/state/session/incoming.h"
-#include "core/state/session/late_answers.h"
+#include "core/state/session/offline_sessions.h"
 #include "core/state/session/overflow.h"
 #include "core/state/session/presences.h"
 #include "core/state/session/session_table.h"
@@ -22,6 +20,7 @@
 #include "core/state/session/share.h"
 #include "core/state/session/subscribe.h"
 #include "core/state/session/subscription_index.h"
+#include "core/state/session/tenants.h"
 #include "core/state/session/users.h"
 #include "core/state/session/wills.h"
 
@@ -42,8 +41,8 @@ struct SessionParts {
         : groups(context),
           former_owners(context),
           table(context),
-          holders(context, table),
-          users(context, table, holders),
+          tenants(context, table),
+          users(context, table, tenants),
           incoming(table),
           events(context, uses.items, uses.queues),
           wills(context, table, uses.queues, users),
@@ -60,34 +59,36 @@ struct SessionParts {
           hints(context, uses.interests),
           subscriptions(context, {table, uses.work, uses.peers, uses.interests, events, store,
                                   notices, index, sharing, hints}),
-          late_answers(context, {table, uses.streams, uses.peers, uses.interests, subscriptions}),
-          goodbyes(context, uses.work),
-          absences(context, table, store),
-          life(context, {table, uses.streams, former_owners, events, wills, store, inboxes, sharing,
-                         subscriptions, users, goodbyes, holders, groups, absences}) {}
+          deferred_replies(context,
+                           {table, uses.streams, uses.peers, uses.interests, subscriptions}),
+          paced_disconnects(context, uses.work),
+          offline_sessions(context, table, store),
+          lifecycle(context,
+                    {table, uses.streams, former_owners, events, wills, store, inboxes, sharing,
+                     subscriptions, users, paced_disconnects, tenants, groups, offline_sessions}) {}
     SessionParts(const SessionParts&) = delete;
     SessionParts& operator=(const SessionParts&) = delete;
 
-    // Call after the work list is loaded. False: a row is damaged.
+    // Call after the work list is loaded. Returns false if a row is damaged.
     bool load() {
         if (!groups.load() || !former_owners.load() || !table.load() || !users.load() ||
-            !holders.load_rows() || !subscriptions.load()) {
+            !tenants.load_rows() || !subscriptions.load()) {
             return false;
         }
         index.load_interests();
         hints.load();
-        goodbyes.load();
+        paced_disconnects.load();
         for (const auto& [id, session] : table.all()) {
-            holders.load(*session, users.user_of(*session));
+            tenants.load(*session, users.user_of(*session));
             wills.arm(*session);
-            wills.index(*session);
-            life.arm(*session);
+            wills.index_by_device(*session);
+            lifecycle.arm(*session);
             if (session->inbox && !inboxes.load(*session)) {
                 return false;
             }
             table.loaded(*session);
         }
-        absences.load();
+        offline_sessions.load();
         return store.load_work();
     }
     void flush() {
@@ -98,7 +99,7 @@ struct SessionParts {
     Groups groups;
     FormerOwners former_owners;
     SessionTable table;
-    SessionHolders holders;
+    SessionTenants tenants;
     Users users;
     Incoming incoming;
     Events events;
@@ -113,10 +114,10 @@ struct SessionParts {
     Fanout fanout;
     Hints hints;
     Subscriptions subscriptions;
-    LateAnswers late_answers;
-    Goodbyes goodbyes;
-    Absences absences;
-    Sessions life;
+    DeferredReplies deferred_replies;
+    PacedDisconnects paced_disconnects;
+    OfflineSessions offline_sessions;
+    Sessions lifecycle;
 };
 
 }  // namespace causeway::state

@@ -108,18 +108,19 @@ Session* SessionTable::stored(std::uint64_t id) {
 
 Session* SessionTable::of_client(std::string_view client_id) {
     const auto found = by_client_.find(client_id);
-    return found == by_client_.end() ? nullptr : unless_ghost(found->second);
+    return found == by_client_.end() ? nullptr : unless_orphaned(found->second);
 }
 
 Session* SessionTable::owner(std::uint64_t epoch, StreamId stream) {
     const auto found = by_epoch_.find(epoch);
-    return found != by_epoch_.end() && found->second->stream == stream ? unless_ghost(found->second)
-                                                                       : nullptr;
+    return found != by_epoch_.end() && found->second->stream == stream
+               ? unless_orphaned(found->second)
+               : nullptr;
 }
 
 Session* SessionTable::of_epoch(std::uint64_t epoch) {
     const auto found = by_epoch_.find(epoch);
-    return found == by_epoch_.end() ? nullptr : unless_ghost(found->second);
+    return found == by_epoch_.end() ? nullptr : unless_orphaned(found->second);
 }
 
 std::size_t SessionTable::sessions_bytes() const {

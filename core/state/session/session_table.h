@@ -1,5 +1,4 @@
-// The sessions of a set: it holds them in memory, finds them and writes their rows. It decides
-// nothing about them. Apply thread only.
+// Holds, finds and stores the sessions of a set, and decides nothing about them. Apply thread only.
 //
 // Invariants:
 // - A client id has at most one session. Neither a session's id nor an epoch is ever used twice.
@@ -28,28 +27,28 @@ class SessionTable {
 public:
     explicit SessionTable(Context& context) : context_(context) {}
 
-    // False: a row is damaged.
+    // Returns false if a row is damaged.
     bool load();
     void flush();
     void mark(Session& session);
 
-    // Precondition: the client has no session.
+    // Creates and returns a session. Precondition: the client has none.
     Session& create(std::string_view client_id);
-    // Effect: the connection owns the session, under a new epoch. Precondition: it has no owner.
+    // Makes the connection own the session, under a new epoch. Precondition: it has no owner.
     void attach(Session& session, StreamId stream, std::uint64_t nonce);
     void detach(Session& session);
-    // Effect: the session and its row are gone. Precondition: no other part points to it.
+    // Erases the session and its row. Precondition: no other part points to it.
     void erase(Session& session);
 
-    // Only stored(), all() and lists() also show the sessions that are ghosts of a split.
+    // Only stored(), all() and lists() also return the sessions that a split has orphaned.
     [[nodiscard]] Session* stored(std::uint64_t id);
-    // Whether the connection with this epoch owns a session, or did when that became a ghost.
+    // Returns whether the connection with this epoch owns a session, even an orphaned one.
     [[nodiscard]] bool has_epoch(std::uint64_t epoch) const { return by_epoch_.contains(epoch); }
-    [[nodiscard]] Session* find(std::uint64_t id) { return unless_ghost(stored(id)); }
+    [[nodiscard]] Session* find(std::uint64_t id) { return unless_orphaned(stored(id)); }
     [[nodiscard]] Session* of_client(std::string_view client_id);
-    // The session owned under `epoch` on this command channel. Null: the command is stale.
+    // Returns the session owned under `epoch` on this command channel, or null if that is stale.
     [[nodiscard]] Session* owner(std::uint64_t epoch, StreamId stream);
-    // The same on any command channel.
+    // Returns the session owned under `epoch` on any command channel, or null.
     [[nodiscard]] Session* of_epoch(std::uint64_t epoch);
     using ById = absl::btree_map<std::uint64_t, std::unique_ptr<Session>>;
     [[nodiscard]] const ById& all() { return by_id_; }
@@ -60,12 +59,12 @@ public:
 
     [[nodiscard]] std::size_t size() const { return by_id_.size(); }
     [[nodiscard]] std::size_t attached() const { return by_epoch_.size(); }
-    // Estimates of heap memory, made without a look at each session.
+    // These two functions estimate heap memory without visiting each session.
     [[nodiscard]] std::size_t sessions_bytes() const;
     [[nodiscard]] std::size_t indexes_bytes() const;
 
 private:
-    [[nodiscard]] Session* unless_ghost(Session* session) const {
+    [[nodiscard]] Session* unless_orphaned(Session* session) const {
         return session != nullptr && context_.is_ghost(session->client_id) ? nullptr : session;
     }
 

@@ -10,7 +10,7 @@
 namespace causeway::state {
 
 bool Sessions::may_owe(const Session& session, StreamId stream) const {
-    return context_.since(1) && session.connection.attached && session.stream != stream &&
+    return !context_.below_level_3() && session.connection.attached && session.stream != stream &&
            streams_.alive(session.stream) && session.inbox && !session.inbox->in_flight.empty() &&
            !former_owners_.awaited(session.id);
 }
@@ -38,7 +38,7 @@ Session* Sessions::resumable(Session& session, const Open& command) {
     }
     // Due, but no step came yet: too late to be cancelled («MQTT 5.0 §3.1.3.2.2»).
     wills_.fire_if_due(*left);
-    if (is_over(context_, *left)) {  // [MQTT-3.2.2-2]
+    if (has_ended(context_, *left)) {  // [MQTT-3.2.2-2]
         expire(*left);
         return nullptr;
     }
@@ -52,27 +52,29 @@ Session* Sessions::resumable(Session& session, const Open& command) {
 ResultCode Sessions::claim(const Open& command, std::string& answer) {
     Session* session = table_.of_client(command.client_id);
     const std::string_view device = command.opener.device;
-    Users::Claim judged = users_.judge(session, command.opener);
-    if (judged == Users::Claim::kTooMany && give_up(absences_.abandoned_by(device))) {
+    Users::Claim judged = users_.check_claim(session, command.opener);
+    if (judged == Users::Claim::kTooMany &&
+        give_up(offline_sessions_.oldest_abandoned_of(device))) {
         session = table_.of_client(command.client_id);
-        judged = users_.judge(session, command.opener);
+        judged = users_.check_claim(session, command.opener);
     }
     if (judged == Users::Claim::kForeign) {
-        events_.refused(command, "client_identifier_not_valid");
+        events_.emit_refused(command, "client_identifier_not_valid");
         return ResultCode::kConflict;
     }
     const bool too_many = judged == Users::Claim::kTooMany;
     const auto finds_room = [&] {
-        const Claim place = holders_.claim_for(device);
-        return admits(context_, place, 1) || give_up(absences_.giving_way(place, device));
+        const Claim place = tenants_.claim_for(device);
+        return admits(context_, place, 1) ||
+               give_up(offline_sessions_.choose_session_to_evict(place, device));
     };
     if (too_many || (session == nullptr && !finds_room())) {
-        events_.refused(command, "quota_exceeded");
+        events_.emit_refused(command, "quota_exceeded");
         answer.append(too_many ? kUserIsFull : std::string_view{});
         return ResultCode::kQuotaExceeded;
     }
     if (session != nullptr && judged != Users::Claim::kGranted) {
-        if (judged == Users::Claim::kRemnant && context_.since(kLevelOfProvenNames)) {
+        if (judged == Users::Claim::kEvictsDeletedDevice && !context_.below_level_22()) {
             wills_.cancel(*session);
         }
         end_now(*session);
@@ -86,7 +88,8 @@ ResultCode Sessions::open(const Open& command, StreamId stream, std::string& ans
         return ResultCode::kMoved;
     }
     Session* session = table_.of_client(command.client_id);
-    if (session != nullptr && session->connection.attached && goodbyes_.has(session->epoch)) {
+    if (session != nullptr && session->connection.attached &&
+        paced_disconnects_.has(session->epoch)) {
         detach(*session, CloseReason::kNormal, context_.now(), "normal");
         session = table_.of_client(command.client_id);
     }
@@ -107,13 +110,13 @@ ResultCode Sessions::open(const Open& command, StreamId stream, std::string& ans
         }
         // Behind the cut of a forced promotion, the client may have finished those handshakes, and
         // would now lose a new message with the same packet id.
-        if (context_.since(kLevelOfCampuses) &&
+        if (!context_.below_level_12() &&
             session->epoch / kSkippedNumbers < context_.meta.next_epoch / kSkippedNumbers) {
             Incoming(table_).release_all(*session);
         }
         session->connection.present = present;
         attach(*session, command, stream);
-        events_.opened(*session, command);
+        events_.emit_opened(*session, command);
         if (owed && present) {
             former_owners_.await(session->id, old_epoch, old_stream);
         } else if (const StreamId by = former_owners_.stream_of(session->id);
@@ -146,54 +149,54 @@ ResultCode Sessions::open(const Open& command, StreamId stream, std::string& ans
 void Sessions::attach(Session& session, const Open& command, StreamId stream) {
     disarm(session);  // [MQTT-4.1.0-1]
     table_.attach(session, stream, command.nonce);
-    goodbyes_.admitted();
-    if (users_.opened(session, command.opener)) {
+    paced_disconnects_.on_connected();
+    if (users_.on_opened(session, command.opener)) {
         subscriptions_.reindex(session);
     }
-    holders_.opened(session, command, users_.user_of(session));
-    events_.keep_login(session, command);
+    tenants_.on_opened(session, command, users_.user_of(session));
+    events_.store_login(session, command);
     const std::uint32_t expiry_max = context_.meta.limits.session_expiry_max_s;
     session.expiry_s = std::min(command.session_expiry_interval_s, expiry_max);
-    users_.note_owner(session, command.opener);
+    users_.store_owner(session, command.opener);
     session.connection.receive_maximum = std::max<std::uint16_t>(command.receive_maximum, 1);
-    wills_.attached(session, command);
+    wills_.on_attached(session, command);
     session.connection.refuses_when_full =
-        command.opener.refuse_when_full && context_.since(kLevelOfBackpressure);
+        command.opener.refuse_when_full && !context_.below_level_21();
     if (session.expiry_s != 0 || session.connection.refuses_when_full) {
-        store_.provide(session);
+        store_.ensure_inbox(session);
     }
-    wills_.index(session);
+    wills_.index_by_device(session);
     if (is_in_a_group(session)) {
         groups_.connected(session.epoch);
     }
-    sharing_.attached(session);
+    sharing_.on_attached(session);
 }
 
 void Sessions::detach(Session& session, CloseReason reason, SetMs at, std::string_view why) {
     context_.spend(kSliceCost / 1'024);  // So gateways get their beats while a fleet leaves.
-    if (goodbyes_.has(session.epoch)) {
+    if (paced_disconnects_.has(session.epoch)) {
         reason = CloseReason::kNormal;
         why = "normal";
     }
-    events_.detached(session, why);
+    events_.emit_detached(session, why);
     table_.detach(session);
     groups_.disconnected(session.epoch);
-    wills_.detached(session, reason, at);
+    wills_.on_detached(session, reason, at);
     if (session.expiry_s == 0) {  // [MQTT-3.1.2-23]
         end(session);
         return;
     }
-    const bool timed = session.expiry_s != kNeverExpires || context_.since(kLevelOfWrittenAges);
+    const bool timed = session.expiry_s != kNeverExpires || !context_.below_level_22();
     session.expires_at = timed ? at + std::uint64_t{session.expiry_s} * 1000 : 0;
     arm(session);
-    absences_.add(session);
-    sharing_.detached(session);
+    offline_sessions_.add(session);
+    sharing_.on_detached(session);
 }
 
 void Sessions::arm(const Session& session) {
     if (session.expires_at != 0 && session.expiry_s != kNeverExpires) {
-        context_.timers.insert(
-            Timer{timer_of(session, context_.calendar()), Timer::Kind::kSession, session.id});
+        context_.timers.insert(Timer{expiry_timer_of(session, context_.calendar()),
+                                     Timer::Kind::kSession, session.id});
     }
 }
 
@@ -204,13 +207,13 @@ void Sessions::follow_calendar(const Calendar& before) {
         const Session* session =
             timer.kind == Timer::Kind::kSession ? table_.stored(timer.id) : nullptr;
         if (session != nullptr && session->expiry_s != kNeverExpires &&
-            timer.at == timer_of(*session, before) &&
-            timer.at != timer_of(*session, context_.calendar())) {
+            timer.at == expiry_timer_of(*session, before) &&
+            timer.at != expiry_timer_of(*session, context_.calendar())) {
             moved.push_back(session);
         }
     }
     for (const Session* session : moved) {
-        if (const SetMs at = timer_of(*session, before); at != session->will_at) {
+        if (const SetMs at = expiry_timer_of(*session, before); at != session->will_at) {
             context_.timers.erase(Timer{at, Timer::Kind::kSession, session->id});
         }
         arm(*session);
@@ -218,15 +221,15 @@ void Sessions::follow_calendar(const Calendar& before) {
 }
 
 void Sessions::disarm(Session& session) {
-    absences_.remove(session);
+    offline_sessions_.remove(session);
     context_.timers.erase(
-        Timer{timer_of(session, context_.calendar()), Timer::Kind::kSession, session.id});
+        Timer{expiry_timer_of(session, context_.calendar()), Timer::Kind::kSession, session.id});
     session.expires_at = 0;
 }
 
 void Sessions::on_timer(std::uint64_t session_id) {
-    if (session_id == Absences::kSweepTimer) {
-        for (Session* abandoned : absences_.sweep()) {
+    if (session_id == OfflineSessions::kSweepTimer) {
+        for (Session* abandoned : offline_sessions_.sweep()) {
             give_up(abandoned);
         }
         return;
@@ -240,13 +243,13 @@ void Sessions::on_timer(std::uint64_t session_id) {
         wills_.cancel(*session);
         return;
     }
-    if (is_over(context_, *session)) {  // [MQTT-4.1.0-2]
+    if (has_ended(context_, *session)) {  // [MQTT-4.1.0-2]
         expire(*session);
         return;
     }
     if (const std::uint32_t expiry_s = expiry_of(context_, *session);
         expiry_s != session->expiry_s && session->expires_at != 0 &&
-        timer_of(*session, context_.calendar()) <= context_.now()) {
+        expiry_timer_of(*session, context_.calendar()) <= context_.now()) {
         session->expires_at += SetMs{expiry_s - session->expiry_s} * 1000;
         session->expiry_s = expiry_s;
         table_.mark(*session);
@@ -281,7 +284,7 @@ void Sessions::end(Session& session) {
     former_owners_.forget(session.id);
     events_.forget_login(session);
     users_.forget(session);
-    holders_.forget(session);
+    tenants_.forget(session);
     table_.erase(session);
 }
 
@@ -307,7 +310,7 @@ void Sessions::end_now(Session& session) {
 }
 
 ResultCode Sessions::set_readable(const Readable& command, StreamId stream) {
-    if (!context_.since(kLevelOfUsers)) {
+    if (context_.below_level_12()) {
         return ResultCode::kInvalid;
     }
     Session* session = table_.owner(command.epoch, stream);
@@ -317,12 +320,12 @@ ResultCode Sessions::set_readable(const Readable& command, StreamId stream) {
     if (users_.set_readable(*session, command.filter)) {
         subscriptions_.reindex(*session);
     }
-    sharing_.attached(*session);  // it may now read what waits for members that are away
+    sharing_.on_attached(*session);  // it may now read what waits for members that are away
     return ResultCode::kOk;
 }
 
 bool Sessions::waits_unseen(std::uint64_t epoch, StreamId stream) {
-    if (goodbyes_.empty() || !context_.since(kLevelOfFairWaits) ||
+    if (paced_disconnects_.empty() || context_.below_level_21() ||
         former_owners_.session_of(epoch, stream) != 0) {
         return false;
     }
@@ -334,7 +337,8 @@ bool Sessions::waits_unseen(std::uint64_t epoch, StreamId stream) {
 ResultCode Sessions::close(const Close& command, StreamId stream) {
     const bool may_wait =
         command.reason == CloseReason::kNormal && !command.session_expiry_interval_s;
-    if (may_wait && waits_unseen(command.epoch, stream) && goodbyes_.defers(command.epoch)) {
+    if (may_wait && waits_unseen(command.epoch, stream) &&
+        paced_disconnects_.try_defer(command.epoch)) {
         return ResultCode::kOk;
     }
     Session* session = table_.owner(command.epoch, stream);
@@ -343,7 +347,7 @@ ResultCode Sessions::close(const Close& command, StreamId stream) {
         return ResultCode::kStale;
     }
     // A member of a shared subscription must get nothing more.
-    if (may_wait && !is_in_a_group(*session) && goodbyes_.defers(command.epoch)) {
+    if (may_wait && !is_in_a_group(*session) && paced_disconnects_.try_defer(command.epoch)) {
         return ResultCode::kOk;
     }
     if (command.session_expiry_interval_s && session->expiry_s != 0) {
@@ -360,19 +364,19 @@ void Sessions::leave(std::uint64_t epoch) {
     if (Session* session = table_.of_epoch(epoch)) {
         detach(*session, CloseReason::kNormal, context_.now(), "normal");
     }
-    goodbyes_.forget(epoch);
+    paced_disconnects_.forget(epoch);
 }
 
 void Sessions::end_entry() {
-    for (const std::uint64_t epoch : goodbyes_.end_entry()) {
+    for (const std::uint64_t epoch : paced_disconnects_.end_entry()) {
         leave(epoch);
     }
-    absences_.end_entry();
+    offline_sessions_.end_entry();
 }
 
 std::uint32_t Sessions::leave_slice(WorkItem& item, std::uint32_t budget, bool& more) {
     // Nobody waits for these, so their steps are short: all other commands wait for a step.
-    const std::uint32_t units = context_.since(kLevelOfFairWaits) ? 4 : 1;
+    const std::uint32_t units = context_.below_level_21() ? 1 : 4;
     ByteReader in(item.text);
     std::uint32_t done = 0;
     for (; done < budget && !in.at_end() && !in.failed(); done += units) {

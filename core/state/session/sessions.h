@@ -19,10 +19,10 @@
 #include <string>
 #include <string_view>
 
-#include "core/state/session/absences.h"
+#include "core/state/session/offline_sessions.h"
 #include "core/state/session/events.h"
 #include "core/state/session/former_owners.h"
-#include "core/state/session/goodbyes.h"
+#include "core/state/session/paced_disconnects.h"
 #include "core/state/session/inbox.h"
 #include "core/state/session/inbox_store.h"
 #include "core/state/session/session_table.h"
@@ -49,10 +49,10 @@ public:
         Sharing& sharing;
         Subscriptions& subscriptions;
         Users& users;
-        Goodbyes& goodbyes;
-        SessionHolders& holders;
+        PacedDisconnects& paced_disconnects;
+        SessionTenants& tenants;
         Groups& groups;
-        Absences& absences;
+        OfflineSessions& offline_sessions;
     };
     Sessions(Context& context, const Uses& uses)
         : context_(context),
@@ -66,10 +66,10 @@ public:
           sharing_(uses.sharing),
           subscriptions_(uses.subscriptions),
           users_(uses.users),
-          goodbyes_(uses.goodbyes),
-          holders_(uses.holders),
+          paced_disconnects_(uses.paced_disconnects),
+          tenants_(uses.tenants),
           groups_(uses.groups),
-          absences_(uses.absences) {}
+          offline_sessions_(uses.offline_sessions) {}
 
     // Effect: sets the timer of a session that will expire; also for one that was loaded.
     void arm(const Session& session);
@@ -134,10 +134,10 @@ private:
     Sharing& sharing_;
     Subscriptions& subscriptions_;
     Users& users_;
-    Goodbyes& goodbyes_;
-    SessionHolders& holders_;
+    PacedDisconnects& paced_disconnects_;
+    SessionTenants& tenants_;
     Groups& groups_;
-    Absences& absences_;
+    OfflineSessions& offline_sessions_;
 };
 
 }  // namespace causeway::state

@@ -14,7 +14,7 @@
 namespace causeway::state {
 namespace {
 
-// Members whose waiting messages a new connection asks for, below level 6.
+// Members whose waiting messages a new connection asks for, below level 12.
 constexpr std::size_t kWakeMax = 64;
 constexpr std::string_view kHandedOver = "handed to another member of the shared subscription";
 
@@ -40,8 +40,8 @@ bool is_in_a_group(const Session& session) {
 }
 
 // 3: takes it at once. 2: when its window opens. 1: when it comes back. 0: not at all.
-Sharing::Standing Sharing::standing(const Member& member, const GroupChoice& choice) const {
-    if (choice.paced && lacks_room(member)) {
+Sharing::Readiness Sharing::readiness_of(const Member& member, const GroupChoice& choice) const {
+    if (choice.paced && lacks_capacity(member)) {
         return {};
     }
     if (member.session == nullptr) {
@@ -53,8 +53,8 @@ Sharing::Standing Sharing::standing(const Member& member, const GroupChoice& cho
         }
         const Presence& there = *member.presence;
         if (there.connected != 0) {
-            return there.ready != 0 && !peers_.busy(member.set) ? Standing{3, there.ready}
-                                                                : Standing{2, there.connected};
+            return there.ready != 0 && !peers_.busy(member.set) ? Readiness{3, there.ready}
+                                                                : Readiness{2, there.connected};
         }
         return {choice.keep && there.keeping != 0 ? 1 : 0, there.keeping};
     }
@@ -68,12 +68,12 @@ Sharing::Standing Sharing::standing(const Member& member, const GroupChoice& cho
     return {choice.keep && session.inbox && member.qos != 0 ? 1 : 0};
 }
 
-bool Sharing::lacks_room(const Member& member) const {
+bool Sharing::lacks_capacity(const Member& member) const {
     if (member.session == nullptr) {
         return peers_.busy(member.set) || (member.presence && member.presence->ready == 0);
     }
     const Session& session = *member.session;
-    return member.qos == 0 || !session.inbox ? page_is_full(session) : store_.crowded(session);
+    return member.qos == 0 || !session.inbox ? page_is_full(session) : store_.is_crowded(session);
 }
 
 bool Sharing::may_read(const Member& member, const Outgoing& message) const {
@@ -83,7 +83,7 @@ bool Sharing::may_read(const Member& member, const Outgoing& message) const {
 
 // One turn cannot serve topics that different members may read: with two such topics in
 // alternation, some members would never be next. The lot comes from what all replicas know.
-const Member* Sharing::draw(const Group& group, const GroupChoice& choice) {
+const Member* Sharing::choose_at_random(const Group& group, const GroupChoice& choice) {
     const Counters& counters = context_.counters();
     const std::uint64_t seed = choice.unlogged
                                    ? ++unlogged_draws_
@@ -93,7 +93,7 @@ const Member* Sharing::draw(const Group& group, const GroupChoice& choice) {
     std::vector<const Member*> readiest;
     int best_readiness = choice.readiness_min;
     for (const Member& member : group.members) {
-        const int ready = standing(member, choice).readiness;
+        const int ready = readiness_of(member, choice).readiness;
         if (ready < best_readiness || !may_read(member, choice.message)) {
             continue;
         }
@@ -108,14 +108,13 @@ const Member* Sharing::draw(const Group& group, const GroupChoice& choice) {
 
 const Member* Sharing::choose(Group& group, const GroupChoice& choice) {
     Turns& turns = choice.unlogged ? group.unlogged : group.logged;
-    Turn& turn =
-        choice.own_sessions_only && context_.since(kLevelOfOneBroker) ? turns.own : turns.all;
+    Turn& turn = choice.own_sessions_only && !context_.below_level_12() ? turns.own : turns.all;
     const auto& members = group.members;
     const auto after = std::ranges::upper_bound(members, turn.last, {}, &Member::order);
     auto first = static_cast<std::size_t>(after - members.begin());
     const Member* again = first == 0 ? nullptr : &members[first - 1];
     if (again != nullptr && again->presence && again->order() == turn.last &&
-        turn.repeats + 1 < standing(*again, choice).members) {
+        turn.repeats + 1 < readiness_of(*again, choice).members) {
         --first;
     } else {
         again = nullptr;
@@ -125,7 +124,7 @@ const Member* Sharing::choose(Group& group, const GroupChoice& choice) {
     for (std::size_t i = 0; i < members.size() && best_readiness < 3; ++i) {
         const Member& member = members[(first + i) % members.size()];
         context_.spend(1);
-        if (const int ready = standing(member, choice).readiness; ready > best_readiness) {
+        if (const int ready = readiness_of(member, choice).readiness; ready > best_readiness) {
             best = &member;
             best_readiness = ready;
         }
@@ -135,8 +134,8 @@ const Member* Sharing::choose(Group& group, const GroupChoice& choice) {
     }
     if (may_read(*best, choice.message)) {
         turn = Turn{best->order(), best == again ? turn.repeats + 1 : 0};
-    } else if (best = draw(group, choice); best != nullptr) {
-        best_readiness = standing(*best, choice).readiness;
+    } else if (best = choose_at_random(group, choice); best != nullptr) {
+        best_readiness = readiness_of(*best, choice).readiness;
     } else {
         return nullptr;
     }
@@ -146,14 +145,15 @@ const Member* Sharing::choose(Group& group, const GroupChoice& choice) {
             presences_.touch(group);  // it may have a backlog from now on
         }
         if (best->session != nullptr && best_readiness == 1) {
-            strand(group);
+            mark_stranded(group);
         }
     }
     return best;
 }
 
 // The other sets cannot tell from this set's presence that its members may not read the message.
-void Sharing::note_passing(const Group& group, const Outgoing& message, std::string& passed) const {
+void Sharing::add_self_to_passed(const Group& group, const Outgoing& message,
+                                 std::string& passed) const {
     GroupChoice choice(message);
     choice.own_sessions_only = true;
     choice.keep = message.qos != 0;
@@ -162,7 +162,7 @@ void Sharing::note_passing(const Group& group, const Outgoing& message, std::str
     int readiness = 0;
     for (const Member& member : group.members) {
         if (may_read(member, message)) {
-            readiness = std::max(readiness, standing(member, choice).readiness);
+            readiness = std::max(readiness, readiness_of(member, choice).readiness);
         } else {
             any_denied = true;
         }
@@ -180,7 +180,7 @@ const Member* Sharing::choose_on_arrival(Group& group, const Outgoing& message,
     GroupChoice choice(message);
     choice.passed = passed;
     choice.keep = message.qos != 0;
-    if (!context_.since(kLevelOfOneBroker) || CAUSEWAY_BUG(kFeedAbsentMembers)) {
+    if (context_.below_level_12() || CAUSEWAY_BUG(kFeedAbsentMembers)) {
         choice.own_sessions_only = !context_.layout.owns(message.topic);
         return choose(group, choice);
     }
@@ -192,7 +192,7 @@ const Member* Sharing::choose_on_arrival(Group& group, const Outgoing& message,
                 return member;
             }
             if (own && readiness_min == 2) {
-                presences_.tell(group);
+                presences_.send_presence(group);
             }
         }
     }
@@ -237,8 +237,8 @@ void Sharing::send_to_group_of(GroupId set, std::string_view filter, const Outgo
     peers_.append(set, item);
 }
 
-void Sharing::hand_to(const Member& member, std::string_view filter, const Outgoing& message,
-                      bool paced) {
+void Sharing::deliver_to_member(const Member& member, std::string_view filter,
+                                const Outgoing& message, bool paced) {
     if (member.session == nullptr) {
         send_to_group_of(member.set, filter, message);
         return;
@@ -256,12 +256,12 @@ void Sharing::deliver_to_group(std::string_view filter, const Outgoing& message,
     Group* group = groups_.find(filter);
     const Member* member = group == nullptr ? nullptr : choose_on_arrival(*group, message, passed);
     if (member != nullptr && member->session != nullptr) {
-        hand_to(*member, filter, message);
+        deliver_to_member(*member, filter, message);
         return;
     }
     std::string onward(passed);
-    if (group != nullptr && users_.filters_any()) {
-        note_passing(*group, message, onward);
+    if (group != nullptr && users_.any_has_read_filter()) {
+        add_self_to_passed(*group, message, onward);
     }
     if (member != nullptr) {
         send_to_group_of(member->set, filter, message, onward);
@@ -286,11 +286,11 @@ std::optional<GroupId> Sharing::deliver_unlogged_to_group(std::string_view filte
     choice.own_sessions_only = true;
     choice.unlogged = true;
     if (const Member* member = choose(*group, choice)) {
-        hand_to(*member, filter, message);
+        deliver_to_member(*member, filter, message);
         return std::nullopt;
     }
     const std::size_t before = passed.size();
-    note_passing(*group, message, passed);
+    add_self_to_passed(*group, message, passed);
     if (passed.size() == before) {
         return std::nullopt;
     }
@@ -309,39 +309,39 @@ void Sharing::regroup(const Session& session) {
     work.id = session.id;
     work.after = store_.before_first(*session.inbox);
     // What no member of another set may read comes back, and must not be handed over for ever.
-    if (context_.since(kLevelOfUsers)) {
+    if (!context_.below_level_12()) {
         ByteWriter(work.after_text).varint(session.inbox->tail);
     }
     work_.add(std::move(work));
 }
 
-void Sharing::detached(const Session& session) {
+void Sharing::on_detached(const Session& session) {
     if (is_in_a_group(session)) {
         presences_.touch(session);
         regroup(session);
-        if (context_.since(kLevelOfOneBroker) &&
-            (page_is_full(session) || store_.crowded(session))) {
+        if (!context_.below_level_12() && (page_is_full(session) || store_.is_crowded(session))) {
             wake_groups(session);  // a backlog may have waited for this one alone
         }
     }
 }
 
-AskedSets Sharing::joined(std::string_view filter) {
+PeerItemRefs Sharing::on_joined(std::string_view filter) {
     Group& group = *groups_.find(filter);
     presences_.touch(group);
-    return group.told && group.told->connected != 0 ? AskedSets{} : presences_.tell(group);
+    return group.told && group.told->connected != 0 ? PeerItemRefs{}
+                                                    : presences_.send_presence(group);
 }
 
-void Sharing::left(const Session& session, std::string_view filter) {
+void Sharing::on_left(const Session& session, std::string_view filter) {
     if (session.connection.attached) {
         regroup(session);
     }
     Group* group = groups_.find(filter);
-    if (group == nullptr || !context_.since(kLevelOfOneBroker)) {
+    if (group == nullptr || context_.below_level_12()) {
         return;
     }
     if (group->members.front().session == nullptr) {  // sessions come first
-        presences_.forget(*group);
+        presences_.force_resend(*group);
     }
     presences_.touch(*group);
     if (session.connection.attached) {
@@ -349,15 +349,15 @@ void Sharing::left(const Session& session, std::string_view filter) {
     }
 }
 
-void Sharing::fit(std::string_view filter) {
+void Sharing::on_layout_changed(std::string_view filter) {
     if (Group* group = groups_.find(filter)) {
-        presences_.forget(*group);
-        strand(*group);
+        presences_.force_resend(*group);
+        mark_stranded(*group);
     }
 }
 
-void Sharing::strand(Group& group) {
-    if (!group.stranded && context_.since(kLevelOfOneBroker)) {
+void Sharing::mark_stranded(Group& group) {
+    if (!group.stranded && !context_.below_level_12()) {
         group.stranded = true;
         groups_.mark(group);
     }
@@ -365,15 +365,17 @@ void Sharing::strand(Group& group) {
 
 void Sharing::wake_group(std::string_view filter, const Session* session) {
     Group* group = groups_.find(filter);
-    std::size_t left = kWakeMax;
-    if (group != nullptr && context_.since(kLevelOfOneBroker)) {
+    if (group == nullptr) {
+        return;
+    }
+    if (!context_.below_level_12()) {
         if (!std::exchange(group->stranded, false)) {
             return;
         }
         groups_.mark(*group);
-        left = group->members.size();
     }
-    for (std::size_t i = 0; group != nullptr && i < group->members.size() && left != 0; ++i) {
+    std::size_t left = context_.below_level_12() ? kWakeMax : group->members.size();
+    for (std::size_t i = 0; i < group->members.size() && left != 0; ++i) {
         const Session* other = group->members[i].session;
         if (other != nullptr && other != session && !other->connection.attached) {
             regroup(*other);
@@ -390,25 +392,25 @@ void Sharing::wake_groups(const Session& session) {
     }
 }
 
-void Sharing::attached(const Session& session) {
+void Sharing::on_attached(const Session& session) {
     presences_.touch(session);
     wake_groups(session);
 }
 
 void Sharing::end_entry() {
     for (const std::uint64_t id : inboxes_.take_caught_up()) {
-        const bool matters = context_.since(kLevelOfOneBroker) && groups_.after({}) != nullptr;
+        const bool matters = !context_.below_level_12() && groups_.after({}) != nullptr;
         if (const Session* session = matters ? table_.find(id) : nullptr) {
-            attached(*session);
+            on_attached(*session);
         }
     }
     presences_.end_entry();
 }
 
-const Member* Sharing::awaited(const Group& group) const {
+const Member* Sharing::member_to_wait_for(const Group& group) const {
     const Member* slow = nullptr;
     for (const Member& member : group.members) {
-        if (is_connected(member) && lacks_room(member)) {
+        if (is_connected(member) && lacks_capacity(member)) {
             slow = &member;
             if (member.session == nullptr && peers_.busy(member.set)) {
                 break;
@@ -429,7 +431,7 @@ bool Sharing::hand_over(const Item& item, const ItemMessage& message, const Sess
     outgoing.retain = item.retain;
     outgoing.from_event = item.from_event;
     const bool here = context_.layout.owns(message.topic);
-    const bool one_broker = context_.since(kLevelOfOneBroker);
+    const bool one_broker = !context_.below_level_12();
     GroupChoice choice(outgoing);
     choice.own_sessions_only = !here && !one_broker;
     choice.paced = one_broker && from != nullptr;
@@ -439,7 +441,7 @@ bool Sharing::hand_over(const Item& item, const ItemMessage& message, const Sess
     Group* group = groups_.find(item.group);
     const Member* member = group == nullptr ? nullptr : choose(*group, choice);
     if (member != nullptr) {
-        hand_to(*member, item.group, outgoing, choice.paced);
+        deliver_to_member(*member, item.group, outgoing, choice.paced);
         return true;
     }
     if (from == nullptr && !here) {
@@ -449,14 +451,14 @@ bool Sharing::hand_over(const Item& item, const ItemMessage& message, const Sess
     return false;
 }
 
-void Sharing::take_back(const Ack& command, StreamId stream) {
-    if (!users_.filters_any()) {
+void Sharing::reassign_unreadable(const Ack& command, StreamId stream) {
+    if (!users_.any_has_read_filter()) {
         return;
     }
     for (const AckRange& range : command.ranges) {
         const Session* session = table_.owner(range.epoch, stream);
         const std::uint64_t last =
-            session == nullptr ? 0 : std::min(range.last, users_.doubtful_upto(*session));
+            session == nullptr ? 0 : std::min(range.last, users_.unchecked_upto(*session));
         if (last == 0 || last < range.first || !session->inbox) {
             continue;
         }
@@ -501,7 +503,7 @@ std::uint32_t Sharing::regroup_slice(WorkItem& work, std::uint32_t budget, bool&
         // [MQTT-4.8.2-4].
         const bool under_way = session->connection.attached && n <= inbox.cursor;
         const bool sent_before =
-            n <= inbox.pushed && (!session->connection.attached || context_.since(2));
+            n <= inbox.pushed && (!session->connection.attached || !context_.below_level_3());
         if (decode(record, item) && !item.group.empty() && !item.received && !under_way &&
             !(sent_before && item.qos == 2)) {
             found.emplace_back(n, record);
@@ -522,12 +524,12 @@ std::uint32_t Sharing::regroup_slice(WorkItem& work, std::uint32_t budget, bool&
             continue;
         }
         if (!hand_over(item, message, session)) {
-            Group* group = context_.since(kLevelOfOneBroker) ? groups_.find(item.group) : nullptr;
+            Group* group = context_.below_level_12() ? nullptr : groups_.find(item.group);
             if (group == nullptr) {
                 continue;
             }
-            strand(*group);
-            const Member* slow = awaited(*group);
+            mark_stranded(*group);
+            const Member* slow = member_to_wait_for(*group);
             if (slow == nullptr) {
                 continue;
             }

@@ -8,7 +8,7 @@
 #include "core/message/session_queues.h"
 #include "core/message/topic.h"
 #include "core/queue/name.h"
-#include "core/state/session/holders.h"
+#include "core/state/session/tenants.h"
 #include "core/state/table/tables.h"
 
 namespace causeway::state {
@@ -46,18 +46,18 @@ std::string waiter_of(const Session& session) {
 }  // namespace
 
 bool Subscriptions::names_queue(std::string_view filter) const {
-    return is_queue_filter(filter) && context_.since(kLevelOfQueues);
+    return is_queue_filter(filter) && !context_.below_level_3();
 }
 
-void Subscriptions::tell_queues(Session& session, std::string& answer) const {
-    if (context_.since(kLevelOfQueues)) {
+void Subscriptions::append_queue_filters(Session& session, std::string& answer) const {
+    if (!context_.below_level_3()) {
         encode(queues_of(session), answer);
     }
 }
 
 void Subscriptions::describe_resumed(Session& session, std::string& answer) const {
-    if (!context_.since(kLevelOfProvenNames)) {
-        return tell_queues(session, answer);
+    if (context_.below_level_22()) {
+        return append_queue_filters(session, answer);
     }
     SessionQueues all = queues_of(session);
     for (auto at = session.subscriptions.lower_bound(std::string_view("$share/"));
@@ -80,7 +80,7 @@ bool Subscriptions::load() {
                          ok = session != nullptr && decode(value, subscription);
                          if (ok) {
                              index_.link(*session, subscription);
-                             folds_.enter(*session, subscription);
+                             folds_.add_subscription(*session, subscription);
                              session->subscriptions.insert(std::move(subscription));
                          }
                          return ok;
@@ -105,15 +105,15 @@ ResultCode Subscriptions::subscribe(const Subscribe& command, const CommandHeade
     }
     if (std::any_of(command.filters.begin(), command.filters.end(),
                     [this](const SubscriptionRequest& one) { return names_queue(one.filter); })) {
-        tell_queues(*session, waiting.detail);
+        append_queue_filters(*session, waiting.detail);
     }
     answer = waiting.detail;
     if (waiting.filters.empty() || CAUSEWAY_BUG(kSubackBeforeInterest)) {
         return ResultCode::kOk;
     }
-    const bool looks_first = context_.since(kLevelOfFairWaits);
-    waiting.deadline = context_.now() + (looks_first ? kFirstLookMs : kSubscribeWaitMs);
-    waiting.items_before = looks_first ? kNotLookedAt : interests_.items_before(waiting);
+    waiting.deadline =
+        context_.now() + (context_.below_level_21() ? kSubscribeWaitMs : kFirstWaitCheckMs);
+    waiting.items_before = context_.below_level_21() ? 0 : kWaitNotChecked;
     interests_.wait(std::move(waiting));
     return ResultCode::kLater;
 }
@@ -129,8 +129,8 @@ char Subscriptions::subscribe_one(Session& session, const SubscriptionRequest& r
                    (queue && queues_of(session).queues.size() >= kSessionQueuesMax));
     const bool across =
         !queue && context_.layout.shared() && !context_.reached(request.filter).empty();
-    const bool hinted = context_.layout.shared() && hints_.needs_one(request.filter);
-    if ((across || hinted) && waiting.holder.empty() && context_.since(kLevelOfFairWaits)) {
+    const bool hinted = context_.layout.shared() && hints_.needs_hint(request.filter);
+    if ((across || hinted) && waiting.holder.empty() && !context_.below_level_21()) {
         waiting.holder = waiter_of(session);
     }
     if (full || ((across || hinted) && !interests_.admit(request.filter, hinted, waiting.holder))) {
@@ -140,7 +140,7 @@ char Subscriptions::subscribe_one(Session& session, const SubscriptionRequest& r
         // Not unsubscribe_one(): other sets need not hear of it.
         index_.unlink(session, request.filter);
         if (request.qos == 0) {
-            note_lowering(session, *same);
+            note_qos_downgrade(session, *same);
         }
     }
     Subscription subscription{std::string(request.filter),
@@ -151,25 +151,24 @@ char Subscriptions::subscribe_one(Session& session, const SubscriptionRequest& r
                               0};
     subscription.folded = !is_new && same->folded;
     if (is_new) {
-        folds_.enter(session, subscription);
+        folds_.add_subscription(session, subscription);
     }
     const bool shared = is_shared_filter(request.filter);
     // Others get what a member leaves behind, and a wildcard may match more than memory holds.
-    const bool needs_inbox = context_.since(kLevelOfBackpressure)
-                                 ? shared || has_wildcard(request.filter)
-                                 : shared && !session.connection.direct;
+    const bool needs_inbox = context_.below_level_21() ? shared && !session.connection.direct
+                                                       : shared || has_wildcard(request.filter);
     if (needs_inbox && request.qos != 0) {
-        store_.provide(session);
+        store_.ensure_inbox(session);
     }
     const bool alone = across && !index_.has_own_subscription(request.filter);
     // In one step with index_.unlink(), so that no message falls between [MQTT-3.8.4-4].
     index_.link(session, subscription);
-    AskedSets on = tell(session, subscription, across, alone);
+    PeerItemRefs on = announce_interest(session, subscription, across, alone);
     // Retain handling: 0 always, 1 only for a new subscription, 2 never («MQTT 5.0 §3.8.3.1»).
     // [MQTT-3.3.1-9] [MQTT-3.3.1-10] [MQTT-3.3.1-11]
     const bool wanted = request.retain_handling == 0 || (request.retain_handling == 1 && is_new);
     if (wanted && !shared && !queue) {
-        const AskedSets asks = ask_retained(session, request);
+        const PeerItemRefs asks = request_retained(session, request);
         // Otherwise a message that is retained just after the SUBACK would come twice.
         if (is_new && subscription.folded) {
             on.insert(on.end(), asks.begin(), asks.end());
@@ -178,8 +177,7 @@ char Subscriptions::subscribe_one(Session& session, const SubscriptionRequest& r
     if (!on.empty()) {
         waiting.id = waiting.id == 0 ? interests_.next_id() : waiting.id;
         // A repeat whose wait runs out must not take back what was granted before.
-        const bool granted =
-            !is_new && same->waiting == 0 && context_.since(kLevelOfFoldedInterests);
+        const bool granted = !is_new && same->waiting == 0 && !context_.below_level_21();
         subscription.waiting = granted ? 0 : waiting.id;
         waiting.filters.push_back(WaitingFilter{static_cast<std::uint32_t>(waiting.detail.size()),
                                                 std::string(request.filter), std::move(on)});
@@ -189,37 +187,39 @@ char Subscriptions::subscribe_one(Session& session, const SubscriptionRequest& r
     if (shared) {
         sharing_.wake_group(request.filter, &session);
     }
-    notices_.subscribed(session, request.filter);
-    events_.subscription(EventKind::kSessionSubscribed, session, request.filter, request.qos);
+    notices_.on_subscribed(session, request.filter);
+    events_.emit_subscription(EventKind::kSessionSubscribed, session, request.filter, request.qos);
     return static_cast<char>(request.qos);
 }
 
-AskedSets Subscriptions::tell(const Session& session, const Subscription& held, bool across,
-                              bool alone) {
-    AskedSets on;
-    const auto await = [&on](const AskedSets& more) { on.insert(on.end(), more.begin(), more.end()); };
+PeerItemRefs Subscriptions::announce_interest(const Session& session, const Subscription& held,
+                                              bool across, bool alone) {
+    PeerItemRefs on;
+    const auto await = [&on](const PeerItemRefs& more) {
+        on.insert(on.end(), more.begin(), more.end());
+    };
     if (const Session* other = alone ? nullptr : folds_.unfold(held.filter, session)) {
         write(*other, *subscription_of(*other, held.filter));
     }
     if (across) {
-        const std::string fold = folds_.tell(session, held);
+        const std::string fold = folds_.fold_and_announce(session, held);
         if (fold.empty()) {
             interests_.add(held.filter, held.qos, alone);
         }
         on = interests_.outstanding(fold.empty() ? held.filter : fold);
     }
     if (across && is_shared_filter(held.filter)) {
-        await(sharing_.joined(held.filter));
+        await(sharing_.on_joined(held.filter));
     }
-    if (hints_.needs_one(held.filter)) {
+    if (hints_.needs_hint(held.filter)) {
         const std::string hint = hints_.add(held.filter, held.qos);
-        await(CAUSEWAY_BUG(kSubackBeforeHint) ? AskedSets{} : interests_.outstanding(hint));
+        await(CAUSEWAY_BUG(kSubackBeforeHint) ? PeerItemRefs{} : interests_.outstanding(hint));
     }
     return on;
 }
 
-void Subscriptions::note_lowering(Session& session, const Subscription& held) {
-    if (held.qos != 0 && has_backlog(session) && context_.since(kLevelOfLoweredQos)) {
+void Subscriptions::note_qos_downgrade(Session& session, const Subscription& held) {
+    if (held.qos != 0 && has_backlog(session) && !context_.below_level_21()) {
         session.lowered = true;
         table_.mark(session);
     }
@@ -233,7 +233,8 @@ void Subscriptions::write(const Session& session, const Subscription& subscripti
 
 // From this set by the work list; from others by a question behind the interest in their stream, so
 // that no message falls between the two.
-AskedSets Subscriptions::ask_retained(const Session& session, const SubscriptionRequest& request) {
+PeerItemRefs Subscriptions::request_retained(const Session& session,
+                                             const SubscriptionRequest& request) {
     work_.forget_replay(session.id, request.filter);  // this one begins anew
     WorkItem replay;
     replay.kind = WorkItem::Kind::kReplay;
@@ -241,7 +242,7 @@ AskedSets Subscriptions::ask_retained(const Session& session, const Subscription
     replay.text = std::string(request.filter);
     replay.identifier = request.identifier;
     replay.options = request.qos;
-    const bool in_pages = context_.since(kLevelOfOneBroker);
+    const bool in_pages = !context_.below_level_12();
     if (in_pages) {
         replays_.push_back(std::move(replay));
     } else {
@@ -254,7 +255,7 @@ AskedSets Subscriptions::ask_retained(const Session& session, const Subscription
     ask.kind = in_pages ? PeerItemKind::kPageAsk : PeerItemKind::kRetainedAsk;
     ask.session = session.id;
     ask.filter = request.filter;
-    AskedSets asks;
+    PeerItemRefs asks;
     for (const GroupId set : context_.layout.reached(request.filter)) {
         asks.push_back({set, peers_.append(set, ask)});
     }
@@ -268,13 +269,13 @@ void Subscriptions::unsubscribe_one(Session& session, SubscriptionSet::iterator 
     context_.kv.erase(key_of(Table::kSubscription, session.id, filter));
     work_.forget_replay(session.id, filter);
     if (is_shared_filter(filter) && !context_.is_ghost(session.client_id)) {
-        sharing_.left(session, filter);
+        sharing_.on_left(session, filter);
     }
     folds_.remove(session, ended.value());
     if (interests_.asked() != 0 && !index_.has_own_subscription(filter)) {
         interests_.drop(filter);
     }
-    if (hints_.needs_one(filter) && !index_.has_own_subscription(filter)) {
+    if (hints_.needs_hint(filter) && !index_.has_own_subscription(filter)) {
         hints_.drop(filter);
     }
 }
@@ -296,9 +297,9 @@ bool Subscriptions::remove(Session& session, std::string_view filter) {
     if (held == session.subscriptions.end()) {
         return false;
     }
-    note_lowering(session, *held);
+    note_qos_downgrade(session, *held);
     unsubscribe_one(session, held);
-    events_.subscription(EventKind::kSessionUnsubscribed, session, filter, 0);
+    events_.emit_subscription(EventKind::kSessionUnsubscribed, session, filter, 0);
     return true;
 }
 
@@ -316,41 +317,42 @@ void Subscriptions::confirm(Session& session, std::string_view filter, std::uint
     }
 }
 
-void Subscriptions::take_back(Session& session, std::string_view filter, std::uint64_t waiting) {
+void Subscriptions::roll_back(Session& session, std::string_view filter, std::uint64_t waiting) {
     const Subscription* held = subscription_of(session, filter);
     if (held != nullptr && held->waiting == waiting) {
-        note_lowering(session, *held);
+        note_qos_downgrade(session, *held);
         unsubscribe_one(session, session.subscriptions.find(filter));
     }
 }
 
-void Subscriptions::fit(const Session& session) {
+void Subscriptions::refresh_interests(const Session& session) {
     for (const Subscription& held : session.subscriptions) {
         const bool was_folded = held.folded;
-        if (!names_queue(held.filter) && folds_.tell(session, held).empty()) {
+        if (!names_queue(held.filter) && folds_.fold_and_announce(session, held).empty()) {
             interests_.fit(held.filter);
         }
         if (held.folded != was_folded) {
             write(session, held);
         }
         if (is_shared_filter(held.filter)) {
-            sharing_.fit(held.filter);
+            sharing_.on_layout_changed(held.filter);
         }
-        if (hints_.needs_one(held.filter) &&
+        if (hints_.needs_hint(held.filter) &&
             !(context_.half.child && CAUSEWAY_BUG(kChildLacksHint))) {
             hints_.add(held.filter, held.qos);
         }
     }
 }
 
-std::uint32_t Subscriptions::fit_slice(WorkItem& item, std::uint32_t budget, bool& more) {
+std::uint32_t Subscriptions::refresh_interests_slice(WorkItem& item, std::uint32_t budget,
+                                                     bool& more) {
     std::uint32_t looked_at = 0;
     auto next = table_.all().upper_bound(item.after);
     for (; next != table_.all().end() && looked_at < budget; ++next) {
         item.after = next->first;
         looked_at += 1 + static_cast<std::uint32_t>(next->second->subscriptions.size());
         if (!context_.is_ghost(next->second->client_id)) {
-            fit(*next->second);
+            refresh_interests(*next->second);
         }
     }
     more = next != table_.all().end();

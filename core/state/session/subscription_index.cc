@@ -10,7 +10,7 @@
 namespace causeway::state {
 namespace {
 
-// The row of a plain interest that is wanted only at QoS 0. That of any other is empty.
+// This is the row of a plain interest that is wanted only at QoS 0. Any other has an empty row.
 constexpr std::string_view kQos0OnlyRow = "0";
 
 bool is_set(const Target& target) { return target.session == nullptr && !target.shared; }
@@ -30,7 +30,7 @@ void SubscriptionIndex::load_interests() {
     const std::string prefix = key_of(Table::kInterest);
     context_.kv.scan(prefix, after_prefix(prefix), [&](std::string_view key, std::string_view row) {
         const GroupId set(static_cast<std::uint32_t>(ByteReader(key.substr(1)).key_u64()));
-        link_set(set, key.substr(9), row == kQos0OnlyRow);
+        link_interest(set, key.substr(9), row == kQos0OnlyRow);
         Member* member = groups_.find_member(key.substr(9), Member{nullptr, set}.order());
         if (Presence presence; member != nullptr && !row.empty() && decode(row, presence)) {
             member->presence = presence;
@@ -91,7 +91,7 @@ void SubscriptionIndex::link_plain(Session& session, const Subscription& subscri
                         false};
     matched_topic_.clear();
     if (!session.rows.filtered ||
-        !narrowed_.add(subscription.filter, target, users_.readable_by(session))) {
+        !narrowed_.add(subscription.filter, target, users_.read_filter_of(session))) {
         subscription.place = insert(subscription.filter, target);
     }
 }
@@ -104,13 +104,13 @@ void SubscriptionIndex::unlink_plain(const Session& session, const Subscription&
 }
 
 std::uint32_t SubscriptionIndex::insert(std::string_view filter, const Target& target) {
-    const std::uint32_t place = changing().insert(filter, target);
+    const std::uint32_t place = trie_for_update().insert(filter, target);
     wide_.added(trie_, filter, [](const Target& other) { return !is_set(other); });
     return place;
 }
 
 void SubscriptionIndex::erase(std::string_view filter, std::uint32_t place) {
-    changing().erase_at(filter, place);
+    trie_for_update().erase_at(filter, place);
     wide_.removed(filter);
 }
 
@@ -174,15 +174,15 @@ std::optional<std::uint8_t> SubscriptionIndex::plain_qos(std::string_view topic)
     return highest;
 }
 
-TopicTrie<Target>& SubscriptionIndex::changing(std::string_view& interest) {
+TopicTrie<Target>& SubscriptionIndex::trie_for_update(std::string_view& interest) {
     if (!is_hint(interest)) {
-        return changing();
+        return trie_for_update();
     }
     interest.remove_prefix(1);
     return hints_;
 }
 
-bool SubscriptionIndex::link_set(GroupId set, std::string_view filter, bool qos0_only) {
+bool SubscriptionIndex::link_interest(GroupId set, std::string_view filter, bool qos0_only) {
     if (const std::optional<Fold> fold = parse_fold(filter)) {
         matched_topic_.clear();
         return folds_.add(set, *fold, qos0_only);
@@ -203,7 +203,7 @@ bool SubscriptionIndex::link_set(GroupId set, std::string_view filter, bool qos0
         };
         Target target;
         target.qos = qos0_only ? 0 : 2;
-        TopicTrie<Target>& trie = changing(filter);
+        TopicTrie<Target>& trie = trie_for_update(filter);
         if (Target* held = trie.find(filter, same)) {
             return std::exchange(held->qos, target.qos) != target.qos;
         }
@@ -215,7 +215,7 @@ bool SubscriptionIndex::link_set(GroupId set, std::string_view filter, bool qos0
 }
 
 void SubscriptionIndex::add_interest(GroupId set, std::string_view filter, bool qos0_only) {
-    if (!link_set(set, filter, qos0_only)) {
+    if (!link_interest(set, filter, qos0_only)) {
         return;
     }
     context_.kv.put(key_of(Table::kInterest, set.value(), filter), qos0_only ? kQos0OnlyRow : "");
@@ -243,7 +243,7 @@ void SubscriptionIndex::drop_interest(GroupId set, std::string_view filter) {
         held_interests_ -= leave(filter, member.order()) ? 1 : 0;
     } else {
         std::string_view plain = filter;
-        TopicTrie<Target>& trie = changing(plain);
+        TopicTrie<Target>& trie = trie_for_update(plain);
         held_interests_ -= trie.erase(plain, [&](const Target& target) {
             return is_set(target) && target.identifier == set.value();
         });
@@ -251,7 +251,7 @@ void SubscriptionIndex::drop_interest(GroupId set, std::string_view filter) {
     context_.kv.erase(key_of(Table::kInterest, set.value(), filter));
 }
 
-void SubscriptionIndex::replace_ghosts(Group& group) {
+void SubscriptionIndex::replace_orphaned_members(Group& group) {
     const auto is_ghost = [this](const Member& member) {
         return member.session != nullptr && context_.is_ghost(member.session->client_id);
     };
@@ -260,7 +260,7 @@ void SubscriptionIndex::replace_ghosts(Group& group) {
     }
 }
 
-bool SubscriptionIndex::erase_ghosts(std::string& cursor, std::size_t count) {
+bool SubscriptionIndex::erase_orphaned_interests(std::string& cursor, std::size_t count) {
     const std::string prefix = key_of(Table::kInterest);
     std::vector<std::string> keys;
     context_.kv.scan(std::max(prefix, cursor), after_prefix(prefix),
@@ -280,7 +280,7 @@ bool SubscriptionIndex::erase_ghosts(std::string& cursor, std::size_t count) {
     return keys.size() < count;
 }
 
-void SubscriptionIndex::repeat_memberships(GroupId parent, GroupId child) {
+void SubscriptionIndex::copy_memberships(GroupId parent, GroupId child) {
     for (const Group* group = groups_.after({}); group != nullptr;
          group = groups_.after(group->filter)) {
         if (const Member* member =

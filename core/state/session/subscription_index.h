@@ -1,5 +1,5 @@
-// Who wants which topics: the subscriptions of this set's sessions, the groups of shared
-// subscriptions and the interests of other sets, in one trie. Apply thread only.
+// Finds who wants a topic. One trie holds the subscriptions of this set's sessions, the groups of
+// shared subscriptions and the interests of other sets. Apply thread only.
 //
 // Invariants:
 // - A plain subscription or interest is one target in the trie. A shared one is a member of its
@@ -34,36 +34,34 @@ public:
     SubscriptionIndex(Context& context, Groups& groups, const Users& users)
         : context_(context), groups_(groups), users_(users) {}
 
-    // Effect: reads the interests of other sets.
     void load_interests();
 
-    // Effect: also sets the subscription's place. Precondition: the session is not linked to it.
+    // Indexes the subscription and sets its `place`. Precondition: it is not indexed yet.
     void link(Session& session, Subscription& subscription);
-    // Precondition: the session is linked to this filter, and still has that subscription.
+    // Removes the subscription from the index. Precondition: it is there, and the session has it.
     void unlink(Session& session, std::string_view filter);
     // Call it when the session's read filter has changed.
     void reindex(Session& session);
-    // Note that another set has subscriptions to the filter, or no longer has any.
+    // These two note that another set has subscriptions to the filter, or no longer has any.
     void add_interest(GroupId set, std::string_view filter, bool qos0_only = false);
     void drop_interest(GroupId set, std::string_view filter);
-    // Effect: stores the presence in the interest's row. True: `set` has ready members now, and was
-    // not known to have any.
+    // Stores the presence in the interest's row. Returns true if `set` newly has ready members.
     bool set_presence(GroupId set, std::string_view filter, const Presence& presence);
 
-    // Call in a half of a split. Effect: the other half replaces its ghost sessions as a member.
-    void replace_ghosts(Group& group);
-    // Effect: of the next `count` interests from `cursor` on, erases those in topics that a split
-    // gave to the other half. True: they were the last.
-    bool erase_ghosts(std::string& cursor, std::size_t count);
-    // Call in a set that observes a split. Effect: the child joins every group of the parent.
-    void repeat_memberships(GroupId parent, GroupId child);
+    // Replaces the group's orphaned sessions by the other half of the split, as one member.
+    void replace_orphaned_members(Group& group);
+    // Scans `count` interests from `cursor` on, and erases those in topics that a split gave to the
+    // other half. Returns true if they were the last.
+    bool erase_orphaned_interests(std::string& cursor, std::size_t count);
+    // Makes the child of a split that this set observes a member of every group of the parent.
+    void copy_memberships(GroupId parent, GroupId child);
 
     // Calls `visit` with each Target whose filter matches. `visit` must neither change the index
     // nor call match(). A repeat of the last topic needs no lookup. Sessions that may not read the
     // topic are mostly left out, unless `also_denied` is set.
     template <typename Visit>
     void match(std::string_view topic, Visit&& visit, bool also_denied = false) {
-        // Only the other half of a split knows what a ghost may read by now.
+        // Only the other half of a split knows what an orphaned session may read by now.
         also_denied = also_denied || context_.half.other;
         if (topic != matched_topic_ || topic.empty() || also_denied != matched_denied_) {
             look_up(topic, also_denied);
@@ -73,20 +71,20 @@ public:
             visit(target);
         }
     }
-    // The highest QoS at which a plain subscription of any set may want a topic under a listed
-    // prefix. Nothing: none does.
+    // Returns the highest QoS at which a plain subscription of any set may want a topic under a
+    // listed prefix. Returns nullopt if none does.
     [[nodiscard]] std::optional<std::uint8_t> plain_qos(std::string_view topic);
-    // Whether a session of this set subscribes to exactly this filter.
+    // Returns whether a session of this set subscribes to exactly this filter.
     [[nodiscard]] bool has_own_subscription(std::string_view filter);
-    // Any session but that one with exactly this plain filter; null: there is none.
+    // Returns any other session with exactly this plain filter, or null.
     [[nodiscard]] const Session* other_subscriber(std::string_view filter, const Session& session);
 
-    // See Machine::take_width_changes().
+    // Returns how the numbers of subscriptions of wide filters have changed, or `all` of them.
     [[nodiscard]] WidthChanges take_width_changes(bool all);
 
     [[nodiscard]] std::size_t subscriptions() const { return subscription_count_; }
     [[nodiscard]] std::size_t held_interests() const { return held_interests_ + folds_.size(); }
-    // Estimates of heap memory.
+    // These two functions return estimates of heap memory.
     [[nodiscard]] std::size_t subscriptions_bytes() const {
         return subscription_count_ * sizeof(Subscription) + filter_bytes_;
     }
@@ -102,16 +100,16 @@ private:
     std::uint32_t insert(std::string_view filter, const Target& target);
     void erase(std::string_view filter, std::uint32_t place);
     // Returns the trie for a change, and forgets the cached match.
-    TopicTrie<Target>& changing() {
+    TopicTrie<Target>& trie_for_update() {
         matched_topic_.clear();
         return trie_;
     }
     // Returns the trie of a plain interest or a hint for a change, and makes `interest` its filter.
-    TopicTrie<Target>& changing(std::string_view& interest);
-    // False: the interest is held already, at that QoS.
-    bool link_set(GroupId set, std::string_view filter, bool qos0_only);
+    TopicTrie<Target>& trie_for_update(std::string_view& interest);
+    // Returns false if the interest is held already, at that QoS.
+    bool link_interest(GroupId set, std::string_view filter, bool qos0_only);
     void join(std::string_view filter, const Member& member);
-    // False: the group had no such member.
+    // Returns false if the group had no such member.
     bool leave(std::string_view filter, std::uint64_t order);
 
     Context& context_;

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/state/session/absences.h"
+#include "core/state/session/offline_sessions.h"
 #include "core/state/table/tables.h"
 
 namespace causeway::state {
@@ -32,36 +32,36 @@ bool Users::load() {
     return ok;
 }
 
-Users::Claim Users::judge(const Session* session, const Opener& opener) const {
-    if (!context_.since(kLevelOfUsers)) {
+Users::Claim Users::check_claim(const Session* session, const Opener& opener) const {
+    if (context_.below_level_12()) {
         return Claim::kGranted;
     }
     Claim claim = Claim::kGranted;
     if (session != nullptr) {
         if (is_of_former_owner(*session, opener)) {
-            return Claim::kRemnant;
+            return Claim::kEvictsDeletedDevice;
         }
         if (session->identity == std::max(opener.identity, kAnonymous) ||
             (session->rows.has_user && user_of(*session) == opener.device)) {
             return Claim::kGranted;
         }
-        claim = session->identity != 0 ? judge_stranger(*session, opener)
-                                       : judge_without_identity(*session, opener);
+        claim = session->identity != 0 ? check_other_identity(*session, opener)
+                                       : check_without_identity(*session, opener);
         if (claim == Claim::kForeign) {
             return claim;
         }
     }
     const bool is_new = session == nullptr || session->identity != 0;
-    const bool counted = opener.user || (context_.since(kLevelOfOwners) && is_new);
+    const bool counted = opener.user || (!context_.below_level_21() && is_new);
     const bool too_many = counted && opener.sessions_max != 0 &&
-                          holders_.sessions_of(opener.device) >= opener.sessions_max;
+                          tenants_.sessions_of(opener.device) >= opener.sessions_max;
     return too_many ? Claim::kTooMany : claim;
 }
 
-bool Users::has_expired(const Session& session) const { return is_over(context_, session); }
+bool Users::has_expired(const Session& session) const { return has_ended(context_, session); }
 
 // The registry gives a client id to one device, but several products or CAs may use one name.
-Users::Claim Users::judge_stranger(const Session& session, const Opener& opener) const {
+Users::Claim Users::check_other_identity(const Session& session, const Opener& opener) const {
     const bool has_better_right = opener.own_id || (opener.named_id && !session.login.by_own_name);
     if (!has_better_right && !has_expired(session)) {
         return Claim::kForeign;
@@ -69,8 +69,8 @@ Users::Claim Users::judge_stranger(const Session& session, const Opener& opener)
     return session.identity == kAnonymous ? Claim::kGranted : Claim::kEvicts;
 }
 
-Users::Claim Users::judge_without_identity(const Session& session, const Opener& opener) const {
-    const bool by_identity = context_.since(kLevelOfProvenNames);
+Users::Claim Users::check_without_identity(const Session& session, const Opener& opener) const {
+    const bool by_identity = !context_.below_level_22();
     const auto owner = by_identity ? owner_of(session) : std::nullopt;
     // The gateway lets only a device, or its certificate, take an id that begins with its key.
     const bool of_other_device =
@@ -84,21 +84,21 @@ Users::Claim Users::judge_without_identity(const Session& session, const Opener&
     return is_private ? Claim::kEvicts : Claim::kGranted;
 }
 
-bool Users::opened(Session& session, const Opener& opener) {
-    if (!context_.since(kLevelOfUsers)) {
+bool Users::on_opened(Session& session, const Opener& opener) {
+    if (context_.below_level_12()) {
         return false;
     }
-    if (context_.since(kLevelOfProvenNames)) {
+    if (!context_.below_level_22()) {
         session.identity = std::max(opener.identity, kAnonymous);
         session.login.by_own_name = opener.own_id || opener.named_id;
     }
     session.login.of_device =
         session.login.of_device || opener.own_id || (!opener.device.empty() && !opener.user);
-    return change(session, opener.user ? opener.device : user_of(session), opener.readable);
+    return update_row(session, opener.user ? opener.device : user_of(session), opener.readable);
 }
 
 bool Users::set_readable(Session& session, std::string_view filter) {
-    return change(session, user_of(session), filter);
+    return update_row(session, user_of(session), filter);
 }
 
 std::optional<OwnerRow> Users::owner_of(const Session& session) const {
@@ -118,12 +118,12 @@ bool Users::is_of_former_owner(const Session& session, const Opener& opener) con
         return owner->device == opener.device && owner->incarnation != kUnregistered &&
                owner->incarnation != opener.incarnation;
     }
-    // It was last opened below level 15, and so before this record was made.
+    // The session was last opened below level 21, and so before the device's record was made.
     return session.rows.has_user ? user_of(session) == opener.device
                                  : session.login.of_device && opener.own_id;
 }
 
-void Users::note_owner(const Session& session, const Opener& opener) {
+void Users::store_owner(const Session& session, const Opener& opener) {
     if (opener.incarnation == 0 || session.expiry_s == 0) {
         return;
     }
@@ -141,19 +141,19 @@ void Users::forget_owner(const Session& session) {
     }
 }
 
-void Users::forget(Session& session) { change(session, {}, {}); }
+void Users::forget(Session& session) { update_row(session, {}, {}); }
 
 std::string_view Users::user_of(const Session& session) const {
     return session.rows.has_user ? std::string_view{rows_.at(session.id).user} : std::string_view{};
 }
 
-std::string_view Users::readable_by(const Session& session) const {
+std::string_view Users::read_filter_of(const Session& session) const {
     return session.rows.filtered ? std::string_view{rows_.at(session.id).readable}
                                  : std::string_view{};
 }
 
-bool Users::change(Session& session, std::string_view user, std::string_view filter) {
-    const bool other_filter = filter != readable_by(session);
+bool Users::update_row(Session& session, std::string_view user, std::string_view filter) {
+    const bool other_filter = filter != read_filter_of(session);
     if (user == user_of(session) && !other_filter) {
         return false;
     }

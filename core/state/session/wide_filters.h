@@ -45,7 +45,7 @@ public:
         }
     }
 
-    // Effect: adds to `out` the changes since the last call, or with `all` the whole widths.
+    // Adds to `out` the changes since the last call, or with `all` the whole widths.
     void take_changes(bool all, WidthChanges& out) {
         for (const auto& [filter, change] : all ? widths_ : changes_) {
             out[filter] += change;

@@ -5,8 +5,7 @@
 
 #include "core/base/hash.h"
 #include "core/base/seeded_bug.h"
-#include "core/message/level.h"
-#include "core/state/session/holders.h"
+#include "core/state/session/tenants.h"
 
 namespace causeway::state {
 
@@ -28,7 +27,7 @@ void Wills::drop(Session& session) {
     session.will.reset();
 }
 
-void Wills::index(Session& session) {
+void Wills::index_by_device(Session& session) {
     if (!session.will || session.will->delay_s == 0) {
         return;
     }
@@ -52,7 +51,7 @@ void Wills::forget_device(std::string_view device) {
     }
 }
 
-void Wills::attached(Session& session, const Open& command) {
+void Wills::on_attached(Session& session, const Open& command) {
     disarm(session);  // [MQTT-3.1.3-9]
     drop(session);
     if (command.will) {
@@ -64,7 +63,7 @@ void Wills::attached(Session& session, const Open& command) {
     table_.mark(session);
 }
 
-void Wills::detached(Session& session, CloseReason reason, SetMs at) {
+void Wills::on_detached(Session& session, CloseReason reason, SetMs at) {
     if (!session.will) {
         return;
     }
@@ -98,14 +97,14 @@ void Wills::fire(Session& session) {
         will.expiry_s == 0 ? 0 : context_.now() + std::uint64_t{will.expiry_s} * 1000;
     item.qos = will.qos;
     item.retain = will.retain;
-    item.published = context_.since(1) && !CAUSEWAY_BUG(kWillAfterTheRules);
+    item.published = !context_.below_level_3() && !CAUSEWAY_BUG(kWillAfterTheRules);
     if (item.published) {
         Item fired = item;
-        const std::string holder = device_of(session);
-        fired.key = holder;  // for Publisher::publish_will(), and never stored
+        const std::string tenant_member = device_of(session);
+        fired.key = tenant_member;  // for Publisher::publish_will(), and never stored
         encode(fired, fired_.emplace_back());
     }
-    if (!context_.since(kLevelOfStorms) || !context_.meta.limits.wills_skip_rules) {
+    if (context_.below_level_12() || !context_.meta.limits.wills_skip_rules) {
         const std::uint64_t n = queues_.send(queues_.open(QueueKind::kSelf, "self"), item, 0);
         context_.out->self_items.push_back(SelfItem{n,
                                                     will.topic,

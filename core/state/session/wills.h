@@ -4,8 +4,7 @@
 // Invariants:
 // - A will fires at most once, and never after a normal DISCONNECT.
 // - Session::will_at is set exactly while the will of a detached session waits for its delay, and
-//   then a timer is set for that time. If the session expires at the same time, they share the
-//   timer.
+//   then a timer is set for that time. An expiry at the same time shares the timer.
 // - Firing delivers nothing, so it is safe while a session is half ended. The machine publishes
 //   what take_fired() gives before it applies the next command.
 #pragma once
@@ -28,25 +27,22 @@ public:
     Wills(Context& context, SessionTable& table, Queues& queues, const Users& users)
         : context_(context), table_(table), queues_(queues), users_(users) {}
 
-    // Effect: sets the timer of a will that waits; also for a session that was loaded.
+    // Sets the timer of a will that waits; also for a session that was loaded.
     void arm(const Session& session);
-    // Effect: the will of the new connection, or none, takes the place of one that waits.
-    void attached(Session& session, const Open& command);
-    // Effect: forget_device() finds the session's will, if that has a delay. Call it once for each
-    // will, when the session's owner is stored; also for a session that was loaded.
-    void index(Session& session);
-    // Effect: drops the delayed wills of the device's persistent sessions.
+    // Replaces a will that waits for its delay by the will of the new connection, or by none.
+    void on_attached(Session& session, const Open& command);
+    // Lets forget_device() find the session's will, if that has a delay. Call it once for each
+    // will, when the session's owner is stored, and for a session that was loaded.
+    void index_by_device(Session& session);
+    // Drops the delayed wills of the device's persistent sessions.
     void forget_device(std::string_view device);
-    // Effect: the will is dropped, fires, or waits for its delay, counted from `at`.
-    void detached(Session& session, CloseReason reason, SetMs at);
-    // Effect: the will fires now, if there is one.
+    // Drops the will, fires it, or lets it wait for its delay, counted from `at`.
+    void on_detached(Session& session, CloseReason reason, SetMs at);
     void fire(Session& session);
-    // Effect: the will fires, if it is waiting and its delay is over.
     void fire_if_due(Session& session);
-    // Effect: the session has no will any more.
     void cancel(Session& session);
-    // The wills that fired since the last call, each as an encoded Item.
-    // There are none at level 0, where a will is published after the rules have seen it.
+    // Returns the wills that fired since the last call, each as an encoded Item. There are none at
+    // level 0, where a will is published after the rules have seen it.
     [[nodiscard]] std::vector<std::string> take_fired() { return std::exchange(fired_, {}); }
     [[nodiscard]] bool has_fired() const { return !fired_.empty(); }
 
@@ -59,7 +55,7 @@ private:
     Queues& queues_;
     const Users& users_;
     std::vector<std::string> fired_;
-    // The delayed wills of devices: a hash of the device's key, and the session's id.
+    // This index has the delayed wills, by a hash of the device's key and the session's id.
     absl::btree_set<std::pair<std::uint64_t, std::uint64_t>> delayed_;
 };
 

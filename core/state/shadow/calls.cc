@@ -36,23 +36,24 @@ bool is_open_request(Kv& kv, std::string_view topic) {
            decode(bytes, row) && !is_outcome(row.state);
 }
 
-std::string DeviceCalls::Found::topic(std::string_view last) const {
+std::string DeviceCalls::LoadedCommand::topic(std::string_view last) const {
     return shadow::command_topic(device(), id(), last);
 }
 
-DeviceCalls::Found DeviceCalls::find(std::string key) const {
-    Found command{{std::move(key)}};
-    command.there = uses_.table.find(command.place, command.row);
+DeviceCalls::LoadedCommand DeviceCalls::find(std::string key) const {
+    LoadedCommand command{{std::move(key)}};
+    command.exists = uses_.table.find(command.place, command.row);
     return command;
 }
 
-DeviceCalls::Found DeviceCalls::find(std::string_view device, std::string_view id) const {
+DeviceCalls::LoadedCommand DeviceCalls::find(std::string_view device, std::string_view id) const {
     return find(ShadowTable::key(ShadowTable::Kind::kCommand, device, id));
 }
 
-// By the retained messages, since a device's rows are those of a whole day.
-std::vector<DeviceCalls::Waiting> DeviceCalls::waiting_for(std::string_view device) const {
-    std::vector<Waiting> all;
+// This scans the retained messages, since the device's command rows cover a whole day.
+std::vector<DeviceCalls::RetainedRequest> DeviceCalls::retained_requests(
+    std::string_view device) const {
+    std::vector<RetainedRequest> all;
     std::size_t looked_at = 0;
     const std::string filter = shadow::command_topic(device, "+", kRequestLevel);
     uses_.retained.scan(filter, {}, [&](std::string_view topic, std::string_view bytes) {
@@ -66,20 +67,20 @@ std::vector<DeviceCalls::Waiting> DeviceCalls::waiting_for(std::string_view devi
     return all;
 }
 
-std::vector<DeviceCalls::Found> DeviceCalls::ask_for(std::string_view device) {
-    std::vector<Found> offered;
-    for (const Waiting& one : waiting_for(device)) {
-        Found command = find(device, one.id);
-        if (!command.there || is_outcome(command.row.state)) {
+std::vector<DeviceCalls::LoadedCommand> DeviceCalls::offered_commands(std::string_view device) {
+    std::vector<LoadedCommand> offered;
+    for (const RetainedRequest& one : retained_requests(device)) {
+        LoadedCommand command = find(device, one.id);
+        if (!command.exists || is_outcome(command.row.state)) {
             continue;
         }
         if (command.is_queued()) {
-            report(command.row.job, command, {{}, Reported::kPresent});
+            send_report(command.row.job, command, {{}, Reported::kPresent});
         } else if (!command.row.held || CAUSEWAY_BUG(kHeldRequestOffered)) {
             offered.push_back(std::move(command));
         }
     }
-    std::ranges::sort(offered, {}, [](const Found& one) { return one.row.timer; });
+    std::ranges::sort(offered, {}, [](const LoadedCommand& one) { return one.row.timer; });
     return offered;
 }
 
@@ -88,28 +89,30 @@ shadow::Answer DeviceCalls::refusal(std::uint16_t status, std::string_view why) 
 }
 
 // The JSON of a refusal is only its reason.
-shadow::Answer DeviceCalls::check(const shadow::Request& request, const Found& command) const {
+shadow::Answer DeviceCalls::check_new_command(const shadow::Request& request,
+                                              const LoadedCommand& command) const {
     if (request.needs_record && !uses_.table.has_device(request.subject)) {
         return {404, "there is no such device"};
     }
-    if (!command.there && waiting_for(request.subject).size() >= shadow::kWaitingCommandsMax) {
+    if (!command.exists &&
+        retained_requests(request.subject).size() >= shadow::kWaitingCommandsMax) {
         return {429, "64 commands wait for the device: cancel some, or let them expire"};
     }
     const std::uint64_t bytes =
-        command.row.order.payload.size() + (command.there ? 0 : 2 * command.place.key.size());
-    if (!uses_.retained.has_room({command.there ? 0U : 1U, bytes}, request.subject)) {
+        command.row.order.payload.size() + (command.exists ? 0 : 2 * command.place.key.size());
+    if (!uses_.retained.has_room({command.exists ? 0U : 1U, bytes}, request.subject)) {
         return {507, "the set has no room for one more retained message"};
     }
-    return uses_.table.has_room(bytes, request.subject)
+    return uses_.table.has_capacity(bytes, request.subject)
                ? shadow::Answer{201, {}}
                : shadow::Answer{507, "the set has no room for more commands"};
 }
 
-shadow::Answer DeviceCalls::perform(const shadow::Request& request,
-                                    const shadow::DeviceCommand& call) {
-    Found command = find(request.subject, request.name);
-    const Found before = command;
-    const bool makes = !command.there || (command.is_queued() && command.row.job == call.job);
+shadow::Answer DeviceCalls::apply(const shadow::Request& request,
+                                  const shadow::DeviceCommand& call) {
+    LoadedCommand command = find(request.subject, request.name);
+    const LoadedCommand before = command;
+    const bool makes = !command.exists || (command.is_queued() && command.row.job == call.job);
     shadow::Answer answer;
     if (makes) {
         command.row = {.order = call.order,
@@ -118,7 +121,7 @@ shadow::Answer DeviceCalls::perform(const shadow::Request& request,
                        .result = {},
                        .made_at = context_.now(),
                        .silence_s = call.silence_s};
-        answer = check(request, command);
+        answer = check_new_command(request, command);
     } else if (command.row.job != call.job ||
                (call.silence_s == 0 && command.row.order != call.order)) {
         answer = {409, "the device has another command with this id"};
@@ -126,34 +129,34 @@ shadow::Answer DeviceCalls::perform(const shadow::Request& request,
     if (!answer.json.empty()) {
         shadow::Answer refused = refusal(answer.status, answer.json);
         if (call.silence_s != 0 && answer.status > 409) {
-            report(call.job, command, {{}, Reported::kNoRoom, 0, answer.json});
+            send_report(call.job, command, {{}, Reported::kNoRoom, 0, answer.json});
         } else if (call.announces) {
-            report(call.job, command, {{}, Reported::kRemoved});
+            send_report(call.job, command, {{}, Reported::kRemoved});
         } else {
-            tell_job(call.job, command, answer.status == 404 ? State::kCancelled : State::kFailed,
-                     refused.json);
+            send_outcome(call.job, command,
+                         answer.status == 404 ? State::kCancelled : State::kFailed, refused.json);
         }
         return refused;
     }
     if (makes) {
-        if (before.there) {
-            disarm(before);
+        if (before.exists) {
+            stop_timer(before);
         }
-        arm(command);
+        start_timer(command);
         uses_.table.put(command.place, command.row);
-        uses_.table.count().commands[State::kPending] += call.announces ? 0 : 1;
-        offer(command);
+        uses_.table.mutable_totals().commands[State::kPending] += call.announces ? 0 : 1;
+        retain_request(command);
     } else if (is_outcome(command.row.state)) {
-        tell_job(call.job, command, command.row.state, command.row.result);
+        send_outcome(call.job, command, command.row.state, command.row.result);
     }
     answer.json = shadow::waits(request.sender) ? command.json(context_.calendar()) : std::string();
     return answer;
 }
 
-shadow::Answer DeviceCalls::perform(const shadow::Request& request, const shadow::Reply& reply) {
-    Found command = find(request.subject, request.name);
+shadow::Answer DeviceCalls::apply(const shadow::Request& request, const shadow::Reply& reply) {
+    LoadedCommand command = find(request.subject, request.name);
     shadow::CommandRow& row = command.row;
-    if (!command.there || command.is_queued()) {
+    if (!command.exists || command.is_queued()) {
         return refusal(404, "the device has no command with this id");
     }
     if (is_outcome(row.state) && CAUSEWAY_BUG(kLateAnswerReplacesOutcome)) {
@@ -170,46 +173,46 @@ shadow::Answer DeviceCalls::perform(const shadow::Request& request, const shadow
     } else {
         row.state = reply.state;
         row.result = reply.result;
-        hear(command);
+        record_contact(command);
     }
     return {200, "{}"};
 }
 
-shadow::Answer DeviceCalls::perform(const shadow::Request& request,
-                                    const shadow::SteerCommand& steer) {
+shadow::Answer DeviceCalls::apply(const shadow::Request& request,
+                                  const shadow::SteerCommand& admin) {
     using Action = shadow::SteerCommand::Action;
-    Found command = find(request.subject, request.name);
+    LoadedCommand command = find(request.subject, request.name);
     shadow::CommandRow& row = command.row;
-    const bool confirms = context_.since(kLevelOfOffers) || steer.stop != 0;
-    if (steer.stop != 0) {
-        report(steer.job, command, {{}, Reported::kStopped, steer.stop});
+    const bool confirms = !context_.below_level_21() || admin.stop != 0;
+    if (admin.stop != 0) {
+        send_report(admin.job, command, {{}, Reported::kStopped, admin.stop});
     }
-    if (command.there && command.is_queued() && request.sender != shadow::Sender::kApp) {
-        if (steer.action == Action::kCancel) {
-            // A job that wants no outcome has given the device one already.
-            remove_queued(command, steer.job.empty() ? Reported::kAbsent : Reported::kRemoved);
+    if (command.exists && command.is_queued() && request.sender != shadow::Sender::kApp) {
+        if (admin.action == Action::kCancel) {
+            // A job that asks for no outcome has already recorded one for the device.
+            remove_queued(command, admin.job.empty() ? Reported::kAbsent : Reported::kRemoved);
         }
         return {};
     }
-    if (!command.there) {
-        // There may have been no room for it, and then its job calls again.
-        if (!confirms || steer.action == Action::kCancel) {
-            tell_job(steer.job, command, State::kCancelled, {});
+    if (!command.exists) {
+        // The command may have been refused for lack of capacity. Its job then sends it again.
+        if (!confirms || admin.action == Action::kCancel) {
+            send_outcome(admin.job, command, State::kCancelled, {});
         }
         return refusal(404, "the device has no command with this id");
     }
     if (is_outcome(row.state)) {
-        tell_job(steer.job, command, row.state, row.result);
+        send_outcome(admin.job, command, row.state, row.result);
         return row.state == State::kCancelled
                    ? shadow::Answer{200, command.json(context_.calendar())}
                    : refusal(409, concat("the command has ended as ", name(row.state)));
     }
-    const bool holds = steer.action == Action::kHold && (confirms || row.state == State::kPending);
-    if (steer.action == Action::kCancel) {
+    const bool holds = admin.action == Action::kHold && (confirms || row.state == State::kPending);
+    if (admin.action == Action::kCancel) {
         // Its job may be admitting the device just now, so a queued command keeps its outcome too.
         if (command.is_queued()) {
-            ++uses_.table.count().commands[State::kPending];
-            report(row.job, command, {{}, Reported::kRemoved});
+            ++uses_.table.mutable_totals().commands[State::kPending];
+            send_report(row.job, command, {{}, Reported::kRemoved});
         }
         end(command, State::kCancelled, row.result);
     } else if (holds != std::exchange(row.held, holds)) {
@@ -218,24 +221,24 @@ shadow::Answer DeviceCalls::perform(const shadow::Request& request,
     return {200, command.json(context_.calendar())};
 }
 
-void DeviceCalls::on_hold_changed(Found& command, bool confirms) {
+void DeviceCalls::on_hold_changed(LoadedCommand& command, bool confirms) {
     const shadow::CommandRow& row = command.row;
     const bool holds = row.held;
-    // A connection may have passed its number meanwhile. One that has it needs it no more.
+    // A connection may have skipped the held command's number, so the command gets a new one.
     if (confirms && !holds && row.state == State::kPending) {
-        disarm(command);
-        arm(command);
+        stop_timer(command);
+        start_timer(command);
     }
     uses_.table.put(command.place, row);
     if (holds && !confirms) {
         withdraw(command);
     } else {
-        offer(command, !holds && (!confirms || row.state == State::kPending));
+        retain_request(command, !holds && (!confirms || row.state == State::kPending));
     }
 }
 
-shadow::Answer DeviceCalls::perform(const shadow::Request& request,
-                                    const shadow::ListWaiting& /*list*/) {
+shadow::Answer DeviceCalls::apply(const shadow::Request& request,
+                                  const shadow::ListWaiting& /*list*/) {
     const auto text = [&] {
         std::string json = R"({"commands":[)";
         const char* comma = "";
@@ -246,14 +249,15 @@ shadow::Answer DeviceCalls::perform(const shadow::Request& request,
             }
             return fits;
         };
-        if (!context_.since(kLevelOfOffers)) {
-            std::ranges::for_each(waiting_for(request.subject), add, &Waiting::request);
+        if (context_.below_level_21()) {
+            std::ranges::for_each(retained_requests(request.subject), add,
+                                  &RetainedRequest::request);
             return json + "]}";
         }
-        for (Found& one : ask_for(request.subject)) {
+        for (LoadedCommand& one : offered_commands(request.subject)) {
             if (add(request_json(one.id(), one.row, context_.calendar())) &&
                 one.row.silence_s != 0 && one.row.heard_at == 0) {
-                hear(one);
+                record_contact(one);
             }
         }
         return json + "]}";
@@ -261,15 +265,15 @@ shadow::Answer DeviceCalls::perform(const shadow::Request& request,
     if (shadow::waits(request.sender)) {
         return {200, text()};
     }
-    // In an inbox the list could outlive a cancellation.
+    // The list goes at QoS 0, because in an inbox it could outlive a cancellation.
     uses_.notifier.publish(shadow::command_topic(request.subject, "get", "accepted"), text,
-                           context_.since(kLevelOfOffers) ? 0 : 1);
+                           context_.below_level_21() ? 1 : 0);
     return {};
 }
 
-shadow::Answer DeviceCalls::perform(const shadow::Request& request, const shadow::Take& take) {
-    std::vector<Found> offered = ask_for(request.subject);
-    std::erase_if(offered, [&](const Found& one) {
+shadow::Answer DeviceCalls::apply(const shadow::Request& request, const shadow::Take& take) {
+    std::vector<LoadedCommand> offered = offered_commands(request.subject);
+    std::erase_if(offered, [&](const LoadedCommand& one) {
         return request.name.empty() ? one.row.timer <= take.after ||
                                           (one.row.state == State::kRunning && !take.running_too)
                                     : one.id() != request.name;
@@ -277,9 +281,9 @@ shadow::Answer DeviceCalls::perform(const shadow::Request& request, const shadow
     if (offered.empty()) {
         return {204, {}};
     }
-    Found& first = offered.front();
+    LoadedCommand& first = offered.front();
     if (first.row.silence_s != 0 && first.row.heard_at == 0) {
-        hear(first);
+        record_contact(first);
     }
     if (offered.size() > 1 && take.wants_wake_up) {
         uses_.notifier.publish(WakeUp(request.subject).message());
@@ -292,7 +296,7 @@ shadow::Answer DeviceCalls::perform(const shadow::Request& request, const shadow
     return answer;
 }
 
-void DeviceCalls::offer(const Found& command, bool publishes) {
+void DeviceCalls::retain_request(const LoadedCommand& command, bool publishes) {
     const std::string topic = command.topic(kRequestLevel);
     const bool waits = command.is_queued() || command.row.held;
     const std::string body =
@@ -312,34 +316,40 @@ void DeviceCalls::offer(const Found& command, bool publishes) {
     }
 }
 
-void DeviceCalls::hear(Found& command) {
+void DeviceCalls::record_contact(LoadedCommand& command) {
     shadow::CommandRow& row = command.row;
     if (row.silence_s != 0) {
         if (row.heard_at == 0 || row.silent) {
-            report(row.job, command, {{}, Reported::kReached});
+            send_report(row.job, command, {{}, Reported::kReached});
         }
-        disarm(command);
+        stop_timer(command);
         row.heard_at = context_.now();
         row.silent = false;
-        arm(command, false);
+        start_timer(command, false);
     }
     uses_.table.put(command.place, row);
 }
 
-void DeviceCalls::remove_queued(const Found& command, shadow::Report::Kind why) {
+void DeviceCalls::remove_queued(const LoadedCommand& command, shadow::Report::Kind why) {
     uses_.retained.erase(command.topic(kRequestLevel));
     erase_row(command.place.key);
-    report(command.row.job, command, {{}, why});
+    send_report(command.row.job, command, {{}, why});
 }
 
-// Below level 15, the session under the device's own id loses its copy if it is away.
-void DeviceCalls::withdraw(const Found& command) {
-    constexpr std::size_t kLookedAtMax = 1'024;
+void DeviceCalls::withdraw(const LoadedCommand& command) {
     const std::string topic = command.topic(kRequestLevel);
     uses_.retained.erase(topic);
+    if (context_.below_level_21()) {
+        replay_withdrawal_from_inbox(command, topic);
+    }
+}
+
+// The session under the device's own id loses its copy of the request if it is away.
+void DeviceCalls::replay_withdrawal_from_inbox(const LoadedCommand& command,
+                                               std::string_view topic) {
+    constexpr std::size_t kLookedAtMax = 1'024;
     Session* session = uses_.sessions.table.of_client(command.device());
-    if (session == nullptr || session->connection.attached || !session->inbox ||
-        context_.since(kLevelOfOffers)) {
+    if (session == nullptr || session->connection.attached || !session->inbox) {
         return;
     }
     std::vector<std::uint64_t> numbers;
@@ -361,16 +371,16 @@ void DeviceCalls::withdraw(const Found& command) {
     }
 }
 
-void DeviceCalls::end(Found& command, State outcome, std::string_view result) {
+void DeviceCalls::end(LoadedCommand& command, State outcome, std::string_view result) {
     shadow::CommandRow& row = command.row;
-    disarm(command);
+    stop_timer(command);
     row.result = std::string(result);
     row.state = outcome;
     row.ended_at = context_.now();
-    arm(command);
+    start_timer(command);
     uses_.table.put(command.place, row);
-    --uses_.table.count().commands[State::kPending];
-    ++uses_.table.count().commands[outcome];
+    --uses_.table.mutable_totals().commands[State::kPending];
+    ++uses_.table.mutable_totals().commands[outcome];
     if (!CAUSEWAY_BUG(kEndedCommandStaysRetained)) {
         withdraw(command);
     }
@@ -381,26 +391,28 @@ void DeviceCalls::end(Found& command, State outcome, std::string_view result) {
     if (row.job.empty()) {
         context_.out->ready_queues.push_back(shadow::news_of(command.device(), command.id()));
     }
-    tell_job(row.job, command, outcome, row.result);
+    send_outcome(row.job, command, outcome, row.result);
 }
 
-void DeviceCalls::tell_job(std::string_view job, const Found& command, State outcome,
-                           std::string_view result) {
+void DeviceCalls::send_outcome(std::string_view job, const LoadedCommand& command, State outcome,
+                               std::string_view result) {
     constexpr std::size_t kResultBytesMax = 256;
     if (!job.empty()) {
-        const bool tells = outcome != State::kSucceeded && result.size() <= kResultBytesMax;
-        uses_.notifier.post({shadow::Sender::kSet, shadow::subject_of(job), command.id(),
-                             shadow::Outcome{command.device(), outcome, tells ? result : ""}});
+        const bool sends_result = outcome != State::kSucceeded && result.size() <= kResultBytesMax;
+        uses_.notifier.post(
+            {shadow::Sender::kSet, shadow::subject_of(job), command.id(),
+             shadow::Outcome{command.device(), outcome, sends_result ? result : ""}});
     }
 }
 
-void DeviceCalls::report(std::string_view job, const Found& command, shadow::Report what) {
+void DeviceCalls::send_report(std::string_view job, const LoadedCommand& command,
+                              shadow::Report what) {
     what.device = command.device();
     uses_.notifier.post({shadow::Sender::kSet, shadow::subject_of(job), command.id(), what});
 }
 
-void DeviceCalls::arm(Found& command, bool anew) {
-    if (anew) {
+void DeviceCalls::start_timer(LoadedCommand& command, bool renumber) {
+    if (renumber) {
         command.row.timer = context_.meta.next_id++;
     }
     timers_.put(context_.kv, call_timers(), command.row.due_at(), command.row.timer,
@@ -408,29 +420,29 @@ void DeviceCalls::arm(Found& command, bool anew) {
     timers_changed_ = true;
 }
 
-void DeviceCalls::disarm(const Found& command) {
+void DeviceCalls::stop_timer(const LoadedCommand& command) {
     timers_.erase(context_.kv, call_timers(), command.row.due_at(), command.row.timer);
     timers_changed_ = true;
 }
 
 void DeviceCalls::erase_row(std::string_view key) {
-    if (const Found command = find(std::string(key)); command.there) {
-        disarm(command);
+    if (const LoadedCommand command = find(std::string(key)); command.exists) {
+        stop_timer(command);
         const bool is_open = !is_outcome(command.row.state) && !command.is_queued();
-        uses_.table.count().commands[State::kPending] -= is_open ? 1 : 0;
+        uses_.table.mutable_totals().commands[State::kPending] -= is_open ? 1 : 0;
         uses_.table.erase(command.place);
     }
 }
 
 void DeviceCalls::forget_device(std::string_view device) {
-    for (const Waiting& one : waiting_for(device)) {
-        if (Found command = find(device, one.id); command.there && command.is_queued()) {
+    for (const RetainedRequest& one : retained_requests(device)) {
+        if (LoadedCommand command = find(device, one.id); command.exists && command.is_queued()) {
             remove_queued(command, Reported::kRemoved);
-        } else if (command.there && !is_outcome(command.row.state)) {
+        } else if (command.exists && !is_outcome(command.row.state)) {
             end(command, State::kCancelled, R"("the device was deleted")");
         }
     }
-    for (bool more = context_.since(kLevelOfProvenNames); more;) {
+    for (bool more = !context_.below_level_22(); more;) {
         std::vector<std::string> keys;
         uses_.table.scan(ShadowTable::Kind::kCommand, device, {}, [&](auto id, auto /*row*/) {
             keys.push_back(ShadowTable::key(ShadowTable::Kind::kCommand, device, id));
@@ -443,7 +455,7 @@ void DeviceCalls::forget_device(std::string_view device) {
 }
 
 void DeviceCalls::step() {
-    // A timer that a gap has put off stays when its command ends.
+    // A timer that a clock jump has postponed stays in the table when its command ends.
     const Calendar& calendar = context_.calendar();
     const auto has_timers = [&] {
         return uses_.table.totals().rows != 0 || !calendar.changes.empty();
@@ -453,22 +465,23 @@ void DeviceCalls::step() {
         if (timer.at == 0 || timer.at > context_.now()) {
             return;
         }
-        Found command = find(timers_.take(context_.kv, call_timers(), timer));
+        LoadedCommand command = find(timers_.take(context_.kv, call_timers(), timer));
         timers_changed_ = true;
         shadow::CommandRow& row = command.row;
         const SetMs due =
             calendar.end_of(is_outcome(row.state) ? row.ended_at : row.made_at, row.due_at());
-        if (command.there && !calendar.changes.empty() && due > context_.now()) {
+        if (command.exists && !calendar.changes.empty() && due > context_.now()) {
             timers_.put(context_.kv, call_timers(), due, row.timer, command.place.key);
-        } else if (!command.there || is_outcome(row.state) || context_.is_ghost(command.device())) {
+        } else if (!command.exists || is_outcome(row.state) ||
+                   context_.is_ghost(command.device())) {
             erase_row(command.place.key);
         } else if (command.is_queued()) {
             remove_queued(command, Reported::kAbsent);
         } else if (row.due_at() < row.expires_at()) {
             row.silent = true;
-            arm(command, false);
+            start_timer(command, false);
             uses_.table.put(command.place, row);
-            report(row.job, command, {{}, Reported::kSilent});
+            send_report(row.job, command, {{}, Reported::kSilent});
         } else {
             const bool had_it = row.state == State::kRunning || row.heard_at != 0;
             end(command, had_it ? State::kTimedOut : State::kExpired, row.result);
@@ -483,9 +496,9 @@ void DeviceCalls::end_entry() {
 }
 
 shadow::Answer DeviceCalls::show(const shadow::Query& query) const {
-    const Found command = find(query.subject, query.name);
-    return command.there ? shadow::Answer{200, command.json(context_.calendar())}
-                         : refusal(404, "the device has no command with this id");
+    const LoadedCommand command = find(query.subject, query.name);
+    return command.exists ? shadow::Answer{200, command.json(context_.calendar())}
+                          : refusal(404, "the device has no command with this id");
 }
 
 shadow::Answer DeviceCalls::list(const shadow::Query& query) const {

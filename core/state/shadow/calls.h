@@ -1,7 +1,7 @@
 // The commands to a set's devices (INV-one-outcome). Each is a row with a timer. While it is open
-// its topic also has a retained message, so a device hears of it whenever it subscribes. From
-// level 15 on the device's connection then takes the request from here (INV-stopped-request), and
-// a command that is queued or held retains only a wake-up. Apply thread only.
+// its topic also has a retained message, so a device learns of it whenever it subscribes. From
+// level 21 on the device's connection then takes the request from here (INV-stopped-request), and a
+// command that is queued or held retains only a wake-up. Apply thread only.
 #pragma once
 
 #include <cstddef>
@@ -20,7 +20,6 @@ namespace causeway::state {
 
 class DeviceCalls {
 public:
-    // Effect: `definition` becomes the part's definition.
     struct Uses {
         ShadowTable& table;
         ShadowNotifier& notifier;
@@ -30,18 +29,18 @@ public:
     };
     DeviceCalls(Context& context, const Uses& uses) : context_(context), uses_(uses) {}
 
-    shadow::Answer perform(const shadow::Request& request, const shadow::DeviceCommand& call);
-    shadow::Answer perform(const shadow::Request& request, const shadow::Reply& reply);
-    shadow::Answer perform(const shadow::Request& request, const shadow::SteerCommand& steer);
-    shadow::Answer perform(const shadow::Request& request, const shadow::ListWaiting& list);
-    shadow::Answer perform(const shadow::Request& request, const shadow::Take& take);
+    shadow::Answer apply(const shadow::Request& request, const shadow::DeviceCommand& call);
+    shadow::Answer apply(const shadow::Request& request, const shadow::Reply& reply);
+    shadow::Answer apply(const shadow::Request& request, const shadow::SteerCommand& admin);
+    shadow::Answer apply(const shadow::Request& request, const shadow::ListWaiting& list);
+    shadow::Answer apply(const shadow::Request& request, const shadow::Take& take);
 
-    // Effect: cancels the commands that wait for the device, and erases all of its commands.
+    // Cancels the commands that wait for the device, and erases all of its commands.
     void forget_device(std::string_view device);
     void erase_row(std::string_view key);
-    // Effect: up to 256 commands expire, are marked silent, or are erased a day after their end.
+    // Expires, marks as silent, or erases (a day after their end) up to 256 due commands.
     void step();
-    // Call after loading too.
+    // Updates next_timer(). Call it after each entry, and after loading.
     void end_entry();
     [[nodiscard]] SetMs next_timer() const { return next_timer_; }
 
@@ -49,10 +48,10 @@ public:
     [[nodiscard]] shadow::Answer list(const shadow::Query& query) const;
 
 private:
-    struct Found {
-        ShadowTable::Place place;
+    struct LoadedCommand {
+        ShadowTable::StoredRow place;
         shadow::CommandRow row{};
-        bool there = false;
+        bool exists = false;
 
         [[nodiscard]] std::string_view device() const { return ShadowTable::subject_in(place.key); }
         [[nodiscard]] std::string_view id() const { return ShadowTable::name_in(place.key); }
@@ -62,34 +61,36 @@ private:
         }
         [[nodiscard]] bool is_queued() const { return row.state == shadow::State::kQueued; }
     };
-    struct Waiting {
+    struct RetainedRequest {
         std::string id;
         std::string request;
     };
 
-    [[nodiscard]] Found find(std::string key) const;
-    [[nodiscard]] Found find(std::string_view device, std::string_view id) const;
-    [[nodiscard]] std::vector<Waiting> waiting_for(std::string_view device) const;
-    // The commands that the device may get, in the order in which they were offered. Effect: jobs
-    // that wait for the device are told that it is present.
-    std::vector<Found> ask_for(std::string_view device);
+    [[nodiscard]] LoadedCommand find(std::string key) const;
+    [[nodiscard]] LoadedCommand find(std::string_view device, std::string_view id) const;
+    [[nodiscard]] std::vector<RetainedRequest> retained_requests(std::string_view device) const;
+    // Returns the commands that the device may get, in the order in which they were offered.
+    // Effect: jobs that wait for the device are told that it is present.
+    std::vector<LoadedCommand> offered_commands(std::string_view device);
     [[nodiscard]] shadow::Answer refusal(std::uint16_t status, std::string_view why) const;
-    [[nodiscard]] shadow::Answer check(const shadow::Request& request, const Found& command) const;
-    // Effect: the command's topic retains what its state calls for, and subscribers get that.
-    void offer(const Found& command, bool publishes = true);
+    [[nodiscard]] shadow::Answer check_new_command(const shadow::Request& request,
+                                                   const LoadedCommand& command) const;
+    // Retains the command's request or a wake-up, as its state demands, and may publish it.
+    void retain_request(const LoadedCommand& command, bool publishes = true);
     // `confirms`: connections ask the set before they write a request to their device.
-    void on_hold_changed(Found& command, bool confirms);
-    void withdraw(const Found& command);
-    // Effect: stores the command, and tells its job if the device was silent or not yet heard from.
-    void hear(Found& command);
-    void remove_queued(const Found& command, shadow::Report::Kind why);
-    void end(Found& command, shadow::State outcome, std::string_view result);
-    void tell_job(std::string_view job, const Found& command, shadow::State outcome,
-                  std::string_view result);
-    void report(std::string_view job, const Found& command, shadow::Report what);
-    // `anew`: the command's timer gets a new number.
-    void arm(Found& command, bool anew = true);
-    void disarm(const Found& command);
+    void on_hold_changed(LoadedCommand& command, bool confirms);
+    void withdraw(const LoadedCommand& command);
+    void replay_withdrawal_from_inbox(const LoadedCommand& command, std::string_view topic);
+    // Stores the command, and reports to its job that a silent or new device has been reached.
+    void record_contact(LoadedCommand& command);
+    void remove_queued(const LoadedCommand& command, shadow::Report::Kind why);
+    void end(LoadedCommand& command, shadow::State outcome, std::string_view result);
+    void send_outcome(std::string_view job, const LoadedCommand& command, shadow::State outcome,
+                      std::string_view result);
+    void send_report(std::string_view job, const LoadedCommand& command, shadow::Report what);
+    // Starts the command's timer. With `renumber`, the timer gets a new number.
+    void start_timer(LoadedCommand& command, bool renumber = true);
+    void stop_timer(const LoadedCommand& command);
 
     Context& context_;
     Uses uses_;
@@ -98,7 +99,7 @@ private:
     bool timers_changed_ = true;
 };
 
-// Whether the topic retains the request of an open command, which no operator may clear.
+// Returns whether the topic retains the request of an open command, which no operator may clear.
 [[nodiscard]] bool is_open_request(Kv& kv, std::string_view topic);
 
 }  // namespace causeway::state

@@ -17,10 +17,10 @@ using DeviceMark = shadow::JobDeviceRow::Mark;
 
 constexpr std::uint64_t kJobSlice = 256;
 constexpr SetMs kChoosingMs = 3'600'000;
-constexpr SetMs kCrowdedPauseMs = 250;
-constexpr SetMs kNoRoomPauseMs = 5'000;
+constexpr SetMs kBusyPauseMs = 250;
+constexpr SetMs kFullPauseMs = 5'000;
 constexpr std::string_view kPaused = "it was paused";
-constexpr std::uint64_t kBurstUs = 250'000;  // of its rate, that a job may catch up on
+constexpr std::uint64_t kBurstUs = 250'000;  // how much lost time a job may make up for
 
 std::string_view name_of_job(std::string_view subject) {
     return subject.substr(0, subject.size() - 1);
@@ -29,23 +29,23 @@ std::string_view name_of_job(std::string_view subject) {
 }  // namespace
 
 bool FleetJobs::load() {
-    bool sound = true;
+    bool ok = true;
     const std::string prefix =
         ShadowTable::key(ShadowTable::Kind::kJob, {}, {}).substr(0, ShadowTable::kSubjectAt);
     context_.kv.scan(prefix, after_prefix(prefix), [&](auto key, std::string_view bytes) {
         const std::string subject(ShadowTable::subject_in(key));
-        sound = decode(bytes, jobs_[subject]);
+        ok = decode(bytes, jobs_[subject]);
         if (jobs_[subject].due_at != 0) {
             timed_.insert(subject);
         }
-        return sound;
+        return ok;
     });
-    return sound;
+    return ok;
 }
 
 void FleetJobs::end_entry() {
     for (const std::string& subject : std::exchange(changed_, {})) {
-        ShadowTable::Place place{ShadowTable::key(ShadowTable::Kind::kJob, subject, {})};
+        ShadowTable::StoredRow place{ShadowTable::key(ShadowTable::Kind::kJob, subject, {})};
         shadow::JobRow before;
         table_.find(place, before);
         table_.put(place, jobs_.at(subject));
@@ -56,7 +56,7 @@ void FleetJobs::end_entry() {
 }
 
 void FleetJobs::erase_row(std::string_view key) {
-    ShadowTable::Place place{std::string(key)};
+    ShadowTable::StoredRow place{std::string(key)};
     if (context_.kv.get(key, place.bytes)) {
         table_.erase(place);
     }
@@ -68,7 +68,7 @@ void FleetJobs::erase_row(std::string_view key) {
     }
 }
 
-FleetJobs::Job* FleetJobs::change(const shadow::Request& request) {
+FleetJobs::Job* FleetJobs::find_for_update(const shadow::Request& request) {
     const auto found = jobs_.find(request.subject);
     if (found == jobs_.end() || found->second.phase == JobPhase::kDeleted ||
         (!request.name.empty() && request.name != found->second.id)) {
@@ -84,16 +84,16 @@ shadow::Answer FleetJobs::refusal(std::uint16_t status, std::string_view why) co
 }
 
 std::string FleetJobs::json_of(const Job& job, bool with_payload) const {
-    const bool detailed = context_.since(kLevelOfOffers);
+    const bool detailed = !context_.below_level_21();
     shadow::JobRow shown = job.second;
     if (detailed && shown.phase == JobPhase::kRunning && shown.due_at == 0) {
-        shown.reason = stages::long_wait(shown);
+        shown.reason = stages::wait_reason(shown);
     }
     return job_json(name_of_job(job.first), shown, {with_payload, detailed, detailed});
 }
 
-bool FleetJobs::make_room() {
-    if (!context_.since(kLevelOfOffers)) {
+bool FleetJobs::evict_for_new_job() {
+    if (context_.below_level_21()) {
         return jobs_.size() < shadow::kJobsMax;
     }
     std::size_t open = 0;
@@ -113,12 +113,12 @@ bool FleetJobs::make_room() {
         oldest = oldest == nullptr || row.made_at < oldest->second.made_at ? &job : oldest;
     }
     if (open < shadow::kJobsMax && ended >= shadow::kEndedJobsMax) {
-        enter(*change({{}, oldest->first, {}, {}}), JobPhase::kDeleted, {});
+        enter_phase(*find_for_update({{}, oldest->first, {}, {}}), JobPhase::kDeleted, {});
     }
     return open < shadow::kJobsMax;
 }
 
-shadow::Answer FleetJobs::perform(const shadow::Request& request, const shadow::DefineJob& define) {
+shadow::Answer FleetJobs::apply(const shadow::Request& request, const shadow::DefineJob& define) {
     if (const auto found = jobs_.find(request.subject); found != jobs_.end()) {
         if (found->second.phase == JobPhase::kDeleted) {
             return refusal(409, "a job of this name is still being deleted: try again");
@@ -127,31 +127,31 @@ shadow::Answer FleetJobs::perform(const shadow::Request& request, const shadow::
                    ? shadow::Answer{200, json_of(*found, true)}
                    : refusal(409, "there is another job of this name");
     }
-    if (!table_.has_room(define.plan.order.payload.size())) {
+    if (!table_.has_capacity(define.plan.order.payload.size())) {
         return refusal(507, "the set has no room for more jobs: delete some that have ended");
     }
-    if (!make_room()) {
-        return refusal(507, context_.since(kLevelOfOffers)
-                                ? "256 jobs are open in the set of this name: cancel some"
-                                : "the set has no room for more jobs: delete some that have ended");
+    if (!evict_for_new_job()) {
+        return refusal(507, context_.below_level_21()
+                                ? "the set has no room for more jobs: delete some that have ended"
+                                : "256 jobs are open in the set of this name: cancel some");
     }
     shadow::JobRow& job = jobs_[std::string(request.subject)];
     job.plan = define.plan;
     job.id = request.name;
     job.made_at = context_.date();
     job.due_at = context_.now() + kChoosingMs;
-    return {201, json_of(*change(request), true)};
+    return {201, json_of(*find_for_update(request), true)};
 }
 
-shadow::Answer FleetJobs::perform(const shadow::Request& request, const shadow::Enroll& enroll) {
-    Job* job = change(request);
+shadow::Answer FleetJobs::apply(const shadow::Request& request, const shadow::Enroll& enroll) {
+    Job* job = find_for_update(request);
     if (job == nullptr || job->second.phase != JobPhase::kChoosing) {
         return refusal(409, "the job chooses no devices any more");
     }
     for (const std::string_view device : enroll.devices) {
-        ShadowTable::Place place{
+        ShadowTable::StoredRow place{
             ShadowTable::key(ShadowTable::Kind::kJobDevice, job->first, device)};
-        if (!table_.has_room(place.key.size())) {
+        if (!table_.has_capacity(place.key.size())) {
             return refusal(507, "the set has no room for the job's devices");
         }
         if (shadow::JobDeviceRow row; !device.empty() && !table_.find(place, row)) {
@@ -162,27 +162,27 @@ shadow::Answer FleetJobs::perform(const shadow::Request& request, const shadow::
     return {200, "{}"};
 }
 
-shadow::Answer FleetJobs::perform(const shadow::Request& request, const shadow::Outcome& outcome) {
-    Job* job = change(request);
+shadow::Answer FleetJobs::apply(const shadow::Request& request, const shadow::Outcome& outcome) {
+    Job* job = find_for_update(request);
     if (job != nullptr &&
-        move(*job, outcome.device, State::kPending, {outcome.state, outcome.result})) {
-        review(*job);
+        set_device_state(*job, outcome.device, State::kPending, {outcome.state, outcome.result})) {
+        check_progress(*job);
     }
     return {};
 }
 
-shadow::Answer FleetJobs::perform(const shadow::Request& request, const shadow::Report& report) {
+shadow::Answer FleetJobs::apply(const shadow::Request& request, const shadow::Report& report) {
     using Kind = shadow::Report::Kind;
-    Job* job = change(request);
+    Job* job = find_for_update(request);
     if (job == nullptr) {
         return {};
     }
     shadow::JobRow& row = job->second;
     shadow::Rollout& rollout = row.rollout;
     const bool admits = row.phase == JobPhase::kRunning && !stages::is_last(row) &&
-                        (stages::room(row) != 0 || CAUSEWAY_BUG(kStageOverfilled));
+                        (stages::free_places(row) != 0 || CAUSEWAY_BUG(kStageOverfilled));
     const auto skip = [&](State outcome) {
-        const bool moved = move(*job, report.device, State::kQueued, {outcome, {}});
+        const bool moved = set_device_state(*job, report.device, State::kQueued, {outcome, {}});
         rollout.skipped += moved ? 1 : 0;
         return moved;
     };
@@ -190,86 +190,88 @@ shadow::Answer FleetJobs::perform(const shadow::Request& request, const shadow::
         rollout.unconfirmed -= report.stop == rollout.stops && rollout.unconfirmed != 0 ? 1 : 0;
     } else if (report.kind == Kind::kReached || report.kind == Kind::kSilent) {
         const auto mark = report.kind == Kind::kSilent ? DeviceMark::kSilent : DeviceMark::kReached;
-        move(*job, report.device, State::kPending, {State::kPending, {}, mark});
+        set_device_state(*job, report.device, State::kPending, {State::kPending, {}, mark});
     } else if (report.kind == Kind::kNoRoom) {
         const bool ends = row.phase >= JobPhase::kCancelled;
-        move(*job, report.device, State::kPending,
-             {ends ? State::kCancelled : State::kQueued, {}, DeviceMark::kAnnounced});
-        rollout.again_at = earlier(rollout.again_at, context_.now() + kNoRoomPauseMs);
+        set_device_state(*job, report.device, State::kPending,
+                         {ends ? State::kCancelled : State::kQueued, {}, DeviceMark::kAnnounced});
+        rollout.again_at = earlier(rollout.again_at, context_.now() + kFullPauseMs);
         if (row.phase == JobPhase::kRunning) {
             row.reason = concat(report.device, " cannot be asked yet: ", report.why);
         }
     } else if (report.kind == Kind::kRemoved) {
         skip(State::kCancelled);
         // An app may have cancelled an announcement that was being withdrawn, as below.
-        move(*job, report.device, State::kExpired, {State::kCancelled, {}});
+        set_device_state(*job, report.device, State::kExpired, {State::kCancelled, {}});
     } else if (report.kind == Kind::kAbsent) {
-        // While its stage had no room for it, a device has missed nothing.
+        // A device counts as absent only while its stage has a free place for it.
         if (admits && report.device <= rollout.cursor && skip(State::kExpired)) {
             // This report may have crossed a new announcement.
             notifier_.post({shadow::Sender::kSet, report.device, row.id,
                             shadow::SteerCommand{shadow::SteerCommand::Action::kCancel, {}}});
         }
-    } else if (admits && move(*job, report.device, State::kQueued, {State::kPending, {}})) {
+    } else if (admits &&
+               set_device_state(*job, report.device, State::kQueued, {State::kPending, {}})) {
         rollout.admitted_at = context_.now();
-        call(*job, report.device, false);
+        send_command(*job, report.device, false);
     }
-    review(*job);
+    check_progress(*job);
     return {};
 }
 
-void FleetJobs::review(Job& job) {
+void FleetJobs::check_progress(Job& job) {
     shadow::JobRow& row = job.second;
     if (row.phase != JobPhase::kRunning) {
         return;
     }
     if (std::string why = stages::too_many_failures(row, row.plan.answers_min);
         !why.empty() && row.counts[State::kQueued] + row.counts[State::kPending] != 0) {
-        enter(job, JobPhase::kStopped, std::move(why));
+        enter_phase(job, JobPhase::kStopped, std::move(why));
     } else if (row.due_at == 0 || row.counts[State::kPending] == row.rollout.silent ||
                (row.rollout.again_at != 0 && row.rollout.again_at < row.due_at)) {
         row.due_at = context_.now();
     }
 }
 
-shadow::Answer FleetJobs::perform(const shadow::Request& request, const shadow::SteerJob& steer) {
+shadow::Answer FleetJobs::apply(const shadow::Request& request, const shadow::SteerJob& admin) {
     using Action = shadow::SteerJob::Action;
-    Job* job = change(request);
+    Job* job = find_for_update(request);
     if (job == nullptr) {
         return refusal(404, "there is no such job");
     }
     shadow::JobRow& row = job->second;
     const JobPhase phase = row.phase;
-    if (steer.action == Action::kStart && phase == JobPhase::kChoosing) {
-        enter(*job, JobPhase::kRunning, {});
+    if (admin.action == Action::kStart && phase == JobPhase::kChoosing) {
+        enter_phase(*job, JobPhase::kRunning, {});
         row.sweeps = false;
-    } else if (steer.action == Action::kPause && phase == JobPhase::kRunning) {
-        enter(*job, JobPhase::kStopped, std::string(kPaused));
-    } else if (steer.action == Action::kPause && row.is_stopping() && phase == JobPhase::kStopped) {
-        enter(*job, phase, row.reason);  // A recovery may have lost the confirmations.
-    } else if (steer.action == Action::kResume && phase == JobPhase::kStopped) {
+    } else if (admin.action == Action::kPause && phase == JobPhase::kRunning) {
+        enter_phase(*job, JobPhase::kStopped, std::string(kPaused));
+    } else if (admin.action == Action::kPause && row.is_stopping() && phase == JobPhase::kStopped) {
+        enter_phase(*job, phase, row.reason);  // A recovery may have lost the confirmations.
+    } else if (admin.action == Action::kResume && phase == JobPhase::kStopped) {
         row.excused_answers = stages::answers(row);
         row.excused_failures = stages::failures(row);
         row.stage_is_excused = true;
         row.rollout.cursor.clear();
-        enter(*job, JobPhase::kRunning, {});
-    } else if (steer.action == Action::kCancel && phase != JobPhase::kFinished) {
-        enter(*job, JobPhase::kCancelled, phase == JobPhase::kCancelled ? row.reason : "");
-    } else if (steer.action == Action::kDelete) {
+        enter_phase(*job, JobPhase::kRunning, {});
+    } else if (admin.action == Action::kCancel && phase != JobPhase::kFinished) {
+        enter_phase(*job, JobPhase::kCancelled, phase == JobPhase::kCancelled ? row.reason : "");
+    } else if (admin.action == Action::kDelete) {
         if (phase < JobPhase::kCancelled || row.counts[State::kPending] != 0) {
             return refusal(409, "the job has not ended: cancel it, and wait for its commands");
         }
-        enter(*job, JobPhase::kDeleted, {});
-    } else if (steer.action != Action::kStart && phase != JobPhase::kRunning &&
+        enter_phase(*job, JobPhase::kDeleted, {});
+    } else if (admin.action != Action::kStart && phase != JobPhase::kRunning &&
                phase != JobPhase::kStopped) {
         return refusal(409, "the job has ended, or has not begun");
     }
     return {200, json_of(*job, true)};
 }
 
-bool FleetJobs::move(Job& job, std::string_view device, State from,
-                     const shadow::JobDeviceRow& to) {
-    ShadowTable::Place place{ShadowTable::key(ShadowTable::Kind::kJobDevice, job.first, device)};
+bool FleetJobs::set_device_state(Job& job, std::string_view device, State from,
+                                 const shadow::JobDeviceRow& to) {
+    ShadowTable::StoredRow place{
+        ShadowTable::key(ShadowTable::Kind::kJobDevice, job.first, device)};
     shadow::JobDeviceRow before;
     if (!table_.find(place, before) || before.state != from) {
         return false;
@@ -288,25 +290,25 @@ bool FleetJobs::move(Job& job, std::string_view device, State from,
     return true;
 }
 
-void FleetJobs::enter(Job& job, JobPhase phase, std::string reason) {
+void FleetJobs::enter_phase(Job& job, JobPhase phase, std::string reason) {
     shadow::JobRow& row = job.second;
-    const bool is_news = std::exchange(row.phase, phase) != phase;
+    const bool is_new_phase = std::exchange(row.phase, phase) != phase;
     row.reason = std::move(reason);
     row.sweeps = phase != JobPhase::kFinished;
     row.swept.clear();
     row.due_at = row.sweeps ? context_.now() : 0;
-    const bool confirms = context_.since(kLevelOfOffers);
+    const bool confirms = !context_.below_level_21();
     row.rollout.stops += confirms && phase == JobPhase::kStopped ? 1 : 0;
     row.rollout.unconfirmed = 0;
-    if (is_news && phase != JobPhase::kRunning && phase != JobPhase::kDeleted) {
+    if (is_new_phase && phase != JobPhase::kRunning && phase != JobPhase::kDeleted) {
         notifier_.emit(EventKind::kJobStopped, {}, std::string(name_of_job(job.first)), [&] {
             return job_json(name_of_job(job.first), row, {.with_silent = confirms});
         });
     }
 }
 
-std::vector<FleetJobs::Device> FleetJobs::devices_behind(const Job& job, std::string_view after,
-                                                         std::uint64_t max) const {
+std::vector<FleetJobs::Device> FleetJobs::devices_after(const Job& job, std::string_view after,
+                                                        std::uint64_t max) const {
     std::vector<Device> devices;
     table_.scan(ShadowTable::Kind::kJobDevice, job.first, after, [&](auto key, auto bytes) {
         shadow::JobDeviceRow row;
@@ -317,18 +319,18 @@ std::vector<FleetJobs::Device> FleetJobs::devices_behind(const Job& job, std::st
     return devices;
 }
 
-// Effect: the next devices are told of the job's phase.
-void FleetJobs::sweep(Job& job) {
+// Sends the job's new phase to the next slice of its devices.
+void FleetJobs::propagate_phase(Job& job) {
     using Action = shadow::SteerCommand::Action;
     shadow::JobRow& row = job.second;
     const bool ends = row.phase >= JobPhase::kCancelled;
     const Action action = ends                              ? Action::kCancel
                           : row.phase == JobPhase::kStopped ? Action::kHold
                                                             : Action::kOffer;
-    // A set that is away must not keep a stop from the devices of the others.
-    const bool is_urgent = context_.since(kLevelOfOffers) && action != Action::kOffer;
+    // An unavailable set must not delay a stop for the devices of the other sets.
+    const bool is_urgent = !context_.below_level_21() && action != Action::kOffer;
     const std::uint64_t stop = action == Action::kHold ? row.rollout.stops : 0;
-    const std::vector<Device> devices = devices_behind(job, row.swept, kJobSlice);
+    const std::vector<Device> devices = devices_after(job, row.swept, kJobSlice);
     for (const Device& device : devices) {
         if (ends && device.state == State::kQueued && device.mark == DeviceMark::kAnnounced) {
             notifier_.post(
@@ -337,15 +339,15 @@ void FleetJobs::sweep(Job& job) {
         if (row.phase == JobPhase::kDeleted) {
             erase_row(ShadowTable::key(ShadowTable::Kind::kJobDevice, job.first, device.key));
         } else if (device.state == State::kPending) {
-            if (!is_urgent && notifier_.is_crowded(device.key)) {
-                row.due_at = context_.now() + kCrowdedPauseMs;
+            if (!is_urgent && notifier_.is_channel_busy(device.key)) {
+                row.due_at = context_.now() + kBusyPauseMs;
                 return;
             }
             row.rollout.unconfirmed += stop != 0 ? 1 : 0;
             notifier_.post({shadow::Sender::kSet, device.key, row.id,
                             shadow::SteerCommand{action, name_of_job(job.first), stop}});
         } else if (ends) {
-            move(job, device.key, State::kQueued, {State::kCancelled, {}});
+            set_device_state(job, device.key, State::kQueued, {State::kCancelled, {}});
         }
         row.swept = device.key;
     }
@@ -360,33 +362,34 @@ void FleetJobs::sweep(Job& job) {
     }
 }
 
-void FleetJobs::call(const Job& job, std::string_view device, bool announces) {
+void FleetJobs::send_command(const Job& job, std::string_view device, bool announces) {
     const shadow::Plan& plan = job.second.plan;
     shadow::DeviceCommand call{
         {plan.order.name, announces ? "" : plan.order.payload, plan.order.expiry_s},
         name_of_job(job.first),
-        context_.since(kLevelOfOffers) ? stages::silence_s(plan) : 0,
+        context_.below_level_21() ? 0 : stages::silence_s(plan),
         announces};
     notifier_.post({shadow::Sender::kSet, device, job.second.id, std::move(call), {}, true});
 }
 
-bool FleetJobs::send(Job& job) {
+bool FleetJobs::send_next_batch(Job& job) {
     shadow::JobRow& row = job.second;
-    const bool in_passes = context_.since(kLevelOfOffers);
+    const bool in_passes = !context_.below_level_21();
     const bool announces = in_passes && !stages::is_last(row);
     std::string& cursor = in_passes ? row.rollout.cursor : row.sent;
     const std::uint64_t now_us = context_.now() * 1000;
     const std::uint64_t each_us = std::max<std::uint64_t>(1'000'000 / row.plan.rate, 1);
     const std::uint64_t paid_us =
         std::max(row.sent_at_us, now_us - std::min(now_us, kBurstUs + each_us));
-    std::uint64_t left = std::min(announces ? kJobSlice : std::min(stages::room(row), kJobSlice),
-                                  (now_us - std::min(now_us, paid_us)) / each_us);
-    const std::vector<Device> devices = devices_behind(job, cursor, kJobSlice);
+    std::uint64_t left =
+        std::min(announces ? kJobSlice : std::min(stages::free_places(row), kJobSlice),
+                 (now_us - std::min(now_us, paid_us)) / each_us);
+    const std::vector<Device> devices = devices_after(job, cursor, kJobSlice);
     if (devices.empty() && in_passes) {
         return false;
     }
     row.sent_at_us = paid_us;
-    row.due_at = context_.now() + kCrowdedPauseMs;
+    row.due_at = context_.now() + kBusyPauseMs;
     for (const Device& device : devices) {
         if (in_passes && device.state != State::kQueued) {
             cursor = device.key;
@@ -395,7 +398,7 @@ bool FleetJobs::send(Job& job) {
         if (left-- == 0) {
             break;
         }
-        const bool crowded = notifier_.is_crowded(device.key);
+        const bool crowded = notifier_.is_channel_busy(device.key);
         if (crowded && (announces || !CAUSEWAY_BUG(kCursorBeforeCommands))) {
             return true;
         }
@@ -404,8 +407,8 @@ bool FleetJobs::send(Job& job) {
         row.sent_at_us += each_us;
         const auto to = announces ? shadow::JobDeviceRow{State::kQueued, {}, DeviceMark::kAnnounced}
                                   : shadow::JobDeviceRow{State::kPending, {}};
-        if (move(job, device.key, State::kQueued, to) && !crowded) {
-            call(job, device.key, announces);
+        if (set_device_state(job, device.key, State::kQueued, to) && !crowded) {
+            send_command(job, device.key, announces);
         }
     }
     row.due_at = (row.sent_at_us + each_us + 999) / 1000;
@@ -422,7 +425,7 @@ void FleetJobs::end_stage(Job& job) {
         row.reason.clear();
         return;
     }
-    stages::Verdict verdict = stages::judge(row, context_.now());
+    stages::Verdict verdict = stages::decide_next_step(row, context_.now());
     if (verdict.kind == Kind::kWait) {
         row.due_at = earlier(verdict.until, rollout.again_at);
     } else if (verdict.kind == Kind::kNextStage) {
@@ -430,8 +433,8 @@ void FleetJobs::end_stage(Job& job) {
         row.stage_is_excused = false;
         rollout.cursor.clear();
     } else {
-        enter(job, verdict.kind == Kind::kStop ? JobPhase::kStopped : JobPhase::kFinished,
-              std::move(verdict.why));
+        enter_phase(job, verdict.kind == Kind::kStop ? JobPhase::kStopped : JobPhase::kFinished,
+                    std::move(verdict.why));
     }
 }
 
@@ -455,10 +458,10 @@ void FleetJobs::step() {
     changed_.insert(job.first);
     row.due_at = context_.now();
     if (row.sweeps) {
-        sweep(job);
+        propagate_phase(job);
     } else if (row.phase == JobPhase::kChoosing) {
-        enter(job, JobPhase::kCancelled, "its devices were not all chosen within an hour");
-    } else if (stages::room(row) == 0 || !send(job)) {
+        enter_phase(job, JobPhase::kCancelled, "its devices were not all chosen within an hour");
+    } else if (stages::free_places(row) == 0 || !send_next_batch(job)) {
         end_stage(job);
     }
 }
@@ -497,10 +500,10 @@ shadow::Answer FleetJobs::list_devices(const shadow::Query& query) const {
     return table_.page(
         ShadowTable::Kind::kJobDevice, query, "devices", [&](auto device, std::string_view bytes) {
             shadow::JobDeviceRow row;
-            const bool sound = decode(bytes, row);
+            const bool ok = decode(bytes, row);
             const auto state =
                 row.mark == DeviceMark::kSilent ? shadow::kSilentName : name(row.state);
-            return sound && (query.state.empty() || query.state == state)
+            return ok && (query.state.empty() || query.state == state)
                        ? concat(R"({"device":")", shadow::escaped(device), R"(","state":")", state,
                                 row.result.empty() ? "\"" : R"(","result":)", row.result, "}")
                        : std::string();

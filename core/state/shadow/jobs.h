@@ -1,6 +1,6 @@
 // The fleet jobs whose names belong to this set (INV-job-counts). A job has a row for each of its
 // devices, sends its command to their sets at its rate, and is told each outcome. So stages and the
-// share of failures are decided in one place, by apply. From level 15 on, a stage before the last
+// share of failures are decided in one place, by apply. From level 21 on, a stage before the last
 // only announces the command, and admits the devices that are reported present. Memory holds the
 // jobs, but not their devices. Apply thread only.
 #pragma once
@@ -22,18 +22,18 @@ class FleetJobs {
 public:
     FleetJobs(Context& context, ShadowTable& table, ShadowNotifier& notifier)
         : context_(context), table_(table), notifier_(notifier) {}
-    // False: a row is damaged.
+    // Returns false if a row is damaged.
     bool load();
 
-    shadow::Answer perform(const shadow::Request& request, const shadow::DefineJob& define);
-    shadow::Answer perform(const shadow::Request& request, const shadow::Enroll& enroll);
-    shadow::Answer perform(const shadow::Request& request, const shadow::Outcome& outcome);
-    shadow::Answer perform(const shadow::Request& request, const shadow::SteerJob& steer);
-    shadow::Answer perform(const shadow::Request& request, const shadow::Report& report);
+    shadow::Answer apply(const shadow::Request& request, const shadow::DefineJob& define);
+    shadow::Answer apply(const shadow::Request& request, const shadow::Enroll& enroll);
+    shadow::Answer apply(const shadow::Request& request, const shadow::Outcome& outcome);
+    shadow::Answer apply(const shadow::Request& request, const shadow::SteerJob& admin);
+    shadow::Answer apply(const shadow::Request& request, const shadow::Report& report);
 
-    // Effect: the job that is due first handles up to 256 devices.
+    // Advances the job that is due first by up to 256 devices.
     void step();
-    // Effect: writes the jobs that have changed.
+    // Writes the jobs that have changed.
     void end_entry();
     [[nodiscard]] SetMs next_timer() const;
     // Erases the row of a job, or of one of its devices.
@@ -53,24 +53,24 @@ private:
         shadow::JobDeviceRow::Mark mark{};
     };
 
-    // Null: there is no such job, or the request is for another job of the same name.
-    Job* change(const shadow::Request& request);
+    // Returns null if there is no such job, or the request is for another job of the same name.
+    Job* find_for_update(const shadow::Request& request);
     [[nodiscard]] shadow::Answer refusal(std::uint16_t status, std::string_view why) const;
     [[nodiscard]] std::string json_of(const Job& job, bool with_payload) const;
-    // False: too many jobs are open. Effect: if too many have ended, the oldest is deleted.
-    bool make_room();
-    [[nodiscard]] std::vector<Device> devices_behind(const Job& job, std::string_view after,
-                                                     std::uint64_t max) const;
-    // False: the device's state is not `from`.
-    bool move(Job& job, std::string_view device, shadow::State from,
-              const shadow::JobDeviceRow& to);
-    void enter(Job& job, shadow::JobRow::Phase phase, std::string reason);
-    // Effect: after a notification about a device, the job stops or checks its stage.
-    void review(Job& job);
-    void sweep(Job& job);
-    void call(const Job& job, std::string_view device, bool announces);
-    // False: the pass over the job's devices has reached its end.
-    bool send(Job& job);
+    // Deletes the oldest ended job if too many have ended. Returns false if too many are open.
+    bool evict_for_new_job();
+    [[nodiscard]] std::vector<Device> devices_after(const Job& job, std::string_view after,
+                                                    std::uint64_t max) const;
+    // Changes the device's state and the job's counts. Returns false if the state is not `from`.
+    bool set_device_state(Job& job, std::string_view device, shadow::State from,
+                          const shadow::JobDeviceRow& to);
+    void enter_phase(Job& job, shadow::JobRow::Phase phase, std::string reason);
+    // Stops the job if too many devices have failed, or else schedules a check of its stage.
+    void check_progress(Job& job);
+    void propagate_phase(Job& job);
+    void send_command(const Job& job, std::string_view device, bool announces);
+    // Sends the command to the next devices. Returns false if the pass has reached its end.
+    bool send_next_batch(Job& job);
     void end_stage(Job& job);
 
     Context& context_;

@@ -20,7 +20,7 @@ void ShadowNotifier::publish(const Outgoing& message) {
     Outgoing own = message;
     own.from_event = context_.from_event;
     if (fanout_.deliver(own) != 0) {
-        count(own.body.size());
+        count_output(own.body.size());
     }
 }
 
@@ -57,7 +57,7 @@ void ShadowNotifier::post(std::string_view subject, std::string_view request) {
     peers_.append(context_.layout.owner(subject), item);
 }
 
-std::optional<std::string> ShadowNotifier::next() {
+std::optional<std::string> ShadowNotifier::next_posted() {
     if (own_.empty()) {
         return std::nullopt;
     }
@@ -66,7 +66,7 @@ std::optional<std::string> ShadowNotifier::next() {
     return request;
 }
 
-bool ShadowNotifier::is_crowded(std::string_view subject) const {
+bool ShadowNotifier::is_channel_busy(std::string_view subject) const {
     return !context_.layout.owns(subject) && peers_.busy(context_.layout.owner(subject));
 }
 

@@ -24,8 +24,8 @@ public:
     ShadowNotifier(Context& context, Fanout& fanout, Queues& queues, Peers& peers)
         : context_(context), fanout_(fanout), queues_(queues), peers_(peers) {}
 
-    // Effect: what is published from now on belongs to the trace of this body, if it has one.
-    void follow(std::string_view body) {
+    // Makes later notifications belong to the trace of this body, if it has one.
+    void set_trace(std::string_view body) {
         mark_ = body.substr(0, body.size() - unmarked(body).size());
     }
     // The topic must belong to this set.
@@ -33,18 +33,18 @@ public:
     void publish(const Outgoing& message);
     void emit(EventKind kind, std::string_view device, const std::string& topic, Text text);
 
-    // Effect: the subject's set applies the request once and in order; this set does so by next().
+    // Sends the request to its subject's set, once and in order. This set's go to next_posted().
     void post(const shadow::Request& request);
     // Posts a request that is already encoded.
     void post(std::string_view subject, std::string_view request);
-    [[nodiscard]] std::optional<std::string> next();
-    // Whether the peer channel to the subject's set is so full that deferrable work should wait.
-    [[nodiscard]] bool is_crowded(std::string_view subject) const;
+    [[nodiscard]] std::optional<std::string> next_posted();
+    // Returns whether the peer channel to the subject's set is so full that jobs should wait.
+    [[nodiscard]] bool is_channel_busy(std::string_view subject) const;
 
-    // Small requests can have large answers, and those of an entry all wait in memory.
-    void count(std::size_t bytes) { said_bytes_ += bytes; }
-    [[nodiscard]] bool has_said(std::uint64_t bytes) const { return said_bytes_ > bytes; }
-    void end_entry() { said_bytes_ = 0; }
+    // Counts the entry's output, since small requests can have large answers that wait in memory.
+    void count_output(std::size_t bytes) { output_bytes_ += bytes; }
+    [[nodiscard]] bool exceeds_output(std::uint64_t bytes) const { return output_bytes_ > bytes; }
+    void end_entry() { output_bytes_ = 0; }
 
 private:
     Context& context_;
@@ -53,7 +53,7 @@ private:
     Peers& peers_;
     std::string mark_;
     std::deque<std::string> own_;  // requests to this set: a slice of a job, and what it causes
-    std::uint64_t said_bytes_ = 0;
+    std::uint64_t output_bytes_ = 0;
 };
 
 }  // namespace causeway::state

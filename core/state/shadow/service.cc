@@ -1,17 +1,17 @@
 #include "core/state/shadow/service.h"
 
 #include "core/shadow/topics.h"
-#include "core/state/table/ghost_rows.h"
+#include "core/state/table/orphaned_rows.h"
 
 namespace causeway::state {
 namespace {
 
-// Of the answers and messages of one entry. Reads are turned away first.
-constexpr std::uint64_t kSaidToReadsMax = 8U << 20;
-constexpr std::uint64_t kSaidMax = 16U << 20;
+// These limit the answers and messages of one entry. Reads are refused first.
+constexpr std::uint64_t kOutputBytesForReadsMax = 8U << 20;
+constexpr std::uint64_t kOutputBytesMax = 16U << 20;
 
 template <typename... Action>
-bool asks(const shadow::Request& request) {
+bool has_action(const shadow::Request& request) {
     return (std::holds_alternative<Action>(request.action) || ...);
 }
 
@@ -19,23 +19,23 @@ std::string topic_of_rejection(const shadow::Request& request) {
     if (const auto* malformed = std::get_if<shadow::Malformed>(&request.action)) {
         return std::string(malformed->topic);
     }
-    if (asks<shadow::Reply, shadow::ListWaiting>(request)) {
+    if (has_action<shadow::Reply, shadow::ListWaiting>(request)) {
         return shadow::command_topic(request.subject, request.name, "rejected");
     }
     return shadow::shadow_topic(request.subject, request.name,
-                                asks<shadow::GetShadow>(request)      ? "get/rejected"
-                                : asks<shadow::DeleteShadow>(request) ? "delete/rejected"
-                                                                      : "update/rejected");
+                                has_action<shadow::GetShadow>(request)      ? "get/rejected"
+                                : has_action<shadow::DeleteShadow>(request) ? "delete/rejected"
+                                                                            : "update/rejected");
 }
 
-// Its keys and topics must have the subject as their first two levels.
-bool has_sound_names(const shadow::Request& request) {
+// Returns whether the name is valid, and the subject can be the first two levels of a topic.
+bool has_valid_names(const shadow::Request& request) {
     const std::string_view subject = request.subject;
     if (!request.name.empty() && !shadow::is_name(request.name)) {
         return false;
     }
-    if (asks<shadow::DefineJob, shadow::Enroll, shadow::Outcome, shadow::SteerJob, shadow::Report>(
-            request)) {
+    if (has_action<shadow::DefineJob, shadow::Enroll, shadow::Outcome, shadow::SteerJob,
+                   shadow::Report>(request)) {
         return subject.ends_with('/') && shadow::is_name(subject.substr(0, subject.size() - 1));
     }
     return shadow::is_addressable(subject);
@@ -44,56 +44,56 @@ bool has_sound_names(const shadow::Request& request) {
 }  // namespace
 
 bool ShadowService::load() {
-    const bool sound = table_.load() && jobs_.load();
+    const bool ok = table_.load() && jobs_.load();
     calls_.end_entry();
-    return sound;
+    return ok;
 }
 
 shadow::Answer ShadowService::answer(const shadow::Request& request) {
     const shadow::Stamp stamp{context_.date() / 1000, request.token};
-    if (!has_sound_names(request)) {
+    if (!has_valid_names(request)) {
         return shadow::rejection(400, "this is not the name of a device, a shadow or a job", stamp);
     }
-    const auto perform = [&](const auto& action) {
-        if constexpr (requires { shadows_.perform(request, action); }) {
-            return shadows_.perform(request, action);
-        } else if constexpr (requires { calls_.perform(request, action); }) {
-            return calls_.perform(request, action);
-        } else if constexpr (requires { jobs_.perform(request, action); }) {
-            return jobs_.perform(request, action);
+    const auto apply = [&](const auto& action) {
+        if constexpr (requires { shadows_.apply(request, action); }) {
+            return shadows_.apply(request, action);
+        } else if constexpr (requires { calls_.apply(request, action); }) {
+            return calls_.apply(request, action);
+        } else if constexpr (requires { jobs_.apply(request, action); }) {
+            return jobs_.apply(request, action);
         } else {
             return shadow::rejection(action.status, action.why, stamp);
         }
     };
-    const bool is_busy = asks<shadow::GetShadow, shadow::ListWaiting>(request)
-                             ? notifier_.has_said(kSaidToReadsMax)
-                             : shadow::waits(request.sender) && !has_room();
+    const bool is_busy = has_action<shadow::GetShadow, shadow::ListWaiting>(request)
+                             ? notifier_.exceeds_output(kOutputBytesForReadsMax)
+                             : shadow::waits(request.sender) && !has_capacity();
     shadow::Answer given = is_busy
                                ? shadow::rejection(429, "too many ask at once: try again", stamp)
-                               : std::visit(perform, request.action);
+                               : std::visit(apply, request.action);
     const bool is_rejected = given.status >= 400 && request.sender != shadow::Sender::kSet;
-    table_.count().rejected += is_rejected ? 1 : 0;
+    table_.mutable_totals().rejected += is_rejected ? 1 : 0;
     if (shadow::waits(request.sender)) {
-        notifier_.count(given.json.size());
+        notifier_.count_output(given.json.size());
     } else if (is_rejected) {
         notifier_.publish(topic_of_rejection(request), [&given] { return given.json; });
     }
     return given;
 }
 
-bool ShadowService::has_room() const { return !notifier_.has_said(kSaidMax); }
+bool ShadowService::has_capacity() const { return !notifier_.exceeds_output(kOutputBytesMax); }
 
-void ShadowService::perform_posted() {
-    while (const auto bytes = notifier_.next()) {
+void ShadowService::apply_posted() {
+    while (const auto bytes = notifier_.next_posted()) {
         if (shadow::Request request; decode(*bytes, request)) {
-            notifier_.follow(*bytes);
+            notifier_.set_trace(*bytes);
             answer(request);
         }
     }
-    notifier_.follow({});
+    notifier_.set_trace({});
 }
 
-ResultCode ShadowService::perform(ByteReader& in, std::string& detail) {
+ResultCode ShadowService::apply(ByteReader& in, std::string& detail) {
     shadow::Request request;
     if (!decode(in, request)) {
         return ResultCode::kInvalid;
@@ -101,32 +101,32 @@ ResultCode ShadowService::perform(ByteReader& in, std::string& detail) {
     encode(context_.layout.owns(request.subject) ? answer(request)
                                                  : shadow::Answer{shadow::Answer::kMoved, {}},
            detail);
-    perform_posted();
+    apply_posted();
     return ResultCode::kOk;
 }
 
-void ShadowService::take(std::string_view subject, std::string_view request) {
+void ShadowService::route_request(std::string_view subject, std::string_view request) {
     shadow::Request read;
     if (!context_.layout.owns(subject)) {
         notifier_.post(subject, request);
     } else if (decode(request, read) && read.subject == subject) {
-        notifier_.follow(request);
+        notifier_.set_trace(request);
         const shadow::Answer given = answer(read);
         if (read.sender == shadow::Sender::kWaitingDevice) {
             answer_.clear();
             encode(given, answer_);
         }
-        perform_posted();
+        apply_posted();
     }
 }
 
-void ShadowService::take_from_peer(std::string_view request, bool from_event) {
-    // What is not for both halves may still have missed its set, after a recovery.
+void ShadowService::receive_from_peer(std::string_view request, bool from_event) {
+    // A request for another set is passed on: after a recovery it may have reached the wrong one.
     if (shadow::Request read;
         decode(request, read) && (!context_.half.for_both || context_.layout.owns(read.subject))) {
         context_.from_event = from_event;
         notifier_.post(read.subject, request);
-        perform_posted();
+        apply_posted();
         context_.from_event = false;
     }
 }
@@ -135,7 +135,7 @@ void ShadowService::forget_device(std::string_view device) {
     if (totals().rows != 0 && shadow::is_addressable(device)) {
         shadows_.forget_device(device);
         calls_.forget_device(device);
-        perform_posted();
+        apply_posted();
     }
 }
 
@@ -144,7 +144,7 @@ void ShadowService::step(bool quiet) {
     if (!quiet) {
         jobs_.step();
     }
-    perform_posted();
+    apply_posted();
 }
 
 void ShadowService::end_entry() {
@@ -156,17 +156,17 @@ void ShadowService::end_entry() {
 
 SetMs ShadowService::next_timer() const { return earlier(calls_.next_timer(), jobs_.next_timer()); }
 
-void ShadowService::divide() {
+void ShadowService::apply_split() {
     if (context_.half.child && totals().rows != 0) {
         const shadow::Totals before = totals();
-        shadow::Totals& kept = table_.count();
+        shadow::Totals& kept = table_.mutable_totals();
         kept = {before.rows, before.bytes, before.shadows, 0, 0, {}};
         kept.commands[shadow::State::kPending] = before.commands[shadow::State::kPending];
     }
 }
 
-bool ShadowService::erase_ghosts(std::string& cursor) {
-    return erase_ghost_rows(context_, Table::kShadow, ShadowTable::kSubjectAt, cursor,
+bool ShadowService::erase_orphaned_rows(std::string& cursor) {
+    return erase_orphans_of(context_, Table::kShadow, ShadowTable::kSubjectAt, cursor,
                             [this](std::string_view key) {
                                 const auto kind = static_cast<ShadowTable::Kind>(key[1]);
                                 kind == ShadowTable::Kind::kShadow    ? shadows_.erase_row(key)

@@ -1,5 +1,5 @@
 // The only interface to a set's shadows, commands and jobs (docs/decisions/0055-shadows.md).
-// Requests exist only once the cluster is at level 11, and every set applies them, whatever its own
+// Requests exist only once the cluster is at level 12, and every set applies them, whatever its own
 // level. A set that has had none behaves as at the levels below. Apply thread only.
 #pragma once
 
@@ -30,18 +30,18 @@ public:
           shadows_(context, table_, notifier_),
           calls_(context, {table_, notifier_, uses.retained, uses.sessions, uses.items}),
           jobs_(context, table_, notifier_) {}
-    // False: a row is damaged.
+    // Returns false if a row is damaged.
     bool load();
     void flush() { table_.flush(); }
 
     // Applies an app's command. `detail` gets the encoded shadow::Answer.
-    ResultCode perform(ByteReader& in, std::string& detail);
-    // False: this entry's answers are so large that a publish with a request should be refused.
-    [[nodiscard]] bool has_room() const;
-    // Effect: applies an output of a publish, or sends it to the set of its subject.
-    void take(std::string_view subject, std::string_view request);
-    void take_from_peer(std::string_view request, bool from_event);
-    // Effect: `detail`, which is empty, gets the encoded answer if a device waits for one.
+    ResultCode apply(ByteReader& in, std::string& detail);
+    // Returns false if this entry's answers are so large that further requests must be refused.
+    [[nodiscard]] bool has_capacity() const;
+    // Applies an output of a publish, or sends it to the set of its subject.
+    void route_request(std::string_view subject, std::string_view request);
+    void receive_from_peer(std::string_view request, bool from_event);
+    // Moves the encoded answer into the empty `detail`, if a device waits for one.
     void take_answer(std::string& detail) {
         if (!answer_.empty()) {
             detail.swap(answer_);
@@ -50,15 +50,15 @@ public:
     // Call when the device's record was deleted.
     void forget_device(std::string_view device);
 
-    // `quiet`: jobs send nothing.
+    // Runs the due timers of commands and, unless `quiet`, those of jobs.
     void step(bool quiet);
     void end_entry();
     [[nodiscard]] SetMs next_timer() const;
 
-    // Effect: the child of a split leaves the counts so far to its parent.
-    void divide();
-    // Effect: erases a slice of what a split has given to the other half. True: nothing is left.
-    bool erase_ghosts(std::string& cursor);
+    // Resets the cumulative counts in the child of a split, since the parent keeps them.
+    void apply_split();
+    // Erases some rows that a split gave to the other half. Returns true if none is left.
+    bool erase_orphaned_rows(std::string& cursor);
 
     [[nodiscard]] shadow::Answer read(const shadow::Query& query) const;
     // `devices` are the records that the search asks for.
@@ -66,13 +66,13 @@ public:
                                              RecordsFound devices) const {
         return shadows_.search(asked, std::move(devices));
     }
-    // Effect: adds the jobs that have stopped by themselves, with their reasons.
+    // Adds the jobs that have stopped by themselves, with their reasons.
     void survey(std::map<std::string, std::string>& stopped) const { jobs_.survey(stopped); }
     [[nodiscard]] const shadow::Totals& totals() const { return table_.totals(); }
 
 private:
     shadow::Answer answer(const shadow::Request& request);
-    void perform_posted();
+    void apply_posted();
 
     Context& context_;
     ShadowTable table_;

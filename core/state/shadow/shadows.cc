@@ -6,7 +6,6 @@
 
 #include "core/base/concat.h"
 #include "core/base/seeded_bug.h"
-#include "core/message/level.h"
 #include "core/shadow/topics.h"
 #include "core/shadow/tree.h"
 
@@ -16,7 +15,7 @@ namespace {
 constexpr std::string_view kOtherVersion = "the shadow has another version";
 constexpr std::string_view kNoShadow = "there is no such shadow";
 
-ShadowTable::Place place_of_shadow(const shadow::Request& request) {
+ShadowTable::StoredRow row_of_shadow(const shadow::Request& request) {
     return {ShadowTable::key(ShadowTable::Kind::kShadow, request.subject, request.name)};
 }
 
@@ -31,8 +30,8 @@ shadow::Answer Shadows::accept(const shadow::Request& request, std::string_view 
     return {200, waits ? text() : std::string()};
 }
 
-shadow::Answer Shadows::perform(const shadow::Request& request, const shadow::GetShadow& /*get*/) {
-    ShadowTable::Place place = place_of_shadow(request);
+shadow::Answer Shadows::apply(const shadow::Request& request, const shadow::GetShadow& /*get*/) {
+    ShadowTable::StoredRow place = row_of_shadow(request);
     shadow::ShadowRow row;
     if (!table_.find(place, row) || !row.exists) {
         return shadow::rejection(404, kNoShadow, stamp_of(request), &row);
@@ -40,10 +39,9 @@ shadow::Answer Shadows::perform(const shadow::Request& request, const shadow::Ge
     return accept(request, "get/accepted", [&] { return shadow_json(row, stamp_of(request)); });
 }
 
-shadow::Answer Shadows::perform(const shadow::Request& request,
-                                const shadow::UpdateShadow& update) {
+shadow::Answer Shadows::apply(const shadow::Request& request, const shadow::UpdateShadow& update) {
     const shadow::Stamp stamp = stamp_of(request);
-    ShadowTable::Place place = place_of_shadow(request);
+    ShadowTable::StoredRow place = row_of_shadow(request);
     shadow::ShadowRow before;
     const bool has_row = table_.find(place, before);
     if (!has_row && request.needs_record && !table_.has_device(request.subject)) {
@@ -54,19 +52,18 @@ shadow::Answer Shadows::perform(const shadow::Request& request,
         return shadow::rejection(409, kOtherVersion, stamp, &before);
     }
     const std::string state = shadow::merged(before.state, update.change, stamp.time_s);
-    // A rejection is stored in inboxes, so below the level its words are those of older programs.
-    const std::size_t bytes_max = context_.since(kLevelOfHigherLimits)
-                                      ? shadow::kStateBytesMax
-                                      : shadow::kEarlierStateBytesMax;
+    constexpr std::size_t kReplayedStateBytesMax = 16U << 10;
+    const std::size_t bytes_max =
+        context_.below_level_21() ? kReplayedStateBytesMax : shadow::kStateBytesMax;
     if (const std::size_t bytes = shadow::json_size(state); bytes > bytes_max) {
         return shadow::rejection(
             413, concat("the state would have ", bytes, " bytes, and may have ", bytes_max), stamp);
     }
-    if (state.size() > before.state.size() && !table_.has_room(state.size(), request.subject)) {
+    if (state.size() > before.state.size() && !table_.has_capacity(state.size(), request.subject)) {
         return shadow::rejection(507, "the set has no room for more shadows", stamp);
     }
     const auto version = has_row || request.name.empty() ? std::optional(before.version)
-                                                         : make_room_for_name(request.subject);
+                                                         : reserve_name(request.subject);
     if (!version) {
         return shadow::rejection(403, "a device has at most 16 named shadows", stamp);
     }
@@ -82,10 +79,9 @@ shadow::Answer Shadows::perform(const shadow::Request& request,
     return answer;
 }
 
-shadow::Answer Shadows::perform(const shadow::Request& request,
-                                const shadow::DeleteShadow& removal) {
+shadow::Answer Shadows::apply(const shadow::Request& request, const shadow::DeleteShadow& removal) {
     const shadow::Stamp stamp = stamp_of(request);
-    ShadowTable::Place place = place_of_shadow(request);
+    ShadowTable::StoredRow place = row_of_shadow(request);
     shadow::ShadowRow before;
     if (!table_.find(place, before) || !before.exists) {
         return shadow::rejection(404, kNoShadow, stamp, &before);
@@ -98,12 +94,12 @@ shadow::Answer Shadows::perform(const shadow::Request& request,
     return accept(request, "delete/accepted", [&] { return deleted_json(version, stamp); });
 }
 
-void Shadows::store(const shadow::Request& request, const ShadowTable::Place& place,
+void Shadows::store(const shadow::Request& request, const ShadowTable::StoredRow& place,
                     const shadow::ShadowRow& before, const shadow::ShadowRow& after) {
     table_.put(place, after);
-    ++table_.count().changes;
-    table_.count().shadows += after.exists ? 1 : 0;
-    table_.count().shadows -= before.exists ? 1 : 0;
+    ++table_.mutable_totals().changes;
+    table_.mutable_totals().shadows += after.exists ? 1 : 0;
+    table_.mutable_totals().shadows -= before.exists ? 1 : 0;
     const std::string topic =
         shadow::shadow_topic(request.subject, request.name, "update/documents");
     const auto documents = [&] {
@@ -117,7 +113,7 @@ void Shadows::store(const shadow::Request& request, const ShadowTable::Place& pl
 
 // A deleted shadow gives up its row when all are taken. From then on a new name goes on from the
 // highest version of all, so that none of its own earlier versions comes again.
-std::optional<std::uint64_t> Shadows::make_room_for_name(std::string_view device) {
+std::optional<std::uint64_t> Shadows::reserve_name(std::string_view device) {
     std::size_t names = 0;
     std::uint64_t highest = 0;
     std::string deleted;
@@ -140,9 +136,9 @@ std::optional<std::uint64_t> Shadows::make_room_for_name(std::string_view device
 }
 
 void Shadows::erase_row(std::string_view key) {
-    ShadowTable::Place place{std::string(key)};
+    ShadowTable::StoredRow place{std::string(key)};
     if (shadow::ShadowRow row; table_.find(place, row)) {
-        table_.count().shadows -= row.exists ? 1 : 0;
+        table_.mutable_totals().shadows -= row.exists ? 1 : 0;
         table_.erase(place);
     }
 }
@@ -179,7 +175,7 @@ shadow::SearchSlice Shadows::search(const shadow::Search& asked, RecordsFound de
             slice.more = true;
             break;
         }
-        ShadowTable::Place place{
+        ShadowTable::StoredRow place{
             ShadowTable::key(ShadowTable::Kind::kShadow, record.key, asked.name)};
         shadow::ShadowRow row;
         const bool exists = !asked.conditions.empty() && table_.find(place, row) && row.exists;

@@ -18,11 +18,11 @@ public:
         : context_(context), table_(table), notifier_(notifier) {}
 
     // The JSON of an answer that is no rejection is made only for a sender who waits for it.
-    shadow::Answer perform(const shadow::Request& request, const shadow::GetShadow& get);
-    shadow::Answer perform(const shadow::Request& request, const shadow::UpdateShadow& update);
-    shadow::Answer perform(const shadow::Request& request, const shadow::DeleteShadow& removal);
+    shadow::Answer apply(const shadow::Request& request, const shadow::GetShadow& get);
+    shadow::Answer apply(const shadow::Request& request, const shadow::UpdateShadow& update);
+    shadow::Answer apply(const shadow::Request& request, const shadow::DeleteShadow& removal);
 
-    // Effect: nothing is left of the device's shadows, and nobody is told.
+    // Erases all shadows of the device, without any notification.
     void forget_device(std::string_view device);
     void erase_row(std::string_view key);
     [[nodiscard]] shadow::Answer list(std::string_view device) const;
@@ -34,10 +34,10 @@ private:
     [[nodiscard]] shadow::Stamp stamp_of(const shadow::Request& request) const {
         return {context_.date() / 1000, request.token};
     }
-    // For a shadow name without a row. Returns the version to count on from; nothing: the device
-    // has too many named shadows.
-    std::optional<std::uint64_t> make_room_for_name(std::string_view device);
-    void store(const shadow::Request& request, const ShadowTable::Place& place,
+    // Returns the version from which a new named shadow counts on; nullopt if the device has too
+    // many named shadows.
+    std::optional<std::uint64_t> reserve_name(std::string_view device);
+    void store(const shadow::Request& request, const ShadowTable::StoredRow& place,
                const shadow::ShadowRow& before, const shadow::ShadowRow& after);
     shadow::Answer accept(const shadow::Request& request, std::string_view rest,
                           ShadowNotifier::Text text);

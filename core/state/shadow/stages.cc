@@ -24,7 +24,7 @@ std::uint64_t answers(const shadow::JobRow& job) {
     return job.counts[State::kSucceeded] + failures(job);
 }
 
-std::uint64_t room(const shadow::JobRow& job) {
+std::uint64_t free_places(const shadow::JobRow& job) {
     const std::uint64_t share = (job.counts.sum() * job.plan.stages.at(job.stage) + 99) / 100;
     return std::min(share - std::min(share, admitted(job)), job.counts[State::kQueued]);
 }
@@ -46,9 +46,9 @@ std::string too_many_failures(const shadow::JobRow& job, std::uint64_t answers_m
                         job.plan.failures_percent_max, " %");
 }
 
-std::string long_wait(const shadow::JobRow& job) {
-    if (room(job) != 0) {
-        return concat("its stage has room for ", room(job),
+std::string wait_reason(const shadow::JobRow& job) {
+    if (free_places(job) != 0) {
+        return concat("its stage has room for ", free_places(job),
                       " more, and waits for devices to appear");
     }
     return job.rollout.silent != 0 && job.counts[State::kPending] == job.rollout.silent
@@ -58,10 +58,10 @@ std::string long_wait(const shadow::JobRow& job) {
 
 // A device that has the request is waited for until it has an outcome or is silent. One that was
 // admitted and has not got it holds up nobody, as long as those are the fewer.
-Verdict judge(const shadow::JobRow& job, SetMs now) {
+Verdict decide_next_step(const shadow::JobRow& job, SetMs now) {
     using Kind = Verdict::Kind;
     const shadow::Rollout& rollout = job.rollout;
-    if (rollout.reached != 0 || room(job) != 0) {
+    if (rollout.reached != 0 || free_places(job) != 0) {
         return {Kind::kWait};
     }
     const bool all_admitted = job.counts[State::kQueued] == 0;

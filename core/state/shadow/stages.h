@@ -11,26 +11,26 @@ namespace causeway::state::stages {
 // A silent device counts as a failure, and so as an answer.
 [[nodiscard]] std::uint64_t failures(const shadow::JobRow& job);
 [[nodiscard]] std::uint64_t answers(const shadow::JobRow& job);
-// How many more devices the present stage takes.
-[[nodiscard]] std::uint64_t room(const shadow::JobRow& job);
+// Returns how many more devices the current stage admits.
+[[nodiscard]] std::uint64_t free_places(const shadow::JobRow& job);
 [[nodiscard]] bool is_last(const shadow::JobRow& job);
-// How long a device that has the request may stay silent.
+// Returns how long a device that has the request may stay silent.
 [[nodiscard]] std::uint32_t silence_s(const shadow::Plan& plan);
 
-// Why the job must stop; empty: it need not.
+// Returns why the job must stop; empty if it may go on.
 [[nodiscard]] std::string too_many_failures(const shadow::JobRow& job, std::uint64_t answers_min);
 
-// Why a running job without a timer waits, if that may take long. Otherwise empty.
-[[nodiscard]] std::string long_wait(const shadow::JobRow& job);
+// Returns why a running job without a timer waits, if that may take long. Otherwise empty.
+[[nodiscard]] std::string wait_reason(const shadow::JobRow& job);
 
 struct Verdict {
     enum class Kind : std::uint8_t { kWait, kFinish, kStop, kNextStage };
     Kind kind{};
-    SetMs until = 0;    // of kWait; 0: until the job gets a notification
-    std::string why{};  // of kStop
+    SetMs until = 0;    // when kWait ends; 0: at the next notification
+    std::string why{};  // the reason for kStop
     std::uint8_t stage = 0;
 };
 // Decides what a running job does next when it has nothing to send.
-[[nodiscard]] Verdict judge(const shadow::JobRow& job, SetMs now);
+[[nodiscard]] Verdict decide_next_step(const shadow::JobRow& job, SetMs now);
 
 }  // namespace causeway::state::stages

@@ -40,39 +40,39 @@ std::string_view ShadowTable::name_in(std::string_view key) {
     return key.substr(kSubjectAt + subject_in(key).size() + 1);
 }
 
-bool ShadowTable::has_room(std::uint64_t more_bytes, std::string_view device) const {
+bool ShadowTable::has_capacity(std::uint64_t more_bytes, std::string_view device) const {
     return admits(context_, {Budget::kShadowBytes, totals_.bytes, context_.ledger.find(device)},
                   more_bytes);
 }
 
-// A rule may name devices of products that do not exist, so the owners here are bounded.
-void ShadowTable::enter(std::string_view key, Change bytes) {
-    constexpr std::size_t kOwnersMax = 16'384;
+// A rule may name devices of products that do not exist, so the tenants here are bounded.
+void ShadowTable::update_ledger(std::string_view key, Change bytes) {
+    constexpr std::size_t kTenantsMax = 16'384;
     constexpr Budget kBudget = Budget::kShadowBytes;
     const auto kind = static_cast<Kind>(key[kSubjectAt - 1]);
-    const std::string_view owner = context_.holder_of(owner_in(key.substr(kSubjectAt)));
+    const std::string_view tenant = context_.holder_of(owner_in(key.substr(kSubjectAt)));
     Ledger& ledger = context_.ledger;
-    if ((kind == Kind::kShadow || kind == Kind::kCommand) && !owner.empty() &&
+    if ((kind == Kind::kShadow || kind == Kind::kCommand) && !tenant.empty() &&
         bytes.before != bytes.after &&
-        (ledger.users(kBudget) < kOwnersMax || ledger.find(owner)[kBudget].held != 0)) {
-        ledger.enter(ledger.open(owner), kBudget, bytes);
+        (ledger.users(kBudget) < kTenantsMax || ledger.find(tenant)[kBudget].held != 0)) {
+        ledger.enter(ledger.open(tenant), kBudget, bytes);
     }
 }
 
-void ShadowTable::put_scratch(const Place& place) {
-    enter(place.key, {place.bytes.empty() ? 0 : place.key.size() + place.bytes.size(),
-                      place.key.size() + scratch_.size()});
-    shadow::Totals& totals = count();
+void ShadowTable::put_scratch(const StoredRow& place) {
+    update_ledger(place.key, {place.bytes.empty() ? 0 : place.key.size() + place.bytes.size(),
+                              place.key.size() + scratch_.size()});
+    shadow::Totals& totals = mutable_totals();
     totals.rows += place.bytes.empty() ? 1 : 0;
     totals.bytes += scratch_.size() + (place.bytes.empty() ? place.key.size() : 0);
     totals.bytes -= place.bytes.size();
     context_.kv.put(place.key, scratch_);
 }
 
-void ShadowTable::erase(const Place& place) {
-    enter(place.key, {place.key.size() + place.bytes.size(), 0});
-    --count().rows;
-    count().bytes -= place.key.size() + place.bytes.size();
+void ShadowTable::erase(const StoredRow& place) {
+    update_ledger(place.key, {place.key.size() + place.bytes.size(), 0});
+    --mutable_totals().rows;
+    mutable_totals().bytes -= place.key.size() + place.bytes.size();
     context_.kv.erase(place.key);
 }
 

@@ -19,13 +19,13 @@ public:
     static constexpr std::size_t kSubjectAt = 2;
 
     // A row's key and stored bytes. Views of the decoded row point into `bytes`.
-    struct Place {
+    struct StoredRow {
         std::string key;
         std::string bytes{};  // empty: there is no such row
     };
 
     explicit ShadowTable(Context& context) : context_(context) {}
-    // False: a row is damaged.
+    // Returns false if a row is damaged.
     bool load();
     void flush();
 
@@ -34,42 +34,42 @@ public:
     [[nodiscard]] static std::string_view subject_in(std::string_view key);
     [[nodiscard]] static std::string_view name_in(std::string_view key);
 
-    // False: there is no such row.
-    bool find(Place& place, auto& row) const {
+    // Returns false if there is no such row.
+    bool find(StoredRow& place, auto& row) const {
         if (!context_.kv.get(place.key, place.bytes)) {
             place.bytes.clear();
         }
         return !place.bytes.empty() && decode(place.bytes, row);
     }
-    // Precondition of put() and erase(): the place is as find() left it, and was not written since.
-    void put(const Place& place, const auto& row) {
+    // Precondition of put() and erase(): find() has filled `place`, which was not written since.
+    void put(const StoredRow& place, const auto& row) {
         scratch_.clear();
         encode(row, scratch_);
         put_scratch(place);
     }
-    void erase(const Place& place);
+    void erase(const StoredRow& place);
     // Visits the subject's rows and their names, after the name `after`. Empty: from the first.
     void scan(Kind kind, std::string_view subject, std::string_view after,
               Kv::Visitor visitor) const;
-    // {"LIST": […], "next": "…"} of the query's rows. `item` gives a row's JSON, or nothing.
+    // Returns {"LIST": […], "next": "…"} for the query. `item` gives a row's JSON, or nothing.
     using Item = absl::FunctionRef<std::string(std::string_view name, std::string_view row)>;
     [[nodiscard]] shadow::Answer page(Kind kind, const shadow::Query& query, std::string_view list,
                                       Item item) const;
 
-    // The rows may take as many bytes as the limit for the set's records allows.
-    // Those of a device count for its product, and those of jobs have no owner.
-    [[nodiscard]] bool has_room(std::uint64_t more_bytes, std::string_view device = {}) const;
+    // Returns whether the rows may grow by `more_bytes`. The limit is that for the set's records. A
+    // device's rows count for its product, and those of jobs have no tenant.
+    [[nodiscard]] bool has_capacity(std::uint64_t more_bytes, std::string_view device = {}) const;
     [[nodiscard]] bool has_device(std::string_view key) const;
     [[nodiscard]] const shadow::Totals& totals() const { return totals_; }
     // Returns the totals for a change. The next flush() writes them.
-    shadow::Totals& count() {
+    shadow::Totals& mutable_totals() {
         dirty_ = true;
         return totals_;
     }
 
 private:
-    void put_scratch(const Place& place);
-    void enter(std::string_view key, Change bytes);
+    void put_scratch(const StoredRow& place);
+    void update_ledger(std::string_view key, Change bytes);
 
     Context& context_;
     shadow::Totals totals_;

@@ -11,11 +11,11 @@
 namespace causeway::state {
 namespace {
 
-// A member with more binary digits than so many beyond another's is no longer of its kind. It holds
-// over four times as much, and the smaller one does not answer for that.
-constexpr std::size_t kDigitsAlike = 2;
+// A member whose usage is longer than the claimant's by more bits than this holds over four times
+// as much. Its usage does not count against the claimant.
+constexpr std::size_t kSimilarSizeBits = 2;
 
-std::int64_t slack_between(std::uint64_t limit, std::uint64_t used) {
+std::int64_t headroom_between(std::uint64_t limit, std::uint64_t used) {
     constexpr std::uint64_t kMost = std::uint64_t{1} << 62U;
     return static_cast<std::int64_t>(std::min(limit, kMost)) - static_cast<std::int64_t>(used);
 }
@@ -26,16 +26,16 @@ std::uint64_t held_by(const Context& context, const Account& account, Budget bud
                                  : account[budget].held;
 }
 
-// What the members hold together that have more binary digits than `digits`.
+// Returns the total usage of the members whose own usage has more bits than `digits`.
 std::uint64_t held_above(const LedgerLine& line, std::size_t digits) {
     std::uint64_t held = 0;
-    for (std::size_t i = digits + 1; i < line.by_digits.size(); ++i) {
-        held += line.by_digits[i];
+    for (std::size_t i = digits + 1; i < line.held_by_bit_width.size(); ++i) {
+        held += line.held_by_bit_width[i];
     }
     return held;
 }
 
-// What all hold together, but the claimant's owner, that have more than `little`.
+// Returns the total usage of the tenants that hold more than `little`, without the claimant's.
 std::uint64_t held_by_large_owners(const Context& context, const Claim& claim,
                                    std::uint64_t little) {
     std::uint64_t large = 0;
@@ -72,7 +72,7 @@ OwnerUsage usage_of_owner(const Context& context, const Account& account,
 
 std::uint64_t limit_of(const Context& context, Budget budget) {
     const StateLimits& limits = context.meta.limits;
-    const bool higher = context.since(kLevelOfHigherLimits);
+    const bool higher = !context.below_level_21();
     switch (budget) {
         case Budget::kRetainedMessages:
             return limits.retained.messages_max;
@@ -112,83 +112,84 @@ std::uint64_t limit_of(const Context& context, Budget budget) {
     return 0;
 }
 
-std::int64_t slack_of_share(const Context& context, const Claim& claim, std::uint64_t need) {
+std::int64_t headroom_in_share(const Context& context, const Claim& claim, std::uint64_t need) {
     const std::uint64_t limit = limit_of(context, claim.budget);
-    if (!context.since(kLevelOfOwners) || limit == kNoLimit) {
-        return slack_between(limit, claim.total);
+    if (context.below_level_21() || limit == kNoLimit) {
+        return headroom_between(limit, claim.total);
     }
     const LedgerLine& line = claim.account[claim.budget];
     const std::uint64_t held =
         std::min(claim.total, held_by(context, claim.account, claim.budget, claim.total));
-    const std::size_t alike = std::bit_width(claim.member_held + need) + kDigitsAlike;
+    const std::size_t alike = std::bit_width(claim.member_held + need) + kSimilarSizeBits;
     const std::uint64_t own = held - std::min(held, held_above(line, alike));
     std::uint64_t others = claim.total - own;
-    // What nobody can refuse may have taken the large users far beyond the limit. That is not taken
-    // out of the reserve.
+    // Messages that cannot be refused may have taken large tenants far beyond the limit. That
+    // excess is not taken out of the reserve.
     if (const std::uint64_t little = limit / kReserveParts; others > limit && own < little) {
         const std::uint64_t large =
             held_by_large_owners(context, claim, little) +
             held_above(line, std::max<std::size_t>(alike, std::bit_width(little)));
         others -= std::min(others, large - std::min(large, limit));
     }
-    return slack_between(limit, own + others - others / (kReserveParts + 1));
+    return headroom_between(limit, own + others - others / (kReserveParts + 1));
 }
 
-std::int64_t slack_of_quota(const Claim& claim) {
+std::int64_t headroom_in_quota(const Claim& claim) {
     const LedgerLine& line = claim.account[claim.budget];
-    return std::min(slack_between(line.max, line.held),
-                    slack_between(claim.is_whole ? kNoLimit : line.member_max, claim.member_held));
+    return std::min(
+        headroom_between(line.max, line.held),
+        headroom_between(claim.is_whole ? kNoLimit : line.member_max, claim.member_held));
 }
 
-std::uint64_t PlaceShares::of_member(std::string_view holder) const {
-    const auto found = members_.find(holder);
+std::uint64_t TransientBudget::held_by_member(std::string_view tenant_member) const {
+    const auto found = members_.find(tenant_member);
     return found == members_.end() ? 0 : found->second;
 }
 
-void PlaceShares::take(std::string_view holder) {
-    const std::uint64_t held = of_member(holder);
-    enter(holder, {held, held + 1});
+void TransientBudget::acquire(std::string_view tenant_member) {
+    const std::uint64_t held = held_by_member(tenant_member);
+    update_usage(tenant_member, {held, held + 1});
 }
 
-void PlaceShares::give_back(std::string_view holder) {
-    const std::uint64_t held = of_member(holder);
-    enter(holder, {held, held - 1});
+void TransientBudget::release(std::string_view tenant_member) {
+    const std::uint64_t held = held_by_member(tenant_member);
+    update_usage(tenant_member, {held, held - 1});
 }
 
-void PlaceShares::enter(std::string_view holder, Change change) {
-    const auto owner = owners_.try_emplace(std::string(owner_in(holder))).first;
+void TransientBudget::update_usage(std::string_view tenant_member, Change change) {
+    const auto owner = owners_.try_emplace(std::string(owner_in(tenant_member))).first;
     LedgerLine& line = owner->second;
     const auto from = static_cast<std::size_t>(std::bit_width(change.before));
     const auto to = static_cast<std::size_t>(std::bit_width(change.after));
-    line.by_digits.resize(std::max(line.by_digits.size(), to + 1));
-    line.by_digits[from] -= change.before;
-    line.by_digits[to] += change.after;
+    line.held_by_bit_width.resize(std::max(line.held_by_bit_width.size(), to + 1));
+    line.held_by_bit_width[from] -= change.before;
+    line.held_by_bit_width[to] += change.after;
     line.held += change.after - change.before;
     total_ += change.after - change.before;
     if (line.held == 0) {
         owners_.erase(owner);
     }
     if (change.after == 0) {
-        members_.erase(members_.find(holder));
+        members_.erase(members_.find(tenant_member));
     } else {
-        members_.insert_or_assign(std::string(holder), change.after);
+        members_.insert_or_assign(std::string(tenant_member), change.after);
     }
 }
 
-bool PlaceShares::has_room(std::string_view holder, std::uint64_t limit) const {
-    const auto owner = owners_.find(owner_in(holder));
-    const std::size_t alike = std::bit_width(of_member(holder) + 1) + kDigitsAlike;
+bool TransientBudget::has_capacity(std::string_view tenant_member, std::uint64_t limit) const {
+    const auto owner = owners_.find(owner_in(tenant_member));
+    const std::size_t alike = std::bit_width(held_by_member(tenant_member) + 1) + kSimilarSizeBits;
     const std::uint64_t own =
         owner == owners_.end() ? 0 : owner->second.held - held_above(owner->second, alike);
     return fair_room({total_, limit}, own) != 0;
 }
 
 ResultCode set_quota(Context& context, const SetQuota& command) {
-    if (!context.since(kLevelOfOwners) || command.owner.empty() ||
+    if (context.below_level_21() || command.owner.empty() ||
         command.owner != owner_in(command.owner)) {
         return ResultCode::kInvalid;
     }
-    context.ledger.allow(command);
+    context.ledger.set_quota(command);
     return ResultCode::kOk;
 }
 

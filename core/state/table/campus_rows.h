@@ -13,11 +13,11 @@ namespace causeway::state {
 
 // This row belongs to its own campus, and is not copied to the other.
 struct CampusRow {
-    // How far the table has been replaced by the copy.
+    // Swap says how far the table has been replaced by the other campus's copy.
     enum class Swap : std::uint8_t { kNotBegun, kErasing, kUnpacking };
 
     CampusStatus status{};
-    // The staged rows, from `first` to before `next`: chunks, and then bundles of entries.
+    // The staged rows run from `first` to before `next`: chunks, and then bundles of entries.
     std::uint64_t first = 0;
     std::uint64_t next = 0;
     std::uint64_t chunks_end = 0;
@@ -29,13 +29,13 @@ struct CampusRow {
 };
 
 // After a promotion, the sessions that were attached in the other campus stay so for a while.
-struct GraceRow {
+struct PromotionGraceRow {
     StreamId streams_end = 0;  // command channels below this id were the other campus's
     SetMs until = 0;           // 0: there is no grace
 };
 
 // A command of a gateway that was not applied as it stands in its entry.
-struct Undone {
+struct UnappliedCommand {
     StreamId stream = 0;
     std::uint64_t seq = 0;
     std::vector<std::uint64_t> places{};  // of the failed outcomes; empty: the whole command failed
@@ -66,12 +66,12 @@ void fields(auto& a, flat::Is<CampusRow> auto& v) {
     a.varint("entries with noted refusals", v.notes);
 }
 
-void fields(auto& a, flat::Is<GraceRow> auto& v) {
+void fields(auto& a, flat::Is<PromotionGraceRow> auto& v) {
     a.varint("first stream of this campus", v.streams_end);
     a.varint("until", v.until);
 }
 
-void fields(auto& a, flat::Is<Undone> auto& v) {
+void fields(auto& a, flat::Is<UnappliedCommand> auto& v) {
     a.varint("stream", v.stream);
     a.varint("seq", v.seq);
     a.list("outcomes that failed (none: all)", v.places, flat::kAnyCount,

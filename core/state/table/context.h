@@ -100,9 +100,9 @@ struct Meta {
     std::uint64_t retained_bytes = 0;
     StateLimits limits;
     Counters counters;
-    Losses losses{};  // that no operator has cleared; from level 13 on
-    std::uint64_t first_owned_epoch = 0;  // the first that was given at level 17; 0: none yet
-    SetMs written_ages_since = 0;         // when it rose to kLevelOfWrittenAges; 0: not yet
+    Losses losses{};                      // that no operator has cleared; from level 21 on
+    std::uint64_t first_owned_epoch = 0;  // the first that was given at level 21; 0: none yet
+    SetMs written_ages_since = 0;         // when it rose to level 22; 0: not yet
     Expiries expiries{};
     // The search for abandoned sessions that hold bytes (session/absences.h).
     struct Sweep {
@@ -232,7 +232,7 @@ struct Context {
     SplitRow split{};
     Half half{};
     SpreadRow spread{};
-    GraceRow grace{};
+    PromotionGraceRow grace{};
     bool repeated = false;                   // the publish at hand was accepted before
     SetMs held_since = 0;                    // when a partner took the message at hand; 0: none did
     bool late = false;                       // and it may have been overtaken
@@ -242,14 +242,14 @@ struct Context {
 
     // What nobody can refuse any more is kept beyond the limit of its target.
     [[nodiscard]] bool may_exceed_limits() const {
-        return since(kLevelOfBackpressure) && !meta.limits.disk_low;
+        return !below_level_21() && !meta.limits.disk_low;
     }
 
     [[nodiscard]] bool parks() const { return meta.limits.parked_bytes_max != kNoParking; }
 
-    // The holder that a command names, or none below the level.
+    // The holder that a command names, or none below level 21.
     [[nodiscard]] std::string_view holder_of(std::string_view named) const {
-        return since(kLevelOfOwners) ? named : std::string_view();
+        return below_level_21() ? std::string_view() : named;
     }
 
     // The stream was one of the other campus, whose clients still have time to come over.
@@ -262,21 +262,21 @@ struct Context {
 
     // A command for this key is answered kMoved.
     [[nodiscard]] bool has_moved(std::string_view key) const {
-        return since(kLevelOfSplits) && !layout.owns(key);
+        return !below_level_12() && !layout.owns(key);
     }
 
     // Effect: records that something acknowledged was dropped although nobody chose that. An
     // expiry, a retention time, an operator's purge and QoS 0 are no losses.
     void lose(Loss cause, std::string_view whose, std::uint64_t count = 1) {
         out->losses.add(cause, whose, count, date(), date());
-        if (since(kLevelOfBackpressure)) {
+        if (!below_level_21()) {
             meta.losses.add(cause, whose, count, date(), date());
         }
     }
 
     // Effect: records that messages ended unread, by an age that somebody wrote.
     void note_expiry(Expiry cause, std::string_view whose, std::uint64_t count = 1) {
-        if (count != 0 && since(kLevelOfWrittenAges)) {
+        if (count != 0 && !below_level_22()) {
             meta.expiries.add(cause, whose, count, now());
         }
     }
@@ -310,13 +310,24 @@ struct Context {
     }
     // When the hub accepted the message at hand.
     [[nodiscard]] SetMs accepted_at() const { return held_since != 0 ? held_since : now(); }
-    // The set performs its entries by this level or a later one (kLevel).
-    [[nodiscard]] bool since(std::uint32_t level) const { return meta.limits.level >= level; }
+
+    // Each of these returns whether the entry at hand is older than that format level. A killed
+    // node's state is in its log, so an entry must be replayed by the rules of the release that
+    // logged it (docs/formats/levels.md). Logs hold the levels 0, 5, 12, 21 and 22, and level 3
+    // after an item for a queue has raised a set from 0. A hub serves at level 21 or 22, so what
+    // the first four guard is only replayed, and may never change. That includes a mere refusal of
+    // a command, because the log may hold the older form of that command behind it.
+    [[nodiscard]] bool below_level_3() const { return meta.limits.level < 3; }
+    [[nodiscard]] bool below_level_5() const { return meta.limits.level < 5; }
+    [[nodiscard]] bool below_level_12() const { return meta.limits.level < 12; }
+    [[nodiscard]] bool below_level_21() const { return meta.limits.level < 21; }
+    [[nodiscard]] bool below_level_22() const { return meta.limits.level < 22; }
+
     [[nodiscard]] Counters& counters() { return meta.counters; }
-    // The other sets that are told of the filter. From level 6 on all know of a shared one, so that
-    // each can pass a message straight to a set with a connected member. All know of a hint.
+    // The other sets that are told of the filter. From level 12 on all know of a shared one, so
+    // that each can pass a message straight to a set with a connected member. All know of a hint.
     [[nodiscard]] std::vector<GroupId> reached(std::string_view filter) const {
-        const bool to_all = is_hint(filter) || (since(kLevelOfOneBroker) && is_shared_filter(filter));
+        const bool to_all = is_hint(filter) || (!below_level_12() && is_shared_filter(filter));
         return to_all ? layout.others() : layout.reached(without_fold_head(filter));
     }
     // Whether the rules ask for this event, and it can be made now.

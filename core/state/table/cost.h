@@ -15,10 +15,10 @@ namespace causeway::state {
 // A leader closes an entry at this cost, and apply attends to other work after as much.
 inline constexpr std::uint64_t kSliceCost = 65'536;
 
-// How much each filter's width, the number of its subscriptions, has changed.
+// WidthChanges says by how much each filter's number of subscriptions has changed.
 using WidthChanges = std::map<std::string, std::int64_t>;
 
-// By the set that sent them, what each item of its last command has cost on average.
+// ItemCosts has the average cost of an item in each other set's last batch.
 using ItemCosts = std::map<GroupId, std::uint64_t>;
 
 struct CostMeter {

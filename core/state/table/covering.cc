@@ -5,14 +5,14 @@
 namespace causeway::state {
 namespace {
 
-// Publishers wait while so many items are handed back: two batches.
-constexpr std::uint64_t kLittleLeft = 2'048;
-// Above what a command and an item add to the bytes of their message.
+// A cover ends when only this many items are left, two batches. Publishers wait for those.
+constexpr std::uint64_t kCoverEndItemsMax = 2'048;
+// This is an upper bound on the bytes that a command and a peer item add to their message.
 constexpr std::uint64_t kCoveredHeadBytes = 128;
 
 }  // namespace
 
-PeerCover& Covering::with(GroupId set) {
+PeerCover& Covering::cover_for_update(GroupId set) {
     Peer& peer = *peers_.open(set);
     peers_.mark(peer);
     context_.with_covers.insert(set);
@@ -38,8 +38,8 @@ CoverStatus Covering::status() const {
     return status;
 }
 
-ResultCode Covering::ask(const CoverOrder& order, std::string& answer) {
-    if (!context_.since(kLevelOfCovers) ||
+ResultCode Covering::apply_order(const CoverOrder& order, std::string& answer) {
+    if (context_.below_level_12() ||
         !std::ranges::binary_search(context_.layout.others(), order.set)) {
         return ResultCode::kInvalid;
     }
@@ -47,7 +47,7 @@ ResultCode Covering::ask(const CoverOrder& order, std::string& answer) {
     CoverNumber number = known != nullptr && known->cover.is_on() ? known->cover.number : 0;
     if (number == 0 && order.action == CoverOrder::Action::kBegin) {
         number = context_.meta.next_id++;
-        PeerCover& cover = with(order.set);
+        PeerCover& cover = cover_for_update(order.set);
         cover.number = number;
         cover.mark = cover.round_end = cover.round_items = 0;
         peers_.signal(order.set, PeerItemKind::kMark);  // for that set to acknowledge
@@ -66,7 +66,7 @@ GroupId Covering::set_of(CoverNumber number) const {
     return {};
 }
 
-bool Covering::has_room(GroupId owner, std::uint64_t bytes) const {
+bool Covering::has_capacity(GroupId owner, std::uint64_t bytes) const {
     const Peer* peer = peers_.find(owner);
     return (peer == nullptr ? 0 : peer->cover.bytes) + bytes + kCoveredHeadBytes <=
                context_.meta.limits.cover_bytes_max ||
@@ -83,15 +83,15 @@ void Covering::hold(CoverNumber number, GroupId owner, std::string_view command)
     ++context_.counters().cover_held;
 }
 
-// A round hands back what was held when it began, while more comes in.
+// Each round hands back the items that were held when it began, while more come in.
 bool Covering::on_acknowledged(Peer& peer) {
     PeerCover& cover = peer.cover;
     const std::uint64_t left = peer.tail - peer.acked;
-    if (!cover.is_on() || (left > kLittleLeft && peer.acked < cover.round_end)) {
+    if (!cover.is_on() || (left > kCoverEndItemsMax && peer.acked < cover.round_end)) {
         return false;
     }
     const bool gains = cover.round_items == 0 || left < cover.round_items - cover.round_items / 8;
-    if (left > kLittleLeft && gains) {
+    if (left > kCoverEndItemsMax && gains) {
         cover.round_end = peer.tail;
         cover.round_items = left;
         return false;

@@ -1,6 +1,6 @@
-// A set as the partner of one that has no leader (core/message/cover.h, INV-cover-fence). It begins
-// and ends covers, and holds the messages that it takes in its peer channel to that set, under a
-// separate limit. All its state is in the rows of Peers. Apply thread only.
+// The holding side of hinted handoff (core/message/cover.h, INV-cover-fence). A partner set begins
+// and ends covers for a set without a leader, and holds that set's messages in the peer channel to
+// it, under a separate limit. All its state is in the rows of Peers. Apply thread only.
 #pragma once
 
 #include <cstdint>
@@ -17,21 +17,21 @@ class Covering {
 public:
     Covering(Context& context, Peers& peers) : context_(context), peers_(peers) {}
 
-    // Effect: the next flush writes the row of `set`. Precondition: Peers::open() has that peer.
-    PeerCover& with(GroupId set);
+    // Returns the cover state of `set`, marked as changed. Precondition: Peers::open() has it.
+    PeerCover& cover_for_update(GroupId set);
     [[nodiscard]] CoverStatus status() const;
 
     // Applies a CoverOrder whose action is kAsk or kBegin.
-    ResultCode ask(const CoverOrder& order, std::string& answer);
-    // The set that this cover is for; 0: the cover is over.
+    ResultCode apply_order(const CoverOrder& order, std::string& answer);
+    // Returns the set that this cover is for, or 0 if the cover is over.
     [[nodiscard]] GroupId set_of(CoverNumber number) const;
-    // Whether `bytes` more of messages fit beside those already held for `owner`.
-    [[nodiscard]] bool has_room(GroupId owner, std::uint64_t bytes) const;
-    // Precondition: the cover is on. Effect: `command` goes to `owner` as Covered::command.
+    // Returns whether `bytes` more of messages fit beside those already held for `owner`.
+    [[nodiscard]] bool has_capacity(GroupId owner, std::uint64_t bytes) const;
+    // Holds `command` for `owner`, in the peer channel to it. Precondition: the cover is on.
     void hold(CoverNumber number, GroupId owner, std::string_view command);
-    // Call when `peer` has applied more. True: the backlog is small or stalls, so call end().
+    // Returns true if the cover should end, as the backlog for `peer` is small or stalls.
     [[nodiscard]] static bool on_acknowledged(Peer& peer);
-    // Effect: the cover's mark goes to `peer`, and nothing more is held for it.
+    // Ends the cover by sending its mark to `peer`. Nothing more is held for that set.
     void end(Peer& peer);
 
 private:

@@ -1,5 +1,4 @@
-// What a set holds of each kind of data that uses the pool of the disk
-// (cluster/sets/disk_shares.h).
+// Says what a set holds of each kind of data in the disk's pool (cluster/sets/disk_shares.h).
 #pragma once
 
 #include <cstdint>
@@ -12,11 +11,11 @@ struct DiskBytes {
     std::uint64_t outboxes = 0;
     std::uint64_t streams = 0;
     std::uint64_t covers = 0;
-    std::uint64_t ways = 0;
+    std::uint64_t peer_channels = 0;
     std::uint64_t parked = 0;
     std::uint64_t queues = 0;  // with the parked messages
-    // The part of `streams` that gives way when room is needed: records that every group has read,
-    // of streams without a written retention.
+    // This part of `streams` may be deleted when space is short: the records that every group has
+    // read, in streams without a configured retention.
     std::uint64_t spare = 0;
 
     friend bool operator==(const DiskBytes&, const DiskBytes&) = default;

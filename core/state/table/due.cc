@@ -8,8 +8,7 @@
 namespace causeway::state {
 namespace {
 
-// Rows in memory: 16 bytes each. More than one receive takes, so that it reads the table at most
-// once.
+// At most this many rows of 16 bytes are cached. One receive takes fewer, and so reads once.
 constexpr std::size_t kHeadMax = 1024;
 constexpr std::size_t kReadRows = 64;
 

@@ -1,8 +1,8 @@
-// When the leased and delayed items of one queue become visible: its rows of the due table, the
-// first of which are cached. An acknowledged lease leaves an erased row at the front, which the
-// store must skip until it compacts. Without the cache, each search for the next item would skip
-// all recent acknowledgements. The cache is rebuilt after a start and affects no result: every
-// replica gives the same answers, whatever it has cached.
+// Tracks when the leased and delayed items of one queue become visible, and caches the first rows
+// of its due table. An acknowledged lease leaves an erased row at the front, which the store must
+// skip until it compacts. Without the cache, each search for the next item would skip all recent
+// acknowledgements. The cache is rebuilt after a start and affects no result: every replica gives
+// the same answers, whatever it has cached.
 //
 // Apply thread only.
 #pragma once
@@ -33,13 +33,13 @@ public:
     void put(Kv& kv, std::string_view prefix, SetMs at, std::uint64_t n,
              std::string_view value = {});
     void erase(Kv& kv, std::string_view prefix, SetMs at, std::uint64_t n);
-    // Effect: erases the row. Result: the value that it was put with.
+    // Erases the row, and returns the value that it was put with.
     std::string take(Kv& kv, std::string_view prefix, const Row& row);
 
-    // The first items that are visible by `until`, at most `max` of them, by time.
+    // Returns the first items that are visible by `until`, at most `max` of them, by time.
     [[nodiscard]] std::vector<std::uint64_t> first(Kv& kv, std::string_view prefix, SetMs until,
                                                    std::size_t max);
-    // The first row; zeros: there is none.
+    // Returns the earliest row, or zeros if there is none.
     [[nodiscard]] Row next(Kv& kv, std::string_view prefix);
     [[nodiscard]] std::size_t rows_in_memory() const { return head_.size(); }
 
@@ -47,7 +47,7 @@ private:
     static constexpr Row kEnd{std::numeric_limits<SetMs>::max(),
                               std::numeric_limits<std::uint64_t>::max()};
 
-    // Effect: caches up to `max` more rows, all before `to`.
+    // Caches up to `max` more rows, all before `to`.
     void read(Kv& kv, std::string_view prefix, const Row& to, std::size_t max);
 
     absl::btree_set<Row> head_;  // every row before `known_`

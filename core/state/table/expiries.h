@@ -1,6 +1,5 @@
-// The record of what has lately expired unread by an age that somebody wrote. It is no loss, since
-// somebody chose it, and so it needs no clearing. The alarm `messages_expired` shows it. Plain
-// data.
+// Records what has lately expired unread by a configured age, for the alarm `messages_expired`. An
+// expiry is no loss, since somebody chose it, and so it needs no clearing. Plain data.
 #pragma once
 
 #include <cstddef>

@@ -14,9 +14,9 @@ namespace {
 constexpr std::uint64_t kItemsOfFilter = 3;
 constexpr std::uint64_t kItemOverhead = 64;
 
-AskedSets::const_iterator at_set(const AskedSets& asked, GroupId set) {
+PeerItemRefs::const_iterator at_set(const PeerItemRefs& asked, GroupId set) {
     return std::find_if(asked.begin(), asked.end(),
-                        [&](const Asked& one) { return one.set == set; });
+                        [&](const PeerItemRef& one) { return one.set == set; });
 }
 
 bool is_subscribe(const WaitingSubscribe& waiting) {
@@ -47,9 +47,9 @@ bool Interests::load() {
 }
 
 bool Interests::admit(std::string_view filter, bool hinted, std::string_view holder) {
-    const bool fair = context_.since(kLevelOfFairWaits);
+    const bool fair = !context_.below_level_21();
     if (!may_wait(true) &&
-        !(fair && subscribes_.has_room(holder, context_.meta.limits.waiting_subscribes_max))) {
+        !(fair && subscribes_.has_capacity(holder, context_.meta.limits.waiting_subscribes_max))) {
         return false;
     }
     const std::vector<GroupId> reached =
@@ -61,20 +61,21 @@ bool Interests::admit(std::string_view filter, bool hinted, std::string_view hol
         });
     };
     const std::uint64_t bytes = reached.size() * kItemsOfFilter * (filter.size() + kItemOverhead);
-    return fits() || (fair && peers_.reserves().lend(
-                                  {WayReserves::kWays, owner_in(holder), holder, bytes}, fits));
+    return fits() || (fair && peers_.reserves().lend({PeerChannelReserves::kPeerChannels,
+                                                      owner_in(holder), holder, bytes},
+                                                     fits));
 }
 
 bool Interests::is_qos0_only(std::string_view filter) const {
     std::string row;
-    return context_.since(kLevelOfBackpressure) && has_wildcard(filter) &&
+    return !context_.below_level_21() && has_wildcard(filter) &&
            context_.kv.get(key_of(Table::kAskedQos0, filter), row);
 }
 
 void Interests::add(std::string_view filter, std::uint8_t qos, bool alone) {
     const bool known = asked_.contains(filter);
-    if (qos == 0 && alone && !known && context_.since(kLevelOfBackpressure) &&
-        has_wildcard(filter) && !is_shared_filter(filter)) {
+    if (qos == 0 && alone && !known && !context_.below_level_21() && has_wildcard(filter) &&
+        !is_shared_filter(filter)) {
         context_.kv.put(key_of(Table::kAskedQos0, filter), {});
     }
     fit(filter);
@@ -84,18 +85,18 @@ void Interests::add(std::string_view filter, std::uint8_t qos, bool alone) {
     }
 }
 
-void Interests::tell(GroupId set, std::string_view filter, PeerItemKind kind, AskedSets& told) {
+void Interests::tell(GroupId set, std::string_view filter, PeerItemKind kind, PeerItemRefs& told) {
     PeerItem item;
     item.kind = kind;
     item.filter = filter;
     item.qos0_only = kind == PeerItemKind::kInterestAdd && is_qos0_only(filter);
     const std::uint64_t n = peers_.append(set, item);
     if (kind == PeerItemKind::kInterestAdd) {
-        told.push_back(Asked{set, n});
+        told.push_back(PeerItemRef{set, n});
     }
 }
 
-void Interests::keep(std::string_view filter, AskedSets told) {
+void Interests::keep(std::string_view filter, PeerItemRefs told) {
     const std::string key = key_of(Table::kAsked, filter);
     if (told.empty()) {
         if (is_qos0_only(filter)) {
@@ -114,9 +115,9 @@ void Interests::keep(std::string_view filter, AskedSets told) {
 void Interests::fit(std::string_view filter) {
     const std::vector<GroupId> reached = context_.reached(filter);
     const auto found = asked_.find(filter);
-    const AskedSets old = found == asked_.end() ? AskedSets{} : found->second;
-    AskedSets told;
-    for (const Asked& one : old) {
+    const PeerItemRefs old = found == asked_.end() ? PeerItemRefs{} : found->second;
+    PeerItemRefs told;
+    for (const PeerItemRef& one : old) {
         if (!std::binary_search(reached.begin(), reached.end(), one.set)) {
             tell(one.set, filter, PeerItemKind::kInterestDrop, told);
         } else if (!context_.half.child || one.n > peers_.inherited(one.set)) {
@@ -140,13 +141,13 @@ void Interests::drop(std::string_view filter) {
     if (found == asked_.end()) {
         return;
     }
-    const AskedSets old = found->second;
-    AskedSets none;
-    for (const Asked& one : old) {
+    const PeerItemRefs old = found->second;
+    PeerItemRefs none;
+    for (const PeerItemRef& one : old) {
         tell(one.set, filter, PeerItemKind::kInterestDrop, none);
         // The child has a copy of what its parent was told.
         if (const GroupId child = context_.split.child;
-            context_.split.is_for_both(one.set, one.n) && at_set(old, child) == old.end()) {
+            context_.split.is_for_both_halves(one.set, one.n) && at_set(old, child) == old.end()) {
             tell(child, filter, PeerItemKind::kInterestDrop, none);
         }
     }
@@ -188,11 +189,11 @@ void Interests::repeat_marks(GroupId parent, GroupId child) {
     }
 }
 
-AskedSets Interests::outstanding(std::string_view filter) const {
-    AskedSets left;
+PeerItemRefs Interests::outstanding(std::string_view filter) const {
+    PeerItemRefs left;
     const auto found = asked_.find(filter);
     if (found != asked_.end()) {
-        for (const Asked& one : found->second) {
+        for (const PeerItemRef& one : found->second) {
             if (!peers_.acknowledged(one.set, one.n)) {
                 left.push_back(one);
             }
@@ -204,7 +205,7 @@ AskedSets Interests::outstanding(std::string_view filter) const {
 bool Interests::may_wait(bool subscribe) const {
     const std::size_t alike =
         subscribe ? subscribes_.total() : waiting_.size() - subscribes_.total();
-    return (context_.since(kLevelOfOneBroker) ? alike : waiting_.size()) <
+    return (context_.below_level_12() ? waiting_.size() : alike) <
            context_.meta.limits.waiting_subscribes_max;
 }
 
@@ -220,14 +221,14 @@ void Interests::remember(WaitingSubscribe waiting) {
     Waiting& kept = waiting_[id];
     context_.timers.insert(Timer{waiting.deadline, Timer::Kind::kSubscribe, id});
     for (const WaitingFilter& filter : waiting.filters) {
-        for (const Asked& on : filter.on) {
+        for (const PeerItemRef& on : filter.on) {
             if (!peers_.acknowledged(on.set, on.n)) {
                 kept.left += waiting_on_.emplace(on.set, on.n, id).second ? 1 : 0;
             }
         }
     }
     if (is_subscribe(waiting)) {
-        subscribes_.take(waiting.holder);
+        subscribes_.acquire(waiting.holder);
     }
     kept.subscribe = std::move(waiting);
 }
@@ -237,12 +238,12 @@ WaitingSubscribe Interests::take(std::uint64_t id) {
     WaitingSubscribe subscribe = std::move(found->second.subscribe);
     waiting_.erase(found);
     for (const WaitingFilter& filter : subscribe.filters) {
-        for (const Asked& on : filter.on) {
+        for (const PeerItemRef& on : filter.on) {
             waiting_on_.erase(std::tuple(on.set, on.n, id));
         }
     }
     if (is_subscribe(subscribe)) {
-        subscribes_.give_back(subscribe.holder);
+        subscribes_.release(subscribe.holder);
     }
     context_.timers.erase(Timer{subscribe.deadline, Timer::Kind::kSubscribe, id});
     context_.kv.erase(key_of(Table::kWaiting, id));
@@ -270,7 +271,7 @@ std::optional<WaitingSubscribe> Interests::passed(GroupId set, std::uint64_t id)
         return std::nullopt;
     }
     WaitingSubscribe open = take(id);
-    AskedSets& on = open.filters.front().on;
+    PeerItemRefs& on = open.filters.front().on;
     on.erase(at_set(on, set));
     if (on.empty()) {
         return open;
@@ -284,19 +285,22 @@ std::optional<WaitingSubscribe> Interests::expired(std::uint64_t id) {
 }
 
 std::uint64_t Interests::items_before(const WaitingSubscribe& waiting) const {
+    if (context_.below_level_21()) {
+        return 0;
+    }
     std::uint64_t items = 0;
     for (const WaitingFilter& filter : waiting.filters) {
-        for (const Asked& on : filter.on) {
+        for (const PeerItemRef& on : filter.on) {
             const Peer* peer = peers_.find(on.set);
             items += on.n - std::min(on.n, peer == nullptr ? 0 : peer->acked);
         }
     }
-    return context_.since(kLevelOfOwners) ? items : 0;
+    return items;
 }
 
 bool Interests::applied(const WaitingFilter& filter) const {
     return std::all_of(filter.on.begin(), filter.on.end(),
-                       [&](const Asked& on) { return peers_.acknowledged(on.set, on.n); });
+                       [&](const PeerItemRef& on) { return peers_.acknowledged(on.set, on.n); });
 }
 
 }  // namespace causeway::state

@@ -27,14 +27,14 @@ inline constexpr SetMs kSubscribeWaitMs = 5000;
 struct WaitingFilter {
     std::uint32_t at = 0;  // in the SUBSCRIBE
     std::string filter;
-    AskedSets on;
+    PeerItemRefs on;
 };
 
 // In the place of an item's number: not its acknowledgement is waited for, but kMarkPassed.
 inline constexpr std::uint64_t kUntilPassed = ~std::uint64_t{0};
 
 // A SUBSCRIBE that was answered kLater. With one filter that is empty it is an OPEN that waits for
-// wills, or if its epoch is 0 a barrier or the mark of another set (late_answers.h).
+// wills, or if its epoch is 0 a barrier or the mark of another set (deferred_replies.h).
 struct WaitingSubscribe {
     std::uint64_t id = 0;
     std::uint64_t session = 0;
@@ -44,9 +44,9 @@ struct WaitingSubscribe {
     SetMs deadline = 0;
     std::string detail;
     std::vector<WaitingFilter> filters;
-    // Of a SUBSCRIBE, from level 17 on: Interests::items_before() when `deadline` was set.
+    // Of a SUBSCRIBE, from level 21 on: Interests::items_before() when `deadline` was set.
     std::uint64_t items_before = 0;
-    // Of a SUBSCRIBE, from level 18 on: whose share it takes, even after its session has ended.
+    // Of a SUBSCRIBE, from level 21 on: whose share it takes, even after its session has ended.
     std::string holder{};
 };
 
@@ -58,7 +58,7 @@ public:
 
     // Whether a SUBSCRIBE of the holder may wait, and the streams take what fit() and a question
     // for retained messages may append. A `hinted` filter needs the streams to all sets. From level
-    // 18 on both have a reserve (INV-fair-share). Effect: what it borrows of the streams' is
+    // 21 on both have a reserve (INV-fair-share). Effect: what it borrows of the streams' is
     // counted.
     [[nodiscard]] bool admit(std::string_view filter, bool hinted, std::string_view holder);
     // Effect: tells every set the filter reaches that was not told yet, and those it does not reach
@@ -76,9 +76,9 @@ public:
     void repeat_marks(GroupId parent, GroupId child);
     [[nodiscard]] bool is_told(std::string_view filter) const { return asked_.contains(filter); }
     // Those that have not applied it yet.
-    [[nodiscard]] AskedSets outstanding(std::string_view filter) const;
+    [[nodiscard]] PeerItemRefs outstanding(std::string_view filter) const;
 
-    // From level 6 on SUBSCRIBEs have their room, and the rest as much again.
+    // From level 12 on SUBSCRIBEs have their room, and the rest as much again.
     [[nodiscard]] bool may_wait(bool subscribe) const;
     // Publishes get only half of the second room, so that they crowd out no OPEN and no barrier.
     [[nodiscard]] bool publish_may_wait() const {
@@ -96,15 +96,15 @@ public:
     // Effect: takes one out whose time is over.
     std::optional<WaitingSubscribe> expired(std::uint64_t id);
     [[nodiscard]] bool applied(const WaitingFilter& filter) const;
-    // How many items the other sets have still to apply for it; 0 below level 17.
+    // How many items the other sets have still to apply for it; 0 below level 21.
     [[nodiscard]] std::uint64_t items_before(const WaitingSubscribe& waiting) const;
     [[nodiscard]] std::size_t asked() const { return asked_.size(); }
     [[nodiscard]] std::size_t waiting() const { return waiting_.size(); }
 
 private:
     [[nodiscard]] bool is_qos0_only(std::string_view filter) const;
-    void tell(GroupId set, std::string_view filter, PeerItemKind kind, AskedSets& told);
-    void keep(std::string_view filter, AskedSets told);
+    void tell(GroupId set, std::string_view filter, PeerItemKind kind, PeerItemRefs& told);
+    void keep(std::string_view filter, PeerItemRefs told);
     // Into memory: the record is written or was read.
     void remember(WaitingSubscribe waiting);
     WaitingSubscribe take(std::uint64_t id);
@@ -115,10 +115,10 @@ private:
     };
     Context& context_;
     Peers& peers_;
-    absl::btree_map<std::string, AskedSets, std::less<>> asked_;
+    absl::btree_map<std::string, PeerItemRefs, std::less<>> asked_;
     absl::btree_map<std::uint64_t, Waiting> waiting_;
     absl::btree_set<std::tuple<GroupId, std::uint64_t, std::uint64_t>> waiting_on_;  // set, n, id
-    PlaceShares subscribes_;  // of `waiting_`
+    TransientBudget subscribes_;  // of `waiting_`
 };
 
 }  // namespace causeway::state

@@ -40,10 +40,10 @@ void Items::scan(std::uint64_t queue, std::uint64_t from, std::uint64_t to, Visi
 }
 
 std::uint64_t Items::put_body(const ItemMessage& message, std::uint32_t references) {
-    if (references_.size() >= bodies_max_ && context_.since(1)) {
+    if (references_.size() >= bodies_max_ && !context_.below_level_3()) {
         return 0;
     }
-    if (references_.size() >= kSmallBodiesMax && context_.since(kLevelOfBackpressure) &&
+    if (references_.size() >= kSmallBodiesMax && !context_.below_level_21() &&
         message.bytes() * references <= kSmallCopiesBytes) {
         return 0;
     }
@@ -54,7 +54,7 @@ std::uint64_t Items::put_body(const ItemMessage& message, std::uint32_t referenc
     context_.kv.put(key_of(Table::kBody, id), scratch_);
     const auto bytes = static_cast<std::uint32_t>(message.bytes());
     const std::uint32_t charge =
-        context_.since(kLevelOfOnePool) ? (bytes + references - 1) / references : bytes;
+        context_.below_level_22() ? bytes : (bytes + references - 1) / references;
     references_[id] = {references, bytes, charge};
     unclaimed_bytes_ += bytes - std::int64_t{references} * charge;
     return id;
@@ -62,7 +62,7 @@ std::uint64_t Items::put_body(const ItemMessage& message, std::uint32_t referenc
 
 std::uint32_t Items::share_of(std::uint64_t body_id) const {
     const auto found = references_.find(body_id);
-    return found != references_.end() && context_.since(kLevelOfOnePool) ? found->second.charge : 0;
+    return found != references_.end() && !context_.below_level_22() ? found->second.charge : 0;
 }
 
 void Items::count_body(const Item& item) {

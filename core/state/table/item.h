@@ -82,7 +82,7 @@ class Items {
 public:
     // Messages that inboxes share are counted in memory, 30 to 60 bytes each.
     static constexpr std::size_t kBodiesMax = 4'000'000;
-    // Beyond so many there is a backlog. From level 13 on a message is then copied if its copies
+    // Beyond so many there is a backlog. From level 21 on a message is then copied if its copies
     // are this small together, so that the backlog takes no memory and is read by scans alone.
     static constexpr std::size_t kSmallBodiesMax = 50'000;
     static constexpr std::uint64_t kSmallCopiesBytes = 4U << 10;

@@ -10,7 +10,7 @@
 namespace causeway::state {
 
 // The rows of one rule's keys are under `storage`, which is never reused once they are forgotten.
-struct KeptRuleRow {
+struct RuleStateRow {
     std::uint64_t storage = 0;
     keyed::Name name;
     keyed::Totals totals;
@@ -18,7 +18,7 @@ struct KeptRuleRow {
 
 // A key has one timer, which is never later than the key's next deadline. So a message that only
 // postpones the deadline writes nothing but this row.
-struct KeptKeyRow {
+struct RuleKeyRow {
     SetMs timer_at = 0;
     std::uint64_t timer = 0;
     std::string_view row;  // keyed::Row

@@ -10,7 +10,7 @@
 namespace causeway::state {
 
 template struct RowCodec<AccountRow>;
-template struct RowCodec<RetainerRow>;
+template struct RowCodec<DeviceUsageRow>;
 
 namespace {
 
@@ -82,26 +82,26 @@ void Ledger::flush() {
     }
 }
 
-Account& Ledger::open(std::string_view holder) {
-    auto at = accounts_.find(owner_in(holder));
+Account& Ledger::open(std::string_view tenant_member) {
+    auto at = accounts_.find(owner_in(tenant_member));
     if (at == accounts_.end()) {
-        at = accounts_.try_emplace(std::string(owner_in(holder))).first;
+        at = accounts_.try_emplace(std::string(owner_in(tenant_member))).first;
         at->second.owner = at->first;
-        list(at->second);
+        queue_for_flush(at->second);
     }
     return at->second;
 }
 
-const Account& Ledger::find(std::string_view holder) const {
+const Account& Ledger::find(std::string_view tenant_member) const {
     static const Account nobody{};
     static const Account newcomer{.owner = "new", .lines = {}};
-    if (const auto at = accounts_.find(owner_in(holder)); at != accounts_.end()) {
+    if (const auto at = accounts_.find(owner_in(tenant_member)); at != accounts_.end()) {
         return at->second;
     }
-    return owner_in(holder).empty() ? nobody : newcomer;
+    return owner_in(tenant_member).empty() ? nobody : newcomer;
 }
 
-void Ledger::list(Account& account) {
+void Ledger::queue_for_flush(Account& account) {
     if (!std::exchange(account.listed, true)) {
         listed_.push_back(&account);
     }
@@ -121,9 +121,9 @@ void Ledger::enter(Account& account, Budget budget, Change change) {
     set_held(account, budget, held - std::min(held, change.before));
     if (is_stored(budget)) {
         account.changed = true;
-        list(account);
+        queue_for_flush(account);
     } else if (line.held == 0 && budget != Budget::kInboxBytes) {  // Its sessions keep it open.
-        list(account);
+        queue_for_flush(account);
     }
 }
 
@@ -131,11 +131,11 @@ void Ledger::enter(Account& account, Budget budget, std::string_view member, Cha
     LedgerLine& line = account[budget];
     const auto from = static_cast<std::size_t>(std::bit_width(change.before));
     const auto to = static_cast<std::size_t>(std::bit_width(change.after));
-    if (line.by_digits.size() <= std::max(from, to)) {
-        line.by_digits.resize(std::max(from, to) + 1);
+    if (line.held_by_bit_width.size() <= std::max(from, to)) {
+        line.held_by_bit_width.resize(std::max(from, to) + 1);
     }
-    line.by_digits[from] -= std::min(line.by_digits[from], change.before);
-    line.by_digits[to] += change.after;
+    line.held_by_bit_width[from] -= std::min(line.held_by_bit_width[from], change.before);
+    line.held_by_bit_width[to] += change.after;
     if (change.after > line.largest_held) {
         if (line.largest != member) {
             line.largest = member;
@@ -147,17 +147,17 @@ void Ledger::enter(Account& account, Budget budget, std::string_view member, Cha
     enter(account, budget, change);
     // A row must not depend on whether its account was forgotten in between.
     if (line.held == 0 && is_stored(budget)) {
-        line.by_digits.clear();
+        line.held_by_bit_width.clear();
         line.largest.clear();
         line.largest_held = 0;
     }
 }
 
-void Ledger::allow(const SetQuota& quota) {
+void Ledger::set_quota(const SetQuota& quota) {
     Account& account = open(quota.owner);
     set_allowances(account, quota.allowances);
     account.changed = true;
-    list(account);
+    queue_for_flush(account);
 }
 
 }  // namespace causeway::state

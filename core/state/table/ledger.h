@@ -1,5 +1,5 @@
-// What each owner (core/message/usage.h) holds of each budget of a set, and its allowances. It
-// decides nothing; budgets.h does. Apply thread only.
+// Counts what each tenant (core/message/usage.h) holds of each budget of a set, and keeps its
+// quotas. It decides nothing; budgets.h does. Apply thread only.
 //
 // Invariants:
 // - The lines of kStoredBudgets are stored, and so are the allowances. The part that holds what any
@@ -26,16 +26,16 @@ namespace causeway::state {
 
 struct LedgerLine {
     std::uint64_t held = 0;
-    // What the members hold together whose holdings have so many binary digits. It tells the large
+    // Element i sums the usage of the members whose own usage has i bits. That separates the large
     // members from the small ones without a list of either.
-    std::vector<std::uint64_t> by_digits;
+    std::vector<std::uint64_t> held_by_bit_width;
     std::string largest;
     std::uint64_t largest_held = 0;
     std::uint64_t max = kNoLimit;
     std::uint64_t member_max = kNoLimit;
 };
 
-// In the order of AccountRow::lines.
+// These budgets are stored, in the order of AccountRow::lines.
 inline constexpr std::array kStoredBudgets = {
     Budget::kRetainedMessages, Budget::kRetainedBytes, Budget::kDevices,   Budget::kDeviceBytes,
     Budget::kShadowBytes,      Budget::kBirths,        Budget::kBirthBytes};
@@ -59,7 +59,7 @@ struct AccountRow {
     std::vector<Allowance> allowances;
 };
 
-// A member's holding, or a part of its owner's, before and after a change.
+// Change is the usage of a member, or a part of its tenant's, before and after an update.
 struct Change {
     std::uint64_t before = 0;
     std::uint64_t after = 0;
@@ -70,25 +70,25 @@ public:
     using Accounts = std::map<std::string, Account, std::less<>>;
 
     explicit Ledger(Kv& kv) : kv_(kv) {}
-    // False: a row is damaged.
+    // Returns false if a row is damaged.
     bool load();
-    // Effect: writes the rows that have changed, and forgets the accounts that are empty.
+    // Writes the rows that have changed, and forgets the accounts that are empty.
     void flush();
 
-    // Both return the account of the holder's owner, which is empty if it has none yet.
-    Account& open(std::string_view holder);
-    [[nodiscard]] const Account& find(std::string_view holder) const;
+    // Both return the account of the tenant in `tenant_member`, which is empty if it has none yet.
+    Account& open(std::string_view tenant_member);
+    [[nodiscard]] const Account& find(std::string_view tenant_member) const;
     [[nodiscard]] const Accounts& all() const { return accounts_; }
 
-    // Neither takes a line below 0, as shadows from before level 17 were never entered.
+    // Both record a change of usage. A line stops at 0, as shadows below level 21 were not entered.
     void enter(Account& account, Budget budget, Change change);
     void enter(Account& account, Budget budget, std::string_view member, Change change);
-    void allow(const SetQuota& quota);
+    void set_quota(const SetQuota& quota);
 
-    // What was entered for all accounts, and for those that have an owner.
+    // These two return the usage of all accounts, and of the accounts that have a tenant.
     [[nodiscard]] std::uint64_t entered(Budget budget) const { return sum_of(budget).entered; }
     [[nodiscard]] std::uint64_t owned(Budget budget) const { return sum_of(budget).owned; }
-    // How many accounts hold something of the budget.
+    // Returns how many accounts hold something of the budget.
     [[nodiscard]] std::size_t users(Budget budget) const { return sum_of(budget).users; }
 
 private:
@@ -101,7 +101,7 @@ private:
         return sums_[static_cast<std::size_t>(budget)];
     }
     void set_held(Account& account, Budget budget, std::uint64_t held);
-    void list(Account& account);
+    void queue_for_flush(Account& account);
 
     Kv& kv_;
     Accounts accounts_;

@@ -10,14 +10,15 @@ namespace causeway::state {
 void fields(auto& a, flat::Is<AccountRow> auto& v) {
     a.list("budgets 0 to 4, 16 and 17", v.lines, kStoredBudgets.size(), [&](auto& line) {
         a.varint("held", line.held);
-        a.list("held by the members, by the binary digits of their holdings", line.by_digits, 65);
+        a.list("held by the members, by the binary digits of their holdings",
+               line.held_by_bit_width, 65);
         a.string("largest member", line.largest);
         a.varint("held by it", line.largest_held);
     });
     a.list("allowances", v.allowances, kBudgets);
 }
 
-void fields(auto& a, flat::Is<RetainerRow> auto& v) {
+void fields(auto& a, flat::Is<DeviceUsageRow> auto& v) {
     a.varint("retained messages", v.messages);
     a.varint("their bytes", v.bytes);
 }

@@ -17,31 +17,32 @@ namespace {
 // Every read of the store pays for each dropped range until the next flush, so few are dropped.
 constexpr std::uint64_t kBacklogItems = 16'384;
 constexpr std::uint64_t kDroppedItemsMin = 64;
-// So many give way for each new delivery. Steps take the rest.
-constexpr std::uint32_t kGivingWayAtOnce = 2;
+// Each new delivery parks at most this many old ones. Later steps park the rest.
+constexpr std::uint32_t kParkedPerAppendMax = 2;
 // The limit of an outbox can fall, so one with old deliveries is looked at this often.
-constexpr SetMs kOverdueLookMs = 10'000;
+constexpr SetMs kOverdueCheckMs = 10'000;
 
 }  // namespace
 
-ResultCode Outboxes::done(const OutboxDone& command) {
+ResultCode Outboxes::apply_done(const OutboxDone& command) {
     Queue* outbox = queues_.find(QueueKind::kOutbox, command.sink);
     if (outbox == nullptr) {
         return ResultCode::kNotFound;
     }
     if (command.fate == OutboxDone::Fate::kOvertaken) {
-        let_overtake(*outbox, command.n);
+        release_awaiting_sets(*outbox, command.n);
         return ResultCode::kOk;
     }
-    if (command.delivered && command.following != 0 && context_.since(kLevelOfDestinations)) {
-        return take_delivered(*outbox, command.n, std::min(command.following, kOutboxFollowingMax));
+    if (command.delivered && command.following != 0 && !context_.below_level_12()) {
+        return remove_delivered(*outbox, command.n,
+                                std::min(command.following, kOutboxFollowingMax));
     }
     std::string record;
     Item item;
     if (!queues_.get(*outbox, command.n, record, item)) {
         return ResultCode::kNotFound;
     }
-    take_out(*outbox, command.n, item);
+    remove_delivery(*outbox, command.n, item);
     if (command.delivered) {
         ++outbox->acknowledged;
         ++context_.counters().sink_delivered;
@@ -51,7 +52,7 @@ ResultCode Outboxes::done(const OutboxDone& command) {
     return ResultCode::kOk;
 }
 
-void Outboxes::take_out(Queue& outbox, std::uint64_t n, const Item& item) {
+void Outboxes::remove_delivery(Queue& outbox, std::uint64_t n, const Item& item) {
     queues_.remove(outbox, n, item);
     for (OutboxHeir& heir : outbox.heirs) {
         heir.left -= n <= heir.upto ? 1 : 0;
@@ -61,7 +62,7 @@ void Outboxes::take_out(Queue& outbox, std::uint64_t n, const Item& item) {
 
 void Outboxes::give_up(Queue& outbox, Item item, const OutboxDone& command) {
     std::string request;
-    if (context_.since(kLevelOfKeptFailures)) {
+    if (!context_.below_level_22()) {
         // Only the first set can be without a layout.
         const std::uint64_t set = std::max<std::uint64_t>(context_.layout.self().value(), 1);
         request = with_carried_id(item.message.body, id_in_outbox(set, outbox.name, command.n));
@@ -83,8 +84,8 @@ void Outboxes::give_up(Queue& outbox, Item item, const OutboxDone& command) {
     queues_.move_to_dead_letter(outbox, queue, item, command.reason);
 }
 
-// A child that is let go is waited for no longer, so that nothing is counted down for it.
-void Outboxes::let_overtake(Queue& outbox, std::uint64_t n) {
+// A set that may overtake delivery `n` no longer waits, so nothing is counted down for it.
+void Outboxes::release_awaiting_sets(Queue& outbox, std::uint64_t n) {
     for (OutboxHeir& heir : outbox.heirs) {
         if (heir.upto <= n) {
             heir.upto = heir.left = 0;
@@ -95,7 +96,7 @@ void Outboxes::let_overtake(Queue& outbox, std::uint64_t n) {
 }
 
 // The leader knows the sizes from its reads, and the others find them in one scan.
-ResultCode Outboxes::take_delivered(Queue& outbox, std::uint64_t first, std::uint64_t following) {
+ResultCode Outboxes::remove_delivered(Queue& outbox, std::uint64_t first, std::uint64_t following) {
     if (first > outbox.tail) {
         return ResultCode::kNotFound;
     }
@@ -120,7 +121,7 @@ ResultCode Outboxes::take_delivered(Queue& outbox, std::uint64_t first, std::uin
     if (found.empty()) {
         return ResultCode::kNotFound;
     }
-    // The front of a backlog goes without a tombstone for each row.
+    // The front of a backlog is dropped as one range, without a tombstone for each row.
     const bool dropped = backlog && first == outbox.front + 1;
     if (dropped) {
         context_.kv.drop(key_of(Table::kItem, outbox.id, first),
@@ -146,27 +147,26 @@ ResultCode Outboxes::take_delivered(Queue& outbox, std::uint64_t first, std::uin
     return ResultCode::kOk;
 }
 
-// The last sixteenth is for the publishes that come before the next step.
+// A sixteenth of the capacity is kept for the publishes that come before the next step.
 bool Outboxes::is_full(const Queue& outbox) const {
     return !queues_.has_room(QueueKind::kOutbox, outbox.name, 1 + outbox.messages / 15,
                              1 + outbox.bytes / 15);
 }
 
-void Outboxes::give_way_after(std::string_view sink, std::uint32_t age_s) {
-    Queue* outbox =
-        context_.since(kLevelOfParking) ? queues_.find(QueueKind::kOutbox, sink) : nullptr;
+void Outboxes::set_parking_age(std::string_view sink, std::uint32_t age_s) {
+    Queue* outbox = context_.below_level_21() ? nullptr : queues_.find(QueueKind::kOutbox, sink);
     if (outbox == nullptr) {
         return;
     }
     const bool changed = std::exchange(outbox->declared.retention_s, age_s) != age_s;
     // A timer further ahead is that of a delivery which is still too young.
     if (changed ||
-        (age_s != 0 && outbox->timer_at <= context_.now() + kOverdueLookMs && is_full(*outbox))) {
-        give_way(*outbox, kGivingWayAtOnce);
+        (age_s != 0 && outbox->timer_at <= context_.now() + kOverdueCheckMs && is_full(*outbox))) {
+        park_old_deliveries(*outbox, kParkedPerAppendMax);
     }
 }
 
-void Outboxes::give_way(Queue& outbox, std::uint32_t budget) {
+void Outboxes::park_old_deliveries(Queue& outbox, std::uint32_t budget) {
     SetMs next = 0;
     std::string record;
     while (next == 0 && outbox.declared.retention_s != 0 && outbox.messages != 0) {
@@ -185,11 +185,11 @@ void Outboxes::give_way(Queue& outbox, std::uint32_t budget) {
         if (due > context_.now()) {
             next = due;
         } else if (!is_full(outbox)) {
-            next = context_.now() + kOverdueLookMs;
+            next = context_.now() + kOverdueCheckMs;
         } else if (budget-- == 0) {
             next = context_.now();
         } else {
-            take_out(outbox, oldest, item);
+            remove_delivery(outbox, oldest, item);
             give_up(outbox, item,
                     {outbox.name,
                      oldest,
@@ -203,7 +203,7 @@ void Outboxes::give_way(Queue& outbox, std::uint32_t budget) {
     queues_.set_timer(outbox, next);
 }
 
-std::vector<std::string> Outboxes::with_backlog() const {
+std::vector<std::string> Outboxes::sinks_with_backlog() const {
     std::vector<std::string> sinks;
     for (const auto& [key, queue] : queues_.by_name_) {
         if (queue->kind == QueueKind::kOutbox && queue->messages != 0) {
@@ -213,8 +213,8 @@ std::vector<std::string> Outboxes::with_backlog() const {
     return sinks;
 }
 
-void Outboxes::bequeath(const std::vector<GroupId>& sets) {
-    for (std::string& sink : with_backlog()) {
+void Outboxes::make_sets_await(const std::vector<GroupId>& sets) {
+    for (std::string& sink : sinks_with_backlog()) {
         Queue& outbox = *queues_.find(QueueKind::kOutbox, sink);
         for (const GroupId set : sets) {
             outbox.heirs.push_back({set, outbox.tail, outbox.messages});
@@ -241,7 +241,7 @@ void Outboxes::await_only(const std::vector<std::string>& sinks, GroupId owner) 
     }
 }
 
-std::string_view Outboxes::one_that_awaits() const {
+std::string_view Outboxes::first_awaiting_sink() const {
     for (const auto& [key, queue] : queues_.by_name_) {
         if (queue->awaits) {
             return queue->name;

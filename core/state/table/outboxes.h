@@ -1,5 +1,5 @@
-// How deliveries leave the outboxes of a set: they are delivered, given up, or parked to make space
-// for newer ones. The class has no state, and is made where it is needed. Apply thread only.
+// Removes deliveries from the outboxes of a set: they are delivered, given up, or parked to make
+// space for newer ones. The class has no state, and is made where it is needed. Apply thread only.
 #pragma once
 
 #include <cstdint>
@@ -15,30 +15,30 @@ class Outboxes {
 public:
     explicit Outboxes(Queues& queues) : queues_(queues), context_(queues.context_) {}
 
-    ResultCode done(const OutboxDone& command);
-    // Effect: when the sink's outbox is full, deliveries that are `age_s` old are parked to make
-    // space; 0: none is. Some are parked at once if they are due.
-    void give_way_after(std::string_view sink, std::uint32_t age_s);
-    // Effect: parks up to `budget` old deliveries of a full outbox, and sets the next timer.
-    void give_way(Queue& outbox, std::uint32_t budget);
+    ResultCode apply_done(const OutboxDone& command);
+    // Sets the age from which a full outbox parks deliveries to make space. With 0 it parks none.
+    // Some are parked at once if they are due.
+    void set_parking_age(std::string_view sink, std::uint32_t age_s);
+    // Parks up to `budget` old deliveries of a full outbox, and sets the next timer.
+    void park_old_deliveries(Queue& outbox, std::uint32_t budget);
 
-    // These keep the order of each sink when a prefix is spread.
-    // For the owner: the sinks that have deliveries. Then bequeath() them to all other sets.
-    [[nodiscard]] std::vector<std::string> with_backlog() const;
-    // Effect: each of `sets` gets a kOutboxClear when what a sink has now is ended.
-    void bequeath(const std::vector<GroupId>& sets);
-    // Effect: the sink is not called here until the owner's kOutboxClear.
+    // The next five functions keep the order of each sink when a prefix is spread. This one returns
+    // the sinks that have deliveries.
+    [[nodiscard]] std::vector<std::string> sinks_with_backlog() const;
+    // Has each of `sets` sent a kOutboxClear when the deliveries that a sink has now are ended.
+    void make_sets_await(const std::vector<GroupId>& sets);
+    // Holds this set's deliveries to the sink until the owner's kOutboxClear arrives.
     void await(std::string_view sink, GroupId owner);
-    // Effect: exactly these sinks await the owner.
+    // Makes exactly these sinks wait for the owner's kOutboxClear.
     void await_only(const std::vector<std::string>& sinks, GroupId owner);
-    // A sink that waits for another set; empty: there is none.
-    [[nodiscard]] std::string_view one_that_awaits() const;
+    // Returns a sink that waits for another set, or an empty string.
+    [[nodiscard]] std::string_view first_awaiting_sink() const;
 
 private:
-    ResultCode take_delivered(Queue& outbox, std::uint64_t first, std::uint64_t following);
-    void take_out(Queue& outbox, std::uint64_t n, const Item& item);
+    ResultCode remove_delivered(Queue& outbox, std::uint64_t first, std::uint64_t following);
+    void remove_delivery(Queue& outbox, std::uint64_t n, const Item& item);
     void give_up(Queue& outbox, Item item, const OutboxDone& command);
-    void let_overtake(Queue& outbox, std::uint64_t n);
+    void release_awaiting_sets(Queue& outbox, std::uint64_t n);
     [[nodiscard]] bool is_full(const Queue& outbox) const;
 
     Queues& queues_;

@@ -41,33 +41,35 @@ void PeerWills::add(const Peer& peer, std::uint64_t n, std::string_view client_i
 
 void PeerWills::remember(GroupId set, std::uint64_t n, std::string_view client_id) {
     wills_.emplace(std::pair(set, n), client_id);
-    AskedSets& of_client = wills_by_client_[std::string(client_id)];
-    // As load() finds them: what waits for them is in the table with this list.
-    const auto at = std::upper_bound(of_client.begin(), of_client.end(), std::pair(set, n),
-                                     [](const std::pair<GroupId, std::uint64_t>& a,
-                                        const Asked& b) { return a < std::pair(b.set, b.n); });
-    of_client.insert(at, Asked{set, n});
+    PeerItemRefs& of_client = wills_by_client_[std::string(client_id)];
+    // The list is sorted as load() would build it, because waiting replies store it in the table.
+    const auto at =
+        std::upper_bound(of_client.begin(), of_client.end(), std::pair(set, n),
+                         [](const std::pair<GroupId, std::uint64_t>& a, const PeerItemRef& b) {
+                             return a < std::pair(b.set, b.n);
+                         });
+    of_client.insert(at, PeerItemRef{set, n});
 }
 
-AskedSets PeerWills::of(std::string_view client_id) const {
+PeerItemRefs PeerWills::of(std::string_view client_id) const {
     const auto found = wills_by_client_.find(client_id);
-    return found == wills_by_client_.end() ? AskedSets{} : found->second;
+    return found == wills_by_client_.end() ? PeerItemRefs{} : found->second;
 }
 
 void PeerWills::forget(GroupId set, std::uint64_t first, std::uint64_t last) {
     auto at = wills_.lower_bound(std::pair(set, first));
     while (at != wills_.end() && at->first.first == set && at->first.second <= last) {
         const auto by_client = wills_by_client_.find(at->second);
-        AskedSets& left = by_client->second;  // of this will, and perhaps of the next one here
+        PeerItemRefs& left = by_client->second;  // of this will, and perhaps of the next one here
         left.erase(std::remove_if(left.begin(), left.end(),
-                                  [&](const Asked& one) {
+                                  [&](const PeerItemRef& one) {
                                       return one.set == set && one.n == at->first.second;
                                   }),
                    left.end());
         if (left.empty()) {
             wills_by_client_.erase(by_client);
         }
-        if (context_.since(kLevelOfBackpressure)) {
+        if (!context_.below_level_21()) {
             context_.kv.erase(key_of(Table::kPeerWill, set.value(), at->first.second));
         }
         at = wills_.erase(at);

@@ -58,7 +58,7 @@ bool way_fits(const Context& context, const Peers& peers, GroupId set, std::uint
     const std::vector<GroupId>& others = context.layout.others();
     const std::uint64_t reserved =
         std::min(kCrowdedBytes, limits.peer.bytes_max / (4 * others.size() + 1));
-    if (bytes > reserved && context.since(kLevelOfBackpressure)) {
+    if (bytes > reserved && !context.below_level_21()) {
         for (const GroupId other : others) {
             const Peer* peer = peers.find(other);
             bytes += other == set ? 0 : std::max(reserved, peer == nullptr ? 0 : peer->own_bytes());
@@ -72,8 +72,16 @@ bool is_above(const Context& context, const Peer* peer, std::uint64_t messages,
     const StateLimits& limits = context.meta.limits;
     return peer != nullptr && (peer->own_messages() > limits.peer.messages_max / 2 ||
                                peer->own_bytes() > limits.peer.bytes_max / 2 ||
-                               (context.since(kLevelOfBackpressure) &&
+                               (!context.below_level_21() &&
                                 (peer->own_messages() > messages || peer->own_bytes() > bytes)));
+}
+
+// Returns false, unless the simulation has planted a bug that drops this item at a full way.
+bool is_dropped_by_bug(const Context& context, const Peers& peers, GroupId set, bool is_will,
+                       std::string_view encoded) {
+    const bool planted = is_will ? CAUSEWAY_BUG(kFullWayDropsWill)
+                                 : CAUSEWAY_BUG(kFullWayEvictsCopy) && evictable(encoded);
+    return planted && !way_fits(context, peers, set, 1, 0);
 }
 
 }  // namespace
@@ -171,7 +179,7 @@ bool Peers::any_is_full(bool nearly) const {
 bool Peers::has_room_for_control(GroupId set) const {
     const Peer* peer = find(set);
     const std::uint64_t items = peer == nullptr ? 0 : peer->own_messages() - peer->evictable;
-    if (context_.since(kLevelOfBackpressure) && items >= kCrowdedItems) {
+    if (!context_.below_level_21() && items >= kCrowdedItems) {
         return way_fits(context_, *this, set, 1, 0);
     }
     return peer == nullptr || items < context_.meta.limits.peer.messages_max;
@@ -184,16 +192,11 @@ bool Peers::crowded(GroupId set) const {
     return is_above(context_, find(set), kCrowdedItems, kCrowdedBytes);
 }
 
-bool Peers::evicts(Peer& peer, const PeerItem& item, std::uint64_t bytes) {
-    if (context_.since(kLevelOfBackpressure)) {
-        const bool planted = item.will ? CAUSEWAY_BUG(kFullWayDropsWill)
-                                       : CAUSEWAY_BUG(kFullWayEvictsCopy) && evictable(scratch_);
-        return planted && !way_fits(context_, *this, peer.set, 1, 0);
-    }
+bool Peers::replay_eviction(Peer& peer, const PeerItem& item, std::uint64_t bytes) {
     // QoS 0 was promised to nobody, so it pushes out nothing that was.
     const bool gives_way = item.kind == PeerItemKind::kMessage && item.qos == 0 &&
-                           context_.since(kLevelOfOneBroker) && crowded(peer.set);
-    return gives_way || (!control(item.kind) && !make_room(peer, bytes));
+                           !context_.below_level_12() && crowded(peer.set);
+    return gives_way || (!control(item.kind) && !replay_making_room(peer, bytes));
 }
 
 std::uint64_t Peers::append(GroupId set, const PeerItem& item) {
@@ -209,13 +212,15 @@ std::uint64_t Peers::append(GroupId set, const PeerItem& item) {
     ++counters.peer.made;
     mark(*peer);
     const std::uint64_t n = ++peer->tail;
-    if (peer->indexed_from == 0 && context_.since(kLevelOfBackpressure)) {
+    if (peer->indexed_from == 0 && !context_.below_level_21()) {
         peer->indexed_from = n;
     }
-    if (evicts(*peer, item, stored.bytes())) {
+    if (context_.below_level_21()
+            ? replay_eviction(*peer, item, stored.bytes())
+            : is_dropped_by_bug(context_, *this, set, item.will, scratch_)) {
         ++counters.peer.evicted;
         lose_on_the_way(context_, scratch_, set);
-        steps::evicted_on_the_way(context_, scratch_, set);
+        steps::evicted_from_peer_channel(context_, scratch_, set);
         return n;
     }
     items_.append(peer->queue, n, stored);
@@ -302,7 +307,7 @@ std::uint64_t Peers::fork(GroupId parent, GroupId child) {
     return last;
 }
 
-bool Peers::make_room(Peer& peer, std::uint64_t bytes) {
+bool Peers::replay_making_room(Peer& peer, std::uint64_t bytes) {
     const StateLimits& limits = context_.meta.limits;
     while (peer.own_messages() + 1 > limits.peer.messages_max ||
            peer.own_bytes() + bytes > limits.peer.bytes_max) {
@@ -326,7 +331,7 @@ bool Peers::make_room(Peer& peer, std::uint64_t bytes) {
         if (oldest == 0 || !decode(record, item)) {
             return false;  // what may be evicted was applied already and waits to be removed
         }
-        steps::evicted_on_the_way(context_, item.message.body, peer.set);
+        steps::evicted_from_peer_channel(context_, item.message.body, peer.set);
         remove(peer, oldest, item);
         wills_.forget(peer.set, oldest, oldest);
         ++context_.counters().peer.evicted;

@@ -2,7 +2,7 @@
 // numbered and kept until they have applied it, and how far their streams to this set were applied
 // here. Together with the number that rides in each item that is "exactly once".
 //
-// A stream is also called a way. From kLevelOfBackpressure on, append() keeps every item
+// A stream is also called a way. From level 21 on, append() keeps every item
 // (INV-nothing-evicted), and whoever can still refuse a message asks has_room() first. Below that
 // level a full stream evicts its oldest messages for subscribers, and their numbers stay holes.
 // The makers of interests ask has_room_for_control(). What a cover holds counts against none of
@@ -22,7 +22,7 @@
 #include "core/message/peer.h"
 #include "core/state/table/item.h"
 #include "core/state/table/peer_wills.h"
-#include "core/state/table/way_reserves.h"
+#include "core/state/table/peer_channel_reserves.h"
 
 namespace causeway::state {
 
@@ -95,7 +95,7 @@ public:
     // Whether so many more items of so many bytes (peer_item_bytes_max) fit, and that set has room
     // on its disk.
     [[nodiscard]] bool has_room(GroupId set, std::uint64_t messages, std::uint64_t bytes) const;
-    [[nodiscard]] WayReserves& reserves() { return reserves_; }
+    [[nodiscard]] PeerChannelReserves& reserves() { return reserves_; }
     [[nodiscard]] bool has_room_for_control(GroupId set) const;
     // Some stream is beyond its bound. With `nearly`, that holds until a 16th of it is free.
     [[nodiscard]] bool any_is_full(bool nearly) const;
@@ -122,8 +122,9 @@ public:
     std::uint64_t fork(GroupId parent, GroupId child);
     // In a child, the last item for that set that is the parent's; else 0.
     [[nodiscard]] std::uint64_t inherited(GroupId set) const {
-        const SplitWay* way = context_.half.child ? context_.split.way_to(set) : nullptr;
-        return way == nullptr ? 0 : way->mark;
+        const SplitPeerChannel* channel =
+            context_.half.child ? context_.split.peer_channel_to(set) : nullptr;
+        return channel == nullptr ? 0 : channel->mark;
     }
     // Effect: the other set has applied items up to `upto`; trim() removes them.
     void acknowledge(Peer& peer, std::uint64_t upto);
@@ -143,14 +144,14 @@ public:
     // For QoS 0 only: nothing that is replicated may depend on it.
     [[nodiscard]] std::uint64_t under_way(GroupId set, std::string_view client_id) const;
     // The wills of a client that other sets have not applied yet.
-    [[nodiscard]] AskedSets wills_of(std::string_view client_id) const {
+    [[nodiscard]] PeerItemRefs wills_of(std::string_view client_id) const {
         return wills_.of(client_id);
     }
 
 private:
-    // True: the item finds no room, even after older ones have made way for it.
-    bool evicts(Peer& peer, const PeerItem& item, std::uint64_t bytes);
-    bool make_room(Peer& peer, std::uint64_t bytes);
+    // Below level 21: returns whether the item finds no room, even after older ones were evicted.
+    bool replay_eviction(Peer& peer, const PeerItem& item, std::uint64_t bytes);
+    bool replay_making_room(Peer& peer, std::uint64_t bytes);
     void remove(Peer& peer, std::uint64_t n, const Item& item);
 
     Context& context_;
@@ -158,7 +159,7 @@ private:
     std::map<GroupId, Peer> peers_;
     std::vector<GroupId> dirty_;
     PeerWills wills_{context_};
-    WayReserves reserves_{context_};
+    PeerChannelReserves reserves_{context_};
     std::string scratch_;
 };
 

@@ -23,7 +23,7 @@ struct QueueFigures {
 };
 
 // The figures of a peer channel, which carries numbered items from one set to another.
-struct WayFigures {
+struct PeerChannelFigures {
     std::uint64_t newest = 0;  // the number of the newest item
     std::uint64_t acked = 0;   // the other set has applied the items up to this number
     std::uint64_t items = 0;
@@ -31,7 +31,7 @@ struct WayFigures {
     std::uint64_t age_ms = 0;  // of the oldest item; only a series of surveys can tell it
 };
 
-struct AbandonedFigures {
+struct AbandonedSessions {
     static constexpr std::uint64_t kCountedMax = 10'000;
     static constexpr std::size_t kNamedMax = 3;
 
@@ -42,12 +42,12 @@ struct AbandonedFigures {
 
 struct SetFigures {
     Losses losses{};
-    std::map<std::uint64_t, WayFigures> ways{};  // by the receiving set
+    std::map<std::uint64_t, PeerChannelFigures> peer_channels{};  // by the receiving set
     std::uint64_t ways_full_percent = 0;
     std::uint64_t parking_full_percent = 0;
     SetMs now = 0;
     Expiries expiries{};
-    AbandonedFigures abandoned{};
+    AbandonedSessions abandoned{};
 };
 using FiguresBySet = std::map<std::uint64_t, SetFigures>;
 
@@ -71,7 +71,7 @@ struct QueueSurvey {
     FiguresBySet sets;
     std::map<std::string, std::string> stopped_jobs;  // their reasons, by name
 
-    // The progress in the set that is being surveyed.
+    // The remaining members record the progress in the set that is being surveyed.
     std::uint64_t set = 0;
     SetMs now = 0;
     std::string after;         // the queue where the last slice ended; empty: at the end

@@ -25,7 +25,7 @@ std::string name_key(QueueKind kind, std::string_view name) {
 std::string due_key(const Queue& queue) { return key_of(Table::kDue, queue.id); }
 
 bool handed_over(const Context& context, QueueKind kind) {
-    return kind == QueueKind::kOperator && context.since(kLevelOfQueues);
+    return kind == QueueKind::kOperator && !context.below_level_3();
 }
 
 // A rule puts many in a row into one queue.
@@ -89,7 +89,7 @@ Queue& Queues::open(QueueKind kind, std::string_view name) {
     queue->kind = kind;
     queue->name = std::string(name);
     // The hub that was lost may have had this outbox, and its numbers are the deliveries' ids.
-    if (kind == QueueKind::kOutbox && context_.since(kLevelOfReplays)) {
+    if (kind == QueueKind::kOutbox && !context_.below_level_21()) {
         queue->tail = queue->id - queue->id % kSkippedNumbers;
     }
     Queue& opened = *queue;
@@ -231,18 +231,18 @@ void Queues::remove(Queue& queue, std::uint64_t n, std::uint64_t bytes) {
     mark(queue);
 }
 
-// Bounds of the events that wait for the rules, below kLevelOfBackpressure.
+// Bounds of the events that wait for the rules, below level 21.
 constexpr std::uint64_t kEventsMax = 65'536;
 constexpr std::uint64_t kEventBytesMax = 64U << 20;
 
 bool Queues::keeps_more_for_rules(std::string_view holder, std::string_view client_id,
                                   std::uint64_t bytes) {
     const Queue& self = open(QueueKind::kSelf, "self");
-    if (self.messages < (2U << 20) && self.bytes < WayReserves::kEventBytesMax) {
-        return context_.since(kLevelOfBackpressure);
+    if (self.messages < (2U << 20) && self.bytes < PeerChannelReserves::kEventBytesMax) {
+        return !context_.below_level_21();
     }
     return peers_->reserves().lend(
-        WayReserves::claim_for(WayReserves::kEvents, holder, client_id, bytes),
+        PeerChannelReserves::claim_for(PeerChannelReserves::kEvents, holder, client_id, bytes),
         [] { return true; });
 }
 
@@ -453,7 +453,7 @@ void Queues::set_timer(Queue& queue, SetMs at) {
 
 void Queues::expire(Queue& queue, std::uint32_t budget) {
     if (queue.kind == QueueKind::kOutbox) {
-        return Outboxes(*this).give_way(queue, budget);
+        return Outboxes(*this).park_old_deliveries(queue, budget);
     }
     set_timer(queue, 0);
     if (queue.declared.retention_s == 0) {

@@ -58,7 +58,7 @@ struct Queue {
         std::uint64_t messages_max = 0;
         std::uint64_t bytes_max = 0;
         std::uint32_t visibility_timeout_s = 30;
-        std::uint32_t retention_s = 0;  // of an outbox: Outboxes::give_way_after()
+        std::uint32_t retention_s = 0;  // of an outbox: Outboxes::set_parking_age()
         std::uint32_t receive_count_max = 0;
         std::string dead_letter;
     } declared{};
@@ -79,7 +79,7 @@ struct OutboxItem {
     std::string request;
 };
 
-// What keeps operator queues from kLevelOfQueues on.
+// What keeps operator queues from level 3 on.
 class OperatorQueues {
 public:
     virtual ~OperatorQueues() = default;

@@ -1,4 +1,4 @@
-// What a split does to the outboxes and to the set's stream to itself (queues.h).
+// Divides the outboxes, and the set's peer channel to itself, at a split (queues.h).
 #include <algorithm>
 #include <optional>
 #include <utility>
@@ -10,9 +10,10 @@
 namespace causeway::state {
 namespace {
 
-// The half that owns it makes what must come behind the item. Nothing: it is nobody's.
+// Returns the slot of the item's key or client, whose half must keep it in order, or nullopt.
 std::optional<Slot> slot_of_self_item(const Item& item) {
-    if (keyed::Recall recall; keyed::is_recall(item.event) && decode(item.event, recall)) {
+    if (keyed::DeferredRun recall;
+        keyed::is_deferred_run(item.event) && decode(item.event, recall)) {
         return slot_of(recall.key);
     }
     const std::string_view client_id = item.message.client_id;
@@ -74,7 +75,7 @@ void Queues::leave_to_parent(Queue& outbox) {
     mark(outbox);
 }
 
-// While an outbox waits itself, an ancestor holds deliveries that are older than all of its heirs'.
+// An outbox that waits itself releases no heir, since an ancestor still holds older deliveries.
 void Queues::clear_heirs(Queue& outbox) {
     while (!outbox.awaits && !outbox.heirs.empty() && outbox.heirs.front().left == 0) {
         PeerItem item;

@@ -10,16 +10,16 @@ namespace causeway::state {
 
 class ReadSizes {
 public:
-    // Effect: keeps the size of delivery `n` if `n` directly follows the kept ones.
+    // Keeps the size of delivery `n` if `n` directly follows the kept ones.
     void note(std::uint64_t n, std::uint64_t bytes) {
         if (sizes_.empty()) {
             first_ = n;
         }
-        if (n == first_ + sizes_.size() && sizes_.size() < kKeptMax) {
+        if (n == first_ + sizes_.size() && sizes_.size() < kRememberedMax) {
             sizes_.push_back(static_cast<std::uint32_t>(bytes));
         }
     }
-    // Effect: forgets the sizes of delivery `n` and all before it.
+    // Forgets the sizes of delivery `n` and all before it.
     void forget(std::uint64_t n) {
         for (; !sizes_.empty() && first_ <= n; ++first_) {
             sizes_.pop_front();
@@ -28,11 +28,11 @@ public:
     [[nodiscard]] bool has(std::uint64_t n) const {
         return n >= first_ && n - first_ < sizes_.size();
     }
-    // Precondition: has(n).
+    // Returns the size of delivery `n`. Precondition: has(n) is true.
     [[nodiscard]] std::uint64_t of(std::uint64_t n) const { return sizes_[n - first_]; }
 
 private:
-    static constexpr std::size_t kKeptMax = 131'072;  // more than a dispatcher holds
+    static constexpr std::size_t kRememberedMax = 131'072;  // more than a dispatcher holds
 
     std::uint64_t first_ = 0;
     std::deque<std::uint32_t> sizes_;

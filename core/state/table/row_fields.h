@@ -72,17 +72,17 @@ void fields(auto& a, flat::Is<Meta> auto& v) {
     a.embedded("limits (a whole set limits command)", v.limits, encode_limits, decode_limits);
     each_counter([&](const char* name, auto& value) { a.appended([&] { a.varint(name, value); }); },
                  v.counters);
-    a.since(kLevelOfSplits, [&] {
+    a.since(9, [&] {
         a.varint("inbox moved", v.counters.inbox.moved);
         a.varint("queue moved", v.counters.queue.moved);
     });
-    a.since(kLevelOfCovers, [&] {
+    a.since(10, [&] {
         a.varint("cover held", v.counters.cover_held);
         a.varint("cover returned", v.counters.cover_returned);
         a.varint("cover late", v.counters.cover_late);
     });
-    a.since(kLevelOfBackpressure, [&] { fields(a, v.losses); });
-    a.since(kLevelOfOwners, [&] { a.varint("first epoch with owners", v.first_owned_epoch); });
+    a.since(13, [&] { fields(a, v.losses); });
+    a.since(17, [&] { a.varint("first epoch with owners", v.first_owned_epoch); });
     a.since(22, [&] {
         a.varint("when it rose to level 22", v.written_ages_since);
         fields(a, v.expiries);
@@ -90,7 +90,7 @@ void fields(auto& a, flat::Is<Meta> auto& v) {
         a.varint("it goes on after the session that left at", v.sweep.after_left_at);
         a.varint("and has the id", v.sweep.after_id);
     });
-    a.since(kLevelOfTwoTimes, [&] { fields(a, v.calendar); });
+    a.since(22, [&] { fields(a, v.calendar); });
 }
 
 void fields(auto& a, flat::Is<Stream::NotOk> auto& v) {
@@ -384,12 +384,12 @@ void fields(auto& a, flat::Is<FenceLeaderRow> auto& v) {
                [&] { a.varint("time of the newest fence that was forgotten", v.forgotten_at); });
 }
 
-void fields(auto& a, flat::Is<Asked> auto& v) {
+void fields(auto& a, flat::Is<PeerItemRef> auto& v) {
     a.varint("set", v.set);
     a.varint("n of the item that said so", v.n);
 }
 
-void fields(auto& a, flat::Is<AskedSets> auto& v) { a.list("sets asked", v, kRowListMax); }
+void fields(auto& a, flat::Is<PeerItemRefs> auto& v) { a.list("sets asked", v, kRowListMax); }
 
 void fields(auto& a, flat::Is<WaitingSubscribe> auto& v) {
     a.varint("session (of a barrier its stream, of a mark the id in its set)", v.session);
@@ -430,13 +430,13 @@ void fields(auto& a, flat::Is<RecordTotalsRow> auto& v) {
 
 // --- rules with memory --------------------------------------------------------------------------
 
-void fields(auto& a, flat::Is<KeptRuleRow> auto& v) {
+void fields(auto& a, flat::Is<RuleStateRow> auto& v) {
     a.varint("storage", v.storage);
     fields(a, v.name);
     fields(a, v.totals);
 }
 
-void fields(auto& a, flat::Is<KeptKeyRow> auto& v) {
+void fields(auto& a, flat::Is<RuleKeyRow> auto& v) {
     a.varint("timer at", v.timer_at);
     a.varint("number of the timer", v.timer);
     a.rest("row", v.row);
@@ -444,7 +444,7 @@ void fields(auto& a, flat::Is<KeptKeyRow> auto& v) {
 
 // --- splits -------------------------------------------------------------------------------------
 
-void fields(auto& a, flat::Is<SplitWay> auto& v) {
+void fields(auto& a, flat::Is<SplitPeerChannel> auto& v) {
     a.varint("set", v.set);
     a.varint("n of the mark for it", v.mark);
     a.varint("its last item before the split", v.accepted);
@@ -469,7 +469,7 @@ void fields(auto& a, flat::Is<SplitRow> auto& v) {
     a.varint("first epoch behind the split", v.first_epoch);
     a.varint("until when streams may cross", v.loops_until);
     a.list("streams that have not crossed", v.uncrossed, flat::kAnyCount);
-    a.list("witnesses", v.ways, kSlots);
+    a.list("witnesses", v.peer_channels, kSlots);
     a.varint("last item for both halves", v.shared_upto);
     a.varint("acknowledged by the parent", v.parent_acked);
     a.varint("acknowledged by the child", v.child_acked);

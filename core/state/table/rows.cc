@@ -1,4 +1,4 @@
-// The codec of all that row_fields.h describes.
+// Encodes and decodes all rows that row_fields.h describes.
 #include "core/state/table/rows.h"
 
 #include "core/base/flat_reader.h"
@@ -9,7 +9,7 @@
 namespace causeway::state {
 namespace {
 
-// Rows are this program's own, and the store has checksums.
+// Decoding needs no further checks, as the hub wrote the rows and the store has checksums.
 constexpr flat::Refuse kRowsRefuse = flat::Refuse::kNothingMore;
 
 }  // namespace
@@ -40,11 +40,11 @@ bool decode_limits(std::string_view in, StateLimits& out) {
 void encode(const Meta& meta, std::string& out) { flat::write(meta, out, meta.limits.level); }
 bool decode(std::string_view in, Meta& out) { return flat::read<kRowsRefuse>(in, out); }
 
-void encode(const KeptRuleRow& row, std::string& out) { flat::write(row, out); }
-bool decode(std::string_view in, KeptRuleRow& out) { return flat::read<kRowsRefuse>(in, out); }
+void encode(const RuleStateRow& row, std::string& out) { flat::write(row, out); }
+bool decode(std::string_view in, RuleStateRow& out) { return flat::read<kRowsRefuse>(in, out); }
 
-void encode(const KeptKeyRow& row, std::string& out) { flat::write(row, out); }
-bool decode(std::string_view in, KeptKeyRow& out) { return flat::read<kRowsRefuse>(in, out); }
+void encode(const RuleKeyRow& row, std::string& out) { flat::write(row, out); }
+bool decode(std::string_view in, RuleKeyRow& out) { return flat::read<kRowsRefuse>(in, out); }
 
 void encode(const SplitRow& row, std::string& out) { flat::write(row, out); }
 bool decode(std::string_view in, SplitRow& out) { return flat::read<kRowsRefuse>(in, out); }
@@ -84,8 +84,8 @@ bool decode(std::string_view in, Peer& out) { return flat::read<kRowsRefuse>(in,
 void encode(const WaitingSubscribe& row, std::string& out) { flat::write(row, out); }
 bool decode(std::string_view in, WaitingSubscribe& out) { return flat::read<kRowsRefuse>(in, out); }
 
-void encode(const AskedSets& row, std::string& out) { flat::write(row, out); }
-bool decode(std::string_view in, AskedSets& out) { return flat::read<kRowsRefuse>(in, out); }
+void encode(const PeerItemRefs& row, std::string& out) { flat::write(row, out); }
+bool decode(std::string_view in, PeerItemRefs& out) { return flat::read<kRowsRefuse>(in, out); }
 
 void encode(const ItemMessage& row, std::string& out) { flat::write(row, out); }
 bool decode(std::string_view in, ItemMessage& out) { return flat::read<kRowsRefuse>(in, out); }

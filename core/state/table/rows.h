@@ -13,8 +13,8 @@
 
 namespace causeway::state {
 
-struct KeptKeyRow;
-struct KeptRuleRow;
+struct RuleKeyRow;
+struct RuleStateRow;
 struct Queue;
 struct Stream;
 struct WaitingSubscribe;
@@ -36,7 +36,7 @@ struct LoginRow {
 struct UserRow {
     std::string user;      // the key of a device; empty: none
     std::string readable;  // core/message/read_filter.h
-    // The inbox's tail when `readable` last changed: items up to it may be unreadable.
+    // This was the inbox's tail when `readable` last changed. Items up to it may be unreadable.
     std::uint64_t changed_at = 0;
 };
 // The device that last opened a persistent session, as its Opener described it.
@@ -87,11 +87,11 @@ struct RetainedRow {
     std::uint8_t qos = 0;
     SetMs at = 0;
     std::string_view holder{};
-    // Meta::next_work when subscribers were sent it; 0: they were not, or that is not known.
+    // This is Meta::next_work when subscribers were sent the message, or 0 if unsent or unknown.
     std::uint64_t sent_at = 0;
 };
-// A device's retained messages, or its births.
-struct RetainerRow {
+// Counts the retained messages, or the Sparkplug births, of one device.
+struct DeviceUsageRow {
     std::uint64_t messages = 0;
     std::uint64_t bytes = 0;
 };
@@ -103,12 +103,11 @@ struct AnnouncedRow {
     std::uint64_t number = 0;
 };
 
-// Each overload appends one encoded value to `out`.
 void encode(const Stream& row, std::string& out);
 void encode(const Queue& row, std::string& out);
 void encode(const Peer& row, std::string& out);
 void encode(const WaitingSubscribe& row, std::string& out);
-void encode(const AskedSets& row, std::string& out);
+void encode(const PeerItemRefs& row, std::string& out);
 void encode(const ItemMessage& row, std::string& out);
 void encode(const RefusedRow& row, std::string& out);
 void encode(const FenceRow& row, std::string& out);
@@ -123,18 +122,18 @@ void encode(const RecordRow& row, std::string& out);
 void encode(const RetainedRow& row, std::string& out);
 void encode(const RetainedTimerRow& row, std::string& out);
 void encode(const AnnouncedRow& row, std::string& out);
-void encode(const KeptRuleRow& row, std::string& out);
-void encode(const KeptKeyRow& row, std::string& out);
+void encode(const RuleStateRow& row, std::string& out);
+void encode(const RuleKeyRow& row, std::string& out);
 void encode(const GroupRow& row, std::string& out);
 void encode(const FenceLeaderRow& row, std::string& out);
 void encode(const WorkItem& row, bool parked, std::string& out);
 
-// False: damaged. Views point into `in`; members that the value does not hold stay as they are.
+// Each returns false if `in` is damaged. Views point into `in`, and absent members stay unchanged.
 bool decode(std::string_view in, Stream& out);
 bool decode(std::string_view in, Queue& out);
 bool decode(std::string_view in, Peer& out);
 bool decode(std::string_view in, WaitingSubscribe& out);
-bool decode(std::string_view in, AskedSets& out);
+bool decode(std::string_view in, PeerItemRefs& out);
 bool decode(std::string_view in, ItemMessage& out);
 bool decode(std::string_view in, RefusedRow& out);
 bool decode(std::string_view in, FenceRow& out);
@@ -149,8 +148,8 @@ bool decode(std::string_view in, RecordRow& out);
 bool decode(std::string_view in, RetainedRow& out);
 bool decode(std::string_view in, RetainedTimerRow& out);
 bool decode(std::string_view in, AnnouncedRow& out);
-bool decode(std::string_view in, KeptRuleRow& out);
-bool decode(std::string_view in, KeptKeyRow& out);
+bool decode(std::string_view in, RuleStateRow& out);
+bool decode(std::string_view in, RuleKeyRow& out);
 bool decode(std::string_view in, GroupRow& out);
 bool decode(std::string_view in, FenceLeaderRow& out);
 bool decode(std::string_view in, WorkItem& out, bool& parked);
@@ -175,8 +174,8 @@ void put_row(Kv& kv, std::string_view key, const Row& row) {
     kv.put(key, bytes);
 }
 
-// False: there is no such row. Not for rows with views. The store has checksums, so bytes that do
-// not decode are a bug of the hub.
+// Returns false if there is no such row. Not for rows with views. The store has checksums, so bytes
+// that do not decode are a bug of the hub.
 template <typename Row>
 bool get_row(Kv& kv, std::string_view key, Row& row) {
     std::string bytes;

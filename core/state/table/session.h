@@ -9,7 +9,7 @@
 //                  in_backlog, in_dropped
 //   Sessions       expiry_s, expires_at, receive_maximum, present, refuses_when_full
 //   Users          identity, of_device, by_own_name, has_user, filtered
-//   SessionHolders holder, has_holder
+//   SessionTenants holder, has_holder
 //   Wills          will, will_at
 //   Subscriptions  subscriptions; lowered, which Inboxes clears
 //   Incoming       incoming
@@ -79,7 +79,7 @@ struct Inbox {
     std::uint32_t dropped = 0;          // for want of room, and the client does not know of it yet
     std::uint32_t told = 0;             // of those, it was sent word by this connection
     std::uint32_t told_before = 0;      // what number, its lower half; 0: it wanted no word
-    std::uint32_t read_at_s = 0;        // of set time, as Overflow::reads() means it; 0: never
+    std::uint32_t read_at_s = 0;        // of set time, as Overflow::is_active_reader() means it; 0: never
     std::uint16_t rank = 0;             // in InboxRanks; 0: it is not among them
     std::uint16_t gap = 0;              // how many numbers, as packed in inbox_store.cc
     bool pumping = false;               // a work item will go on pushing
@@ -104,7 +104,7 @@ struct Will {
     std::uint64_t device_hash = 0;  // its place in the index of Wills; in memory only
 };
 
-struct SessionHolder;
+struct SessionTenant;
 
 struct Session {
     std::uint64_t id = 0;  // never used again: a session begun anew has another
@@ -138,10 +138,10 @@ struct Session {
         bool in_dropped : 1 = false;
     } rows{};
     std::uint32_t page_bytes = 0;  // of paced deliveries since its client last asked for more
-    SetMs expires_at = 0;          // when detached; end_of() in absences.h says if it ends then
+    SetMs expires_at = 0;          // when detached; session_end_of() says if it ends then
     SetMs will_at = 0;             // 0: no will waits
     Pace pace;
-    const SessionHolder* holder = nullptr;
+    const SessionTenant* holder = nullptr;
     std::unique_ptr<Will> will;
     std::unique_ptr<Inbox> inbox;  // null: it ends with its connection, and has needed none
     SubscriptionSet subscriptions;

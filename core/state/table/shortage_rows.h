@@ -1,4 +1,4 @@
-// What is full in a set, as the set stores it and tells the other sets (shortages.h). Plain data.
+// Describes what is full in a set, as the set stores and sends it (shortages.h). Plain data.
 #pragma once
 
 #include <algorithm>
@@ -24,8 +24,7 @@ struct FullTarget {
     friend bool operator==(const FullTarget&, const FullTarget&) = default;
 };
 
-// The full inbox of a session whose product has `refuse_when_full`, or one that Overflow refuses
-// for.
+// A full inbox that makes publishes fail, by its product's `refuse_when_full` or by Overflow.
 struct FullInbox {
     std::uint64_t session = 0;
     std::string filters;   // { string }, of its subscriptions above QoS 0
@@ -34,10 +33,10 @@ struct FullInbox {
     friend bool operator==(const FullInbox&, const FullInbox&) = default;
 };
 
-// A holder (core/message/usage.h) that has used up its share or its quota, from level 17 on.
+// A tenant or member (core/message/usage.h) that has used up its share or quota, from level 21 on.
 struct FullShare {
     Budget budget{};  // kRetainedMessages, which stands for their bytes too, or kStreamBytes
-    std::string holder;
+    std::string tenant_member;
 
     friend bool operator==(const FullShare&, const FullShare&) = default;
 };
@@ -45,40 +44,40 @@ struct FullShare {
 struct Shortage {
     static constexpr std::size_t kSharesMax = 256;  // The oldest makes way for one more.
 
-    bool disk = false;      // the disk of the set's leader is nearly full
-    bool ways = false;      // a peer channel to another set is beyond its share
-    bool retained = false;  // the retained messages without an owner are beyond their share
-    bool backlogs = false;  // the inboxes have used up their reserve too; from level 22 on
+    bool disk = false;           // the disk of the set's leader is nearly full
+    bool peer_channels = false;  // a peer channel to another set is beyond its share
+    bool retained = false;       // the retained messages without an owner are beyond their share
+    bool backlogs = false;       // the inboxes have used up their reserve too; from level 22 on
     std::vector<FullTarget> targets;
     std::vector<FullInbox> inboxes;
     std::vector<FullShare> shares;
 
     [[nodiscard]] bool empty() const {
-        return !disk && !ways && !retained && !backlogs && targets.empty() && inboxes.empty() &&
-               shares.empty();
+        return !disk && !peer_channels && !retained && !backlogs && targets.empty() &&
+               inboxes.empty() && shares.empty();
     }
-    [[nodiscard]] bool refuses(Budget budget, std::string_view holder) const {
+    [[nodiscard]] bool refuses(Budget budget, std::string_view tenant_member) const {
         return std::ranges::any_of(shares, [&](const FullShare& full) {
-            return full.budget == budget &&
-                   (full.holder == holder || full.holder == owner_in(holder));
+            return full.budget == budget && (full.tenant_member == tenant_member ||
+                                             full.tenant_member == owner_in(tenant_member));
         });
     }
 };
 
 struct ShortageRow {
-    struct Heard {
+    struct Reported {
         GroupId set;
         Shortage shortage;
     };
     Shortage own;
-    std::uint64_t sets_told = 0;  // how many other sets there were when they were told
-    std::vector<Heard> heard;     // none of them is empty
+    std::uint64_t sets_notified = 0;  // how many other sets there were when they were told
+    std::vector<Reported> reported;   // none of them is empty
 
-    [[nodiscard]] bool any() const { return !heard.empty() || !own.empty(); }
-    // The Shortage that `set` has reported last.
+    [[nodiscard]] bool any() const { return !reported.empty() || !own.empty(); }
+    // Returns the Shortage that `set` has reported last.
     [[nodiscard]] const Shortage& of(GroupId set) const {
         static const Shortage none;
-        for (const Heard& one : heard) {
+        for (const Reported& one : reported) {
             if (one.set == set) {
                 return one.shortage;
             }
@@ -90,14 +89,14 @@ struct ShortageRow {
 void fields(auto& a, flat::Is<Shortage> auto& v) {
     bool has_shares = !v.shares.empty();
     a.packed(flat::bits<0x01>("the disk is nearly full", v.disk),
-             flat::bits<0x02>("a way is full", v.ways),
+             flat::bits<0x02>("a way is full", v.peer_channels),
              flat::bits<0x04>("the table of retained messages is full", v.retained),
              flat::bits<0x08>("has full shares, from level 17", has_shares),
              flat::bits<0x10>("all inboxes are full, from level 22", v.backlogs));
     a.when("has full shares", has_shares, [&] {
         a.list("full shares", v.shares, Shortage::kSharesMax, [&](auto& full) {
             budget_field(a, full.budget);
-            a.string("holder", full.holder);
+            a.string("holder", full.tenant_member);
         });
     });
     a.list("full targets of rules with memory", v.targets, flat::kAnyCount, [&](auto& target) {
@@ -115,8 +114,8 @@ void fields(auto& a, flat::Is<Shortage> auto& v) {
 
 void fields(auto& a, flat::Is<ShortageRow> auto& v) {
     fields(a, v.own);
-    a.varint("sets that were told", v.sets_told);
-    a.list("other sets", v.heard, flat::kAnyCount, [&](auto& one) {
+    a.varint("sets that were told", v.sets_notified);
+    a.list("other sets", v.reported, flat::kAnyCount, [&](auto& one) {
         a.varint("set", one.set);
         fields(a, one.shortage);
     });

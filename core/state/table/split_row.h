@@ -17,9 +17,9 @@ namespace causeway::state {
 enum class SplitPhase : std::uint8_t {
     kTell,            // the set's interests are fitted to the new layout
     kAwaitLoops,      // the gateways' command channels cross to the new layout
-    kAwaitWitnesses,  // the other sets tell the halves apart, and have the child's interests
-    kAwaitHalf,       // the other half gets as far
-    // The remaining phases erase ghosts.
+    kAwaitObservers,  // the other sets tell the halves apart, and have the child's interests
+    kAwaitOtherHalf,  // the other half gets as far
+    // The remaining phases erase orphaned rows.
     kSessions,
     kInterests,
     kRetained,
@@ -31,13 +31,13 @@ enum class SplitPhase : std::uint8_t {
 };
 
 // The two peer channels between a half of a split and a set that observes it.
-struct SplitWay {
+struct SplitPeerChannel {
     GroupId set;
     std::uint64_t mark = 0;      // the kSplit sent to `set`; the channel is the parent's up to it
     std::uint64_t accepted = 0;  // the last item from `set` before the split
-    std::uint64_t ready = 0;     // the last item that `set` must have before ghosts are erased
+    std::uint64_t ready = 0;     // the last item that `set` must have before orphans are erased
     bool known = false;          // kSplitKnown has come from `set`
-    friend bool operator==(const SplitWay&, const SplitWay&) = default;
+    friend bool operator==(const SplitPeerChannel&, const SplitPeerChannel&) = default;
 };
 
 struct SplitRow {
@@ -56,20 +56,20 @@ struct SplitRow {
     // The last item for each set when the last slice ended. The next slice waits for these items.
     std::vector<std::pair<GroupId, std::uint64_t>> awaited;
 
-    // Only in the parent and the child.
+    // The next four members are used only in the parent and the child.
     std::uint64_t first_epoch = 0;
     SetMs loops_until = 0;
     std::vector<StreamId> uncrossed;
-    std::vector<SplitWay> ways;  // by set
+    std::vector<SplitPeerChannel> peer_channels;  // by set
 
-    // Only in an observer: up to its kSplitKnown, its channel to the parent is for both halves.
+    // Only an observer uses these. Until kSplitKnown, its channel to the parent feeds both halves.
     std::uint64_t shared_upto = 0;
     std::uint64_t parent_acked = 0;
     std::uint64_t child_acked = 0;
 
     friend bool operator==(const SplitRow&, const SplitRow&) = default;
 
-    // Effect: resets the row for a new split. Only `born` stays.
+    // Resets the row for a new split. Only `born` stays.
     void begin(SplitStage at, GroupId of, GroupId into, bool has_divided) {
         born = std::exchange(*this, {}).born;
         stage = at;
@@ -77,17 +77,17 @@ struct SplitRow {
         child = into;
         divided = has_divided;
     }
-    // Null: this set is no half of the split, or `set` is no observer of it.
-    [[nodiscard]] const SplitWay* way_to(GroupId set) const {
-        const auto found = std::ranges::lower_bound(ways, set, {}, &SplitWay::set);
-        return found != ways.end() && found->set == set ? &*found : nullptr;
+    // Returns the channels to the observer `set`, or null if it is none or this set is no half.
+    [[nodiscard]] const SplitPeerChannel* peer_channel_to(GroupId set) const {
+        const auto found = std::ranges::lower_bound(peer_channels, set, {}, &SplitPeerChannel::set);
+        return found != peer_channels.end() && found->set == set ? &*found : nullptr;
     }
-    // Whether this set observes a split whose parent is `set`.
-    [[nodiscard]] bool witnesses(GroupId set) const {
+    // Returns whether this set observes a split whose parent is `set`.
+    [[nodiscard]] bool observes_split_of(GroupId set) const {
         return stage == SplitStage::kWitness && set == parent;
     }
-    [[nodiscard]] bool is_for_both(GroupId set, std::uint64_t n) const {
-        return witnesses(set) && n <= shared_upto;
+    [[nodiscard]] bool is_for_both_halves(GroupId set, std::uint64_t n) const {
+        return observes_split_of(set) && n <= shared_upto;
     }
 };
 

@@ -1,5 +1,4 @@
-// What a set keeps of spread prefixes. Every part may read it in the Context, and Spreading changes
-// it.
+// Holds a set's state of spread prefixes. Every part may read it, and Spreading changes it.
 #pragma once
 
 #include <cstdint>
@@ -11,7 +10,7 @@
 
 namespace causeway::state {
 
-// How far a set is with the first listed prefix that is not spread yet.
+// SpreadPhase says how far a set is with the first listed prefix that is not spread yet.
 enum class SpreadPhase : std::uint8_t {
     kTell,     // its sessions get their hints
     kConfirm,  // the other sets apply them
@@ -20,18 +19,20 @@ enum class SpreadPhase : std::uint8_t {
 };
 
 struct SpreadRow {
-    struct OfSet {
+    struct SetNumber {
         GroupId set;
         std::uint64_t n = 0;
     };
     std::vector<std::string> prefixes{};  // in the order of listing
     std::uint64_t done = 0;               // so many from the front are spread
     SpreadPhase phase = SpreadPhase::kTell;
-    std::uint64_t cursor = 0;      // of kTell: the last session
-    std::vector<OfSet> awaited{};  // of kConfirm and kClosing: the item that each set must apply
-    std::vector<OfSet> ready{};  // for so many prefixes each set has told this one that it is ready
+    std::uint64_t cursor = 0;  // of kTell: the last session
+    std::vector<SetNumber>
+        awaited{};  // of kConfirm and kClosing: the item that each set must apply
+    std::vector<SetNumber>
+        ready{};  // for so many prefixes each set has told this one that it is ready
 
-    // These follow from the rest, and are not stored.
+    // The next three members are derived from the others, and are not stored.
     PrefixSet listed{};
     PrefixSet spread{};
     SpreadTurn turn = SpreadTurn::kNone;

@@ -34,7 +34,7 @@ void arrived(const Context& context, std::string_view body, GroupId from) {
     }
 }
 
-void evicted_on_the_way(const Context& context, std::string_view item, GroupId to) {
+void evicted_from_peer_channel(const Context& context, std::string_view item, GroupId to) {
     if (PeerItem read; decode(item, read) && is_marked(read.body)) {
         dropped(context, read.body, {}, absl::StrCat("the way to set ", to.value(), " is full"));
     }

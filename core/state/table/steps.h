@@ -1,6 +1,5 @@
-// The steps that apply reports for traced messages (docs/operate/trace-steps.md). Each function
-// notes one in the outputs if the message has a trace mark. None changes the state. Apply thread
-// only.
+// Reports the steps of traced messages (docs/operate/trace-steps.md). Each function notes one in
+// the outputs if the message has a trace mark. None changes the state. Apply thread only.
 #pragma once
 
 #include <string_view>
@@ -42,23 +41,23 @@ inline void repeated(const Context& context, std::string_view body) {
     context.out->steps.add(body, Kind::kApplied, {},
                            "it repeats a message that was accepted before", Outcome::kSkipped);
 }
-// Effect: amends the message's step kApplied to say that nobody has subscribed.
+// Amends the message's step kApplied to say that nobody has subscribed.
 void unwanted(const Context& context, std::string_view body);
 
 void forwarded(const Context& context, std::string_view body, GroupId to);
 void arrived(const Context& context, std::string_view body, GroupId from);
-// `item` is an encoded PeerItem.
-void evicted_on_the_way(const Context& context, std::string_view item, GroupId to);
+// Notes that a full peer channel has dropped `item`, which is an encoded PeerItem.
+void evicted_from_peer_channel(const Context& context, std::string_view item, GroupId to);
 
 [[nodiscard]] inline bool is_traced(const Item& item) {
     return (item.body_id & kTracedBody) != 0 || is_marked(item.message.body);
 }
-// An item leaves an inbox undelivered. Call before it is erased, and not from within a scan.
+// Notes that an item leaves an inbox undelivered. Call before it is erased, and outside a scan.
 void removed(const Context& context, const Items& items, std::string_view client_id,
              const Item& item, std::string_view why);
 void removed(const Context& context, const Items& items, const Session& session, std::uint64_t n,
              std::string_view why);
-// `to` is the dead-letter queue; empty: there is none.
+// Notes that a copy was given up. `to` is the dead-letter queue, or empty if there is none.
 void given_up(const Context& context, std::string_view body, trace::Copy copy, std::string_view to,
               std::string_view why);
 

@@ -36,7 +36,7 @@ enum class Table : char {
     kRecordTotals = 'R',
     kAnnounced = 'A',
     kLogin = 'O',  // session id: the user name and address of its last connection
-    kUser = 'Y',   // session id: its user and what it may read; from level 6 on
+    kUser = 'Y',   // session id: its user and what it may read; from level 12 on
     // Queues from level 3 on (core/state/queue).
     kPart = 'q',           // name
     kDefinition = 'n',     // name
@@ -61,7 +61,7 @@ enum class Table : char {
     kKeptKey = 'N',    // storage, key
     kKeptTimer = 'E',  // due at, number: the key of that row
     kForgotten = 'W',  // storage: the key that erasing goes on from
-    // Streams of records, from level 8 on (core/state/partition).
+    // Streams of records, from level 12 on (core/state/partition).
     kStreamTotals = '0',
     kStreamDefinition = '1',  // name
     kStreamHeard = '2',       // slot: the newest stream of a name in that slot
@@ -74,33 +74,31 @@ enum class Table : char {
     kGroupOffset = '9',       // group, stream id, partition
     kBatchIndex = 'J',        // storage, last offset
     kBatch = 'K',             // storage, last offset: the bytes of a record batch
-    // From level 9 on.
+    // From level 12 on.
     kSplit = 'Z',   // the last split that the set knows of (splitting.h)
     kMirror = '~',  // how far it follows its parent; no key is behind it
-    // From level 10 on (campus_follower.h).
+    // A second campus, from level 12 on (campus_follower.h).
     kGrace = 'G',
     kCampus = 'H',  // alone: its part in a second campus; 's', number: staged; 'u', index: undone
-    // From level 11 on (core/state/shadow).
+    // Shadows, commands and jobs, from level 12 on (core/state/shadow).
     kShadowTotals = '#',
     kShadow = '$',        // kind, subject, name: a shadow, a command, a job or one of its devices
     kCommandTimer = '%',  // due at, number: the key of that command
-    // From level 13 on.
-    kShortage = '(',   // what this set and the others have no room for (shortages.h)
-    kPeerWill = ')',   // set, n: the client whose will that item is
-    kAskedQos0 = '*',  // filter: the other sets were told that it is wanted only at QoS 0
-    kOwner = '+',      // session id: the device that last opened it; from level 15 on
-    kCleared = ',',    // bucket: the last retained topic that was cleared; from level 15 on
-    // From level 16 on.
-    kSpread = '-',  // the listed and the spread prefixes (spreading.h)
-    kHinted = '.',  // filter: the hint that stands for it (session/hints.h)
-    // From level 17 on.
-    kAccount = '/',   // owner: what it holds and may hold (ledger.h)
-    kRetainer = ':',  // key of a device: how much it has retained
-    kReserve = '!',   // kind: what is lent beyond a limit (way_reserves.h)
-    kHolder = ';',    // session id: its holder, where that does not follow from the session
+    // All others are from level 21 on.
+    kShortage = '(',     // what this set and the others have no room for (shortages.h)
+    kPeerWill = ')',     // set, n: the client whose will that item is
+    kAskedQos0 = '*',    // filter: the other sets were told that it is wanted only at QoS 0
+    kOwner = '+',        // session id: the device that last opened it
+    kCleared = ',',      // bucket: the last retained topic that was cleared
+    kSpread = '-',       // the listed and the spread prefixes (spreading.h)
+    kHinted = '.',       // filter: the hint that stands for it (session/hints.h)
+    kAccount = '/',      // owner: what it holds and may hold (ledger.h)
+    kRetainer = ':',     // key of a device: how much it has retained
+    kReserve = '!',      // kind: what is lent beyond a limit (peer_channel_reserves.h)
+    kHolder = ';',       // session id: its holder, where that does not follow from the session
     kBirthHolder = '[',  // storage, key: the device that has sent that birth (births.h)
     kBirthsHeld = ']',   // key of a device: how many births it has, and their bytes
-    kLastSeen = '@',     // key of a record: when its device was last connected; from level 18 on
+    kLastSeen = '@',     // key of a record: when its device was last connected
 };
 
 inline std::string key_of(Table table) { return {static_cast<char>(table)}; }

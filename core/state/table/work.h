@@ -16,20 +16,21 @@ namespace causeway::state {
 
 struct WorkItem {
     enum class Kind : std::uint8_t {
-        kDetach = 1,  // id: a dead stream, or from level 7 on 0 for all; after: the last session id
-                      // looked at; text: varints, those that were dead when the walk for all began
-        kPump,        // id: a session with more to push
+        kDetach =
+            1,    // id: a dead stream, or from level 12 on 0 for all; after: the last session id
+                  // looked at; text: varints, those that were dead when the walk for all began
+        kPump,    // id: a session with more to push
         kReplay,  // id: a session; text: a filter; options; after_text: the last topic looked at;
                   // set: the other set that has the topics, if it is not this one
         kPurge,   // id: the inbox of a session that ended; text: varint, the last number pushed,
-                  // and from level 4 on the client id
+                  // and from level 5 on the client id
         kPeerReplay,  // set; id: a session of it; text: a filter; after_text: as for kReplay;
                       // options: a PeerReplay
         kTrim,        // set: items of the stream to it that were acknowledged
         kFit,         // after: the last session whose interests were fitted to a new layout
         kRegroup,  // id: a session whose messages others of its groups may take; after: the last n;
                    // set: while it is parked, the one that has no room for them; after_text:
-                   // from level 6 on a varint, the n to end at
+                   // from level 12 on a varint, the n to end at
         kRetell,   // set: it missed who is present in groups; after_text: the last group told
         kLeave,    // text: varints, the epochs of connections that have sent DISCONNECT
     };
@@ -47,7 +48,7 @@ struct WorkItem {
     GroupId set;
 };
 
-// WorkItem::after of a replay, from level 17 on. It lets the replay pass over what was retained
+// WorkItem::after of a replay, from level 21 on. It lets the replay pass over what was retained
 // after its start, which the subscriber has had as an ordinary message.
 struct ReplayStart {
     static constexpr std::uint64_t kNotYet = 0;
@@ -67,9 +68,9 @@ public:
     [[nodiscard]] bool empty() const { return quiet_.empty() && sending_.empty(); }
     // Some of it is quiet: it sends gateways nothing.
     [[nodiscard]] bool has_quiet() const { return !quiet_.empty(); }
-    // From level 17 on: work for clients that stay is there, behind the end of a fleet that leaves.
+    // From level 21 on: work for clients that stay is there, behind the end of a fleet that leaves.
     [[nodiscard]] bool waits_for_leave() const {
-        return context_.since(kLevelOfOwners) && !sending_.empty() && !quiet_.empty() &&
+        return !context_.below_level_21() && !sending_.empty() && !quiet_.empty() &&
                quiet_.front().kind == WorkItem::Kind::kLeave;
     }
     // It has the walk that serves all dead streams.

@@ -20,12 +20,10 @@ inline constexpr std::size_t kDeviceNameBytesMax = 128;
 inline constexpr std::size_t kDeviceJsonBytesMax = std::size_t{64} * 1024;
 inline constexpr std::size_t kLiveCredentialsMax = 2;
 inline constexpr std::size_t kTagsMax = 50;
-inline constexpr std::size_t kEarlierTagsMax = 16;  // below kLevelOfHigherLimits
 
 // A name of a product or of a tag: 1 to 64 of [A-Za-z0-9_.:-].
 [[nodiscard]] bool is_name(std::string_view name);
-// 1 to 128 bytes of UTF-8 without control characters, as user names are. Below kLevelOfUsers the
-// registry takes only those for which is_name() holds.
+// 1 to 128 bytes of UTF-8 without control characters, as user names are.
 [[nodiscard]] bool is_device_name(std::string_view name);
 
 // "product/name", split at the first slash. Views into `key`; nullopt: not of this form.
@@ -72,7 +70,7 @@ struct Device {
     std::vector<Permission> permissions;  // before those of the product
     DeviceLimits limits;
     std::vector<std::pair<std::string, std::string>> tags;
-    // As in core/message/command.h; 0: it was added below level 15. It is not in the JSON.
+    // As in core/message/command.h; 0: an old release has added it. It is not in the JSON.
     std::uint64_t incarnation = 0;
     // The first of these credentials comes of a rotation, so a list of devices may still have an
     // older one. From level 22 on; not in the JSON either.

@@ -13,8 +13,6 @@ namespace causeway::auth {
 inline constexpr std::string_view kWhyPlainUserName =
     "its user name is not PRODUCT/NAME; to take plain user names, set listeners[].product";
 inline constexpr std::string_view kWhyNoPassword = "it sent a user name, but no password";
-inline constexpr std::string_view kWhyUsersNeedLevel =
-    "listeners[].product needs format level 6; causeway cluster upgrade finish";
 inline constexpr std::string_view kWhyUserOfAnother = "it is a user of another listener's product";
 inline constexpr std::string_view kWhyOtherProduct =
     "a token or the login service names a device outside listeners[].product";

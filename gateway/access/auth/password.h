@@ -39,8 +39,6 @@ struct PasswordHash {
 
     // Verifying takes well below a millisecond.
     [[nodiscard]] bool is_quick() const;
-    // Programs before kLevelOfForeignHashes can verify it.
-    [[nodiscard]] bool is_of_every_level() const { return kind == Kind::kScrypt; }
 };
 
 // Errors: the text has none of the forms, or costs more than a login may. The message gives cause

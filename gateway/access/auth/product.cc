@@ -203,10 +203,10 @@ std::string to_json(const Product& product, Secrets secrets) {
     if (product.limits.coap_idle_s != 0) {  // programs up to 1.12 refuse the key
         json["limits"]["coap_idle_s"] = product.limits.coap_idle_s;
     }
-    if (product.limits.refuse_when_full) {  // programs up to 1.11 refuse the key
+    if (product.limits.refuse_when_full) {
         json["limits"]["refuse_when_full"] = true;
     }
-    if (product.limits.inflight_bytes_max != 0) {  // programs up to 1.4.1 refuse the key
+    if (product.limits.inflight_bytes_max != 0) {
         json["limits"]["inflight_bytes_max"] = product.limits.inflight_bytes_max;
     }
     if (product.limits.sessions_max) {

@@ -95,9 +95,6 @@ constexpr Words kWords[] = {
      "set listeners[].product to take plain user names, or let it log in as PRODUCT/NAME"},
     {Cause::kNoPassword, "no_password", "it sent a user name, but no password",
      "give it the password of that user"},
-    {Cause::kUsersNeedLevel, "users_need_level",
-     "its listener names a product, and the cluster is below format level 6",
-     "run version 1.5 on every node, then `causeway cluster upgrade finish`"},
     {Cause::kServiceNotAsked, "service_not_asked",
      "its listener checked its password against the registry, and never asked the login service",
      "connect it to a listener that has http and not password in listeners[].auth"},
@@ -235,7 +232,6 @@ std::optional<Cause> cause_told_by(std::string_view why) {
     for (const auto& [words, cause] :
          {std::pair(auth::kWhyPlainUserName, Cause::kPlainUserName),
           std::pair(auth::kWhyNoPassword, Cause::kNoPassword),
-          std::pair(auth::kWhyUsersNeedLevel, Cause::kUsersNeedLevel),
           std::pair(auth::kWhyServiceNotAsked, Cause::kServiceNotAsked)}) {
         if (why == words) {
             return cause;

@@ -55,7 +55,6 @@ enum class Cause : std::uint8_t {
     kSessionsFull,
     kPlainUserName,
     kNoPassword,
-    kUsersNeedLevel,
     kServiceNotAsked,
     kForeignSession,
     kUserFull,

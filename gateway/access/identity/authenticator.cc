@@ -138,9 +138,6 @@ Verdict Authenticator::step(std::uint64_t nonce, const std::shared_ptr<Attempt>&
     if (const auto [denial, why] = memberships_.note_login(*attempt, listener); !why.empty()) {
         return deny(denial, presented, attempt->claim.device_key, 0, why);
     }
-    if (attempt->claim.user && registry_->catalogue()->level < kLevelOfUsers) {
-        return deny(Denial::kUnavailable, presented, {}, 0, auth::kWhyUsersNeedLevel);
-    }
     const std::string_view key = attempt->claim.device_key;
     if (!attempt->claim.user && !listener.product.empty() &&
         listener.is_of_users(key.substr(0, key.find('/')))) {

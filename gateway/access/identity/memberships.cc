@@ -61,13 +61,11 @@ std::string_view user_name_of(const auth::Presented& presented, const auth::Prov
 }
 
 // A whole fleet may share one device's login, so only users have a limit by default.
-std::uint32_t sessions_max_of(const auth::Product& product, bool user, std::uint32_t level) {
+std::uint32_t sessions_max_of(const auth::Product& product, bool user) {
     if (user) {
         return product.limits.sessions_max.value_or(auth::kUserSessionsDefault);
     }
-    return product.any_client_id && level >= kLevelOfOwners
-               ? product.limits.sessions_max.value_or(0)
-               : 0;
+    return product.any_client_id ? product.limits.sessions_max.value_or(0) : 0;
 }
 
 }  // namespace
@@ -167,12 +165,9 @@ Denial Memberships::admit_as(Attempt& attempt, const auth::Presented& presented,
     verdict.grant.user = proof.user;
     verdict.grant.refuse_when_full = product->limits.refuse_when_full;
     verdict.grant.own_id = proof.own_id = auth::is_own_client_id(proof.client_id, device);
-    verdict.grant.sessions_max =
-        sessions_max_of(*product, proof.user, registry_->catalogue()->level);
-    if (registry_->catalogue()->level >= kLevelOfOffers) {
-        verdict.grant.incarnation =
-            proof.unregistered ? kUnregistered : std::max(device.incarnation, kUnnumbered);
-    }
+    verdict.grant.sessions_max = sessions_max_of(*product, proof.user);
+    verdict.grant.incarnation =
+        proof.unregistered ? kUnregistered : std::max(device.incarnation, kUnnumbered);
     verdict.grant.checks_resumed_groups = registry_->catalogue()->level >= kLevelOfProvenNames;
     // Else a device could leave any number of sessions behind, each under a name of its own.
     const bool further = !proof.user && !product->any_client_id && !verdict.grant.own_id &&

@@ -228,11 +228,6 @@ std::string check_scopes(const Token& token) {
     return check_device_rights(token);
 }
 
-bool speaks_of_streams(const Token& token) {
-    return !token.streams.empty() ||
-           std::find(token.areas.begin(), token.areas.end(), Area::kStreams) != token.areas.end();
-}
-
 Result<Token> parse_token(std::string_view text) {
     const Json json = Json::parse(text, nullptr, false);
     if (!json.is_object()) {

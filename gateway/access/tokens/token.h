@@ -85,8 +85,8 @@ struct Token {
     std::string sqs_secret{};
     std::vector<std::string> subscribe{};  // of an app: filters of the topics it may read
     StreamRights streams{};
-    DeviceRights devices{};  // stored only from kLevelOfShadows on
-    // The operator for whom a sign-in by OpenID Connect has made it. Older programs ignore it.
+    DeviceRights devices{};
+    // The operator for whom a sign-in by OpenID Connect has made it.
     std::string user{};
 
     friend bool operator==(const Token&, const Token&) = default;
@@ -98,8 +98,6 @@ Result<Token> parse_token(std::string_view json);
 [[nodiscard]] std::string to_json(const Token& token, bool hash);
 // One line that says what is wrong with the lists, or nothing.
 [[nodiscard]] std::string check_scopes(const Token& token);
-// Such a token may be stored only from kLevelOfStreaming on.
-[[nodiscard]] bool speaks_of_streams(const Token& token);
 
 // "cw_ID_SECRET", the secret in base64url. Preconditions: the sizes above.
 [[nodiscard]] std::string token_text(std::string_view id, std::string_view secret);

@@ -33,12 +33,12 @@ std::string expiry_text(const state::ExpiryRow& row) {
 }
 
 // This cause is stored whenever it changes, so it tells the absence in whole days.
-std::string abandoned_text(std::uint64_t set, const state::AbandonedFigures& figures) {
+std::string abandoned_text(std::uint64_t set, const state::AbandonedSessions& figures) {
     constexpr std::size_t kClientBytesMax = 36;
     const std::uint64_t days = figures.absent_ms / 86'400'000;
     std::string text = concat(
         "Set ", set, " holds ",
-        figures.sessions == state::AbandonedFigures::kCountedMax ? "at least " : "",
+        figures.sessions == state::AbandonedSessions::kCountedMax ? "at least " : "",
         figures.sessions, figures.sessions == 1 ? " abandoned session" : " abandoned sessions",
         days < 2 ? "" : concat(", absent for up to ", days, " days"));
     const char* joint = ". Longest absent: ";

@@ -10,6 +10,7 @@ namespace causeway::alarms {
 
 [[nodiscard]] std::string expiry_subject(const state::ExpiryRow& row);
 [[nodiscard]] std::string expiry_text(const state::ExpiryRow& row);
-[[nodiscard]] std::string abandoned_text(std::uint64_t set, const state::AbandonedFigures& figures);
+[[nodiscard]] std::string abandoned_text(std::uint64_t set,
+                                         const state::AbandonedSessions& figures);
 
 }  // namespace causeway::alarms

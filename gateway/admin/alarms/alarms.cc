@@ -14,7 +14,7 @@
 #include "gateway/admin/alarms/forms.h"
 #include "gateway/admin/alarms/judge.h"
 #include "gateway/admin/alarms/node_watcher.h"
-#include "gateway/admin/api/questions.h"
+#include "gateway/admin/api/nodes/questions.h"
 #include "gateway/http/error.h"
 #include "gateway/http/json_body.h"
 #include "gateway/http/routes.h"
@@ -45,7 +45,7 @@ private:
     [[nodiscard]] Round new_round() const;
     void look();
     void on_sight(const node::Vitals& vitals, Sight sight);
-    void on_sights(const std::vector<api::NodeSays>& said, std::uint32_t level);
+    void on_sights(const std::vector<api::NodeSays>& said);
     void on_documents(const control::Documents& documents);
     void announce();
     void show();
@@ -131,8 +131,6 @@ void Alarms::Keeper::on_sight(const node::Vitals& vitals, Sight sight) {
     cut_off_.clear();
     if (!leader || vitals.members.empty()) {
         cut_off_ = "This node reaches no leader of the control group";
-    } else if (vitals.level < kLevelOfInsight) {
-        cut_off_ = "Alarms are replicated once the upgrade to version 1.2 is finished";
     }
     if (leader != vitals.self || !cut_off_.empty()) {
         unwritten_.clear();
@@ -140,14 +138,12 @@ void Alarms::Keeper::on_sight(const node::Vitals& vitals, Sight sight) {
     } else if (!std::exchange(in_round_, true)) {
         parts_.questions.ask_all(
             kQuestion, absl::StrJoin(judge_.clearing(), "\n"),
-            [this, level = vitals.level](const std::vector<api::NodeSays>& said) {
-                on_sights(said, level);
-            });
+            [this](const std::vector<api::NodeSays>& said) { on_sights(said); });
     }
     show();
 }
 
-void Alarms::Keeper::on_sights(const std::vector<api::NodeSays>& said, std::uint32_t level) {
+void Alarms::Keeper::on_sights(const std::vector<api::NodeSays>& said) {
     Round round = new_round();
     std::set<std::uint64_t> sets;
     LossesBySet losses;  // A set that has just changed its leader may be reported twice.
@@ -175,7 +171,7 @@ void Alarms::Keeper::on_sights(const std::vector<api::NodeSays>& said, std::uint
     // With the revision, a former leader cannot undo what its successor has written.
     parts_.node.propose(
         parts_.loop,
-        control::PutDocument{kDocumentKind, kDocumentName, stored_revision_, text_of(next, level)},
+        control::PutDocument{kDocumentKind, kDocumentName, stored_revision_, text_of(next)},
         [this](const node::Answer& written) {
             in_round_ = false;
             const bool failed = !written.ok && written.outcome.code != control::Code::kStale;

@@ -122,7 +122,7 @@ struct Examination {
 
     // A burst into an empty pool says little of what will follow.
     void backlog_room() {
-        const node::BacklogRoom& room = facts.vitals.backlogs;
+        const node::BacklogCapacity& room = facts.vitals.backlogs;
         const bool is_used_up = room.left_bytes < room.held_bytes / 16;
         const bool ends_soon = room.held_bytes >= room.left_bytes / 3 && room.held_bytes != 0 &&
                                room.lasts_ms && *room.lasts_ms < options.backlog_room_ms;
@@ -236,7 +236,7 @@ struct Examination {
                 Kind::kWaysFull, {}, StrCat(from),
                 StrCat("The ways from set ", from, " to other sets are at ", percent,
                        " % of their share."));
-            for (const auto& [to, way] : set.ways) {
+            for (const auto& [to, way] : set.peer_channels) {
                 if (const Grade how = grade(way.age_ms, options.way_age_ms)) {
                     add(how, Kind::kWayOld, {}, StrCat(to),
                         StrCat("An item has waited on the way from set ", from, " to set ", to,
@@ -401,13 +401,14 @@ struct Examination {
             return span_text(static_cast<std::uint64_t>(std::abs(ms)));
         };
         std::string cause;
-        for (const node::TimeTrouble& set : facts.vitals.times) {
+        for (const node::TimeWarnings& set : facts.vitals.times) {
             if (set.ahead_ms != 0) {
                 cause = StrCat("The hub's date is ", span(set.ahead_ms),
                                set.ahead_ms > 0 ? " ahead of" : " behind", " the clock.");
-            } else if (set.doubted_ms != 0) {
-                cause = StrCat("By the clock the hub was off for ", span_text(set.doubted_ms),
-                               ". What has expired meanwhile is kept for ten minutes.");
+            } else if (set.unconfirmed_gap_ms != 0) {
+                cause =
+                    StrCat("By the clock the hub was off for ", span_text(set.unconfirmed_gap_ms),
+                           ". What has expired meanwhile is kept for ten minutes.");
             } else if (set.stepped_ms != 0 && cause.empty()) {
                 cause = StrCat("The clock has gone ", set.stepped_ms > 0 ? "forward" : "back",
                                " by ", span(set.stepped_ms), ", and the hub's date with it.");
@@ -421,7 +422,7 @@ struct Examination {
     // A member that is neither heard nor reached is away, which has an alarm of its own.
     void links() {
         for (const auto& [id, member] : facts.vitals.members) {
-            if (member.unreached && (member.heard || !member.relay.empty())) {
+            if (member.lacks_direct_link && (member.heard || !member.relay.empty())) {
                 add(Severity::kWarning, Kind::kLinkBroken, facts.node, member.name,
                     StrCat(facts.node, " has no direct link to ", member.name, ", and ",
                            member.relay.empty() ? "no node" : member.relay, " is relaying."));

@@ -6,7 +6,6 @@
 #include <absl/strings/str_cat.h>
 
 #include "core/message/body.h"
-#include "core/message/level.h"
 #include "gateway/http/json_body.h"
 
 namespace causeway::alarms {
@@ -21,7 +20,7 @@ Json row_of(const Alarm& alarm) {
                         alarm.raised_number, alarm.cleared_ms, alarm.cleared_number});
 }
 
-// From kLevelOfOwners on, the row of a raised alarm leaves out what the reader can tell.
+// The row of a raised alarm leaves out what the reader can tell.
 Json short_row_of(const Alarm& alarm, bool kind_repeats) {
     return Json::array({kind_repeats ? std::string_view() : name_of(alarm.kind), alarm.node,
                         alarm.subject, static_cast<int>(alarm.severity),
@@ -125,21 +124,18 @@ Json shown_as_clearing(const Alarm& alarm) {
 
 }  // namespace
 
-std::string text_of(const Book& book, std::uint32_t level) {
-    const std::size_t bytes_max =
-        level >= kLevelOfBackpressure ? control::kAlarmBookBytesMax : control::kDocumentBytesMax;
+std::string text_of(const Book& book) {
     Json json{{"number", book.number}, {"raised", Json::array()}, {"cleared", Json::array()}};
     std::optional<Kind> before;
     for (const auto& [id, alarm] : book.raised) {
-        json["raised"].push_back(level >= kLevelOfOwners ? short_row_of(alarm, before == alarm.kind)
-                                                         : row_of(alarm));
+        json["raised"].push_back(short_row_of(alarm, before == alarm.kind));
         before = alarm.kind;
     }
     std::size_t bytes = compact_json(json).size();
     for (const Alarm& alarm : book.cleared) {
         Json row = row_of(alarm);
         bytes += compact_json(row).size() + 1;
-        if (bytes <= bytes_max) {
+        if (bytes <= control::kAlarmBookBytesMax) {
             json["cleared"].push_back(std::move(row));
         }
     }

@@ -11,8 +11,8 @@
 
 namespace causeway::alarms {
 
-// The oldest cleared alarms are left out if a document cannot hold them at this format level.
-[[nodiscard]] std::string text_of(const Book& book, std::uint32_t level);
+// The oldest cleared alarms are left out if a document cannot hold them.
+[[nodiscard]] std::string text_of(const Book& book);
 [[nodiscard]] std::string text_of(const Sight& sight);
 // What cannot be read is left out.
 [[nodiscard]] Book book_of(std::string_view text);

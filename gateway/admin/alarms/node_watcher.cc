@@ -5,7 +5,7 @@
 
 #include "cluster/members/problems.h"
 #include "cluster/node/node.h"
-#include "gateway/admin/api/questions.h"
+#include "gateway/admin/api/nodes/questions.h"
 #include "gateway/devices/server/gateway.h"
 
 namespace causeway::alarms {
@@ -89,7 +89,7 @@ void NodeWatcher::ask_growth() {
     parts_.node.stored_view(parts_.loop, [this](const node::ClusterView& view) {
         asked_.growth = false;
         GrowthFacts& known = facts_.growth;
-        known.advance(node::growth_of(view.model, view.reports), parts_.loop.now_ms());
+        known.advance(node::growth_progress_of(view.model, view.reports), parts_.loop.now_ms());
         facts_.survival = node::survival_of(view);
         known.failed_tries = view.model.growth.failed_tries;
         known.advice = node::advise_growth(view.model, view.reports, view.hot_load);
@@ -107,16 +107,15 @@ void NodeWatcher::take(const node::Vitals& vitals) {
     facts_.suspended_rules = sources_.suspended_rules();
     facts_.failing_rules = sources_.failing_rules(parts_.node.clock().wall_ms());
     facts_.campus = sources_.campus ? sources_.campus() : CampusState{};
-    if (sources_.streams && vitals.level >= kLevelOfStreaming) {
+    if (sources_.streams) {
         facts_.streams =
             sources_.streams(vitals.groups.at(control::kControlGroup).leader == vitals.self);
     }
-    if (sources_.usage && vitals.level >= kLevelOfOwners) {
+    if (sources_.usage) {
         facts_.usage =
             sources_.usage(vitals.groups.at(control::kControlGroup).leader == vitals.self);
     }
-    if (vitals.level < kLevelOfSplits ||
-        vitals.groups.at(control::kControlGroup).leader != vitals.self) {
+    if (vitals.groups.at(control::kControlGroup).leader != vitals.self) {
         facts_.growth = {};
         facts_.survival = {};
     } else if (!std::exchange(asked_.growth, true)) {

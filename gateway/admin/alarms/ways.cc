@@ -13,7 +13,7 @@ constexpr MonoMs kSightingsPerAge = 16;
 void WayAges::judge(state::FiguresBySet& sets, MonoMs now) {
     auto before = std::exchange(seen_, {});
     for (auto& [from, set] : sets) {
-        for (auto& [to, way] : set.ways) {
+        for (auto& [to, way] : set.peer_channels) {
             way.age_ms = 0;
             if (way.items == 0 || way.acked == way.newest) {
                 continue;
@@ -31,13 +31,13 @@ void WayAges::judge(state::FiguresBySet& sets, MonoMs now) {
 
 // There is a way for each pair of sets, so the empty ones get no series.
 std::string way_metrics(const state::FiguresBySet& sets) {
-    using state::WayFigures;
+    using state::PeerChannelFigures;
     std::string text;
-    const auto gauge = [&](const char* name, const char* help, std::uint64_t WayFigures::*figure,
-                           std::uint64_t unit) {
+    const auto gauge = [&](const char* name, const char* help,
+                           std::uint64_t PeerChannelFigures::*figure, std::uint64_t unit) {
         absl::StrAppend(&text, "# HELP ", name, " ", help, "\n# TYPE ", name, " gauge\n");
         for (const auto& [from, set] : sets) {
-            for (const auto& [to, way] : set.ways) {
+            for (const auto& [to, way] : set.peer_channels) {
                 if (way.items != 0) {
                     absl::StrAppend(&text, name, "{from=\"", from, "\",to=\"", to, "\"} ",
                                     way.*figure / unit, "\n");
@@ -48,14 +48,14 @@ std::string way_metrics(const state::FiguresBySet& sets) {
     gauge("causeway_way_items",
           "Items that waited in one set for another when the alarms last looked. An empty channel "
           "has no series. Labels: from, to",
-          &WayFigures::items, 1);
+          &PeerChannelFigures::items, 1);
     gauge("causeway_way_bytes",
           "Bytes that waited in one set for another when the alarms last looked. Labels: from, to",
-          &WayFigures::bytes, 1);
+          &PeerChannelFigures::bytes, 1);
     gauge("causeway_way_age_seconds",
           "How long this leader has seen the oldest item wait in one set for another. Labels: "
           "from, to",
-          &WayFigures::age_ms, 1'000);
+          &PeerChannelFigures::age_ms, 1'000);
     return text;
 }
 

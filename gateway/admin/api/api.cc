@@ -3,17 +3,17 @@
 #include <functional>
 #include <utility>
 
-#include "gateway/admin/api/audit_api.h"
-#include "gateway/admin/api/backup_api.h"
-#include "gateway/admin/api/cluster_api.h"
-#include "gateway/admin/api/descriptions_of_cluster.h"
-#include "gateway/admin/api/devices_api.h"
-#include "gateway/admin/api/documents_api.h"
-#include "gateway/admin/api/memory.h"
-#include "gateway/admin/api/metrics.h"
-#include "gateway/admin/api/rules_api.h"
-#include "gateway/admin/api/spread_api.h"
-#include "gateway/admin/api/whole_lists.h"
+#include "gateway/admin/api/audit/audit_api.h"
+#include "gateway/admin/api/cluster/backup_api.h"
+#include "gateway/admin/api/cluster/cluster_api.h"
+#include "gateway/admin/api/descriptions.h"
+#include "gateway/admin/api/devices/devices_api.h"
+#include "gateway/admin/api/documents/documents_api.h"
+#include "gateway/admin/api/metrics/memory.h"
+#include "gateway/admin/api/metrics/metrics.h"
+#include "gateway/admin/api/rules/rules_api.h"
+#include "gateway/admin/api/cluster/spread_api.h"
+#include "gateway/admin/api/nodes/whole_lists.h"
 #include "gateway/apps/app_loops.h"
 #include "gateway/http/json_body.h"
 #include "gateway/http/openapi.h"
@@ -136,7 +136,7 @@ void Api::attach() {
         std::bind_front(&registry::Directory::shared_catalogue, &parts_.directory)};
     apps_ = std::make_unique<Apps>(loop_, *submitter_, shared, parts_.routes);
     records_.attach(&apps_->client().sets, &node.keys());
-    add_spread_routes(parts_.routes, apps_->client().sets, parts_.directory);
+    add_spread_routes(parts_.routes, apps_->client().sets);
     app_loops_ = std::make_unique<AppLoops>(*server_, parts_.gateway, shared);
     pusher_ = std::make_unique<push::Pusher>(loop_, apps_->client(),
                                              push::JsonWriters{put_message, put_transaction},

@@ -17,13 +17,12 @@
 #include "core/base/result.h"
 #include "core/io/http_server.h"
 #include "core/message/submitter.h"
-#include "gateway/admin/api/guard.h"
-#include "gateway/admin/api/record_client.h"
-#include "gateway/admin/api/register_api.h"
+#include "gateway/admin/api/guard/guard.h"
+#include "gateway/admin/api/nodes/evaluated_rules.h"
+#include "gateway/admin/api/documents/record_client.h"
+#include "gateway/admin/api/devices/register_api.h"
 #include "gateway/devices/server/gateway.h"
 #include "gateway/http/routes.h"
-#include "rules/engine/rule_set.h"
-#include "rules/runner/reach.h"
 
 namespace causeway::partitions {
 struct Client;
@@ -48,21 +47,6 @@ struct ApiOptions {
 // Adds what the root knows beyond the core and the gateway (rules, sinks) to GET /metrics, in the
 // Prometheus text format. Admin loop.
 using MoreMetrics = std::function<std::string()>;
-
-// What rules_dir holds, also while a version is active.
-struct FolderRules {
-    std::shared_ptr<const rules::RuleSet> set;  // the last valid one; null: none
-    bool refused = false;                       // a version is active, and the files are not valid
-};
-
-// The rules this node evaluates. `active` is called on any loop, the rest on the admin loop.
-struct EvaluatedRules {
-    std::function<std::shared_ptr<const rules::RuleSet>()> active;  // null: none
-    std::function<std::vector<rules::RuleStatistics>()> statistics;
-    rules::SinkReach reach;  // what rules that come by the API may name on this node
-    std::function<std::vector<rules::SourceFile>()> own_files;  // of rules_dir, named below it
-    std::function<FolderRules()> folder;
-};
 
 class ClusterApi;
 class Questions;

@@ -87,7 +87,7 @@ Result<Head> parse_head(std::string_view text) {
     if (!read || !is_id(cut.id) || !plain || (has_logs ? !is_id(head.base) : !head.base.empty())) {
         return fail("its head is malformed");
     }
-    return node::check_sets(cut.sets).map([&head] { return head; });
+    return node::check_cut_consistency(cut.sets).map([&head] { return head; });
 }
 
 std::vector<std::string> parts_of(const Head& head) {
@@ -99,7 +99,7 @@ std::vector<std::string> parts_of(const Head& head) {
         parts.push_back(file.name);
     }
     for (const node::CutSet& set : head.cut.sets) {
-        parts.push_back(node::part_of(set));
+        parts.push_back(node::part_name_of(set));
     }
     return parts;
 }

@@ -188,7 +188,7 @@ private:
     Result<> judge_sets() {
         const auto& groups = survivors_.model().groups;
         for (const GroupId id : slots_.sets()) {
-            if (has_grown() && !state::can_reach(*sets_.at(id).machine, slots_)) {
+            if (has_grown() && !state::can_reach_layout(*sets_.at(id).machine, slots_)) {
                 if (!options_.empty_missing_sets) {
                     return fail(survivors_lack(options_) + "set " + std::to_string(id.value()) +
                                 " that has followed the last splits" + std::string(kWithoutSets));
@@ -231,8 +231,8 @@ private:
         }
         level_ = std::max(level_, sets_.at(id).machine->limits().level);
         if (done && level_ > options_.node.level) {
-            return fail(node::too_old_for("the data in " + options_.node.data_dir, level_,
-                                          options_.node.level));
+            return fail(node::too_old_message("the data in " + options_.node.data_dir, level_,
+                                              options_.node.level));
         }
         return done;
     }
@@ -288,7 +288,7 @@ private:
                     control::Roles{own.gateway, own.core}, ""};
         how.cluster = own.cluster;
         how.voters_per_set = options_.grow ? own.voters_per_set : machine.model().voters_per_set;
-        how.level = level_ < kLevelOfClusterLevels ? 0 : level_;
+        how.level = level_;
         how.skipped_nodes = options_.grow ? 0 : kSkippedNodes;
         how.skipped_revisions = options_.grow ? 0 : state::kSkippedNumbers;
         machine.take_layout(slots_, last_id_);

@@ -49,12 +49,12 @@ private:
         }
         model_ = machine->model();
         if (model_.level_required > options_.node.level) {
-            return fail(node::too_old_for("the data in " + data_, model_.level_required,
-                                          options_.node.level));
+            return fail(node::too_old_message("the data in " + data_, model_.level_required,
+                                              options_.node.level));
         }
-        if (model_.level < kLevelOfDepartures) {
-            return fail(
-                "the cluster's format level is too low for this: causeway cluster repair --help");
+        // Without a required level, a program could come back that does not know the erasure.
+        if (model_.level_required == 0) {
+            return fail("the data is too old for this: causeway cluster repair --help");
         }
         return {};
     }
@@ -80,7 +80,7 @@ private:
     // What the store has of a set that the log does not know is half erased, or half copied.
     Result<> examine() {
         for (const wal::GroupSummary& held : log_->groups()) {
-            if (held.group && held.group != node::Departures::record_of(held.group)) {
+            if (held.group && held.group != node::Departures::record_group_of(held.group)) {
                 kept_.push_back(held.group);
             }
         }
@@ -121,7 +121,7 @@ private:
         const std::vector<wal::GroupSummary> groups = log_->groups();
         tl::expected<void, wal::LogError> done;
         for (const auto& item : outcome_.given_up) {
-            const auto batch = node::Departures::given_up(item.first, groups);
+            const auto batch = node::Departures::erasure_batch(item.first, groups);
             if (!batch) {
                 return not_of_one_set(batch.error().message);
             }

@@ -112,7 +112,7 @@ private:
     Result<> take(std::vector<Stored>::const_iterator backup, const std::string& part,
                   std::string_view piece, bool last) {
         for (const node::CutSet& set : backup->head.cut.sets) {
-            if (set.set != 0 && node::part_of(set) == part) {
+            if (set.set != 0 && node::part_name_of(set) == part) {
                 const bool replaced = std::any_of(backup + 1, chain_.end(), [&](const Stored& one) {
                     const node::CutSet* later = node::find_set(one.head.cut, set.set);
                     return later == nullptr || later->since == 0;

@@ -37,8 +37,9 @@ Result<> SetsRestorer::add(const node::CutSet& set, std::string_view piece, bool
         kv_.reset();
     }
     power_may_fail();
-    return done.map_error(
-        [&set](const Error& error) { return Error{node::part_of(set) + ": " + error.message}; });
+    return done.map_error([&set](const Error& error) {
+        return Error{node::part_name_of(set) + ": " + error.message};
+    });
 }
 
 Result<> SetsRestorer::add_state(const node::CutSet& set, std::string_view piece, bool last) {
@@ -83,7 +84,7 @@ Result<> SetsRestorer::finish(std::optional<std::uint64_t> offset_leap) {
             return loaded;
         }
         if (machine_->applied() != Index(set->index) ||
-            node::content_of(*machine_) != set->content) {
+            node::count_content(*machine_) != set->content) {
             return fail("set " + std::to_string(set->set) + " does not hold what backup " +
                         last_.id + " says of it: take an earlier backup");
         }

@@ -50,8 +50,8 @@ Result<std::unique_ptr<Survivor>> Survivor::open(wal::Disk& files, const node::N
         return fail(node.data_dir + " holds no cluster: its node has never served");
     }
     if (model.level_required > node.level) {
-        return fail(
-            node::too_old_for("the data in " + node.data_dir, model.level_required, node.level));
+        return fail(node::too_old_message("the data in " + node.data_dir, model.level_required,
+                                          node.level));
     }
     auto store = open_store(node.data_dir + "/store", fatal);
     if (!store) {

@@ -9,11 +9,10 @@
 #include <absl/strings/str_split.h>
 
 #include "cluster/campus/roles.h"
-#include "gateway/admin/api/documents_api.h"
-#include "gateway/admin/api/time_text.h"
 #include "gateway/admin/campus/descriptions.h"
 #include "gateway/admin/campus/exported.h"
 #include "gateway/http/json_body.h"
+#include "gateway/http/time_text.h"
 
 namespace causeway::campus {
 namespace {
@@ -65,8 +64,8 @@ Json campus_json(const Status& status) {
               {"lag_bytes", paired ? Json(own.progress.lag_bytes) : Json()},
               {"cut", cut.generation == 0 ? Json() : Json(api::time_text(cut.at_ms))},
               {"promoted_to", nullptr},
-              {"against_promote", status.against_promote},
-              {"against_switch", status.against_switch},
+              {"against_promote", status.promotion_obstacles},
+              {"against_switch", status.switch_obstacles},
               {"remarks", status.remarks}};
     if (own.role != Role::kAlone) {
         json["other"] =
@@ -175,13 +174,13 @@ void CampusApi::show(api::Call& call) {
                  });
 }
 
-void CampusApi::change(Step step, api::Call& call, const Json& body) {
-    const Json sure = body.value(step == Step::kPromote ? "other_is_down" : "discard", Json(false));
-    if (!sure.is_boolean() || (step == Step::kPromote && sure == false)) {
-        call.responder.respond(api::error(
-            400, step == Step::kPromote
-                     ? "other_is_down must be true: if both campuses serve, one loses what it takes"
-                     : "discard must be true or false"));
+void CampusApi::change(Step step, api::Call& call, api::JsonFields& body) {
+    const bool sure = body.flag(step == Step::kPromote ? "other_is_down" : "discard");
+    if (step == Step::kPromote && !sure) {
+        body.refuse("other_is_down",
+                    "must be true: if both campuses serve, one loses what it takes");
+    }
+    if (api::refuse_problem(body, call.responder)) {
         return;
     }
     const char* done = step == Step::kFollow    ? "this campus begins to follow"
@@ -189,16 +188,15 @@ void CampusApi::change(Step step, api::Call& call, const Json& body) {
                        : step == Step::kPromote ? "this campus is being promoted"
                                                 : "no other campus follows this one";
     node_.campus(
-        call.loop, {.step = step, .sure = sure == true},
+        call.loop, {.step = step, .confirmed = sure},
         [done, to = std::move(call.responder)](const Result<std::string>& answer) mutable {
             to.respond(answer ? api::ok({{"done", done}}) : campus_refusal(answer.error()));
         });
 }
 
-void CampusApi::export_page(api::Call& call, const Json& body) {
-    const Json after = body.value("after", Json("0:0"));
-    const std::vector<std::string> parts =
-        absl::StrSplit(after.is_string() ? after.get<std::string>() : "", ':');
+void CampusApi::export_page(api::Call& call, api::JsonFields& body) {
+    const std::string after(body.names("after") ? body.text("after") : "0:0");
+    const std::vector<std::string> parts = absl::StrSplit(after, ':');
     std::uint32_t set = 0;
     std::uint64_t index = 0;
     if (parts.size() != 2 || !absl::SimpleAtoi(parts[0], &set) ||

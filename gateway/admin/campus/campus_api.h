@@ -5,7 +5,7 @@
 
 #include <string>
 
-#include "cluster/campus/words.h"
+#include "cluster/campus/messages.h"
 #include "cluster/node/node.h"
 #include "core/io/timer.h"
 #include "gateway/http/json_body.h"
@@ -26,8 +26,8 @@ public:
 private:
     void look();
     void show(api::Call& call);
-    void change(Step step, api::Call& call, const api::Json& body);
-    void export_page(api::Call& call, const api::Json& body);
+    void change(Step step, api::Call& call, api::JsonFields& body);
+    void export_page(api::Call& call, api::JsonFields& body);
 
     io::Loop& loop_;
     node::Node& node_;

@@ -6,10 +6,10 @@
 #include <variant>
 
 #include <absl/strings/ascii.h>
-#include <absl/strings/escaping.h>
 #include <absl/strings/str_cat.h>
 
 #include "cluster/campus/tail.h"
+#include "core/base/digits.h"
 #include "core/message/body.h"
 #include "core/message/client_id_record.h"
 #include "core/message/device_facts.h"
@@ -21,17 +21,13 @@
 #include "core/shadow/tree.h"
 #include "core/streaming/batch.h"
 #include "core/streaming/command.h"
-#include "gateway/admin/api/time_text.h"
 #include "gateway/devices/mqtt/property.h"
+#include "gateway/http/time_text.h"
 
 namespace causeway::campus {
 namespace {
 
 using api::Json;
-
-std::string in_base64(std::string_view bytes) {
-    return absl::Base64Escape({bytes.data(), bytes.size()});
-}
 
 std::string in_path(std::string_view name) {
     std::string escaped;
@@ -49,7 +45,7 @@ std::string in_path(std::string_view name) {
 Json with_payload(std::string_view body) {
     const std::string_view payload = parse_body(body).payload;
     return valid_utf8(payload) ? Json{{"payload", payload}}
-                               : Json{{"payload", in_base64(payload)}, {"encoding", "base64"}};
+                               : Json{{"payload", to_base64(payload)}, {"encoding", "base64"}};
 }
 
 Json publish_json(const Publish& publish) {
@@ -74,7 +70,7 @@ Json publish_json(const Publish& publish) {
         json["response_topic"] = *properties.response_topic;
     }
     if (properties.correlation_data) {
-        json["correlation_data"] = in_base64(*properties.correlation_data);
+        json["correlation_data"] = to_base64(*properties.correlation_data);
     }
     for (const auto& [name, value] : properties.user_properties) {
         json["user_properties"].push_back(Json::array({name, value}));
@@ -116,7 +112,7 @@ Json sent_json(const mq::Message& message, bool fans_out) {
             const bool binary = one.type.starts_with("Binary");
             json["attributes"][std::string(one.name)] = {
                 {"type", one.type},
-                {"value", binary ? in_base64(one.value) : std::string(one.value)}};
+                {"value", binary ? to_base64(one.value) : std::string(one.value)}};
         }
     }
     return json;
@@ -128,7 +124,7 @@ void put_bytes(const std::string& name, std::optional<std::string_view> bytes, J
     } else if (valid_utf8(*bytes)) {
         json[name] = *bytes;
     } else {
-        json[name + "_base64"] = in_base64(*bytes);
+        json[name + "_base64"] = to_base64(*bytes);
     }
 }
 
@@ -148,12 +144,12 @@ Json record_json(std::uint32_t partition, const streaming::BatchRecord& record) 
 class ExportedLines {
 public:
     explicit ExportedLines(const Tail& page) : page_(page) {
-        for_each_performed(page, [this](const Performed& command) { add(command); });
+        for_each_applied(page, [this](const AppliedCommand& command) { add(command); });
     }
     [[nodiscard]] Json take() { return std::move(lines_); }
 
 private:
-    void add(const Performed& command) {
+    void add(const AppliedCommand& command) {
         at_ = command.at;
         ByteReader in(command.fields);
         if (const auto address = shadow::address_of(command.publish.topic);

@@ -2,7 +2,7 @@
 // (docs/operate/campus.md, "The export"). Pure.
 #pragma once
 
-#include "cluster/campus/words.h"
+#include "cluster/campus/messages.h"
 #include "gateway/http/json_body.h"
 
 namespace causeway::campus {

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "gateway/admin/api/questions.h"
+#include "gateway/admin/api/nodes/questions.h"
 #include "gateway/http/json_body.h"
 
 namespace causeway::live {

@@ -134,8 +134,8 @@ Answer:
 - `balance.lost`: The losses that nobody has cleared, by cause and as a `total`.
 - `nodes`, `sets`: They are as in `GET /v1/cluster`. A node that answers also has `url`, `uptime_s`,
   `connections`, `rates` and `fsync`.
-- `missing_nodes`: The nodes whose figures are not in the sums, because they do not answer or are
-  older than version 1.2. A set is counted by its leader, and not at all while it has none.
+- `missing_nodes`: The nodes whose figures are not in the sums, because they do not answer. A set
+  is counted by its leader, and not at all while it has none.
 - `node`, `time_ms`, `cluster`, `level`: Who answers and when, the cluster's name, and its format
   level.
 

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "gateway/admin/api/questions.h"
+#include "gateway/admin/api/nodes/questions.h"
 
 namespace causeway::live {
 

@@ -9,7 +9,7 @@
 #include "core/crypto/crypto.h"
 #include "core/curl/url.h"
 #include "gateway/access/auth/jwt.h"
-#include "gateway/admin/api/sweep.h"
+#include "gateway/admin/api/documents/sweep.h"
 #include "gateway/admin/live/answers.h"
 #include "gateway/http/system.h"
 

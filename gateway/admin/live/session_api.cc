@@ -8,8 +8,8 @@
 #include "core/base/digits.h"
 #include "core/crypto/crypto.h"
 #include "gateway/access/auth/jwt.h"
-#include "gateway/admin/api/secrets.h"
 #include "gateway/admin/live/answers.h"
+#include "gateway/http/system.h"
 
 namespace causeway::live {
 namespace {

@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "gateway/admin/api/guard.h"
+#include "gateway/admin/api/guard/guard.h"
 #include "gateway/admin/live/peers.h"
 #include "gateway/admin/live/sign_out_relay.h"
 

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "cluster/node/node.h"
-#include "gateway/admin/api/secrets.h"
+#include "gateway/http/system.h"
 
 namespace causeway::live {
 namespace {
@@ -56,13 +56,9 @@ void SignOutRelay::store() {
         return;
     }
     timer_.start(kStoreAgainMs);
-    node_.view(loop_, [this](const node::ClusterView& view) {
-        if (view.model.level >= kLevelOfInsight) {
-            node_.propose(
-                loop_, control::PutDocument{kDocumentKind, kDocumentName, revision_, known_.text()},
-                [](const node::Answer&) {});
-        }
-    });
+    node_.propose(loop_,
+                  control::PutDocument{kDocumentKind, kDocumentName, revision_, known_.text()},
+                  [](const node::Answer&) {});
 }
 
 }  // namespace causeway::live

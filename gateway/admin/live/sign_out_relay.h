@@ -8,7 +8,7 @@
 #include "cluster/control/model.h"
 #include "core/io/timer.h"
 #include "gateway/access/tokens/sign_in.h"
-#include "gateway/admin/api/questions.h"
+#include "gateway/admin/api/nodes/questions.h"
 
 namespace causeway::live {
 

@@ -4,8 +4,8 @@
 #include <functional>
 
 #include "core/message/usage.h"
-#include "gateway/admin/api/secrets.h"
 #include "gateway/admin/live/figures.h"
+#include "gateway/http/system.h"
 
 namespace causeway::live {
 namespace {

@@ -118,7 +118,7 @@ void JobRequest::find_stream(const std::string& name, Step then) {
 }
 
 void JobRequest::start() {
-    auto wish = api::parse_body(call_).and_then(backfill_wish);
+    auto wish = backfill_wish(api::JsonBody(call_).fields());
     if (!wish) {
         return respond(std::move(wish.error()));
     }

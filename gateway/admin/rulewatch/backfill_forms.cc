@@ -9,43 +9,31 @@
 
 namespace causeway::rulewatch {
 
-tl::expected<BackfillWish, io::HttpResponse> backfill_wish(const api::Json& body) {
+tl::expected<BackfillWish, io::HttpResponse> backfill_wish(api::JsonFields& body) {
     constexpr std::uint64_t kAny = ~std::uint64_t{0} >> 1U;
-    const auto refuse = [](std::string_view why) { return tl::unexpected(api::error(400, why)); };
-    const api::Json rule = body.value("rule", api::Json());
-    const api::Json stream = body.value("stream", api::Json());
-    if (!rule.is_string() || !stream.is_string() ||
-        !streaming::is_stream_name(stream.get<std::string>())) {
-        return refuse("rule must be the id of a rule, and stream the name of a stream");
-    }
-    const auto rate = api::number(body, "rate", 1, 1'000'000, 1'000);
-    if (!rate) {
-        return refuse("rate must be 1 to 1000000 records a second");
-    }
-    const auto since = api::number(body, "since_ms", 0, kAny, 0);
-    const auto until = api::number(body, "until_ms", 1, kAny, 0);
-    if (!since || !until || (*until != 0 && *until <= *since)) {
-        return refuse("the range must begin before it ends; since_ms and until_ms count from 1970");
-    }
-    const auto from = api::number(body, "from", 0, kAny, 0);
-    const auto to = api::number(body, "to", 1, kAny, kAny);
-    if (!from || !to || *to <= *from) {
-        return refuse("from and to must be offsets in this order; to is not included");
-    }
-    const auto partition = api::number(body, "partition", 0, streaming::kPartitionsMax - 1, 0);
-    if (!partition) {
-        return refuse("partition must be 0 to 1023");
-    }
     BackfillWish wish;
     wish.job.id.kind = streaming::cursor::Kind::kBackfill;
-    wish.job.stream = stream.get<std::string>();
-    wish.job.backfill = {rule.get<std::string>(), static_cast<std::uint32_t>(*rate), *since,
-                         *until};
-    if (body.contains("partition")) {
-        wish.partition = static_cast<std::uint32_t>(*partition);
+    body.require("rule");
+    wish.job.stream = body.text("stream");
+    if (!streaming::is_stream_name(wish.job.stream)) {
+        body.refuse("stream", "must be the name of a stream");
     }
-    wish.from = *from;
-    wish.to = *to;
+    const std::uint64_t since = body.wide("since_ms", 0, kAny).value_or(0);
+    const std::uint64_t until = body.wide("until_ms", 1, kAny).value_or(0);
+    if (until != 0 && until <= since) {
+        body.refuse("until_ms", "must be after since_ms: the range must begin before it ends");
+    }
+    wish.job.backfill = {std::string(body.text("rule")),
+                         body.number("rate", 1, 1'000'000).value_or(1'000), since, until};
+    wish.from = body.wide("from", 0, kAny).value_or(0);
+    wish.to = body.wide("to", 1, kAny).value_or(kAny);
+    if (wish.to <= wish.from) {
+        body.refuse("from", "and to must be offsets in this order; to is not included");
+    }
+    wish.partition = body.number("partition", 0, streaming::kPartitionsMax - 1);
+    if (body.failed()) {
+        return tl::unexpected(api::error(400, body.problem()));
+    }
     return wish;
 }
 

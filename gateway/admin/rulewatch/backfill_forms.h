@@ -19,7 +19,7 @@ struct BackfillWish {
 };
 
 // The error of backfill_wish() and of backfill_version() is the HTTP response to send.
-[[nodiscard]] tl::expected<BackfillWish, io::HttpResponse> backfill_wish(const api::Json& body);
+[[nodiscard]] tl::expected<BackfillWish, io::HttpResponse> backfill_wish(api::JsonFields& body);
 // The fingerprint of the job's rule in `active`, which may be null.
 [[nodiscard]] tl::expected<std::uint64_t, io::HttpResponse> backfill_version(
     const streaming::cursor::Job& job, const rules::RuleSet* active);

@@ -7,8 +7,8 @@
 #include <span>
 #include <string>
 
-#include "gateway/admin/api/canary.h"
-#include "gateway/admin/api/questions.h"
+#include "gateway/admin/api/nodes/questions.h"
+#include "gateway/admin/api/rules/canary.h"
 #include "gateway/routing/router/rules_router.h"
 
 namespace causeway::rulewatch {

@@ -140,7 +140,6 @@ still end, and rules go on filling the sink's outbox. Pausing a paused sink succ
 
 Statuses:
 - 404: There is no such sink.
-- 409: The upgrade to version 1.11 is not finished.
 
 # POST /v1/sinks/{id}/resume
 Lets a paused sink deliver again.

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "gateway/admin/api/questions.h"
+#include "gateway/admin/api/nodes/questions.h"
 #include "gateway/http/json_body.h"
 #include "gateway/routing/router/failure_sampler.h"
 

@@ -8,8 +8,7 @@
 
 #include "cluster/control/paused_sinks.h"
 #include "cluster/node/node.h"
-#include "core/message/level.h"
-#include "gateway/admin/api/documents_api.h"
+#include "gateway/admin/api/documents/documents_api.h"
 #include "gateway/admin/rulewatch/canary_keeper.h"
 #include "gateway/admin/rulewatch/descriptions.h"
 #include "gateway/admin/rulewatch/failures.h"
@@ -70,7 +69,6 @@ struct RuleWatch::Parts {
     std::optional<CanaryKeeper> canary{};
     std::optional<StateApi> state{};
     node::Node::SharedDocuments documents = std::make_shared<control::Documents>();
-    std::uint32_t level = 0;
 
     void say_failures(std::string_view details, Reply reply) const;
     void say_sinks(Reply reply);
@@ -147,20 +145,16 @@ void RuleWatch::Parts::retry_sink(api::Call& call) const {
 
 void RuleWatch::Parts::pause_sink(api::Call& call) {
     const Json pause{{"by", call.who.id}, {"at_ms", node->clock().wall_ms()}};
-    change_sink(call, control::put_pause(call.names[0], api::compact_json(pause)));
+    change_sink(call, control::pause_sink_command(call.names[0], api::compact_json(pause)));
 }
 
 void RuleWatch::Parts::resume_sink(api::Call& call) {
     change_sink(call, control::DeleteDocument{control::kPauseDocuments,
-                                              control::pause_name(call.names[0])});
+                                              control::pause_document_name(call.names[0])});
 }
 
 // The control group answers when the nodes that it hears know of the change.
 void RuleWatch::Parts::change_sink(api::Call& call, control::Command command) {
-    if (level < kLevelOfDestinations) {
-        return call.responder.respond(
-            api::error(409, awaits_upgrade("pausing a sink", kLevelOfDestinations)));
-    }
     questions->ask_all(
         "sinks", "",
         [this, id = call.names[0], command = std::move(command),
@@ -247,8 +241,7 @@ void RuleWatch::attach(node::Node& node, std::function<SetClient&()> sets, api::
     parts->sinks = std::move(sinks);
     parts->canary.emplace(CanaryKeeper::Uses{parts->loop, node, parts->router, questions,
                                              std::move(try_canary), parts->warn});
-    parts->state.emplace(parts->loop, node, std::move(sets), parts->router);
-    node.watch_level(parts->loop, [parts](std::uint32_t level) { parts->level = level; });
+    parts->state.emplace(std::move(sets), parts->router);
     node.watch_documents(parts->loop, [parts](node::Node::SharedDocuments documents) {
         parts->documents = std::move(documents);
     });

@@ -7,7 +7,7 @@
 
 #include "cluster/control/model.h"
 #include "core/message/output.h"
-#include "gateway/admin/api/questions.h"
+#include "gateway/admin/api/nodes/questions.h"
 #include "gateway/http/json_body.h"
 #include "rules/runner/sink_health.h"
 

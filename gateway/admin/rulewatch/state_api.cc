@@ -6,7 +6,6 @@
 #include "cluster/members/vitals.h"
 #include "cluster/node/node.h"
 #include "core/base/digits.h"
-#include "core/message/level.h"
 #include "gateway/http/error.h"
 #include "gateway/http/json_body.h"
 #include "rules/engine/codecs/births.h"
@@ -131,15 +130,7 @@ void StateApi::erase(const io::HttpRequest& request, io::HttpResponder responder
     if (rule.empty() || key.has_value() == (request.query_value("all") == "true")) {
         return responder.respond(api::error(400, "say rule=ID, and either key=KEY or all=true"));
     }
-    node_.vitals(loop_, [this, rule, key,
-                         responder = std::move(responder)](const node::Vitals& vitals) mutable {
-        if (vitals.level < kLevelOfRuleState) {
-            responder.respond(
-                api::error(409, awaits_upgrade("the state of rules", kLevelOfRuleState)));
-        } else {
-            forget(rule, key, std::move(responder));
-        }
-    });
+    forget(rule, key, std::move(responder));
 }
 
 void StateApi::list(api::Call& call) {

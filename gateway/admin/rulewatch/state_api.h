@@ -23,9 +23,8 @@ namespace causeway::rulewatch {
 class StateApi {
 public:
     // `sets` gives the client of the API, and is called only for its requests.
-    StateApi(io::Loop& loop, node::Node& node, std::function<SetClient&()> sets,
-             const router::RulesRouter& router)
-        : loop_(loop), node_(node), sets_(std::move(sets)), router_(router) {}
+    StateApi(std::function<SetClient&()> sets, const router::RulesRouter& router)
+        : sets_(std::move(sets)), router_(router) {}
 
     void list(api::Call& call);
     void erase(const io::HttpRequest& request, io::HttpResponder responder);
@@ -34,8 +33,6 @@ private:
     void forget(const std::string& rule, const std::optional<std::string>& key,
                 io::HttpResponder responder);
 
-    io::Loop& loop_;
-    node::Node& node_;
     std::function<SetClient&()> sets_;
     const router::RulesRouter& router_;
 };

@@ -17,9 +17,8 @@ namespace {
 
 constexpr const char* kSealingQuestion = "sealing";
 
-api::Json status_json(std::uint32_t level, const keyring::Agreement& agreement,
-                      const std::vector<NodeReport>& nodes) {
-    Progress progress = progress_of(level, agreement, nodes);
+api::Json status_json(const keyring::Agreement& agreement, const std::vector<NodeReport>& nodes) {
+    Progress progress = progress_of(agreement, nodes);
     api::Json listed = api::Json::array();
     for (const NodeReport& node : nodes) {
         listed.push_back({{"name", node.name},
@@ -131,13 +130,8 @@ void Keeper::ask(const std::vector<std::uint64_t>& scrub_upto,
 }
 
 void Keeper::show(io::HttpResponder responder) {
-    ask({}, [this, responder = std::move(responder)](Reports nodes) mutable {
-        parts_.node.vitals(
-            parts_.loop, [this, nodes = std::move(nodes),
-                          responder = std::move(responder)](const node::Vitals& vitals) mutable {
-                responder.respond(
-                    api::ok(status_json(vitals.level, parts_.node.keys().agreement(), nodes)));
-            });
+    ask({}, [this, responder = std::move(responder)](const Reports& nodes) mutable {
+        responder.respond(api::ok(status_json(parts_.node.keys().agreement(), nodes)));
     });
 }
 
@@ -177,7 +171,7 @@ void Keeper::look() {
 
 void Keeper::lead(const control::Model& stored, const Reports& nodes) {
     const keyring::Agreement agreement = node::agreement_in(stored);
-    const Progress progress = progress_of(stored.level, agreement, nodes);
+    const Progress progress = progress_of(agreement, nodes);
     tell(progress.waits);
     if (progress.next) {
         agree(stored, *progress.next);

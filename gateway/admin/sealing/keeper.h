@@ -18,7 +18,7 @@
 #include <vector>
 
 #include "core/io/timer.h"
-#include "gateway/admin/api/questions.h"
+#include "gateway/admin/api/nodes/questions.h"
 #include "gateway/admin/sealing/progress.h"
 #include "gateway/admin/sealing/sweep.h"
 #include "gateway/http/routes.h"

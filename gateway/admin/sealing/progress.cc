@@ -5,8 +5,6 @@
 
 #include <nlohmann/json.hpp>
 
-#include "core/message/level.h"
-
 namespace causeway::sealing {
 namespace {
 
@@ -28,12 +26,9 @@ std::string silence_of(const NodeReport& node) {
 }
 
 // What keeps the cluster from agreeing on the first key of `eager`.
-std::vector<std::string> obstacles_to(const NodeReport& eager, std::uint32_t level,
+std::vector<std::string> obstacles_to(const NodeReport& eager,
                                       const std::vector<NodeReport>& nodes) {
     std::vector<std::string> lines;
-    if (level < kLevelOfSealing) {
-        lines.push_back(needs_level("sealing", kLevelOfSealing));
-    }
     for (const NodeReport& node : nodes) {
         if (!node.answers) {
             lines.push_back(silence_of(node));
@@ -85,15 +80,14 @@ State state_of(const keyring::Agreement& agreement, const std::string& wanted) {
     return agreement.finished ? State::kSealed : State::kSealing;
 }
 
-Progress progress_of(std::uint32_t level, const keyring::Agreement& agreement,
-                     const std::vector<NodeReport>& nodes) {
+Progress progress_of(const keyring::Agreement& agreement, const std::vector<NodeReport>& nodes) {
     const auto eager = std::find_if(nodes.begin(), nodes.end(), [&](const NodeReport& node) {
         return state_of(agreement, first_key_of(node)) == State::kWaiting;
     });
     Progress progress;
     if (eager != nodes.end()) {
         progress.state = State::kWaiting;
-        progress.waits = obstacles_to(*eager, level, nodes);
+        progress.waits = obstacles_to(*eager, nodes);
         if (progress.waits.empty()) {
             keyring::Agreement next = agreement;
             std::erase(next.ids, first_key_of(*eager));

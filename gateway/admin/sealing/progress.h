@@ -41,8 +41,8 @@ struct Progress {
     std::optional<keyring::Agreement> next;  // The agreement for which all nodes are ready.
     std::vector<std::string> waits;          // Lines for a person, with the remedy if there is one.
 };
-// `level` is the format level in force, and `nodes` has every member.
-[[nodiscard]] Progress progress_of(std::uint32_t level, const keyring::Agreement& agreement,
+// `nodes` has every member.
+[[nodiscard]] Progress progress_of(const keyring::Agreement& agreement,
                                    const std::vector<NodeReport>& nodes);
 
 }  // namespace causeway::sealing

@@ -4,7 +4,7 @@
 
 #include "cluster/node/node.h"
 #include "core/queue/name.h"
-#include "gateway/admin/api/documents_api.h"
+#include "gateway/admin/api/documents/documents_api.h"
 #include "gateway/admin/registry/ban.h"
 #include "gateway/admin/sessions/request.h"
 
@@ -48,23 +48,17 @@ void kick_client(const SharedRequest& request) {
 }
 
 void ban_client(const SharedRequest& request) {
-    auto given = api::parse_body(request->http, {"for_s", "reason"});
-    if (!given) {
-        return request->responder.respond(std::move(given.error()));
-    }
-    const auto for_s =
-        api::number(*given, "for_s", 1, std::numeric_limits<std::uint32_t>::max(), 0);
-    const Json reason = given->value("reason", Json(""));
-    if (!for_s || !reason.is_string() ||
-        reason.get<std::string>().size() > registry::kBanReasonBytesMax) {
-        return request->refuse(
-            400,
-            "for_s must be a number of seconds from 1, and reason a text of at most 256 bytes");
+    api::JsonBody read(request->http.body, {"for_s", "reason"});
+    api::JsonFields& given = read.fields();
+    const auto for_s = given.number("for_s", 1, std::numeric_limits<std::uint32_t>::max());
+    const std::string reason(given.text("reason", registry::kBanReasonBytesMax));
+    if (given.failed()) {
+        return request->refuse(400, given.problem());
     }
     const ClientsApi::Parts& parts = request->context.parts;
-    const std::uint64_t until_s = *for_s == 0 ? 0 : parts.node.clock().wall_ms() / 1000 + *for_s;
+    const std::uint64_t until_s = for_s ? parts.node.clock().wall_ms() / 1000 + *for_s : 0;
     const registry::BanDocument document{{auth::Ban::Kind::kClientId, request->name, until_s},
-                                         reason.get<std::string>()};
+                                         reason};
     const std::string text = registry::to_json(document);
     if (!registry::parse_ban(text)) {
         return request->refuse(400,

@@ -83,9 +83,8 @@ void add_sessions(const SharedRequest& request, Json said) {
             request->body["clients"].push_back(
                 joined(*request, std::move(row), id, std::move(connection)));
         }
-        if (request->take_some(reading)) {
-            request->answer();
-        }
+        request->note_missing(reading);
+        request->answer();
     };
     request->context.sets.read(query, std::move(finish));
 }
@@ -122,10 +121,9 @@ void list_clients(const SharedRequest& request) {
             *where, [request](Json said) { add_sessions(request, std::move(said)); });
     }
     request->context.sets.read_page(page, [request, where](Reading& reading) {
-        if (request->take_some(reading)) {
-            request->set_next(reading.parts.front().stopped_at);
-            add_connections(request, std::move(reading.parts.front().sessions), where);
-        }
+        request->note_missing(reading);
+        request->set_next(reading.parts.front().stopped_at);
+        add_connections(request, std::move(reading.parts.front().sessions), where);
     });
 }
 

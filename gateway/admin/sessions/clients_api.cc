@@ -11,7 +11,7 @@
 #include "core/base/digits.h"
 #include "core/base/one_line.h"
 #include "core/message/topic.h"
-#include "gateway/admin/api/questions.h"
+#include "gateway/admin/api/nodes/questions.h"
 #include "gateway/admin/sessions/descriptions.h"
 #include "gateway/admin/sessions/request.h"
 #include "gateway/http/routes.h"

@@ -79,9 +79,7 @@ void read_all_losses(const SharedRequest& request, const SetsLink::Read& take) {
 
 void list_losses(const SharedRequest& request) {
     read_all_losses(request, [request](const Reading& reading) {
-        if (!request->take_some(reading)) {
-            return;
-        }
+        request->note_missing(reading);
         for (std::size_t i = 0; i < reading.parts.size(); ++i) {
             show_losses(request->body, reading.answered[i], reading.parts[i].losses);
         }

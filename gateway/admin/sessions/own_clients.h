@@ -2,7 +2,7 @@
 // docs/formats/client-questions.md has their forms. Admin loop.
 #pragma once
 
-#include "gateway/admin/api/questions.h"
+#include "gateway/admin/api/nodes/questions.h"
 
 namespace causeway::net {
 class Gateway;

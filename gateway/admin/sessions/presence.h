@@ -9,7 +9,7 @@
 #include <absl/functional/any_invocable.h>
 #include <nlohmann/json.hpp>
 
-#include "gateway/admin/api/questions.h"
+#include "gateway/admin/api/nodes/questions.h"
 #include "gateway/admin/sessions/why.h"
 
 namespace causeway::net {

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "core/base/digits.h"
-#include "core/message/level.h"
 
 namespace causeway::sessions {
 
@@ -19,17 +18,12 @@ void Request::answer() {
     responder.respond(std::move(response));
 }
 
-bool Request::take_some(const Reading& reading) {
-    if (reading.below_level) {
-        refuse(409, needs_level("this", kLevelOfInsight));
-        return false;
-    }
+void Request::note_missing(const Reading& reading) {
     for (const GroupId set : reading.missing) {
         api::Json& missing = body["missing_sets"];
         missing.push_back(set.value());
         std::sort(missing.begin(), missing.end());
     }
-    return true;
 }
 
 bool Request::take_all(const Reading& reading) {
@@ -38,7 +32,7 @@ bool Request::take_all(const Reading& reading) {
                         " does not answer: try again, or see `causeway cluster status`");
         return false;
     }
-    return take_some(reading);
+    return true;
 }
 
 bool Request::take(const Steered& steered) {

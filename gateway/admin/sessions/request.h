@@ -44,9 +44,10 @@ struct Request {
     void answer();
     void refuse(int status, std::string_view why) { responder.respond(api::error(status, why)); }
 
-    // take_some(), take_all() and take() return false when they have refused the request. Effect:
-    // take_some() notes the missing sets in the answer; take_all() refuses if there are any.
-    bool take_some(const Reading& reading);
+    // Effect: names the missing sets in the answer.
+    void note_missing(const Reading& reading);
+    // take_all() and take() return false when they have refused the request. take_all() refuses if
+    // a set is missing.
     bool take_all(const Reading& reading);
     // Refuses the request unless the result is kOk or kNotFound.
     bool take(const Steered& steered);

@@ -24,7 +24,7 @@ void SetsLink::ask(std::function<std::optional<steer::Query>(GroupId)> query_for
         }
     };
     sets.ask_all<Part>(ask_one, [told = std::move(take)](Gathered<Part> all) {
-        Reading reading{{}, {}, std::move(all.missing), all.below_level};
+        Reading reading{{}, {}, std::move(all.missing)};
         for (std::size_t i = 0; i < all.parts.size(); ++i) {
             if (all.parts[i]) {
                 reading.parts.push_back(std::move(*all.parts[i]));
@@ -59,7 +59,7 @@ void SetsLink::read_page(const steer::Query& query, const Read& take) {
 void SetsLink::go_on(const std::shared_ptr<Paging>& paging) {
     Reading& reading = paging->reading;
     const auto query = paging->page.next_round(client_().all().size() - reading.missing.size());
-    if (!query || reading.below_level) {
+    if (!query) {
         reading.parts.push_back(paging->page.take());
         paging->take(reading);
         return;
@@ -69,7 +69,6 @@ void SetsLink::go_on(const std::shared_ptr<Paging>& paging) {
     };
     ask(query_for, [this, paging](Reading& round) {
         std::ranges::copy(round.missing, std::back_inserter(paging->reading.missing));
-        paging->reading.below_level = round.below_level;
         paging->page.add(std::move(round.parts));
         go_on(paging);
     });

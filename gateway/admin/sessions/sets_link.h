@@ -35,7 +35,6 @@ public:
     void read(const steer::Query& query, const Read& take);
     void read_all(const steer::Query& query, const Read& take);
     void read_page(const steer::Query& query, const Read& take);
-    // Precondition: the set has answered a query, so it is at kLevelOfInsight.
     void perform(Where where, const steer::Command& command, Done done);
 
 private:

@@ -100,13 +100,12 @@ void list_subscribers(const SharedRequest& request) {
         return request->refuse(400, "topic: must be a topic as it is published, without + or #");
     }
     request->context.sets.read_page(request->page, [request](const Reading& reading) {
-        if (request->take_some(reading)) {
-            request->body["subscribers"] = request->show.subscribers(reading.parts.front());
-            request->body["rules"] =
-                rules_that_read(request->context.parts.active_rules().get(), request->page.text);
-            request->set_next(reading.parts.front().stopped_at);
-            request->answer();
-        }
+        request->note_missing(reading);
+        request->body["subscribers"] = request->show.subscribers(reading.parts.front());
+        request->body["rules"] =
+            rules_that_read(request->context.parts.active_rules().get(), request->page.text);
+        request->set_next(reading.parts.front().stopped_at);
+        request->answer();
     });
 }
 
@@ -117,9 +116,8 @@ void list_retained(const SharedRequest& request) {
             all.push_back(request->show.message(message));
             all.back()["handle"] = request->context.handles.show(message.topic);
         }
-        if (request->take_some(reading)) {
-            request->answer();
-        }
+        request->note_missing(reading);
+        request->answer();
     });
 }
 

@@ -8,9 +8,9 @@
 
 #include "core/base/one_line.h"
 #include "core/curl/url.h"
-#include "gateway/admin/api/secrets.h"
 #include "gateway/admin/tracing/otlp.h"
 #include "gateway/http/fast_json.h"
+#include "gateway/http/system.h"
 #include "rules/sink/http_response.h"
 
 namespace causeway::tracing {

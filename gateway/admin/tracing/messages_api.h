@@ -2,7 +2,7 @@
 // nodes tell. Admin loop.
 #pragma once
 
-#include "gateway/admin/api/questions.h"
+#include "gateway/admin/api/nodes/questions.h"
 #include "gateway/admin/tracing/gather.h"
 #include "gateway/admin/tracing/traces_api.h"
 

@@ -9,8 +9,8 @@
 
 #include <absl/strings/str_cat.h>
 
-#include "gateway/admin/api/time_text.h"
 #include "gateway/admin/tracing/story_text.h"
+#include "gateway/http/time_text.h"
 
 namespace causeway::tracing {
 namespace {

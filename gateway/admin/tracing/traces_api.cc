@@ -3,9 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "cluster/members/vitals.h"
 #include "core/crypto/crypto.h"
-#include "core/message/level.h"
 #include "core/message/topic.h"
 #include "gateway/http/json_body.h"
 
@@ -14,42 +12,42 @@ namespace {
 
 constexpr std::size_t kNamedBytesMax = 4096;
 constexpr MonoMs kProposeAgainMs = 5000;
-constexpr MonoMs kLevelPauseMsMax = 1000;
 
 tl::expected<Trace, io::HttpResponse> trace_asked_for(const api::Call& call,
                                                       std::uint64_t wall_ms) {
-    const auto body = api::parse_body(call);
-    if (!body) {
-        return tl::unexpected(body.error());
-    }
     const auto refuse = [](std::string_view why) { return tl::unexpected(api::error(400, why)); };
+    api::JsonBody read(call);
+    api::JsonFields& body = read.fields();
+    if (body.failed()) {
+        return refuse(body.problem());
+    }
     Trace trace;
     for (const auto& [key, text] :
          {std::pair("client", &trace.wanted.client_id), std::pair("topic", &trace.wanted.filter)}) {
-        const api::Json value = body->value(key, api::Json(""));
-        if (!value.is_string() || value.get_ref<const std::string&>().size() > kNamedBytesMax) {
+        *text = body.text(key, kNamedBytesMax);
+        if (body.failed()) {
             return refuse(std::string(key).append(": must be a text of at most 4096 bytes"));
         }
-        *text = value.get<std::string>();
     }
     const std::string& filter = trace.wanted.filter;
     if (!filter.empty() && (!valid_topic_filter(filter) || is_shared_filter(filter))) {
         return refuse(kTopicForm);
     }
-    const auto one_in = api::number(*body, "one_in", 1, 1'000'000'000, 1);
-    const auto for_s = api::number(*body, "for_s", 1, 604'800, 600);
-    if (!one_in || !for_s) {
-        return refuse(one_in ? "for_s: must be from 1 to 604800 seconds, which is a week"
-                             : "one_in: must be a whole number from 1 to 1000000000");
+    trace.wanted.one_in = body.number("one_in", 1, 1'000'000'000).value_or(1);
+    if (body.failed()) {
+        return refuse("one_in: must be a whole number from 1 to 1000000000");
     }
-    if (filter.empty() && trace.wanted.client_id.empty() && !body->contains("one_in")) {
+    const std::uint64_t for_s = body.wide("for_s", 1, 604'800).value_or(600);
+    if (body.failed()) {
+        return refuse("for_s: must be from 1 to 604800 seconds, which is a week");
+    }
+    if (filter.empty() && trace.wanted.client_id.empty() && !body.names("one_in")) {
         return refuse("say which messages to trace: name a client, a topic or one_in");
     }
     const std::string random = crypto::random_bytes(sizeof trace.wanted.id);
     trace.wanted.id = std::max<std::uint64_t>(ByteReader(random).u64(), 1);
-    trace.wanted.one_in = static_cast<std::uint32_t>(*one_in);
     trace.started_ms = wall_ms;
-    trace.ends_ms = wall_ms + *for_s * 1000;
+    trace.ends_ms = wall_ms + for_s * 1000;
     return trace;
 }
 
@@ -62,42 +60,15 @@ TracesApi::TracesApi(io::Loop& loop, node::Node& node, Ring& ring, const Options
       node_(node),
       ring_(ring),
       standing_{{}, options.sample_one_in, options.follow_traceparent, options.messages_per_s_max},
-      level_timer_(loop, [this] { await_level(); }),
       timer_(loop, [this] { refresh(); }) {
     node.watch_documents(loop, [this](const node::Node::SharedDocuments& documents) {
         schedule_.update(*documents, loop_.now_ms(), node_.clock().wall_ms());
-        // Whoever started a trace has seen the level.
-        in_force_ = in_force_ || !schedule_.traces(0).empty();
         refresh();
     });
-    await_level();
-}
-
-void TracesApi::learn_level(io::Task then) {
-    if (in_force_) {
-        then();
-        return;
-    }
-    node_.vitals(loop_, [this, then = std::move(then)](const node::Vitals& vitals) mutable {
-        in_force_ = in_force_ || vitals.level >= kLevelOfInsight;
-        refresh();
-        then();
-    });
-}
-
-void TracesApi::await_level() {
-    learn_level([this] {
-        if (!in_force_) {
-            level_pause_ms_ = std::min(level_pause_ms_ + 20, kLevelPauseMsMax);
-            level_timer_.start(level_pause_ms_);
-        }
-    });
+    refresh();
 }
 
 void TracesApi::refresh() {
-    if (!in_force_) {
-        return;
-    }
     const MonoMs now = loop_.now_ms();
     trace::Selection selection = standing_;
     for (Trace& trace : schedule_.traces(now)) {
@@ -136,9 +107,7 @@ void TracesApi::begin(api::Call& call) {
         return call.responder.respond(asked.error());
     }
     asked->by = call.who.id;
-    learn_level([this, trace = *asked, responder = std::move(call.responder)]() mutable {
-        start(trace, std::move(responder));
-    });
+    start(*asked, std::move(call.responder));
 }
 
 void TracesApi::show_or_stop(api::Call& call) {
@@ -166,9 +135,7 @@ void TracesApi::list(io::HttpResponder responder) const {
 }
 
 void TracesApi::start(const Trace& trace, io::HttpResponder responder) {
-    if (!in_force_) {
-        responder.respond(api::error(409, needs_level("tracing", kLevelOfInsight)));
-    } else if (running() + starting_ >= kRunningMax) {
+    if (running() + starting_ >= kRunningMax) {
         responder.respond(api::error(409, "16 traces are running; stop one first"));
     } else {
         ++starting_;

@@ -26,9 +26,6 @@ public:
     [[nodiscard]] std::size_t running() const { return ring_.selection().wanted.size(); }
 
 private:
-    // Effect: `then` runs once in_force_ reflects the format level that the node knows.
-    void learn_level(io::Task then);
-    void await_level();
     void refresh();
     void start(const Trace& trace, io::HttpResponder responder);
     void put(const Trace& trace, io::HttpResponder responder);
@@ -38,11 +35,8 @@ private:
     Ring& ring_;
     trace::Selection standing_;
     Schedule schedule_;
-    bool in_force_ = false;  // the cluster has reached kLevelOfInsight
     std::size_t starting_ = 0;
-    MonoMs level_pause_ms_ = 0;
     MonoMs propose_at_ = 0;
-    io::Timer level_timer_;
     io::Timer timer_;
 };
 

@@ -68,8 +68,7 @@ struct Reckoning {
 }  // namespace
 
 bool is_whole(const Views& views) {
-    return views.missing.empty() && !views.below_level &&
-           std::ranges::none_of(views.parts, &UsageView::divided);
+    return views.missing.empty() && std::ranges::none_of(views.parts, &UsageView::divided);
 }
 
 std::vector<Order> orders_for(const Quotas& quotas, const Owners& changed, const Views& views) {

@@ -30,9 +30,6 @@ Answer:
 - `missing_sets`, `missing_nodes`: These did not answer, and the sums lack them.
 - `splitting`: It is true while a set that has split still counts what it has given away.
 
-Statuses:
-- 409: Format level 17 is not in force yet.
-
 # GET /v1/quotas
 Lists all quotas.
 
@@ -52,7 +49,7 @@ For the limits in the body, see docs/operate/quotas.md.
 
 Statuses:
 - 404: There is no such product or token.
-- 409: The quota has another revision, or format level 17 is not in force yet.
+- 409: The quota has another revision.
 - 507: There are already 1,024 quotas.
 
 # DELETE /v1/quotas/{owner}

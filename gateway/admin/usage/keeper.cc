@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "cluster/members/vitals.h"
-#include "core/message/level.h"
 #include "gateway/admin/usage/usage_api.h"
 
 namespace causeway::usage {
@@ -91,7 +90,7 @@ const alarms::UsageState& Keeper::look(bool in_charge) {
 }
 
 void Keeper::read() {
-    if (directory_.level() < kLevelOfOwners || sets_->submitter.elsewhere() != nullptr) {
+    if (sets_->submitter.elsewhere() != nullptr) {
         state_ = {};
         metrics_.clear();
         keep_ticking(!quotas_.empty());

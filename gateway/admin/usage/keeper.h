@@ -9,7 +9,7 @@
 
 #include "cluster/node/node.h"
 #include "core/io/timer.h"
-#include "gateway/admin/api/set_link.h"
+#include "gateway/admin/api/nodes/set_link.h"
 #include "gateway/admin/registry/directory.h"
 #include "gateway/admin/usage/summary.h"
 

@@ -12,7 +12,7 @@
 
 #include "gateway/access/auth/rate_book.h"
 #include "gateway/access/identity/product_counts.h"
-#include "gateway/admin/api/questions.h"
+#include "gateway/admin/api/nodes/questions.h"
 #include "gateway/admin/registry/directory.h"
 
 namespace causeway::usage {

@@ -8,9 +8,8 @@
 #include <vector>
 
 #include "core/base/one_line.h"
-#include "core/message/level.h"
-#include "gateway/admin/api/changes.h"
-#include "gateway/admin/api/documents_api.h"
+#include "gateway/admin/api/documents/changes.h"
+#include "gateway/admin/api/documents/documents_api.h"
 #include "gateway/admin/usage/descriptions.h"
 #include "gateway/admin/usage/summary.h"
 #include "gateway/http/json_body.h"
@@ -126,9 +125,6 @@ struct UsageRoutes {
     }
 
     [[nodiscard]] std::optional<io::HttpResponse> refusal_for(const std::string& owner) const {
-        if (directory.level() < kLevelOfOwners) {
-            return api::error(409, needs_level("a quota", kLevelOfOwners));
-        }
         if (owner.starts_with('@')
                 ? !names_a_caller(std::string_view{owner}.substr(1)) ||
                       owner.size() > auth::kQuotaOwnerBytesMax || one_line(owner) != owner
@@ -295,10 +291,6 @@ struct UsageRoutes {
                 api::error(400, "limit must be a whole number from 1 to 100000"));
             return;
         }
-        if (directory.level() < kLevelOfOwners) {
-            call.responder.respond(api::error(409, needs_level("usage", kLevelOfOwners)));
-            return;
-        }
         std::optional<std::string> only = call.request.query_value("owner");
         if (only) {
             // The key of a device stands for its product.
@@ -315,7 +307,7 @@ struct UsageRoutes {
         sets.read_all<UsageView>(
             std::string(kUsageQuery), [self = *this, at_nodes = std::move(connected), only, limit,
                                        to = std::move(responder)](Views views) mutable {
-                // A set reaches a level a moment after the control group.
+                // A set that does not know the query is in neither list.
                 for (const GroupId set : self.sets.all()) {
                     if (!std::ranges::binary_search(views.answered, set)) {
                         views.missing.push_back(set);

@@ -8,6 +8,7 @@
 #include <absl/strings/str_cat.h>
 #include <nlohmann/json.hpp>
 
+#include "core/base/digits.h"
 #include "core/message/topic.h"
 #include "core/streaming/compression.h"
 
@@ -101,7 +102,7 @@ tl::expected<Message, std::string> message_in(Json& json) {
         return tl::unexpected(std::string(kBadTopic));
     }
     if (json.value("encoding", "") == "base64" &&
-        !absl::Base64Unescape(std::string(message.payload), &message.payload)) {
+        !decode_base64(std::exchange(message.payload, {}), message.payload)) {
         return tl::unexpected<std::string>("the payload is not base64");
     }
     return message;
@@ -150,8 +151,7 @@ tl::expected<Login, Refusal> login_of(std::string_view authorization) {
         return Login{std::nullopt, std::move(value)};
     }
     std::string pair;
-    const bool basic =
-        io::equals_ignoring_case(scheme, "Basic") && absl::Base64Unescape(value, &pair);
+    const bool basic = io::equals_ignoring_case(scheme, "Basic") && decode_base64(value, pair);
     const std::size_t colon = pair.find(':');
     const std::string user_name = pair.substr(0, colon);
     if (!basic || colon == std::string::npos || !is_text(user_name)) {

@@ -111,7 +111,7 @@ void ClientMemory::measure(Connection& connection) {
     const std::size_t output = holding.unsent + waiting.held_bytes();
     const std::size_t input = std::max(holding.input, marks.starves ? 0 : holding.packet);
     if (!marks.has_account && output + input + waiting.deferred_bytes() <= memory::kFreeBytes &&
-        !waiting.wanted()) {
+        !waiting.wanted_reread()) {
         return;
     }
     Account& account = account_of(connection);
@@ -119,7 +119,7 @@ void ClientMemory::measure(Connection& connection) {
                             waiting.own_bytes() + input;
     own_bytes_ += own - std::exchange(account.own_bytes, own);
     account.brought_bytes = std::min(account.brought_bytes, output);
-    if (!waiting.rereads()) {
+    if (!waiting.is_rereading()) {
         asked_bytes_ -= std::exchange(account.asked_bytes, 0);
     }
     if (!try_reread(connection, false) || marks.starves) {
@@ -178,7 +178,7 @@ bool ClientMemory::admits_if_short(Connection& connection, const Message& messag
     const memory::Demand demand =
         output_demand(connection, message.topic.size() + message.body.size());
     const bool is_shared =
-        message.body.size() > session::KeptBodies::kCopyMax && bodies_.has(message.body);
+        message.body.size() > session::SharedBodies::kCopyMax && bodies_.has(message.body);
     return demand.has_bytes + (is_shared ? 0 : demand.bytes) <= memory::kFreeBytes ||
            grants(demand, false);
 }
@@ -216,7 +216,7 @@ void ClientMemory::note_queue_message(const Connection& connection, std::size_t 
 }
 
 bool ClientMemory::try_reread(Connection& connection, bool in_turn) {
-    const auto wanted = connection.session().waiting().wanted();
+    const auto wanted = connection.session().waiting().wanted_reread();
     if (!wanted) {
         return true;
     }
@@ -297,7 +297,7 @@ void ClientMemory::tick() {
                                               input_due(*connection, holding), marks.input_pace) &
                            0xFU;
         session::Waiting waiting = connection->session().waiting();
-        waiting.settle();
+        waiting.copy_held_messages();
         if (due + waiting.held_bytes() + holding.input == 0 && !account.in_line) {
             idle.push_back(nonce);
         } else if (!marks.noted) {
@@ -345,7 +345,7 @@ void ClientMemory::close_slow(std::size_t bytes, std::uint64_t still_ms) {
             freed += holds;
             const bool flush = connection->holding().unsent == 0;
             connections_.step(*connection, [flush](auto& session, auto& out) {
-                session.waiting().give_up(flush, out);
+                session.waiting().close_for_memory(flush, out);
             });
         }
     }

@@ -19,7 +19,7 @@
 #include "gateway/access/transport/slots.h"
 #include "gateway/devices/server/connection.h"
 #include "gateway/devices/server/memory_rules.h"
-#include "gateway/devices/session/kept_bodies.h"
+#include "gateway/devices/session/shared_bodies.h"
 
 namespace causeway::net {
 
@@ -32,7 +32,7 @@ public:
     // Call once, before the first connection.
     void attach(const Submitter& core) { core_ = &core; }
 
-    [[nodiscard]] session::KeptBodies& bodies() { return bodies_; }
+    [[nodiscard]] session::SharedBodies& bodies() { return bodies_; }
     [[nodiscard]] std::size_t bytes() const { return bodies_.bytes() + own_bytes_ + asked_bytes_; }
     [[nodiscard]] std::size_t share() const { return share_; }
     [[nodiscard]] std::size_t line_size() const { return line_.size(); }
@@ -84,7 +84,7 @@ private:
         memory::Progress input;
         std::size_t own_bytes = 0;
         std::size_t asked_bytes = 0;    // reserved for the answer to a Reread
-        std::size_t brought_bytes = 0;  // of KeptBodies, which it was the first to need
+        std::size_t brought_bytes = 0;  // of SharedBodies, which it was the first to need
         bool in_line = false;
     };
 
@@ -112,8 +112,8 @@ private:
     const ShardOptions& options_;
     const Submitter* core_ = nullptr;
     std::size_t share_;
-    session::KeptBodies bodies_;
-    std::uint64_t charged_bytes_ = 0;  // of KeptBodies::made_bytes()
+    session::SharedBodies bodies_;
+    std::uint64_t charged_bytes_ = 0;  // of SharedBodies::made_bytes()
     std::size_t own_bytes_ = 0;        // These two are sums over the accounts.
     std::size_t asked_bytes_ = 0;
     std::vector<Marks> marks_;

@@ -117,7 +117,7 @@ void QueueConsumers::go_on(Id id, Consumer& consumer, MonoMs now) {
         consumer.state = State::kAsking;
         consumer.asked_at = ++asks_;
         consumer.asked_for = room;
-        const auto& question = questions_[id] = leases_.question(set, consumer.queue, now);
+        const auto& question = questions_[id] = QueueLeases::Question{set, consumer.queue, now};
         host_.ask(set, question.command(room, host_.client_id(consumer.nonce)), id);
         return;
     }
@@ -143,7 +143,7 @@ void QueueConsumers::on_result(std::uint64_t token, ResultCode code, std::string
         return;
     }
     const std::string& queue = asked.mapped().queue;
-    const QueueLeases::Answer answer = leases_.read(asked.mapped(), code, detail, now);
+    const QueueLeases::Answer answer = QueueLeases::read(asked.mapped(), code, detail);
     const auto found = consumers_.find(token);
     if (found == consumers_.end()) {
         for (const session::LeasedMessage& leased : answer.messages) {
@@ -152,11 +152,7 @@ void QueueConsumers::on_result(std::uint64_t token, ResultCode code, std::string
         return;
     }
     Consumer& consumer = found->second;
-    if (answer.ask_again) {
-        --consumer.asked;
-    } else {
-        ++consumer.next;
-    }
+    ++consumer.next;
     if (answer.due_in != 0) {
         consumer.due_in =
             consumer.due_in == 0 ? answer.due_in : std::min(consumer.due_in, answer.due_in);

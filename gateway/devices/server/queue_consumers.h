@@ -69,7 +69,7 @@ public:
 
     // Effect: the message is removed from its queue. Sent at flush(), many in one command.
     void acknowledge(session::QueueDelivery delivery);
-    // Likewise, but anyone can receive it again. Below kLevelOfQueues its lease must run out.
+    // Likewise, but anyone can receive it again.
     void give_back(session::QueueDelivery delivery);
     void flush();
 

@@ -9,7 +9,6 @@
 namespace causeway::net {
 namespace {
 
-constexpr MonoMs kOlderCommandsMs = 5'000;
 constexpr std::size_t kReceiptsMax = 256;
 
 using EndedLeases = std::span<const std::pair<QueueReceipt, bool>>;
@@ -36,25 +35,10 @@ std::string settle_command(std::string_view queue, EndedLeases ended) {
     return bytes;
 }
 
-std::string older_ack_command(std::string_view queue, EndedLeases ended) {
-    QueueAck ack;
-    ack.queue = queue;
-    for (const auto& one : ended) {
-        ack.receipts.push_back(one.first);
-    }
-    std::string bytes;
-    encode(CommandHeader{}, ack, bytes);
-    return bytes;
-}
-
 }  // namespace
 
 std::string QueueLeases::Question::command(std::uint32_t max, std::string_view client_id) const {
     std::string bytes;
-    if (older) {
-        encode(CommandHeader{}, QueueReceive{queue, max, 0}, bytes);
-        return bytes;
-    }
     mq::Receive receive;
     receive.max = max;
     receive.consumer = consumer_name(client_id);
@@ -62,34 +46,13 @@ std::string QueueLeases::Question::command(std::uint32_t max, std::string_view c
     return bytes;
 }
 
-QueueLeases::Question QueueLeases::question(GroupId set, std::string queue, MonoMs now) const {
-    const auto until = older_until_.find(set);
-    return {set, std::move(queue), now, until != older_until_.end() && now < until->second};
-}
-
 QueueLeases::Answer QueueLeases::read(const Question& question, ResultCode code,
-                                      std::string_view detail, MonoMs now) {
+                                      std::string_view detail) {
     Answer out;
-    if (code == ResultCode::kInvalid && !question.older) {
-        older_until_[question.set] = now + kOlderCommandsMs;
-        out.ask_again = true;
-    }
-    if (code != ResultCode::kOk) {
-        return out;
-    }
-    if (question.older) {
-        ByteReader in(detail);
-        out.due_in = in.varint();
-        for (QueueMessage message; next_queue_message(in, message);) {
-            out.messages.push_back({question.queue, question.set, message});
-        }
-        return out;
-    }
     mq::Answer answer;
-    if (!mq::decode(detail, answer)) {
+    if (code != ResultCode::kOk || !mq::decode(detail, answer)) {
         return out;
     }
-    risen_.insert(question.set);
     out.due_in = answer.more ? 1 : answer.due_in_ms;
     for (const mq::Held& held : mq::messages_of(answer.messages)) {
         const mq::Message& sent = held.message;
@@ -104,19 +67,16 @@ QueueLeases::Answer QueueLeases::read(const Question& question, ResultCode code,
 }
 
 void QueueLeases::end(session::QueueDelivery delivery, bool done) {
-    if (done || risen_.contains(delivery.set)) {
-        ended_[{delivery.set, std::move(delivery.queue)}].emplace_back(delivery.receipt, done);
-    }
+    ended_[{delivery.set, std::move(delivery.queue)}].emplace_back(delivery.receipt, done);
 }
 
 std::vector<std::pair<GroupId, std::string>> QueueLeases::take_commands() {
     std::vector<std::pair<GroupId, std::string>> commands;
     for (const auto& [to, all] : ended_) {
-        const auto command = risen_.contains(to.first) ? settle_command : older_ack_command;
         for (std::size_t at = 0; at < all.size(); at += kReceiptsMax) {
             const std::size_t count = std::min(kReceiptsMax, all.size() - at);
             commands.emplace_back(to.first,
-                                  command(to.second, EndedLeases(all).subspan(at, count)));
+                                  settle_command(to.second, EndedLeases(all).subspan(at, count)));
         }
     }
     ended_.clear();

@@ -1,12 +1,10 @@
-// The commands by which QueueConsumers takes and ends leases, in the form that each set knows. A
-// set gets the commands of kLevelOfQueues until it rejects one as invalid, and then the older
-// commands for a while. No clock or socket of its own; the loop's thread only.
+// The commands by which QueueConsumers takes and ends leases. No clock or socket of its own; the
+// loop's thread only.
 #pragma once
 
 #include <cstdint>
 #include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -22,19 +20,17 @@ public:
         GroupId set;
         std::string queue;
         MonoMs at = 0;
-        bool older = false;
 
         [[nodiscard]] std::string command(std::uint32_t max, std::string_view client_id) const;
     };
     struct Answer {
         std::vector<session::LeasedMessage> messages;  // views into the question and the detail
-        MonoMs due_in = 0;       // until a message may become available; 0: none will
-        bool ask_again = false;  // the set did not know the command
+        MonoMs due_in = 0;  // until a message may become available; 0: none will
     };
 
-    [[nodiscard]] Question question(GroupId set, std::string queue, MonoMs now) const;
     // A queue that nobody has sent to yet reads as empty.
-    Answer read(const Question& question, ResultCode code, std::string_view detail, MonoMs now);
+    [[nodiscard]] static Answer read(const Question& question, ResultCode code,
+                                     std::string_view detail);
 
     // Effect: the next take_commands() removes the message if `done`, and otherwise releases it.
     void end(session::QueueDelivery delivery, bool done);
@@ -48,8 +44,6 @@ public:
     [[nodiscard]] static std::optional<Moved> moved(std::string_view detail);
 
 private:
-    std::set<GroupId> risen_;
-    std::map<GroupId, MonoMs> older_until_;
     std::map<std::pair<GroupId, std::string>, std::vector<std::pair<QueueReceipt, bool>>> ended_;
 };
 

@@ -4,14 +4,12 @@
 #include <string_view>
 #include <utility>
 
-#include "core/message/level.h"
 #include "gateway/devices/server/connection.h"
 
 namespace causeway::net {
 
-SeenFeed::SeenFeed(io::Loop& loop, const identity::Memberships& memberships, io::Task finished)
+SeenFeed::SeenFeed(io::Loop& loop, io::Task finished)
     : loop_(loop),
-      memberships_(memberships),
       finished_(std::move(finished)),
       send_timer_(loop,
                   [this] {
@@ -29,10 +27,6 @@ void SeenFeed::attach(Submitter& submitter, const transport::Slots<Connection>& 
 void SeenFeed::note(Connection& connection) {
     const std::string_view key = device_of(connection);
     if (key.empty() || connection.channel().membership()->proof.unregistered) {
-        return;
-    }
-    const auto catalogue = memberships_.known_catalogue();
-    if (catalogue == nullptr || catalogue->level < kLevelOfLastSeen) {
         return;
     }
     reports_.note(key, loop_.now_ms());

@@ -9,7 +9,6 @@
 #include "core/io/loop.h"
 #include "core/io/timer.h"
 #include "core/message/submitter.h"
-#include "gateway/access/identity/memberships.h"
 #include "gateway/access/transport/slots.h"
 #include "gateway/devices/server/seen_reports.h"
 
@@ -19,14 +18,14 @@ class Connection;
 
 class SeenFeed {
 public:
-    // The references must outlive this object. After stop(), `finished` is called whenever the last
+    // `loop` must outlive this object. After stop(), `finished` is called whenever the last
     // report has been answered or dropped.
-    SeenFeed(io::Loop& loop, const identity::Memberships& memberships, io::Task finished);
+    SeenFeed(io::Loop& loop, io::Task finished);
     // Call once, before the loop runs.
     void attach(Submitter& submitter, const transport::Slots<Connection>& connections);
 
     // Effect: notes that the connection's device is connected now. Does nothing for a client
-    // without a record, or below kLevelOfLastSeen.
+    // without a record.
     void note(Connection& connection);
     // For results with SeenReports::kSlot. `code` is nullopt if the result was lost.
     void on_result(const CommandTag& tag, std::optional<ResultCode> code);
@@ -44,7 +43,6 @@ private:
     static constexpr std::uint64_t kSweepEveryMs = 3'600'000 / kSweepParts;
 
     io::Loop& loop_;
-    const identity::Memberships& memberships_;
     io::Task finished_;
     const transport::Slots<Connection>* connections_ = nullptr;
     SeenReports reports_;

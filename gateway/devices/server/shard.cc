@@ -31,7 +31,7 @@ Shard::Shard(const ShardOptions& options, identity::SlowWorkers& workers,
       lobby_(options.admission.lobby_max, MonoMs{options.limits.connect_timeout_s} * 1000, clock_,
              *this),
       queues_(loop_, options.output_bytes_max, queue_consumers),
-      seen_(loop_, authenticator_.memberships(), [this] { on_released(); }),
+      seen_(loop_, [this] { on_released(); }),
       connections_(loop_, options_, status_, queues_.consumers(), seen_, [this] { on_released(); }),
       fan_out_(options.output_bytes_max, clock_, connections_),
       checks_(connections_, authenticator_.memberships()),
@@ -43,12 +43,7 @@ Shard::Shard(const ShardOptions& options, identity::SlowWorkers& workers,
       })} {
     options_.limits.features_of = [this](std::string_view product) {
         const auto catalogue = authenticator_.memberships().known_catalogue();
-        if (catalogue == nullptr) {
-            return shadow::Features();
-        }
-        shadow::Features features = catalogue->features_of(product);
-        features.offers = features.commands && catalogue->level >= kLevelOfOffers;
-        return features;
+        return catalogue == nullptr ? shadow::Features() : catalogue->features_of(product);
     };
     options_.limits.allows_qos0 = std::bind_front(&QueuePermits::allows, &queues_.permits());
     options_.limits.memory.bodies = &connections_.memory().bodies();

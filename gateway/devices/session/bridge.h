@@ -11,7 +11,7 @@
 
 namespace causeway::session {
 
-// The client id in "$SYS/broker/connection/ID/state"; nullopt: it is another topic.
+// Returns the client id in "$SYS/broker/connection/ID/state"; nullopt for any other topic.
 [[nodiscard]] constexpr std::optional<std::string_view> bridge_of(std::string_view topic) {
     constexpr std::string_view kFront = "$SYS/broker/connection/";
     constexpr std::string_view kBack = "/state";

@@ -31,17 +31,17 @@ public:
     static constexpr std::uint32_t kBatchBytesMin = kStartBytes / 2;
     static constexpr std::uint64_t kBatchWeight = 4;
 
-    // Effect: the window is `bytes_max`, or adapts if that is kAdapting. It starts as kWidest.
+    // Fixes the window at `bytes_max`, or lets it adapt with kAdapting. It starts as kWidest.
     void set(std::uint32_t bytes_max) { fixed_ = bytes_max; }
     [[nodiscard]] bool adapts() const { return fixed_ == kAdapting; }
     [[nodiscard]] std::uint64_t in_flight() const { return in_flight_; }
 
     // A message that is larger than the window is sent when nothing else is in flight.
-    [[nodiscard]] bool takes(std::uint32_t bytes, MonoMs now) const {
+    [[nodiscard]] bool has_capacity(std::uint32_t bytes, MonoMs now) const {
         return in_flight_ == 0 || in_flight_ + bytes <= size() ||
                (adapts() && now >= opens_at(bytes));
     }
-    // When the window admits a message of `bytes` even without an acknowledgement; 0: never.
+    // Returns when the window admits `bytes` more even without an acknowledgement; 0: never.
     [[nodiscard]] MonoMs opens_at(std::uint32_t bytes) const {
         const auto doublings =
             static_cast<MonoMs>(std::bit_width((in_flight_ + bytes - 1) / size()));
@@ -50,16 +50,16 @@ public:
 
     void sent(std::uint32_t bytes, MonoMs now) {
         if (in_flight_ == 0) {
-            wait_from(now);
+            restart_wait(now);
         }
         in_flight_ += bytes;
     }
-    // `bytes`: as they were given to sent().
+    // Records an acknowledgement. `bytes` is the size that was given to sent().
     void acknowledged(std::uint32_t bytes, MonoMs now) {
         const bool paused = now >= waiting_since_ + kBatchMs;
-        wait_from(now);
+        restart_wait(now);
         in_flight_ -= bytes;
-        earn(bytes);
+        grow(bytes);
         if (paused) {
             batch_left_ms_ = kBatchMs;
             batch_bytes_ = 0;
@@ -70,22 +70,23 @@ public:
 
 private:
     [[nodiscard]] std::uint64_t size() const {
-        return adapts() ? std::uint64_t{kStartBytes} + earned_ : fixed_;
+        return adapts() ? std::uint64_t{kStartBytes} + growth_bytes_ : fixed_;
     }
-    void earn(std::uint64_t bytes) {
-        earned_ = static_cast<std::uint32_t>(std::min<std::uint64_t>(earned_ + bytes, UINT32_MAX));
+    void grow(std::uint64_t bytes) {
+        growth_bytes_ =
+            static_cast<std::uint32_t>(std::min<std::uint64_t>(growth_bytes_ + bytes, UINT32_MAX));
     }
     void add_to_batch(std::uint32_t bytes) {
         batch_bytes_ += bytes;
         if (batch_bytes_ >= kBatchBytesMin) {
-            earn((kBatchWeight - 1) * batch_bytes_);
+            grow((kBatchWeight - 1) * batch_bytes_);
             batch_bytes_ = 0;
         }
     }
-    void wait_from(MonoMs now) {
+    void restart_wait(MonoMs now) {
         if (now > waiting_since_) {
             const MonoMs halvings = now / kHalfLifeMs - waiting_since_ / kHalfLifeMs;
-            earned_ = halvings < 32 ? earned_ >> halvings : 0;
+            growth_bytes_ = halvings < 32 ? growth_bytes_ >> halvings : 0;
             batch_left_ms_ -=
                 static_cast<std::uint32_t>(std::min<MonoMs>(batch_left_ms_, now - waiting_since_));
             waiting_since_ = now;
@@ -93,11 +94,11 @@ private:
     }
 
     std::uint64_t in_flight_ = 0;
-    MonoMs waiting_since_ = 0;  // for an acknowledgement
+    MonoMs waiting_since_ = 0;  // start of the wait for an acknowledgement
     std::uint32_t fixed_ = kWidest;
-    std::uint32_t earned_ = 0;
+    std::uint32_t growth_bytes_ = 0;
     std::uint32_t batch_left_ms_ = 0;  // from waiting_since_ on
-    std::uint32_t batch_bytes_ = 0;    // that have counted only once so far
+    std::uint32_t batch_bytes_ = 0;    // bytes of the batch not yet weighted
 };
 
 }  // namespace causeway::session

@@ -180,8 +180,8 @@ void on_connect(Context& c, const mqtt::Connect& packet, bool core_available, Ef
         will_body = body_of(*packet.will);
         open.will = view_of(*packet.will, will_body);  // [MQTT-3.1.2-7]
         if (c.access() != nullptr) {
-            c.will = std::make_unique<LeftWill>(
-                LeftWill{std::string(packet.will->topic), packet.will->qos, packet.will->retain});
+            c.will = std::make_unique<RegisteredWill>(
+                RegisteredWill{std::string(packet.will->topic), packet.will->qos, packet.will->retain});
         }
     } else if (packet.will) {
         c.extras().dropped_will = std::make_unique<Denied>(explain_will(c, *packet.will));
@@ -244,8 +244,8 @@ void opened(Context& c, ResultCode code, std::string_view detail, Effects& out) 
     }
     c.phase = Phase::kOnline;  // [MQTT-3.1.4-5] [MQTT-3.2.0-1]
     ++c.counters->connects_ok;
-    c.inbound.pay(c, 0, 0, out);
-    tell_readable(c, out);
+    c.inbound.charge_rate_limits(c, 0, 0, out);
+    send_read_permissions(c, out);
     check_resumed_groups(c, detail, out);
     open_queues(c, c.terms.asked_expiry_s != 0 || answer.session_present, detail, out);
     if (c.rare) {

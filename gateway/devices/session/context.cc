@@ -40,22 +40,22 @@ void Context::submit_close(CloseReason reason, std::optional<std::uint32_t> expi
     }
     Close close;
     close.epoch = epoch;
-    close.reason = will_denied(*this) ? CloseReason::kNormal : reason;  // which drops it
+    close.reason = will_denied(*this) ? CloseReason::kNormal : reason;  // drops the will
     close.session_expiry_interval_s = expiry;
     submit(make_token(Ticket::kClose, 0), close, {}, out);
 }
 
-// A 5.0 client that publishes more than Receive Maximum is told so [MQTT-3.3.4-7], which takes
-// reading it: of its commands there are more, as each PUBREL, PUBREC and SUBSCRIBE is one. Results
-// need nothing of the client, so whatever waits behind its unread packets, they go on.
+// A 5.0 client that exceeds Receive Maximum must be told so [MQTT-3.3.4-7], so the hub must read
+// that far. Each PUBREL, PUBREC and SUBSCRIBE is a command too, hence twice the limit. Results need
+// nothing from the client, so they arrive even while its packets are not read.
 std::uint32_t Context::commands_max() const {
     return (terms.version == Version::k5 && !peer.translated ? 2U : 1U) * limits->receive_maximum;
 }
 
 void Context::count_command() {
     ++commands.due;
-    if (phase == Phase::kOnline && !commands.crowded && commands.due >= commands_max()) {
-        commands.crowded = true;
+    if (phase == Phase::kOnline && !commands.at_limit && commands.due >= commands_max()) {
+        commands.at_limit = true;
         ++counters->limits.receive_maximum;
     }
 }

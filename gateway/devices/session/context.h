@@ -20,9 +20,9 @@
 #include "gateway/devices/session/inbound.h"
 #include "gateway/devices/session/offers.h"
 #include "gateway/devices/session/outbound.h"
-#include "gateway/devices/session/queue_flight.h"
+#include "gateway/devices/session/packet_order.h"
+#include "gateway/devices/session/queue_in_flight.h"
 #include "gateway/devices/session/timers.h"
-#include "gateway/devices/session/turn.h"
 
 namespace causeway::session {
 
@@ -37,7 +37,7 @@ struct Peer {
 struct Admission {
     std::unique_ptr<auth::Access> access;  // null: everything
     std::string client_id;                 // replaces the id in CONNECT, unless empty
-    std::unique_ptr<AuthMethods> methods;  // that this client may use; null: those of the limits
+    std::unique_ptr<AuthMethods> methods;  // the allowed methods; null: those in Limits
     // The client's own rate limits. The lower of these and those in Limits applies. 0: none.
     std::uint32_t publish_rate_max = 0;
     std::uint32_t publish_bytes_rate_max = 0;
@@ -62,34 +62,29 @@ enum class Phase : std::uint8_t { kNew, kAuthenticating, kOpening, kOnline, kEnd
 
 // What a subscription to a queue is for this client.
 enum class QueueUse : std::uint8_t {
-    // The client's home was below kLevelOfQueues at CONNECT. It may have queues or an inbox.
-    kUndecided,
-    kRefused,
-    kWithoutInbox,
-    // The remaining values apply from kLevelOfQueues on.
     kOfConnection,  // the session lasts just for this connection, so the core need not know
     kOfSession,
 };
 
 // What CONNECT and its answer have settled.
-struct Terms {
-    std::uint32_t packet_bytes_max = 0;  // that the client takes; 0: no limit
+struct ConnectTerms {
+    std::uint32_t packet_bytes_max = 0;  // the client's Maximum Packet Size; 0: no limit
     std::uint32_t asked_expiry_s = 0;
     std::uint16_t keep_alive_s = 0;
     std::uint16_t receive_maximum = 65'535;
     mqtt::Version version = mqtt::Version::k311;
-    QueueUse queue_use = QueueUse::kUndecided;
+    QueueUse queue_use = QueueUse::kOfConnection;
     bool no_problem_information : 1 = false;  // The client wants no reason texts.
     bool bridge : 1 = false;                  // mqtt::Connect::bridge
 };
 
 // The connection's commands to the core.
 struct Commands {
-    std::uint32_t due = 0;         // commands without a result yet
-    bool crowded : 1 = false;      // Too many commands lack a result.
-    bool behind_will : 1 = false;  // OPEN was answered kLater, and not again yet.
-    bool refused : 1 = false;      // a 3.1.1 client is closed when its publishes have their results
-    bool stale : 1 = false;        // The core has detached the session already, so no CLOSE is due.
+    std::uint32_t due = 0;            // commands without a result yet
+    bool at_limit : 1 = false;        // Too many commands lack a result.
+    bool waits_for_will : 1 = false;  // OPEN was answered kLater, and not again yet.
+    bool refused : 1 = false;  // a 3.1.1 client is closed when its publishes have their results
+    bool stale : 1 = false;    // The core has detached the session already, so no CLOSE is due.
     bool readable_changed : 1 = false;  // The core is yet to be told what the client may read.
 };
 
@@ -99,7 +94,7 @@ struct PendingFilters {
     std::vector<std::string> queues;  // of a SUBSCRIBE, unless a later packet has decided
 };
 // A will and shared subscriptions, which the core acts on alone. Rechecked when permissions change.
-struct LeftWill {
+struct RegisteredWill {
     std::string topic;
     std::uint8_t qos = 0;
     bool retain = false;
@@ -113,16 +108,16 @@ struct Consumer {
     explicit Consumer(std::uint64_t random) : flight(random) {}
 
     std::vector<QueueSubscription> queues;
-    std::vector<QueueSubscription> denied;  // the session has them, but not the permission
-    QueueFlight flight;
+    std::vector<QueueSubscription> denied;  // subscribed, but no longer permitted
+    QueueInFlight flight;
 };
 // A traced message that waits for an answer, the core's or the client's.
 struct Traced {
     trace::Mark mark;
-    std::uint64_t n = 0;          // of a delivery,
-    std::uint16_t packet_id = 0;  // or of the client's own publish
+    std::uint64_t n = 0;          // the number of a traced delivery
+    std::uint16_t packet_id = 0;  // the id of the client's own traced publish
 };
-// What few connections need, or only for a moment: an idle one has none (drop_idle_extras).
+// Holds state that is rare or short-lived. An idle connection has none (drop_idle_extras).
 struct Extras {
     std::vector<std::string> aliases;       // the client's topic aliases, by alias - 1
     std::vector<std::string> sent_aliases;  // the hub's topic aliases for the client
@@ -133,15 +128,15 @@ struct Extras {
     std::unique_ptr<Consumer> consumer;
     std::vector<SharedFilter> shared;  // subscribed on this connection, if it has permissions
     std::vector<Receiving> receiving;  // sorted by packet id
-    std::string assigned_client_id;    // until CONNACK
-    std::string auth_method;           // of CONNECT
-    std::string auth_data;             // for CONNACK
+    std::string assigned_client_id;    // kept until CONNACK is sent
+    std::string auth_method;           // the method named in CONNECT
+    std::string auth_data;             // the data to send in CONNACK
     std::string pending_open;          // the command, until the client is authenticated
     std::unique_ptr<AuthExchange> exchange;
     std::vector<Traced> traced;
-    std::unique_ptr<Denied> dropped_will;  // until CONNACK
+    std::unique_ptr<Denied> dropped_will;  // kept until CONNACK is sent
     std::uint8_t auth_steps = 0;
-    auth::RateTimes paid;  // of a client that has no account in the RateBook
+    auth::RateTimes paid;  // rate state of a client that is not in the RateBook
 
     [[nodiscard]] bool idle() const;
 };
@@ -152,34 +147,35 @@ struct Context {
         return phase == Phase::kNew || phase == Phase::kAuthenticating;
     }
     [[nodiscard]] bool takes_packets() const {
-        return half_open() || (online() && inbound.held_until() == 0 && !commands.crowded &&
-                               !commands.behind_will && !commands.refused && !turn.waits());
+        return half_open() ||
+               (online() && inbound.throttled_until() == 0 && !commands.at_limit &&
+                !commands.waits_for_will && !commands.refused && !packet_order.waits());
     }
     [[nodiscard]] std::string_view client_id_for(std::string_view connect_client_id) const {
         return admission && !admission->client_id.empty() ? admission->client_id
                                                           : connect_client_id;
     }
-    // Null: the client may do everything.
+    // Returns null if the client may do everything.
     [[nodiscard]] const auth::Access* access() const {
         return admission ? admission->access.get() : nullptr;
     }
     [[nodiscard]] Consumer* consumer() const { return rare ? rare->consumer.get() : nullptr; }
-    // How many deliveries may be in flight.
+    // Returns how many deliveries may be in flight.
     [[nodiscard]] std::uint16_t window() const;
     Extras& extras();
     void drop_idle_extras();
 
-    // False: the packet is larger than the client takes; nothing was sent, and unless it was
-    // CONNACK or DISCONNECT the connection has been failed. Always the last thing a handler does.
+    // Returns false if the packet is larger than the client takes; nothing was sent, and unless it
+    // was CONNACK or DISCONNECT the connection has been failed. A handler calls it last.
     template <typename Packet>
     bool send(const Packet& packet, Effects& out);
     template <typename Command>
     void submit(std::uint64_t token, const Command& command, std::string_view topic, Effects& out);
     void submit_encoded(std::uint64_t token, std::string_view command, Effects& out);
     void submit_close(CloseReason reason, std::optional<std::uint32_t> expiry, Effects& out);
-    // One more command waits for its result.
+    // Counts one more command that waits for its result.
     void count_command();
-    // How many commands may await results. At that, reading pauses until half have their results.
+    // Returns how many commands may await results. Reading then pauses until half have theirs.
     [[nodiscard]] std::uint32_t commands_max() const;
 
     // Ends the connection with DISCONNECT (5.0) and the reason. The will is published.
@@ -197,14 +193,14 @@ struct Context {
     std::string client_id{};
     std::string username{};
     std::unique_ptr<Admission> admission{};  // null: a client that needs none
-    std::unique_ptr<LeftWill> will{};        // null: there is none, or any will is allowed
+    std::unique_ptr<RegisteredWill> will{};  // null: there is none, or any will is allowed
     std::unique_ptr<Extras> rare{};
     Tally tally{};
     Commands commands{};
     Inbound inbound{};
     Outbound outbound{};
-    Turn turn{};
-    [[no_unique_address]] Terms terms{};
+    PacketOrder packet_order{};
+    [[no_unique_address]] ConnectTerms terms{};
     Phase phase = Phase::kNew;
 };
 

@@ -38,12 +38,12 @@ std::uint32_t window_bytes(const Held& one) {
 // Of the first that is held. A window that the hub has chosen must not cost a client its
 // connection.
 bool has_bytes_for(const Context& c, const ByteWindow& window, const Held& one, MonoMs now) {
-    return window.takes(window_bytes(one), now) ||
+    return window.has_capacity(window_bytes(one), now) ||
            (window.adapts() && c.rare->held->bytes > c.limits->waiting_bytes_max / 2);
 }
 
 // A client that falls behind needs an inbox before memory runs out. It is asked for at each 16th of
-// the limit, by an acknowledgement of number 0, which a set below level 13 ignores.
+// the limit, by an acknowledgement of number 0.
 void ask_for_inbox(const Context& c, const Message& message, const Arrival& arrival, Effects& out) {
     const std::uint64_t behind =
         c.outbound.unacknowledged_bytes() + (c.rare && c.rare->held ? c.rare->held->bytes : 0);
@@ -59,12 +59,12 @@ void send_pubrel(Context& c, std::uint16_t packet_id, mqtt::ReasonCode code, Eff
 }
 
 bool is_for_keeping(const Context& c, const SharedBytes& body) {
-    return body.size() > KeptBodies::kCopyMax && c.limits->memory.bodies != nullptr;
+    return body.size() > SharedBodies::kCopyMax && c.limits->memory.bodies != nullptr;
 }
 
 }  // namespace
 
-Message kept(const Context& c, Message message) {
+Message with_shared_body(const Context& c, Message message) {
     if (is_for_keeping(c, message.body)) {
         message.topic = SharedBytes::copy(message.topic.view());
         message.body = c.limits->memory.bodies->keep(message.body);
@@ -72,7 +72,7 @@ Message kept(const Context& c, Message message) {
     return message;
 }
 
-void end_holding(Context& c, Effects& out) {
+void release_held_back(Context& c, Effects& out) {
     c.rare->held.reset();
     c.drop_idle_extras();
     out.queues.room = out.queues.room || c.consumer() != nullptr;
@@ -87,7 +87,7 @@ void Outbound::on_delivery(Context& c, const Delivery& delivery, const Message& 
         return;
     }
     if (delivery.ends_page) {
-        c.turn.end_page();
+        c.packet_order.end_page();
     }
     // A subscription outlives the connection that made it, and the permission it was made under.
     if (c.access() != nullptr && !c.access()->may_receive(message.topic.view(), delivery.qos)) {
@@ -99,7 +99,7 @@ void Outbound::on_delivery(Context& c, const Delivery& delivery, const Message& 
         return;
     }
     if (message.topic.view().ends_with("/request") && !(arrival.output_full && delivery.n == 0) &&
-        hold_place(c, delivery, message, arrival, out)) {
+        hold_placeholder(c, delivery, message, arrival, out)) {
         return;
     }
     if (arrival.lacks_memory && defer(c, delivery, message, arrival, out)) {
@@ -122,7 +122,7 @@ void Outbound::on_delivery(Context& c, const Delivery& delivery, const Message& 
         ask_for_inbox(c, message, arrival, out);
     }
     if ((!c.rare || c.rare->held == nullptr) && may_send(c, delivery) &&
-        byte_window_.takes(window_bytes(message), arrival.now)) {
+        byte_window_.has_capacity(window_bytes(message), arrival.now)) {
         send_numbered(c, delivery, message, arrival, out);
         return;
     }
@@ -148,7 +148,7 @@ void Outbound::deliver_qos0(Context& c, const Delivery& delivery, const Message&
     }
     HeldBack* held = c.rare ? c.rare->held.get() : nullptr;
     const bool waits =
-        held != nullptr && (held->lacks_bytes || held->qos0_count != 0 ||
+        held != nullptr && (held->waits_for_window || held->qos0_count != 0 ||
                             held->deferred_bytes != 0 || delivery.keeps_place || delivery.n != 0);
     // The core counts a notice of dropped messages as told.
     const bool lacks_memory = arrival.lacks_memory && !delivery.paced &&
@@ -174,7 +174,7 @@ void Outbound::deliver_qos0(Context& c, const Delivery& delivery, const Message&
             acknowledge(c, delivery.n, out);
         } else if (delivery.n != 0) {
             c.extras().unread.push_back(delivery.n);
-            c.turn.end_page();  // The driver then watches the output.
+            c.packet_order.end_page();  // The driver then watches the output.
         }
     }
 }
@@ -195,7 +195,7 @@ void Outbound::limit_inflight(Context& c, std::uint32_t bytes_max) {
 }
 
 MonoMs Outbound::held_deadline(const Context& c) const {
-    if (!c.rare || !c.rare->held || !c.rare->held->lacks_bytes) {
+    if (!c.rare || !c.rare->held || !c.rare->held->waits_for_window) {
         return 0;
     }
     return byte_window_.opens_at(window_bytes(c.rare->held->deliveries.front()));
@@ -219,8 +219,8 @@ void Outbound::hold(Context& c, Held one) {
     if (held == nullptr) {
         held = std::make_unique<HeldBack>();
     }
-    if (one.message.body.size() > KeptBodies::kCopyMax) {
-        one.message = kept(c, std::move(one.message));
+    if (one.message.body.size() > SharedBodies::kCopyMax) {
+        one.message = with_shared_body(c, std::move(one.message));
     }
     held->add(one);
     held->deliveries.push_back(std::move(one));
@@ -294,7 +294,7 @@ bool Outbound::write_publish(Context& c, const Delivery& delivery, std::uint16_t
         trace_delivery(c, delivery, message, out);
     }
     const std::string_view tail = c.terms.version == Version::k5 ? body.both : body.payload;
-    if (tail.size() <= KeptBodies::kCopyMax) {
+    if (tail.size() <= SharedBodies::kCopyMax) {
         out.bytes.append(tail);
     } else {
         const SharedBytes whole = is_for_keeping(c, message.body)
@@ -345,21 +345,21 @@ void Outbound::send_held(Context& c, MonoMs now, Effects& out) {
         const bool numbered = !front.source && front.delivery.qos != 0;
         const bool lacks_id =
             front.source ? shared_window_left(c) == 0 : numbered && !may_send(c, front.delivery);
-        const bool lacks_bytes = numbered && !lacks_id && front.kind <= Held::Kind::kPlace &&
+        const bool lacks_bytes = numbered && !lacks_id && front.kind <= Held::Kind::kPlaceholder &&
                                  !has_bytes_for(c, byte_window_, front, now);
         if (lacks_id || lacks_bytes) {
             out.deadline_changed = out.deadline_changed || lacks_bytes;
-            held.lacks_bytes = lacks_bytes;
+            held.waits_for_window = lacks_bytes;
             return;
         }
         if (front.deferred != nullptr) {
-            held.lacks_bytes = false;
-            held.question = std::max(held.question, HeldBack::Question::kDue);
+            held.waits_for_window = false;
+            held.reread_state = std::max(held.reread_state, HeldBack::RereadState::kDue);
             return;
         }
-        if (front.kind == Held::Kind::kPlace) {
-            held.lacks_bytes = false;
-            if (const auto question = c.admission->offers.ask(front.message, now)) {
+        if (front.kind == Held::Kind::kPlaceholder) {
+            held.waits_for_window = false;
+            if (const auto question = c.admission->offers.make_query(front.message, now)) {
                 c.submit(make_token(Ticket::kOffer, 0), *question, c.access()->device_key(), out);
             }
             return;
@@ -369,19 +369,19 @@ void Outbound::send_held(Context& c, MonoMs now, Effects& out) {
         held.subtract(next);
         held.qos0_count -= numbered || next.source ? 0 : 1;
         if (held.deliveries.empty()) {
-            end_holding(c, out);
+            release_held_back(c, out);
         }
         if (next.source) {
             send_queue_message(c, next, out);
         } else if (next.kind != Held::Kind::kVoid) {
-            send_waited(c, next, now, out);
+            send_held_delivery(c, next, now, out);
         } else if (next.delivery.n != 0) {
             acknowledge(c, next.delivery.n, out);
         }
     }
 }
 
-void Outbound::send_waited(Context& c, const Held& one, MonoMs now, Effects& out) {
+void Outbound::send_held_delivery(Context& c, const Held& one, MonoMs now, Effects& out) {
     const SetMs set_now = one.set_now + (now - std::min(one.since, now));
     // The permission may have gone while it waited.
     const bool denied = c.access() != nullptr &&
@@ -413,8 +413,8 @@ std::size_t Held::bytes() const {
            (deferred != nullptr ? deferred->bytes : 0);
 }
 
-std::size_t Held::kept_bytes() const {
-    return message.body.size() > KeptBodies::kCopyMax ? unmarked(message.body.view()).size() : 0;
+std::size_t Held::shared_bytes() const {
+    return message.body.size() > SharedBodies::kCopyMax ? unmarked(message.body.view()).size() : 0;
 }
 
 void Outbound::on_puback(Context& c, const mqtt::Puback& packet, Effects& out) {
@@ -474,7 +474,7 @@ void Outbound::on_pubrec(Context& c, const mqtt::Pubrec& packet, Effects& out) {
 }
 
 // PUBREL only now: a gateway that takes over must not send the message again after it.
-void Outbound::noted(Context& c, std::uint64_t n, ResultCode code, Effects& out) {
+void Outbound::on_pubrec_result(Context& c, std::uint64_t n, ResultCode code, Effects& out) {
     Outstanding* item = in_flight_.find(packet_id_of(n));
     if (item == nullptr || item->n != n) {
         return;  // the client has refused it meanwhile

@@ -7,8 +7,8 @@
 namespace causeway::session {
 namespace {
 
-constexpr std::size_t kDoneMax = 64;  // kept in front of the oldest outstanding number
-constexpr std::size_t kIdleMax = 16;  // places kept while nothing is outstanding
+constexpr std::size_t kDoneMax = 64;  // finished items kept before head_
+constexpr std::size_t kIdleMax = 16;  // capacity kept while nothing is in flight
 
 }  // namespace
 
@@ -46,7 +46,7 @@ void InFlight::erase(const Outstanding& item) {
     } else if (++head_ == items_.size()) {
         items_.clear();
         head_ = 0;
-        if (items_.capacity() > kIdleMax) {  // of a burst
+        if (items_.capacity() > kIdleMax) {  // left over from a burst
             items_.shrink_to_fit();
         }
     } else if (head_ >= kDoneMax && std::size_t{head_} * 2 > items_.size()) {

@@ -14,14 +14,14 @@ struct Outstanding {
     std::uint8_t qos = 0;
     bool received = false;    // PUBREC came
     bool released = false;    // PUBREL was sent
-    std::uint32_t bytes = 0;  // in the ByteWindow
+    std::uint32_t bytes = 0;  // its size in the ByteWindow
 };
 
-// The numbers of the deliveries in it span less than kPacketIds.
+// Holds the unacknowledged deliveries, whose numbers span less than kPacketIds.
 class InFlight {
 public:
     Outstanding& add(std::uint64_t n, std::uint8_t qos);
-    // Null: no delivery in flight has this packet id.
+    // Returns null if no delivery in flight has this packet id.
     Outstanding* find(std::uint16_t packet_id);
     void erase(const Outstanding& item);
 

@@ -27,29 +27,29 @@ public:
     void on_publish(Context& c, const mqtt::Publish& packet, Effects& out);
     void on_pubrel(Context& c, const mqtt::Pubrel& packet, Effects& out);
     // These five take the results of the core. `packet_ids` is as in SubmitterEvents::on_result().
-    void published(Context& c, std::uint64_t what, ResultCode code, Effects& out,
-                   std::string_view why = {});
-    void rejected(Context& c, std::uint64_t what, std::string_view detail, Effects& out);
-    void run_published(Context& c, std::string_view packet_ids, ResultCode code, Effects& out);
-    void requested(Context& c, std::uint64_t what, ResultCode code, std::string_view answer,
-                   Effects& out);
-    void released(Context& c, std::uint16_t packet_id, ResultCode code, Effects& out);
+    void on_publish_result(Context& c, std::uint64_t what, ResultCode code, Effects& out,
+                           std::string_view why = {});
+    void on_publish_rejected(Context& c, std::uint64_t what, std::string_view detail, Effects& out);
+    void on_run_result(Context& c, std::string_view packet_ids, ResultCode code, Effects& out);
+    void on_request_result(Context& c, std::uint64_t what, ResultCode code, std::string_view answer,
+                           Effects& out);
+    void on_pubrel_result(Context& c, std::uint16_t packet_id, ResultCode code, Effects& out);
 
-    // The topic of the packet, by its alias if that is known.
+    // Returns the packet's topic, resolving its topic alias if that is known.
     [[nodiscard]] std::string_view topic_of(const Context& c, const mqtt::Publish& packet) const;
-    // How many publishes have no PUBACK or PUBREC yet.
+    // Returns how many publishes have no PUBACK or PUBREC yet.
     [[nodiscard]] std::uint32_t unanswered() const { return unanswered_; }
-    // A client that is above its publish rate is not read until this time. 0: it is within it.
-    [[nodiscard]] MonoMs held_until() const { return held_until_; }
-    void resume() { held_until_ = 0; }
-    // Effect: forgets the unanswered publishes, and returns their number.
+    // Returns until when a client above its publish rate is not read; 0 if it is within the rate.
+    [[nodiscard]] MonoMs throttled_until() const { return throttled_until_; }
+    void resume() { throttled_until_ = 0; }
+    // Forgets the unanswered publishes, and returns their number.
     std::uint32_t end() { return std::exchange(unanswered_, 0); }
 
-    // Charges publishes against the client's rate limits. With none, it only holds a client that is
-    // above them by what its device or product has sent on other connections.
-    void pay(Context& c, std::uint64_t publishes, std::uint64_t bytes, Effects& out);
-    // Effect: a held client waits no longer than its present rates ask.
-    void shorten_hold(Context& c, Effects& out);
+    // Charges publishes against the client's rate limits. With 0, it only throttles a client that
+    // is above them by what its device or product has sent on other connections.
+    void charge_rate_limits(Context& c, std::uint64_t publishes, std::uint64_t bytes, Effects& out);
+    // Shortens a throttled client's pause to what its current rates demand.
+    void shorten_throttle(Context& c, Effects& out);
 
 private:
     bool resolve_alias(Context& c, const mqtt::Publish& packet, std::string_view& topic,
@@ -58,18 +58,18 @@ private:
     void deny_publish(Context& c, const mqtt::Publish& packet, std::string_view topic,
                       Effects& out);
     void refuse_topic(Context& c, const mqtt::Publish& packet, mqtt::ReasonCode code, Effects& out);
-    void pass_on(Context& c, const mqtt::Publish& packet, std::string_view topic,
-                 const std::optional<trace::Mark>& mark, Effects& out,
-                 std::string_view request = {});
-    // Handles a publish for a shadow or command. False: it is an ordinary one; nothing was done.
-    bool take_request(Context& c, const mqtt::Publish& packet, std::string_view topic,
-                      const std::optional<trace::Mark>& mark, Effects& out);
-    // For a publish at QoS 1 whose body is in `out`. False: its set takes no runs.
+    void submit_publish(Context& c, const mqtt::Publish& packet, std::string_view topic,
+                        const std::optional<trace::Mark>& mark, Effects& out,
+                        std::string_view request = {});
+    // Handles a publish for a shadow or command. Returns false, and does nothing, for others.
+    bool handle_request(Context& c, const mqtt::Publish& packet, std::string_view topic,
+                        const std::optional<trace::Mark>& mark, Effects& out);
+    // Adds a QoS 1 publish, whose body is in `out`, to a run. Returns false if its set takes none.
     bool join_run(Context& c, const mqtt::Publish& packet, std::string_view topic, Effects& out);
     bool begin_run(Context& c, GroupId set, std::string_view topic, Effects& out);
     void erase_receiving(Context& c, const Receiving& item);
 
-    MonoMs held_until_ = 0;
+    MonoMs throttled_until_ = 0;
     std::uint32_t receiving_ = 0;  // QoS 1 and 2 publishes, until PUBACK or PUBREL
     std::uint32_t unanswered_ = 0;
 };

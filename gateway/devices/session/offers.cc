@@ -9,8 +9,8 @@
 namespace causeway::session {
 namespace {
 
-// An older answer may have been overtaken by a stop. The bound doubles with each such answer, so
-// that a slow hub still delivers.
+// An answer older than this may have been overtaken by a stop. The bound doubles with each late
+// answer, so that a slow hub still delivers.
 constexpr MonoMs kFreshMs = 250;
 constexpr std::uint8_t kDoublingsMax = 16;
 
@@ -30,13 +30,13 @@ Offers::Use Offers::use_of(const Message& message, std::string_view device,
         return Use::kAll;
     }
     const bool wakes = payload == shadow::kWakeUp && (features.commands || is_for_all);
-    if (is_own && (features.offers || (wakes && features.commands))) {
-        return Use::kPlace;
+    if (is_own && features.commands) {
+        return Use::kPlaceholder;
     }
     return wakes ? Use::kNone : Use::kMessage;
 }
 
-void Offers::subscribes(std::string_view filter, std::string_view device, bool replays) {
+void Offers::on_subscribe(std::string_view filter, std::string_view device, bool replays) {
     if (topic_matches(filter,
                       shadow::command_topic(device, shadow::kWakeUpId, shadow::kRequestLevel))) {
         takes_all_ = true;
@@ -48,25 +48,25 @@ void Offers::subscribes(std::string_view filter, std::string_view device, bool r
     }
 }
 
-void Offers::held(const Message& place) {
-    ++places_;
-    takes_all_ =
-        takes_all_ || id_of_request(shadow::address_of(place.topic.view())) == shadow::kWakeUpId;
+void Offers::add_placeholder(const Message& placeholder) {
+    ++placeholders_;
+    takes_all_ = takes_all_ ||
+                 id_of_request(shadow::address_of(placeholder.topic.view())) == shadow::kWakeUpId;
 }
 
-std::optional<shadow::Request> Offers::ask(const Message& place, MonoMs now) {
-    const auto address = shadow::address_of(place.topic.view());
+std::optional<shadow::Request> Offers::make_query(const Message& placeholder, MonoMs now) {
+    const auto address = shadow::address_of(placeholder.topic.view());
     if (!address || std::exchange(asking_, true)) {
         return std::nullopt;
     }
     asked_at_ = now;
     return shadow::Request{shadow::Sender::kWaitingDevice, address->device,
                            takes_all_ ? std::string_view() : id_of_request(address),
-                           shadow::Take{after_, running_too_, places_ == 1}};
+                           shadow::Take{after_, running_too_, placeholders_ == 1}};
 }
 
-Offers::Answer Offers::answered(const Message& place, std::string_view detail, MonoMs now,
-                                bool has_room) {
+Offers::Answer Offers::on_answer(const Message& placeholder, std::string_view detail, MonoMs now,
+                                 bool can_send) {
     asking_ = false;
     shadow::Answer answer;
     shadow::Offer offer;
@@ -76,15 +76,15 @@ Offers::Answer Offers::answered(const Message& place, std::string_view detail, M
     const bool offers = is_known && answer.status == 200 && decode(answer.json, offer);
     const bool is_late = offers && now > asked_at_ + (kFreshMs << late_answers_);
     late_answers_ = is_late ? std::min<std::uint8_t>(late_answers_ + 1, kDoublingsMax) : 0;
-    if (std::exchange(outdated_, false) || !is_known || is_late || (offers && !has_room)) {
+    if (std::exchange(outdated_, false) || !is_known || is_late || (offers && !can_send)) {
         return {true};
     }
-    --places_;
+    --placeholders_;
     if (!offers) {
         return {};
     }
     after_ = std::max(after_, offer.number);
-    const std::string_view device = device_key(place.topic.view());
+    const std::string_view device = device_key(placeholder.topic.view());
     return {
         false,
         Message{SharedBytes::take(shadow::command_topic(device, offer.id, shadow::kRequestLevel)),

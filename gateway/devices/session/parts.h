@@ -36,7 +36,7 @@ void on_shutdown(Context& c, mqtt::ReasonCode code, Effects& out, Cause cause);
 
 // authenticate.cc: AUTH.
 void on_auth(Context& c, const mqtt::Auth& packet, Effects& out);
-// False: there is no such method here.
+// Starts enhanced authentication. Returns false if the method is not supported.
 bool begin_authentication(Context& c, std::string_view method);
 void authenticate(Context& c, std::string_view data, Effects& out);
 
@@ -51,32 +51,32 @@ void send_suback(Context& c, mqtt::Suback& packet, Effects& out);
 
 // permissions.cc: what a client may do, and what it may do no more.
 void on_policy(Context& c, std::shared_ptr<const auth::Policy> policy, Effects& out);
-// Whether the client's permissions allow this publish or will.
+// Returns whether the client's permissions allow this publish or will.
 [[nodiscard]] bool may_publish(const Context& c, std::string_view topic, std::uint8_t qos,
                                bool retain);
-// The client has left a will that it may not publish.
+// Returns whether the client has a will that it may not publish.
 [[nodiscard]] bool will_denied(const Context& c);
 // Says why the client may not publish this message or will. Precondition: it may not.
 [[nodiscard]] Denied explain_denial(const Context& c, Cause cause, std::string_view topic,
                                     std::uint8_t qos, bool retain);
-// Effect: reports why the client may not have its will. Precondition: will_denied().
+// Reports why the client may not have its will. Precondition: will_denied().
 void report_denied_will(const Context& c, Effects& out);
-// Effect: reports why the client may not subscribe, unless this step has reported enough denials.
+// Reports why the client may not subscribe, unless this step has reported enough denials.
 void report_denied_filter(const Context& c, std::string_view filter, std::uint8_t qos,
                           Effects& out);
-// Effect: reports one more thing that a limit or a rule has refused the client, unless this step
-// has reported enough others. `detail` is a topic or a reason.
+// Reports one more thing that a limit or a rule has refused the client, unless this step has
+// reported enough others. `detail` is a topic or a reason.
 void report_refusal(Cause cause, std::string_view detail, Effects& out);
 // The result has views into the client's Admission and into `readable`, which this fills.
 [[nodiscard]] Opener opener(const Context& c, std::string& readable);
-// Effect: the core is told what the client may read now, if that has changed.
-void tell_readable(Context& c, Effects& out);
-// False: the client has too many shared subscriptions.
-bool note_shared(Context& c, const mqtt::Subscription& subscription);
-// Effect: the session leaves those of its resumed shared subscriptions that are now denied, and the
-// others are noted. `detail` is the answer to its OPEN.
+// Sends the core the client's read permissions, if they have changed.
+void send_read_permissions(Context& c, Effects& out);
+// Remembers a shared subscription. Returns false if the client has too many.
+bool record_shared_filter(Context& c, const mqtt::Subscription& subscription);
+// Ends the session's resumed shared subscriptions that are now denied, and remembers the others.
+// `detail` is the answer to its OPEN.
 void check_resumed_groups(Context& c, std::string_view detail, Effects& out);
-// Effect: the session is in none of these groups any more. The client is not told.
+// Removes the session from these shared subscriptions, without telling the client.
 void leave_groups(Context& c, const causeway::Unsubscribe& groups, Effects& out);
 
 // queues.cc: consuming queues.
@@ -97,7 +97,7 @@ std::optional<mqtt::ReasonCode> unsubscribe_queue(Context& c, std::string_view f
 // `overtaken`: how many earlier SUBSCRIBEs still await results. `record` is a SessionQueues.
 void queues_subscribed(Context& c, const PendingFilters& pending, std::size_t overtaken,
                        std::string_view record, Effects& out);
-// The free window that queues and other deliveries share. Precondition: the client has a Consumer.
+// Returns the free window that queues and other deliveries share. A Consumer must exist.
 [[nodiscard]] std::size_t shared_window_left(const Context& c);
 void send_queue_message(Context& c, Held& one, Effects& out);
 void queue_message_answered(Context& c, const mqtt::Puback& packet, Effects& out);
@@ -108,7 +108,7 @@ void return_queue_messages(Context& c, Effects& out);
 
 // requests.cc: the dialect of a device's product.
 void translate_names(const Context& c, mqtt::Packet& packet, Effects& out);
-// Nullopt: the message is sent unchanged. A result without a topic is not sent at all.
+// Returns the message in the device's dialect, or nullopt if unchanged. No topic means: drop it.
 [[nodiscard]] std::optional<Message> in_dialect(const Context& c, const Message& message);
 
 // steps.cc: tracing. All but mark_publish() do nothing for a message that is not traced.

@@ -24,7 +24,7 @@ constexpr std::size_t kDeniedTopicBytesMax = history::kIdBytesMax + 1;
 bool send_read_filter(Context& c, Effects& out) {
     c.admission->access->want_read_filter();
     c.commands.readable_changed = true;
-    tell_readable(c, out);
+    send_read_permissions(c, out);
     return !c.access()->read_filter().empty();
 }
 
@@ -100,7 +100,7 @@ Opener opener(const Context& c, std::string& readable) {
     readable = c.access()->read_filter();
     const std::string_view key = c.access()->device_key();
     const bool takes_commands =
-        c.limits->features_of && c.limits->features_of(key.substr(0, key.find('/'))).offers;
+        c.limits->features_of && c.limits->features_of(key.substr(0, key.find('/'))).commands;
     return {key,
             readable,
             c.admission->sessions_max,
@@ -113,7 +113,7 @@ Opener opener(const Context& c, std::string& readable) {
             c.admission->named_id};
 }
 
-void tell_readable(Context& c, Effects& out) {
+void send_read_permissions(Context& c, Effects& out) {
     if (c.commands.readable_changed && c.online()) {
         c.commands.readable_changed = false;
         const std::string filter = c.access()->read_filter();
@@ -121,7 +121,7 @@ void tell_readable(Context& c, Effects& out) {
     }
 }
 
-bool note_shared(Context& c, const mqtt::Subscription& subscription) {
+bool record_shared_filter(Context& c, const mqtt::Subscription& subscription) {
     std::vector<SharedFilter>& shared = c.extras().shared;
     const auto known = std::find_if(shared.begin(), shared.end(), [&](const SharedFilter& one) {
         return one.filter == subscription.filter;
@@ -180,7 +180,7 @@ void on_policy(Context& c, std::shared_ptr<const auth::Policy> policy, Effects& 
     }
     c.commands.readable_changed =
         c.commands.readable_changed || c.access()->read_filter() != readable;
-    tell_readable(c, out);
+    send_read_permissions(c, out);
     if (c.half_open()) {
         return;  // what it asks for is checked behind its proof
     }

@@ -48,14 +48,14 @@ MonoMs charge(Context& c, auth::Traffic sent) {
         const auto cost = auth::RateTimes::cost_of(sent, {rate, bytes_rate});
         if (const std::uint64_t account = rate_account_of(c, rate, bytes_rate); account != 0) {
             wait_ms = c.limits->rates->pay(account, cost, now);
-        } else if (sent.messages != 0 || c.inbound.held_until() != 0) {
+        } else if (sent.messages != 0 || c.inbound.throttled_until() != 0) {
             wait_ms = c.extras().paid.pay(cost, now);
         }
     }
     if (c.limits->quotas != nullptr && c.access() != nullptr) {
         const auth::Quota* quota = c.limits->quotas->quota(owner_in(c.access()->device_key()));
         const MonoMs of_quota_ms = c.limits->rates->pay_within(quota, sent, now);
-        if (of_quota_ms != 0 && (sent.messages != 0 || c.inbound.held_until() == 0)) {
+        if (of_quota_ms != 0 && (sent.messages != 0 || c.inbound.throttled_until() == 0)) {
             c.limits->rates->count_hit(quota->owner);
         }
         wait_ms = std::max(wait_ms, of_quota_ms);
@@ -131,7 +131,7 @@ bool Inbound::resolve_alias(Context& c, const mqtt::Publish& packet, std::string
 void Inbound::on_publish(Context& c, const mqtt::Publish& packet, Effects& out) {
     ++c.counters->publishes_received[packet.qos];
     ++c.tally.messages_in;
-    pay(c, 1, packet.topic.size() + packet.payload.size(), out);
+    charge_rate_limits(c, 1, packet.topic.size() + packet.payload.size(), out);
     std::string_view topic;
     if (!resolve_alias(c, packet, topic, out)) {
         ++c.counters->publishes_refused;
@@ -156,7 +156,7 @@ void Inbound::on_publish(Context& c, const mqtt::Publish& packet, Effects& out) 
         return;
     }
     if (out.run.is_repeated_by(packet, topic)) {
-        pass_on(c, packet, topic, mark, out);
+        submit_publish(c, packet, topic, mark, out);
         return;
     }
     if (topic.size() > c.limits->topic_bytes_max ||
@@ -169,7 +169,7 @@ void Inbound::on_publish(Context& c, const mqtt::Publish& packet, Effects& out) 
         return;
     }
     const bool is_plain = topic.find('$') == std::string_view::npos;  // so none of the hub's own
-    if (!is_plain && take_request(c, packet, topic, mark, out)) {
+    if (!is_plain && handle_request(c, packet, topic, mark, out)) {
         return;
     }
     if (is_plain
@@ -179,7 +179,7 @@ void Inbound::on_publish(Context& c, const mqtt::Publish& packet, Effects& out) 
         deny_publish(c, packet, topic, out);
         return;
     }
-    pass_on(c, packet, topic, mark, out);
+    submit_publish(c, packet, topic, mark, out);
 }
 
 void Inbound::deny_publish(Context& c, const mqtt::Publish& packet, std::string_view topic,
@@ -202,7 +202,7 @@ void Inbound::deny_publish(Context& c, const mqtt::Publish& packet, std::string_
 
 // Each publish moves the time by which all of them are paid for at the allowed rate; a client more
 // than a second ahead of its payments is not read until it is back.
-void Inbound::pay(Context& c, std::uint64_t publishes, std::uint64_t bytes, Effects& out) {
+void Inbound::charge_rate_limits(Context& c, std::uint64_t publishes, std::uint64_t bytes, Effects& out) {
     if (c.limits->publish_rate_max == 0 && c.limits->publish_bytes_rate_max == 0 &&
         (!c.admission || (c.admission->publish_rate_max == 0 &&
                           c.admission->publish_bytes_rate_max == 0 && c.limits->quotas == nullptr))) {
@@ -210,14 +210,14 @@ void Inbound::pay(Context& c, std::uint64_t publishes, std::uint64_t bytes, Effe
     }
     if (const MonoMs wait_ms = charge(c, {publishes, bytes}); wait_ms != 0) {
         ++c.counters->limits.publish_rate;
-        held_until_ = c.timers.last_packet_at() + wait_ms;
+        throttled_until_ = c.timers.last_packet_at() + wait_ms;
         out.deadline_changed = true;
     }
 }
 
-void Inbound::shorten_hold(Context& c, Effects& out) {
-    if (held_until_ != 0) {
-        held_until_ = std::min(held_until_, c.timers.last_packet_at() + 1 + charge(c, {}));
+void Inbound::shorten_throttle(Context& c, Effects& out) {
+    if (throttled_until_ != 0) {
+        throttled_until_ = std::min(throttled_until_, c.timers.last_packet_at() + 1 + charge(c, {}));
         out.deadline_changed = true;
     }
 }
@@ -242,7 +242,7 @@ void Inbound::refuse_topic(Context& c, const mqtt::Publish& packet, ReasonCode c
 
 // To the core: in a run, as a command, or at QoS 0 without one. One with a `request`, which is an
 // encoded output, is always a command of its own, and is never retained.
-void Inbound::pass_on(Context& c, const mqtt::Publish& packet, std::string_view topic,
+void Inbound::submit_publish(Context& c, const mqtt::Publish& packet, std::string_view topic,
                       const std::optional<trace::Mark>& mark, Effects& out,
                       std::string_view request) {
     const std::string_view properties = packet.properties.forward.wire.value_or(std::string_view{});
@@ -314,7 +314,7 @@ void Inbound::pass_on(Context& c, const mqtt::Publish& packet, std::string_view 
 }
 
 // PUBACK or PUBREC: apply has decided.
-void Inbound::published(Context& c, std::uint64_t what, ResultCode code, Effects& out,
+void Inbound::on_publish_result(Context& c, std::uint64_t what, ResultCode code, Effects& out,
                         std::string_view why) {
     const auto packet_id = static_cast<std::uint16_t>(what);
     const bool qos2 = (what & kQos2Bit) != 0;
@@ -361,13 +361,13 @@ void Inbound::published(Context& c, std::uint64_t what, ResultCode code, Effects
     }
 }
 
-void Inbound::rejected(Context& c, std::uint64_t what, std::string_view detail, Effects& out) {
+void Inbound::on_publish_rejected(Context& c, std::uint64_t what, std::string_view detail, Effects& out) {
     if (what == 0) {  // It was part of a run.
         what = ByteReader(detail).u16();
         detail.remove_prefix(2);
     }
     report_refusal(Cause::kRejected, reason_in(detail), out);
-    published(c, what, ResultCode::kRejected, out, reason_in(detail));
+    on_publish_result(c, what, ResultCode::kRejected, out, reason_in(detail));
 }
 
 // The core performs this before a PUBLISH that follows it, so the id is free [MQTT-4.3.3-12].
@@ -388,7 +388,7 @@ void Inbound::on_pubrel(Context& c, const mqtt::Pubrel& packet, Effects& out) {
     c.submit(make_token(Ticket::kRelease, packet.packet_id), release, {}, out);
 }
 
-void Inbound::released(Context& c, std::uint16_t packet_id, ResultCode code, Effects& out) {
+void Inbound::on_pubrel_result(Context& c, std::uint16_t packet_id, ResultCode code, Effects& out) {
     if (CAUSEWAY_BUG(kPubcompBeforeRelease)) {
         return;
     }

@@ -137,12 +137,11 @@ std::span<const QueueSubscription> queues(const Context& c) {
 }
 
 void open_queues(Context& c, bool lasts, std::string_view detail, Effects& out) {
+    c.terms.queue_use = lasts ? QueueUse::kOfSession : QueueUse::kOfConnection;
     const std::optional<SessionQueues> kept = queues_of_open(detail);
     if (!kept) {
-        c.terms.queue_use = lasts ? QueueUse::kRefused : QueueUse::kUndecided;
         return;
     }
-    c.terms.queue_use = lasts ? QueueUse::kOfSession : QueueUse::kOfConnection;
     for (const SessionQueues::Queue& one : kept->queues) {
         provide_consumer(c).flight.reserve(kept->first, kept->last);
         add_queue(c, {std::string(one.name), one.identifier, one.qos}, out);
@@ -167,9 +166,6 @@ std::optional<ReasonCode> subscribe_queue(Context& c, const mqtt::Subscription& 
     if (!is_queue_name(name)) {
         return ReasonCode::kTopicFilterInvalid;
     }
-    if (c.terms.queue_use == QueueUse::kRefused) {
-        return ReasonCode::kImplementationSpecificError;
-    }
     if (qos == 0 && !(c.limits->allows_qos0 && c.limits->allows_qos0(name))) {
         if (out.report.denials.size() < history::kDenialsOfClientMax) {
             out.report.denials.push_back(
@@ -186,9 +182,6 @@ std::optional<ReasonCode> subscribe_queue(Context& c, const mqtt::Subscription& 
     if (find_queue(c, name) == nullptr && queues(c).size() >= kSessionQueuesMax) {
         report_refusal(Cause::kGroupsFull, {}, out);
         return ReasonCode::kQuotaExceeded;
-    }
-    if (c.terms.queue_use == QueueUse::kUndecided) {
-        c.terms.queue_use = QueueUse::kWithoutInbox;
     }
     add_queue(c, {std::string(name), identifier, qos}, out);
     return qos == 0 ? ReasonCode::kSuccess : ReasonCode::kGrantedQos1;
@@ -241,7 +234,7 @@ std::uint32_t queue_room(const Context& c) {
 }
 
 bool stands_back(const Context& c, std::string_view queue, MonoMs now) {
-    return c.consumer() != nullptr && c.consumer()->flight.lapses(queue, now);
+    return c.consumer() != nullptr && c.consumer()->flight.has_expiring_lease(queue, now);
 }
 
 std::size_t shared_window_left(const Context& c) {
@@ -283,7 +276,7 @@ void on_queue_message(Context& c, const LeasedMessage& leased, MonoMs now, Effec
 }
 
 void send_queue_message(Context& c, Held& one, Effects& out) {
-    QueueFlight& flight = c.consumer()->flight;
+    QueueInFlight& flight = c.consumer()->flight;
     if (find_queue(c, one.source->queue) == nullptr ||
         flight.ids_left(c.outbound.in_flight().oldest()) == 0) {
         out.queues.returned.push_back(std::move(*one.source));

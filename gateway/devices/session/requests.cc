@@ -10,10 +10,11 @@
 namespace causeway::session {
 namespace {
 
-// Each may have a large answer, so a client with this many commands under way waits for a result.
-constexpr std::uint32_t kRequestsUnderWayMax = 10;
+// Requests may have large answers, so a client with this many commands in flight must wait.
+constexpr std::uint32_t kRequestsInFlightMax = 10;
 
-std::optional<dialect::Speaker> speaker_of(const auth::Access* access, const Limits& limits) {
+std::optional<dialect::Speaker> dialect_of_device(const auth::Access* access,
+                                                  const Limits& limits) {
     if (access == nullptr || !limits.features_of) {
         return std::nullopt;
     }
@@ -25,7 +26,8 @@ std::optional<dialect::Speaker> speaker_of(const auth::Access* access, const Lim
 }  // namespace
 
 void translate_names(const Context& c, mqtt::Packet& packet, Effects& out) {
-    const auto speaker = c.peer.translated ? std::nullopt : speaker_of(c.access(), *c.limits);
+    const auto speaker =
+        c.peer.translated ? std::nullopt : dialect_of_device(c.access(), *c.limits);
     if (!speaker || speaker->features.dialect == shadow::Dialect::kNone) {
         return;
     }
@@ -51,7 +53,7 @@ void translate_names(const Context& c, mqtt::Packet& packet, Effects& out) {
 std::optional<Message> in_dialect(const Context& c, const Message& message) {
     const auto address = shadow::address_of(message.topic.view());
     const auto speaker =
-        address && !c.peer.translated ? speaker_of(c.access(), *c.limits) : std::nullopt;
+        address && !c.peer.translated ? dialect_of_device(c.access(), *c.limits) : std::nullopt;
     if (!address || !speaker) {
         return std::nullopt;
     }
@@ -67,8 +69,8 @@ std::optional<Message> in_dialect(const Context& c, const Message& message) {
                    message.expires_at};
 }
 
-bool Inbound::take_request(Context& c, const mqtt::Publish& packet, std::string_view topic,
-                           const std::optional<trace::Mark>& mark, Effects& out) {
+bool Inbound::handle_request(Context& c, const mqtt::Publish& packet, std::string_view topic,
+                             const std::optional<trace::Mark>& mark, Effects& out) {
     const auto address = shadow::address_of(topic);
     const shadow::Features features = address && c.limits->features_of
                                           ? c.limits->features_of(address->product)
@@ -83,7 +85,7 @@ bool Inbound::take_request(Context& c, const mqtt::Publish& packet, std::string_
     }
     const bool is_request = dialect::is_request(*address, features.dialect);
     if (!is_request && CAUSEWAY_BUG(kForgedAnswerDelivered)) {
-        pass_on(c, packet, topic, mark, out);
+        submit_publish(c, packet, topic, mark, out);
     } else if (!is_request || c.access() == nullptr ||
                c.access()->device_key() != address->device ||
                !c.access()->may_publish(topic, packet.qos, false)) {
@@ -94,51 +96,52 @@ bool Inbound::take_request(Context& c, const mqtt::Publish& packet, std::string_
         if (mark) {
             trace::append_mark(*mark, marked);
         }
-        pass_on(
+        submit_publish(
             c, packet, topic, mark, out,
             dialect::output_of({*address, packet.payload, marked, c.peer.translated}, features));
-        c.turn.wait_for_result(c.commands.due >= kRequestsUnderWayMax);
+        c.packet_order.wait_for_result(c.commands.due >= kRequestsInFlightMax);
     }
     return true;
 }
 
-bool Outbound::hold_place(Context& c, const Delivery& delivery, const Message& message,
-                          const Arrival& arrival, Effects& out) {
+bool Outbound::hold_placeholder(Context& c, const Delivery& delivery, const Message& message,
+                                const Arrival& arrival, Effects& out) {
     const Offers::Use use = Offers::use_of(
         message, c.access() == nullptr ? std::string_view() : c.access()->device_key(),
         c.limits->features_of);
-    if (use != Offers::Use::kMessage && use != Offers::Use::kPlace && delivery.n != 0) {
+    if (use != Offers::Use::kMessage && use != Offers::Use::kPlaceholder && delivery.n != 0) {
         acknowledge(c, delivery.n, out);
     }
     if (use == Offers::Use::kAll) {
         c.admission->offers.take_all();
-    } else if (use == Offers::Use::kPlace) {
-        c.admission->offers.held(message);
-        hold(c, Held{delivery, message, arrival.set_now, arrival.now, nullptr, Held::Kind::kPlace});
+    } else if (use == Offers::Use::kPlaceholder) {
+        c.admission->offers.add_placeholder(message);
+        hold(c, Held{delivery, message, arrival.set_now, arrival.now, nullptr,
+                     Held::Kind::kPlaceholder});
         c.rare->held->qos0_count += delivery.qos == 0 ? 1 : 0;
         send_held(c, arrival.now, out);
     }
     return use != Offers::Use::kMessage;
 }
 
-void Outbound::offered(Context& c, std::string_view detail, MonoMs now, Effects& out) {
+void Outbound::on_offer_result(Context& c, std::string_view detail, MonoMs now, Effects& out) {
     HeldBack& held = *c.rare->held;
     Held& place = held.deliveries.front();
-    const bool has_room = place.delivery.qos == 0 || may_send(c, place.delivery);
-    Offers::Answer answer = c.admission->offers.answered(place.message, detail, now, has_room);
+    const bool can_send = place.delivery.qos == 0 || may_send(c, place.delivery);
+    Offers::Answer answer = c.admission->offers.on_answer(place.message, detail, now, can_send);
     if (!answer.asks_again) {
         held.subtract(place);
         place.kind = answer.request ? Held::Kind::kOffer : Held::Kind::kVoid;
         place.delivery.dup = place.delivery.dup && answer.request &&
                              answer.request->topic.view() == place.message.topic.view();
-        place.message = kept(c, std::move(answer.request).value_or(Message{}));
+        place.message = with_shared_body(c, std::move(answer.request).value_or(Message{}));
         held.add(place);
     }
     send_held(c, std::max(now, place.since), out);
 }
 
-void Inbound::requested(Context& c, std::uint64_t what, ResultCode code, std::string_view answer,
-                        Effects& out) {
+void Inbound::on_request_result(Context& c, std::uint64_t what, ResultCode code,
+                                std::string_view answer, Effects& out) {
     if (what == kRequestAtQos0) {
         if (code == ResultCode::kQuotaExceeded) {
             report_refusal(Cause::kNotStored, {}, out);
@@ -156,7 +159,7 @@ void Inbound::requested(Context& c, std::uint64_t what, ResultCode code, std::st
     if (!answer.empty()) {
         c.send(mqtt::Publish{.topic = shadow::kAnswerTopic, .payload = answer}, out);
     }
-    published(c, what, code, out);
+    on_publish_result(c, what, code, out);
 }
 
 }  // namespace causeway::session

@@ -34,7 +34,7 @@ bool Inbound::join_run(Context& c, const mqtt::Publish& packet, std::string_view
     append_run_message(message, out.commands);
     Effects::Submission& submission = out.submissions.back();
     submission.size = out.commands.size() - submission.begin;
-    // Behind another run it does not grow, since the windows know nothing of that one yet.
+    // A run that follows another does not grow, since flow control has not yet counted the first.
     const bool ends = submission.size >= kRunBytesMax || out.submissions.size() > 1;
     run.room = ends ? 0 : run.room - 1;
     run.waits = run.room != 0;
@@ -65,14 +65,14 @@ bool Inbound::begin_run(Context& c, GroupId set, std::string_view topic, Effects
     return true;
 }
 
-// Behind a successful PUBACK the others of its range differ only in their packet id.
-void Inbound::run_published(Context& c, std::string_view packet_ids, ResultCode code,
+// After one successful PUBACK, the others of its range are copies with another packet id.
+void Inbound::on_run_result(Context& c, std::string_view packet_ids, ResultCode code,
                             Effects& out) {
     ByteReader in(packet_ids);
     const bool ok = code == ResultCode::kOk || code == ResultCode::kNoSubscribers;
     const std::size_t first = out.bytes.size();
     do {
-        published(c, in.u16(), code, out);
+        on_publish_result(c, in.u16(), code, out);
     } while ((!ok || c.commands.refused) && c.online() && !in.at_end());
     const std::size_t count = in.rest().size() / 2;
     if (!c.online() || count == 0) {

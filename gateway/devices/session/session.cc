@@ -145,7 +145,7 @@ void Session::on_result(std::uint64_t token, ResultCode code, std::string_view d
     if (ticket_of(token) == Ticket::kOpen && code == ResultCode::kLater) {
         // It is performed; another result follows. Without the detail that one is the answer.
         if (!detail.empty()) {
-            context_.commands.behind_will = true;
+            context_.commands.waits_for_will = true;
             session::opened(context_, ResultCode::kOk, detail, out);
         }
         return;
@@ -154,18 +154,18 @@ void Session::on_result(std::uint64_t token, ResultCode code, std::string_view d
         code == ResultCode::kRejected ? 1 : commands_answered(ticket_of(token), detail);
     context_.commands.due -=
         static_cast<std::uint32_t>(std::min<std::size_t>(context_.commands.due, answers));
-    context_.turn.wait_for_result(false);
-    context_.commands.crowded =
-        context_.commands.crowded && context_.commands.due > context_.commands_max() / 2;
+    context_.packet_order.wait_for_result(false);
+    context_.commands.at_limit =
+        context_.commands.at_limit && context_.commands.due > context_.commands_max() / 2;
     if (ticket_of(token) == Ticket::kBarrier) {  // whatever became of it, the client goes on
-        context_.turn.barrier_passed();
+        context_.packet_order.barrier_passed();
         return;
     }
     if (ticket_of(token) == Ticket::kOpen) {
-        if (!context_.commands.behind_will) {
+        if (!context_.commands.waits_for_will) {
             session::opened(context_, code, detail, out);
         }
-        context_.commands.behind_will = false;
+        context_.commands.waits_for_will = false;
         return;
     }
     if (context_.phase != Phase::kOnline) {
@@ -191,21 +191,21 @@ void Session::on_result(std::uint64_t token, ResultCode code, std::string_view d
     switch (ticket_of(token)) {
         case Ticket::kPublish:
             if (code == ResultCode::kRejected) {
-                context_.inbound.rejected(context_, what_of(token), detail, out);
+                context_.inbound.on_publish_rejected(context_, what_of(token), detail, out);
             } else if (detail.empty()) {
-                context_.inbound.published(context_, what_of(token), code, out);
+                context_.inbound.on_publish_result(context_, what_of(token), code, out);
             } else {
-                context_.inbound.run_published(context_, detail, code, out);
+                context_.inbound.on_run_result(context_, detail, code, out);
             }
             break;
         case Ticket::kRequest:
-            context_.inbound.requested(context_, what_of(token), code, detail, out);
+            context_.inbound.on_request_result(context_, what_of(token), code, detail, out);
             break;
         case Ticket::kOffer:
-            context_.outbound.offered(context_, detail, now, out);
+            context_.outbound.on_offer_result(context_, detail, now, out);
             break;
         case Ticket::kRelease:
-            context_.inbound.released(context_, static_cast<std::uint16_t>(what_of(token)), code,
+            context_.inbound.on_pubrel_result(context_, static_cast<std::uint16_t>(what_of(token)), code,
                                       out);
             break;
         case Ticket::kSubscribe:
@@ -216,7 +216,7 @@ void Session::on_result(std::uint64_t token, ResultCode code, std::string_view d
             session::unsubscribed(context_, code, detail, out);
             break;
         case Ticket::kReceived:
-            context_.outbound.noted(context_, what_of(token), code, out);
+            context_.outbound.on_pubrec_result(context_, what_of(token), code, out);
             break;
         case Ticket::kOpen:
         case Ticket::kClose:
@@ -239,7 +239,7 @@ void Session::set_rates(std::uint32_t publishes, std::uint32_t bytes, Effects& o
     if (context_.admission) {
         context_.admission->publish_rate_max = publishes;
         context_.admission->publish_bytes_rate_max = bytes;
-        context_.inbound.shorten_hold(context_, out);
+        context_.inbound.shorten_throttle(context_, out);
     }
 }
 
@@ -265,8 +265,8 @@ void Session::on_stream_lost(Effects& out, const std::string* elsewhere) {
 }
 
 void Session::on_home_covered(Effects& out) {
-    context_.turn.wait_for_result(false);
-    if (context_.phase == Phase::kOnline && !context_.turn.standby()) {
+    context_.packet_order.wait_for_result(false);
+    if (context_.phase == Phase::kOnline && !context_.packet_order.standby()) {
         context_.fail(ReasonCode::kUseAnotherServer, "the session's set has no leader", out,
                       Cause::kNoLeader);
     }

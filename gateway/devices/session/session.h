@@ -128,14 +128,14 @@ public:
     // Effect: closes the connection unless its product has `standby` on.
     void on_home_covered(Effects& out);
     // Its product asks for a standby from now on, or does not.
-    void want_standby(bool wanted) { context_.turn.want_standby(wanted); }
+    void want_standby(bool wanted) { context_.packet_order.want_standby(wanted); }
     // Effect: refuses the CONNECT, because the other campus serves.
     void on_elsewhere(const mqtt::Connect& packet, std::string_view reference, Effects& out) {
         session::on_elsewhere(context_, packet, reference, out);
     }
     // `child` has taken slots of `parent`, so the packets in flight may now be in other sets.
     void on_split(GroupId parent, GroupId child, const Submitter& core) {
-        context_.turn.on_split(context_, parent, child, core);
+        context_.packet_order.on_split(context_, parent, child, core);
     }
     // The result of one submission will never be known: nothing of it may be answered, so the
     // connection ends; the session at home goes on. Not `sent`: it was not performed. Only a
@@ -159,11 +159,11 @@ public:
     [[nodiscard]] bool takes_packets() const { return context_.takes_packets(); }
     // For the tags of its commands. It follows want_standby() once that can reorder no publishes.
     [[nodiscard]] bool has_standby(Submitter& core) {
-        return context_.turn.has_standby(context_, core);
+        return context_.packet_order.has_standby(context_, core);
     }
     // Whoever would take its next command has room for it.
     [[nodiscard]] bool finds_room(const Submitter& core) const {
-        return context_.turn.finds_room(context_, core);
+        return context_.packet_order.set_has_capacity(context_, core);
     }
     // First of all. Effect: topics and filters in the dialect of its product become ours, which
     // live in `out` until the next packet.
@@ -179,14 +179,14 @@ public:
     // offer it again when takes_packets() and finds_room().
     [[nodiscard]] bool has_its_turn(const mqtt::Packet& packet, const Submitter& core,
                                     Effects& out) {
-        return context_.turn.has_its_turn(context_, packet, core, out);
+        return context_.packet_order.may_process(context_, packet, core, out);
     }
     // The core sends no more retained messages until the client has taken those that it was sent.
-    [[nodiscard]] bool awaits_room() const { return context_.turn.page_ended() && online(); }
+    [[nodiscard]] bool awaits_room() const { return context_.packet_order.page_ended() && online(); }
     // While it does, after each step and whenever the socket has taken something. True: it has
     // asked, and there are effects.
     bool ask_next_page(std::size_t unsent_bytes, Effects& out) {
-        return context_.turn.ask_next_page(context_, unsent_bytes, out);
+        return context_.packet_order.ask_next_page(context_, unsent_bytes, out);
     }
     // Valid until the next event.
     [[nodiscard]] Waiting waiting() { return Waiting(context_); }
@@ -214,7 +214,7 @@ public:
     }
     [[nodiscard]] std::uint64_t epoch() const { return context_.epoch; }
     [[nodiscard]] const std::string& client_id() const { return context_.client_id; }
-    [[nodiscard]] const Terms& terms() const { return context_.terms; }
+    [[nodiscard]] const ConnectTerms& terms() const { return context_.terms; }
     [[nodiscard]] const std::string& username() const { return context_.username; }
     [[nodiscard]] const Tally& tally() const { return context_.tally; }
 

@@ -128,7 +128,7 @@ void trace_acknowledgement(Context& c, std::uint64_t n, std::string_view packet,
     }
 }
 
-// What came from an inbox is still there.
+// A delivery from an inbox is not traced as lost, since the inbox still has it.
 void trace_end(Context& c, std::string_view why, Effects& out) {
     if (!c.rare || (c.rare->traced.empty() && !c.rare->held)) {
         return;

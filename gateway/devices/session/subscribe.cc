@@ -15,9 +15,6 @@ using mqtt::Version;
 
 namespace {
 
-constexpr std::string_view kOwnConnection =
-    "consume queues with a connection of their own: Clean Start, no session expiry, no $share "
-    "at QoS 1 or 2";
 constexpr std::string_view kQueueNeedsQos1 =
     "consume the queue at QoS 1, or give it the setting allow_qos0";
 constexpr std::size_t kSubackHeadMax = 14;  // without reason text and codes
@@ -55,24 +52,15 @@ void on_subscribe(Context& c, const mqtt::Subscribe& packet, Effects& out) {
                 pending, out));
             continue;
         }
-        // At home the session gets an inbox by it: see QueueUse.
-        const bool member = subscription.qos != 0 && is_shared_filter(subscription.filter);
-        if (member && c.terms.queue_use == QueueUse::kWithoutInbox) {
-            pending.codes.push_back(ReasonCode::kImplementationSpecificError);
-            continue;
-        }
-        if (member && c.terms.queue_use == QueueUse::kUndecided) {
-            c.terms.queue_use = QueueUse::kRefused;
-        }
         if (c.access() != nullptr && is_shared_filter(subscription.filter) &&
-            !note_shared(c, subscription)) {
+            !record_shared_filter(c, subscription)) {
             report_refusal(Cause::kGroupsFull, {}, out);
             pending.codes.push_back(ReasonCode::kQuotaExceeded);
             continue;
         }
         pending.codes.push_back(std::nullopt);
         if (c.access() != nullptr) {
-            c.admission->offers.subscribes(
+            c.admission->offers.on_subscribe(
                 subscription.filter, c.access()->device_key(),
                 static_cast<std::uint8_t>(subscription.retain_handling) == 0);
         }
@@ -141,9 +129,7 @@ void send_suback(Context& c, mqtt::Suback& packet, Effects& out) {
         std::count(codes.begin(), codes.end(), ReasonCode::kQuotaExceeded));
     const bool refused = std::find(codes.begin(), codes.end(),
                                    ReasonCode::kImplementationSpecificError) != codes.end();
-    const bool shares =
-        c.terms.queue_use == QueueUse::kRefused || c.terms.queue_use == QueueUse::kWithoutInbox;
-    const std::string_view why = shares ? kOwnConnection : kQueueNeedsQos1;
+    const std::string_view why = kQueueNeedsQos1;
     const std::size_t size = kSubackHeadMax + why.size() + codes.size();
     const bool fits = c.terms.packet_bytes_max == 0 || size <= c.terms.packet_bytes_max;
     if (refused && fits && !c.terms.no_problem_information) {  // [MQTT-3.9.2-1] [MQTT-3.1.2-29]

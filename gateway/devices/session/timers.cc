@@ -27,12 +27,12 @@ MonoMs Timers::online_deadline(const Context& c) const {
     const auto first = [](MonoMs a, MonoMs b) {  // 0: never
         return a == 0 || b == 0 ? std::max(a, b) : std::min(a, b);
     };
-    // What a client sends that is not read is not seen: neither a packet nor its end can be due.
+    // While the client is not read, its keep alive and its packet timeout do not run.
     if (unread_since_ != 0) {
         return first(unread_since_ + std::uint64_t{c.limits->unread_timeout_s} * 1000, expiry);
     }
-    if (c.inbound.held_until() != 0) {
-        return first(c.inbound.held_until(), expiry);
+    if (c.inbound.throttled_until() != 0) {
+        return first(c.inbound.throttled_until(), expiry);
     }
     // One and a half times the keep alive [MQTT-3.1.2-22].
     const MonoMs silent = c.terms.keep_alive_s == 0
@@ -68,7 +68,7 @@ void Timers::on_read_again(Context& c, MonoMs now, Effects& out) {
 
 void Timers::on_not_read(Context& c, MonoMs now) {
     partial_since_ = partial_since_ == 0 ? 0 : now;
-    if (c.phase == Phase::kOnline) {  // before, the time is CONNECT's
+    if (c.phase == Phase::kOnline) {  // earlier, it times the CONNECT
         last_packet_at_ = now;
     }
 }
@@ -101,7 +101,7 @@ void Timers::on_timer(Context& c, MonoMs now, Effects& out) {
                Cause::kNotReading);
         return;
     }
-    if (c.inbound.held_until() != 0) {
+    if (c.inbound.throttled_until() != 0) {
         c.inbound.resume();
         last_packet_at_ = now;
         out.deadline_changed = true;

@@ -23,7 +23,7 @@ public:
     void on_read_again(Context& c, MonoMs now, Effects& out);
     void on_timer(Context& c, MonoMs now, Effects& out);
     [[nodiscard]] MonoMs deadline(const Context& c) const;
-    // While a packet is handled, this is the time now.
+    // Returns when the last packet came. While a packet is handled, that is the current time.
     [[nodiscard]] MonoMs last_packet_at() const { return last_packet_at_; }
 
 private:

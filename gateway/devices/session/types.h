@@ -31,7 +31,7 @@ struct Catalogue;
 namespace causeway::session {
 
 class AuthMethods;
-class KeptBodies;
+class SharedBodies;
 using history::Cause;
 
 // The limits and offers of a listener; shared by its sessions.
@@ -63,7 +63,7 @@ struct Limits {
     // Whether a client may consume the queue at QoS 0; null: none may.
     std::function<bool(std::string_view queue)> allows_qos0{};
     struct {
-        KeptBodies* bodies = nullptr;        // null: a body stays where it came in
+        SharedBodies* bodies = nullptr;        // null: a body stays where it came in
         std::function<bool()> may_reread{};  // The core answers Reread; null: it does not.
     } memory{};
 };

@@ -10,19 +10,20 @@
 namespace causeway::session {
 namespace {
 
-// Whether the delivery follows the deferred ones without a gap, and is sent in the same way.
+// Returns whether the delivery follows the deferred ones without a gap, with equal QoS and DUP.
 bool continues(const Held& place, const Delivery& delivery) {
     return place.deferred != nullptr && place.delivery.n != 0 &&
            place.deferred->last + 1 == delivery.n && place.delivery.qos == delivery.qos &&
            place.delivery.dup == delivery.dup;
 }
 
-Held held_again(const Context& c, const Held& place, const RereadMessage& read) {
+Held held_from_reread(const Context& c, const Held& place, const RereadMessage& read) {
     Held one{place.delivery, place.message, place.set_now, place.since, nullptr};
     one.is_copy = true;
-    one.message.body = read.body.size() > KeptBodies::kCopyMax && c.limits->memory.bodies != nullptr
-                           ? c.limits->memory.bodies->keep(read.body)
-                           : SharedBytes::copy(read.body);
+    one.message.body =
+        read.body.size() > SharedBodies::kCopyMax && c.limits->memory.bodies != nullptr
+            ? c.limits->memory.bodies->keep(read.body)
+            : SharedBytes::copy(read.body);
     if (place.delivery.n != 0) {
         one.delivery.n = read.n;
         one.delivery.retain = read.retain;
@@ -37,21 +38,21 @@ Held held_again(const Context& c, const Held& place, const RereadMessage& read) 
 
 void HeldBack::add(const Held& one) {
     bytes += one.bytes();
-    kept_bytes += one.kept_bytes();
+    shared_bytes += one.shared_bytes();
     deferred_bytes += one.deferred != nullptr ? one.deferred->bytes : 0;
 }
 
 void HeldBack::subtract(const Held& one) {
     bytes -= one.bytes();
-    kept_bytes -= one.kept_bytes();
+    shared_bytes -= one.shared_bytes();
     deferred_bytes -= one.deferred != nullptr ? one.deferred->bytes : 0;
 }
 
 bool Outbound::defer(Context& c, const Delivery& delivery, const Message& message,
                      const Arrival& arrival, Effects& out) {
     const std::size_t bytes = RereadMessage{}.bytes() + message.topic.size() + message.body.size();
-    // The place of a small retained message would take as much as the message.
-    const bool is_retained = delivery.paced && message.body.size() > KeptBodies::kCopyMax;
+    // A small retained message is not deferred, since its placeholder would be as large.
+    const bool is_retained = delivery.paced && message.body.size() > SharedBodies::kCopyMax;
     if ((delivery.n == 0 && !is_retained) || !c.limits->memory.may_reread ||
         !c.limits->memory.may_reread()) {
         return false;
@@ -83,10 +84,10 @@ void Outbound::reread(Context& c, std::string_view detail, MonoMs now, Effects& 
     HeldBack& held = *c.rare->held;
     RereadAnswer answer;
     if (detail.empty() || !decode(detail, answer)) {
-        held.question = HeldBack::Question::kFailed;
+        held.reread_state = HeldBack::RereadState::kFailed;
         return;
     }
-    held.question = HeldBack::Question::kNone;
+    held.reread_state = HeldBack::RereadState::kNone;
     Held place = std::move(held.deliveries.front());
     held.deliveries.pop_front();
     held.subtract(place);
@@ -96,7 +97,7 @@ void Outbound::reread(Context& c, std::string_view detail, MonoMs now, Effects& 
     std::ranges::reverse(answer.messages);
     for (const RereadMessage& read : answer.messages) {
         place.deferred->bytes -= std::min<std::size_t>(place.deferred->bytes, read.bytes());
-        held.add(held.deliveries.emplace_front(held_again(c, place, read)));
+        held.add(held.deliveries.emplace_front(held_from_reread(c, place, read)));
     }
     if (answer.upto < place.deferred->last) {
         place.delivery.n = answer.upto + 1;
@@ -106,13 +107,13 @@ void Outbound::reread(Context& c, std::string_view detail, MonoMs now, Effects& 
     }
     held.qos0_count += at_qos0 * (held.deliveries.size() - behind);
     if (held.deliveries.empty()) {
-        end_holding(c, out);
+        release_held_back(c, out);
     }
     send_held(c, now, out);
 }
 
-std::optional<Waiting::Wanted> Waiting::wanted() const {
-    if (held_ == nullptr || held_->question != HeldBack::Question::kDue) {
+std::optional<Waiting::Wanted> Waiting::wanted_reread() const {
+    if (held_ == nullptr || held_->reread_state != HeldBack::RereadState::kDue) {
         return std::nullopt;
     }
     const Held& place = held_->deliveries.front();
@@ -123,32 +124,32 @@ std::optional<Waiting::Wanted> Waiting::wanted() const {
 
 void Waiting::reread(std::size_t bytes, Effects& out) {
     const Held& place = held_->deliveries.front();
-    held_->question = HeldBack::Question::kAsked;
+    held_->reread_state = HeldBack::RereadState::kAsked;
     const Reread command{c_.epoch, place.delivery.n,           place.deferred->last,
                          bytes,    place.message.topic.view(), place.deferred->hash};
     c_.submit(make_token(Ticket::kReread, 0), command, command.topic, out);
 }
 
-void Waiting::settle() {
+void Waiting::copy_held_messages() {
     if (held_ == nullptr) {
         return;
     }
-    if (held_->question == HeldBack::Question::kFailed) {
-        held_->question = HeldBack::Question::kDue;
+    if (held_->reread_state == HeldBack::RereadState::kFailed) {
+        held_->reread_state = HeldBack::RereadState::kDue;
     }
     for (auto at = held_->deliveries.rbegin(); at != held_->deliveries.rend(); ++at) {
         Held& one = *at;
         if (std::exchange(one.is_copy, true)) {
-            break;  // So are all before it.
+            break;  // All earlier deliveries are copies too.
         }
-        if (one.kept_bytes() == 0) {
+        if (one.shared_bytes() == 0) {
             one.message.topic = SharedBytes::copy(one.message.topic.view());
             one.message.body = SharedBytes::copy(one.message.body.view());
         }
     }
 }
 
-void Waiting::give_up(bool flush, Effects& out) {
+void Waiting::close_for_memory(bool flush, Effects& out) {
     ++c_.counters->limits.memory_closed;
     c_.fail(mqtt::ReasonCode::kQuotaExceeded, "the node has no memory for a client that is so slow",
             out, Cause::kNoMemory);

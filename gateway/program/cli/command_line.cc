@@ -16,7 +16,7 @@
 #include "gateway/program/cli/shared/harmless_output.h"
 #include "gateway/program/cli/shared/http_client.h"
 #include "gateway/program/cli/shared/standard_output.h"
-#include "gateway/program/serve/program.h"
+#include "gateway/program/serve/process/program.h"
 
 namespace causeway::root {
 namespace {

@@ -44,8 +44,7 @@ std::string read_node(const Json& json, Config& out) {
                    "publish does not wait. Neither does that of a client whose previous publish "
                    "was forwarded within the last 50 ms, since it may be waiting for each "
                    "answer. Give all nodes the same value and keep their clocks synchronized: a "
-                   "difference costs CPU time, but never a message. Batching needs [format "
-                   "level 16](../formats/levels.md).");
+                   "difference costs CPU time, but never a message.");
     section.under("last good");
     section.flag("keep_last_good", out.files.keep_last_good,
                  "If true, the hub keeps copies of the last valid files in `DATA/last-good`, "
@@ -308,7 +307,6 @@ node::DiskPlan disk_plan_of(const Config& config) {
     node::DiskPlan plan = config.node.disk_plan;
     plan.disk_bytes = unknown ? 0 : space.capacity;
     plan.kept_bytes = config.node.log.bytes_max + config.node.disk_reserve_bytes;
-    plan.founding_sets = config.node.sets;
     return plan;
 }
 

@@ -7,9 +7,9 @@
 
 #include "gateway/admin/alarms/alarms.h"
 #include "gateway/admin/campus/campus_api.h"
-#include "gateway/program/serve/api_server.h"
-#include "gateway/program/serve/sinks.h"
-#include "gateway/program/serve/standing.h"
+#include "gateway/program/serve/api/api_server.h"
+#include "gateway/program/serve/files/standing.h"
+#include "gateway/program/serve/rules/sinks.h"
 #include "gateway/program/serve/upkeep.h"
 #include "gateway/routing/router/rules_router.h"
 

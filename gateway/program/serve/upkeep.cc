@@ -5,7 +5,7 @@
 
 #include "core/crypto/crypto.h"
 #include "core/io/thread_name.h"
-#include "gateway/admin/api/set_link.h"
+#include "gateway/admin/api/nodes/set_link.h"
 #include "gateway/admin/rulewatch/backfill_api.h"
 #include "gateway/admin/usage/usage_api.h"
 #include "gateway/streams/jobs/keeper.h"

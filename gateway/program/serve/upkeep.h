@@ -10,7 +10,7 @@
 #include "gateway/admin/usage/keeper.h"
 #include "gateway/admin/usage/node_use.h"
 #include "gateway/program/config/config.h"
-#include "gateway/program/serve/declared_queues.h"
+#include "gateway/program/serve/rules/declared_queues.h"
 #include "gateway/routing/router/rules_router.h"
 #include "gateway/streams/jobs/jobs.h"
 

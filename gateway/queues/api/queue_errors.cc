@@ -49,14 +49,13 @@ Error pattern_of(mq::Fault fault) {
         case F::kNoRewind:
             return {409, "no_rewind", "@ keeps nothing that was acknowledged: give it a rewind_s"};
         case F::kDiskFull:
-            return Error::of(CallError::kDiskFull, kLevelOfQueues);
+            return Error::of(CallError::kDiskFull);
         case F::kUpgrading:
             return {503, "upgrading",
-                    "nothing was done: this needs level 3, spread level 9, standby level 10 and "
-                    "discard_filtered and allow_qos0 level 22; try again when the upgrade is "
-                    "finished"};
+                    "nothing was done: discard_filtered and allow_qos0 can be used once the "
+                    "upgrade is finished"};
         case F::kUnavailable:
-            return Error::of(CallError::kUnavailable, kLevelOfQueues);
+            return Error::of(CallError::kUnavailable);
         case F::kMoved:
             return {409, "moved",
                     "its message has moved to another set as the hub grew, and those of other "
@@ -65,7 +64,7 @@ Error pattern_of(mq::Fault fault) {
         case F::kUnknown:
             break;
     }
-    return Error::of(CallError::kUnknown, kLevelOfQueues);
+    return Error::of(CallError::kUnknown);
 }
 
 }  // namespace

@@ -6,7 +6,6 @@
 #include <cmath>
 #include <utility>
 
-#include <absl/strings/escaping.h>
 #include <absl/strings/numbers.h>
 
 #include "core/base/digits.h"
@@ -22,17 +21,8 @@ constexpr std::size_t kMessageAttributesMax = 32;
 constexpr std::size_t kFilterTextBytesMax = 1'024;
 constexpr std::string_view kAttributeOfSqs = "AWS.";
 
-std::string read_base64(JsonFields& fields, std::string_view key) {
-    const std::string_view text = fields.text(key);
-    std::string bytes;
-    if (!absl::Base64Unescape({text.data(), text.size()}, &bytes)) {
-        fields.refuse(key, "must be base64");
-    }
-    return bytes;
-}
-
 void put_base64(std::string_view before, std::string_view bytes, std::string& out) {
-    put_utf8(before, absl::Base64Escape({bytes.data(), bytes.size()}), out);
+    put_utf8(before, to_base64(bytes), out);
 }
 
 void put_unless_empty(std::string_view before, std::string_view text, std::string& out) {
@@ -59,7 +49,7 @@ void read_attribute(JsonFields all, const JsonView& member, std::string& out) {
     const std::string_view type = typed.text("type", mq::kIdBytesMax);
     const std::string_view base = type.substr(0, type.find('.'));
     const std::string value =
-        base == "Binary" ? read_base64(typed, "value") : std::string(typed.text("value"));
+        base == "Binary" ? typed.base64("value") : std::string(typed.text("value"));
     if (base != "String" && base != "Number" && base != "Binary") {
         typed.refuse("type", "must be String, Number or Binary, perhaps with a dot and a word");
     } else if (double read = 0;
@@ -103,7 +93,7 @@ void put_attempts(std::string_view attempts, std::string& out) {
     out.push_back(']');
 }
 
-// Below level 3 a message has no uid.
+// A uid of 0 is none.
 void put_ids(GroupId set, std::uint64_t n, std::uint64_t uid, std::string& out) {
     put_number(R"({"id":)", n, out);
     put_number(R"(,"set":)", set.value(), out);
@@ -127,7 +117,7 @@ mq::Message MessageReader::read(JsonFields& fields) {
     if (fields.find("encoding") == nullptr || fields.text("encoding") == "utf8") {
         message.body = keep(make_body({}, fields.text("payload")));
     } else if (fields.text("encoding") == "base64") {
-        message.body = keep(make_body({}, read_base64(fields, "payload")));
+        message.body = keep(make_body({}, fields.base64("payload")));
     } else {
         fields.refuse("encoding", "must be utf8 or base64");
     }

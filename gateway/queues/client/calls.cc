@@ -4,7 +4,6 @@
 #include <memory>
 
 #include "core/keyring/keyring.h"
-#include "gateway/queues/client/older_level.h"
 
 namespace causeway::queues {
 namespace {
@@ -28,9 +27,9 @@ mq::Answer refusal(mq::Fault fault, GroupId set) {
 }
 
 // Of a result that is no answer of a queue.
-mq::Fault fault_of(const CallResult& result, bool is_older) {
+mq::Fault fault_of(const CallResult& result) {
     if (result.code == ResultCode::kQuotaExceeded) {
-        return is_older ? mq::Fault::kFull : mq::Fault::kDiskFull;
+        return mq::Fault::kDiskFull;
     }
     if (result.code == ResultCode::kNotFound) {
         return mq::Fault::kNotFound;
@@ -130,22 +129,11 @@ std::uint64_t Calls::call_encoded(GroupId set, std::string command, Done done,
 
 // A command that is sent again has had its turn for room.
 void Calls::take(CallResult& result, bool standby, Done& done) {
-    const auto kind = static_cast<CommandKind>(result.command.front());
-    const bool is_older = kind != CommandKind::kQueue;
-    const bool is_ok = result.code == ResultCode::kOk;
-    std::string messages;
     mq::Answer answer;
-    if (is_ok && is_older && !result.detail.empty()) {
-        answer = answer_of_older(kind, result.detail, messages);
-    } else if (!is_older && result.code == ResultCode::kInvalid) {
-        if (std::string older = older_command(result.command); !older.empty()) {
-            call_encoded(result.set, std::move(older), std::move(done), {false, standby});
-            return;
-        }
+    if (result.code == ResultCode::kInvalid) {
         answer.fault = name_in(result.command) ? mq::Fault::kUpgrading : mq::Fault::kInvalid;
-    } else if (!is_ok || is_older || !mq::decode(result.detail, answer)) {
-        done(refusal(sets.has(result.set) ? fault_of(result, is_older) : mq::Fault::kBadReceipt,
-                     result.set));
+    } else if (result.code != ResultCode::kOk || !mq::decode(result.detail, answer)) {
+        done(refusal(sets.has(result.set) ? fault_of(result) : mq::Fault::kBadReceipt, result.set));
         return;
     } else if (answer.fault == mq::Fault::kMoved && answer.outcomes.empty()) {
         const auto name = name_in(result.command);

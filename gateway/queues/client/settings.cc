@@ -38,13 +38,13 @@ std::vector<Setting> delivery_and_storage(mq::Settings& s, Document& d) {
          {}, {}, "Delivery"},
         {"spread", &s.spread, "Spread over the sets",
          "Sends without order or deduplication [go to any set](../apps/queues.md) that "
-         "has a leader. It needs format level 9.", {}, {}, "Delivery"},
+         "has a leader.", {}, {}, "Delivery"},
         {"standby", &s.standby, "Standby set",
          "[Another set takes the sends](../operate/standby.md) while the home has lost its "
-         "majority. It needs format level 10.", {}, {}, "Delivery"},
+         "majority.", {}, {}, "Delivery"},
         {"allow_qos0", &s.chosen.allow_qos0, "Allow MQTT at QoS 0",
          "MQTT clients may [consume at QoS 0](../apps/queues.md#consume-over-mqtt), which loses "
-         "what they do not read. It needs format level 22.", {}, {}, "Delivery"},
+         "what they do not read.", {}, {}, "Delivery"},
         {"deduplicate_by_content", &d.deduplicate_by_content, "Deduplicate by content",
          "A message without a `deduplication_id` gets the SHA-256 of its payload as one, whatever "
          "its key.", {}, {}, "Delivery"},

@@ -104,8 +104,8 @@ std::string stored_attributes(const Entry& entry, std::string_view trace) {
 
 Or<Json> entry_result(const Request& request, const Entry& entry, bool fifo,
                       const mq::Outcome& outcome) {
-    // A message can be deleted twice. In a standard queue a lease is over only below
-    // kLevelOfEarlierReceipts, and an error for that would end workers.
+    // A message can be deleted twice. In a standard queue, an error for a lease that is over would
+    // end workers.
     const bool harmless =
         (outcome.fault == mq::Fault::kBadReceipt && request.action == Action::kDelete) ||
         (outcome.fault == mq::Fault::kLeaseOver && !fifo);
@@ -352,8 +352,7 @@ Problem problem_of(mq::Fault fault, std::string_view queue) {
         case mq::Fault::kDiskFull:
             return {kUnavailable, "the hub's disk is full, and nothing was done"};
         case mq::Fault::kUpgrading:
-            return {kUnavailable,
-                    "SQS's protocol needs level 3: finish the upgrade of the cluster"};
+            return {kUnavailable, "nothing was done: finish the upgrade of the cluster"};
         case mq::Fault::kUnavailable:
             return {kUnavailable, "a set has no leader, and nothing was done: try again"};
         case mq::Fault::kUnknown:

@@ -4,8 +4,7 @@
 #include <charconv>
 #include <utility>
 
-#include <absl/strings/escaping.h>
-
+#include "core/base/digits.h"
 #include "core/message/topic.h"
 #include "core/trace/context.h"
 #include "gateway/devices/mqtt/encode.h"
@@ -44,8 +43,7 @@ void read_property(std::string_view name, std::string_view value, Message& out) 
     } else if (name == rules::kBridgedExpiry) {
         std::from_chars(value.data(), value.data() + value.size(),
                         out.packet.properties.message_expiry_interval_s.emplace());
-    } else if (std::string part; name == rules::kBridgedCorrelation &&
-                                 absl::Base64Unescape({value.data(), value.size()}, &part)) {
+    } else if (std::string part; name == rules::kBridgedCorrelation && decode_base64(value, part)) {
         forward.correlation_data = out.correlation += part;
     }
 }

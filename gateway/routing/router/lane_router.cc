@@ -379,7 +379,7 @@ std::uint64_t LaneRouter::evaluate(rules::MessageView& message, std::string_view
     return run(in_charge_of(message), message, nullptr, {now, random_}, outputs);
 }
 
-void LaneRouter::count(InUse& rules, const rules::MessageView& message, const keyed::Recall* recall,
+void LaneRouter::count(InUse& rules, const rules::MessageView& message, const keyed::DeferredRun* recall,
                        const rules::EvalContext& context) {
     if (recall == nullptr) {
         evaluator_.evaluate(*rules.set, message, context, rules.counters, evaluation_);
@@ -390,15 +390,15 @@ void LaneRouter::count(InUse& rules, const rules::MessageView& message, const ke
 }
 
 std::uint64_t LaneRouter::run(InUse& rules, const rules::MessageView& message,
-                              const keyed::Recall* recall, rules::EvalContext context,
+                              const keyed::DeferredRun* recall, rules::EvalContext context,
                               std::string& outputs, const rules::RunAgain* again) {
     context.only_rule = only_rule_;
     context.features_of = &features_of_;
     // A birth of the past must not replace today's.
     context.knows_births = only_rule_ == rules::EvalContext::kAllRules;
-    context.level = recall == nullptr ? level_ : std::max(level_, kLevelOfRuleState);
+    context.level = level_;
     // A backfill leaves its records where they are.
-    context.parks = level_ >= kLevelOfParking && only_rule_ == rules::EvalContext::kAllRules;
+    context.parks = only_rule_ == rules::EvalContext::kAllRules;
     {
         const std::lock_guard lock(mutex_);
         if (&rules == &trial_.canary && again == nullptr) {
@@ -516,9 +516,7 @@ void LaneRouter::append(const rules::Output& output, SetMs now, std::string& out
         default:
             route.kind = RouteKind::kSink;
             route.tags = output.original;
-            route.delay_s = evaluator_.limits().parks && level_ >= kLevelOfParking
-                                ? output.gives_way_after_s
-                                : 0;
+            route.delay_s = evaluator_.limits().parks ? output.gives_way_after_s : 0;
             append_request(output, now);
             break;
     }

@@ -101,10 +101,10 @@ private:
     std::uint64_t evaluate(rules::MessageView& message, std::string_view wire_body, SetMs now,
                            std::string& outputs);
     // `recall`: null for a message or an event. `again`: null unless it is for a redrive.
-    std::uint64_t run(InUse& rules, const rules::MessageView& message, const keyed::Recall* recall,
+    std::uint64_t run(InUse& rules, const rules::MessageView& message, const keyed::DeferredRun* recall,
                       rules::EvalContext context, std::string& outputs,
                       const rules::RunAgain* again = nullptr);
-    void count(InUse& rules, const rules::MessageView& message, const keyed::Recall* recall,
+    void count(InUse& rules, const rules::MessageView& message, const keyed::DeferredRun* recall,
                const rules::EvalContext& context);
     void append(const rules::Output& output, SetMs now, std::string& outputs);
     // Effect: appends what the output owes to its sink to body_.

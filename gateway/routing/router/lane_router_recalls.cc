@@ -26,7 +26,7 @@ bool has_successor(const rules::RuleSet& active, const rules::RuleSet& former,
 }
 
 // The newest of the former sets that may go on with the recall. Null: none.
-LaneRouter::Set former_for(const keyed::Recall& recall, const rules::RuleSet* active,
+LaneRouter::Set former_for(const keyed::DeferredRun& recall, const rules::RuleSet* active,
                            const std::vector<LaneRouter::Set>& formers) {
     const bool timer = recall.occasion == keyed::Occasion::kTimer;
     if (timer && (recall.window_end == 0 || active == nullptr)) {
@@ -42,7 +42,7 @@ LaneRouter::Set former_for(const keyed::Recall& recall, const rules::RuleSet* ac
 }
 
 // Its payload shows the values, and a redrive makes the result once the rule is back.
-void park_window(keyed::Recall recall, std::string& outputs) {
+void park_window(keyed::DeferredRun recall, std::string& outputs) {
     rules::Original original{recall.name.rule, {}, std::exchange(recall.message, {}), true, {}};
     encode(recall, original.recall);
     append_route_output({.kind = RouteKind::kParked,
@@ -61,7 +61,7 @@ void park_window(keyed::Recall recall, std::string& outputs) {
 std::uint64_t LaneRouter::route_recall(std::string_view bytes, SetMs /*now*/,
                                        std::string& outputs) {
     adopt();
-    keyed::Recall recall;
+    keyed::DeferredRun recall;
     rules::KeptMessage message;
     if (!decode(bytes, recall) || !rules::read_kept_message(recall.message, message)) {
         return 0;
@@ -86,7 +86,7 @@ std::uint64_t LaneRouter::route_recall(std::string_view bytes, SetMs /*now*/,
         return run(former_, message.view, &recall, {recall.at, random_}, outputs);
     }
     untaken_.fetch_add(1, std::memory_order_relaxed);
-    if (timer && recall.window_end != 0 && level_ >= kLevelOfParking && evaluator_.limits().parks) {
+    if (timer && recall.window_end != 0 && evaluator_.limits().parks) {
         park_window(recall, outputs);
     }
     return 0;
@@ -97,7 +97,7 @@ std::uint64_t LaneRouter::route_again(std::string_view bytes, std::string_view b
     adopt();
     rules::Original original;
     rules::KeptMessage message;
-    keyed::Recall recall;
+    keyed::DeferredRun recall;
     if (!decode(bytes, original) || !rules::read_kept_message(original.message, message) ||
         (!original.recall.empty() && !decode(original.recall, recall))) {
         return 0;

@@ -22,7 +22,6 @@ void RuleSteps::begin(const rules::RuleSet& set, const rules::MessageView& messa
             witness_->forget_accounts();  // of disabled rules
         }
     }
-    // Neither holds below kLevelOfInsight, where a node might take the context for a header.
     if (!message.properties.user.empty() &&
         (!mark_.empty() || selecting_.selection().follow_traceparent)) {
         carry(message);

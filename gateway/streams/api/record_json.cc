@@ -1,10 +1,11 @@
 #include "gateway/streams/api/record_json.h"
 
-#include <absl/strings/escaping.h>
 #include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_join.h>
 #include <absl/strings/str_split.h>
+
+#include "core/base/digits.h"
 
 namespace causeway::api {
 namespace {
@@ -20,7 +21,7 @@ void put_record_bytes(std::string_view key, std::optional<std::string_view> byte
     } else if (is_text(*bytes)) {
         put_utf8(R"(":)", *bytes, out);
     } else {
-        put_utf8(R"(_base64":)", absl::Base64Escape({bytes->data(), bytes->size()}), out);
+        put_utf8(R"(_base64":)", to_base64(*bytes), out);
     }
 }
 
@@ -50,11 +51,7 @@ std::optional<std::string_view> RecordReader::bytes(JsonFields& fields, std::str
     if (fields.names(key)) {
         fields.refuse(key, sentence({"and ", encoded_key, " exclude each other: give one"}));
     }
-    const std::string_view text = fields.text(encoded_key);
-    if (!absl::Base64Unescape({text.data(), text.size()}, &decoded_.emplace_front())) {
-        fields.refuse(encoded_key, "must be base64");
-    }
-    return decoded_.front();
+    return decoded_.emplace_front(fields.base64(encoded_key));
 }
 
 streaming::BatchRecord RecordReader::read(const JsonView& json, const std::string& place,

@@ -19,9 +19,6 @@ using partitions::StreamPtr;
 // The first setting that is used and needs a higher level. Only its key and level stay valid.
 std::optional<Setting> first_above(std::uint32_t level, streaming::Settings settings) {
     streaming::Settings usual;
-    if (settings.partition_by == streaming::PartitionBy::kPrefix) {
-        usual.partition_by = settings.partition_by;  // It is what lower levels do.
-    }
     if (settings.retention_kind != streaming::RetentionKind::kDefault) {
         usual.retention_kind = settings.retention_kind;  // Lower levels keep to any retention.
     }
@@ -156,7 +153,7 @@ bool StreamChange::edit(streaming::Settings& settings) {
         refusal = Error::invalid(sentence({"partitions cannot be lowered, and ", request->name,
                                            " has ", std::to_string(before.partitions)}));
     } else if (const auto setting = first_above(request->api.level(), settings)) {
-        refusal = {409, "upgrading", needs_level(setting->key, setting->level)};
+        refusal = {409, "upgrading", needs_level(setting->key)};
     } else if (!may_link && links_of(settings) != links_of(before)) {
         refusal = request->forbidden(
             "captures, publish_topic and publish_qos reach MQTT's topics: ask an operator who may "

@@ -41,13 +41,13 @@ Error stream_error(streaming::Fault fault, std::string_view stream) {
                     sentence({"a partition of ", stream,
                               " has no such offset: its description has each start and end"})};
         case F::kDiskFull:
-            return Error::of(CallError::kDiskFull, kLevelOfStreaming);
+            return Error::of(CallError::kDiskFull);
         case F::kUpgrading:
-            return Error::of(CallError::kUpgrading, kLevelOfStreaming);
+            return Error::of(CallError::kUpgrading);
         case F::kUnavailable:
-            return Error::of(CallError::kUnavailable, kLevelOfStreaming);
+            return Error::of(CallError::kUnavailable);
         default:
-            return Error::of(CallError::kUnknown, kLevelOfStreaming);
+            return Error::of(CallError::kUnknown);
     }
 }
 

@@ -151,7 +151,7 @@ void Groups::list_from(GroupId set, group::Query query, GroupList found,
          told = std::move(tell)](Called<group::Page> page) mutable {
             if (page) {
                 std::ranges::move(page->groups, std::back_inserter(all.groups));
-            } else if (page.error() != CallError::kUpgrading) {
+            } else {
                 all.missing.push_back(set);
             }
             if (!page || page->next.empty()) {

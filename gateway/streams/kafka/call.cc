@@ -26,10 +26,6 @@ std::string Call::host() const { return gone() ? "" : connection_->peer_.host();
 
 std::string Call::owner() const { return gone() ? "" : connection_->peer_.owner(); }
 
-std::string Call::holder() const {
-    return !gone() && connection_->peer_.stores_owners() ? owner() : "";
-}
-
 MonoMs Call::pay(std::uint64_t records, std::uint64_t bytes) const {
     return gone() ? 0 : connection_->peer_.pay(records, bytes);
 }

@@ -33,10 +33,8 @@ public:
     [[nodiscard]] bool may(Right right, std::string_view name) const;
     // Whether the client has any right to the stream.
     [[nodiscard]] bool may_see(std::string_view stream) const;
-    // See Peer. owner() and holder() are empty once the call is gone, and holder() also while
-    // commands may not name it.
+    // See Peer. owner() is empty once the call is gone.
     [[nodiscard]] std::string owner() const;
-    [[nodiscard]] std::string holder() const;
     [[nodiscard]] MonoMs pay(std::uint64_t records, std::uint64_t bytes) const;
     // See Room::ask().
     [[nodiscard]] bool ask_room(std::size_t bytes) const { return broker_.room.ask(share_, bytes); }

@@ -74,7 +74,7 @@ void ask_group(const CallPtr& call, cg::Command command, GroupDone done) {
     }
     if (std::holds_alternative<cg::Join>(command.what) ||
         std::holds_alternative<cg::Commit>(command.what)) {
-        command.holder = call->holder();
+        command.holder = call->owner();
     }
     const std::uint64_t id = groups.call(
         std::move(command),

@@ -57,10 +57,8 @@ Refusal refusal_of(Fault fault) {
         case Fault::kTooMany:
             return {Error::kPolicyViolation,
                     absl::StrCat("a hub has at most ", streaming::kStreamsMax, " streams and ",
-                                 streaming::kAllPartitionsMax, " partitions (",
-                                 streaming::kEarlierStreamsMax, " and ",
-                                 streaming::kEarlierPartitionsMax,
-                                 " below format level 17); delete a stream", kUsageAdvice)};
+                                 streaming::kAllPartitionsMax, " partitions; delete a stream",
+                                 kUsageAdvice)};
         case Fault::kFull:
             return {Error::kKafkaStorageError,
                     absl::StrCat(

@@ -107,7 +107,7 @@ void create_if_missing(const InquiryPtr& inquiry, std::size_t place, Next next) 
         return;
     }
     inquiry->call->streams().catalog.create(
-        name, {.holder = inquiry->call->holder()},
+        name, {.holder = inquiry->call->owner()},
         [&broker, inquiry, place, owner = inquiry->call->owner(), then = std::move(next)](
             Fault fault, const auto& stream) mutable {
             constexpr MonoMs kPauseMs = 10'000;

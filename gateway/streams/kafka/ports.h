@@ -70,8 +70,6 @@ public:
     virtual bool on_administered(std::string_view api, std::string_view name) = 0;
     // Whose the client is (core/message/usage.h); empty: nobody's.
     [[nodiscard]] virtual const std::string& owner() const = 0;
-    // Whether the cluster has kLevelOfOwners, so that commands may name the owner.
-    [[nodiscard]] virtual bool stores_owners() const = 0;
     // Effect: charges records against the rates of the owner's quota. Returns how long the owner
     // must wait before it produces more.
     virtual MonoMs pay(std::uint64_t records, std::uint64_t bytes) = 0;

@@ -120,7 +120,7 @@ void create_stream(const CallPtr& call, const kafka::CreateTopicsRequest::Wanted
             } else if (validate_only || call->gone()) {
                 then({});
             } else if (call->note_administered(name)) {
-                settings.holder = call->holder();
+                settings.holder = call->owner();
                 call->streams().catalog.create(
                     name, settings,
                     [call, last = std::move(then)](Fault outcome,

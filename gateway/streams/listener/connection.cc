@@ -218,11 +218,6 @@ tl::expected<void, std::string> Connection::log_in(std::string_view /*user*/,
     return {};
 }
 
-bool Connection::stores_owners() const {
-    const auto catalogue = services_.authenticator.memberships().known_catalogue();
-    return catalogue != nullptr && catalogue->level >= kLevelOfOwners;
-}
-
 MonoMs Connection::pay(std::uint64_t records, std::uint64_t bytes) {
     const auto catalogue = services_.authenticator.memberships().known_catalogue();
     auth::RateBook* rates = parts_.options.rates;

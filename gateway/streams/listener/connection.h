@@ -96,7 +96,6 @@ private:
     [[nodiscard]] bool may(broker::Right right, std::string_view name) const override;
     bool on_administered(std::string_view api, std::string_view name) override;
     [[nodiscard]] const std::string& owner() const override { return owner_; }
-    [[nodiscard]] bool stores_owners() const override;
     MonoMs pay(std::uint64_t records, std::uint64_t bytes) override;
 
     // Effect: moves held responses to the socket's stream, until that has `bytes_max` to send.

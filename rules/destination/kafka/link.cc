@@ -4,8 +4,6 @@
 #include <charconv>
 #include <utility>
 
-#include <absl/strings/escaping.h>
-
 #include "core/base/check.h"
 #include "core/base/concat.h"
 #include "core/base/digits.h"

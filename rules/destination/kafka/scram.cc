@@ -3,12 +3,12 @@
 #include <utility>
 #include <vector>
 
-#include <absl/strings/escaping.h>
 #include <absl/strings/numbers.h>
 #include <absl/strings/str_replace.h>
 #include <absl/strings/str_split.h>
 
 #include "core/base/concat.h"
+#include "core/base/digits.h"
 #include "core/crypto/crypto.h"
 
 namespace causeway::rules {
@@ -25,7 +25,7 @@ Result<std::string> ScramClient::final_message(std::string_view server_first,
     std::string salt;
     int iterations = 0;
     if (parts.size() < 3 || !parts[0].starts_with("r=" + nonce_) || !parts[1].starts_with("s=") ||
-        !absl::Base64Unescape(parts[1].substr(2), &salt) || !parts[2].starts_with("i=") ||
+        !decode_base64(parts[1].substr(2), salt) || !parts[2].starts_with("i=") ||
         !absl::SimpleAtoi(parts[2].substr(2), &iterations)) {
         return fail("the broker's challenge is not SCRAM, or not for this login");
     }
@@ -46,9 +46,9 @@ Result<std::string> ScramClient::final_message(std::string_view server_first,
     for (std::size_t i = 0; i < proof.size(); ++i) {
         proof[i] = static_cast<char>(proof[i] ^ client_key[i]);
     }
-    server_proof_ = "v=" + absl::Base64Escape(crypto::hmac(
-                               with, crypto::hmac(with, salted, "Server Key"), dialogue));
-    return without_proof + ",p=" + absl::Base64Escape(proof);
+    server_proof_ =
+        "v=" + to_base64(crypto::hmac(with, crypto::hmac(with, salted, "Server Key"), dialogue));
+    return without_proof + ",p=" + to_base64(proof);
 }
 
 bool ScramClient::proves_server(std::string_view server_final) const {

@@ -5,8 +5,7 @@
 #include <chrono>
 #include <optional>
 
-#include <absl/strings/escaping.h>
-
+#include "core/base/digits.h"
 #include "rules/destination/times.h"
 
 namespace causeway::rules {
@@ -172,13 +171,9 @@ std::string_view append_sql_value(const SqlColumn& column, SqlDialect dialect, S
             out += value.json;
             return column.kind == ColumnKind::kJson || value.json.starts_with('[') ? ""
                                                                                    : "is no array";
-        case ColumnKind::kBytes: {
-            std::string bytes;
-            const bool read = value.json.starts_with('"') &&
-                              absl::Base64Unescape({value.text.data(), value.text.size()}, &bytes);
-            out += bytes;
-            return read ? "" : "is not base64";
-        }
+        case ColumnKind::kBytes:
+            return value.json.starts_with('"') && decode_base64(value.text, out) ? ""
+                                                                                 : "is not base64";
         case ColumnKind::kText:
         case ColumnKind::kOther:
             break;

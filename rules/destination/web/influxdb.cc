@@ -8,9 +8,9 @@
 #include <utility>
 
 #include <absl/container/flat_hash_map.h>
-#include <absl/strings/escaping.h>
 
 #include "core/base/concat.h"
+#include "core/base/digits.h"
 #include "core/curl/url.h"
 #include "rules/destination/web/line_protocol.h"
 #include "rules/destination/web/stores.h"
@@ -37,7 +37,7 @@ public:
                    query("bucket", "bucket"));
         call_.headers.emplace_back("Content-Type", "text/plain; charset=utf-8");
         if (const std::string& user = settings_.text("user"); !user.empty()) {
-            const std::string login = absl::Base64Escape(user + ":" + settings_.text("password"));
+            const std::string login = to_base64(user + ":" + settings_.text("password"));
             client_.hide(login);
             call_.headers.emplace_back("Authorization", "Basic " + login);
         } else if (const std::string& token = settings_.text("token"); !token.empty()) {

@@ -5,7 +5,6 @@
 #include <utility>
 #include <vector>
 
-#include <absl/strings/escaping.h>
 #include <absl/strings/str_replace.h>
 #include <absl/strings/str_split.h>
 #include <absl/time/time.h>
@@ -141,7 +140,7 @@ curl::Call signed_call(const SinkSettings& settings, const S3Request& request,
     // A bucket with Object Lock asks for the MD5.
     const std::string md5 =
         request.body.empty() ? "" : crypto::hash(crypto::Digest::kMd5, request.body);
-    call.headers = {{"content-md5", absl::Base64Escape(md5)},
+    call.headers = {{"content-md5", to_base64(md5)},
                     {"content-type", request.body.empty() ? "" : "application/gzip"},
                     {"host", host},
                     {"x-amz-content-sha256", body_hash},

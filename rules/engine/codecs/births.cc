@@ -283,7 +283,7 @@ keyed::Observation birth_observation(std::string key, std::string_view payload,
     });
     keyed::Input input;
     input.flag = true;
-    input.value = keyed::catalog_of(entries);
+    input.value = keyed::encode_catalog(entries);
     return about_birth(std::move(key), std::move(input));
 }
 
@@ -301,7 +301,7 @@ keyed::Observation birth_question(std::string key, std::string_view payload, std
 std::string completed_by_birth(Machine& machine, std::string_view payload,
                                std::string_view answer) {
     return BirthReader(machine).members(
-        payload, [answer](std::uint64_t id) { return keyed::look_up(answer, id); });
+        payload, [answer](std::uint64_t id) { return keyed::find_in_catalog(answer, id); });
 }
 
 }  // namespace causeway::rules

@@ -159,7 +159,7 @@ Period Compiler::period(sql::ExprId id) {
     if (expr.kind <= sql::ExprKind::kString) {
         return {duration(id, kPeriodMinMs)};
     }
-    keeping(expr.offset).new_in_1_5 = "a time that is no literal";
+    keeping(expr.offset);
     return {0, input(id, "the time of a function with memory").node, fingerprint(expr, visible_)};
 }
 
@@ -172,7 +172,6 @@ void Compiler::window_zone(const sql::Expr& expr) {
     } else if (const auto zone = TimeZone::of(text); !zone) {
         fail(expr.offset, std::string(unknown_zone_text()));
     } else {
-        kept.new_in_1_5 = "this zone of a window";
         kept.zone = zone->named;
         kept.window.offset =
             static_cast<SetMs>(zone->offset_s * 1000 + std::int64_t{kDayMs}) % kDayMs;
@@ -228,7 +227,6 @@ void Compiler::time_by() {
     Keeping& kept = *program_.keeping;
     kept.time = input(query_.id_of(expr), "TIME BY").node;
     if (!has_window()) {
-        kept.new_in_1_5 = "TIME BY without a window";
         kept.window.late = query_.late ? duration(*query_.late, 0) : 0;
     }
 }

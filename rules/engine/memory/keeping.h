@@ -68,7 +68,6 @@ struct Keeping {
     std::optional<std::uint32_t> distinct;
     std::optional<std::uint32_t> having;
     Period once_per;
-    std::string new_in_1_5;  // the first thing that needs kLevelOfDeviceTime; empty: none
     bool uses_chance = false;
     bool needs_payload = false;  // when the rule runs again
     keyed::Budget budget;

@@ -27,7 +27,7 @@ Value of_numbers(Machine& machine, const KeptCall& call, const keyed::Summary& s
     }
 }
 
-const keyed::Result& result_of(const keyed::Recall* recall, std::uint64_t cell) {
+const keyed::Result& result_of(const keyed::DeferredRun* recall, std::uint64_t cell) {
     static const keyed::Result nothing;
     if (recall == nullptr) {
         return nothing;

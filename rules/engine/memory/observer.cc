@@ -4,6 +4,7 @@
 #include <cmath>
 #include <utility>
 
+#include "core/base/digits.h"
 #include "core/base/hash.h"
 #include "core/keyed/key.h"
 #include "core/message/level.h"
@@ -160,7 +161,7 @@ void address(const Rule& rule, std::string key, SetMs at, keyed::Observation& ou
     out.at = at;
 }
 
-Observed ask_once_per(Machine& machine, const Rule& rule, keyed::Recall waiting,
+Observed ask_once_per(Machine& machine, const Rule& rule, keyed::DeferredRun waiting,
                       keyed::Observation& out) {
     address(rule, waiting.key, waiting.at, out);
     out.once_per = period_of(machine, rule.program.keeping->once_per, true);
@@ -180,15 +181,6 @@ void observe_inputs(Machine& machine, const Keeping& keeping, keyed::Observation
     }
 }
 
-void require_level(Machine& machine, const Keeping& keeping) {
-    const std::uint32_t level = machine.context().level;
-    if (level < kLevelOfRuleState) {
-        machine.fail(FailReason::kType, awaits_upgrade("a rule with memory", kLevelOfRuleState));
-    } else if (level < kLevelOfDeviceTime && !keeping.new_in_1_5.empty()) {
-        machine.fail(FailReason::kType, awaits_upgrade(keeping.new_in_1_5, kLevelOfDeviceTime));
-    }
-}
-
 std::string moment_text(SetMs time) {
     std::string text;
     const Moment moment{static_cast<std::int64_t>(time / 1000),
@@ -197,7 +189,7 @@ std::string moment_text(SetMs time) {
     return text;
 }
 
-std::string why_late(const Keeping& keeping, const keyed::Recall& recall) {
+std::string why_late(const Keeping& keeping, const keyed::DeferredRun& recall) {
     const std::string text = "the message's time " + moment_text(recall.cause);
     if (recall.window_end == 0) {
         return text + " lies too far ahead, so it is left out; set the device's clock";
@@ -224,7 +216,6 @@ Observed observe_message(Machine& machine, const Rule& rule, keyed::Observation&
     const Keeping& keeping = *rule.program.keeping;
     const MessageView& message = machine.message();
     const bool only_once_per = keeping.cells.empty() && !keeping.distinct;
-    require_level(machine, keeping);
     if (machine.failed() || ((keeping.window.size != 0 || only_once_per) && !machine.where())) {
         return Observed::kNothing;
     }
@@ -240,7 +231,7 @@ Observed observe_message(Machine& machine, const Rule& rule, keyed::Observation&
                                     [](const keyed::Input& input) { return input.given; });
     if (keeping.time && says_something) {
         out.own_time = own_time_of(machine, *keeping.time);
-        out.recalls_late = machine.context().level >= kLevelOfDeviceTime;
+        out.runs_rule_if_late = true;
     }
     if (machine.failed()) {
         return Observed::kNothing;
@@ -268,17 +259,17 @@ Observed observe_message(Machine& machine, const Rule& rule, keyed::Observation&
 void fail_if_late(Machine& machine, const Rule& rule, const keyed::Observation& observation) {
     keyed::Totals totals;
     const keyed::Change change = keyed::observe({}, observation, machine.context().now_ms, totals);
-    if (totals.late != 0 && !change.recalls.empty()) {
+    if (totals.late != 0 && !change.deferred_runs.empty()) {
         const Keeping& keeping = *rule.program.keeping;
         machine.fail_at(keeping.time.value_or(0), FailReason::kLate,
-                        why_late(keeping, change.recalls.back()));
+                        why_late(keeping, change.deferred_runs.back()));
     }
 }
 
-Observed observe_recall(Machine& machine, const Rule& rule, const keyed::Recall& recall,
+Observed observe_recall(Machine& machine, const Rule& rule, const keyed::DeferredRun& recall,
                         keyed::Observation& out) {
     const Keeping& keeping = *rule.program.keeping;
-    if (recall.occasion == keyed::Occasion::kNoRoom) {
+    if (recall.occasion == keyed::Occasion::kOverBudget) {
         machine.fail_for_others(
             "the rule's state has no room for this message; raise \"max_keys\" or \"max_bytes\" in "
             "its \"state\", or lower \"expire_s\"");

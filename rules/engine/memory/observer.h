@@ -20,7 +20,7 @@ enum class Observed : std::uint8_t {
 // Precondition of both functions: the rule has memory, and Machine::begin_rule() was called for it.
 [[nodiscard]] Observed observe_message(Machine& machine, const Rule& rule, keyed::Observation& out);
 [[nodiscard]] Observed observe_recall(Machine& machine, const Rule& rule,
-                                      const keyed::Recall& recall, keyed::Observation& out);
+                                      const keyed::DeferredRun& recall, keyed::Observation& out);
 
 // Effect: the machine fails if the message is late by now, whatever its key remembers. So a redrive
 // learns of it, even if the key is in another set.

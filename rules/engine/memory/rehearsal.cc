@@ -21,14 +21,14 @@ const Evaluation* Rehearsal::next_timer(SetMs until, const EvalContext& context)
 
 const Evaluation& Rehearsal::run(const MessageView& message, const EvalContext& context) {
     evaluator_.evaluate(set_, message, context, counters_, all_);
-    std::vector<keyed::Recall> recalls;
+    std::vector<keyed::DeferredRun> recalls;
     observe(all_, recalls);
     go_round(std::move(recalls), context);
     return all_;
 }
 
 // Through their bytes, as in a hub.
-void Rehearsal::observe(const Evaluation& evaluation, std::vector<keyed::Recall>& recalls) {
+void Rehearsal::observe(const Evaluation& evaluation, std::vector<keyed::DeferredRun>& recalls) {
     keyed::Observation observation;
     for (const Remembered& one : evaluation.remembered) {
         if (decode(one.observation, observation)) {
@@ -37,12 +37,12 @@ void Rehearsal::observe(const Evaluation& evaluation, std::vector<keyed::Recall>
     }
 }
 
-void Rehearsal::go_round(std::vector<keyed::Recall> recalls, const EvalContext& context) {
+void Rehearsal::go_round(std::vector<keyed::DeferredRun> recalls, const EvalContext& context) {
     constexpr std::size_t kRecallsMax = 100'000;  // of rules that feed each other
     last_recall_.reset();
     Evaluation one;
     for (std::size_t i = 0; i < std::min(recalls.size(), kRecallsMax) && !exhausted(); ++i) {
-        const keyed::Recall& recall = last_recall_.emplace(std::move(recalls[i]));
+        const keyed::DeferredRun& recall = last_recall_.emplace(std::move(recalls[i]));
         const auto rule = set_.rule_for(recall);
         KeptMessage message;
         if (!rule || !read_kept_message(recall.message, message)) {

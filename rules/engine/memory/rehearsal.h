@@ -33,11 +33,13 @@ public:
     [[nodiscard]] const keyed::OfflineKeys& keys() const { return keys_; }
     [[nodiscard]] const std::vector<RuleCounters>& counters() const { return counters_; }
     // The last recall that ran in the last call.
-    [[nodiscard]] const std::optional<keyed::Recall>& last_recall() const { return last_recall_; }
+    [[nodiscard]] const std::optional<keyed::DeferredRun>& last_recall() const {
+        return last_recall_;
+    }
 
 private:
-    void go_round(std::vector<keyed::Recall> recalls, const EvalContext& context);
-    void observe(const Evaluation& evaluation, std::vector<keyed::Recall>& recalls);
+    void go_round(std::vector<keyed::DeferredRun> recalls, const EvalContext& context);
+    void observe(const Evaluation& evaluation, std::vector<keyed::DeferredRun>& recalls);
 
     const RuleSet& set_;
     std::vector<RuleCounters> counters_;
@@ -45,7 +47,7 @@ private:
     Evaluator evaluator_;
     keyed::OfflineKeys keys_;
     Evaluation all_;
-    std::optional<keyed::Recall> last_recall_;
+    std::optional<keyed::DeferredRun> last_recall_;
 };
 
 }  // namespace causeway::rules

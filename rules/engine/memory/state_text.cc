@@ -60,10 +60,10 @@ std::string cell_json(const Keeping& keeping, const keyed::Row& row, const keyed
                               : Value::string(strings ? known->text : masked_sql(known->text)));
     if (!cell.panes.empty()) {
         const SetMs end = keyed::next_window_end(row).value_or(row.at);
-        describe_window(keyed::in_window(cell, row.window, end), out);
+        describe_window(keyed::window_summary(cell, row.window, end), out);
     } else if (cell.since) {
         out.number("since_ms", *cell.since);
-        if (const auto at = keyed::timer_of(row, cell)) {
+        if (const auto at = keyed::timer_due_at(row, cell)) {
             out.number("fires_at_ms", *at);
         } else if (cell.fired) {
             out.raw("fired", "true");
@@ -96,7 +96,7 @@ std::string key_json(const RuleSet& set, std::size_t rule, std::string_view key,
         out.number("held_back_until_ms", row.let_through_at + row.once_per);
     }
     if (const auto end = keyed::next_window_end(row)) {
-        const SetMs at = keyed::moment_of(row.window, *end);
+        const SetMs at = keyed::date_of_local(row.window, *end);
         out.number("window_end_ms", at).number("window_closes_at_ms", at + row.window.late);
     }
     std::string cells = "[";
@@ -110,7 +110,7 @@ std::string key_json(const RuleSet& set, std::size_t rule, std::string_view key,
     return out.raw("functions", cells + "]").text();
 }
 
-std::string window_json(const keyed::Recall& recall) {
+std::string window_json(const keyed::DeferredRun& recall) {
     std::string functions = "[";
     for (const keyed::Result& result : recall.results) {
         ObjectText one;

@@ -15,6 +15,6 @@ namespace causeway::rules {
                                    std::string_view row, bool strings);
 
 // A JSON object with what the recall of a window holds, for which no rule is needed.
-[[nodiscard]] std::string window_json(const keyed::Recall& recall);
+[[nodiscard]] std::string window_json(const keyed::DeferredRun& recall);
 
 }  // namespace causeway::rules

@@ -46,13 +46,13 @@ TEST_F(Content, AReturnToTheFoldersIsFollowed) {
 }
 
 TEST_F(Content, AlarmsStayInTheirCampus) {
-    const std::uint64_t digest = digest_of(first);
+    const std::uint64_t digest = content_digest(first);
     put(own, "alarms", "here", "1");
     put(first, "alarms", "there", "2");
     expect_adopted({});
-    EXPECT_EQ(digest_of(first), digest);
+    EXPECT_EQ(content_digest(first), digest);
     put(first, "product", "new", "3");
-    EXPECT_NE(digest_of(first), digest);
+    EXPECT_NE(content_digest(first), digest);
 }
 
 }  // namespace

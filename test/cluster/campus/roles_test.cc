@@ -31,7 +31,7 @@ Heartbeat word_of(const control::Campus& from, const control::Campus& to) {
 
 struct Roles : testing::Test {
     static void tell(const control::Campus& from, control::Campus& to) {
-        react(word_of(from, to), kNewEra, to);
+        react_to_heartbeat(word_of(from, to), kNewEra, to);
     }
     control::Campus east{.role = Role::kFirst, .generation = 1, .era = kEra, .other = "west"};
     control::Campus west{.role = Role::kSecond, .other = "east", .follows = kEra, .cut = cut_at(7)};
@@ -50,7 +50,7 @@ TEST_F(Roles, AfterASwitchTheFormerFirstFollows) {
 TEST_F(Roles, ACampusThatHasAcknowledgedMoreThanTheOtherHoldsStaysSealed) {
     promote(true, 5, west);
     tell(west, east);
-    EXPECT_FALSE(is_wholly_sealed(east));
+    EXPECT_FALSE(is_fully_sealed(east));
     east.cut = cut_at(8);
     tell(west, east);
     EXPECT_TRUE(is_superseded(east.role, east.cause));
@@ -87,8 +87,8 @@ TEST_F(Roles, ASwitchIsCalledOffOnlyOnceTheSecondHasRenouncedIt) {
     tell(west, east);
     EXPECT_EQ(east.role, Role::kSealed);
     Heartbeat back = word_of(east, west);
-    back.wish = Heartbeat::Wish::kBack;
-    react(back, kNewEra, west);
+    back.intent = Heartbeat::Intent::kResume;
+    react_to_heartbeat(back, kNewEra, west);
     tell(west, east);
     EXPECT_EQ(east.role, Role::kPromoting);
     EXPECT_EQ(east.era, kNewEra);
@@ -97,7 +97,7 @@ TEST_F(Roles, ASwitchIsCalledOffOnlyOnceTheSecondHasRenouncedIt) {
 
 TEST_F(Roles, NeitherAStrangerNorACampusThatWasLetGoSealsAnother) {
     promote(true, 5, west);
-    react(word_of(west, {.other = "north"}), kNewEra, east);
+    react_to_heartbeat(word_of(west, {.other = "north"}), kNewEra, east);
     EXPECT_EQ(east.role, Role::kFirst);
     east.role = Role::kAlone;
     tell(west, east);
@@ -108,15 +108,15 @@ TEST_F(Roles, ACopyIsNotOverwrittenByACampusOfAnotherHistory) {
     control::Model model;
     model.campus = west;
     Heartbeat first = word_of(east, west);
-    EXPECT_EQ(against_following(model, first), "");
+    EXPECT_EQ(following_obstacle(model, first), "");
     first.era = kNewEra;
-    EXPECT_THAT(against_following(model, first), HasSubstr("restored"));
+    EXPECT_THAT(following_obstacle(model, first), HasSubstr("restored"));
     first.origin = cut_at(8);
-    EXPECT_EQ(against_following(model, first), "");
+    EXPECT_EQ(following_obstacle(model, first), "");
     ++first.sets.founded;
-    EXPECT_THAT(against_following(model, first), HasSubstr("cluster.sets"));
+    EXPECT_THAT(following_obstacle(model, first), HasSubstr("cluster.sets"));
     ++first.level;
-    EXPECT_THAT(against_following(model, first), HasSubstr("upgrade this campus first"));
+    EXPECT_THAT(following_obstacle(model, first), HasSubstr("upgrade this campus first"));
 }
 
 TEST_F(Roles, ACampusThatServesCannotBePromotedAndACopyCannotBeSealed) {
@@ -126,14 +126,14 @@ TEST_F(Roles, ACampusThatServesCannotBePromotedAndACopyCannotBeSealed) {
 
 TEST_F(Roles, ACampusHasOneSecondAndOnlyWhileItServes) {
     control::Campus alone;
-    ASSERT_TRUE(pair({.name = "west", .generation = 4}, kNewEra, alone));
+    ASSERT_TRUE(accept_follower({.name = "west", .generation = 4}, kNewEra, alone));
     EXPECT_EQ(alone, (control::Campus{
                          .role = Role::kFirst, .generation = 4, .era = kNewEra, .other = "west"}));
     const control::Campus before = east;
-    EXPECT_TRUE(pair({.name = "west"}, kNewEra, east));
-    EXPECT_FALSE(pair({.name = "north"}, kNewEra, east));
+    EXPECT_TRUE(accept_follower({.name = "west"}, kNewEra, east));
+    EXPECT_FALSE(accept_follower({.name = "north"}, kNewEra, east));
     EXPECT_EQ(east, before);
-    EXPECT_FALSE(pair({.name = "east"}, kNewEra, west));
+    EXPECT_FALSE(accept_follower({.name = "east"}, kNewEra, west));
 }
 
 TEST_F(Roles, ACampusSealsItsSetsBeforeItFollows) {
@@ -168,48 +168,48 @@ auto only(const char* words) { return testing::ElementsAre(HasSubstr(words)); }
 
 TEST_F(Objections, ASwitchWaitsForAFreshWordAndAFreshCut) {
     at_east.silent_ms = at_east.other.progress.lag_ms = 3'000;
-    EXPECT_THAT(against_switch(model, at_east), IsEmpty());
-    EXPECT_THAT(against_switch(model, at_west), IsEmpty());
+    EXPECT_THAT(switch_obstacles(model, at_east), IsEmpty());
+    EXPECT_THAT(switch_obstacles(model, at_west), IsEmpty());
     ++at_east.other.progress.lag_ms;
-    EXPECT_THAT(against_switch(model, at_east), only("west has not caught up"));
+    EXPECT_THAT(switch_obstacles(model, at_east), only("west has not caught up"));
     ++at_east.silent_ms;
-    EXPECT_THAT(against_switch(model, at_east), only("west does not answer"));
+    EXPECT_THAT(switch_obstacles(model, at_east), only("west does not answer"));
 }
 
 TEST_F(Objections, ASwitchWaitsForTheChildOfTheLastSplit) {
     ++model.sets;
-    EXPECT_THAT(against_switch(model, at_east), only("west has not caught up"));
+    EXPECT_THAT(switch_obstacles(model, at_east), only("west has not caught up"));
 }
 
 TEST_F(Objections, ClocksThatAreApartPreventASwitchAndAreRemarkedOn) {
     at_west.own.wall_ms = 10'000;
-    EXPECT_THAT(against_switch(model, at_west), IsEmpty());
-    EXPECT_THAT(remarks_on(west, at_west), IsEmpty());
+    EXPECT_THAT(switch_obstacles(model, at_west), IsEmpty());
+    EXPECT_THAT(operator_warnings(west, at_west), IsEmpty());
     ++at_west.own.wall_ms;
-    EXPECT_THAT(against_switch(model, at_west), only("clocks"));
-    EXPECT_THAT(remarks_on(west, at_west), only("10 s apart"));
+    EXPECT_THAT(switch_obstacles(model, at_west), only("clocks"));
+    EXPECT_THAT(operator_warnings(west, at_west), only("10 s apart"));
 }
 
 TEST_F(Objections, OnlyAWholeCopyOrAWhollySealedCampusCanBePromoted) {
-    EXPECT_THAT(against_promote(west, at_west, ""), IsEmpty());
-    EXPECT_THAT(against_promote(west, at_west, "set 1 takes no order"), only("set 1"));
-    EXPECT_THAT(against_promote(east, at_east, ""), only("ask the second one"));
+    EXPECT_THAT(promotion_obstacles(west, at_west, ""), IsEmpty());
+    EXPECT_THAT(promotion_obstacles(west, at_west, "set 1 takes no order"), only("set 1"));
+    EXPECT_THAT(promotion_obstacles(east, at_east, ""), only("ask the second one"));
     west.cut = {};
-    EXPECT_THAT(against_promote(west, at_west, ""), only("no whole copy"));
+    EXPECT_THAT(promotion_obstacles(west, at_west, ""), only("no whole copy"));
     seal(SealCause::kSwitch, east);
-    EXPECT_THAT(against_promote(east, at_east, ""), only("not all sets"));
+    EXPECT_THAT(promotion_obstacles(east, at_east, ""), only("not all sets"));
     east.cut = cut_at(8);
-    EXPECT_THAT(against_promote(east, at_east, ""), IsEmpty());
+    EXPECT_THAT(promotion_obstacles(east, at_east, ""), IsEmpty());
 }
 
 TEST_F(Objections, ForceIsRefusedWhileASwitchWouldLoseNothing) {
-    EXPECT_THAT(against_force(west, at_west, "", true), only("campus switch"));
+    EXPECT_THAT(forced_promotion_obstacles(west, at_west, "", true), only("campus switch"));
     // A first campus that speaks but gives no cuts has lost a set.
-    EXPECT_THAT(against_force(west, at_west, "", false), IsEmpty());
+    EXPECT_THAT(forced_promotion_obstacles(west, at_west, "", false), IsEmpty());
     at_west.other.role = Role::kAlone;
-    EXPECT_THAT(against_force(west, at_west, "", false), only("stop it first"));
-    at_west.silent_ms = kFreshMs + 1;
-    EXPECT_THAT(against_force(west, at_west, "", false), IsEmpty());
+    EXPECT_THAT(forced_promotion_obstacles(west, at_west, "", false), only("stop it first"));
+    at_west.silent_ms = kAliveWithinMs + 1;
+    EXPECT_THAT(forced_promotion_obstacles(west, at_west, "", false), IsEmpty());
 }
 
 }  // namespace

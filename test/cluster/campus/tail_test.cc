@@ -25,14 +25,14 @@ std::string entry_of(StreamId stream, const std::vector<std::uint64_t>& numbers)
 
 std::string exported(const Tail& page) {
     std::string topics;
-    for_each_performed(page, [&](const Performed& one) { topics += one.publish.topic; });
+    for_each_applied(page, [&](const AppliedCommand& one) { topics += one.publish.topic; });
     return topics;
 }
 
 TEST(CampusTail, RefusalsRepeatsAndTheLeadersOwnCommandsAreLeftOut) {
     Tail page;
     page.entries = {{Index(1), entry_of(7, {1, 2, 3, 3})}, {Index(2), entry_of(0, {4})}};
-    for (const state::Undone& one : {state::Undone{7, 2}, {7, 3}, {8, 1}}) {
+    for (const state::UnappliedCommand& one : {state::UnappliedCommand{7, 2}, {7, 3}, {8, 1}}) {
         flat::write(one, page.entries.front().undone);
     }
     EXPECT_EQ(exported(page), "13");

@@ -60,7 +60,7 @@ protected:
             now_ += 50;
             for (const GroupId set : options_.sets) {
                 if (!silent_.contains(set)) {
-                    tell(LocalNews{set, attachments_[set], Index(10), nullptr});
+                    tell(LocalNotifications{set, attachments_[set], Index(10), nullptr});
                 }
             }
             streams_.on_tick(now_);
@@ -72,7 +72,7 @@ protected:
         result = {answered_[set] + 1, code, {}};
         ByteWriter(result.detail).varint(number);
         answered_[set] += count;
-        tell(LocalNews{set, attachments_[set], Index(10), outputs});
+        tell(LocalNotifications{set, attachments_[set], Index(10), outputs});
     }
     template <typename Command>
     void submit(const Command& command, std::uint64_t token, bool standby = true) {
@@ -170,8 +170,8 @@ TEST_F(LoopCovers, OnlyQos1WithAStandbyGoesToThePartner) {
 TEST_F(LoopCovers, ACoveredSetsCongestionWindowHoldsNobody) {
     auto braked = std::make_shared<StreamOutputs>();
     braked->brake = Brake::kShut;
-    tell(LocalNews{kAway, attachments_[kAway], Index(10), braked});
-    for (std::size_t i = 0; i < LoopBrake::kLeastWindow; ++i) {
+    tell(LocalNotifications{kAway, attachments_[kAway], Index(10), braked});
+    for (std::size_t i = 0; i < LoopBrake::kWindowMin; ++i) {
         publish("a", 2);
     }
     EXPECT_TRUE(streams_.is_braked(kAway));

@@ -392,7 +392,7 @@ TEST_F(Division, WhatIsHeldIsLostWithItsStreamAndTheRestGoesOnInTheEnd) {
     submit(stays, Close{});
     split();
     perform(kChild);
-    now += Crossing::kWaitMs - 1;
+    now += SplitOrderGuard::kHoldMsMax - 1;
     perform(kParent, ResultCode::kLater);
     streams.on_tick(++now);
     EXPECT_THAT(lost, ElementsAre(2));
@@ -644,7 +644,7 @@ TEST_F(SpreadPrefix, ACampusThatCeasesToServeForgetsItsPrefixes) {
     open_both();
     leap();
     ASSERT_FALSE(streams.spread().empty());
-    std::vector<ToLoop> told{Elsewhere{"other:1883"}};
+    std::vector<ToLoop> told{ClientRedirect{"other:1883"}};
     streams.take(told, now);
     EXPECT_TRUE(streams.spread().empty());
 }

@@ -70,7 +70,7 @@ TEST(Pacer, ManyGatewaysShareTheSmallestWindow) {
         {0, 16}, {4, 16}, {8, 8}, {54, 1}, {512, 1}};
     for (const auto& [gateways, window] : smallest) {
         Storm storm;
-        storm.pacer.share_among(gateways);
+        storm.pacer.share_among_gateways(gateways);
         EXPECT_EQ(figures_of(storm.pacer).window, 2 * window) << gateways;
         storm.run(500, 1, 2);
         EXPECT_EQ(figures_of(storm.pacer).window, 1024U) << gateways;
@@ -124,7 +124,7 @@ public:
         if (dice < 5) {
             submit();
         } else if (dice == 5) {
-            take_out(pacer_.take_of({number, 1, 0}), number, CommandKind::kOpen);
+            take_out(pacer_.take_of_connection({number, 1, 0}), number, CommandKind::kOpen);
         } else if (dice == 6) {
             take_out(pacer_.take_of_epoch(number), number, CommandKind::kSubscribe);
         } else if (under_way_ != 0) {

@@ -141,14 +141,14 @@ protected:
         }
         return found;
     }
-    static LocalNews news(wire::Attachment attachment, std::uint64_t upto,
+    static LocalNotifications news(wire::Attachment attachment, std::uint64_t upto,
                           std::vector<std::uint64_t> seqs) {
         auto outputs = std::make_shared<StreamOutputs>();
         outputs->stream = 7;
         for (const std::uint64_t seq : seqs) {
             outputs->results.push_back(CommandResult{seq, ResultCode::kOk, {}});
         }
-        return LocalNews{kSet, attachment, Index(upto), outputs};
+        return LocalNotifications{kSet, attachment, Index(upto), outputs};
     }
 
     StreamsOptions options;
@@ -194,7 +194,7 @@ TEST_F(StreamsTest, MessagesStartSlowlyAfterABrake) {
         streams->flush();
         return submitted - before;
     };
-    EXPECT_EQ(fill(), LoopBrake::kLeastWindow);
+    EXPECT_EQ(fill(), LoopBrake::kWindowMin);
     EXPECT_TRUE(streams->has_room(kSet));
     events.take();
     tell(news(1, 11, {1, 2}));
@@ -210,21 +210,21 @@ TEST_F(StreamsTest, MessagesStartSlowlyAfterABrake) {
 
 TEST(LoopBrakeTest, ItsWindowDoublesOnlyWhileItIsUsedAndOpen) {
     LoopBrake brake;
-    brake.hear(1, 1, 0);
+    brake.on_notification(1, 1, 0);
     EXPECT_GT(brake.window(), 4096U);
-    brake.set(true);
-    brake.hear(16, 16, 0);
+    brake.set_engaged(true);
+    brake.on_notification(16, 16, 0);
     EXPECT_EQ(brake.window(), 16U);
-    brake.set(false);
+    brake.set_engaged(false);
     for (int i = 0; i < 6; ++i) {
-        brake.hear(brake.window(), brake.window(), 0);
+        brake.on_notification(brake.window(), brake.window(), 0);
     }
     EXPECT_EQ(brake.window(), 1024U);
-    brake.set(true);
-    brake.set(false);
+    brake.set_engaged(true);
+    brake.set_engaged(false);
     EXPECT_EQ(brake.window(), 256U);
     for (MonoMs now = 0; now < 5'000; ++now) {
-        brake.hear(1, 1, now);
+        brake.on_notification(1, 1, now);
     }
     EXPECT_EQ(brake.window(), 16U);
 }
@@ -319,7 +319,7 @@ TEST_F(StreamsTest, SendsAgainInOrderToTheNextLeaderOnlyWhatItHasNotApplied) {
 // A loop with a beat of 7 ms, at which a hundred devices have just published.
 class BatchingStreams : public StreamsTest {
 protected:
-    void begin(std::uint32_t level = kLevel, std::uint32_t devices = 100) {
+    void begin(std::uint32_t devices = 100) {
         options.window_commands = 4096;
         options.batcher.beat_ms = 7;
         make();
@@ -327,8 +327,8 @@ protected:
         const wire::Attachment current = attachment();
         tell(wire::StreamOpened{kSet, 0, current, 7, Index(10)});
         auto outputs = std::make_shared<StreamOutputs>();
-        outputs->level = level;
-        tell(LocalNews{kSet, current, Index(11), outputs});
+        outputs->level = kLevel;
+        tell(LocalNotifications{kSet, current, Index(11), outputs});
         for (std::uint32_t slot = 0; slot < devices; ++slot) {
             publish_from(slot);
         }
@@ -398,20 +398,14 @@ TEST_F(BatchingStreams, BusyClientsAreKnownAmongManyConnections) {
 }
 
 TEST_F(BatchingStreams, NothingWaitsAtALoopWithFewDevices) {
-    begin(kLevel, 10);
+    begin(10);
     publish_from(1);
     EXPECT_THAT(frames(), ElementsAre(-1));
 }
 
 TEST_F(BatchingStreams, NothingWaitsOnceTheLoadHasGone) {
     begin();
-    pass(2 * Batcher::kSpanMs);
-    publish_from(1);
-    EXPECT_THAT(frames(), ElementsAre(-1));
-}
-
-TEST_F(BatchingStreams, AnOlderLeaderGetsNoBatch) {
-    begin(kLevelOfBatching - 1);
+    pass(2 * Batcher::kRateWindowMs);
     publish_from(1);
     EXPECT_THAT(frames(), ElementsAre(-1));
 }
@@ -457,9 +451,9 @@ protected:
     }
     void answer(std::uint64_t seq, std::uint64_t count, ResultCode code = ResultCode::kOk) {
         auto outputs = std::make_shared<StreamOutputs>();
-        outputs->level = kLevelOfRuns;
+        outputs->level = kLevel;
         set_range(outputs->results.emplace_back(CommandResult{seq, code, {}}), count);
-        tell(LocalNews{kSet, current, Index(11), outputs});
+        tell(LocalNotifications{kSet, current, Index(11), outputs});
     }
     void go_to_second(std::uint64_t applied) {
         tell(LeaderIs{kSet, kSecond, Term(2)});
@@ -723,7 +717,7 @@ TEST_F(StreamsTest, QoS0ThatTakesLongGetsASmallerWindow) {
             auto outputs = std::make_shared<StreamOutputs>();
             outputs->stream = 7;
             outputs->unlogged_bytes_done = part;
-            tell(LocalNews{kSet, attached, Index(11), outputs});
+            tell(LocalNotifications{kSet, attached, Index(11), outputs});
         }
         return bytes >> 10;
     };
@@ -753,13 +747,13 @@ TEST_F(StreamsTest, ASubscribeThatOtherSetsMustLearnOfIsAnsweredWhenItSettles) {
     auto outputs = std::make_shared<StreamOutputs>();
     outputs->stream = 7;
     outputs->results = {CommandResult{1, ResultCode::kLater, {}}, CommandResult{2, {}, {}}};
-    tell(LocalNews{kSet, attached, Index(11), outputs});
+    tell(LocalNotifications{kSet, attached, Index(11), outputs});
     EXPECT_THAT(events.take(), ElementsAre("result 2 0"));
     auto later = std::make_shared<StreamOutputs>();
     later->stream = 7;
     later->settled = {Settled{5, 1, 1, "\x01"}};
-    tell(LocalNews{kSet, attached, Index(12), later});
-    tell(LocalNews{kSet, attached, Index(13), later});
+    tell(LocalNotifications{kSet, attached, Index(12), later});
+    tell(LocalNotifications{kSet, attached, Index(13), later});
     EXPECT_THAT(events.take(), ElementsAre("result 1 0"));
 }
 
@@ -840,12 +834,12 @@ TEST_F(StreamsTest, AnOpenThatIsSettledLaterHasTwoResults) {
     auto outputs = std::make_shared<StreamOutputs>();
     outputs->stream = 7;
     outputs->results = {CommandResult{1, ResultCode::kLater, {}}};
-    tell(LocalNews{kSet, attached, Index(11), outputs});
+    tell(LocalNotifications{kSet, attached, Index(11), outputs});
     EXPECT_THAT(events.take(), ElementsAre("result 1 9"));
     auto later = std::make_shared<StreamOutputs>();
     later->stream = 7;
     later->settled = {Settled{5, 1, 1, "answer"}};
-    tell(LocalNews{kSet, attached, Index(12), later});
+    tell(LocalNotifications{kSet, attached, Index(12), later});
     EXPECT_THAT(events.take(), ElementsAre("result 1 0"));
 }
 
@@ -861,7 +855,7 @@ TEST_F(StreamsTest, AnOpenThatWasWithdrawnTooLateHasTwoResultsAsWell) {
     auto outputs = std::make_shared<StreamOutputs>();
     outputs->stream = 7;
     outputs->results = {CommandResult{1, ResultCode::kLater, {}}};
-    tell(LocalNews{kSet, attached, Index(11), outputs});
+    tell(LocalNotifications{kSet, attached, Index(11), outputs});
     EXPECT_THAT(events.take(), ElementsAre("result 1 9"));
 }
 
@@ -874,11 +868,11 @@ TEST_F(StreamsTest, ASubscribeThatNeverSettlesIsLostOnce) {
     auto outputs = std::make_shared<StreamOutputs>();
     outputs->stream = 7;
     outputs->results = {CommandResult{1, ResultCode::kLater, {}}};
-    tell(LocalNews{kSet, attached, Index(11), outputs});
+    tell(LocalNotifications{kSet, attached, Index(11), outputs});
     const auto pass_s = [&](int seconds) {
         for (int i = 0; i < seconds; ++i) {
             now += 1'000;
-            tell(LocalNews{kSet, attached, Index(11), nullptr});
+            tell(LocalNotifications{kSet, attached, Index(11), nullptr});
             streams->on_tick(now);
         }
     };
@@ -886,7 +880,7 @@ TEST_F(StreamsTest, ASubscribeThatNeverSettlesIsLostOnce) {
     auto still = std::make_shared<StreamOutputs>();
     still->stream = 7;
     still->settled = {Settled{5, 1, 1, std::string(kStillWaiting)}};
-    tell(LocalNews{kSet, attached, Index(12), still});
+    tell(LocalNotifications{kSet, attached, Index(12), still});
     pass_s(10);
     EXPECT_THAT(events.take(), IsEmpty());
     pass_s(1);
@@ -894,7 +888,7 @@ TEST_F(StreamsTest, ASubscribeThatNeverSettlesIsLostOnce) {
     auto later = std::make_shared<StreamOutputs>();
     later->stream = 7;
     later->settled = {Settled{5, 1, 1, "\x01"}};
-    tell(LocalNews{kSet, attached, Index(13), later});
+    tell(LocalNotifications{kSet, attached, Index(13), later});
     pass_s(20);
     EXPECT_THAT(events.take(), IsEmpty());
 }
@@ -1036,7 +1030,7 @@ protected:
 TEST_F(SleepTest, BeatsCostFewTicksAndSilenceEndsTheStreamInTime) {
     for (MonoMs at = 2'500; at <= 62'000; at += 500) {
         sleeper.run_until(at);
-        sleeper.tell(LocalNews{kSet, attached, Index(10), nullptr});
+        sleeper.tell(LocalNotifications{kSet, attached, Index(10), nullptr});
     }
     EXPECT_LT(sleeper.ticks, 20);
     sleeper.run_until(66'999);

@@ -124,7 +124,7 @@ TEST(ControlEncoding, DamagedSnapshotsChangeNothing) {
 TEST(ControlEncoding, TheFullestModelFitsItsSnapshot) {
     Rig rig;
     auto creation = create(kCoreNodesMax, kSetsMax);
-    creation.level = kLevelOfHigherLimits;
+    creation.level = kLevelServedMin;
     ASSERT_EQ(rig.code(creation), Code::kOk);
     for (std::uint64_t number = 1; number <= kNodesMax; ++number) {
         NewNode large = node(number, {.gateway = true, .core = number <= kCoreNodesMax});

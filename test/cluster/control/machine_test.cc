@@ -4,7 +4,6 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "core/message/level.h"
 #include "test/cluster/control/support.h"
 
 namespace causeway::control::test {
@@ -40,7 +39,7 @@ TEST(ControlMachine, ResealingReplacesOnlyTheFilesOfAVersion) {
     EXPECT_EQ(rig.code(rules(1)), Code::kOk);
     const std::vector<RuleFile> sealed{{"plant.json", "sealed"}};
     EXPECT_EQ(rig.code(ResealRules{1, sealed}), Code::kInvalid) << "older programs refuse it, too";
-    EXPECT_EQ(rig.code(RaiseLevel{kLevelOfSealing, true}), Code::kOk);
+    EXPECT_EQ(rig.code(RaiseLevel{12, true}), Code::kOk);
     EXPECT_EQ(rig.code(ResealRules{2, sealed}), Code::kUnknownVersion);
     EXPECT_EQ(rig.code(ResealRules{1, {}}), Code::kInvalid);
     EXPECT_EQ(rig.code(ResealRules{1, sealed}), Code::kOk);
@@ -244,10 +243,10 @@ TEST(ControlMachine, LargerVersionsWaitForTheirLevel) {
         return put;
     };
     Rig rig = created();
-    rig.apply(RaiseLevel{kLevelOfHigherLimits - 1, true});
+    rig.apply(RaiseLevel{12, true});
     EXPECT_EQ(rig.code(of_files(1, 65)), Code::kInvalid);
     EXPECT_EQ(rig.code(of_files(1, 64)), Code::kOk);
-    rig.apply(RaiseLevel{kLevelOfHigherLimits, true});
+    rig.apply(RaiseLevel{21, true});
     EXPECT_EQ(rig.code(of_files(2, 1'001)), Code::kInvalid);
     EXPECT_EQ(rig.code(of_files(2, 1'000)), Code::kOk);
     EXPECT_EQ(rig.code(rules(3, std::string(kRuleBytesMax, 'r'))), Code::kInvalid);
@@ -261,12 +260,12 @@ TEST(ControlMachine, NodesHaveLimits) {
     for (std::uint64_t number = 4; number <= 64; ++number) {
         EXPECT_EQ(rig.code(AddNode{node(number)}), Code::kOk);
     }
-    ASSERT_EQ(rig.code(RaiseLevel{kLevelOfManyGateways - 1, true}), Code::kOk);
-    ASSERT_EQ(rig.code(RaiseLevel{kLevelOfManyGateways, false}), Code::kOk);
+    ASSERT_EQ(rig.code(RaiseLevel{5, true}), Code::kOk);
+    ASSERT_EQ(rig.code(RaiseLevel{12, false}), Code::kOk);
     EXPECT_EQ(rig.code(AddNode{node(65, kGateway)}), Code::kTooMany);
     EXPECT_EQ(rig.code(AddNode{node(64)}), Code::kOk) << "it joins again";
 
-    ASSERT_EQ(rig.code(RaiseLevel{kLevelOfManyGateways, true}), Code::kOk);
+    ASSERT_EQ(rig.code(RaiseLevel{12, true}), Code::kOk);
     EXPECT_EQ(rig.code(AddNode{node(65)}), Code::kTooManyCoreNodes);
     for (std::uint64_t number = 65; number <= 512; ++number) {
         EXPECT_EQ(rig.code(AddNode{node(number, kGateway)}), Code::kOk);
@@ -319,12 +318,12 @@ TEST(ControlMachine, DocumentsAreBounded) {
     EXPECT_LT(rig.machine.snapshot().size(), kSnapshotBytesMax);
 }
 
-TEST(ControlMachine, TheBookOfAlarmsIsLargerFromLevel13) {
+TEST(ControlMachine, TheBookOfAlarmsIsLargerFromLevel21) {
     Rig rig = created();
     const std::string book(kAlarmBookBytesMax, 'x');
-    ASSERT_EQ(rig.code(RaiseLevel{kLevelOfBackpressure, false}), Code::kOk);
+    ASSERT_EQ(rig.code(RaiseLevel{21, false}), Code::kOk);
     EXPECT_EQ(rig.code(PutDocument{"alarms", "book", 0, book}), Code::kInvalid);
-    ASSERT_EQ(rig.code(RaiseLevel{kLevelOfBackpressure, true}), Code::kOk);
+    ASSERT_EQ(rig.code(RaiseLevel{21, true}), Code::kOk);
     EXPECT_EQ(rig.code(PutDocument{"alarms", "book", 0, book + "x"}), Code::kInvalid);
     EXPECT_EQ(rig.code(PutDocument{"other", "book", 0, book}), Code::kInvalid);
     EXPECT_EQ(rig.code(PutDocument{"alarms", "book", 0, book}), Code::kOk);

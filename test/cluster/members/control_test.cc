@@ -12,10 +12,7 @@ namespace causeway::node::test {
 namespace {
 
 struct Created : World {
-    explicit Created(std::uint32_t level = kLevel) : World(3) {
-        for (auto& founder : nodes) {
-            founder->level = level;
-        }
+    Created() : World(3) {
         start_all();
         EXPECT_TRUE(until([this] { return agreed(); }));
     }
@@ -44,17 +41,15 @@ struct Created : World {
 };
 
 TEST(Control, ANewNodeFollowsNoSetByAStateFromBeforeItsJoin) {
-    for (const std::uint32_t level : {0U, kLevel}) {
-        Created world(level);
-        const control::Machine stale = world.node(1).control->group().newest();
-        EXPECT_TRUE(world.ask(1, world.fourth()).ok);
-        TestNode& joined = world.node(4);
-        joined.image = ControlImage{false, stale.model().applied, "", stale.snapshot()};
-        joined.start();
-        joined.mind_level();
-        EXPECT_FALSE(joined.control->admits_entries()) << level;
-        EXPECT_TRUE(world.until([&] { return joined.control->admits_entries(); })) << level;
-    }
+    Created world;
+    const control::Machine stale = world.node(1).control->group().newest();
+    EXPECT_TRUE(world.ask(1, world.fourth()).ok);
+    TestNode& joined = world.node(4);
+    joined.image = ControlImage{false, stale.model().applied, "", stale.snapshot()};
+    joined.start();
+    joined.mind_level();
+    EXPECT_FALSE(joined.control->admits_entries());
+    EXPECT_TRUE(world.until([&] { return joined.control->admits_entries(); }));
 }
 
 TEST(Control, IsCreatedWhenAllFoundersHaveMet) {
@@ -269,10 +264,7 @@ TEST(Control, ANodeThatRefusesToAnswerIsToldFromOneThatIsSilent) {
 
 // Nodes 4, 5 and so on are only gateways.
 struct WithGateways : World {
-    explicit WithGateways(std::uint64_t gateways, std::uint32_t level = kLevel) : World(3) {
-        for (auto& founder : nodes) {
-            founder->level = level;
-        }
+    explicit WithGateways(std::uint64_t gateways) : World(3) {
         start_all();
         EXPECT_TRUE(until([this] { return agreed(); }));
         std::uint64_t added = 0;
@@ -328,12 +320,6 @@ TEST(Control, GatewaysReachEachOtherThroughACoreNode) {
     EXPECT_EQ(world.seen_by(4), (Ids{3, 4, 5}));
     world.node(3).stop();
     EXPECT_EQ(world.seen_by(4), (Ids{4}));
-}
-
-TEST(Control, BelowTheLevelGatewaysKeepTheirLinks) {
-    WithGateways world(2, control::kLevelOfManyGateways - 1);
-    EXPECT_EQ(world.seen_by(4), (Ids{1, 2, 3, 4, 5}));
-    EXPECT_EQ(world.node(4).calls_made["relay"], 0);
 }
 
 TEST(Control, AMalformedCallIsNotRelayed) {
@@ -531,10 +517,10 @@ TEST(Control, EmptyFoundersFoundNothingBesideAMemberThatTheyHear) {
         EXPECT_EQ(world.node(id).control->group().replica()->term(), Term(0));
     }
     Founding& founding = world.node(2).control->founding();
-    founding.on_exists(member.id);
-    EXPECT_TRUE(founding.line().value_or("").starts_with(
+    founding.on_cluster_exists(member.id);
+    EXPECT_TRUE(founding.due_log_line().value_or("").starts_with(
         "this directory is empty, but the cluster exists: mount the volume, or repair"));
-    EXPECT_EQ(founding.line(), std::nullopt) << "not again within a minute";
+    EXPECT_EQ(founding.due_log_line(), std::nullopt) << "not again within a minute";
     EXPECT_EQ(world.ask(2, control::RemoveNode{NodeId(2)}).message, founding.problem());
 
     // An operator who empties the last one too means to begin anew.

@@ -41,7 +41,7 @@ struct LeftNode final : DeparturePorts {
             recovered.push_back(summary);
         }
         EXPECT_TRUE(departures->recover(recovered));
-        if (!departures->is_away(kMoved)) {
+        if (!departures->has_moved_away(kMoved)) {
             open({{Term(5), NodeId(2), Index{}}, entries->last_index(), {}});
         }
     }
@@ -72,9 +72,9 @@ struct LeftNode final : DeparturePorts {
         }
     }
     void come_back() {
-        EXPECT_FALSE(departures->welcome(kMoved));
+        EXPECT_FALSE(departures->prepare_empty_replica(kMoved));
         finish();
-        const auto start = departures->welcome(kMoved);
+        const auto start = departures->prepare_empty_replica(kMoved);
         ASSERT_TRUE(start);
         EXPECT_EQ(start->hard_state, (raft::HardState{Term(5), NodeId(2), Index{}}));
         open(*start);
@@ -98,7 +98,7 @@ struct LeftNode final : DeparturePorts {
     }
     bool holds() { return lane->find_set(kMoved) != nullptr; }
 
-    void record(wal::Batch batch, std::function<void()> done) override {
+    void append_durably(wal::Batch batch, std::function<void()> done) override {
         disk.emplace_back([this, batch = std::move(batch), done = std::move(done)] {
             if (batch.remove) {
                 log.erase(batch.group);
@@ -169,15 +169,16 @@ TEST(Departures, AVoterThatIsGivenUpComesBackEmptyWithItsVoteAndItsMembers) {
     held.configuration = raft::encode(founders).view();
     held.last = Index(40);
     held.last_term = Term(4);
-    EXPECT_FALSE(Departures::given_up(GroupId(2), {held}));
-    node.record(Departures::given_up(kMoved, {held}).value(), [] {});
+    EXPECT_FALSE(Departures::erasure_batch(GroupId(2), {held}));
+    node.append_durably(Departures::erasure_batch(kMoved, {held}).value(), [] {});
     node.finish();
     node.boot();
     node.look();
     node.finish();
     EXPECT_FALSE(node.holds() || node.has_state);
     node.come_back();
-    EXPECT_EQ(node.departures->welcome(kMoved)->configurations.at(0).configuration, founders);
+    EXPECT_EQ(node.departures->prepare_empty_replica(kMoved)->configurations.at(0).configuration,
+              founders);
     EXPECT_EQ(node.log[kMoved].configuration, raft::encode(founders).view());
     EXPECT_FALSE(node.votes_for(39));
     EXPECT_TRUE(node.votes_for(40));
@@ -188,10 +189,10 @@ TEST(Departures, ACandidateCallsBackOnlyAReplicaThatWasErasedHere) {
     LeftNode node;
     node.look();
     node.finish();
-    EXPECT_FALSE(node.departures->welcome(GroupId(2), true));
-    EXPECT_FALSE(node.departures->welcome(kMoved, true));
+    EXPECT_FALSE(node.departures->prepare_empty_replica(GroupId(2), true));
+    EXPECT_FALSE(node.departures->prepare_empty_replica(kMoved, true));
     node.finish();
-    node.open(node.departures->welcome(kMoved, true).value());
+    node.open(node.departures->prepare_empty_replica(kMoved, true).value());
     EXPECT_FALSE(node.votes_for(39));
     EXPECT_TRUE(node.votes_for(40));
     node.leader.term = Term(6);
@@ -214,7 +215,7 @@ TEST(Departures, AnAbandonedChildIsErasedWithoutItsLeadersWord) {
 
 TEST(Departures, NothingIsErasedWhileThereIsADoubt) {
     const std::vector<std::function<void(LeftNode&)>> doubts{
-        [](LeftNode& node) { node.model.level = kLevelOfDepartures - 1; },
+        [](LeftNode& node) { node.model.level = kLevelServedMin - 1; },
         [](LeftNode& node) { node.leader.leads = false; },
         [](LeftNode& node) { node.leader.settled = false; },
         [](LeftNode& node) { node.leader.term = Term(4); },
@@ -245,8 +246,10 @@ TEST(Departures, AVoterMakesRoomForASnapshotAndKeepsItsVoteThroughACrashAtAnySte
         node.finish();
         EXPECT_FALSE(node.holds() || node.has_state || node.log.contains(kMoved));
         node.come_back();
-        EXPECT_EQ(
-            node.departures->welcome(kMoved)->configurations.at(0).configuration.voters.size(), 3U);
+        EXPECT_EQ(node.departures->prepare_empty_replica(kMoved)
+                      ->configurations.at(0)
+                      .configuration.voters.size(),
+                  3U);
         EXPECT_FALSE(node.votes_for(39));
         EXPECT_TRUE(node.votes_for(40));
     }
@@ -280,7 +283,7 @@ TEST(Departures, ASnapshotThatDidFitCostsTheTableOnlyWhenItsChunksWait) {
     node.room_bytes = 1'100;
     node.look();
     EXPECT_TRUE(node.holds());
-    node.lane->view().snapshot_room.takes_chunks = false;
+    node.lane->view().snapshot_capacity.accepts_chunks = false;
     node.look();
     EXPECT_FALSE(node.holds());
 }
@@ -290,7 +293,7 @@ TEST(Departures, AReplicaComesBackOnlyWhenItsOldStateIsGone) {
     node.disk_full = true;
     node.look();
     node.finish();
-    EXPECT_FALSE(node.departures->welcome(kMoved));
+    EXPECT_FALSE(node.departures->prepare_empty_replica(kMoved));
     EXPECT_TRUE(node.disk.empty());
     node.disk_full = false;
     node.look();

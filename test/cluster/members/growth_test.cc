@@ -72,7 +72,7 @@ TEST(Growth, RequestsAreRefusedWithTheRemedy) {
 
     control::test::Rig older;
     older.apply(control::test::create(3));
-    older.apply(control::RaiseLevel{kLevelOfSplits - 1, true});
+    older.apply(control::RaiseLevel{5, true});
     EXPECT_EQ(older.code(Grow{8}), Code::kUpgrading);
     EXPECT_EQ(older.code(control::RaiseVoters{5}), Code::kUpgrading);
 }
@@ -110,7 +110,7 @@ TEST(Growth, ACancelAtAnyRoundEndsAsTheParentSays) {
 TEST(Growth, AnyNodeCanDieAndBeRemovedAtEachStage) {
     for (const GrowthStage stage : kStages) {
         for (NodeId id(1); id <= NodeId(4); id = id.next()) {
-            SCOPED_TRACE(testing::Message() << word_of(stage) << " n" << id.value());
+            SCOPED_TRACE(testing::Message() << growth_stage_name(stage) << " n" << id.value());
             Cluster cluster(4);
             cluster.apply(Grow{2});
             ASSERT_TRUE(cluster.reach(stage));
@@ -136,7 +136,8 @@ TEST(Growth, AFullDiskGivesTheTryUpAndUsesNoMoreIdsUntilThereIsRoom) {
     const control::Growth before = cluster.model().growth;
     cluster.run(20);
     EXPECT_FALSE(cluster.groups.at(kFirst).split.kept_from);
-    EXPECT_THAT(growth_news(before, cluster.model()), HasSubstr("disk space; it will be tried"));
+    EXPECT_THAT(growth_log_line(before, cluster.model()),
+                HasSubstr("disk space; it will be tried"));
     EXPECT_THAT(cluster.progress().waits_for, HasSubstr("n3 is low on disk"));
     full.disk_low = false;
     full.room_bytes = 110 * kMiB;

@@ -56,14 +56,14 @@ public:
         }
         return all;
     }
-    [[nodiscard]] GrowthProgress progress() const { return growth_of(model(), reports()); }
+    [[nodiscard]] GrowthProgress progress() const { return growth_progress_of(model(), reports()); }
 
     void new_leader() { coordinator_ = SplitCoordinator(options); }
 
     void round() {
         now += round_ms;
         const Reports heard = reports();
-        const SplitCoordinator::Actions actions = coordinator_.next(model(), heard, now);
+        const SplitCoordinator::Actions actions = coordinator_.next_actions(model(), heard, now);
         for (const control::Command& command : actions.commands) {
             send([this, command] { apply(command); });
         }

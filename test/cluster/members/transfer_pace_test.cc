@@ -22,7 +22,7 @@ protected:
         set().mirror.copied_bytes = 70'000 + sent;
         reports_[NodeId(2)].room_bytes = room;
         now_ += after_ms;
-        return pace_.look(reports_, now_).contains(NodeId(2));
+        return pace_.nodes_to_throttle(reports_, now_).contains(NodeId(2));
     }
 
     Reports reports_;
@@ -42,7 +42,7 @@ TEST_F(PacedTransfer, SpendsTheRoomInStepAndNeverAllOfIt) {
 
 TEST_F(PacedTransfer, BrakesNobodyWhileItStandsStillAndThenBeginsWithTheRoomThatIsLeft) {
     EXPECT_TRUE(is_braked(1'000, 4'000));
-    EXPECT_FALSE(is_braked(1'000, 4'000, TransferPace::kStillMs));
+    EXPECT_FALSE(is_braked(1'000, 4'000, TransferPace::kStalledMs));
     EXPECT_FALSE(is_braked(1'000, 2'000));
     EXPECT_FALSE(is_braked(1'100, 1'800));
     EXPECT_TRUE(is_braked(1'200, 1'500));
@@ -52,10 +52,10 @@ TEST_F(PacedTransfer, IsForgottenSoonAfterItsEnd) {
     EXPECT_TRUE(is_braked(10'000, 1'000));
     set().members.clear();
     EXPECT_TRUE(is_braked(10'000, 1'000));
-    EXPECT_TRUE(pace_.is_due(0, 1'000'000, now_));
-    EXPECT_FALSE(is_braked(10'000, 1'000, TransferPace::kStillMs));
-    EXPECT_FALSE(pace_.is_due(100, 1'000'000, now_));
-    EXPECT_TRUE(pace_.is_due(10'000, 1'000'000, now_));
+    EXPECT_TRUE(pace_.needs_reports(0, 1'000'000, now_));
+    EXPECT_FALSE(is_braked(10'000, 1'000, TransferPace::kStalledMs));
+    EXPECT_FALSE(pace_.needs_reports(100, 1'000'000, now_));
+    EXPECT_TRUE(pace_.needs_reports(10'000, 1'000'000, now_));
 }
 
 }  // namespace

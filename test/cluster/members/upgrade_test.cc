@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "cluster/members/level_mark.h"
+#include "cluster/members/peer_gate.h"
 #include "core/base/random.h"
 #include "test/cluster/members/control_world.h"
 
@@ -47,8 +48,9 @@ public:
 };
 
 TEST(Upgrade, ANewClusterBeginsAtWhatAllFoundersKnow) {
-    for (const auto& [oldest, level] :
-         {std::pair{kLevel + 1, kLevel + 1}, {kLevel, kLevel}, {1U, 0U}}) {
+    for (const auto& [oldest, level] : {std::pair{kLevel + 1, kLevel + 1},
+                                        {kLevel, kLevel},
+                                        {kLevelServedMin, kLevelServedMin}}) {
         World world(3);
         world.node(1).level = world.node(2).level = kLevel + 1;
         world.node(3).level = oldest;
@@ -142,7 +144,101 @@ TEST(Upgrade, NoProgramRunsBelowTheLevelInForceWhateverIsStoppedOrPutBack) {
     EXPECT_GE(risen_meanwhile, 5);
 }
 
-TEST(Upgrade, LevelsAreNamedInTheHandshakeAsLevelOneDidIt) {
+// A stopped cluster whose control state and data directories are at an old level.
+class OldData : public Upgrading {
+public:
+    explicit OldData(std::uint32_t level) {
+        run(3'000);
+        EXPECT_TRUE(until([this] { return agreed(); }));
+        control::CreateCluster creation;
+        creation.cluster_id = "test";
+        creation.sets = model().sets;
+        creation.voters_per_set = model().voters_per_set;
+        creation.level = level;
+        for (const auto& [id, member] : model().nodes) {
+            creation.founders.push_back(
+                {member.uuid, member.name, member.address, member.roles, ""});
+        }
+        control::Machine machine;
+        EXPECT_EQ(machine.apply(model().applied, control::encode(creation)).code,
+                  control::Code::kOk);
+        for (const auto& one : nodes) {
+            one->stop();
+            one->image = ControlImage{true, machine.model().applied, "", machine.snapshot()};
+            one->level_marked = level;
+        }
+    }
+    bool has_risen(std::uint64_t id) {
+        const Control& own = *node(id).control;
+        return own.model().level == kLevelServedMin && own.admits_entries() && !own.awaits_rise();
+    }
+};
+
+TEST(Rise, NeedsAMajorityAndNoMore) {
+    for (const std::uint32_t level : {0U, 5U, 12U}) {
+        SCOPED_TRACE("level " + std::to_string(level));
+        OldData world(level);
+        world.node(1).start();
+        world.run(5'000);
+        EXPECT_EQ(world.model().level, level);
+        EXPECT_TRUE(world.node(1).control->awaits_rise());
+        EXPECT_FALSE(world.node(1).control->admits_entries());
+        world.node(2).start();
+        ASSERT_TRUE(world.until([&] { return world.has_risen(1) && world.has_risen(2); }));
+        world.node(3).start();
+        world.node(3).mind_level();
+        EXPECT_FALSE(world.node(3).control->admits_entries()) << "it was missing";
+        EXPECT_TRUE(world.until([&] { return world.has_risen(3); }));
+    }
+}
+
+TEST(Rise, ANodeTakesNoEntriesOfSetsBeforeItsDiskRefusesOlderPrograms) {
+    OldData world(12);
+    world.node(2).disk_full = true;
+    world.start_all();
+    ASSERT_TRUE(world.reaches(kLevelServedMin));
+    EXPECT_FALSE(world.node(2).control->admits_entries());
+    world.node(2).disk_full = false;
+    EXPECT_TRUE(world.until([&] { return world.has_risen(2); }));
+}
+
+TEST(Rise, EndsWhoeverIsKilledDuringIt) {
+    for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+        SCOPED_TRACE("seed " + std::to_string(seed));
+        Random random(seed);
+        OldData world(5);
+        world.node(1).start();
+        world.node(2).start();
+        for (int kills = 0; kills < 5; ++kills) {
+            world.until([&] { return world.leader() != nullptr; });
+            world.run(10 * random.below(4));
+            world.replace(1 + random.below(2), kLevel);
+        }
+        ASSERT_TRUE(world.until([&] { return world.has_risen(1) && world.has_risen(2); }));
+        EXPECT_EQ(world.model().level_required, kLevelServedMin);
+    }
+}
+
+TEST(Rise, NoProgramIsLinkedThatWouldServeTheOldLevel) {
+    OldData world(12);
+    TestNode& first = world.node(1);
+    first.start();
+    PeerGate gate(*first.core, *first.control, "2.0");
+    const auto refusal = [&](std::uint32_t level) {
+        return gate.why_refused({NodeId(3), "n3", world.node(3).uuid, 9, level, ""}).value_or("");
+    };
+    EXPECT_THAT(refusal(12), HasSubstr("stop all nodes, install version 2.0"));
+    EXPECT_THAT(refusal(kLevelServedMin), HasSubstr("stop all nodes"));
+    EXPECT_EQ(refusal(kLevel), "");
+    world.node(2).start();
+    ASSERT_TRUE(world.until([&] { return world.has_risen(1); }));
+    EXPECT_THAT(refusal(12), HasSubstr("stop all nodes"));
+    EXPECT_EQ(refusal(kLevelServedMin), "");
+    gate.on_connected(NodeId(3), world.node(3).uuid, 12);
+    EXPECT_TRUE(gate.is_untrusted(NodeId(3))) << "it is sent no entries";
+}
+
+TEST(Upgrade, LevelsAreNamedInTheHandshakeAsReleasedProgramsDoIt) {
     EXPECT_THAT(level_features(2), ElementsAre("state-edition-1", "state-edition-2"));
     EXPECT_EQ(level_of_features(level_features(12)), 12U);
     EXPECT_EQ(level_of_features({"other"}), 0U);

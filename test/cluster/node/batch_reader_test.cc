@@ -15,15 +15,15 @@ constexpr NodeId kFar{2};
 // The value of each row is its key. Only the row "gone" is absent.
 class BatchReads : public ::testing::Test {
 protected:
-    BatchReader::Calls calls() {
-        BatchReader::Calls made;
+    BatchReader::Callbacks calls() {
+        BatchReader::Callbacks made;
         made.read_rows = [](GroupId, std::span<const std::string> keys, std::string& out) {
             for (const std::string& key : keys) {
                 out += key;
             }
             return keys.back() != "gone";
         };
-        made.has_room = [this](NodeId to) { return to == kNear || far_has_room_; };
+        made.has_capacity = [this](NodeId to) { return to == kNear || far_has_room_; };
         made.answer = [this](GroupId, const replica::ReadRecords&, const RecordsFound& found) {
             found_ = found;
             tell(found.records[0].value + "|" + found.records[1].value);

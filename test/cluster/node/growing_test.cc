@@ -5,7 +5,7 @@
 #include <fstream>
 #include <random>
 
-#include "cluster/client/news_backlog.h"
+#include "cluster/client/notification_backlog.h"
 #include "cluster/node/current_sets.h"
 #include "core/state/table/tables.h"
 #include "core/store/store.h"
@@ -27,10 +27,10 @@ TEST(CurrentSets, SpreadsEvenlyWhenEveryOtherSplitIsAbandoned) {
             model.slots.divide(kOne, GroupId(id));
             ++model.growth.splits;
         }
-        sets.follow(std::make_shared<const control::Model>(model));
+        sets.update_from(std::make_shared<const control::Model>(model));
         EXPECT_EQ(sets.lane_of(GroupId(id)), lane);
     }
-    sets.follow(std::make_shared<const control::Model>());
+    sets.update_from(std::make_shared<const control::Model>());
     std::vector<int> counts(4);
     for (const GroupId set : sets.slots()->sets()) {
         ++counts.at(sets.lane_of(set));
@@ -38,15 +38,16 @@ TEST(CurrentSets, SpreadsEvenlyWhenEveryOtherSplitIsAbandoned) {
     EXPECT_EQ(counts, std::vector<int>(4, 2));
 }
 
-TEST(NewsBacklog, KeepsNewSetsApartUpToItsBound) {
-    NewsBacklog backlog;
+TEST(NotificationBacklog, KeepsNewSetsApartUpToItsBound) {
+    NotificationBacklog backlog;
     for (std::uint32_t i = 1; i <= kSlots; ++i) {
-        ASSERT_EQ(backlog.admit({GroupId(4 * i), i, false}, 1), NewsBacklog::Verdict::kPass);
+        ASSERT_EQ(backlog.admit({GroupId(4 * i), i, false}, 1),
+                  NotificationBacklog::Verdict::kPass);
     }
     for (std::uint32_t i = 1; i <= kSlots; ++i) {
         ASSERT_EQ(backlog.bytes(GroupId(4 * i)), i);
     }
-    EXPECT_EQ(backlog.admit({kOne, 1, false}, 1), NewsBacklog::Verdict::kDrop);
+    EXPECT_EQ(backlog.admit({kOne, 1, false}, 1), NotificationBacklog::Verdict::kDrop);
 }
 
 // Each of two sets has 1 MiB in table files and 1 MiB in a segment.

@@ -4,7 +4,7 @@
 
 namespace causeway::node::catch_ups_test {
 
-constexpr MonoMs kPatience = CatchUps::kPatienceMs;
+constexpr MonoMs kPatience = CatchUps::kStalledMs;
 
 class BehindASnapshot : public ::testing::Test {
 protected:
@@ -14,8 +14,8 @@ protected:
         raft::PeerStatus peer;
         peer.id = NodeId(2);
         peer.match = Index(match);
-        all_.look({&peer, 1}, Index(applied), now);
-        return all_.bound(Index(applied)).value();
+        all_.update_progress({&peer, 1}, Index(applied), now);
+        return all_.compaction_limit(Index(applied)).value();
     }
     CatchUps all_;
 };
@@ -35,7 +35,7 @@ TEST_F(BehindASnapshot, AFollowerThatFallsBackCannotFillTheDisk) {
 }
 
 TEST_F(BehindASnapshot, AFollowerThatWasRemovedKeepsNothing) {
-    all_.look({}, Index(1000), 0);
+    all_.update_progress({}, Index(1000), 0);
     EXPECT_TRUE(all_.empty());
 }
 

@@ -109,32 +109,6 @@ TEST_F(CoreTest, AfterAStartASetWaitsForTheTimeForAWhile) {
     EXPECT_FALSE(lane->find_set(kSet)->replica().lacks_time());
 }
 
-// A replica on an older program performs entries in its own way, and would drift apart.
-TEST_F(CoreTest, ASetKeepsToTheOldestProgramOfItsReplicas) {
-    constexpr std::uint64_t kAll = 7'000'000;
-    const auto limits = [&] {
-        run(kSecondMs);
-        return state_->machine().limits();
-    };
-    lane->view().limits.all_inboxes_bytes_max = kAll;
-    lane->view().level = kLevelOfBackpressure - 1;
-    core->on_peer_up(NodeId(2), 2, 1, 0);
-    learner_ = NodeId(2);
-    lead_the_set();
-    ping(2, 0);
-    run(2 * kSecondMs);
-    ASSERT_TRUE(lane->find_set(kSet)->serving());
-    EXPECT_EQ(limits().level, 0U);
-    EXPECT_EQ(limits().all_inboxes_bytes_max, StateLimits{}.all_inboxes_bytes_max);
-    core->on_peer_down(NodeId(2));
-    EXPECT_EQ(limits().level, 0U) << "nobody knows with what program it comes back";
-    core->on_peer_up(NodeId(2), 2, 2);
-    EXPECT_EQ(limits().level, lane->view().level);
-    EXPECT_EQ(limits().all_inboxes_bytes_max, kAll);
-    core->on_peer_down(NodeId(2));
-    EXPECT_EQ(limits().level, lane->view().level);
-}
-
 // Other sets would go on sending it records, which it cannot refuse.
 TEST_F(CoreTest, OnALowDiskTheStreamsOfASetCountAsFull) {
     core->on_peer_up(NodeId(2), 2, 2);
@@ -156,7 +130,7 @@ TEST_F(CoreTest, WhoComesBackWithAnOlderProgramIsToldNothing) {
     run(5 * kSecondMs);
     ASSERT_TRUE(lane->find_set(kSet)->serving());
     ASSERT_EQ(state_->machine().limits().level, kLevel);
-    EXPECT_FALSE(lane->leaves_behind(voter_));
+    EXPECT_FALSE(lane->has_outdated_replica_on(voter_));
     const auto heard = [&] {
         heard_by_voter_ = 0;
         run(5 * kSecondMs);
@@ -168,40 +142,20 @@ TEST_F(CoreTest, WhoComesBackWithAnOlderProgramIsToldNothing) {
     EXPECT_EQ(heard(), 0) << "nor while nobody knows what it runs";
     core->on_peer_up(voter_, 2, 2, 0);
     EXPECT_EQ(heard(), 0);
-    EXPECT_TRUE(lane->leaves_behind(voter_));
+    EXPECT_TRUE(lane->has_outdated_replica_on(voter_));
     core->on_peer_down(voter_);
     core->on_peer_up(voter_, 2, 3);
     EXPECT_NE(heard(), 0);
     EXPECT_TRUE(lane->find_set(kSet)->serving());
 }
 
-TEST_F(CoreTest, ASetStopsEvictingWithoutWaitingForAReplicaThatIsAway) {
+TEST_F(CoreTest, ASetRisesWithoutWaitingForAReplicaThatIsAway) {
     core->on_peer_up(NodeId(2), 2, 1);
     learner_ = NodeId(3);
     lead_the_set();
     ping(2, 0);
     run(3 * kSecondMs);
     EXPECT_EQ(state_->machine().limits().level, kLevel);
-}
-
-// It was proposed to all when all knew it: what is logged behind it must not take it back.
-TEST_F(CoreTest, ALevelThatIsProposedStaysWhoeverLeavesBeforeItIsApplied) {
-    lane->view().level = kLevelOfBackpressure - 1;
-    core->on_peer_up(NodeId(2), 2, 1, 0);
-    learner_ = NodeId(2);
-    lead_the_set();
-    ping(2, 0);
-    run(3 * kSecondMs);
-    ASSERT_TRUE(lane->find_set(kSet)->serving());
-    ASSERT_EQ(state_->machine().limits().level, 0U);
-    log_hangs_ = true;
-    core->on_peer_up(NodeId(2), 2, 2);
-    run(kSecondMs);
-    core->on_peer_down(NodeId(2));
-    run(kSecondMs);
-    log_hangs_ = false;
-    run(kSecondMs);
-    EXPECT_EQ(state_->machine().limits().level, lane->view().level);
 }
 
 // A leader that could not hand over serves again in its term, and what it proposed before is

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "core/base/seeded_bug.h"
 #include "core/message/body.h"
 #include "core/message/peer.h"
 #include "test/cluster/sets/core_world.h"
@@ -52,6 +53,19 @@ protected:
         core->on_frame(NodeId(2), frame);
         run(10);
     }
+    // Whether the leader applies a publish that arrives after a whole cover, on the attachment from
+    // before it. The loop has withdrawn such a publish, and the partner has handed back its copy.
+    bool takes_publish_from_before_cover() {
+        hand_back(PeerItemKind::kMark);
+        hand_back(PeerItemKind::kCoverEnd);
+        run(100);
+        return takes_publish();
+    }
+    // The same for a publish that has waited in a socket while the leader's thread stood still.
+    bool takes_publish_from_before_stall() {
+        now_ += 2 * kSecondMs;
+        return takes_publish();
+    }
 
     std::string topic_ = "t";
     std::uint64_t items_ = 0;
@@ -90,7 +104,7 @@ TEST_F(LeaderCovers, TheFenceLastsWhileItemsComeAndEndsEveryAttachment) {
     EXPECT_TRUE(takes_publish());
     for (int i = 0; i < 4; ++i) {
         hand_back(PeerItemKind::kMark);
-        run(CoverFence::kPatienceMs - 100);
+        run(CoverFence::kPartnerTimeoutMs - 100);
         EXPECT_FALSE(takes_publish());
     }
     hand_back(PeerItemKind::kCoverEnd);
@@ -103,7 +117,7 @@ TEST_F(LeaderCovers, APartnerThatALoopNamesIsNotAwaitedForEver) {
     submit(CoverOrder{CoverOrder::Action::kReturn, kOther, kCover});
     --seq_;
     EXPECT_FALSE(takes_publish());
-    run(CoverFence::kPatienceMs);
+    run(CoverFence::kPartnerTimeoutMs);
     attach_anew();
     EXPECT_TRUE(takes_publish());
     hand_back(PeerItemKind::kMark);
@@ -111,11 +125,32 @@ TEST_F(LeaderCovers, APartnerThatALoopNamesIsNotAwaitedForEver) {
 }
 
 TEST_F(LeaderCovers, ALeaderThatHasStoodStillTakesNothingThatWasSentMeanwhile) {
-    now_ += 2 * kSecondMs;
-    EXPECT_FALSE(takes_publish());
+    EXPECT_FALSE(takes_publish_from_before_stall());
     attach_anew();
     EXPECT_TRUE(takes_publish());
 }
+
+TEST_F(LeaderCovers, AWithdrawnPublishIsNotAppliedAfterItsCopy) {
+    EXPECT_FALSE(takes_publish_from_before_cover());
+    attach_anew();
+    EXPECT_TRUE(takes_publish());
+}
+
+#if defined(CAUSEWAY_SEEDED_BUGS)
+// With the planted bug, the two cases above must come out the other way.
+class WithdrawnBehindCopy : public LeaderCovers {
+protected:
+    void SetUp() override {
+        LeaderCovers::SetUp();
+        seeded_bug = SeededBug::kWithdrawnBehindCopy;
+    }
+    void TearDown() override { seeded_bug = SeededBug::kNone; }
+};
+
+TEST_F(WithdrawnBehindCopy, ShowsAfterAStall) { EXPECT_TRUE(takes_publish_from_before_stall()); }
+
+TEST_F(WithdrawnBehindCopy, ShowsAfterACover) { EXPECT_TRUE(takes_publish_from_before_cover()); }
+#endif
 
 TEST_F(LeaderCovers, NorDoesItCountThatTimeAsTheSilenceOfGateways) {
     const auto lives = [this] {

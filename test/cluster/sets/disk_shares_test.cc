@@ -23,7 +23,7 @@ StateLimits by_default(std::uint32_t level = kLevel) {
 
 struct Disk {
     Disk(std::uint64_t bytes, std::uint32_t count)
-        : plan{.disk_bytes = bytes, .kept_bytes = kGiB + 256 * kMiB, .founding_sets = count} {
+        : plan{.disk_bytes = bytes, .kept_bytes = kGiB + 256 * kMiB} {
         for (std::uint32_t set = 1; set <= count; ++set) {
             used(set) = {};
         }
@@ -31,7 +31,7 @@ struct Disk {
     state::DiskBytes& used(std::uint32_t set) { return sets[GroupId(set)].used; }
     const StateLimits& log(std::uint32_t set, const StateLimits& wanted = by_default()) {
         divide_disk(plan, sets);
-        return logged[set] = limits_by_disk(wanted, logged[set], plan, sets.at(GroupId(set)));
+        return logged[set] = limits_by_disk(wanted, logged[set], sets.at(GroupId(set)));
     }
     // Effect: each kind, and each of three sinks and covers, grows by a step if its limit allows.
     bool grow(std::uint32_t set) {
@@ -47,7 +47,7 @@ struct Disk {
         add(used(set).inboxes, limits.all_inboxes_bytes_max);
         add(used(set).streams, limits.streams_bytes_max);
         add(used(set).queues, limits.queues_bytes_max);
-        add(used(set).ways, limits.peer.bytes_max);
+        add(used(set).peer_channels, limits.peer.bytes_max);
         for (const int n : {1, 2, 3}) {
             used(set).outboxes += add(each[{set, n}].outboxes, limits.outbox.bytes_max);
             used(set).covers += add(each[{set, n}].covers, limits.cover_bytes_max);
@@ -67,7 +67,6 @@ TEST(DiskShares, AllFitTogetherWhetherTheSetsFillAtOnceOrInTurn) {
         for (const std::uint32_t sets : {1U, 3U, 16U}) {
             for (const bool in_turn : {false, true}) {
                 Disk disk(bytes, sets);
-                disk.plan.founding_sets = 1;  // The others come from splits.
                 for (std::uint32_t set = 1, idle = 0; idle < sets;) {
                     idle = disk.grow(set) ? 0 : idle + 1;
                     set = in_turn && idle == 0 ? set : set % sets + 1;
@@ -153,7 +152,8 @@ TEST(DiskShares, ADiskThatOthersHaveFilledHoldsBackOnlyWhatCanRefuse) {
 TEST(DiskShares, OrdinaryTrafficChangesNoLimit) {
     Disk disk(2 * kGiB, 3);
     const StateLimits idle = disk.log(1);
-    disk.used(1) = {.inboxes = 9'000, .outboxes = 500, .streams = 900, .ways = 70, .spare = 800};
+    disk.used(1) = {
+        .inboxes = 9'000, .outboxes = 500, .streams = 900, .peer_channels = 70, .spare = 800};
     disk.used(2).queues = kMiB;
     EXPECT_EQ(disk.log(1), idle);
 }
@@ -165,27 +165,14 @@ TEST(DiskForecast, TheRoomLastsByTheGrowthOfTheLastTwoMinutes) {
     const auto pass = [&](int seconds, std::uint64_t bytes_a_second, std::uint64_t free_bytes) {
         for (int i = 0; i < seconds; ++i) {
             held.queues += bytes_a_second;
-            forecast.look(held, 1'000 * kMiB, free_bytes, now += 1'000);
+            forecast.measure(held, 1'000 * kMiB, free_bytes, now += 1'000);
         }
-        return forecast.room().lasts_ms;
+        return forecast.capacity().lasts_ms;
     };
     EXPECT_EQ(pass(600, 0, kGiB), std::nullopt);
     EXPECT_NEAR(pass(200, kMiB, kGiB).value_or(0), 700'000, 1);
     EXPECT_NEAR(pass(1, kMiB, 10 * kMiB).value_or(0), 10'000, 1);
     EXPECT_EQ(pass(130, 0, kGiB), std::nullopt);
-}
-
-TEST(DiskShares, BelowTheLevelTheLimitsAreThoseOfTheOlderProgram) {
-    Disk disk(64 * kGiB, 16);
-    disk.plan.ways_bytes_max = kMiB;
-    const StateLimits& limits = disk.log(1, by_default(kLevelOfBackpressure - 1));
-    EXPECT_EQ(limits.inbox.bytes_max, 256 * kMiB);
-    EXPECT_EQ(limits.all_inboxes_bytes_max, kGiB);
-    EXPECT_EQ(limits.outbox.bytes_max, kGiB);
-    EXPECT_EQ(limits.streams_bytes_max, 32 * kGiB);
-    EXPECT_EQ(limits.cover_bytes_max, kGiB);
-    EXPECT_EQ(limits.peer.bytes_max, 256 * kMiB);
-    EXPECT_EQ(limits.peer.messages_max, 100'000U);
 }
 
 TEST(DiskShares, TheCopyThatASplitMakesTakesNothingFromTheParent) {
@@ -203,18 +190,15 @@ TEST(DiskShares, WhatIsConfiguredStays) {
 }
 
 using LoggedShares = CoreTest;
-TEST_F(LoggedShares, TheLeaderLogsThemFromTheLevelOnAndWhenTheyChange) {
+TEST_F(LoggedShares, TheLeaderLogsThemWhenTheyChange) {
     lane->view().limits = by_default(0);
     lane->view().disk.disk_bytes = 64 * kGiB;
-    lane->view().level = kLevelOfBackpressure - 1;
     lead_beside_another();
-    EXPECT_EQ(state_->machine().limits().peer.bytes_max, 256 * kMiB);
-    lane->view().level = kLevel;
     run(100);
     EXPECT_EQ(state_->machine().limits().peer.bytes_max, 50 * kGiB);
     applied_.clear();
     for (std::uint64_t more = 0; more < 10; ++more) {
-        lane->find_set(kSet)->on_disk().allowed.ways = kGiB + more * kMiB;
+        lane->find_set(kSet)->on_disk().allowed.peer_channels = kGiB + more * kMiB;
         run(100);
     }
     EXPECT_EQ(state_->machine().limits().peer.bytes_max, kGiB);

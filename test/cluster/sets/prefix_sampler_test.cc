@@ -26,7 +26,7 @@ protected:
     void window(std::uint64_t per_s, std::uint64_t clients, const std::string& topic = "a/b/c") {
         window(per_s, clients, [&](std::uint64_t) { return topic; });
     }
-    [[nodiscard]] const PrefixLoad& first() const { return sampler.found().at(0); }
+    [[nodiscard]] const PrefixLoad& first() const { return sampler.hot_prefixes().at(0); }
 
     MonoMs now = 1'000;
     PrefixSampler sampler{now};
@@ -50,7 +50,7 @@ TEST_F(Sampling, ABusyPrefixNeedsBothTheRateAndTheClients) {
     EXPECT_EQ(first().clients, 63U);
     EXPECT_FALSE(first().is_busy());
     window(0, 1);
-    EXPECT_TRUE(sampler.found().empty());
+    EXPECT_TRUE(sampler.hot_prefixes().empty());
 }
 
 TEST_F(Sampling, ASlowSetStillShowsItsClients) {
@@ -58,7 +58,7 @@ TEST_F(Sampling, ASlowSetStillShowsItsClients) {
     EXPECT_TRUE(first().is_dominant());
     EXPECT_EQ(first().clients, 40U);
     window(150, 40);
-    EXPECT_TRUE(sampler.found().empty());
+    EXPECT_TRUE(sampler.hot_prefixes().empty());
 }
 
 TEST_F(Sampling, ClientsWithOneHomeCountOnce) {
@@ -71,17 +71,17 @@ TEST_F(Sampling, BusyPrefixesAreFoundAmongManyOthers) {
     window(40'000, 1'001, [](std::uint64_t i) {
         return i % 4 == 0 ? "z/z" : i % 4 == 1 ? "a/b/c" : "own/" + std::to_string(i);
     });
-    ASSERT_EQ(sampler.found().size(), 2U);
+    ASSERT_EQ(sampler.hot_prefixes().size(), 2U);
     EXPECT_EQ(first().prefix, "a/b");
     EXPECT_NEAR(first().percent, 25, 3);
     window(40'000, 1'001, [](std::uint64_t i) { return "own/" + std::to_string(i); });
-    EXPECT_TRUE(sampler.found().empty());
+    EXPECT_TRUE(sampler.hot_prefixes().empty());
 }
 
 TEST_F(Sampling, MessagesOfQueuesAndStreamsLessenTheShare) {
     for (int i = 0; i < 36'000; ++i) {
-        if (sampler.picks()) {
-            sampler.note_other();
+        if (sampler.should_sample()) {
+            sampler.tally_other_command();
         }
     }
     window(3'000, 100);
@@ -97,12 +97,12 @@ TEST_F(Sampling, WhatSpreadingWouldNotMoveIsLeftOut) {
         form = direct;
         change(form);
         window(3'000, 100);
-        EXPECT_TRUE(sampler.found().empty());
+        EXPECT_TRUE(sampler.hot_prefixes().empty());
     }
     form = direct;
     for (const std::string& topic : {std::string(257, 'a'), std::string("$SYS/x")}) {
         window(3'000, 100, topic);
-        EXPECT_TRUE(sampler.found().empty());
+        EXPECT_TRUE(sampler.hot_prefixes().empty());
     }
 }
 

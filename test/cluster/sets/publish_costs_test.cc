@@ -220,9 +220,9 @@ TEST(PublishCosts, AddUpOverFiltersAndRepublishes) {
     republish.target = "c/b";
     std::string outputs;
     append_route_output(republish, outputs);
-    EXPECT_EQ(costs.of("a/b", outputs), 180U);
+    EXPECT_EQ(costs.cost_of("a/b", outputs), 180U);
     costs.update({{"a/#", -100}, {"+/b", 1}}, false);
-    EXPECT_EQ(costs.of("a/b"), 41U);
+    EXPECT_EQ(costs.cost_of("a/b"), 41U);
 }
 
 }  // namespace causeway::node::publish_costs_test

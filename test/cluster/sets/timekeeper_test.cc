@@ -52,7 +52,7 @@ TEST(Timekeeper, ASetThatAnOlderProgramLeftAheadIsToldOfAndHealedAtItsLevel) {
     const DateMs date = kTime - 365 * kDay;
     Timekeeper keeper = having_seen(date, kLevelOfTwoTimes - 1);
     EXPECT_EQ(keeper.begin_to_lead(kTime, {0, date}), std::nullopt);
-    EXPECT_EQ(keeper.trouble(kTime, {0, date}).ahead_ms, 365 * kDay);
+    EXPECT_EQ(keeper.warnings(kTime, {0, date}).ahead_ms, 365 * kDay);
     keeper.observe(kTime, {}, kLevelOfTwoTimes, {0, date});
     EXPECT_EQ(keeper.tick(kTime, {0, date}), std::nullopt);
     EXPECT_EQ(keeper.tick(kTime + 3'000, {3'000, date + 3'000}), (SetClock{0, date - kTime}));

@@ -358,14 +358,14 @@ TEST(Command, LimitsAreAllThere) {
     limits.records.count_max = 16;
     limits.records.bytes_max = 17;
     const std::string before = encoded(limits);
-    limits.level = 6;
+    limits.level = 5;
     limits.all_inboxes_bytes_max = 19;
     EXPECT_EQ(decoded<StateLimits>(encoded(limits), CommandKind::kSetLimits), limits);
     EXPECT_EQ(encoded(limits).size(), before.size() + 2) << "older versions wrote nothing of these";
-    limits.level = 7;
+    limits.level = 12;
     limits.wills_skip_rules = true;
     EXPECT_EQ(decoded<StateLimits>(encoded(limits), CommandKind::kSetLimits), limits);
-    EXPECT_EQ(encoded(limits).size(), before.size() + 3);
+    EXPECT_EQ(encoded(limits).size(), before.size() + 14);
 }
 
 TEST(Command, StepAndRefused) {
@@ -435,7 +435,7 @@ TEST(Command, CutShortAnywhereIsRefused) {
     small.peer.messages_max = small.peer.bytes_max = small.fences_max = 1;
     small.waiting_subscribes_max = 1;
     small.records.count_max = small.records.bytes_max = 1;
-    small.level = 1;
+    small.level = 5;
     small.all_inboxes_bytes_max = 1;
     const std::string limits = encoded(small);
     // Without the last nine, five, four or two it is what an older version wrote.

@@ -1,15 +1,21 @@
 #include "test/core/state/audit.h"
 
+#include <algorithm>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "core/message/spread.h"
 #include "core/message/usage.h"
+#include "core/state/partition/model.h"
 #include "core/state/table/item.h"
 #include "core/state/table/rows.h"
+#include "core/state/table/session.h"
+#include "core/state/table/streams.h"
 #include "core/state/table/tables.h"
 #include "core/state/table/work.h"
 #include "test/core/state/queue/queue_audit.h"
@@ -20,6 +26,7 @@ namespace {
 struct Tally {
     std::uint64_t items = 0;
     std::uint64_t due = 0;
+    std::uint64_t last = 0;  // the highest number of an item
 };
 
 struct Found {
@@ -50,6 +57,7 @@ Found read_tables(Kv& kv, const std::set<std::uint64_t>& trash) {
         Item item;
         found.damaged += decode(value, item) ? 0 : 1;
         ++found.by_queue[queue].items;
+        found.by_queue[queue].last = n;
         if (item.body_id != 0) {
             found.referenced.insert(item.body_id);
         }
@@ -125,11 +133,112 @@ public:
                      "\n";
         }
     }
+    void require(bool holds, std::string_view otherwise) {
+        if (!holds) {
+            text_.append(otherwise).append("\n");
+        }
+    }
     [[nodiscard]] std::string text() const { return text_; }
 
 private:
     std::string text_;
 };
+
+std::uint64_t last_item_of(const Found& found, std::uint64_t queue) {
+    const auto tally = found.by_queue.find(queue);
+    return tally == found.by_queue.end() ? 0 : tally->second.last;
+}
+
+template <typename Value>
+bool are_distinct(std::vector<Value> values) {
+    std::sort(values.begin(), values.end());
+    return std::adjacent_find(values.begin(), values.end()) == values.end();
+}
+
+void audit_channels(Kv& kv, Report& report) {
+    scan_table(kv, Table::kStream, [&](std::string_view, std::string_view value) {
+        Stream stream;
+        report.require(decode(value, stream), "the row of a stream is damaged");
+        std::uint64_t before = 0;
+        for (const Stream::NotOk& result : stream.not_ok) {
+            report.require(before < result.seq && result.seq <= stream.applied,
+                           "INV-once-in-order: a command has two results, or one out of order");
+            before = result.seq;
+        }
+        report.require(stream.died_at == 0 || stream.not_ok.empty(),
+                       "INV-dead-gateway: a dead stream has the result of a command");
+        return true;
+    });
+}
+
+void audit_sessions(Kv& kv, const Found& found, const Statistics& all, Report& report) {
+    std::uint64_t attached = 0;
+    std::vector<std::string> client_ids;
+    std::vector<std::uint64_t> epochs;
+    scan_table(kv, Table::kSession, [&](std::string_view key, std::string_view value) {
+        Session session;
+        report.require(decode(value, session), "the row of a session is damaged");
+        client_ids.push_back(session.client_id);
+        epochs.push_back(session.epoch);
+        attached += session.connection.attached ? 1 : 0;
+        report.require(session.connection.attached || session.expiry_s != 0,
+                       "INV-session-end: a session without an expiry has outlived its connection");
+        const std::vector<std::uint16_t>& held = session.incoming;
+        report.require(
+            std::adjacent_find(held.begin(), held.end(), std::greater_equal<>()) == held.end(),
+            "INV-qos2-once: the packet ids of a session repeat or are out of order");
+        if (session.inbox) {
+            const Inbox& inbox = *session.inbox;
+            const std::uint64_t last = last_item_of(found, ByteReader(key.substr(1)).key_u64());
+            report.require(std::max({inbox.cursor, inbox.pushed, last}) <= inbox.tail,
+                           "INV-inbox-order: an inbox would give a number again");
+        }
+        return true;
+    });
+    report.equal("INV-epoch-fence: epochs that own a session", all.attached, attached);
+    if (!epochs.empty()) {
+        Meta meta;
+        std::string row;
+        report.require(kv.get(key_of(Table::kMeta), row) && decode(row, meta) &&
+                           *std::max_element(epochs.begin(), epochs.end()) < meta.next_epoch,
+                       "INV-one-owner: the set would give an epoch again");
+    }
+    report.require(are_distinct(std::move(epochs)), "INV-one-owner: two sessions have one epoch");
+    report.require(are_distinct(std::move(client_ids)),
+                   "INV-one-owner: a client id has two sessions");
+}
+
+void audit_peers(Kv& kv, const Found& found, Report& report) {
+    scan_table(kv, Table::kPeer, [&](std::string_view, std::string_view value) {
+        Peer peer;
+        report.require(decode(value, peer), "the row of another set is damaged");
+        report.require(peer.trimmed <= peer.acked,
+                       "INV-peer-stream: an item was removed before the other set had applied it");
+        report.require(std::max(peer.acked, last_item_of(found, peer.queue)) <= peer.tail,
+                       "INV-peer-stream: the number of an item would be given again");
+        return true;
+    });
+}
+
+void audit_partitions(Kv& kv, Report& report) {
+    std::vector<Partition> partitions;
+    scan_table(kv, Table::kPartition, [&](std::string_view, std::string_view value) {
+        report.require(read_row(value, partitions.emplace_back()),
+                       "the row of a partition is damaged");
+        return true;
+    });
+    for (const Partition& partition : partitions) {
+        report.require(partition.start <= partition.end,
+                       "INV-true-end: a partition starts behind its end");
+        kv.scan(key_of(Table::kBatchIndex, partition.storage, partition.end),
+                key_of(Table::kBatchIndex, partition.storage + 1),
+                [&](std::string_view, std::string_view) {
+                    report.require(false,
+                                   "INV-one-offset: a batch lies behind its partition's end");
+                    return false;
+                });
+    }
+}
 
 // "OWNER BUDGET" -> what it holds.
 std::map<std::string, std::uint64_t> holdings_of(const Machine& machine) {
@@ -300,7 +409,11 @@ std::string audit(Kv& kv, const Machine& machine) {
                      found.referenced.size());
         report.equal("bodies are the ones referenced", 0, 1);
     }
-    if (machine.limits().level >= kLevelOfOwners) {
+    audit_channels(kv, report);
+    audit_sessions(kv, found, all, report);
+    audit_peers(kv, found, report);
+    audit_partitions(kv, report);
+    if (machine.limits().level >= kLevelServedMin) {
         audit_ledger(kv, machine, report);
     }
     return blocks.faults + report.text() + audit_hint_rows(kv, machine);

@@ -1,7 +1,8 @@
 // What must hold of a set's tables and counters after every entry (promise 6): copies made are
 // acknowledged, pending, or counted under a reason; every shared body has references and every
 // reference a body; the numbers kept beside the records are the numbers of the records; each plain
-// filter under a spread prefix has a hint that matches it (INV-hint-covers).
+// filter under a spread prefix has a hint that matches it (INV-hint-covers). The rows of command
+// channels, sessions, peer channels and partitions keep the invariants that a fault names.
 #pragma once
 
 #include <string>

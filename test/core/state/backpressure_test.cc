@@ -95,7 +95,7 @@ protected:
         sets.pump();
     }
 
-    StateLimits limits{.peer = {.bytes_max = 10'000}, .level = kLevelOfBackpressure};
+    StateLimits limits{.peer = {.bytes_max = 10'000}, .level = kLevelServedMin};
     Sets sets{3, GetParam()};
     Rig& a = sets.rig(1);
     Rig& b = sets.rig(2);
@@ -124,7 +124,7 @@ TEST_P(Backpressure, AFullWayRefusesOnlyWhatNeedsItAndKeepsWills) {
 
 // INV-fair-share.
 TEST_P(Backpressure, AFullWayHasAReserveForThoseWithLittle) {
-    limits = {.peer = {.bytes_max = 1'000'000}, .level = kLevelOfOwners};
+    limits.peer.bytes_max = 1'000'000;
     sets.limits(limits);
     subscribe(in_b, in_a + "/#");
     std::uint64_t accepted = 0;
@@ -159,7 +159,7 @@ TEST_P(Backpressure, AFullWayHasAReserveForThoseWithLittle) {
 }
 
 TEST_P(Backpressure, ASetWithAFullWayIsForwardedALittleOfEachClient) {
-    limits = {.peer = {.bytes_max = 100'000}, .level = kLevelOfOwners};
+    limits.peer.bytes_max = 100'000;
     sets.limits(limits);
     subscribe(in_b, in_a + "/#");
     while (fill(in_a) != 0) {
@@ -177,17 +177,6 @@ TEST_P(Backpressure, TheWaysOfASetShareTheirBound) {
     subscribe(in_b, in_a + "/b");
     subscribe(in_c, "$share/g/" + in_a + "/c");
     EXPECT_LT(fill(in_a + "/b") + fill(in_a + "/c"), 25U);
-}
-
-TEST_P(Backpressure, ASetWithAFullWayIsForwardedNothing) {
-    subscribe(in_b, in_a + "/#");
-    fill(in_a);
-    const PeerBatch notice = a.machine().read_peer(GroupId(3), 0, 1U << 20);
-    sets.lead(3, PeerItems{GroupId(1), notice.first, notice.items});
-    EXPECT_EQ(forward(in_c, in_a), kRefused);
-    EXPECT_EQ(forward(in_c, in_b), kOk);
-    sets.pump();
-    EXPECT_EQ(forward(in_c, in_a), kOk);
 }
 
 TEST_P(Backpressure, ALowDiskRefusesCopiesForItsSetAlsoInANewOne) {
@@ -323,7 +312,7 @@ TEST_P(Backpressure, AStartFindsWillsWithoutReadingTheBacklog) {
 TEST(BackpressureOfEvents, MoreWaitThanAnOlderLevelKept) {
     constexpr std::uint64_t kEvents = 66'000;
     Rig rig(Rig::Mode::kLive);
-    rig.limits({.events = mask_of(EventKind::kMessageDropped), .level = kLevelOfBackpressure});
+    rig.limits({.events = mask_of(EventKind::kMessageDropped), .level = kLevelServedMin});
     rig.entry(std::vector(kEvents, rig.publish_command("t", "x", 1)));
     EXPECT_EQ(rig.counters().self_made, kEvents);
 }

@@ -20,7 +20,7 @@ keyed::Observation birth_by(std::string holder, std::string key, std::size_t byt
     birth.key = std::move(key);
     birth.budget = keyed::kBirthsBudget;
     birth.inputs = {{0, keyed::Function::kCatalog, 0, true, true, {}, std::string(bytes, 'x')}};
-    birth.holder = std::move(holder);
+    birth.device_key = std::move(holder);
     return birth;
 }
 
@@ -35,8 +35,8 @@ protected:
         const auto bytes = [&](const std::string& of) {
             return of.empty() ? 0 : birth.key.size() + of.size();
         };
-        enter_birth(context, key_of(Table::kKeptKey, birth.key), {bytes(row), bytes(after)},
-                    birth.holder);
+        update_birth_usage(context, key_of(Table::kKeptKey, birth.key), {bytes(row), bytes(after)},
+                           birth.device_key);
         return after;
     }
     std::uint64_t fill(const std::string& holder, std::size_t bytes) {
@@ -146,7 +146,7 @@ TEST_P(BirthsInSets, ABirthIsOfWhoeverHasSentItLast) {
 TEST_P(BirthsInSets, BelowTheLevelItHasNoOwner) {
     Sets older(1, GetParam());
     StateLimits limits;
-    limits.level = kLevelOfOwners - 1;
+    limits.level = 12;
     older.limits(limits);
     send(older, birth_by("red/d1", "a"));
     limits.level = kLevel;

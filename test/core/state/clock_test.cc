@@ -163,7 +163,7 @@ protected:
     void keep(const keyed::Change& change) {
         row = change.row;
         due = change.due;
-        recalls.insert(recalls.end(), change.recalls.begin(), change.recalls.end());
+        recalls.insert(recalls.end(), change.deferred_runs.begin(), change.deferred_runs.end());
     }
     void correct(std::uint64_t by) { calendar.change(now, 0, calendar.offset() + by); }
 
@@ -172,7 +172,7 @@ protected:
     std::string row;
     SetMs due = 0;
     keyed::Totals totals;
-    std::vector<keyed::Recall> recalls;
+    std::vector<keyed::DeferredRun> recalls;
 };
 
 TEST_F(AKey, IsSilentForItsWholePeriodWhateverTheClockDoes) {

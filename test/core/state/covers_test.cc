@@ -172,7 +172,7 @@ TEST_P(Covers, ARefusedPublishThatAHeldOneHasOvertakenIsRefusedAgain) {
 }
 
 TEST_P(Covers, WhatThePartnerRefusedIsRefusedAgainIfOvertakenAfterTheReturn) {
-    for (const std::uint32_t level : {kLevelOfCoveredRefusals - 1, kLevelOfCoveredRefusals}) {
+    for (const std::uint32_t level : {12U, kLevelServedMin}) {
         limits.level = level;
         sets.limits(limits);
         begin();
@@ -180,32 +180,26 @@ TEST_P(Covers, WhatThePartnerRefusedIsRefusedAgainIfOvertakenAfterTheReturn) {
         sets.pump();
         publish_later_at_the_set();
         EXPECT_EQ(sets.run(kAway, repeat).code,
-                  level < kLevelOfCoveredRefusals ? ResultCode::kOk : ResultCode::kQuotaExceeded);
+                  level < kLevelServedMin ? ResultCode::kOk : ResultCode::kQuotaExceeded);
     }
 }
 
 // Either set may have refused the older use of the packet id, whose refusal the client heard.
 TEST_P(Covers, ARefusalIsNotHiddenByAnotherWithItsPacketId) {
     std::uint16_t packet_id = 100;
-    for (const std::uint32_t level : {kLevelOfReusedPacketIds - 1, kLevelOfReusedPacketIds}) {
-        limits.level = level;
-        sets.limits(limits);
-        for (const std::uint32_t refuser : {kAway, kPartner}) {
-            begin();
-            lose_refusal(refuser == kAway ? kPartner : kAway, ++packet_id, make_body({}, "heard"));
-            const Publish repeat = lose_refusal(refuser, packet_id);
-            sets.pump();
-            publish_later_at_the_set();
-            const bool hidden = refuser == kPartner && level < kLevelOfReusedPacketIds;
-            EXPECT_EQ(sets.run(kAway, repeat).code,
-                      hidden ? ResultCode::kOk : ResultCode::kQuotaExceeded);
-        }
+    for (const std::uint32_t refuser : {kAway, kPartner}) {
+        begin();
+        lose_refusal(refuser == kAway ? kPartner : kAway, ++packet_id, make_body({}, "heard"));
+        const Publish repeat = lose_refusal(refuser, packet_id);
+        sets.pump();
+        publish_later_at_the_set();
+        EXPECT_EQ(sets.run(kAway, repeat).code, ResultCode::kQuotaExceeded);
     }
 }
 
 // The client loses its connection once more, so the partner takes the repeat twice.
 TEST_P(Covers, AnOvertakenRepeatThatThePartnerHasAcknowledgedIsLate) {
-    for (const std::uint32_t level : {kLevelOfCoveredRefusals - 1, kLevelOfCoveredRefusals}) {
+    for (const std::uint32_t level : {12U, kLevelServedMin}) {
         limits.level = level;
         sets.limits(limits);
         const Publish repeat = lose_refusal(kAway, 1);
@@ -216,7 +210,7 @@ TEST_P(Covers, AnOvertakenRepeatThatThePartnerHasAcknowledgedIsLate) {
         ASSERT_EQ(hold("first", repeat), ResultCode::kOk);
         ASSERT_EQ(hold("third", later()), ResultCode::kOk);
         sets.pump();
-        const std::string first = level < kLevelOfCoveredRefusals ? "first" : "first late";
+        const std::string first = level < kLevelServedMin ? "first" : "first late";
         EXPECT_THAT(got, ElementsAre(first, first, "third"));
     }
 }
@@ -232,7 +226,7 @@ TEST_P(Covers, ARepeatThatNothingHasOvertakenKeepsItsPlace) {
 }
 
 TEST_P(Covers, NeedTheirLevel) {
-    limits.level = kLevelOfCovers - 1;
+    limits.level = 5;
     sets.limits(limits);
     EXPECT_EQ(sets.run(kPartner, CoverOrder{Action::kBegin, GroupId(kAway)}).code,
               ResultCode::kInvalid);

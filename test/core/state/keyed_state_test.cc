@@ -65,8 +65,8 @@ protected:
         return rig.run(0, publish_with("t", as_outputs(observations))).code;
     }
     // Effect: ends what waits for the rules, as the leader does.
-    std::vector<keyed::Recall> take_recalls() {
-        std::vector<keyed::Recall> recalls;
+    std::vector<keyed::DeferredRun> take_recalls() {
+        std::vector<keyed::DeferredRun> recalls;
         std::vector<std::string> commands;
         for (const SelfItem& item : rig.machine().read_self(0, ~std::uint64_t{0})) {
             EXPECT_TRUE(decode(item.event, recalls.emplace_back()));
@@ -77,7 +77,7 @@ protected:
     }
     std::vector<std::string> recalled_keys() {
         std::vector<std::string> keys;
-        for (const keyed::Recall& recall : take_recalls()) {
+        for (const keyed::DeferredRun& recall : take_recalls()) {
             keys.push_back(recall.key);
         }
         return keys;
@@ -127,7 +127,7 @@ TEST_P(KeyedState, TheBudgetRefusesNewKeysUntilOthersExpire) {
     EXPECT_EQ(observe(three), ResultCode::kOk);
     const auto refused = take_recalls();
     ASSERT_EQ(refused.size(), 1U);
-    EXPECT_EQ(refused[0].occasion, keyed::Occasion::kNoRoom);
+    EXPECT_EQ(refused[0].occasion, keyed::Occasion::kOverBudget);
     EXPECT_EQ(refused[0].message.topic, "k2");
     rig.pass_s(60);
     observe({three[2]});
@@ -177,7 +177,7 @@ TEST_P(KeyedState, AKeyOfAnotherSetIsKeptThereOnce) {
     EXPECT_EQ(rows_of(sets.rig(1), Table::kKeptKey), 0U);
     const auto items = sets.rig(2).machine().read_self(0, ~std::uint64_t{0});
     ASSERT_EQ(items.size(), 2U);
-    keyed::Recall last;
+    keyed::DeferredRun last;
     ASSERT_TRUE(decode(items[1].event, last));
     EXPECT_EQ(last.results.at(0).summary.sum.integer(), 2);
 }
@@ -243,8 +243,8 @@ TEST_P(KeyedState, GivesWhatTheOfflineKeysDo) {
     keyed::OfflineKeys offline;
     std::map<std::string, std::string> here;
     std::map<std::string, std::string> there;
-    const auto note = [](const std::vector<keyed::Recall>& recalls, auto& all) {
-        for (const keyed::Recall& recall : recalls) {
+    const auto note = [](const std::vector<keyed::DeferredRun>& recalls, auto& all) {
+        for (const keyed::DeferredRun& recall : recalls) {
             encode(recall, all[recall.name.rule + recall.key]);
         }
     };

@@ -87,7 +87,7 @@ TEST_P(LastSeen, OutlastsAChangeButNotADeletion) {
 
 TEST_P(LastSeen, NeedsItsLevel) {
     Rig older(GetParam());
-    older.limits(StateLimits{.level = kLevelOfLastSeen - 1});
+    older.limits(StateLimits{.level = 12});
     older.run(0, RecordPut{"p/a", kNoRecord, "record"});
     const DevicesSeen command{{SeenDevice{"p/a", 0}}};
     EXPECT_EQ(older.run(0, command).code, ResultCode::kInvalid);

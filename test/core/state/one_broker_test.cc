@@ -1,4 +1,4 @@
-// What makes several sets one broker, from level 6 on: retained messages in pages, shared
+// What makes several sets one broker: retained messages in pages, shared
 // subscriptions by presence, barriers, and wills that reach all subscribers first.
 #include <algorithm>
 #include <map>

@@ -146,7 +146,7 @@ TEST_P(Owners, AMessageIsOfWhoeverHasRetainedItLast) {
 
 TEST_P(Owners, WhatWasStoredBelowTheLevelHasNoOwner) {
     Rig older(GetParam());
-    limits.level = kLevelOfOwners - 1;
+    limits.level = 12;
     older.limits(limits);
     Publish publish;
     publish.topic = "t";

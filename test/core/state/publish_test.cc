@@ -333,17 +333,17 @@ TEST_P(LostRefusals, AnOlderLevelRemembersNone) {
 TEST(RefusedPublishes, TheOldestMakesWay) {
     sim::MemoryKv kv;
     Context context{kv, {}, nullptr, nullptr, false, false, {}, {}};
-    context.meta.limits.level = kLevelOfRefusalOrder;
+    context.meta.limits.level = 3;
     RefusedPublishes refusals(context);
     Publish later;
     later.packet_id = 1;
     const auto mark = [&](std::uint64_t packet) {
         return PublishMark{packet, flow_of(later), 0, true};
     };
-    for (std::uint64_t packet = 1; packet <= RefusedPublishes::kKeptMax + 1; ++packet) {
-        refusals.refused(mark(packet));
+    for (std::uint64_t packet = 1; packet <= RefusedPublishes::kRememberedMax + 1; ++packet) {
+        refusals.on_refused(mark(packet));
     }
-    refusals.accepted(later);
+    refusals.on_accepted(later);
     EXPECT_FALSE(refusals.is_overtaken(mark(1)));
     EXPECT_TRUE(refusals.is_overtaken(mark(2)));
 }

@@ -91,7 +91,7 @@ TEST_P(Runs, NothingIsPerformedOutOfTurnOrForAFormerOwner) {
 
 TEST_P(Runs, BelowTheirLevelTheyAreNoCommand) {
     StateLimits limits;
-    limits.level = kLevelOfRuns - 1;
+    limits.level = 5;
     rig.limits(limits);
     EXPECT_THAT(apply(4, run_messages({"", ""})), ElementsAre(Range{4, 1, kInvalid}));
     EXPECT_EQ(rig.outputs(stream).level, 0U);
@@ -132,7 +132,7 @@ std::vector<std::string> singles_of(std::string_view command, const Machine& mac
     PublishRun run;
     std::vector<std::string> singles;
     if (decode_header(in, header) && header.kind == CommandKind::kRun && header.stream != 0 &&
-        machine.limits().level >= kLevelOfRuns && decode(in, run)) {
+        machine.limits().level >= 12 && decode(in, run)) {
         for (RunReader reader(header, run); reader.next();) {
             encode(reader.header(), reader.publish(), singles.emplace_back());
         }

@@ -62,7 +62,7 @@ public:
     void limits(const StateLimits& limits);
     void step(std::uint32_t set);
     // Effect: the set divides, and home() knows at once. Returns the child. Nothing has passed
-    // between the sets yet, and ghosts stay until cross() and pump(). Precondition: level 9.
+    // between the sets yet, and ghosts stay until cross() and pump(). Precondition: level 12.
     std::uint32_t split(std::uint32_t parent);
     // The gateway says to all sets that it has crossed.
     void cross();

@@ -1,5 +1,5 @@
 // One client fills what waits in a set for a stream's definition or for the rules, and its
-// neighbours go on from kLevelOfFairWaits on (INV-fair-share).
+// neighbours go on (INV-fair-share).
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -67,16 +67,12 @@ protected:
         limits.inbox.messages_max = 1;
         limits.events =
             mask_of(EventKind::kMessageDropped) | mask_of(EventKind::kClientDisconnected);
-        set_level(kLevelOfOwners);
+        rig.limits(limits);
         stream = rig.hello(1);
         for (int i = 0; i < 24; ++i) {
             leave_session("red/wild", "away" + std::to_string(i));
         }
         leave_session("red/calm", "calm");
-    }
-    void set_level(std::uint32_t level) {
-        limits.level = level;
-        rig.limits(limits);
     }
     Open login(std::string_view device, std::string_view client) {
         Open command;
@@ -136,18 +132,15 @@ protected:
         rig.entry(commands);
     }
 
-    StateLimits limits;
+    StateLimits limits{.level = kLevelServedMin};
     StreamId stream = 0;
     std::uint64_t nonce = 0;
 };
 CAUSEWAY_STATE_TESTS_OF(WaitingForRules, OneFlood);
 
 TEST_P(WaitingForRules, PublishesForRulesWithMemoryHaveAReserve) {
-    add_ballast(rig, 0, WayReserves::kRecallBytesMax - 4 * kMebibyte);
+    add_ballast(rig, 0, PeerChannelReserves::kDeferredRunBytesMax - 4 * kMebibyte);
     EXPECT_EQ(evict("red/wild"), 0U);
-    EXPECT_FALSE(observes("blue/d1"));
-
-    set_level(kLevelOfFairWaits);
     EXPECT_EQ(large_observations("red/wild"), 3) << "a ninth of 32 MiB";
     rig.restart();
     EXPECT_FALSE(observes("red/wild", kMebibyte));
@@ -160,8 +153,7 @@ TEST_P(WaitingForRules, PublishesForRulesWithMemoryHaveAReserve) {
 }
 
 TEST_P(WaitingForRules, OnlyTheOffendersEventsAreDropped) {
-    set_level(kLevelOfFairWaits);
-    add_ballast(rig, 0, WayReserves::kEventBytesMax - 4 * kMebibyte);
+    add_ballast(rig, 0, PeerChannelReserves::kEventBytesMax - 4 * kMebibyte);
     EXPECT_EQ(evict("red/wild"), 6U) << "4 fit below the limit, and 14 into a ninth of 128 MiB";
     rig.restart();
     EXPECT_EQ(evict("red/wild"), 24U);
@@ -174,20 +166,8 @@ TEST_P(WaitingForRules, OnlyTheOffendersEventsAreDropped) {
     EXPECT_EQ(evict("red/wild"), 24U) << "a part of the loans is still out";
 }
 
-TEST_P(WaitingForRules, AnOlderLevelDropsEverybodysEvents) {
-    add_ballast(rig, 0, WayReserves::kEventBytesMax - 4 * kMebibyte);
-    EXPECT_EQ(evict("red/wild"), 20U);
-    rig.restart();
-    EXPECT_EQ(evict("red/calm"), 1U);
-    EXPECT_EQ(lose_neighbour(), "will");
-}
-
 TEST_P(WaitingForRules, TheReservesAlsoStandBehindTheCounts) {
     add_ballast(rig, 2U << 20, 0);
-    EXPECT_EQ(lose_neighbour(), "will");
-    EXPECT_FALSE(observes("blue/d1"));
-
-    set_level(kLevelOfFairWaits);
     EXPECT_EQ(evict("red/wild"), 10U);
     rig.restart();
     EXPECT_EQ(lose_neighbour(), "event, will, its recall");
@@ -197,10 +177,7 @@ TEST_P(WaitingForRules, TheReservesAlsoStandBehindTheCounts) {
 // Clients publish in set 1, and nothing reaches set 2 until the test lets it.
 class LaggingWay : public ::testing::TestWithParam<Rig::Mode> {
 protected:
-    void set_level(std::uint32_t level) {
-        limits.level = level;
-        sets.limits(limits);
-    }
+    LaggingWay() { sets.limits(limits); }
     // Whether set 1 accepts a record for a new stream that is at home in set 2.
     bool records(std::string stream, std::uint64_t bytes) {
         while (sets.home(stream) != 2) {
@@ -212,7 +189,7 @@ protected:
         return is_accepted(rig, "c", topic, outputs, 1);
     }
 
-    StateLimits limits;
+    StateLimits limits{.level = kLevelServedMin};
     Sets sets{2, GetParam()};
     Rig& rig = sets.rig(1);
     std::string topic = sets.key_in(1);
@@ -220,13 +197,9 @@ protected:
 CAUSEWAY_STATE_TESTS_OF(WaitingBehindAWay, LaggingWay);
 
 TEST_P(WaitingBehindAWay, EachNewStreamHasAPartOfTheReserve) {
-    set_level(kLevelOfOwners);
     for (const std::uint64_t bytes : {15 * kMebibyte / 2, 15 * kMebibyte / 2, 4 * kMebibyte}) {
         EXPECT_TRUE(records("red", bytes)) << "the last goes beyond the limit and its reserve";
     }
-    EXPECT_FALSE(records("blue", 1));
-
-    set_level(kLevelOfFairWaits);
     EXPECT_FALSE(records("red", 1));
     EXPECT_TRUE(records("blue", 600'000));
     rig.restart();
@@ -245,12 +218,12 @@ TEST_P(WaitingBehindAWay, EachNewStreamHasAPartOfTheReserve) {
 TEST_P(WaitingBehindAWay, APublishCanUseTheReservesOfWaysAndOfRulesTogether) {
     limits.peer.bytes_max = 1'000'000;
     limits.events = mask_of(EventKind::kMessageDropped);
-    set_level(kLevelOfFairWaits);
+    sets.limits(limits);
     const std::string app = sets.key_in(2);
     sets.subscribe(app, sets.open(app, 1), topic);
     sets.pump();
     rig.publish(sets.key_in(1, 1), "an event, since nobody subscribes");
-    add_ballast(rig, 0, WayReserves::kRecallBytesMax);
+    add_ballast(rig, 0, PeerChannelReserves::kDeferredRunBytesMax);
     int accepted = 0;
     while (accepted < 40 && is_accepted(rig, "red/wild", topic, {}, 50'000)) {
         ++accepted;

@@ -436,7 +436,7 @@ void recover_from(const std::array<int, 3>& moments) {
     for (const std::uint32_t set : {kParent, kOther, kChild}) {
         sets.rig(set).crash();
         machines.push_back(&sets.rig(set).machine());
-        ASSERT_TRUE(can_reach(*machines.back(), hub.slots));
+        ASSERT_TRUE(can_reach_layout(*machines.back(), hub.slots));
     }
     const auto missed = reconcile(machines, 1'000'000, &hub.slots);
     sets.start_anew();
@@ -481,7 +481,7 @@ TEST(RecoveredSplit, AMirrorDividesAndALostSetKeepsTheNewLayout) {
     hub.sets.split(kParent);
     SlotMap later = hub.slots;
     later.divide(GroupId(kOther), GroupId(9));
-    EXPECT_FALSE(can_reach(mirror.machine(), later));
+    EXPECT_FALSE(can_reach_layout(mirror.machine(), later));
     reconcile({&hub.sets.rig(kParent).machine(), &lost.machine(), &mirror.machine()}, 1,
               &hub.slots);
     for (Rig* rig : {&mirror, &lost}) {

@@ -734,7 +734,7 @@ TEST_P(Hinting, TheFormStandsForAllBut64FiltersAndEndsWithTheLastOfThem) {
     const std::string app = sets.key_in(kLister);
     const std::uint64_t its = sets.open(app, 1);
     Texts filters;
-    for (std::uint64_t i = 0; i < Hints::kExactOfFormMax + 2; ++i) {
+    for (std::uint64_t i = 0; i < Hints::kExactHintsPerFormMax + 2; ++i) {
         filters.push_back(prefix + "/dev" + std::to_string(i) + "/down");
     }
     sets.run(kLister, subscribe_to(its, filters));
@@ -1039,7 +1039,7 @@ TEST_P(Alone, SessionsGetTheirHintsInSlices) {
 }
 
 TEST_P(Alone, WithManyHintsOnlyFormsAreAddedAndThenOnlyTheWholePrefix) {
-    constexpr std::size_t kNarrow = Hints::kNarrowMax;
+    constexpr std::size_t kNarrow = Hints::kExactHintsMax;
     const auto form_of = [](const std::string& filter) {
         return filter.substr(0, filter.size() - 1) + "+";
     };
@@ -1078,7 +1078,7 @@ TEST_P(Alone, TheListTakesOnlyPrefixesAndOnlySoMany) {
 }
 
 TEST_P(Alone, ItNeedsItsLevel) {
-    rig.limits({.level = kLevelOfSpreading - 1});
+    rig.limits({.level = 12});
     EXPECT_EQ(rig.run(0, listing("a/b")).code, ResultCode::kInvalid);
     EXPECT_EQ(rig.run(0, kClosingOrder).code, ResultCode::kInvalid);
     EXPECT_THAT(rig.machine().read_records(view_query()).records, IsEmpty());

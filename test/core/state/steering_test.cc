@@ -18,7 +18,7 @@ protected:
     using Kind = steer::Query::Kind;
     using Action = steer::Command::Action;
 
-    SteeringTest() { rig.limits(at_level(kLevelOfInsight)); }
+    SteeringTest() { rig.limits(at_level(5)); }
 
     static StateLimits at_level(std::uint32_t level) {
         StateLimits limits;
@@ -88,7 +88,7 @@ TEST_P(Operators, PagesFollowTheClientIds) {
 }
 
 TEST_P(Operators, OnlyWhatWaitsIsABacklog) {
-    StateLimits limits = at_level(kLevelOfInsight);
+    StateLimits limits = at_level(5);
     limits.inbox.messages_max = 3;
     rig.limits(limits);
     const std::uint64_t epoch = join("here");
@@ -178,7 +178,7 @@ TEST_P(Operators, APageOfRetainedMessagesStopsWhenItHasLookedAtMuch) {
 TEST_P(Operators, BelowTheLevelASetBehavesLikeAnOlderProgram) {
     join("c");
     const steer::Command end{Action::kEndSession, session("c").id};
-    rig.limits(at_level(kLevelOfQueues));
+    rig.limits(at_level(3));
     EXPECT_TRUE(ask({}).records.empty());
     EXPECT_EQ(rig.run(0, end).code, ResultCode::kInvalid);
 }

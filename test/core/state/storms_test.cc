@@ -1,4 +1,4 @@
-// What kLevelOfStorms saves when many devices leave and come back, beside the level before it.
+// The work that a set saves when many devices leave and come back, and what older levels replay.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "core/message/level.h"
-#include "core/state/session/goodbyes.h"
+#include "core/state/session/paced_disconnects.h"
 #include "core/state/table/tables.h"
 #include "test/core/state/rig.h"
 
@@ -80,20 +80,20 @@ TEST_P(Storms, AWillThatNoRuleCanWantIsPublishedAndMakesNoItem) {
         EXPECT_THAT(rig.delivered(watcher), ElementsAre("9 n0 q0 will=gone"));
         return rig.out().self_items.size();
     };
-    EXPECT_EQ(items_of_a_will(kLevelOfStorms - 1, true), 1U);
-    EXPECT_EQ(items_of_a_will(kLevelOfStorms, false), 1U);
-    EXPECT_EQ(items_of_a_will(kLevelOfStorms, true), 0U);
+    EXPECT_EQ(items_of_a_will(5, true), 1U);
+    EXPECT_EQ(items_of_a_will(12, false), 1U);
+    EXPECT_EQ(items_of_a_will(12, true), 0U);
     EXPECT_EQ(rig.counters().self_made, 2U);
 }
 
 TEST_P(Storms, ATopicWithoutARetainedMessageMakesNoWork) {
+    set_level(kLevelServedMin);
     rig.publish("large", std::string(kReplayAtOnceBytes, 'x'), 0, true);
     rig.publish("kept", "1", 0, true);
     const std::uint64_t first = rig.open(s, "first", 1);
     const std::uint64_t second = rig.open(s, "second", 2);
     // The first of the entry takes all that it may replay.
-    const auto makes_work = [&](std::uint32_t level, std::string_view filter) {
-        set_level(level);
+    const auto makes_work = [&](std::string_view filter) {
         rig.settle();
         rig.run(s, NextPage{first});
         Subscribe large{first, {}};
@@ -110,9 +110,8 @@ TEST_P(Storms, ATopicWithoutARetainedMessageMakesNoWork) {
         });
         return rows != 0;
     };
-    EXPECT_TRUE(makes_work(kLevelOfStorms - 1, "none"));
-    EXPECT_FALSE(makes_work(kLevelOfStorms, "none"));
-    EXPECT_TRUE(makes_work(kLevelOfStorms, "kept"));
+    EXPECT_FALSE(makes_work("none"));
+    EXPECT_TRUE(makes_work("kept"));
     rig.step();
     EXPECT_THAT(rig.delivered(s), ElementsAre("2 n0 q0 kept=1 retain"));
 }
@@ -126,43 +125,43 @@ TEST_P(Storms, OneWalkServesAllDeadStreams) {
         return steps_until_done();
     };
     populate(6);
-    EXPECT_GE(steps_after_deaths(kLevelOfStorms - 1), 4 * 600 / 256);
+    EXPECT_GE(steps_after_deaths(5), 4 * 600 / 256);
     EXPECT_EQ(rig.statistics().sessions, 600U);
-    EXPECT_EQ(steps_after_deaths(kLevelOfStorms), 1000 / 256 + 1);
+    EXPECT_EQ(steps_after_deaths(12), 1000 / 256 + 1);
     EXPECT_EQ(rig.statistics().sessions, 600U);
     EXPECT_EQ(rig.counters().self_made, 800U);
 }
 
 TEST_P(Storms, AStreamThatDiesBehindTheWalkGetsAnother) {
-    for (const std::uint32_t began_at : {kLevelOfStorms - 1, kLevelOfStorms}) {
+    for (const std::uint32_t began_at : {5U, 12U}) {
         set_level(began_at);
         const std::vector<StreamId> streams = populate(4);
         rig.gateway_down(streams.back());
         rig.step();
-        set_level(kLevelOfStorms);
+        set_level(12);
         rig.gateway_down(streams.front());
         rig.settle();
-        EXPECT_EQ(rig.statistics().sessions, began_at == kLevelOfStorms ? 400U : 200U);
+        EXPECT_EQ(rig.statistics().sessions, began_at == 12 ? 400U : 200U);
     }
 }
 
 TEST_P(Storms, StepsEndTheConnectionsOfAFleetThatDisconnectsAtOnce) {
-    set_level(kLevelOfGoodbyes - 1);
+    set_level(12);
     come_and_leave(1'000);
     EXPECT_EQ(rig.statistics().sessions, 0U);
-    set_level(kLevelOfGoodbyes);
-    come_and_leave(Goodbyes::kAtOnceMax);
+    set_level(kLevelServedMin);
+    come_and_leave(PacedDisconnects::kUndeferredMax);
     EXPECT_EQ(rig.statistics().sessions, 0U);
     come_and_leave(1'000);
     EXPECT_THAT(rig.outputs(s).results, SizeIs(1'000));
-    EXPECT_EQ(rig.statistics().sessions, 1'000 - Goodbyes::kAtOnceMax);
-    EXPECT_EQ(steps_until_done(), 4);
+    EXPECT_EQ(rig.statistics().sessions, 1'000 - PacedDisconnects::kUndeferredMax);
+    EXPECT_GE(steps_until_done(), 15) << "a step ends 64";
     EXPECT_EQ(rig.statistics().sessions, 0U);
     EXPECT_EQ(rig.counters().self_made, 0U);
 }
 
 TEST_P(Storms, ASteadyComingAndGoingLeavesNoGrowingBacklogWithoutAnyStep) {
-    set_level(kLevelOfFairWaits);
+    set_level(kLevelServedMin);
     come_and_leave(100);
     const std::uint64_t waiting = rig.statistics().sessions;
     for (int i = 0; i < 120; ++i) {
@@ -176,7 +175,7 @@ TEST_P(Storms, ASteadyComingAndGoingLeavesNoGrowingBacklogWithoutAnyStep) {
 }
 
 TEST_P(Storms, AMemberOfASharedSubscriptionLeavesAtOnceAmongAFleet) {
-    set_level(kLevelOfFairWaits);
+    set_level(kLevelServedMin);
     const auto member = [&](std::string_view client) {
         Open open = with_will(client);
         open.session_expiry_interval_s = 60;
@@ -203,7 +202,7 @@ TEST_P(Storms, AMemberOfASharedSubscriptionLeavesAtOnceAmongAFleet) {
 }
 
 TEST_P(Storms, TheDisconnectOfAConnectionThatWasTakenOverEndsNoOtherAmongAFleet) {
-    set_level(kLevelOfFairWaits);
+    set_level(kLevelServedMin);
     const std::uint64_t taken_over = rig.open(s, "twice", ++nonce);
     const std::uint64_t owner = rig.open(s, "twice", ++nonce);
     come_and_leave(1'000);
@@ -224,32 +223,26 @@ TEST_P(Storms, AStaleCloseIsNotRemembered) {
         rig.entry({close});
         return rig.outputs(s).results.at(0).code;
     };
-    EXPECT_EQ(repeated(kLevelOfFairWaits - 1), ResultCode::kStale);
-    EXPECT_EQ(repeated(kLevelOfFairWaits), ResultCode::kOk);
+    EXPECT_EQ(repeated(12), ResultCode::kStale);
+    EXPECT_EQ(repeated(kLevelServedMin), ResultCode::kOk);
 }
 
 TEST_P(Storms, RetainedMessagesPassTheStepsThatEndAFleet) {
     rig.publish("large", std::string(kReplayAtOnceBytes, 'x'), 0, true);
     rig.publish("kept", "1", 0, true);
-    const auto sent_by_first_step = [&](std::uint32_t level) {
-        set_level(level);
-        Subscribe large{rig.open(s, "first" + std::to_string(level), ++nonce), {}};
-        large.filters.emplace_back().filter = "large";
-        Subscribe other{rig.open(s, "second" + std::to_string(level), ++nonce), {}};
-        other.filters.emplace_back().filter = "kept";
-        come_and_leave(1'000);
-        rig.entry({rig.numbered(s, large), rig.numbered(s, other)});
-        rig.step();
-        const std::size_t sent = rig.delivered(s).size();
-        rig.settle();
-        return sent;
-    };
-    EXPECT_EQ(sent_by_first_step(kLevelOfOwners - 1), 0U);
-    EXPECT_EQ(sent_by_first_step(kLevelOfOwners), 1U);
+    set_level(kLevelServedMin);
+    Subscribe large{rig.open(s, "first", ++nonce), {}};
+    large.filters.emplace_back().filter = "large";
+    Subscribe other{rig.open(s, "second", ++nonce), {}};
+    other.filters.emplace_back().filter = "kept";
+    come_and_leave(1'000);
+    rig.entry({rig.numbered(s, large), rig.numbered(s, other)});
+    rig.step();
+    EXPECT_THAT(rig.delivered(s), SizeIs(1));
 }
 
 TEST_P(Storms, ADisconnectThatWaitsCancelsTheWillThoughItsClientReturnsOrItsGatewayDies) {
-    set_level(kLevelOfGoodbyes);
+    set_level(kLevelServedMin);
     const StreamId other = rig.hello(2);
     rig.gateway_down(rig.hello(3));  // So the walk for dead streams comes first.
     come_and_leave(600);

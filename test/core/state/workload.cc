@@ -184,7 +184,7 @@ void Workload::run(std::string& out) {
     command.messages = messages;
     CommandHeader first = header(connection.stream);
     first.behind = random_.below(4);
-    if (first.seq == seqs_[first.stream] && machine_->limits().level >= kLevelOfRuns) {
+    if (first.seq == seqs_[first.stream] && machine_->limits().level >= 12) {
         seqs_[first.stream] += count - 1;
     }
     encode(first, command, out);
@@ -305,7 +305,7 @@ void Workload::outbox_done(std::string& out) {
     const CommandHeader head = header(0);
     encode(head,
            OutboxDone{sink, n, random_.chance(1, 2), "why", any(kQueues), head.seq % 3,
-                      machine_->limits().level >= kLevelOfParking
+                      machine_->limits().level >= kLevelServedMin
                           ? static_cast<OutboxDone::Fate>(head.seq / 3 % 3)
                           : OutboxDone::Fate::kPlain},
            out);
@@ -362,7 +362,7 @@ void Workload::refused(std::string& out) {
 
 void Workload::limits(std::string& out) {
     StateLimits command;
-    command.level = random_.chance(1, 4) ? 0 : random_.chance(1, 3) ? 2 : kLevel;
+    command.level = random_.chance(1, 4) ? 0 : random_.chance(1, 3) ? 3 : kLevel;
     command.wills_skip_rules = now_ % 2 == 0;
     command.peer.unfolded_filters_max = 0;
     if (!large_) {
@@ -413,7 +413,7 @@ void Workload::peer_items(std::string& out) {
         item.filter = interest && !fold.empty() ? std::string_view{fold} : item.filter;
         item.session = 1 + random_.below(30);
         std::string of_queue;
-        if (random_.chance(1, machine_->limits().level < kLevelOfQueues ? 200 : 4)) {
+        if (random_.chance(1, machine_->limits().level < 3 ? 200 : 4)) {
             of_queue = queue_item();
             item.kind = PeerItemKind::kQueue;
             item.body = of_queue;

@@ -48,10 +48,9 @@ protected:
         const Handler tell = [](Call& call) {
             call.responder.respond(ok({call.route->row.summary, call.names}));
         };
-        const Handler read = [](Call& call) {
-            const auto body = parse_body(call);
-            call.responder.respond(body ? ok(*body) : body.error());
-        };
+        const Handler read = with_body([](Call& call, JsonFields& /*body*/) {
+            call.responder.respond(ok(parse_json(call.request.body)));
+        });
         routes.add("apps/topics.md",
                    {{"PUT /v1/things/{id}", changes(Area::kRules), read, "Put", "{}",
                      "{size!:1..9 inner:{a b:[x|y] ...} name}"},

@@ -4,9 +4,9 @@ causeway_add_test(service_unit
 causeway_add_test(rules_cli_test
   COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/cli/rules/rules_cli_test.py $<TARGET_FILE:causeway> ${PROJECT_SOURCE_DIR})
 causeway_test(causeway_root_test
-  SOURCES cli/shared/api_url_test.cc serve/auth_setup_test.cc config/config_paths_test.cc config/config_test.cc serve/config_watch_test.cc serve/data_folder_test.cc
-          serve/kept_files_test.cc serve/missing_rights_test.cc serve/program_log_test.cc config/rules_directory_test.cc
-          config/known_keys_test.cc config/variables_test.cc serve/orchestration_test.cc
+  SOURCES cli/shared/api_url_test.cc serve/access/auth_setup_test.cc config/config_paths_test.cc config/config_test.cc serve/files/config_watch_test.cc serve/process/data_folder_test.cc
+          serve/files/kept_files_test.cc serve/check/missing_rights_test.cc serve/process/program_log_test.cc config/rules_directory_test.cc
+          config/known_keys_test.cc config/variables_test.cc serve/cluster/orchestration_test.cc
           cli/shared/terminal_text_test.cc cli/cluster/upgrade_plan_test.cc cli/watch/status_report_test.cc
-          ${PROJECT_SOURCE_DIR}/gateway/program/serve/program.cc
+          ${PROJECT_SOURCE_DIR}/gateway/program/serve/process/program.cc
   DEPS gateway_program state_rig OpenSSL::SSL)

@@ -41,7 +41,7 @@ public:
         MessageView message = message_on(topic, payload);
         message.registry.product = "plc";
         message.timestamp_ms = rehearsal_.keys().now();
-        return lines(rehearsal_.run(message, {.random = random_, .level = level}));
+        return lines(rehearsal_.run(message, {.random = random_}));
     }
     std::vector<std::string> send(const std::string& below, const std::string& metrics) {
         return send_bytes(below, payload_of(metrics));
@@ -52,8 +52,6 @@ public:
         return timer == nullptr ? std::vector<std::string>() : lines(*timer);
     }
     [[nodiscard]] const RuleCounters& counters() const { return rehearsal_.counters()[0]; }
-
-    std::uint32_t level = kLevel;
 
 private:
     static std::vector<std::string> lines(const Evaluation& evaluation) {
@@ -153,14 +151,7 @@ TEST(Births, LastWhileTheyAreUsed) {
     EXPECT_THAT(plant.send("g/NDATA/n", kMinus12), ElementsAre(kUnnamed));
 }
 
-TEST(Births, NeedTheirLevelAndHoldUpNoOtherRule) {
-    Plant plant(rule_of(kEachMetric));
-    plant.level = kLevelOfDeviceTime - 1;
-    plant.send("g/NBIRTH/n", kBorn);
-    EXPECT_THAT(plant.send("g/NDATA/n", kMinus12), ElementsAre(kUnnamed));
-    EXPECT_EQ(plant.counters().remembered, 0U);
-    plant.level = kLevel;
-    EXPECT_THAT(plant.send("g/NDATA/n", kMinus12), ElementsAre(kUnnamed));
+TEST(Births, HoldUpNoOtherRule) {
     Plant archive(R"([{"product": "plc", "decoder": "sparkplug"}, )" +
                   rule_of("SELECT VALUE raw_payload() FROM 'spBv1.0/#'") + "]");
     EXPECT_THAT(archive.send("g/NDATA/n", kMinus12), ElementsAre(payload_of(kMinus12)));
@@ -218,12 +209,13 @@ TEST(Births, OneThatIsRefusedLeavesNoOutdatedOne) {
 }
 
 TEST(Births, ADamagedCatalogGivesNothingFromOutside) {
-    const std::string catalog = keyed::catalog_of({{1, "a"}, {5, "bc"}, {9, "d"}});
-    EXPECT_EQ(keyed::look_up(catalog, 5), "bc");
-    EXPECT_EQ(keyed::look_up(catalog, 6), "");
+    const std::string catalog = keyed::encode_catalog({{1, "a"}, {5, "bc"}, {9, "d"}});
+    EXPECT_EQ(keyed::find_in_catalog(catalog, 5), "bc");
+    EXPECT_EQ(keyed::find_in_catalog(catalog, 6), "");
     for (std::size_t at = 0; at < catalog.size(); ++at) {
-        EXPECT_EQ(keyed::look_up(catalog.substr(0, at), 9), "");
-        EXPECT_LE(keyed::look_up(std::string(catalog).replace(at, 1, "\xFF"), 5).size(), 4U);
+        EXPECT_EQ(keyed::find_in_catalog(catalog.substr(0, at), 9), "");
+        EXPECT_LE(keyed::find_in_catalog(std::string(catalog).replace(at, 1, "\xFF"), 5).size(),
+                  4U);
     }
 }
 

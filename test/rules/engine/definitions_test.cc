@@ -304,24 +304,5 @@ TEST(Schemas, ProtobufMessagesArePaidForBeforeTheyAreMade) {
     EXPECT_THAT(read("concat(repeat('130a0014', 500), 'ff')"), HasSubstr("steps"));
 }
 
-TEST(Novelty, IsWhatVersionOneOneRefuses) {
-    const auto novelty = [](const std::string& file) {
-        const auto set = compile_or_fail(file);
-        const auto found = set->novelty(3);
-        return found ? found->message.substr(0, found->message.find(" can be used")) : "";
-    };
-    const auto of_sql = [&](const std::string& sql) {
-        return novelty(R"({"id": "r", "sql": )" + json_string(sql) + "}");
-    };
-    EXPECT_EQ(of_sql("SELECT split(payload, ','), device FROM 'a', '$events/#'"), "");
-    EXPECT_EQ(of_sql("SELECT split(payload, ',', 'trim') FROM 'a'"), "this call of split()");
-    EXPECT_EQ(of_sql("SELECT device.tags FROM 'a'"), "a part of device");
-    EXPECT_EQ(of_sql("SELECT VALUE (FOREACH payload) FROM 'a'"), "FOREACH in parentheses");
-    EXPECT_EQ(of_sql("SELECT topic FROM '$events/alarm/+'"), "$events/alarm");
-    EXPECT_EQ(novelty(rule_of("SELECT topic FROM 'a'", 1)), "sql_version");
-    EXPECT_EQ(novelty("[] // none"), "a comment or a last comma");
-    EXPECT_EQ(novelty(R"({"table": "t", "rows": {}})"), "a table");
-}
-
 }  // namespace
 }  // namespace causeway::rules

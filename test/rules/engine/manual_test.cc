@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "core/base/digits.h"
 #include "rules/engine/json_text.h"
 #include "rules/engine/memory/rehearsal.h"
 #include "rules/engine/run_tests.h"

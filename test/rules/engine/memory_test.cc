@@ -2,7 +2,6 @@
 // of docs/rules/rules.md are run by manual_test.cc.
 #include <gmock/gmock.h>
 
-#include "core/message/level.h"
 #include "rules/engine/explain.h"
 #include "rules/engine/memory/durations.h"
 #include "rules/engine/memory/kept_message.h"
@@ -285,8 +284,8 @@ TEST(Memory, OncePerOutlastsTimersThatFireLate) {
     const std::string row =
         keyed::observe(keyed::observe({}, held, 0, totals).row, asking, 0, totals).row;
     const keyed::Change late = keyed::advance(row, held.name, held.key, kDayMs, totals);
-    asking.at = late.recalls.at(0).at;
-    EXPECT_THAT(keyed::observe(late.row, asking, kDayMs, totals).recalls, IsEmpty());
+    asking.at = late.deferred_runs.at(0).at;
+    EXPECT_THAT(keyed::observe(late.row, asking, kDayMs, totals).deferred_runs, IsEmpty());
 }
 
 TEST(Memory, ARehearsalEndsWhenItsWorkIsDone) {
@@ -375,43 +374,6 @@ TEST(Memory, TheSameKeyAndFunctionKeepTheirState) {
     EXPECT_EQ(window.window.offset, 19U * 3'600'000);
 }
 
-TEST(Memory, NeedsItsLevel) {
-    Bench bench(rule_with("SELECT counter() FROM '#'"));
-    EXPECT_THAT(bench.set().novelty(kLevelOfInsight).value_or(Diagnostic{}).message,
-                HasSubstr("version 1.3"));
-    EXPECT_FALSE(bench.set().novelty(kLevelOfRuleState));
-    const Evaluation& early =
-        bench.run(message_on("a", ""), {.random = bench.random(), .level = kLevelOfInsight});
-    EXPECT_THAT(early.remembered, IsEmpty());
-    EXPECT_THAT(early.failures.at(0).error, HasSubstr("upgrade finish"));
-}
-
-TEST(Memory, DeviceTimeAndZonesNeedTheirLevel) {
-    for (const std::string rest :
-         {"WHERE held_for(true, '1m') TIME BY timestamp", "WHERE absent_for(payload)",
-          "WHERE once_per(payload)", "GROUP BY tumbling('1d', 'Asia/Tokyo')"}) {
-        Bench bench(rule_with("SELECT qos FROM '#' " + rest));
-        EXPECT_THAT(bench.set().novelty(kLevelOfRuleState).value_or(Diagnostic{}).message,
-                    HasSubstr("version 1.5"));
-        EXPECT_FALSE(bench.set().novelty(kLevelOfDeviceTime));
-        const Evaluation& early = bench.run(message_on("a", "1m"),
-                                            {.random = bench.random(), .level = kLevelOfRuleState});
-        EXPECT_THAT(early.remembered, IsEmpty());
-        EXPECT_THAT(early.failures.at(0).error, HasSubstr("version 1.5"));
-    }
-    // What was logged at level 5 is performed as it was: a late message is only counted.
-    Bench bench(rule_with("SELECT count(*) FROM '#' GROUP BY tumbling('1s') TIME BY payload"));
-    keyed::Observation old;
-    ASSERT_TRUE(decode(
-        bench.run(message_on("a", "5"), {.random = bench.random(), .level = kLevelOfRuleState})
-            .remembered.at(0)
-            .observation,
-        old));
-    keyed::Totals totals;
-    EXPECT_THAT(keyed::observe({}, old, kDayMs, totals).recalls, IsEmpty());
-    EXPECT_EQ(totals.late, 1U);
-}
-
 std::string reading(std::int64_t seconds, const std::string& more = "") {
     return "{" + more + R"("ts": )" +
            std::to_string(static_cast<std::int64_t>(kTestTimeMs) + seconds * 1000) + "}";
@@ -454,7 +416,7 @@ TEST(Memory, WhateverItsTimeKeepsOutOfAWindowIsTold) {
     const std::string row = keyed::observe({}, first, 70'000, totals).row;
     const keyed::Change then =
         keyed::observe(row, observation_for(sql + "'1h'", "5"), 70'000, totals);
-    EXPECT_EQ(then.recalls.at(0).occasion, keyed::Occasion::kLate);
+    EXPECT_EQ(then.deferred_runs.at(0).occasion, keyed::Occasion::kLate);
     EXPECT_EQ(then.row, row);
 }
 

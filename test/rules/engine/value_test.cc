@@ -52,21 +52,6 @@ TEST(Value, WritingStopsAtTheLimit) {
     EXPECT_TRUE(out.empty());
 }
 
-TEST(Value, Base64RoundTripsEveryLength) {
-    std::string bytes;
-    for (int i = 0; i < 40; ++i) {
-        std::string text;
-        append_base64(bytes, text);
-        std::string back;
-        EXPECT_TRUE(decode_base64(text, back));
-        EXPECT_EQ(back, bytes);
-        bytes.push_back(static_cast<char>(i * 37));
-    }
-    std::string out;
-    EXPECT_FALSE(decode_base64("ab-c", out));
-    EXPECT_FALSE(decode_base64("a", out));
-}
-
 TEST(Arena, IsBoundedAndReused) {
     Arena arena(1000);
     EXPECT_NE(arena.allocate(0), nullptr);

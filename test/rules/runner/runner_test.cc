@@ -46,7 +46,6 @@ public:
         loop_.post([this, sink = std::string(sink), n] { owed[sink].erase(n); });
     }
     void let_overtake(std::string_view sink, std::uint64_t) override { overtaken.emplace(sink); }
-    [[nodiscard]] bool can_park() const override { return parks; }
     void on_role(absl::AnyInvocable<void(bool)>) override {}
     void on_ready(absl::AnyInvocable<void(std::string_view)> ready) override {
         ready_ = std::move(ready);
@@ -56,7 +55,6 @@ public:
     std::map<std::string, std::map<std::uint64_t, OwedDelivery>> owed;
     std::vector<std::string> ended;
     std::set<std::string> overtaken;
-    bool parks = true;
 
 private:
     io::Loop& loop_;
@@ -185,27 +183,6 @@ TEST_F(RunnerTest, RefusedGoesToTheDeadLetterQueue) {
     std::sort(outbox.ended.begin(), outbox.ended.end());
     EXPECT_EQ(outbox.ended[0], "hook/1 http 404 -> lost");
     EXPECT_EQ(outbox.ended[1], "hook/2 request: not a request -> lost");
-}
-
-TEST_F(RunnerTest, WhatWouldBeParkedAtOnceWaitsForTheEndOfAnUpgrade) {
-    Runner runner(loop, outbox, held(), {.set = GroupId(3), .seed = 1, .parks = true});
-    std::vector sinks{config("hook", "http://127.0.0.1:1")};
-    sinks[0].dead_letter.clear();
-    runner.apply(sinks);
-    outbox.parks = false;
-    outbox.add("hook", 1);
-    const auto refuse_until = [this](const std::function<bool()>& done) {
-        return until([&] {
-            for (Sink::Completion& one : std::exchange(attempts.open, {})) {
-                one({.kind = OutcomeKind::kPermanent, .reason = "no unit", .certain = true});
-            }
-            return done();
-        });
-    };
-    ASSERT_TRUE(refuse_until([this] { return attempts.ids.size() >= 3; }));
-    EXPECT_TRUE(outbox.ended.empty());
-    outbox.parks = true;
-    EXPECT_TRUE(refuse_until([this] { return !outbox.ended.empty(); }));
 }
 
 TEST_F(RunnerTest, SinksTakeAtMostHalfOfTheThreads) {

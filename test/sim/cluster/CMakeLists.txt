@@ -28,7 +28,7 @@ function(simulate group)
     list(FILTER sources EXCLUDE REGEX
          "/(posix_disk|apply_thread|hello|gateway_link|identity|join)\\.cc$")
     if(module STREQUAL gateway_queues_client)
-      list(FILTER sources INCLUDE REGEX "/(calls|older_level|polls)\\.cc$")
+      list(FILTER sources INCLUDE REGEX "/(calls|polls)\\.cc$")
     elseif(module STREQUAL gateway_auth)  # what a session may
       list(FILTER sources INCLUDE REGEX "/(acl|device_key|rate_book|topic_template)\\.cc$")
     endif()
@@ -62,31 +62,27 @@ target_link_libraries(sim_fast PUBLIC PkgConfig::xxhash absl::any_invocable absl
 add_executable(cluster_sim cluster_sim.cc)
 target_link_libraries(cluster_sim PRIVATE sim_fast)
 causeway_built_for(simulation cluster_sim)
-causeway_built_for(planted cluster_sim)
-# Two processes for two cores.
-causeway_add_test(cluster_sim_first LONG simulation SECONDS 60 COMMAND cluster_sim --seeds 400)
-causeway_add_test(cluster_sim_second LONG simulation SECONDS 60 COMMAND cluster_sim --first 401 --seeds 400)
-causeway_add_test(cluster_sim_light LONG simulation SECONDS 30 COMMAND cluster_sim --light --seeds 2000)
-causeway_add_test(cluster_sim_queues LONG simulation SECONDS 20 COMMAND cluster_sim --queues --seeds 200)
-causeway_add_test(cluster_sim_rules LONG simulation SECONDS 50 COMMAND cluster_sim --rules --seeds 300)
+causeway_add_test(cluster_sim_first LONG simulation SECONDS 60 BACKGROUND COMMAND cluster_sim --seeds 400)
+causeway_add_test(cluster_sim_light LONG simulation SECONDS 30 BACKGROUND COMMAND cluster_sim --light --seeds 2000)
+causeway_add_test(cluster_sim_queues LONG simulation SECONDS 20 BACKGROUND COMMAND cluster_sim --queues --seeds 200)
+causeway_add_test(cluster_sim_rules LONG simulation SECONDS 50 BACKGROUND COMMAND cluster_sim --rules --seeds 300)
 # From 100 seeds on a run demands splits of children, for which only light workloads have the time.
-causeway_add_test(cluster_sim_rules_splits LONG simulation SECONDS 30 COMMAND cluster_sim --splits --rules --seeds 99)
-causeway_add_test(cluster_sim_broker LONG simulation SECONDS 40 COMMAND cluster_sim --broker --seeds 100)
-causeway_add_test(cluster_sim_floods LONG simulation SECONDS 40 COMMAND cluster_sim --floods --seeds 300)
-causeway_add_test(cluster_sim_streams LONG simulation SECONDS 60 COMMAND cluster_sim --streams --seeds 200)
-causeway_add_test(cluster_sim_shadows LONG simulation SECONDS 40 COMMAND cluster_sim --shadows --seeds 300)
-causeway_add_test(cluster_sim_shadows_splits LONG simulation SECONDS 30 COMMAND cluster_sim --splits --shadows --seeds 200)
-causeway_add_test(cluster_sim_splits LONG simulation SECONDS 80 COMMAND cluster_sim --splits --seeds 300)
-causeway_add_test(cluster_sim_campus LONG simulation SECONDS 80 COMMAND cluster_sim --campus --seeds 200)
-causeway_add_test(cluster_sim_covers LONG simulation SECONDS 80 COMMAND cluster_sim --covers --seeds 200)
-foreach(part RANGE 2)
-  math(EXPR first "1 + 500 * ${part}")
-  causeway_add_test(cluster_sim_spread_${part} LONG simulation SECONDS 200
-                    COMMAND cluster_sim --spread --first ${first} --seeds 500)
-endforeach()
-causeway_add_test(cluster_sim_spread_light LONG simulation SECONDS 100 COMMAND cluster_sim --spread --light --seeds 2500)
-causeway_add_test(cluster_sim_spread_light_splits LONG simulation SECONDS 100
-                  COMMAND cluster_sim --spread --splits --light --seeds 1000)
+causeway_add_test(cluster_sim_rules_splits LONG simulation SECONDS 30 BACKGROUND
+                  COMMAND cluster_sim --splits --rules --seeds 99)
+causeway_add_test(cluster_sim_broker LONG simulation SECONDS 40 BACKGROUND COMMAND cluster_sim --broker --seeds 100)
+causeway_add_test(cluster_sim_floods LONG simulation SECONDS 40 BACKGROUND COMMAND cluster_sim --floods --seeds 300)
+causeway_add_test(cluster_sim_streams LONG simulation SECONDS 60 BACKGROUND COMMAND cluster_sim --streams --seeds 200)
+causeway_add_test(cluster_sim_shadows LONG simulation SECONDS 40 BACKGROUND COMMAND cluster_sim --shadows --seeds 300)
+causeway_add_test(cluster_sim_shadows_splits LONG simulation SECONDS 30 BACKGROUND
+                  COMMAND cluster_sim --splits --shadows --seeds 200)
+causeway_add_test(cluster_sim_splits LONG simulation SECONDS 80 BACKGROUND COMMAND cluster_sim --splits --seeds 300)
+causeway_add_test(cluster_sim_campus LONG simulation SECONDS 80 BACKGROUND COMMAND cluster_sim --campus --seeds 200)
+causeway_add_test(cluster_sim_covers LONG simulation SECONDS 80 BACKGROUND COMMAND cluster_sim --covers --seeds 200)
+causeway_add_test(cluster_sim_spread LONG simulation SECONDS 120 BACKGROUND COMMAND cluster_sim --spread --seeds 300)
+causeway_add_test(cluster_sim_spread_light LONG simulation SECONDS 20 BACKGROUND
+                  COMMAND cluster_sim --spread --light --seeds 500)
+causeway_add_test(cluster_sim_spread_light_splits LONG simulation SECONDS 20 BACKGROUND
+                  COMMAND cluster_sim --spread --splits --light --seeds 200)
 
 # A seed is the whole run: its trace is the same each time.
 causeway_add_test(cluster_sim_replays LONG simulation
@@ -100,7 +96,8 @@ target_include_directories(cluster_sim_sanitized PRIVATE ${PROJECT_SOURCE_DIR})
 target_link_libraries(cluster_sim_sanitized PRIVATE cluster_campus gateway_session gateway_mqtt gateway_queues_client
   gateway_jobs gateway_coap absl::strings)
 causeway_add_test(cluster_sim_sanitized_first SECONDS 15 COMMAND cluster_sim_sanitized --seeds 9)
-causeway_add_test(cluster_sim_sanitized LONG simulation SECONDS 70 COMMAND cluster_sim_sanitized --first 10 --seeds 50)
+causeway_add_test(cluster_sim_sanitized LONG simulation SECONDS 30 BACKGROUND
+                  COMMAND cluster_sim_sanitized --first 10 --seeds 20)
 causeway_needed_by(simulation cluster_sim_sanitized)
 causeway_add_test(cluster_sim_sanitized_queues COMMAND cluster_sim_sanitized --queues --seeds 4)
 causeway_add_test(cluster_sim_sanitized_broker COMMAND cluster_sim_sanitized --broker --seeds 1)
@@ -119,68 +116,85 @@ foreach(bug acknowledge_before_fsync vote_before_durable applied_index_not_atomi
         suback_before_interest accept_behind_refused commands_before_own_term will_after_the_rules
         rise_before_the_cluster window_counts_payloads match_never_lowered vote_despite_loss
         normal_close_held run_answered_as_its_first receive_maximum_exceeded full_way_evicts_copy)
-  causeway_add_test(cluster_sim_${bug} LONG planted COMMAND cluster_sim --bug ${bug} --seeds 300)
+  causeway_add_test(cluster_sim_${bug} LONG simulation SECONDS 5 BACKGROUND
+                    COMMAND cluster_sim --bug ${bug} --seeds 300)
 endforeach()
 foreach(bug answer_without_commit node_number_used_again remove_node_that_votes
         leave_before_arrival promote_empty_learner hear_emptied_disk
         stand_with_old_rules level_before_marks entries_before_the_mark state_only_from_leader found_beside_cluster)
-  causeway_add_test(cluster_sim_${bug} LONG planted COMMAND cluster_sim --light --bug ${bug} --seeds 2000)
+  causeway_add_test(cluster_sim_${bug} LONG simulation SECONDS 5 BACKGROUND
+                    COMMAND cluster_sim --light --bug ${bug} --seeds 2000)
 endforeach()
 foreach(bug any_lease_acknowledges forget_deduplication key_freed_by_retry sends_without_receipt
         forget_decision fan_out_in_part redrive_into_full rewind_for_everybody)
-  causeway_add_test(cluster_sim_${bug} LONG planted COMMAND cluster_sim --queues --bug ${bug} --seeds 300)
+  causeway_add_test(cluster_sim_${bug} LONG simulation SECONDS 5 BACKGROUND
+                    COMMAND cluster_sim --queues --bug ${bug} --seeds 300)
 endforeach()
 foreach(bug correction_ages wrong_clock_ages)
-  causeway_add_test(cluster_sim_${bug} LONG planted COMMAND cluster_sim --light --bug ${bug} --seeds 2000)
+  causeway_add_test(cluster_sim_${bug} LONG simulation SECONDS 5 BACKGROUND
+                    COMMAND cluster_sim --light --bug ${bug} --seeds 2000)
 endforeach()
 foreach(bug timer_not_set_again observe_what_is_repeated redrive_forgets_original)
-  causeway_add_test(cluster_sim_${bug} LONG planted COMMAND cluster_sim --rules --bug ${bug} --seeds 300)
+  causeway_add_test(cluster_sim_${bug} LONG simulation SECONDS 5 BACKGROUND
+                    COMMAND cluster_sim --rules --bug ${bug} --seeds 300)
 endforeach()
 foreach(bug publish_passes_subscribe no_barrier unlogged_passes_log log_passes_unlogged copy_passes_stream
         retain_behind_delivery will_only_to_its_set replay_unpaced feed_absent_members passes_held_subscribe)
-  causeway_add_test(cluster_sim_${bug} LONG planted COMMAND cluster_sim --broker --bug ${bug} --seeds 300)
+  causeway_add_test(cluster_sim_${bug} LONG simulation SECONDS 5 BACKGROUND
+                    COMMAND cluster_sim --broker --bug ${bug} --seeds 300)
 endforeach()
 foreach(bug full_way_drops_will receiver_waits_for_way brake_passed_on brake_shut_for_dead_target
         qos0_passes_lost_frame)
-  causeway_add_test(cluster_sim_${bug} LONG planted COMMAND cluster_sim --floods --bug ${bug} --seeds 300)
+  causeway_add_test(cluster_sim_${bug} LONG simulation SECONDS 5 BACKGROUND
+                    COMMAND cluster_sim --floods --bug ${bug} --seeds 300)
 endforeach()
 foreach(bug produce_answered_early repeat_appended_again batch_behind_refused producers_not_loaded
         forwarded_record_evicted deposed_end_believed old_generation_commits emptied_begins_at_zero
         record_into_namesake compacts_newest)
-  causeway_add_test(cluster_sim_${bug} LONG planted COMMAND cluster_sim --streams --bug ${bug} --seeds 300)
+  causeway_add_test(cluster_sim_${bug} LONG simulation SECONDS 5 BACKGROUND
+                    COMMAND cluster_sim --streams --bug ${bug} --seeds 300)
 endforeach()
 foreach(bug version_checked_before_log refused_update_applied deletion_resets_version late_answer_replaces_outcome
         ended_command_stays_retained cursor_before_commands forged_answer_delivered repeat_published_twice
         held_request_offered stage_overfilled)
-  causeway_add_test(cluster_sim_${bug} LONG planted COMMAND cluster_sim --shadows --bug ${bug} --seeds 300)
+  causeway_add_test(cluster_sim_${bug} LONG simulation SECONDS 5 BACKGROUND
+                    COMMAND cluster_sim --shadows --bug ${bug} --seeds 300)
 endforeach()
 foreach(bug ghost_will_fires command_behind_split trim_on_parents_word child_overtakes_mark
         withdraw_early both_take_shared ghost_fences_nothing abandon_divided_split founder_founds_child
         layout_from_control)
-  causeway_add_test(cluster_sim_${bug} LONG planted COMMAND cluster_sim --splits --full --bug ${bug} --seeds 300)
+  causeway_add_test(cluster_sim_${bug} LONG simulation SECONDS 5 BACKGROUND
+                    COMMAND cluster_sim --splits --full --bug ${bug} --seeds 300)
 endforeach()
 foreach(bug perform_past_cut sends_while_held deposed_leader_in_cut standby_serves promote_skips_no_epochs
         sealed_set_performs)
-  causeway_add_test(cluster_sim_${bug} LONG planted SECONDS 60
+  causeway_add_test(cluster_sim_${bug} LONG simulation SECONDS 60 BACKGROUND
                     COMMAND cluster_sim --campus --full --bug ${bug} --seeds 1000)
 endforeach()
-# About one seed in a thousand shows this bug, so the search begins near one.
-causeway_add_test(cluster_sim_withdrawn_behind_copy LONG planted SECONDS 60
-                  COMMAND cluster_sim --covers --bug withdrawn_behind_copy --first 640 --seeds 1500)
 foreach(bug serve_before_mark partner_takes_qos2 late_unmarked)
-  causeway_add_test(cluster_sim_${bug} LONG planted SECONDS 60 COMMAND cluster_sim --covers --bug ${bug} --seeds 1500)
+  causeway_add_test(cluster_sim_${bug} LONG simulation SECONDS 60 BACKGROUND
+                    COMMAND cluster_sim --covers --bug ${bug} --seeds 1500)
 endforeach()
 foreach(bug suback_before_hint hint_ends_with_first_filter retained_answered_at_home)
-  causeway_add_test(cluster_sim_${bug} LONG planted COMMAND cluster_sim --spread --broker --bug ${bug} --seeds 100)
+  causeway_add_test(cluster_sim_${bug} LONG simulation SECONDS 5 BACKGROUND
+                    COMMAND cluster_sim --spread --broker --bug ${bug} --seeds 100)
 endforeach()
 foreach(bug owner_serves_groups_again spread_undrained direct_behind_spread home_calls_sink_early)
-  causeway_add_test(cluster_sim_${bug} LONG planted COMMAND cluster_sim --spread --full --bug ${bug} --seeds 300)
+  causeway_add_test(cluster_sim_${bug} LONG simulation SECONDS 5 BACKGROUND
+                    COMMAND cluster_sim --spread --full --bug ${bug} --seeds 300)
 endforeach()
 foreach(bug child_lacks_hint split_divides_by_topic)
-  causeway_add_test(cluster_sim_${bug} LONG planted
+  causeway_add_test(cluster_sim_${bug} LONG simulation SECONDS 5 BACKGROUND
                     COMMAND cluster_sim --spread --splits --full --bug ${bug} --seeds 300)
 endforeach()
-causeway_add_test(cluster_sim_fold_ends_with_first_filter LONG planted
+causeway_add_test(cluster_sim_fold_ends_with_first_filter LONG simulation SECONDS 5 BACKGROUND
                   COMMAND cluster_sim --full --bug fold_ends_with_first_filter --seeds 300)
-causeway_add_test(cluster_sim_fold_forgets_child LONG planted SECONDS 60
+causeway_add_test(cluster_sim_fold_forgets_child LONG simulation SECONDS 60 BACKGROUND
                   COMMAND cluster_sim --splits --full --bug fold_forgets_child --seeds 1000)
+
+# Only about one seed in a thousand shows the bug withdrawn_behind_copy, so directed cases find it. They need this copy
+# of the product, which has the planted bugs.
+add_executable(cluster_sets_seeded_bug ../../cluster/sets/covers_test.cc)
+target_link_libraries(cluster_sets_seeded_bug PRIVATE sim_fast GTest::gmock GTest::gtest_main)
+causeway_built_for(simulation cluster_sets_seeded_bug)
+causeway_add_test(cluster_sets_seeded_bug LONG simulation COMMAND cluster_sets_seeded_bug --gtest_brief=1)

@@ -120,9 +120,9 @@ std::string Bounds::text() const {
         streams.window_commands, " or ", streams.window_bytes, ", paced ", streams.pacer.window_max,
         ", beat ", streams.batcher.beat_ms, ", frame ", streams.frame_bytes, ", exchange ",
         exchange.batch_bytes, ", its window ", exchange.window_frames, " or ",
-        exchange.window_bytes, ", mark ", exchange.mark_items, " or ", exchange.mark_bytes,
-        ", unapplied cost ", exchange.unapplied_cost_max, ", payloads up to ", payloads.bytes_max(),
-        " in one of ", payloads.long_one_in);
+        exchange.window_bytes, ", mark ", exchange.brake_backlog_items, " or ",
+        exchange.brake_backlog_bytes, ", unapplied cost ", exchange.unapplied_cost_max,
+        ", payloads up to ", payloads.bytes_max(), " in one of ", payloads.long_one_in);
 }
 
 Bounds draw_bounds(Random& random, bool light, std::size_t command_bytes) {
@@ -150,9 +150,9 @@ Bounds draw_bounds(Random& random, bool light, std::size_t command_bytes) {
     shrink(random, bounds.exchange.from_peers_bytes_max, 32, high);
     shrink(random, bounds.exchange.window_frames, 1, 16);
     shrink(random, bounds.exchange.window_bytes, 256, 8 * high);
-    shrink(random, bounds.exchange.mark_items, 2, 64);
-    shrink(random, bounds.exchange.mark_bytes, 256, 8 * high);
-    shrink(random, bounds.exchange.away_ms, 512, 2048);
+    shrink(random, bounds.exchange.brake_backlog_items, 2, 64);
+    shrink(random, bounds.exchange.brake_backlog_bytes, 256, 8 * high);
+    shrink(random, bounds.exchange.receiver_silence_ms, 512, 2048);
     shrink(random, bounds.exchange.unapplied_cost_max, 2, 64);
     bounds.payloads = draw_payloads(random, high, bounds);
     draw_log(random, command_bytes, bounds);

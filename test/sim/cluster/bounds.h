@@ -28,8 +28,7 @@ struct PayloadSizes {
     [[nodiscard]] std::size_t bytes_max() const;
 };
 
-// Limits of the state at which levels before kLevelOfBackpressure evict. Sets get them once they
-// have that level.
+// Limits of the state that a run may set low, so that it meets them.
 struct NarrowLimits {
     std::uint64_t peer_messages_max = StateLimits{}.peer.messages_max;
     std::uint64_t peer_bytes_max = StateLimits{}.peer.bytes_max;

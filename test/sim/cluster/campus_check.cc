@@ -217,7 +217,7 @@ void CampusCheck::exported(std::size_t side, const std::vector<campus::Tail>& pa
             ++totals_.exports_with_gaps;
             return;
         }
-        for_each_performed(page, [&](const campus::Performed& one) {
+        for_each_applied(page, [&](const campus::AppliedCommand& one) {
             const auto at = one.publish.body.find(kIdMark);
             const std::uint64_t id =
                 at == std::string_view::npos ? 0 : id_of(one.publish.body.substr(at));

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "cluster/campus/words.h"
+#include "cluster/campus/messages.h"
 #include "core/raft/types.h"
 #include "test/sim/cluster/hashed_kv.h"
 #include "test/sim/cluster/world.h"

@@ -16,7 +16,7 @@ CampusLink::CampusLink(World& world)
 
 void CampusLink::call(std::size_t to, const campus::Request& request, campus::Answered answered) {
     const auto call = std::make_shared<Call>(Call{to, {}, std::move(answered)});
-    CW_CHECK(decode(encode(request), call->request) && request.may_come_from_other());
+    CW_CHECK(decode(encode(request), call->request) && request.is_allowed_from_other_campus());
     world_.after(world_.delay(500 * kMs, 10 * kSecond),
                  [this, call] { end(*call, fail("nothing has come over the link")); });
     world_.after(delay(), [this, call] {

@@ -21,7 +21,7 @@ public:
 
     [[nodiscard]] const campus::Options& options() const override { return options_; }
     [[nodiscard]] bool has_room() const override { return both_.healed_; }
-    void call_other(const campus::Request& request, campus::Answered answered) override {
+    void call_other_campus(const campus::Request& request, campus::Answered answered) override {
         both_.link_.call(1 - side_, request, std::move(answered));
     }
     void committed(GroupId set, Index index) override { both_.check_.committed(side_, set, index); }
@@ -51,7 +51,7 @@ Campuses::Campuses(World& world, Fleet& fleet, Workload workload) : world_(world
     link_.on_answer = [this](std::size_t from, const campus::Request& request,
                              const std::string& answer) {
         campus::Heartbeat word;
-        if (request.step == Step::kWord && decode(answer, word) && word.role == Role::kFirst &&
+        if (request.step == Step::kHeartbeat && decode(answer, word) && word.role == Role::kFirst &&
             !word.cut.sets.empty()) {
             check_.cut(from, word.cut);
         }
@@ -121,7 +121,8 @@ bool Campuses::cannot_follow() const {
     for (const GroupId set : first.slots.sets()) {
         word.cut.sets.push_back({set, {}, control::first_slot_of(first.slots, set)});
     }
-    return exported_ && !campus::misfit(sides_.at(1 - serving_side())->truth(), word).empty();
+    return exported_ &&
+           !campus::incompatibility(sides_.at(1 - serving_side())->truth(), word).empty();
 }
 
 std::string Campuses::unfinished() const {
@@ -183,7 +184,7 @@ void Campuses::act() {
     const bool at_rest = campus(second).role == Role::kSecond &&
                          campus(1 - second).role == Role::kFirst && campus(second).cut.era != 0;
     if (campus(1).role == Role::kAlone) {
-        ask(1, {.step = Step::kFollow, .sure = true});
+        ask(1, {.step = Step::kFollow, .confirmed = true});
     } else if (campus::is_superseded(campus(second).role, campus(second).cause)) {
         export_from(second);
     } else if (forces() && world_.now() >= force_at_ && !fleet_.went_back && at_rest) {
@@ -240,7 +241,7 @@ void Campuses::force() {
 
 void Campuses::export_from(std::size_t side) {
     if (exported_) {
-        ask(side, {.step = Step::kFollow, .sure = true});
+        ask(side, {.step = Step::kFollow, .confirmed = true});
         return;
     }
     if (asked_at_ != 0 && world_.now() - asked_at_ < 3 * kSecond) {

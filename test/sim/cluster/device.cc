@@ -475,17 +475,12 @@ void SimDevice::greet() {
         outgoing_.size() >= kOutgoingMax) {
         return;
     }
-    const bool risen = fleet_.has_level(1);  // Before that, wills have no place.
-    if (risen) {
-        fleet_.presence[wills_.back().id] = {who_, connection_, world_.now(), true};
-    }
+    fleet_.presence[wills_.back().id] = {who_, connection_, world_.now(), true};
     Outgoing out;
     out.id = fleet_.next_id++;
     out.topic = options_.will_stem + options_.name + "/here";
     out.packet_id = free_packet_id();
-    if (risen) {
-        fleet_.presence[out.id] = {who_, connection_, connected_at_, false};
-    }
+    fleet_.presence[out.id] = {who_, connection_, connected_at_, false};
     outgoing_.push_back(std::move(out));
     send_publish(outgoing_.back());
 }
@@ -508,12 +503,6 @@ void SimDevice::send_publish(Outgoing& out) {
         write.value = out.id;
         write.call_us = world_.now();
         fleet_.history.operations.push_back(write);
-    }
-    if (options_.version == mqtt::Version::k5 && !fleet_.has_level(kLevelOfRefusalOrder)) {
-        fleet_.refusal_not_remembered.insert(out.id);
-    }
-    if (refused_.contains(out.packet_id) && !fleet_.has_level(kLevelOfReusedPacketIds)) {
-        fleet_.refusal_not_handed_over.insert(out.id);
     }
     out.sent_before = true;
     out.sent_at = world_.now();

@@ -36,8 +36,6 @@ public:
     virtual Gateway pick_gateway() = 0;
     // A will with a delay was delivered.
     virtual void will_delivered(std::uint64_t id) = 0;
-    // Whether every set performs entries at this level or above.
-    [[nodiscard]] virtual bool has_level(std::uint32_t level) = 0;
     // It rises whenever a campus is promoted, also in a switch.
     [[nodiscard]] virtual std::uint64_t generation() const = 0;
     [[nodiscard]] virtual std::vector<GroupId> sets() const = 0;
@@ -55,10 +53,6 @@ public:
         bool is_will = false;
     };
     std::map<std::uint64_t, Presence> presence;  // by id of the message
-    // The ids of what clients of 5.0 have sent below kLevelOfRefusalOrder.
-    std::set<std::uint64_t> refusal_not_remembered;
-    // Likewise below kLevelOfReusedPacketIds, with a packet id for which they have had a refusal.
-    std::set<std::uint64_t> refusal_not_handed_over;
     std::uint64_t next_id = 1;
     bool finishing = false;  // nothing new is begun
     bool went_back = false;  // a campus was promoted by force, so sessions may be as they once were
@@ -221,7 +215,6 @@ private:
     // The client's half of the session.
     std::deque<Outgoing> outgoing_;
     std::set<std::uint16_t> received_;  // QoS 2 packet ids taken over and not released
-    std::set<std::uint16_t> refused_;   // packet ids for which a refusal has come
     std::vector<Subscription> subscriptions_;
     bool has_session_ = false;   // a CONNACK said so, and nothing has ended it since
     bool unsure_ = false;        // a CONNECT was sent and not answered

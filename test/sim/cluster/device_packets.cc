@@ -191,7 +191,6 @@ void SimDevice::take(const mqtt::Puback& packet) {
     }
     if (mqtt::is_error(packet.reason_code)) {
         ++totals_.refused;
-        refused_.insert(packet.packet_id);
         note(EventKind::kRefused, out->id, 1, out->topic);
     } else {
         note(EventKind::kAcknowledged, out->id, 1, out->topic);
@@ -212,7 +211,6 @@ void SimDevice::take(const mqtt::Pubrec& packet) {
     }
     if (mqtt::is_error(packet.reason_code)) {
         ++totals_.refused;
-        refused_.insert(packet.packet_id);
         note(EventKind::kRefused, out->id, 2, out->topic);
         forget(packet.packet_id, 2);
         return;

@@ -74,7 +74,8 @@ void Floods::wait(TimeUs span) {
 }
 
 void Floods::flood(Flow& flow, const std::vector<std::uint8_t>& qos) {
-    for (std::uint64_t left = settings_.bounds.exchange.mark_items + 12; left > 0; --left) {
+    for (std::uint64_t left = settings_.bounds.exchange.brake_backlog_items + 12; left > 0;
+         --left) {
         const std::string payload = std::to_string(flow.sent.size());
         flow.sent.push_back(left == 1 ? qos.back() : world_.any_of(qos));
         flow.device.publish(flow.topic, payload, flow.sent.back());

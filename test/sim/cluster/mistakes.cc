@@ -20,14 +20,9 @@ bool is_parked_mistake(std::string_view queue) {
 
 }  // namespace
 
-void Mistakes::keep_to_level(std::uint32_t level) {
-    level_ = std::max(level_, level);
-    others_.keep_to_level(level);
-}
-
 std::uint64_t Mistakes::route(const Publish& publish, SetMs now, std::string& outputs) {
     const std::uint64_t version = others_.route(publish, now, outputs);
-    if (cluster_ != nullptr && level_ >= kLevelOfParking) {
+    if (cluster_ != nullptr) {
         std::string token;
         append_body({}, std::to_string(++numbers_), token);
         append_route_output({RouteKind::kSink, kTokens, {}, token, 0, 0, false, {}}, outputs);
@@ -62,7 +57,7 @@ void Mistakes::start(SimCluster& cluster) {
 void Mistakes::act() {
     for (const GroupId set : cluster_->around.sets()) {
         SimNode* leader = cluster_->faults.leader(set);
-        if (leader != nullptr && leader->machine(set).limits().level >= kLevelOfParking) {
+        if (leader != nullptr) {
             call_sink(*leader, set);
         }
     }

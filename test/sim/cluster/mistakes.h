@@ -36,7 +36,6 @@ public:
     std::uint64_t route_recall(std::string_view recall, SetMs now, std::string& outputs) override {
         return others_.route_recall(recall, now, outputs);
     }
-    void keep_to_level(std::uint32_t level) override;
     [[nodiscard]] bool interested(std::string_view topic) const override {
         return others_.interested(topic);
     }
@@ -50,7 +49,6 @@ private:
     World& world_;
     Router& others_;
     SimCluster* cluster_ = nullptr;
-    std::uint32_t level_ = 0;
     std::uint64_t numbers_ = 0;  // of tokens and jobs
     bool mended_ = false;
     std::set<std::string> delivered_;

@@ -1,7 +1,5 @@
 #include "test/sim/cluster/network.h"
 
-#include "core/message/level.h"
-
 namespace causeway::sim {
 
 void Network::send(NodeId from, NodeId to, std::string bytes) {
@@ -63,9 +61,7 @@ bool Network::can_relay(NodeId relay, NodeId from, NodeId to) {
 
 NodeId Network::find_relay(NodeId from, NodeId to) {
     for (const auto& [id, end] : ends_) {
-        if (can_relay(id, from, to) && end->alive() &&
-            std::min(end->greeting().level, ends_.at(from)->greeting().level) >=
-                kLevelOfBackpressure) {
+        if (can_relay(id, from, to) && end->alive()) {
             return id;
         }
     }

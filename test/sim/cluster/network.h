@@ -35,14 +35,14 @@ public:
     // Whether it takes the handshake of this node. Only while it is alive, as the next two.
     [[nodiscard]] virtual bool knows(NodeId peer) const = 0;
     [[nodiscard]] virtual bool dials(NodeId peer) const = 0;
-    [[nodiscard]] virtual node::Greeting greeting() const = 0;
+    [[nodiscard]] virtual node::PeerHandshake greeting() const = 0;
     // Effect: the action happens on the node's core loop, unless the process has died until then.
     virtual void later(TimeUs delay, Action&& action) = 0;
-    virtual void on_connected(const node::Greeting& peer) = 0;
+    virtual void on_connected(const node::PeerHandshake& peer) = 0;
     virtual void on_disconnected(NodeId peer) = 0;
-    virtual void on_peer_up(const node::Greeting& peer) = 0;
+    virtual void on_peer_up(const node::PeerHandshake& peer) = 0;
     virtual void on_peer_down(NodeId peer) = 0;
-    virtual void on_unknown(const node::Greeting& peer) = 0;
+    virtual void on_unknown(const node::PeerHandshake& peer) = 0;
     virtual void on_bytes(NodeId from, const Link& over, const std::string& bytes) = 0;
 };
 

@@ -192,10 +192,7 @@ void SimNode::turn() {
 void SimNode::end_turn() {
     process_->core->end_turn();
     for (SimLane& one : process_->lanes) {
-        const bool risen = std::ranges::all_of(
-            std::as_const(*one.lane).sets(),
-            [](const auto& set) { return set.second->level() >= kLevelOfBackpressure; });
-        (risen ? settings_.narrow : NarrowLimits{}).put_into(one.lane->view().limits);
+        settings_.narrow.put_into(one.lane->view().limits);
         one.lane->end_turn();
         one.ticked_in_turn = false;
     }
@@ -259,7 +256,7 @@ void SimNode::tick() {
 void SimNode::maintain() {
     later(kMaintenance, [this] { maintain(); });
     watch_disk();
-    keep_level_mark();
+    update_level_mark();
     watch_room();
     watch_departures();
     const bool over_limit = process_->log->status().over_limit;
@@ -298,7 +295,7 @@ void SimNode::watch_disk() {
     wal::WriterStatus log;
     log.log = process_->log->status();
     log.stalled = process_->stalled;
-    (void)process_->disk_watch->look(*disk_->free_bytes(), log, world_.now() / 1000);
+    (void)process_->disk_watch->measure(*disk_->free_bytes(), log, world_.now() / 1000);
     process_->core->set_disk_low(process_->disk_watch->low());
 }
 
@@ -325,8 +322,7 @@ void SimNode::transfer(GroupId set, NodeId to) {
 void SimNode::end_deliveries(GroupId set, std::string_view sink,
                              const std::vector<state::OutboxItem>& items) {
     std::vector<std::string> commands;
-    const std::uint64_t most =
-        machine(set).limits().level >= kLevelOfDestinations ? kOutboxFollowingMax : 0;
+    const std::uint64_t most = kOutboxFollowingMax;
     for (std::size_t at = 0; at < items.size();) {
         OutboxDone done{sink, items[at].n, true, {}, {}};
         while (++at < items.size() && items[at].n == items[at - 1].n + 1 && done.following < most) {

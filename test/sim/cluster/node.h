@@ -65,7 +65,7 @@ struct NodeSettings {
     MonoMs round_ms = 500;  // as in ControlOptions, and the next two
     MonoMs balance_ms = 0;
     MonoMs finish_upgrade_ms = 0;
-    // Of the founders' first program. Sets rose to level 1 without the control group.
+    // Of the founders' first program.
     std::uint32_t first_level = kLevel;
 };
 
@@ -254,7 +254,7 @@ public:
     void reply(std::uint64_t connection, const wire::Reply& reply) override;
 
     // DeparturePorts.
-    void record(wal::Batch batch, std::function<void()> done) override;
+    void append_durably(wal::Batch batch, std::function<void()> done) override;
     void close_set(GroupId set) override;
     void erase_state(GroupId set, std::function<void(bool)> done) override;
 
@@ -272,13 +272,13 @@ public:
     // NetworkEnd.
     [[nodiscard]] bool knows(NodeId peer) const override;
     [[nodiscard]] bool dials(NodeId peer) const override;
-    [[nodiscard]] node::Greeting greeting() const override;
+    [[nodiscard]] node::PeerHandshake greeting() const override;
     void later(TimeUs delay, Action&& action) override;
-    void on_connected(const node::Greeting& peer) override;
+    void on_connected(const node::PeerHandshake& peer) override;
     void on_disconnected(NodeId peer) override;
-    void on_peer_up(const node::Greeting& peer) override;
+    void on_peer_up(const node::PeerHandshake& peer) override;
     void on_peer_down(NodeId peer) override;
-    void on_unknown(const node::Greeting& peer) override;
+    void on_unknown(const node::PeerHandshake& peer) override;
     void on_bytes(NodeId from, const Link& over, const std::string& bytes) override;
 
     // GatewayHost.
@@ -333,7 +333,7 @@ private:
         std::unique_ptr<node::Core> core;
         std::unique_ptr<node::Control> control;
         std::unique_ptr<node::PeerGate> gate;
-        std::map<NodeId, node::Greeting> greetings;  // the last of each peer
+        std::map<NodeId, node::PeerHandshake> greetings;  // the last of each peer
         std::map<std::uint64_t, Replied> callers;    // who waits for a reply
         std::uint64_t calls = 0;
         std::uint64_t rules_told = 0;    // the version that the router is to load
@@ -384,7 +384,7 @@ private:
     // The last entry that the stored state of the group holds.
     [[nodiscard]] Index stored_end(GroupId group) const;
     [[nodiscard]] bool is_in_blind_vote(const wire::RaftFrame& frame);
-    [[nodiscard]] bool is_member(const node::Greeting& peer) const;
+    [[nodiscard]] bool is_member(const node::PeerHandshake& peer) const;
     void hear_of_commit(const wire::RaftFrame& frame);
     void check_own_vote(const wire::RaftFrame& frame);
     void watch_sending(const wire::RaftFrame& frame);
@@ -405,12 +405,11 @@ private:
     void tick_campus();
     void tell_of_campus();
     void on_campus_call(const wire::Call& call, Replied replied);
-    void keep_level_mark();
-    void keep_first_level();
+    void update_level_mark();
     void load_rules(std::uint64_t version);
     void check_standing(const wire::RaftFrame& frame);
     void on_frame(NodeId from, const Link& over, wire::Frame& frame);
-    void on_call(const node::Greeting& from, const wire::Call& call, Replied replied);
+    void on_call(const node::PeerHandshake& from, const wire::Call& call, Replied replied);
     void compact(replica::Replica& replica, Index limit, std::uint64_t kept);
     void watch_departures();
     // node_room.cc

@@ -4,7 +4,6 @@
 
 #include "cluster/wire/codec.h"
 #include "core/base/check.h"
-#include "core/message/level.h"
 #include "core/replica/snapshot_install.h"
 #include "test/sim/cluster/node.h"
 #include "test/sim/kv/memory_snapshot.h"
@@ -111,9 +110,7 @@ void SimNode::on_applied(replica::Applied& applied) {
         world_.fail("level: node " + std::to_string(id_.value()) +
                     " performs entries of a level that its program does not know");
     }
-    // Sets rise to level 1 without the control group.
-    if (applied.limits.level >= kLevelOfClusterLevels &&
-        applied.limits.level > control_check_.truth().level) {
+    if (applied.limits.level > control_check_.truth().level) {
         world_.fail("level: node " + std::to_string(id_.value()) +
                     " performs entries of a level that is not in force in the cluster");
     }
@@ -280,7 +277,7 @@ void SimNode::on_refused(GroupId group, const replica::Route& to, replica::Attac
 void SimNode::on_news(GroupId group, const replica::Route& to, Index upto,
                       std::shared_ptr<const StreamOutputs> outputs) {
     if (to.address.node == id_) {
-        tell_loop(to.address.loop, node::LocalNews{group, to.attachment, upto, std::move(outputs)});
+        tell_loop(to.address.loop, node::LocalNotifications{group, to.attachment, upto, std::move(outputs)});
         return;
     }
     wire::StreamNews news{group, to.address.loop, to.attachment, upto, {}, 0};

@@ -10,10 +10,10 @@ public:
     CampusPart(SimNode& node, const campus::Options& options)
         : node_(node), campus(options, *node.process_->core, *node.process_->control, *this) {}
 
-    void call_other(const campus::Request& request, campus::Answered answered) override {
-        node_.campus_->call_other(request, on_core(std::move(answered)));
+    void call_other_campus(const campus::Request& request, campus::Answered answered) override {
+        node_.campus_->call_other_campus(request, on_core(std::move(answered)));
     }
-    void with_state(GroupId set, Reading reading, campus::Answered answered) override {
+    void read_set_state(GroupId set, Reading reading, campus::Answered answered) override {
         node_.process_->core->tell_lane(set, [this, set, read = std::move(reading),
                                               then = on_core(std::move(answered))](
                                                  node::Lane& lane) mutable {
@@ -26,7 +26,7 @@ public:
             });
         });
     }
-    void on_reader(Work work, campus::Answered answered) override {
+    void run_on_reader(Work work, campus::Answered answered) override {
         World& world = node_.world_;
         node_.later(reader_.next(world.now(), world.delay(10, 2 * kMs)),
                     [work = std::move(work), then = on_core(std::move(answered))]() mutable {
@@ -36,7 +36,9 @@ public:
     std::unique_ptr<state::SnapshotReader> open_table(GroupId set) override {
         return std::make_unique<MemorySnapshotReader>(node_.kvs_.at(set));
     }
-    [[nodiscard]] std::string lacks_keys(const control::Model&) const override { return ""; }
+    [[nodiscard]] std::string missing_sealing_keys(const control::Model&) const override {
+        return "";
+    }
     void note(const std::string& line) override { node_.note(line); }
 
 private:
@@ -53,7 +55,7 @@ private:
 public:
     campus::Campus campus;
     std::optional<std::string> elsewhere;  // as the gateway was told
-    campus::Guard guard;
+    campus::CallbackGuard guard;
 };
 
 void SimNode::open_campus() {
@@ -73,7 +75,7 @@ void SimNode::tick_campus() {
 }
 
 void SimNode::tell_of_campus() {
-    const node::Elsewhere now = campus::elsewhere_of(model().campus);
+    const node::ClientRedirect now = campus::client_redirect_of(model().campus);
     if (process_->campus &&
         std::exchange(process_->campus->elsewhere, now.reference) != now.reference) {
         tell_loops(now);
@@ -81,16 +83,17 @@ void SimNode::tell_of_campus() {
 }
 
 void SimNode::ask_campus(campus::Request request, campus::Answered answered) {
-    with_control([this, asked = std::move(request),
-                  then = std::move(answered)](node::Control&) mutable {
-        process_->campus->campus.take(std::move(asked), process_->campus->guard(std::move(then)));
-    });
+    with_control(
+        [this, asked = std::move(request), then = std::move(answered)](node::Control&) mutable {
+            process_->campus->campus.handle_request(std::move(asked),
+                                                    process_->campus->guard(std::move(then)));
+        });
 }
 
 void SimNode::on_campus_call(const wire::Call& call, Replied replied) {
     campus::Request request;
     CW_CHECK(decode(call.body, request));
-    process_->campus->campus.take(
+    process_->campus->campus.handle_request(
         std::move(request), process_->campus->guard([id = call.id, then = std::move(replied)](
                                                         const Result<std::string>& answer) mutable {
             then({id, answer.has_value(), answer ? *answer : answer.error().message});

@@ -44,7 +44,6 @@ void SimNode::control_changed(const node::SharedModel& model) {
     }
     process_->control->on_changed();
     tell_of_campus();
-    keep_first_level();
     load_rules(model->active_rules);
     for (const NodeId peer : process_->gate->former_members()) {
         network_.reset(peer, id_);
@@ -75,7 +74,7 @@ void SimNode::open_group(GroupId group, bool to_vote) {
         if (lane.find_set(group) != nullptr) {
             return;
         }
-        if (const auto start = lane_of(group).departures->welcome(group, to_vote)) {
+        if (const auto start = lane_of(group).departures->prepare_empty_replica(group, to_vote)) {
             open_reader();
             add_set(group, *start);
         }
@@ -111,7 +110,7 @@ void SimNode::watch_departures() {
     }
 }
 
-void SimNode::record(wal::Batch batch, std::function<void()> done) {
+void SimNode::append_durably(wal::Batch batch, std::function<void()> done) {
     const GroupId group = batch.group;
     checker_.appending(id_, batch);
     process_->to_append.push_back(Append{group, 0, std::move(batch), std::move(done)});
@@ -120,8 +119,8 @@ void SimNode::record(wal::Batch batch, std::function<void()> done) {
 }
 
 void SimNode::close_set(GroupId set) {
-    lane_of(set).departures->stays(set) ? control_check_.makes_room(id_, set)
-                                        : control_check_.erases(id_, set);
+    lane_of(set).departures->is_refilled_here(set) ? control_check_.makes_room(id_, set)
+                                                   : control_check_.erases(id_, set);
     process_->told_of.erase(set);
     ask(set, [this, set] {
         process_->held.erase(set);
@@ -169,7 +168,7 @@ void SimNode::read_level_mark() {
     }
 }
 
-void SimNode::keep_level_mark() {
+void SimNode::update_level_mark() {
     process_->control->set_level_marked(level_marked_);
     const std::uint32_t level = node::level_to_mark(model(), id_, level_marked_);
     if (level <= level_marked_) {
@@ -182,13 +181,6 @@ void SimNode::keep_level_mark() {
             control_check_.marked(id_, level);
         }
     });
-}
-
-void SimNode::keep_first_level() {
-    if (settings_.first_level < kLevelOfClusterLevels) {
-        process_->core->tell_lanes([level = std::max(model().level, settings_.first_level)](
-                                       node::Lane& lane) { lane.view().level = level; });
-    }
 }
 
 // --- operators ---------------------------------------------------------------------------------
@@ -225,12 +217,12 @@ bool SimNode::knows(NodeId peer) const {
                                  : model().nodes.contains(peer);
 }
 
-node::Greeting SimNode::greeting() const {
+node::PeerHandshake SimNode::greeting() const {
     return {id_, name_, uuid_, boot_, program_level_, name_ + ":7000"};
 }
 
-void SimNode::on_connected(const node::Greeting& peer) {
-    process_->gate->on_connected(peer.id, peer.uuid);
+void SimNode::on_connected(const node::PeerHandshake& peer) {
+    process_->gate->on_connected(peer.id, peer.uuid, peer.level);
     turn();
 }
 
@@ -239,7 +231,7 @@ void SimNode::on_disconnected(NodeId peer) {
     turn();
 }
 
-void SimNode::on_peer_up(const node::Greeting& peer) {
+void SimNode::on_peer_up(const node::PeerHandshake& peer) {
     process_->greetings[peer.id] = peer;
     if (process_->gate->why_refused(peer)) {
         ++totals.strangers_refused;
@@ -258,7 +250,7 @@ bool SimNode::dials(NodeId peer) const {
     return knows(peer) || process_->gate->newcomers().contains(peer);
 }
 
-void SimNode::on_unknown(const node::Greeting& peer) {
+void SimNode::on_unknown(const node::PeerHandshake& peer) {
     process_->gate->on_unknown(peer);
     turn();
 }
@@ -337,13 +329,13 @@ void SimNode::take_raft(NodeId from, wire::Frame& frame) {
     process_->core->on_frame(from, frame);
 }
 
-bool SimNode::is_member(const node::Greeting& peer) const {
+bool SimNode::is_member(const node::PeerHandshake& peer) const {
     const auto& members = control_check_.truth().nodes;
     const auto member = members.find(peer.id);
     return member != members.end() && member->second.uuid == node::uuid_text(peer.uuid);
 }
 
-void SimNode::on_call(const node::Greeting& from, const wire::Call& call, Replied replied) {
+void SimNode::on_call(const node::PeerHandshake& from, const wire::Call& call, Replied replied) {
     if (const auto why = process_->gate->why_too_old(from)) {
         replied(wire::Reply{call.id, false, *why});
         return;

@@ -67,7 +67,7 @@ void SimNode::send_now(NodeId to, const wire::Frame& frame) {
 }
 
 void SimNode::send_out(NodeId to, const wire::Frame& frame) {
-    if (!process_->gate->speaks_to(to, frame) || !network_.is_open(id_, to)) {
+    if (!process_->gate->may_send_frame(to, frame) || !network_.is_open(id_, to)) {
         return;
     }
     ++totals.frames;

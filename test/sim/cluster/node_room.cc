@@ -73,7 +73,7 @@ bool SimNode::has_room_for(GroupId set, std::uint64_t bytes) {
 // manual has the operator make room.
 bool SimNode::needs_an_operator(const node::SetReplica& held) {
     const auto& voters = checker_.members(held.id()).voters;
-    const Index snapshot = held.snapshots().arriving();
+    const Index snapshot = held.snapshots().arriving_index();
     const auto others = std::ranges::count_if(voters, [&](NodeId voter) {
         return voter != id_ && !settings_.small_disks->given_up.contains(voter) &&
                checker_.durable_end(voter, held.id()) >= snapshot &&
@@ -96,15 +96,15 @@ void SimNode::watch_room() {
     const bool takes = !std::exchange(process_->chunk_refused, false) &&
                        room > settings_.small_disks->capacity(id_) / 16;
     process_->core->tell_lanes(
-        [takes](node::Lane& lane) { lane.view().snapshot_room.takes_chunks = takes; });
-    if (!process_->pace.is_due(process_->log->status().bytes_written, room, mono_ms())) {
+        [takes](node::Lane& lane) { lane.view().snapshot_capacity.accepts_chunks = takes; });
+    if (!process_->pace.needs_reports(process_->log->status().bytes_written, room, mono_ms())) {
         return;
     }
     process_->control->view([this](const node::ClusterView& view) {
-        const std::set<NodeId> pressed = process_->pace.look(view.reports, mono_ms());
+        const std::set<NodeId> pressed = process_->pace.nodes_to_throttle(view.reports, mono_ms());
         totals.paced_for_snapshots += pressed.size();
         process_->core->tell_lanes(
-            [pressed](node::Lane& lane) { lane.view().snapshot_room.pressed = pressed; });
+            [pressed](node::Lane& lane) { lane.view().snapshot_capacity.filling_nodes = pressed; });
     });
 }
 

@@ -163,12 +163,12 @@ bool SimNode::open_groups() {
         [this](const wal::Batch& batch) { return append_at_start(batch); });
     std::vector<GroupId> stored;
     for (GroupId set(1); set.value() <= last_set; set = set.next()) {
-        if (kvs_[set].applied() || recovery.holds(set)) {
+        if (kvs_[set].applied() || recovery.has_replica(set)) {
             stored.push_back(set);
         }
     }
     for (const GroupId set : recovery.sets(std::move(stored))) {
-        if (!lane_of(set).departures->is_away(set) && !open_set(set, recovery)) {
+        if (!lane_of(set).departures->has_moved_away(set) && !open_set(set, recovery)) {
             return false;
         }
     }
@@ -214,7 +214,6 @@ void SimNode::begin_process() {
     });
     open_campus();
     process_->control->begin();
-    keep_first_level();
     turn();
     tick();
     network_.started(id_);

@@ -32,7 +32,7 @@ private:
         kOrdered,  // the same, and ordered
         kKeeping,  // is rewound
         kBrief,    // its messages and transactions expire
-        kPlain,    // never defined, and used below level 3 too
+        kPlain,    // never defined
         kScratch,  // is deleted
         kDead,
         kRoles,

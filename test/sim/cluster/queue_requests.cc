@@ -345,7 +345,6 @@ RequestTotals QueueRequests::totals() const {
             sum.duplicates += op.duplicate ? 1 : 0;
             sum.dead_letters += op.kind == QueueKind::kReceive && !op.source.empty() ? 1 : 0;
             sum.to_other_sets += op.kind == QueueKind::kForward && op.n == 0 ? 1 : 0;
-            sum.below_level += op.kind == QueueKind::kSend && op.uid == 0 ? 1 : 0;
         }
     }
     return sum;

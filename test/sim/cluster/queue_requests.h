@@ -21,7 +21,6 @@ struct RequestTotals {
     std::uint64_t duplicates = 0;
     std::uint64_t dead_letters = 0;
     std::uint64_t to_other_sets = 0;
-    std::uint64_t below_level = 0;  // sends that an older level took
 };
 
 // The members behind the first are of no interest to the checker.

@@ -44,7 +44,7 @@ std::vector<keyed::Observation> observations_of(const std::string& key, SetMs at
 }
 
 // Nothing: the rule fires.
-std::optional<keyed::Observation> once_per(const keyed::Recall& recall) {
+std::optional<keyed::Observation> once_per(const keyed::DeferredRun& recall) {
     if (recall.name.rule != "flags" || recall.let_through) {
         return std::nullopt;
     }
@@ -58,7 +58,7 @@ std::optional<keyed::Observation> once_per(const keyed::Recall& recall) {
     return asking;
 }
 
-std::string line_of(const keyed::Recall& recall) {
+std::string line_of(const keyed::DeferredRun& recall) {
     if (recall.name.rule == "count") {
         return std::to_string(recall.results.at(0).summary.sum.integer());
     }
@@ -77,9 +77,9 @@ void add_observation(const keyed::Observation& observation, std::string& outputs
                         outputs);
 }
 
-void run_offline(keyed::OfflineKeys& keys, const std::vector<keyed::Recall>& recalls,
+void run_offline(keyed::OfflineKeys& keys, const std::vector<keyed::DeferredRun>& recalls,
                  Lines& lines) {
-    for (const keyed::Recall& recall : recalls) {
+    for (const keyed::DeferredRun& recall : recalls) {
         if (const auto asking = once_per(recall)) {
             run_offline(keys, keys.observe(*asking), lines);
         } else {
@@ -118,7 +118,7 @@ std::uint64_t RulesWithMemory::route(const Publish& publish, SetMs now, std::str
     if (others_.interested(publish.topic)) {
         others_.route(publish, now, outputs);
     }
-    if (level_ < kLevelOfRuleState || !publish.topic.starts_with("d/")) {
+    if (!publish.topic.starts_with("d/")) {
         return 1;
     }
     // One of the set that takes the publish, so that its time is known.
@@ -135,7 +135,7 @@ std::uint64_t RulesWithMemory::route(const Publish& publish, SetMs now, std::str
 }
 
 std::uint64_t RulesWithMemory::route_recall(std::string_view bytes, SetMs, std::string& outputs) {
-    keyed::Recall recall;
+    keyed::DeferredRun recall;
     CW_CHECK(decode(bytes, recall));
     if (const auto asking = once_per(recall)) {
         add_observation(*asking, outputs);

@@ -24,14 +24,12 @@ public:
 
     std::uint64_t route(const Publish& publish, SetMs now, std::string& outputs) override;
     std::uint64_t route_recall(std::string_view recall, SetMs now, std::string& outputs) override;
-    void keep_to_level(std::uint32_t level) override { level_ = std::max(level_, level); }
     [[nodiscard]] bool interested(std::string_view topic) const override {
         return topic.starts_with("d/") || others_.interested(topic);
     }
 
 private:
     Router& others_;
-    std::uint32_t level_ = 0;
 };
 
 // The items of the two outboxes, set after set. Empty: all is as it should be.

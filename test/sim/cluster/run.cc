@@ -8,10 +8,12 @@
 #include <absl/strings/str_join.h>
 
 #include "core/state/table/tables.h"
+#include "test/core/state/audit.h"
 #include "test/sim/cluster/app.h"
 #include "test/sim/cluster/campuses.h"
 #include "test/sim/cluster/clock_steps.h"
 #include "test/sim/cluster/floods.h"
+#include "test/sim/cluster/hashed_kv.h"
 #include "test/sim/cluster/mistakes.h"
 #include "test/sim/cluster/one_broker.h"
 #include "test/sim/cluster/ordered_sender.h"
@@ -48,7 +50,8 @@ public:
 
     Gateway pick_gateway() override;
     void will_delivered(std::uint64_t id) override;
-    bool has_level(std::uint32_t level) override;
+    // Whether every set applies entries at this level or above.
+    bool has_level(std::uint32_t level);
     [[nodiscard]] std::uint64_t generation() const override {
         return campuses_ ? campuses_->generation() : 1;
     }
@@ -90,6 +93,7 @@ private:
     void expect_cover();
     void check_covers();
     void judge();
+    void audit_tables();
     void expect_grown();
     void expect_settled();
     void make_devices();
@@ -661,13 +665,6 @@ void ClusterRun::check_history() {
     totals_.redelivered = report.totals.redelivered;
     totals_.owed = report.totals.owed;
     for (const Violation& violation : report.violations) {
-        // docs/concepts/guarantees.md, "Overtaken": a refused publish that is sent again, below
-        // level 2, and across a spread below level 21. A released level cannot be changed.
-        if ((at_->faults.totals.full_disks != 0 &&
-             refusal_not_remembered.contains(violation.sent_again)) ||
-            (options_.spread && refusal_not_handed_over.contains(violation.sent_again))) {
-            continue;
-        }
         world_.fail(std::string(name_of(violation.rule)) + ": " + violation.text);
     }
 }
@@ -901,6 +898,21 @@ void ClusterRun::judge() {
     }
 }
 
+void ClusterRun::audit_tables() {
+    for (const GroupId set : sets()) {
+        const Faults::Nodes nodes = voters(set);
+        if (nodes.empty()) {
+            continue;  // a child that is not founded yet
+        }
+        SimNode& voter = *nodes.front();
+        voter.machine(set).commit();
+        HashedKv table(voter.kv(set).committed(), voter.kv(set).applied());
+        if (const std::string wrong = state::audit(table, voter.machine(set)); !wrong.empty()) {
+            world_.fail("balance: set " + std::to_string(set.value()) + ": " + wrong);
+        }
+    }
+}
+
 RunResult ClusterRun::run() {
     begin();
     const TimeUs until = world_.now() + (campuses_                    ? 20
@@ -933,6 +945,9 @@ RunResult ClusterRun::run() {
     }
     if (!went_back) {
         judge();
+    }
+    if (world_.failure.empty()) {
+        audit_tables();
     }
     if (world_.failure.empty() && options_.seed % 5 == 2 && !campuses_ &&
         has_level(kLevelOfTwoTimes)) {

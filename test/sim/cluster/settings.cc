@@ -35,11 +35,11 @@ void draw_covers(Random& random, NodeSettings& settings) {
     }
 }
 
-// Products turn shadows on only at their level. A job crowds a narrow way with one page.
+// A job crowds a narrow way with one page.
 void draw_shadows(Random& random, NodeSettings& settings) {
     settings.first_level = kLevel;
     settings.limits.features_of = [](std::string_view) {
-        return shadow::Features{.shadows = true, .commands = true, .offers = true};
+        return shadow::Features{.shadows = true, .commands = true};
     };
     settings.queue_messages_max = OverflowRule::kQueueMessagesMax;
     if (random.chance(1, 2)) {
@@ -79,7 +79,7 @@ void draw_ways(Random& random, NodeSettings& settings) {
 
 void draw_floods(Random& random, NodeSettings& settings) {
     settings.sets = static_cast<std::uint32_t>(random.between(2, 4));
-    settings.bounds.exchange.mark_items = random.between(2, 24);
+    settings.bounds.exchange.brake_backlog_items = random.between(2, 24);
 }
 
 // With three sets a publisher, the owner and a receiver can each have a set of their own.
@@ -104,12 +104,6 @@ void draw_small_disks(const RunOptions& options, NodeSettings& settings) {
 
 bool begins_at_older_level(const RunOptions& options) {
     return options.seed % (options.splits ? 8 : 4) == 0 && !options.campus && !options.covers;
-}
-
-// Queues differ most below level 3, and that must not get rarer with each new level.
-std::uint32_t draw_older_level(Random& random, const RunOptions& options) {
-    const bool early = options.workload == Workload::kQueues && options.seed % 8 == 4;
-    return static_cast<std::uint32_t>(random.below(early ? 3 : kLevel));
 }
 
 }  // namespace
@@ -141,7 +135,7 @@ NodeSettings draw_settings(Random& random, const RunOptions& options) {
     settings.balance_ms = random.chance(1, 2) ? 0 : 1'000;
     settings.finish_upgrade_ms = random.chance(1, 2) ? 0 : 1'000;
     if (begins_at_older_level(options)) {
-        settings.first_level = draw_older_level(random, options);
+        settings.first_level = kLevelServedMin;
     }
     // The rule's queue is often full then, and apply refuses some messages of a run.
     if (options.seed % 4 == 1 && options.workload == Workload::kFull) {

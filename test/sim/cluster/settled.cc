@@ -122,7 +122,7 @@ std::string not_returned(const Surroundings& around, const Faults::Nodes& nodes)
         for (SimNode* node : nodes) {
             const replica::Replica* replica = node->replica_of(set);
             const auto receives = [set](const node::SetReplica* held) {
-                return held->id() == set && held->snapshots().receives();
+                return held->id() == set && held->snapshots().is_receiving();
             };
             if (around.checker.members(set).has_voter(node->id()) &&
                 (replica == nullptr || replica->applied() < compacted ||
@@ -141,7 +141,10 @@ std::string shut_brake(const Faults::Nodes& nodes) {
         }
         const node::Streams& streams = node->gateway()->streams();
         if (std::ranges::any_of(node->sets(),
-                                [](node::SetReplica* set) { return set->ways().braked(); }) ||
+                                [](node::SetReplica* set) {
+                                    return set->serving() &&
+                                           set->leadership()->peer_channels.braked();
+                                }) ||
             std::ranges::any_of(streams.sets(),
                                 [&](GroupId set) { return streams.is_braked(set); })) {
             return absl::StrCat("node ", node->id().value(), " still brakes publishers");
@@ -150,7 +153,7 @@ std::string shut_brake(const Faults::Nodes& nodes) {
     return "";
 }
 
-// Older levels and low disks may drop, but no run has them meet a limit at which they would.
+// Low disks may drop, but no run has them meet a limit at which they would.
 std::string eviction(const Faults::Nodes& nodes, bool purge) {
     for (SimNode* node : nodes) {
         if (!node->alive()) {

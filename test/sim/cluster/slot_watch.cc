@@ -8,6 +8,24 @@
 #include "test/sim/cluster/checker.h"
 
 namespace causeway::sim {
+namespace {
+
+// Returns whether the entry has a QoS 0 publish that is neither retained nor has outputs of rules.
+bool logs_plain_qos0(std::string_view entry) {
+    ByteReader frames(entry.substr(std::min(entry.size(), kEntryHeaderBytes)));
+    for (std::string_view bytes; next_frame(frames, bytes);) {
+        ByteReader in(bytes);
+        CommandHeader header;
+        if (Publish one; decode_header(in, header) && header.kind == CommandKind::kPublish &&
+                         decode(in, one) && one.outputs_only && !one.retain &&
+                         one.outputs.empty()) {
+            return true;
+        }
+    }
+    return false;
+}
+
+}  // namespace
 
 std::vector<SlotWatch::Routed> SlotWatch::new_commands(const state::Machine& machine,
                                                        std::string_view entry) {
@@ -70,6 +88,9 @@ std::string SlotWatch::judge(const Routed& command, state::Outputs& out) {
 }
 
 std::string SlotWatch::apply(state::Machine& machine, Index index, const SharedBytes& entry) {
+    if (logs_plain_qos0(entry.view())) {
+        return "INV-qos0-unlogged: a publish is logged that needs no log";
+    }
     const auto is_foreign = [&machine](std::string_view key) {
         const SetLayout* layout = machine.layout();
         return layout != nullptr && layout->slots.owner(slot_of(key)) != layout->self;

@@ -5,7 +5,6 @@
 
 #include "core/base/check.h"
 #include "core/message/body.h"
-#include "core/message/level.h"
 #include "core/queue/query.h"
 #include "test/sim/history/delivery_check.h"
 
@@ -78,9 +77,6 @@ bool SpreadOutputs::knows_queue(GroupId set) const {
 }
 
 void SpreadOutputs::prepare() {
-    if (!fleet_.has_level(kLevelOfSpreading)) {
-        return;
-    }
     routes_ = std::ranges::all_of(fleet_.sets(), [this](GroupId set) { return knows_queue(set); });
     if (routes_) {
         for (const auto& [who, filter] :

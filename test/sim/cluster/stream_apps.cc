@@ -6,7 +6,6 @@
 #include <absl/strings/str_join.h>
 
 #include "core/message/body.h"
-#include "core/message/level.h"
 
 namespace causeway::sim {
 
@@ -16,10 +15,6 @@ public:
 
     std::uint64_t route(const Publish& publish, SetMs /*now*/, std::string& outputs) override {
         const std::uint64_t id = id_of(parse_body(publish.body).payload);
-        if (!has_streams()) {
-            apps_.unrouted_.insert(id);
-            return 1;
-        }
         const std::string body = make_body({}, payload_of(id));
         for (const Role role : {kJournal, kKeyed, kScratch}) {
             const std::string_view key = role == kJournal ? "" : publish.topic;
@@ -31,9 +26,8 @@ public:
     [[nodiscard]] bool interested(std::string_view topic) const override {
         return topic.starts_with("d/");
     }
-    void keep_to_level(std::uint32_t level) override { level_ = level; }
-    [[nodiscard]] bool has_streams() const override { return level_ >= kLevelOfStreaming; }
-    [[nodiscard]] std::uint64_t generation() const override { return level_; }
+    [[nodiscard]] bool has_streams() const override { return true; }
+    [[nodiscard]] std::uint64_t generation() const override { return 1; }
     [[nodiscard]] std::vector<std::string> declarations() const override {
         std::string command;
         streaming::encode(CommandHeader{},
@@ -44,7 +38,6 @@ public:
 
 private:
     StreamApps& apps_;
-    std::uint32_t level_ = 0;
 };
 
 StreamApps::StreamApps(World& world, Fleet& fleet, ClusterChecker& logs, bool short_of_room)
@@ -239,8 +232,7 @@ void StreamApps::note_publishes() {
     for (const auto& [id, publish] : all) {
         for (const Role role : {kJournal, kKeyed, kScratch, kBrief}) {
             StreamHistory::Write write = publish;
-            write.owed =
-                role <= (requests_.short_of_room ? kJournal : kKeyed) && !unrouted_.contains(id);
+            write.owed = role <= (requests_.short_of_room ? kJournal : kKeyed);
             // Where its first copy may never have been seen, a repeat passes for a late one.
             write.flow = write.owed || write.once ? write.flow : "";
             requests_.history.writes[{names_[role], id}] = write;

@@ -61,7 +61,6 @@ private:
     std::array<streaming::Settings, kRoles> settings_;
     std::deque<StreamProducer> producers_;
     std::deque<StreamConsumer> consumers_;
-    std::set<std::uint64_t> unrouted_;  // ids that a leader took below the level of streams
     bool listed_ = false;
     std::map<streaming::PartitionId, StreamPart> unread_;
 };

@@ -17,7 +17,6 @@ void each_count(const RequestTotals& totals, auto take) {
     take("duplicates", totals.duplicates, 200);
     take("dead letters", totals.dead_letters, 100);
     take("forwards to other sets", totals.to_other_sets, 50);
-    take("sends below level 3", totals.below_level, 20);
 }
 
 void each_split_count(const RunTotals& totals, auto take) {

@@ -9,7 +9,7 @@ causeway_library(sim_history TEST
 
 add_executable(history_check history_check.cc)
 target_link_libraries(history_check PRIVATE sim_history)
-foreach(area cluster nemesis heavy soak)
+foreach(area cluster heavy)
   causeway_needed_by(${area} history_check)
 endforeach()
 

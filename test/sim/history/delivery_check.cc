@@ -191,8 +191,7 @@ private:
             }
             violate(Rule::kOrder,
                     describe(message, event.id) + " reaches " + text(event.who) + " after " +
-                        std::to_string(newest->second.second) + ", which was sent later",
-                    message.times_sent > 1 ? event.id : 0);
+                        std::to_string(newest->second.second) + ", which was sent later");
             return;
         }
         newest->second = {message.place, event.id};
@@ -277,10 +276,10 @@ private:
         return nullptr;
     }
 
-    void violate(Rule rule, std::string what, std::uint64_t sent_again = 0) {
+    void violate(Rule rule, std::string what) {
         ++report_.counts[static_cast<std::size_t>(rule)];
         if (report_.violations.size() < kShownMax) {
-            report_.violations.push_back({rule, std::move(what), sent_again});
+            report_.violations.push_back({rule, std::move(what)});
         }
     }
     [[nodiscard]] const std::string& text(Name name) const { return history_.names.text(name); }

@@ -35,7 +35,6 @@ std::string_view name_of(Rule rule);
 struct Violation {
     Rule rule;
     std::string text;
-    std::uint64_t sent_again = 0;  // kOrder: the id of the late message, if it was sent again
 };
 
 // How much was looked at: a run that asserts nothing of these may have tested nothing.

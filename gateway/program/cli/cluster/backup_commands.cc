@@ -16,10 +16,10 @@
 
 #include "core/base/secret_file.h"
 #include "core/io/clock.h"
-#include "gateway/admin/api/time_text.h"
 #include "gateway/admin/backup/certificates.h"
 #include "gateway/admin/backup/create.h"
 #include "gateway/admin/backup/restore.h"
+#include "gateway/http/time_text.h"
 #include "gateway/program/cli/shared/api_json.h"
 #include "gateway/program/cli/shared/api_url.h"
 #include "gateway/program/cli/shared/commands.h"
@@ -27,8 +27,8 @@
 #include "gateway/program/cli/shared/table.h"
 #include "gateway/program/config/config_paths.h"
 #include "gateway/program/config/rules_directory.h"
-#include "gateway/program/serve/key_source.h"
-#include "gateway/program/serve/program.h"
+#include "gateway/program/serve/access/key_source.h"
+#include "gateway/program/serve/process/program.h"
 
 namespace causeway::root {
 namespace {

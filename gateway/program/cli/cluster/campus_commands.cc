@@ -42,10 +42,6 @@ struct CampusArguments {
     }
 };
 
-tl::expected<Json, int> campus_answer(const HttpAnswer& answer) {
-    return json_or_exit_code(answer, "A second campus needs version 1.9 on every node.");
-}
-
 std::string seconds_text(const Json& ms) {
     return absl::StrCat(ms.get<std::uint64_t>() / 1000, ".", ms.get<std::uint64_t>() % 1000 / 100,
                         " s");
@@ -84,7 +80,7 @@ void print_campus(const Json& status) {
 }
 
 int show_campus(const CampusArguments& arguments) {
-    const auto status = campus_answer(send_request("GET", arguments.url()));
+    const auto status = json_or_exit_code(send_request("GET", arguments.url()));
     if (!status) {
         return status.error();
     }
@@ -96,7 +92,7 @@ int show_campus(const CampusArguments& arguments) {
 }
 
 int check_campus(const CampusArguments& arguments) {
-    const auto status = campus_answer(send_request("GET", arguments.url()));
+    const auto status = json_or_exit_code(send_request("GET", arguments.url()));
     if (!status) {
         return status.error();
     }
@@ -130,9 +126,9 @@ tl::expected<Json, int> change_campus(const CampusArguments& arguments, const st
     constexpr auto kLook = std::chrono::milliseconds(100);
     constexpr auto kTell = std::chrono::seconds(2);
     constexpr auto kSilence = std::chrono::seconds(60);
-    const auto before = campus_answer(send_request("GET", arguments.url()));
+    const auto before = json_or_exit_code(send_request("GET", arguments.url()));
     auto begun = before.and_then([&](const Json&) {
-        return campus_answer(send_request("POST", arguments.url(verb), body.dump()));
+        return json_or_exit_code(send_request("POST", arguments.url(verb), body.dump()));
     });
     if (!begun) {
         return begun;
@@ -158,7 +154,7 @@ tl::expected<Json, int> change_campus(const CampusArguments& arguments, const st
                    "own. Use one of those with `causeway campus status` to see how far it is.\n";
             return tl::unexpected(0);
         }
-        auto status = campus_answer(answer);
+        auto status = json_or_exit_code(answer);
         if (!status || is_over(*before, *status)) {
             return status;
         }
@@ -249,7 +245,7 @@ int export_campus(const CampusArguments& arguments) {
         std::cerr << arguments.file << ": " << std::generic_category().message(errno) << "\n";
         return 2;
     };
-    auto page = campus_answer(send_request("POST", arguments.url("export"), "{}"));
+    auto page = json_or_exit_code(send_request("POST", arguments.url("export"), "{}"));
     if (!page) {
         return page.error();
     }
@@ -264,8 +260,8 @@ int export_campus(const CampusArguments& arguments) {
     std::uint64_t notes = 0;
     std::uint64_t gaps = 0;
     for (; page && page->at("next").is_string();
-         page = campus_answer(send_request("POST", arguments.url("export"),
-                                           Json{{"after", page->at("next")}}.dump()))) {
+         page = json_or_exit_code(send_request("POST", arguments.url("export"),
+                                               Json{{"after", page->at("next")}}.dump()))) {
         for (const Json& gap : page->at("gaps")) {
             ++gaps;
             std::cerr << "gap: " << gap.get<std::string>() << "\n";

@@ -22,7 +22,7 @@
 #include "gateway/program/cli/shared/subcommands.h"
 #include "gateway/program/cli/shared/table.h"
 #include "gateway/program/config/config_paths.h"
-#include "gateway/program/serve/joining.h"
+#include "gateway/program/serve/cluster/joining.h"
 
 namespace causeway::root {
 namespace {

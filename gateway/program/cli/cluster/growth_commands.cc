@@ -43,10 +43,6 @@ struct GrowthArguments {
     [[nodiscard]] std::string url() const { return api + "/v1/cluster/grow"; }
 };
 
-tl::expected<Json, int> growth_answer(const HttpAnswer& answer) {
-    return json_or_exit_code(answer, "Growing needs version 1.8 on every node.");
-}
-
 std::string growth_plan_text(const Json& plan) {
     if (plan.at("splits").empty()) {
         return "no set needs to split\n";
@@ -83,7 +79,7 @@ std::string growth_text(const Json& state) {
 }
 
 int show_growth(const GrowthArguments& arguments) {
-    const auto state = growth_answer(send_request("GET", arguments.url()));
+    const auto state = json_or_exit_code(send_request("GET", arguments.url()));
     if (!state) {
         return state.error();
     }
@@ -110,7 +106,7 @@ tl::expected<Json, int> follow_growth(const GrowthArguments& arguments) {
         const auto now = std::chrono::steady_clock::now();
         const bool away = !answer.error.empty() || answer.status >= 500;
         if (!away || now > heard_at + kGrowthSilence) {
-            auto state = growth_answer(answer);
+            auto state = json_or_exit_code(answer);
             if (!state || (state->at("growing") == false &&
                            (state->at("sets") >= arguments.sets || now > begun + kGrowthNews))) {
                 return state;
@@ -131,7 +127,7 @@ tl::expected<Json, int> follow_growth(const GrowthArguments& arguments) {
 }
 
 int change_growth(const GrowthArguments& arguments, const std::string& url, const Json& body) {
-    const auto answer = growth_answer(send_request("POST", url, body.dump()));
+    const auto answer = json_or_exit_code(send_request("POST", url, body.dump()));
     if (!answer) {
         return answer.error();
     }
@@ -157,7 +153,7 @@ int split_sets(const GrowthArguments& arguments) {
         body["bytes_per_s"] = std::uint64_t{*arguments.mib_per_s} << 20U;
         url += "&bytes_per_s=" + body["bytes_per_s"].dump();
     }
-    const auto plan = growth_answer(send_request("GET", url));
+    const auto plan = json_or_exit_code(send_request("GET", url));
     if (!plan) {
         return plan.error();
     }

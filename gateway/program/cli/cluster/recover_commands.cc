@@ -11,12 +11,12 @@
 
 #include "core/crypto/crypto.h"
 #include "core/io/clock.h"
-#include "gateway/admin/api/time_text.h"
 #include "gateway/admin/backup/recover.h"
 #include "gateway/admin/backup/replacement.h"
+#include "gateway/http/time_text.h"
 #include "gateway/program/cli/shared/commands.h"
 #include "gateway/program/config/config_paths.h"
-#include "gateway/program/serve/program.h"
+#include "gateway/program/serve/process/program.h"
 
 namespace causeway::root {
 namespace {

@@ -12,7 +12,7 @@
 #include "gateway/program/cli/shared/commands.h"
 #include "gateway/program/cli/shared/http_client.h"
 #include "gateway/program/config/config_paths.h"
-#include "gateway/program/serve/program.h"
+#include "gateway/program/serve/process/program.h"
 
 namespace causeway::root {
 namespace {

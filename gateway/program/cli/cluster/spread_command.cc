@@ -55,10 +55,6 @@ struct SpreadArguments {
     [[nodiscard]] std::string url() const { return api + "/v1/cluster/spread"; }
 };
 
-tl::expected<Json, int> spread_answer(const HttpAnswer& answer) {
-    return json_or_exit_code(answer, "Spreading needs version 1.16 on every node.");
-}
-
 // Null: the prefix is not listed.
 Json spread_entry(const Json& list, const std::string& prefix) {
     for (const Json& entry : list.at("prefixes")) {
@@ -166,7 +162,7 @@ tl::expected<Json, int> follow_spread(const SpreadArguments& arguments, const st
         const HttpAnswer answer = client.request("GET", arguments.url());
         std::string waits = "the API does not answer";
         if (answer.error.empty() && answer.status < 500) {
-            auto list = spread_answer(answer);
+            auto list = json_or_exit_code(answer);
             if (!list) {
                 return list;
             }
@@ -218,7 +214,7 @@ int spread_prefix(const SpreadArguments& arguments, const std::string& prefix, c
         return 1;
     }
     const auto answer =
-        spread_answer(send_request("POST", arguments.url(), Json{{"prefix", prefix}}.dump()));
+        json_or_exit_code(send_request("POST", arguments.url(), Json{{"prefix", prefix}}.dump()));
     if (!answer) {
         return answer.error();
     }
@@ -243,7 +239,7 @@ int run_spread(const SpreadArguments& arguments) {
         std::cerr << why << "\n";
         return 2;
     }
-    const auto list = spread_answer(send_request("GET", arguments.url()));
+    const auto list = json_or_exit_code(send_request("GET", arguments.url()));
     if (!list) {
         return list.error();
     }

@@ -12,7 +12,7 @@
 #include "gateway/program/cli/cluster/upgrade_plan.h"
 #include "gateway/program/cli/shared/api_json.h"
 #include "gateway/program/cli/shared/commands.h"
-#include "gateway/program/serve/program.h"
+#include "gateway/program/serve/process/program.h"
 
 namespace causeway::root {
 namespace {
@@ -212,7 +212,7 @@ void add_upgrade_commands(CLI::App& cluster, int& exit_code) {
     upgrade->require_subcommand(1);
     upgrade->footer(
         "Examples:\n"
-        "  causeway cluster upgrade plan --to 1.1.0   before each node\n"
+        "  causeway cluster upgrade plan --to X.Y.Z   before each node\n"
         "  causeway cluster upgrade plan n2           before n2 is stopped for any reason\n"
         "  causeway cluster upgrade finish            after the last node\n"
         "Exit code: 0 done, 1 refused or not done in time, 2 the request failed.");

@@ -34,7 +34,7 @@ bool shows_last_seen(const DeviceListArguments& arguments) {
            (!arguments.json && terminal_columns() != 0);
 }
 
-// The parameters that a hub before version 1.19 may ignore, each after an ampersand.
+// The parameters of a search, each after an ampersand.
 std::string device_search_query(const DeviceListArguments& arguments) {
     std::string query;
     const auto add = [&query](const char* name, const std::vector<std::string>& values) {
@@ -69,11 +69,6 @@ public:
             return std::nullopt;
         }
         Json page = Json::parse(*text);
-        if (searches() && !page.contains("conditions")) {
-            std::cerr << "this node is older than version 1.19, and cannot search or count "
-                         "devices: upgrade it, or name another node with --api\n";
-            return std::nullopt;
-        }
         for (const Json& node : page.value("missing_nodes", Json::array())) {
             if (missing_nodes_.insert(node.get<std::string>()).second) {
                 std::cerr << "node " << node << " does not answer: its devices count as offline\n";

@@ -5,7 +5,7 @@
 #include <thread>
 #include <utility>
 
-#include "gateway/admin/api/secrets.h"
+#include "gateway/admin/api/documents/secrets.h"
 #include "gateway/program/cli/shared/api_json.h"
 #include "gateway/program/cli/shared/password.h"
 #include "gateway/program/cli/shared/standard_output.h"

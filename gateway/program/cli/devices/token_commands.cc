@@ -6,7 +6,7 @@
 
 #include <CLI/CLI.hpp>
 
-#include "gateway/admin/api/time_text.h"
+#include "gateway/http/time_text.h"
 #include "gateway/program/cli/shared/api_json.h"
 #include "gateway/program/cli/shared/commands.h"
 #include "gateway/program/cli/shared/standard_output.h"

@@ -15,7 +15,7 @@
 
 #include "core/base/one_line.h"
 #include "core/message/topic.h"
-#include "gateway/admin/api/time_text.h"
+#include "gateway/http/time_text.h"
 #include "gateway/program/cli/rules/rule_files.h"
 #include "gateway/program/cli/rules/rules_canary.h"
 #include "gateway/program/cli/rules/sink_warnings.h"
@@ -311,14 +311,12 @@ void print_rule_failure(const Json& failure) {
               << std::string(display_width(std::string(excerpt.begin(), caret)), ' ') << "^\n";
 }
 
-// An older hub has no such list.
 Json last_rule_failures(const RulesClusterArguments& arguments) {
     const auto answer =
         request(arguments.api + "/v1/rules/failures?limit=" + std::to_string(arguments.failures) +
                     "&rule=" + escape_url(arguments.rule),
                 std::nullopt);
-    const auto text = answer.status == 404 ? std::nullopt : good(answer);
-    return Json::parse(text.value_or(R"({"failures": [], "suspended": []})"));
+    return Json::parse(good(answer).value_or(R"({"failures": [], "suspended": []})"));
 }
 
 void print_rule_failures(const Json& last) {

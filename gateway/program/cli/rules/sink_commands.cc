@@ -100,7 +100,7 @@ int ask_about_sinks(const queue_cli::Call& call, void (*print)(const Json&)) {
     }
     (call.json ? display::print_json : print)(answer);
     for (const Json& node : answer.at("missing_nodes")) {
-        std::cerr << node.get<std::string>() << " does not answer, or has an older version\n";
+        std::cerr << node.get<std::string>() << " does not answer\n";
     }
     queue_cli::warn_of_missing_sets(answer);
     return 0;

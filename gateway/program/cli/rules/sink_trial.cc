@@ -24,7 +24,7 @@
 #include "core/io/clock.h"
 #include "gateway/program/cli/rules/rules_offline.h"
 #include "gateway/program/cli/shared/display.h"
-#include "gateway/program/serve/destinations.h"
+#include "gateway/program/serve/rules/destinations.h"
 #include "rules/engine/run_tests.h"
 #include "rules/runner/runner.h"
 #include "rules/sink/delivery_ids.h"

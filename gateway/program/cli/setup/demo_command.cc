@@ -274,8 +274,7 @@ int play_demo(const DemoArguments& arguments, const std::vector<DemoRecord>& rec
             return 1;
         }
     }
-    const auto all = json_or_exit_code(send_request("GET", arguments.api + "/v1/listeners"),
-                                       "The demo needs a hub of version 1.19 or later.");
+    const auto all = json_or_exit_code(send_request("GET", arguments.api + "/v1/listeners"));
     const Json rules = all ? ask_api("GET", arguments.api + "/v1/rules") : Json();
     if (rules.is_null()) {
         return 2;

@@ -19,7 +19,7 @@
 #include "core/wal/posix_disk.h"
 #include "gateway/access/auth/password.h"
 #include "gateway/access/tokens/token.h"
-#include "gateway/admin/api/secrets.h"
+#include "gateway/admin/api/documents/secrets.h"
 
 namespace causeway::root {
 namespace {

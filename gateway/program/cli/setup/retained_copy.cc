@@ -19,7 +19,7 @@
 #include "core/crypto/crypto.h"
 #include "core/message/own_topic.h"
 #include "core/message/topic.h"
-#include "gateway/admin/api/secrets.h"
+#include "gateway/admin/api/documents/secrets.h"
 #include "gateway/program/cli/setup/source_broker.h"
 #include "gateway/program/cli/shared/api_json.h"
 #include "gateway/program/cli/shared/display.h"

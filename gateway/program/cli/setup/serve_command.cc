@@ -13,9 +13,9 @@
 #include "gateway/program/cli/shared/commands.h"
 #include "gateway/program/config/config_paths.h"
 #include "gateway/program/config/known_keys.h"
-#include "gateway/program/serve/program_log.h"
+#include "gateway/program/serve/process/program_log.h"
 #include "gateway/program/serve/serve.h"
-#include "gateway/program/serve/serve_check.h"
+#include "gateway/program/serve/check/serve_check.h"
 
 namespace causeway::root {
 namespace {

@@ -8,13 +8,9 @@
 
 namespace causeway::root {
 
-tl::expected<nlohmann::json, int> json_or_exit_code(const HttpAnswer& answer,
-                                                    const char* if_unknown) {
+tl::expected<nlohmann::json, int> json_or_exit_code(const HttpAnswer& answer) {
     if (const auto text = good(answer)) {
         return nlohmann::json::parse(*text);
-    }
-    if (answer.status == 404) {
-        std::cerr << if_unknown << "\n";
     }
     return tl::unexpected(answer.status == 409 ? 1 : 2);
 }

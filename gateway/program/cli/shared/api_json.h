@@ -18,10 +18,8 @@ namespace causeway::root {
 
 inline constexpr const char* kDefaultApi = "http://127.0.0.1:8080";
 
-// At an error stderr says why, and adds `if_unknown` if the hub lacks the route. The exit code is 1
-// for a conflict, and else 2.
-tl::expected<nlohmann::json, int> json_or_exit_code(const HttpAnswer& answer,
-                                                    const char* if_unknown);
+// At an error stderr says why. The exit code is 1 for a conflict, and else 2.
+tl::expected<nlohmann::json, int> json_or_exit_code(const HttpAnswer& answer);
 
 // Null when it failed, and stderr says why.
 inline nlohmann::json ask_api(const std::string& method, const std::string& url,

@@ -11,7 +11,7 @@
 #include <limits>
 
 #include "core/base/one_line.h"
-#include "gateway/admin/api/time_text.h"
+#include "gateway/http/time_text.h"
 #include "gateway/program/cli/shared/table.h"
 
 namespace causeway::root::display {

@@ -8,7 +8,7 @@
 #include <CLI/CLI.hpp>
 
 #include "core/base/one_line.h"
-#include "gateway/admin/api/time_text.h"
+#include "gateway/http/time_text.h"
 #include "gateway/admin/audit/log.h"
 #include "gateway/program/cli/shared/api_json.h"
 #include "gateway/program/cli/shared/api_url.h"
@@ -109,7 +109,7 @@ int search_audit(const AuditArguments& arguments) {
         std::cerr << "There may be older ones: raise --max, or use --until\n";
     }
     for (const std::string& node : missing) {
-        std::cerr << node << " does not answer, or has an older version: its records are missing\n";
+        std::cerr << node << " does not answer: its records are missing\n";
     }
     return records.empty() ? 1 : 0;
 }

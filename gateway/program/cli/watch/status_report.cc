@@ -240,8 +240,7 @@ StatusLines status_of_upgrade(const Json& upgrade) {
         return {};
     }
     StatusLines lines = upgrade.value("waits_for", StatusLines());
-    lines.insert(lines.begin(), absl::StrCat("to format level ", display::cell(upgrade, "level"),
-                                             " is not finished",
+    lines.insert(lines.begin(), absl::StrCat("is not finished",
                                              upgrade.at("stage") == "ready"
                                                  ? "; `causeway cluster upgrade finish` finishes it"
                                                  : ""));

@@ -169,7 +169,6 @@ std::vector<std::string> top_lines(const nlohmann::json& overview, std::size_t c
                   "unaccounted"});
     page.figures("Sinks", balance.at("sinks"), 3,
                  {"made", "delivered", "pending", "evicted", "dead_lettered", "unaccounted"});
-    // A hub of an older version has no such part.
     if (balance.contains("streams") && balance.at("streams").at("made") != 0) {
         page.figures("Streams", balance.at("streams"), 2,
                      {"made", "retained", "pending", "expired", "compacted", "deleted", "dropped",

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <sstream>
 
-#include "gateway/admin/api/time_text.h"
 #include "gateway/admin/tracing/story_text.h"
+#include "gateway/http/time_text.h"
 #include "gateway/program/cli/shared/display.h"
 
 namespace causeway::root {

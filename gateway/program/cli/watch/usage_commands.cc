@@ -127,8 +127,7 @@ int show_usage(const UsageArguments& arguments) {
     const std::string query = arguments.owner ? "?owner=" + escape_url(*arguments.owner)
                               : limit != 0    ? "?limit=" + std::to_string(limit)
                                               : "";
-    const auto usage = json_or_exit_code(send_request("GET", arguments.api + "/v1/usage" + query),
-                                         "Usage needs version 1.18 on every node.");
+    const auto usage = json_or_exit_code(send_request("GET", arguments.api + "/v1/usage" + query));
     if (!usage) {
         return usage.error();
     }

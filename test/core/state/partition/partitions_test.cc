@@ -128,7 +128,7 @@ TEST_P(RecordStream, CompactionEndsAtABatchThatHasChanged) {
 TEST_P(RecordStream, RecordsOfAnUnknownStreamWaitInOrderUpToABound) {
     route(2, 0, "a");
     route(2, 0, "b");
-    constexpr std::size_t kLarge = Intake::kUnplacedBytesMax / 4;
+    constexpr std::size_t kLarge = Intake::kPendingBytesMax / 4;
     for (int i = 0; i < 4; ++i) {
         EXPECT_EQ(route(2, 3, std::string(kLarge, 'x')), ResultCode::kOk);
     }
@@ -233,8 +233,8 @@ TEST(Leaps, NoRestoreGivesWhatTheLostHubOrAnEarlierRestoreCanHaveGiven) {
     constexpr std::uint64_t kLargestBatch = streaming::kInflatedBytesMax / 7;
     const auto flood = [](Partition partition, SetMs from, SetMs until) {
         for (SetMs now = from; now <= until; ++now) {
-            while (!is_in_debt(partition, now)) {
-                pay_offsets(partition, kLargestBatch, now);
+            while (!exceeds_offset_rate(partition, now)) {
+                charge_offsets(partition, kLargestBatch, now);
                 partition.end = partition.next() + kLargestBatch;
             }
         }
@@ -254,7 +254,8 @@ TEST(Leaps, NoRestoreGivesWhatTheLostHubOrAnEarlierRestoreCanHaveGiven) {
     EXPECT_EQ(owing.next(), restored(160'000).next())
         << "the time counts from the state that was kept";
     EXPECT_GE(flood({}, 100'000, 160'000), 120'000'000U);
-    EXPECT_FALSE(is_in_debt(restored(9'000'000), 200'000)) << "a wrong clock stops no producer";
+    EXPECT_FALSE(exceeds_offset_rate(restored(9'000'000), 200'000))
+        << "a wrong clock stops no producer";
 }
 
 TEST_P(RecordStream, AHomeThatFellBehindLearnsItsStreamAndGivesNoOffsetAgain) {
@@ -316,15 +317,16 @@ TEST(ProducerRows, TheOneThatIsSilentLongestMakesWay) {
     };
     for (std::size_t i = 0; i < Producers::kRowsMax; ++i) {
         ++context.meta.time;
-        producers.note(partition, head(i, 0), i);
+        producers.record_batch(partition, head(i, 0), i);
     }
-    producers.note(partition, head(0, 0x7FFFFFFF), 0);
-    producers.note(partition, head(Producers::kRowsMax, 1), 0);
-    EXPECT_EQ(producers.judge(partition, head(1, 1), false).fault, Fault::kUnknownProducer);
-    EXPECT_EQ(producers.judge(partition, head(2, 1), false).fault, Fault::kNone);
+    producers.record_batch(partition, head(0, 0x7FFFFFFF), 0);
+    producers.record_batch(partition, head(Producers::kRowsMax, 1), 0);
+    EXPECT_EQ(producers.check_sequence(partition, head(1, 1), false).fault,
+              Fault::kUnknownProducer);
+    EXPECT_EQ(producers.check_sequence(partition, head(2, 1), false).fault, Fault::kNone);
     streaming::BatchHead wrapped = head(0, 0);
     wrapped.count = 2;
-    EXPECT_EQ(producers.judge(partition, wrapped, false).fault, Fault::kNone);
+    EXPECT_EQ(producers.check_sequence(partition, wrapped, false).fault, Fault::kNone);
 }
 
 class ProducersOfOwners : public ::testing::Test {
@@ -345,16 +347,16 @@ protected:
         const std::int64_t first = next;
         for (; count != 0; --count) {
             ++context.meta.time;
-            producers->note(partition_of(stream),
-                            {.producer = next++, .epoch = 0, .sequence = 0, .count = 1}, 0,
-                            stream.owner);
+            producers->record_batch(partition_of(stream),
+                                    {.producer = next++, .epoch = 0, .sequence = 0, .count = 1}, 0,
+                                    stream.owner);
         }
         return first;
     }
     bool knows(Stream stream, std::int64_t producer) {
         const streaming::BatchHead again{
             .producer = producer, .epoch = 0, .sequence = 0, .count = 1};
-        return producers->judge(partition_of(stream), again, true).repeats.has_value();
+        return producers->check_sequence(partition_of(stream), again, true).repeats.has_value();
     }
     void restart() {
         producers = std::make_unique<Producers>(context);
@@ -390,7 +392,7 @@ TEST_F(ProducersOfOwners, TheLargestStreamOfTheLargestOwnerMakesWay) {
 }
 
 TEST_F(ProducersOfOwners, BelowTheLevelTheOldestMakesWay) {
-    context.meta.limits.level = kLevelOfOwners - 1;
+    context.meta.limits.level = 12;
     const Stream neighbour{1, "@blue"};
     const Stream offender{2, "@red"};
     const std::int64_t quiet = produce(neighbour, 2);
@@ -400,7 +402,7 @@ TEST_F(ProducersOfOwners, BelowTheLevelTheOldestMakesWay) {
     // Its next batch gives a pair its owner.
     context.meta.limits.level = kLevel;
     const streaming::BatchHead second{.producer = quiet + 1, .epoch = 0, .sequence = 1, .count = 1};
-    producers->note(partition_of(neighbour), second, 1, neighbour.owner);
+    producers->record_batch(partition_of(neighbour), second, 1, neighbour.owner);
     produce(offender, Producers::kRowsMax);
     EXPECT_TRUE(knows(neighbour, quiet + 1));
 }

@@ -221,8 +221,8 @@ private:
 
     void check_item(std::string_view key, std::string_view row) {
         Item item;
-        need(decode(row, item) && number(key, 1) > part_.adopted &&
-                 number(key, 1) <= part_.adopt_upto,
+        need(decode(row, item) && number(key, 1) > part_.converted_upto &&
+                 number(key, 1) <= part_.legacy_upto,
              "an item that will not become a block");
         ++counted_.messages;
         counted_.bytes += item.bytes();
@@ -267,7 +267,7 @@ private:
     void check_recollections(Table table) {
         std::string split;
         const bool has_split = kv_.get(key_of(Table::kSplit), split);
-        RecollectionRange range;
+        DedupRange range;
         get_row(kv_, key_of(table), range);
         need((range.first == range.end) == (range.timer_at == 0), "the timer of remembered ids");
         std::set<std::string, std::less<>> listed;
@@ -286,7 +286,7 @@ private:
         each(key_of(table, "i"),
              [&](auto key, auto) { need(listed.contains(key), "an id stays for ever"); });
         each(key_of(table, "t"), [&](std::string_view key, std::string_view row) {
-            RecollectionTally tally;
+            DedupUsage tally;
             need(read_row(row, tally) && tally.bytes != 0 &&
                      tally.bytes <= bytes[std::string(key.substr(2))],
                  "an owner is charged for ids that are forgotten");

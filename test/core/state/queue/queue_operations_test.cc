@@ -380,7 +380,7 @@ TEST_P(QueueKeys, WhatIsRewoundWaitsForAllOfARun) {
 // A replica of an older program performs the same entries.
 TEST(QueueAtLevel5, TakesNoEarlierReceiptAndKeepsARunTogether) {
     Rig rig(Rig::Mode::kLive);
-    rig.run(0, StateLimits{.level = kLevelOfEarlierReceipts - 1});
+    rig.run(0, StateLimits{.level = 5});
     QueueApp q(rig, "q");
     q.define({.ordered = true});
     q.send("a1 a2");
@@ -501,7 +501,7 @@ TEST_P(QueueTransaction, IsCommittedOnceAlsoByAnotherLeader) {
 
 TEST_P(QueueTransaction, ARepeatedPrepareMayHaveAnotherSpan) {
     StateLimits limits = rig.machine().limits();
-    limits.level = kLevelOfInsight;
+    limits.level = 5;
     rig.limits(limits);
     const auto prepare_in = [&](std::string_view span, std::string_view payload) {
         std::string properties;

@@ -355,7 +355,7 @@ TEST_P(QueueSplit, AnySetTakesThePlainSendsOfAQueueThatSpreads) {
     EXPECT_EQ(app(1).drain() + app(2).drain(), "plain");
 
     Rig older(GetParam());
-    older.run(0, StateLimits{.level = kLevelOfSplits - 1});
+    older.run(0, StateLimits{.level = 5});
     EXPECT_EQ(older.run(0, mq::Command{"q", mq::Define{0, {.spread = true}}}).code,
               ResultCode::kInvalid);
 }
@@ -373,7 +373,7 @@ std::vector<std::uint64_t> self_items_kept(bool child) {
     }
     for (const std::uint32_t slot : {kStays, kMoves}) {
         std::string recall;
-        encode(keyed::Recall{.key = name_in(slot)}, recall);
+        encode(keyed::DeferredRun{.key = name_in(slot)}, recall);
         const std::string client = name_in(kMoves - slot);
         Item item;
         item.message.client_id = client;

@@ -1,4 +1,4 @@
-// Where the messages of queues lie: what blocks cost, how the items of level 2 become blocks, and
+// Where the messages of queues lie: what blocks cost, how the items of level 0 become blocks, and
 // what travels between sets.
 #include <string>
 #include <vector>
@@ -83,11 +83,11 @@ TEST_F(QueueBlocks, APurgeIsErasedInSteps) {
     EXPECT_EQ(rows_in(rig, Table::kBlock), 0U);
 }
 
-// Level 2 has left messages 1 to 600, and 601 with a delay of 100 s. 1 and 2 are leased for 30 s.
+// Level 0 has left messages 1 to 600, and 601 with a delay of 100 s. 1 and 2 are leased for 30 s.
 class QueueItems : public StateTest {
 protected:
     QueueItems() {
-        rig.limits({.level = 2});
+        rig.limits({.level = 0});
         rig.run(0, QueueDeclare{.queue = "q", .retention_s = 1000});
         std::vector<std::string> sends;
         for (int n = 1; n <= 601; ++n) {
@@ -145,12 +145,12 @@ TEST_P(QueueMigration, APurgeInTheMiddleTakesTheItemsToo) {
     EXPECT_EQ(rows_in(rig, Table::kItem) + rows_in(rig, Table::kBlock), 0U);
 }
 
-// One queue, whose home is set 1. Set 2 begins at level 2.
+// One queue, whose home is set 1. Set 2 begins at level 0.
 class QueueInTwoSets : public ::testing::TestWithParam<Rig::Mode> {
 protected:
     QueueInTwoSets() {
         sets.rig(1).rise();
-        sets.rig(2).limits({.level = 2});
+        sets.rig(2).limits({.level = 0});
     }
     std::string name() {
         std::string text = "q";
@@ -179,8 +179,8 @@ CAUSEWAY_STATE_TESTS_OF(QueueHome, QueueInTwoSets);
 TEST_P(QueueHome, ItsDefinitionRaisesAnotherSetWhoseMessagesStayThere) {
     route("before");
     define({.rewind_s = 5});
-    sets.rig(2).limits({.level = 2});
-    EXPECT_EQ(sets.rig(2).machine().limits().level, kLevelOfQueues);
+    sets.rig(2).limits({.level = 0});
+    EXPECT_EQ(sets.rig(2).machine().limits().level, 3U);
     EXPECT_EQ(away.describe().settings.rewind_s, 5U);
     route("after");
     EXPECT_EQ(away.drain(), "before after");

@@ -14,7 +14,7 @@ using ::testing::ElementsAre;
 class App : public StateTest {
 protected:
     App() {
-        limits.level = kLevelOfBackpressure;
+        limits.level = kLevelServedMin;
         limits.inbox.messages_max = 100'000;
         rig.limits(limits);
     }
@@ -153,7 +153,7 @@ TEST_P(CatchingUp, Qos2DoesNotGoAhead) {
 
 TEST_P(CatchingUp, NothingGoesAheadOfEventsOrQueuesOrBelowTheLevel) {
     const StateLimits newest = limits;
-    limits.level = kLevelOfBackpressure - 1;
+    limits.level = 12;
     Rig older(GetParam());
     older.limits(limits);
     const StreamId stream = older.hello(1);
@@ -195,7 +195,7 @@ TEST(PushWindow, IsBounded) {
     Session session;
     session.connection.receive_maximum = 20;
     push_window::widen(session, 60'000, context.now());
-    EXPECT_EQ(push_window::size(context, session), 20 + push_window::kAheadMax);
+    EXPECT_EQ(push_window::size(context, session), 20 + push_window::kPrefetchMax);
 }
 
 TEST(SharedBodies, ABacklogOfSmallMessagesTakesNoMemory) {
@@ -209,9 +209,9 @@ TEST(SharedBodies, ABacklogOfSmallMessagesTakesNoMemory) {
     }
     const std::string body = make_body("", std::string(200, 'x'));
     const ItemMessage message{"t", "device", body};
-    context.meta.limits.level = kLevelOfBackpressure - 1;
+    context.meta.limits.level = 12;
     EXPECT_NE(items.put_body(message, 4), 0U);
-    context.meta.limits.level = kLevelOfBackpressure;
+    context.meta.limits.level = kLevelServedMin;
     EXPECT_EQ(items.put_body(message, 4), 0U);
     EXPECT_NE(items.put_body(message, 100), 0U);
 }

@@ -118,7 +118,7 @@ TEST_P(EventsTest, NoneIsMadeUnasked) {
 }
 
 TEST_P(EventsTest, SayWhoTheClientIsAndWhereItComesFrom) {
-    use_level(kLevelOfInsight);
+    use_level(5);
     ask_for_all();
     const StreamId stream = rig.hello(1);
     rig.open(stream, login("ann", "10.0.0.1", 1));
@@ -140,7 +140,7 @@ TEST_P(EventsTest, SayWhoTheClientIsAndWhereItComesFrom) {
 }
 
 TEST_P(EventsTest, ALoginIsNotKeptUnaskedAndIsNeverStale) {
-    use_level(kLevelOfInsight);
+    use_level(5);
     ask(mask_of(EventKind::kClientDisconnected));
     const StreamId stream = rig.hello(1);
     rig.open(stream, login("ann", "10.0.0.1", 1));
@@ -153,7 +153,7 @@ TEST_P(EventsTest, ALoginIsNotKeptUnaskedAndIsNeverStale) {
 }
 
 TEST_P(EventsTest, PresenceCarriesEpochs) {
-    use_level(kLevelOfInsight - 1);
+    use_level(3);
     ask_for_all();
     const StreamId stream = rig.hello(1);
     Open command;

@@ -17,7 +17,7 @@ namespace {
 class TwoSetsApart : public ::testing::TestWithParam<Rig::Mode> {
 protected:
     TwoSetsApart() {
-        limits.level = kLevelOfFairWaits;
+        limits.level = kLevelServedMin;
         limits.waiting_subscribes_max = 90;
         sets.limits(limits);
     }
@@ -104,7 +104,7 @@ TEST_P(FairSubscribes, TheShareReturnsWhenTheWaitsEnd) {
 }
 
 TEST_P(FairSubscribes, TheReserveComesWithItsLevel) {
-    limits.level = kLevelOfFairWaits - 1;
+    limits.level = 12;
     sets.limits(limits);
     EXPECT_EQ(flood("red/ann"), 90);
     EXPECT_EQ(flood("blue/d1"), 0);
@@ -113,18 +113,12 @@ TEST_P(FairSubscribes, TheReserveComesWithItsLevel) {
 }
 
 TEST_P(FairSubscribes, AWayFullOfInterestsHasAReserve) {
-    limits.level = kLevelOfFairWaits - 1;
     limits.subscriptions_per_session_max = 100'000;
     limits.peer = {.messages_max = ~std::uint64_t{0}, .bytes_max = 1'000'000};
     sets.limits(limits);
     const std::uint64_t offender = connect("red/ann");
     const std::uint64_t neighbour = connect("blue/d1");
-    EXPECT_EQ(subscribe(offender, 33'000).back(), '\x97');
-    EXPECT_EQ(subscribe(neighbour), "\x97");
-    home.rise();
-    const std::string codes = subscribe(offender, 200);
-    EXPECT_EQ(codes.front(), '\1');
-    EXPECT_EQ(codes.back(), '\x97');
+    EXPECT_EQ(subscribe(offender, 33'200).back(), '\x97');
     reload_from_snapshot();
     EXPECT_EQ(subscribe(offender), "\x97");
     EXPECT_EQ(subscribe(neighbour), "\1");

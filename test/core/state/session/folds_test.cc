@@ -73,7 +73,7 @@ TEST(FoldOf, OnlyInterestsMayBeFoldsAndDamagedOnesAreRefused) {
 class Downlinks {
 public:
     explicit Downlinks(Rig::Mode mode) : sets(3, mode) {
-        limits.level = kLevelOfFoldedInterests;
+        limits.level = kLevelServedMin;
         limits.peer.unfolded_filters_max = 2;
         sets.limits(limits);
         sets.on_outputs = [this](std::uint32_t, const Outputs& out) {
@@ -294,12 +294,12 @@ TEST_P(Folding, OnlyWildcardsAtQos0AreToldAsThat) {
 }
 
 TEST_P(Folding, OlderFiltersFoldWhenTheyAreSubscribedAgainWhateverTheOwnersLevel) {
-    limits.level = kLevelOfFoldedInterests - 1;
+    limits.level = 12;
     sets.limits(limits);
     const std::vector<std::string> older = add(1, 5);
     add(3, 5);
     EXPECT_EQ(interests(), 10U);
-    limits.level = kLevelOfFoldedInterests;
+    limits.level = kLevelServedMin;
     sets.rig(1).limits(limits);
     EXPECT_EQ(subscribe(older[0], topic_of(older[0])).code, ResultCode::kOk);
     add(1, 2);

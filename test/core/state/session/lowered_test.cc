@@ -93,7 +93,7 @@ TEST_P(Lowered, OtherCopiesAtQos0StillPass) {
 }
 
 TEST_P(Lowered, AnOlderLevelKeepsItsBehaviour) {
-    fall_behind(kLevelOfLoweredQos - 1);
+    fall_behind(12);
     rig.subscribe(stream, epoch, "t", 0);
     EXPECT_THAT(publish("3"), ElementsAre("1 n0 q0 t=3"));
     EXPECT_FALSE(keeps_place());

@@ -79,7 +79,7 @@ TEST_P(Room, AtLevel21OneInboxTakesNearlyAllOfTheBoundAndMakesWayForOthers) {
 
 TEST_P(Room, AtOlderLevelsAnInboxTakesHalfOfTheBound) {
     StateLimits limits;
-    limits.level = kLevelOfBackpressure - 1;
+    limits.level = 12;
     limits.inbox.bytes_max = 100 * kMiB;
     limits.all_inboxes_bytes_max = 60 * kMiB;
     rig.limits(limits);
@@ -374,8 +374,8 @@ protected:
         command.opener = {.device = "lock/d", .incarnation = 1, .takes_commands = true};
         return rig.open(s, command).epoch;
     }
-    void leave_with_a_request_waiting(std::uint32_t level) {
-        inbox_limit(5, level);
+    void leave_with_a_request_waiting() {
+        inbox_limit(5);
         const std::uint64_t epoch = connect(1);
         rig.subscribe(s, epoch, "lock/d/$commands/+/request", 1);
         rig.subscribe(s, epoch, "t", 1);
@@ -386,7 +386,7 @@ protected:
 CAUSEWAY_STATE_TESTS_OF(WakeUps, WakeUpsTest);
 
 TEST_P(WakeUps, TakeThePlaceOfNoMessage) {
-    leave_with_a_request_waiting(kLevel);
+    leave_with_a_request_waiting();
     publish_numbers(1, 4);
     connect(2);
     EXPECT_EQ(rig.statistics().inbox_messages, 5U);
@@ -397,7 +397,7 @@ TEST_P(WakeUps, TakeThePlaceOfNoMessage) {
 }
 
 TEST_P(WakeUps, DoNotPileUpWhileTheDeviceKeepsComingBack) {
-    leave_with_a_request_waiting(kLevel);
+    leave_with_a_request_waiting();
     publish_numbers(1, 5);
     for (std::uint64_t nonce = 2; nonce < 100; ++nonce) {
         rig.close(s, connect(nonce));
@@ -407,7 +407,7 @@ TEST_P(WakeUps, DoNotPileUpWhileTheDeviceKeepsComingBack) {
 }
 
 TEST_P(WakeUps, GiveNoRoomOnceTheyAreAcknowledged) {
-    leave_with_a_request_waiting(kLevel);
+    leave_with_a_request_waiting();
     const std::uint64_t epoch = connect(2);
     EXPECT_EQ(rig.statistics().inbox_messages, 1U);
     rig.ack(s, {{epoch, 1, 1}});
@@ -422,14 +422,6 @@ TEST_P(WakeUps, AreNotConfusedWithMessagesOnTheirTopic) {
         rig.publish("lock/d/$commands/get/request", "x");
     }
     EXPECT_EQ(rig.statistics().inbox_messages, 5U);
-    EXPECT_EQ(rig.counters().inbox.evicted, 1U);
-}
-
-TEST_P(WakeUps, CountAsMessagesInTheLogOfLevel15) {
-    leave_with_a_request_waiting(kLevelOfOffers);
-    publish_numbers(1, 4);
-    connect(2);
-    publish_numbers(5, 5);
     EXPECT_EQ(rig.counters().inbox.evicted, 1U);
 }
 

@@ -174,7 +174,7 @@ TEST_P(Users, SessionsAreBoundedInEachSet) {
 }
 
 TEST_P(Users, NothingIsRecordedBelowTheLevel) {
-    limits.level = kLevelOfUsers - 1;
+    limits.level = 5;
     sets.limits(limits);
     const Client alice = open("phone", user("u/alice"));
     EXPECT_EQ(sets.run(sets.home("phone"), Readable{alice.answer.epoch, "x"}).code,

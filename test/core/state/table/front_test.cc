@@ -62,7 +62,7 @@ protected:
 INSTANTIATE_TEST_SUITE_P(Levels, Front, ::testing::Values(kLevel));
 // Queues lie in items at one level, and in blocks at the other.
 class QueueFront : public Front {};
-INSTANTIATE_TEST_SUITE_P(Levels, QueueFront, ::testing::Values(2U, kLevel));
+INSTANTIATE_TEST_SUITE_P(Levels, QueueFront, ::testing::Values(0U, kLevel));
 
 TEST_P(QueueFront, OfAQueueIsFoundAtOnceAfterManyAcknowledgements) {
     send(kMany);

@@ -280,12 +280,12 @@ TEST_P(LateAnswer, WaitsForASetThatWorksOffItsBacklog) {
         }
         EXPECT_EQ(sets.subscribe(in_1, epoch, filter, 1).code, ResultCode::kLater);
     };
-    subscribe_behind_flood(kLevelOfOwners - 1, in_2 + "/a");
+    subscribe_behind_flood(12, in_2 + "/a");
     EXPECT_EQ(after_five_seconds(true), "\x80");
-    subscribe_behind_flood(kLevelOfOwners, in_2 + "/b");
+    subscribe_behind_flood(kLevelServedMin, in_2 + "/b");
     EXPECT_EQ(after_five_seconds(true), kStillWaiting);
     EXPECT_EQ(after_five_seconds(false), "\x80");
-    subscribe_behind_flood(kLevelOfOwners, in_2 + "/c");
+    subscribe_behind_flood(kLevelServedMin, in_2 + "/c");
     for (int round = 0; round < 3; ++round) {
         EXPECT_EQ(after_five_seconds(true), kStillWaiting);
     }
@@ -294,7 +294,7 @@ TEST_P(LateAnswer, WaitsForASetThatWorksOffItsBacklog) {
 }
 
 TEST_P(LateAnswer, IsNotRefusedBecauseItsOwnSetWasBehind) {
-    sets.limits(StateLimits{.level = kLevelOfFairWaits});
+    sets.limits(StateLimits{.level = kLevelServedMin});
     sets.pump();
     const auto step_after = [&](SetMs ms) {
         sets.pass_ms(ms);
@@ -315,7 +315,7 @@ TEST_P(LateAnswer, IsNotRefusedBecauseItsOwnSetWasBehind) {
 }
 
 TEST_P(LateAnswer, OneStepRenewsAllWaits) {
-    sets.limits(StateLimits{.level = kLevelOfFairWaits});
+    sets.limits(StateLimits{.level = kLevelServedMin});
     sets.pump();
     for (int i = 0; i < 300; ++i) {
         sets.subscribe(in_1, epoch, in_2 + "/a", 1);

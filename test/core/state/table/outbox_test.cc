@@ -100,7 +100,7 @@ TEST_P(OutboxRange, GivesUpOnlyTheFirst) {
 }
 
 TEST_P(OutboxRange, IsOneDeliveryBelowItsLevel) {
-    rig.limits({.level = kLevelOfDestinations - 1});
+    rig.limits({.level = 5});
     owe("abc");
     EXPECT_EQ(delivered(1, 2), ResultCode::kOk);
     EXPECT_EQ(owed(), "bc");

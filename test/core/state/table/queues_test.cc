@@ -35,7 +35,7 @@ protected:
     }
 
     Rig rig{std::get<0>(GetParam())};
-    const bool in_blocks = std::get<1>(GetParam()) >= kLevelOfQueues;
+    const bool in_blocks = std::get<1>(GetParam()) >= 3;
     std::uint64_t due_in = 0;  // ms
 
     void declare(QueueDeclare command = {}) {
@@ -85,7 +85,7 @@ std::string mode_and_level(const ::testing::TestParamInfo<QueueTest::ParamType>&
     INSTANTIATE_TEST_SUITE_P(                                                           \
         Modes, Suite,                                                                   \
         ::testing::Combine(::testing::Values(Rig::Mode::kLive, Rig::Mode::kRestarting), \
-                           ::testing::Values(2U, kLevel)),                              \
+                           ::testing::Values(0U, kLevel)),                              \
         mode_and_level)
 
 CAUSEWAY_QUEUE_TESTS(OperatorQueue);

@@ -110,7 +110,6 @@ TEST(Password, EachCostIsItsOwn) {
         EXPECT_TRUE(has_cost(*hash, cost));
         EXPECT_FALSE(has_cost(*hash, PasswordCost::kFull));
         EXPECT_EQ(hash->is_quick(), cost == PasswordCost::kNone);
-        EXPECT_EQ(hash->is_of_every_level(), cost == PasswordCost::kLight);
     }
 }
 

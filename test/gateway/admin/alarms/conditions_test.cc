@@ -58,7 +58,7 @@ TEST_F(Conditions, Disk) {
 }
 
 TEST_F(Conditions, TheRoomForBacklogs) {
-    node::BacklogRoom& room = vitals.backlogs;
+    node::BacklogCapacity& room = vitals.backlogs;
     room.held = {.inboxes = 1U << 20, .outboxes = 99U << 20};
     room.held_bytes = 100U << 20;
     room.lasts_ms = 3 * 3'600'000;
@@ -79,15 +79,15 @@ TEST_F(Conditions, InboxesAndWays) {
     EXPECT_EQ(with(facts.inboxes_full_percent["a/b"], 37), "");
     EXPECT_EQ(with(facts.sets[1].ways_full_percent, 49), "ways_full/1?");
     EXPECT_EQ(with(facts.sets[1].ways_full_percent, 50), "ways_full/1");
-    EXPECT_EQ(with(facts.sets[1].ways[2].age_ms, 60'000), "ways_full/1 way_old/2");
+    EXPECT_EQ(with(facts.sets[1].peer_channels[2].age_ms, 60'000), "ways_full/1 way_old/2");
 }
 
 TEST_F(Conditions, AWayIsAsOldAsItsOldestItem) {
     WayAges ages;
     const auto age = [&](MonoMs now, std::uint64_t acked, std::uint64_t newest) {
-        facts.sets[1].ways[2] = {newest, acked, newest - acked, 99};
+        facts.sets[1].peer_channels[2] = {newest, acked, newest - acked, 99};
         ages.judge(facts.sets, now);
-        return facts.sets[1].ways[2].age_ms;
+        return facts.sets[1].peer_channels[2].age_ms;
     };
     EXPECT_EQ(age(1'000, 0, 10), 0U);
     EXPECT_EQ(age(2'000, 9, 20), 1'000U);
@@ -264,7 +264,7 @@ TEST_F(Conditions, NodesAndSets) {
 
 TEST_F(Conditions, ABrokenLinkIsNamedUnlessItsPeerIsAway) {
     node::Vitals::Member& peer = vitals.members[NodeId(2)];
-    peer.unreached = true;
+    peer.lacks_direct_link = true;
     peer.relay = "n3";
     EXPECT_EQ(found(), "link_broken/n1/n2");
     EXPECT_EQ(cause(), "n1 has no direct link to n2, and n3 is relaying.");

@@ -3,7 +3,6 @@
 
 #include <gtest/gtest.h>
 
-#include "core/message/level.h"
 #include "gateway/admin/alarms/conditions.h"
 #include "gateway/admin/alarms/forms.h"
 
@@ -190,35 +189,30 @@ TEST_F(Judging, TheLargestBookFitsItsDocument) {
     EXPECT_EQ(book.raised.size(), kKinds + (kKinds - single.size()) * kOfOneKindMax);
     EXPECT_TRUE(book.raised.contains("queue_old/*"));
     EXPECT_EQ(book.cleared.size(), kClearedMax);
-    EXPECT_LE(text_of(book, kLevel).size(), control::kAlarmBookBytesMax / 4 * 3)
-        << "room for more kinds";
-    EXPECT_EQ(book_of(text_of(book, kLevel)), book);
+    EXPECT_LE(text_of(book).size(), control::kAlarmBookBytesMax / 4 * 3) << "room for more kinds";
+    EXPECT_EQ(book_of(text_of(book)), book);
     while (book.raised.size() > 150) {
         book.raised.erase(book.raised.begin());
     }
-    EXPECT_GT(text_of(book, kLevel).size(), control::kDocumentBytesMax);
-    EXPECT_LE(text_of(book, kLevelOfBackpressure - 1).size(), control::kDocumentBytesMax);
+    EXPECT_GT(text_of(book).size(), control::kDocumentBytesMax);
 }
 
-TEST(Forms, TheBookHasTheTextOfLevel4) {
+TEST(Forms, TheBookOfAnOlderReleaseIsRead) {
     const std::string text = R"({"cleared":[["lag","n1","",1,"behind",1,2,3,4]],"number":6,)"
                              R"("raised":[["queue_full","","q",2,"full",5,6,0,0]]})";
     const Book book = book_of(text);
     EXPECT_EQ(book.raised.at("queue_full/q").severity, Severity::kCritical);
     EXPECT_EQ(book.cleared.at(0),
               (Alarm{{Kind::kLag, "n1", "", Severity::kWarning, "behind"}, 1, 2, 3, 4}));
-    EXPECT_EQ(text_of(book, kLevelOfInsight), text);
 }
 
-TEST(Forms, RaisedRowsAreShorterFromLevel17) {
+TEST(Forms, RaisedRowsLeaveOutWhatTheReaderCanTell) {
     const std::string text = R"({"cleared":[],"number":8,"raised":[["queue_full","","*",1,"",7,8],)"
                              R"(["","","q",2,"full",5,6]]})";
     const Book book = book_of(text);
-    EXPECT_EQ(text_of(book, kLevelOfOwners), text);
-    EXPECT_EQ(text_of(book, kLevelOfOwners - 1),
-              R"({"cleared":[],"number":8,"raised":[["queue_full","","*",1,)"
-              R"("There are more alarms of this kind than can be listed.",7,8,0,0],)"
-              R"(["queue_full","","q",2,"full",5,6,0,0]]})");
+    EXPECT_EQ(text_of(book), text);
+    EXPECT_EQ(book.raised.at("queue_full/*").cause,
+              "There are more alarms of this kind than can be listed.");
 }
 
 TEST(Forms, WhatCannotBeReadIsLeftOut) {

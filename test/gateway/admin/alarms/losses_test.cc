@@ -28,8 +28,8 @@ TEST(LossRecord, IsBoundedAndCountsAll) {
 // The app is at home in set 1, and away. Each set restarts after every entry.
 class SetLosses : public testing::Test {
 protected:
-    void begin(std::uint32_t level) {
-        limits.level = level;
+    void begin() {
+        limits.level = kLevel;
         sets.limits(limits);
         const std::uint64_t epoch = sets.open(app, 1);
         sets.subscribe(app, epoch, "#");
@@ -64,7 +64,7 @@ protected:
 
 TEST_F(SetLosses, StayWithTheParentUntilAllThatWereSeenAreCleared) {
     limits.inbox.messages_max = 2;
-    begin(kLevel);
+    begin();
     const SetMs first = rig.now();
     publish(1, 3);
     sets.pass_ms(500);
@@ -78,31 +78,17 @@ TEST_F(SetLosses, StayWithTheParentUntilAllThatWereSeenAreCleared) {
     EXPECT_TRUE(rig.statistics().losses.empty());
 }
 
-TEST_F(SetLosses, BelowLevel13OnlyTheLogIsTold) {
-    limits.peer.messages_max = 4;
-    begin(kLevelOfBackpressure - 1);
-    publish(2, 2);
-    EXPECT_EQ(survey(2).sets[2].ways_full_percent, 50U);
-    publish(2, 3);
-    EXPECT_EQ(sets.rig(2).out().losses.count(Loss::kWayFull), 1U);
-    EXPECT_TRUE(sets.rig(2).statistics().losses.empty());
-    sets.rig(2).publish(sets.key_in(2), "x", 0);
-    EXPECT_EQ(sets.rig(2).counters().peer.evicted, 2U);
-    EXPECT_TRUE(sets.rig(2).out().losses.empty()) << "QoS 0 is no loss";
-    EXPECT_EQ(clear(0), ResultCode::kNotFound) << "as older programs answer";
-}
-
 TEST_F(SetLosses, TheSurveyWarnsAtHalfOfAShare) {
     limits.all_inboxes_bytes_max = 10U << 20;
     limits.peer.bytes_max = 2U << 20;
-    begin(kLevel);
+    begin();
     publish(1, 4, 1U << 20);
     EXPECT_TRUE(survey(1).inboxes_full_percent.empty());
     publish(1, 1, 1U << 20);
     EXPECT_EQ(survey(1).inboxes_full_percent[app], 50U);
     publish(2, 2, 512U << 10);
     EXPECT_EQ(survey(2).sets[2].ways_full_percent, 50U);
-    EXPECT_EQ(survey(2).sets[2].ways[1].items, 2U);
+    EXPECT_EQ(survey(2).sets[2].peer_channels[1].items, 2U);
 }
 
 TEST(InboxSurvey, FindsTheFullestAmongManyInSlices) {

@@ -74,17 +74,15 @@ TEST_F(AlarmState, ManyQueuesAreSurveyedInSlicesWithoutReadingMessages) {
     EXPECT_EQ(rig.written() + rig.read_bytes(), 0U);
 }
 
-TEST_F(AlarmState, ANumberIsAnnouncedOnceAndOnlyFromLevel4) {
+TEST_F(AlarmState, ANumberIsAnnouncedOnce) {
     const std::string body = make_body({}, "x");
     const auto announce = [&](std::uint64_t number) {
         return rig.run(0, Announce{number, true, "$SYS/alarms/clocks", body}).code;
     };
     StateLimits limits;
-    limits.level = kLevelOfQueues;
+    limits.level = kLevel;
     limits.events = mask_of(EventKind::kAlarmCleared);
     rig.limits(limits);
-    EXPECT_EQ(announce(7), ResultCode::kInvalid);
-    rig.rise();
     const StreamId stream = rig.hello(1);
     rig.subscribe(stream, rig.open(stream, "app", 1), "$SYS/alarms/#", 1);
     EXPECT_EQ(announce(7), ResultCode::kOk);

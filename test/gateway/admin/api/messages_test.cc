@@ -11,7 +11,7 @@
 
 #include "core/io/http_connection.h"
 #include "core/message/command.h"
-#include "gateway/admin/api/guard.h"
+#include "gateway/admin/api/guard/guard.h"
 #include "gateway/http/json_body.h"
 #include "gateway/queues/api/queues_api.h"
 

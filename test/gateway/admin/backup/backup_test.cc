@@ -116,10 +116,11 @@ TEST(Cut, StreamsHaveNeitherAGapNorNumbersOfTheFuture) {
     auto sets = two_sets().cut.sets;
     for (std::uint64_t accepted = 0; accepted < 12; ++accepted) {
         sets[2].content.streams[0].accepted = accepted;
-        EXPECT_EQ(node::check_sets(sets).has_value(), accepted >= 4 && accepted <= 9) << accepted;
+        EXPECT_EQ(node::check_cut_consistency(sets).has_value(), accepted >= 4 && accepted <= 9)
+            << accepted;
     }
     sets[2].content.streams.clear();
-    EXPECT_FALSE(node::check_sets(sets));
+    EXPECT_FALSE(node::check_cut_consistency(sets));
 }
 
 TEST(Cut, HasAllSetsOfOneLayoutWhoseIdsMayHaveGaps) {
@@ -127,11 +128,12 @@ TEST(Cut, HasAllSetsOfOneLayoutWhoseIdsMayHaveGaps) {
     auto& sets = grown.cut.sets;
     sets[1].layout = 3;
     sets[2].layout = 2;
-    EXPECT_FALSE(node::check_sets(sets));  // The parent has divided, and its child is missing.
+    EXPECT_FALSE(
+        node::check_cut_consistency(sets));  // The parent has divided, and its child is missing.
     sets.push_back({7, 1, 5, {1}, 10, 0, {}, 3});
-    EXPECT_FALSE(node::check_sets(sets));  // The other set has not heard of it.
+    EXPECT_FALSE(node::check_cut_consistency(sets));  // The other set has not heard of it.
     sets[2].layout = 3;
-    EXPECT_TRUE(node::check_sets(sets));
+    EXPECT_TRUE(node::check_cut_consistency(sets));
     sets[1].since = 10;
     EXPECT_TRUE(follows(grown, two_sets()));
     sets[3].since = 10;
@@ -146,7 +148,7 @@ TEST(Cut, ALeaderCountsWhileAMajorityKnowsNoLaterTerm) {
             group.group = GroupId(1);
             group.term = Term(term);
         }
-        return node::led_throughout(two_sets().cut.sets[1], reports);
+        return node::kept_leadership(two_sets().cut.sets[1], reports);
     };
     EXPECT_TRUE(counts({{1, 5}, {2, 4}, {3, 6}}));
     EXPECT_FALSE(counts({{1, 5}}));

@@ -106,7 +106,7 @@ TEST_F(CanaryTrial, AMessageIsSeenThroughByTheRulesThatObservedIt) {
     const auto recalled = [&](const keyed::Change& change) {
         std::string bytes;
         std::string outputs;
-        encode(change.recalls.at(0), bytes);
+        encode(change.deferred_runs.at(0), bytes);
         router.route_recall(bytes, 5'000, outputs);
         return std::string(only_output(outputs).target);
     };

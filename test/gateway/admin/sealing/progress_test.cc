@@ -3,8 +3,6 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "core/message/level.h"
-
 namespace causeway::sealing {
 namespace {
 
@@ -21,32 +19,25 @@ NodeReport with_keys(const std::string& name, std::vector<std::string> keys) {
 TEST(SealingProgress, AKeyIsAgreedOnWhenEveryNodeHasItFirst) {
     const Agreement before{{"b", "a"}, true};
     const NodeReport ready = with_keys("n1", {"a", "b"});
-    EXPECT_EQ(progress_of(kLevelOfSealing, before, {ready, ready}).next,
-              (Agreement{{"a", "b"}, false}));
+    EXPECT_EQ(progress_of(before, {ready, ready}).next, (Agreement{{"a", "b"}, false}));
     for (const auto& [other, why] :
          {std::pair(with_keys("n2", {"b", "a"}), "n2 has key b"),
           std::pair(report_of("n2", "{}"), "n2 has no key"),
           std::pair(report_of("n2", std::nullopt), "n2 does not answer")}) {
-        const Progress progress = progress_of(kLevelOfSealing, before, {other, ready});
+        const Progress progress = progress_of(before, {other, ready});
         EXPECT_EQ(progress.state, State::kWaiting);
         EXPECT_FALSE(progress.next);
         EXPECT_THAT(progress.waits, ElementsAre(HasSubstr(why)));
     }
 }
 
-TEST(SealingProgress, ItWaitsForTheLevel) {
-    const Progress progress = progress_of(kLevelOfSealing - 1, {}, {with_keys("n1", {"a"})});
-    EXPECT_FALSE(progress.next);
-    EXPECT_THAT(progress.waits, ElementsAre(HasSubstr("upgrade finish")));
-}
-
 TEST(SealingProgress, ASilentNodeMattersOnlyWhileThereIsWork) {
     const std::vector nodes{with_keys("n1", {"a"}), report_of("n2", std::nullopt)};
-    EXPECT_EQ(progress_of(kLevelOfSealing, {{"a"}, false}, nodes).waits.size(), 1U);
-    const Progress sealed = progress_of(kLevelOfSealing, {{"a"}, true}, nodes);
+    EXPECT_EQ(progress_of({{"a"}, false}, nodes).waits.size(), 1U);
+    const Progress sealed = progress_of({{"a"}, true}, nodes);
     EXPECT_EQ(sealed.state, State::kSealed);
     EXPECT_TRUE(sealed.waits.empty());
-    EXPECT_EQ(progress_of(kLevelOfSealing, {}, {nodes.back()}).state, State::kOff);
+    EXPECT_EQ(progress_of({}, {nodes.back()}).state, State::kOff);
 }
 
 }  // namespace

@@ -23,7 +23,7 @@ protected:
         std::uint64_t token = 0;
         std::uint32_t max = 0;
         std::string queue;
-        std::optional<std::string> consumer;  // none: by the older command
+        std::optional<std::string> consumer;
     };
     void consume(std::uint64_t nonce, std::initializer_list<std::string_view> names) {
         std::vector<session::QueueSubscription> queues;
@@ -37,19 +37,14 @@ protected:
         const Asked asked = take();
         std::string detail;
         std::string held;
-        ByteWriter(detail).varint(due_in);
         for (std::uint64_t i = 0; i < messages; ++i) {
-            append_queue_message(QueueMessage{}, detail);
             mq::append(mq::Held{}, held);
         }
-        if (asked.consumer) {
-            mq::Answer newer;
-            newer.number = 30'000;
-            newer.due_in_ms = due_in;
-            newer.messages = held;
-            detail.clear();
-            mq::encode(newer, detail);
-        }
+        mq::Answer given;
+        given.number = 30'000;
+        given.due_in_ms = due_in;
+        given.messages = held;
+        mq::encode(given, detail);
         consumers.on_result(asked.token, ResultCode::kOk, detail, now);
     }
     Asked take() {
@@ -79,21 +74,8 @@ protected:
         ByteReader in(command);
         CommandHeader header;
         CW_CHECK(decode_header(in, header));
-        if (header.kind == CommandKind::kQueueAck) {
-            QueueAck ack;
-            CW_CHECK(decode(in, ack) && token == 0);
-            removed_.push_back(std::string(ack.queue) + "@" + std::to_string(set.value()) + ":" +
-                               std::to_string(ack.receipts.size()));
-            return;
-        }
         if (waiters_when_asked_ == 0) {
             waiters_when_asked_ = waiters;  // of the first question
-        }
-        if (header.kind == CommandKind::kQueueReceive) {
-            QueueReceive receive;
-            CW_CHECK(decode(in, receive) && token != 0);
-            asked_.push_back(Asked{set, token, receive.max, std::string(receive.queue), {}});
-            return;
         }
         mq::Command newer;
         CW_CHECK(mq::decode(in, newer));
@@ -343,26 +325,6 @@ TEST_F(ConsumersTest, AConnectionThatEndsIsForgotten) {
     consumers.flush();
     EXPECT_THAT(removed_, ElementsAre("q@2:1")) << "what it acknowledged is removed all the same";
     EXPECT_EQ(given_back_, 1);
-}
-
-TEST_F(ConsumersTest, ASetBelowLevel3GetsTheOlderCommandsUntilItHasRisen) {
-    sets_ = {GroupId(1)};
-    consume(7, {"q"});
-    consumers.on_result(take().token, ResultCode::kInvalid, {}, now);
-    ASSERT_EQ(asked_.size(), 1U);
-    EXPECT_FALSE(asked_[0].consumer);
-    answer(2);
-    EXPECT_EQ(delivered_[7], 2);
-    consumers.acknowledge(last_);
-    consumers.give_back(last_);
-    consumers.flush();
-    EXPECT_THAT(removed_, ElementsAre("q@1:1"));
-    EXPECT_EQ(given_back_, 0);
-    run_dry();
-    consumers.on_timer(now += 30'000);
-    EXPECT_EQ(asked_.at(0).consumer, "worker");
-    answer(1);
-    EXPECT_EQ(last_.lease_ends_at, now + 30'000);
 }
 
 TEST_F(ConsumersTest, ALongClientIdIsCutBetweenCharacters) {

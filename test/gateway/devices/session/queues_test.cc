@@ -140,43 +140,6 @@ TEST_P(QueuesEachVersion, MixedWithOtherFilters) {
     EXPECT_EQ(device.queue_returned.size(), 1U);
 }
 
-TEST_P(QueuesEachVersion, BelowLevel3NotForASessionThatOutlivesItsConnection) {
-    Device persistent;
-    mqtt::ConnectProperties properties;
-    properties.session_expiry_interval_s = 60;
-    persistent.online(GetParam(), properties, false);
-    persistent.packet(subscribe({"$queue/jobs"}));
-    const auto suback = persistent.take<mqtt::Suback>();
-    EXPECT_THAT(suback.reason_codes,
-                ElementsAre(refused(ReasonCode::kImplementationSpecificError)));
-    EXPECT_EQ(persistent.session.queue_room(), 0U);
-}
-
-TEST_P(QueuesEachVersion, BelowLevel3NotWithAnInboxOfASharedSubscription) {
-    device.packet(subscribe({"$share/g/a"}, 0));
-    device.answer(ResultCode::kOk, std::string_view("\0", 1));
-    EXPECT_THAT(codes(), ElementsAre(ReasonCode::kSuccess));
-    Device other;
-    other.online(GetParam());
-    // The queue is first here ...
-    device.packet(subscribe({"$queue/jobs", "$share/g/b"}));
-    const auto second = device.take<mqtt::Suback>();
-    EXPECT_THAT(
-        second.reason_codes,
-        ElementsAre(ReasonCode::kGrantedQos1, refused(ReasonCode::kImplementationSpecificError)));
-    EXPECT_EQ(second.properties.reason_string.has_value(), v5());
-    EXPECT_TRUE(device.asked.empty()) << "the core would begin an inbox";
-    // ... and last here.
-    other.packet(subscribe({"$share/g/b"}));
-    other.answer(ResultCode::kOk, "\1");
-    other.take<mqtt::Suback>();
-    other.packet(subscribe({"$queue/jobs"}));
-    const auto last = other.take<mqtt::Suback>();
-    EXPECT_THAT(last.reason_codes, ElementsAre(refused(ReasonCode::kImplementationSpecificError)));
-    EXPECT_EQ(last.properties.reason_string.has_value(), v5());
-    EXPECT_TRUE(other.session.queues().empty());
-}
-
 TEST_P(QueuesEachVersion, NoMoreThanTheClientTakes) {
     Limits limits;
     limits.inflight_max = 3;
@@ -237,27 +200,6 @@ TEST(Queues, ARefusedMessageReturnsToItsQueue) {
     EXPECT_EQ(device.session.queue_room(), 64U);
 }
 
-// It ends with the connection, but it began before it: its inbox is there.
-TEST(Queues, BelowLevel3NotForASessionThatWasResumed) {
-    for (const bool present : {false, true}) {
-        Device device;
-        mqtt::Connect connect;
-        connect.version = Version::k5;
-        connect.client_id = "dev";
-        device.connect(connect);
-        device.answer_open({device.epoch, 0, present});
-        device.take<mqtt::Connack>();
-        mqtt::Subscribe packet;
-        packet.packet_id = 9;
-        packet.subscriptions.emplace_back().filter = "$queue/jobs";
-        packet.subscriptions.back().qos = 1;
-        device.packet(packet);
-        EXPECT_THAT(device.take<mqtt::Suback>().reason_codes,
-                    ElementsAre(present ? ReasonCode::kImplementationSpecificError
-                                        : ReasonCode::kGrantedQos1));
-    }
-}
-
 // [MQTT-3.1.2-29] [MQTT-3.9.2-1]
 TEST(Queues, TheReasonIsLeftOutForWhoCannotTakeIt) {
     for (const int which : {0, 1, 2}) {
@@ -303,7 +245,7 @@ TEST_P(QueuesByQos, AMessageTooLargeForTheClientReturnsToItsQueue) {
 
 INSTANTIATE_TEST_SUITE_P(Qos, QueuesByQos, testing::Values(0, 1));
 
-// The home of the session is at level 3.
+// The answer to OPEN has the queues of the session.
 class KeptQueues : public testing::Test {
 protected:
     static SessionQueues jobs(std::uint64_t first = 1, std::uint64_t last = 0) {

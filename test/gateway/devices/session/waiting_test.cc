@@ -12,8 +12,8 @@ namespace waiting_test {
 using testing::ElementsAre;
 using testing::IsEmpty;
 
-TEST(KeptBodies, EqualBytesAreKeptOnceUntilTheLastUserLetsGo) {
-    KeptBodies bodies;
+TEST(SharedBodies, EqualBytesAreKeptOnceUntilTheLastUserLetsGo) {
+    SharedBodies bodies;
     const std::string bytes(5'000, 'x');
     SharedBytes first = bodies.keep(SharedBytes::copy("frame" + bytes).slice(5));
     bodies.end_turn();
@@ -27,8 +27,8 @@ TEST(KeptBodies, EqualBytesAreKeptOnceUntilTheLastUserLetsGo) {
     EXPECT_FALSE(bodies.has(SharedBytes::copy(bytes)));
 }
 
-TEST(KeptBodies, ASliceAtTheSameAddressIsAnotherBody) {
-    KeptBodies bodies;
+TEST(SharedBodies, ASliceAtTheSameAddressIsAnotherBody) {
+    SharedBodies bodies;
     const SharedBytes whole = SharedBytes::copy(std::string(5'000, 'x'));
     const SharedBytes longer = bodies.keep(whole);
     EXPECT_EQ(bodies.keep(whole.slice(0, 2'000)).size(), 2'000U);
@@ -81,7 +81,7 @@ TEST_F(Deferring, AnInboxTakesOnePlaceAndComesInOrder) {
     device.deliver("t", 0);
     EXPECT_THAT(sent_ids(), IsEmpty());
     EXPECT_EQ(ask().last, 4U);
-    EXPECT_FALSE(device.session.waiting().wanted());
+    EXPECT_FALSE(device.session.waiting().wanted_reread());
     answer(2, {1, 2});
     EXPECT_THAT(sent_ids(), ElementsAre(1, 2));
     EXPECT_EQ(ask().first, 3U);
@@ -97,9 +97,9 @@ TEST_F(Deferring, AQuestionWithoutAnAnswerIsAskedAgainLater) {
     for (const ResultCode code : {ResultCode::kOk, ResultCode::kDuplicate, ResultCode::kMoved}) {
         ask();
         device.answer(code);
-        EXPECT_FALSE(device.session.waiting().wanted());
-        device.session.waiting().settle();
-        ASSERT_TRUE(device.session.waiting().wanted());
+        EXPECT_FALSE(device.session.waiting().wanted_reread());
+        device.session.waiting().copy_held_messages();
+        ASSERT_TRUE(device.session.waiting().wanted_reread());
     }
     ask();
     answer(1, {1});

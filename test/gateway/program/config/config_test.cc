@@ -189,7 +189,6 @@ TEST(Config, LimitsOfTheInboxesKeepTheirMeaning) {
     const StateLimits limits = state_limits_on(16ULL << 30, *config);
     EXPECT_EQ(limits.inbox.messages_max, 1000U);
     EXPECT_EQ(limits.inbox.bytes_max, 16U << 20);
-    EXPECT_EQ(disk_plan_of(*config).founding_sets, 4U);
 }
 
 TEST(Config, SharesFollowTheDiskUnlessTheyAreConfigured) {

@@ -69,7 +69,7 @@ struct RuleParking : testing::Test {
     std::vector<std::string> recall(const keyed::Change& change) {
         row = change.row;
         std::string outputs;
-        for (const keyed::Recall& one : change.recalls) {
+        for (const keyed::DeferredRun& one : change.deferred_runs) {
             std::string bytes;
             encode(one, bytes);
             router.route_recall(bytes, one.at, outputs);
@@ -206,12 +206,6 @@ TEST_F(RuleParking, TheWindowOfARemovedRuleIsParked) {
     EXPECT_THAT(body, testing::HasSubstr(R"("sum":10)"));
     use(window("sum(payload)"));
     EXPECT_THAT(redrive(), ElementsAre("q 10 100000-110000"));
-}
-
-TEST_F(RuleParking, NothingIsParkedBelowItsLevel) {
-    use(rule("SELECT payload * 2 AS n FROM 't'", queue("q", "${n}")));
-    router.keep_to_level(kLevelOfParking - 1);
-    EXPECT_THAT(publish(R"("x")"), IsEmpty());
 }
 
 }  // namespace parking_test

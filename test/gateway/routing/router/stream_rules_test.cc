@@ -99,7 +99,7 @@ TEST(MqttRecord, LeavesOutWhatMqttCannotCarry) {
     EXPECT_EQ(message.body, make_body("\3\0\1t"s, "\xff"));
 }
 
-TEST(StreamAction, KeepsPropertiesAndFailsBelowItsLevel) {
+TEST(StreamAction, KeepsProperties) {
     router::LaneRouter lane("n1", 1);
     const auto set = compile(R"({"id": "r", "sql": "SELECT 1 AS n FROM 't'", "actions": [
         {"stream": {"name": "a", "key": "k${n}"}}, {"stream": {"name": "b", "body": "${$.payload}"}}],
@@ -108,10 +108,6 @@ TEST(StreamAction, KeepsPropertiesAndFailsBelowItsLevel) {
     const std::string rest = "mqtt.response_topic=r mqtt.correlation_data=\xff n=v";
     EXPECT_THAT(routed(lane, "t", make_body(every_property(), "p")),
                 ElementsAre(R"(a k1:{"n":1} )" + rest, "b :p mqtt.content_type=t " + rest));
-    lane.keep_to_level(kLevelOfStreaming - 1);
-    EXPECT_THAT(routed(lane, "t"), ElementsAre("failed"));
-    EXPECT_THAT(set.value()->novelty(kLevelOfStreaming - 1).value().message, HasSubstr("1.7"));
-    EXPECT_FALSE(set.value()->novelty(kLevelOfStreaming));
 }
 
 TEST(StreamAction, TheKeyOfAnEventIsItsClient) {
@@ -214,9 +210,9 @@ TEST(Captures, GiveEachStreamOneRecordBesideTheRules) {
     node::CapturingRouter capturing(lane);
     const auto captures = std::make_shared<const std::vector<streaming::Capture>>(
         std::vector<streaming::Capture>{{"a/#", "two"}, {"a/+", "one"}, {"a/b", "two"}});
-    EXPECT_TRUE(capturing.use(captures));
-    EXPECT_FALSE(capturing.use(captures));
-    EXPECT_TRUE(capturing.in_charge().reads_messages());
+    EXPECT_TRUE(capturing.set_captures(captures));
+    EXPECT_FALSE(capturing.set_captures(captures));
+    EXPECT_TRUE(capturing.effective_router().reads_messages());
     lane.activate(compile(R"({"id": "r", "sql": "SELECT 1 AS n FROM '+/b'",
                               "actions": [{"queue": {"name": "q"}}]})")
                       .value());
@@ -224,12 +220,12 @@ TEST(Captures, GiveEachStreamOneRecordBesideTheRules) {
     EXPECT_THAT(routed(capturing, "a"), ElementsAre("two"));
     EXPECT_THAT(routed(capturing, "x/b"), ElementsAre("q"));
     EXPECT_FALSE(capturing.interested("x"));
-    capturing.use(nullptr);
-    EXPECT_EQ(&capturing.in_charge(), &lane);
+    capturing.set_captures(nullptr);
+    EXPECT_EQ(&capturing.effective_router(), &lane);
     EXPECT_THAT(routed(capturing, "a"), IsEmpty());
 }
 
-// The leader of the only set, with real rules. One replica is away, so the set is at level 0.
+// The leader of the only set, with real rules.
 class StreamLeader : public node::CoreTest {
 protected:
     void SetUp() override {
@@ -240,8 +236,6 @@ protected:
             options_, 0, node::NodeView{.clock = *this, .router = router_, .ports = *this}, *this);
         core = std::make_unique<node::Core>(options_, *this, *this, *this);
         core->on_peer_up(NodeId(2), 2, 1);
-        learner_ = NodeId(3);
-        lane->view().level = kLevelOfBackpressure - 1;  // Later levels never wait for the learner.
         lead_the_set();
         ping(2, 0);
         run(3 * node::kSecondMs);
@@ -272,24 +266,13 @@ protected:
     router::LaneRouter router_{"n1", 1};
 };
 
-TEST_F(StreamLeader, TheLevelAndTheDeclarationComeBeforeTheFirstRecord) {
-    ASSERT_EQ(state_->machine().limits().level, 0U);
+TEST_F(StreamLeader, TheDeclarationComesBeforeTheFirstRecord) {
     use_streams();
     publish();
     run(node::kSecondMs);
-    EXPECT_THAT(applied_, ElementsAre(CommandKind::kSetLimits, CommandKind::kStreaming,
-                                      CommandKind::kPublish));
+    std::erase(applied_, CommandKind::kSetLimits);
+    EXPECT_THAT(applied_, ElementsAre(CommandKind::kStreaming, CommandKind::kPublish));
     EXPECT_EQ(appended(), 1U);
-}
-
-TEST_F(StreamLeader, ADeclarationWaitsForTheClustersLevel) {
-    lane->view().level = kLevelOfStreaming - 1;
-    use_streams();
-    run(node::kSecondMs);
-    EXPECT_THAT(applied_, IsEmpty());
-    lane->view().level = kLevelOfStreaming;
-    run(node::kSecondMs);
-    EXPECT_THAT(applied_, ElementsAre(CommandKind::kSetLimits, CommandKind::kStreaming));
 }
 
 TEST_F(StreamLeader, CapturesAsSoonAsAGatewayHearsOfTheStream) {
@@ -315,6 +298,7 @@ TEST_F(StreamLeader, ALowDiskRefusesOnlyWhatTakesSpace) {
     submit(streaming::Command(streaming::Append{{1, 0}, "batch"}));
     submit(streaming::Command(streaming::Delete{"s"}));
     run(node::kSecondMs);
+    std::erase(applied_, CommandKind::kSetLimits);
     EXPECT_THAT(applied_, ElementsAre(CommandKind::kRefused, CommandKind::kStreaming));
 }
 

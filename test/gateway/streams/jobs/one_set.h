@@ -22,7 +22,7 @@ public:
     OneSet() {
         EXPECT_TRUE(machine.load());
         StateLimits limits;
-        limits.level = kLevelOfStreaming;
+        limits.level = kLevelServedMin;
         run(limits);
     }
 

@@ -123,7 +123,6 @@ struct ManualClient final : Peer {
     }
     [[nodiscard]] const std::string& host() const override { return address; }
     [[nodiscard]] const std::string& owner() const override { return logged_in_as; }
-    [[nodiscard]] bool stores_owners() const override { return true; }
     MonoMs pay(std::uint64_t, std::uint64_t) override { return 0; }
 
     std::string logged_in_as;

@@ -43,12 +43,6 @@ TEST(StreamRights, OtherRolesGoByTheirAreas) {
     EXPECT_EQ(rights_to("a", R"("role": "admin", "areas": ["queues", "publish"])"), "s----g-");
 }
 
-TEST(StreamRights, OnlyWhatAnOlderProgramLacksNeedsTheLevel) {
-    EXPECT_FALSE(speaks_of_streams(token_with(R"("role": "admin", "groups": [])").value()));
-    EXPECT_TRUE(speaks_of_streams(token_with(R"("role": "app", "groups": ["g"])").value()));
-    EXPECT_TRUE(speaks_of_streams(token_with(R"("role": "admin", "areas": ["streams"])").value()));
-}
-
 TEST(StreamRights, WrongListsAreRefused) {
     for (const std::string wrong :
          {R"("read_streams": ["a/b"])", R"("write_streams": ["a*b"])", R"("groups": [""])",

@@ -48,10 +48,8 @@ by variables, and the number of replicas is not in it, so scaling restarts no po
       "api" (merge (dict "bind" (printf "%s:8080" $bind) "auth" "required") $own)
       "listeners" $listeners
       "rules_dir" "/etc/causeway/rules" -}}
-{{- if not (include "causeway.isBefore114" $) -}}
-  {{- /* `cluster rebalance` waits for the notice too, and the readiness probe takes up to 10 s to tell the service. */ -}}
-  {{- $_ := set $config "leave" (dict "within_s" (int $.Values.stopWithinSeconds) "notice_s" (add $.Values.stopDelaySeconds 10)) -}}
-{{- end -}}
+{{- /* `cluster rebalance` waits for the notice too, and the readiness probe takes up to 10 s to tell the service. */ -}}
+{{- $_ := set $config "leave" (dict "within_s" (int $.Values.stopWithinSeconds) "notice_s" (add $.Values.stopDelaySeconds 10)) -}}
 {{- if ($.Values.campus).name -}}
   {{- if not $.Values.campus.peers -}}
     {{- fail "campus.peers: the address of the other campus is needed" -}}

@@ -21,11 +21,6 @@
 {{ .Values.campus.secret | default (printf "%s-campus" (include "causeway.name" .)) }}
 {{- end -}}
 
-{{/* Not empty if the image's tag is a version that refuses the keys for zones and for leaving. */}}
-{{- define "causeway.isBefore114" -}}
-{{- if regexMatch `^v?1\.([0-9]|1[0-3])\.[0-9]` (.Values.image.tag | default "") }}yes{{ end -}}
-{{- end -}}
-
 {{/* "core" or "gateway": the pods that have the listeners. */}}
 {{- define "causeway.front" -}}
 {{ .Values.gateway.enabled | ternary "gateway" "core" }}

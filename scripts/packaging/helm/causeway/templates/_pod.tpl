@@ -7,7 +7,6 @@
 {{- $listens := eq $role (include "causeway.front" $) -}}
 {{- $showsMqttSecret := and $listens (include "causeway.usesMqttSecret" $) -}}
 {{- $hasCampus := ($.Values.campus).name -}}
-{{- $isCurrent := not (include "causeway.isBefore114" $) -}}
 metadata:
   labels:
     {{- include "causeway.selector" . | nindent 4 }}
@@ -62,11 +61,9 @@ spec:
           valueFrom: {fieldRef: {fieldPath: metadata.name}}
         - name: CAUSEWAY__NODE__ID
           value: $(POD_NAME)
-        {{- if $isCurrent }}
         # Kubernetes copies this label from the machine, by default from 1.35 on. Without it the variable is empty.
         - name: CAUSEWAY__NODE__ZONE
           valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}
-        {{- end }}
         {{- if eq $role "core" }}
         - name: CAUSEWAY__CLUSTER__ADDRESS
           value: $(POD_NAME).{{ include "causeway.domain" $ }}:7000
@@ -110,7 +107,7 @@ spec:
         failureThreshold: 12
       # An election must not take every pod out of its service. A core pod is first ready when the next may be stopped.
       readinessProbe:
-        httpGet: {path: "/readyz{{ if and $isCurrent (eq $role "core") }}?strict=once{{ end }}", port: api, scheme: HTTPS}
+        httpGet: {path: "/readyz{{ if eq $role "core" }}?strict=once{{ end }}", port: api, scheme: HTTPS}
         periodSeconds: 3
         timeoutSeconds: 3
         failureThreshold: 3

@@ -34,7 +34,7 @@ TEST(StatusReport, BacklogsUpgradesAndStandingByAreNoProblems) {
     expect_on_screen(report, "control: led by n1, 1 of 2 replicas");
     expect_on_screen(report, "3; waiting: 9 in b, 1 in a\n");
     expect_on_screen(report, "4 in hook (paused)");
-    expect_on_screen(report, "level 18 is not finished; `causeway cluster upgrade finish`");
+    expect_on_screen(report, "is not finished; `causeway cluster upgrade finish`");
     expect_on_screen(report, "the other one serves");
 }
 

@@ -178,7 +178,7 @@ function OneOwner({ owner, budgets }: { owner: Owner; budgets: Budget[] }) {
   const { connections, publish_rate, publish_bytes_rate } = owner.quota ?? {};
   return (
     <Card title={owner.description || "What it holds"} actions={<QuotaButtons owner={owner} budgets={budgets} />}>
-      <Notice>{!owner.owner && "Anonymous clients, what rules have made, and data from before version 1.18."}</Notice>
+      <Notice>{!owner.owner && "Anonymous clients, what rules have made, and data of an older release."}</Notice>
       <Holdings owner={owner} />
       <Facts
         of={{

@@ -41,7 +41,7 @@ export function lastSeenOf({ online, last_seen_ms }: Listed) {
   return last_seen_ms ? <Time ms={last_seen_ms} /> : <span class="muted">never</span>;
 }
 
-/** The device with its presence, which only a list has at every format level. */
+/** The device with its presence. */
 function useListed(key: string | false): Listed | undefined {
   const path = key && withQuery("/v1/devices", { prefix: key, presence: "true", max: 1 });
   return useWatch<DevicePage>(path || false).data?.devices.find((one) => one.key === key);

@@ -20,8 +20,7 @@ type Job = Record<"name" | "state" | "product" | "command", string> &
     tags?: Record<string, string>;
     payload?: unknown;
     stages: number[];
-    // Below format level 15 no device is called silent.
-    devices: Record<"all" | Exclude<(typeof STATES)[number], "silent">, number> & { silent?: number };
+    devices: Record<"all" | (typeof STATES)[number], number>;
   };
 
 const FIRMWARE_FIELDS: Field[] = [

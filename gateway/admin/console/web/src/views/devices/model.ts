@@ -27,7 +27,7 @@ export interface Device extends Registered {
   passwords?: number;
   certificates?: number;
   tags?: Record<string, string>;
-  /** Null: never. Absent below format level 18. */
+  /** Null: never. */
   last_seen_ms?: number | null;
 }
 
@@ -41,8 +41,6 @@ export interface Listed extends Device {
 export interface DevicePage {
   devices: Listed[];
   counts?: { product: string; all: number; online: number; disabled: number }[];
-  /** How many conditions were applied. A node before version 1.19 lacks it, and ignores them. */
-  conditions?: number;
   /** How many records were looked at. */
   examined?: number;
 }

@@ -1,7 +1,7 @@
 // Searches and counts of devices. A request looks at a bounded number of them, so a large fleet takes several.
 import { useLayoutEffect, useState } from "preact/hooks";
 import { type Answer, type Page, useWatch } from "../../hub/hooks";
-import { Refusal, generation, request } from "../../hub/request";
+import { type Refusal, generation, request } from "../../hub/request";
 import { type Query, withQuery } from "../../route";
 import { useStore } from "../../store";
 import type { DevicePage } from "./model";
@@ -9,10 +9,7 @@ import type { DevicePage } from "./model";
 const PAGE = 50;
 /** The stream would repeat a longer search every two seconds. */
 const WATCHED_MAX = 2000;
-/** A node before version 1.19 ignores these parameters, and lists devices that do not match. */
-const NEWER = ["tag", "reported", "enabled", "seen", "seen_since", "not_seen_since", "count"];
-const TOO_OLD =
-  "The node that answered is older than version 1.19, and cannot search or count like this. Open the console at an upgraded node.";
+const SEARCH_KEYS = ["search", "online", "tag", "reported", "enabled", "seen", "seen_since", "not_seen_since", "count"];
 
 type Devices = DevicePage & Page;
 export type Found = Answer<Devices> & { searching?: boolean };
@@ -42,7 +39,7 @@ export function searchOf({
 
 const hasAny = (query: Query, keys: string[]) => keys.some((key) => [query[key]].flat().some(Boolean));
 
-export const isSearch = (query: Query) => hasAny(query, ["search", "online", ...NEWER]);
+export const isSearch = (query: Query) => hasAny(query, SEARCH_KEYS);
 
 const pathFor = (query: Query) => withQuery("/v1/devices", { presence: "true", max: PAGE, ...query });
 
@@ -58,7 +55,6 @@ const together = (before: Devices, page: Devices): Devices => ({
 export function useDevices(query: Query, once = false): Found {
   const path = pathFor(query);
   const filtered = isSearch(query);
-  const isIgnored = (page: Devices) => hasAny(query, NEWER) && page.conditions === undefined;
   const [found, setFound] = useState<Found & { path?: string }>({});
   useLayoutEffect(() => {
     if (!filtered) return;
@@ -68,7 +64,6 @@ export function useDevices(query: Query, once = false): Found {
       for (let searching = true; searching && wanted;) {
         const rest = pathFor({ ...query, after: data.next, max: PAGE - data.devices.length });
         const page = await request<Devices>("GET", rest);
-        if (isIgnored(page)) throw new Refusal(200, { error: TOO_OLD });
         data = together(data, page);
         searching = !once && !!page.next && data.devices.length < PAGE;
         if (wanted) setFound({ path, data, searching });
@@ -85,6 +80,6 @@ export function useDevices(query: Query, once = false): Found {
   const live = useWatch<DevicePage>((!filtered || short) && path);
   if (!filtered) return live;
   // One watched request may end before the search would.
-  const whole = live.data && !isIgnored(live.data) && (!live.data.next || live.data.devices.length === PAGE);
+  const whole = live.data && (!live.data.next || live.data.devices.length === PAGE);
   return short && whole ? live : { ...read, still: done && !short };
 }

@@ -64,30 +64,30 @@ export function rewind({ name, rewind_s }: Queue): Question {
 }
 
 const DISCARD: Field = {
-    name: 'discard_filtered',
-    label: 'Discard what the rule now filters out',
-    type: 'checkbox',
+  name: "discard_filtered",
+  label: "Discard what the rule now filters out",
+  type: "checkbox",
 };
 
 export const sendBack = (
-    name: string,
-    what: string,
-    which:
-        |{
-            id: string;
-        }|{filter: Values},
-    ): Question => ({
-    title: `Send back ${what}?`,
-    body:
-        'A dead letter returns to the queue, sink or rule from which it came. What is leased, or has nowhere to go, stays here.',
-    submit: 'Send back',
-    fields: [
-        {name: 'to', label: 'To another queue', example: 'where it came from'},
-        ...('id' in which ? [] : [RATE]),
-        ...(name.startsWith('parked.rule.') ? [DISCARD] : []),
-    ],
-    run: ({discard_filtered, ...values}) => startJob(
-        name, 'redrive', values, {...which, discard_filtered: discard_filtered ? true : undefined}),
+  name: string,
+  what: string,
+  which:
+    | {
+        id: string;
+      }
+    | { filter: Values },
+): Question => ({
+  title: `Send back ${what}?`,
+  body: "A dead letter returns to the queue, sink or rule from which it came. What is leased, or has nowhere to go, stays here.",
+  submit: "Send back",
+  fields: [
+    { name: "to", label: "To another queue", example: "where it came from" },
+    ...("id" in which ? [] : [RATE]),
+    ...(name.startsWith("parked.rule.") ? [DISCARD] : []),
+  ],
+  run: ({ discard_filtered, ...values }) =>
+    startJob(name, "redrive", values, { ...which, discard_filtered: discard_filtered ? true : undefined }),
 });
 
 export async function purge(name: string): Promise<Question> {

@@ -11,6 +11,7 @@ export async function activateBy(method: string, path: string, body: object): Pr
     runs = now?.active === active && now.nodes.every((node) => node.active === active || node.set === null);
   }
   refresh();
-  return `${active ? `Version ${active}` : 'The folder rules_dir'} is active${
-      runs ? '' : ', but not every node runs it yet'}.`;
+  return `${active ? `Version ${active}` : "The folder rules_dir"} is active${
+    runs ? "" : ", but not every node runs it yet"
+  }.`;
 }

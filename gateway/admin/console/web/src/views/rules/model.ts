@@ -75,9 +75,8 @@ export interface Canary {
   rules?: Compared[];
 }
 
-export const activeFiles = ({active, versions, evaluated}: RuleSets) =>
-    versions.find((one) => one.version === active && !one.files_withheld)?.files ??
-    evaluated?.files ?? [];
+export const activeFiles = ({ active, versions, evaluated }: RuleSets) =>
+  versions.find((one) => one.version === active && !one.files_withheld)?.files ?? evaluated?.files ?? [];
 
 export const FOLDER_ENDS =
-    'The rules of rules_dir are kept as a version, to which you can roll back. Edits in that folder then count no more.';
+  "The rules of rules_dir are kept as a version, to which you can roll back. Edits in that folder then count no more.";

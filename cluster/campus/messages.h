@@ -1,0 +1,183 @@
+// The messages between two campuses, and between the nodes of one campus, as values and as bytes
+// (docs/formats/campus.md). Pure; any thread.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <absl/functional/any_invocable.h>
+
+#include "cluster/control/model.h"
+#include "core/base/result.h"
+#include "core/message/campus.h"
+#include "core/state/table/campus_rows.h"
+
+namespace causeway::campus {
+
+using Role = control::CampusRole;
+using Cut = control::CampusCut;
+using Answered = absl::AnyInvocable<void(Result<std::string>)>;
+
+// The method name of calls about campuses, within one and between two. The body is a Request.
+inline constexpr std::string_view kMethod = "campus";
+
+// The kind of a Request. The numbers go on the wire. Each comment begins with the answer's type.
+enum class Step : std::uint8_t {
+    // The other campus may send these requests to the node that a request names.
+    kEntries = 1,  // Piece: the entries of `set` after `after`, up to `upto`
+    kOpenCopy,     // Piece: only the index of the table that is read from now on
+    kChunk,        // Piece: chunk `number` of the table at `after`
+    // The other campus may send these requests to the control group's leader.
+    kHeartbeat,  // Heartbeat; `bytes` is the sender's heartbeat
+    kSwitch,     // no answer body; an operator may send it too
+    // An operator sends these requests to the control group's leader.
+    kStatus,   // Status
+    kFollow,   // no answer body; `confirmed` allows discarding this campus's data
+    kPromote,  // nothing
+    kLeave,    // nothing
+    kExport,   // Tail: of the first set from `set` on, after entry `after`
+    // The control group's leader sends these requests to a node of its own campus.
+    kHold,       // Replicas: the replicas that are now held for the cut `number`
+    kRelease,    // Replicas: all replicas of the node
+    kOrder,      // Replicas: the replica of `set`; `bytes` is the command
+    kFound,      // nothing
+    kHoldsData,  // a text, which is empty if `set` holds no data
+    kTail,       // Tail
+};
+
+struct Request {
+    Step step{};
+    NodeId node{};
+    GroupId set{};
+    std::uint64_t era = 0;
+    Index after{};
+    Index upto{};
+    std::uint64_t number = 0;
+    bool confirmed = false;
+    bool forwarded = false;
+    std::string bytes{};
+    std::uint64_t hold_ms = 0;  // kHold: the longest time to hold; 0: kHoldMs
+
+    [[nodiscard]] bool is_allowed_from_other_campus() const { return step <= Step::kSwitch; }
+    [[nodiscard]] bool is_for_coordinator() const {
+        return step >= Step::kHeartbeat && step <= Step::kExport;
+    }
+    // Returns whether the request counts against the bandwidth limit.
+    [[nodiscard]] bool is_bulk() const { return step == Step::kEntries || step == Step::kChunk; }
+};
+
+// What a campus reports about itself to the other campus, both in a request and in the answer.
+struct Heartbeat {
+    enum class Intent : std::uint8_t {
+        kNone = 0,
+        kCut,     // a second campus wants the next cut
+        kPair,    // the sender wants to follow from now on
+        kResume,  // a sealed campus wants to serve again
+    };
+    std::string name{};
+    std::string reference{};
+    Role role = Role::kAlone;
+    control::SealCause cause{};
+    std::uint64_t generation = 0;  // The fields from here to `origin` are as in control::Campus.
+    bool forced = false;
+    std::uint64_t era = 0;
+    std::uint64_t follows = 0;
+    std::uint64_t refused = 0;
+    Cut cut{};  // A campus that is followed fills this in only if a cut was wanted.
+    Cut origin{};
+    Intent intent = Intent::kNone;
+    std::uint32_t level = 0;
+    struct Sets {
+        std::uint32_t founded = 0;  // how many sets the campus began with
+        Cut now{};                  // the ids and first slots of the current sets
+    } sets{};
+    bool has_own_rules = false;  // The campus's nodes read their own rule folders.
+    std::uint64_t wall_ms = 0;
+    std::uint64_t digest = 0;  // The digest of the rules and documents (content.h).
+    std::string content{};     // The control group's snapshot, if the digests differ.
+    struct {
+        std::uint64_t lag_ms = 0;
+        std::uint64_t lag_bytes = 0;
+        std::string doing{};    // The long task in progress, such as a table copy.
+        std::string trouble{};  // What blocks progress, and the remedy.
+    } progress{};
+};
+
+struct Status {
+    Heartbeat own{};
+    Heartbeat other{};  // The last heartbeat that was received; without a name if none was.
+    std::string other_name{};
+    std::uint64_t silent_ms = 0;  // The time since `other` arrived, or since this node leads.
+    std::vector<std::string> promotion_obstacles{};
+    std::vector<std::string> switch_obstacles{};
+    std::vector<std::string> remarks{};
+};
+
+struct Piece {
+    bool gone = false;  // The entries are compacted, or the copy was given up.
+    bool last = false;
+    std::uint64_t number = 0;  // How many entries there are, or the index of the table.
+    std::string bytes{};
+};
+
+struct ReplicaReport {
+    GroupId set{};
+    NodeId leader{};
+    Term term{};
+    std::vector<NodeId> voters{};
+    bool done = false;  // The replica is held, was held until now, or has applied the order.
+    Index index{};
+    std::uint32_t layout = 0;  // the number of sets that this replica knows of
+    std::uint32_t level = 0;
+    std::uint64_t entry_bytes = 0;
+    CampusStatus status{};
+};
+struct Replicas {
+    std::vector<ReplicaReport> all{};
+};
+
+// A page of the log of a sealed set.
+struct Tail {
+    struct Entry {
+        Index index{};
+        std::string bytes{};
+        std::string undone{};  // the encoded state::UnappliedCommand records of this entry
+    };
+    struct Stream {
+        std::uint64_t id = 0;
+        std::string name{};
+    };
+    GroupId set{};  // 0: there is no further set
+    Index next{};   // The next page begins after this entry; 0: the set has no next page.
+    std::vector<Entry> entries{};
+    std::vector<Stream> streams{};  // the streams that the entries append to
+    std::vector<std::string> gaps{};
+};
+
+std::string encode(const Request& request);
+std::string encode(const Heartbeat& heartbeat);
+std::string encode(const Status& status);
+std::string encode(const Piece& piece);
+std::string encode(const Replicas& replicas);
+std::string encode(const Tail& tail);
+// These return false if the bytes are damaged. They skip unknown fields.
+bool decode(std::string_view bytes, Request& out);
+bool decode(std::string_view bytes, Heartbeat& out);
+bool decode(std::string_view bytes, Status& out);
+bool decode(std::string_view bytes, Piece& out);
+bool decode(std::string_view bytes, Replicas& out);
+bool decode(std::string_view bytes, Tail& out);
+
+template <typename Record>
+[[nodiscard]] Result<Record> decoded(const Result<std::string>& answer) {
+    Record record;
+    if (!answer) {
+        return tl::unexpected(answer.error());
+    }
+    return decode(*answer, record) ? Result<Record>(std::move(record))
+                                   : fail("an answer is malformed");
+}
+
+}  // namespace causeway::campus

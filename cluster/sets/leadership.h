@@ -1,0 +1,54 @@
+// The state that a replica has only while it serves its set as the leader. A follower, a mirror and
+// a set that stands by have none. Deterministic; the lane's loop only.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <variant>
+
+#include <absl/container/flat_hash_map.h>
+#include <absl/functional/any_invocable.h>
+
+#include "cluster/sets/intake.h"
+#include "cluster/sets/peer_arrivals.h"
+#include "cluster/sets/step_pace.h"
+
+namespace causeway::node {
+
+// Only SetReplica::on_role() makes and destroys a Leadership. It runs inside Replica::drain() and
+// SetReplica::on_applied(), which no member calls, so keep no pointer to one across these two.
+struct Leadership {
+    struct QueuedCommands {
+        Sender from;
+        wire::Commands commands;
+    };
+    struct QueuedItems {
+        NodeId from;
+        wire::PeerItems items;
+    };
+    using OnResult = absl::AnyInvocable<void(const CommandResult&)>;
+
+    Leadership(const Intake::Dependencies& uses, const ProposalDelay& delay,
+               const StateLimits& applied_limits, std::uint32_t& proposed_level)
+        : since(uses.view.clock.mono_ms()),
+          peer_channels(uses.view, uses.replica, uses.fence, delay),
+          arrivals(uses.replica, uses.order, uses.costs, uses.view.exchange),
+          declarations(uses.set, uses.view, uses.capturing, applied_limits, proposed_level),
+          intake(uses, peer_channels, declarations) {}
+
+    MonoMs since;
+    PeerChannels peer_channels;
+    PeerArrivals arrivals;
+    Declarations declarations;
+    Intake intake;
+    // The leader proposes these in order: the wills and events that wait for the rules, and what
+    // gateways and other sets have sent since, which their windows bound (INV-self-stream).
+    std::deque<std::variant<state::SelfItem, QueuedCommands, QueuedItems>> to_propose;
+    absl::flat_hash_map<std::uint64_t, OnResult> awaited_results;  // by the command's number
+    StepPace step_pace;
+    SetMs next_step_at = 0;       // 0: no timer is set
+    MonoMs long_work_since = 0;   // 0: no long work waits for the links
+    bool has_quiet_work = false;  // Some of the long work sends nothing to gateways.
+};
+
+}  // namespace causeway::node

@@ -1,0 +1,81 @@
+// Defers the replies that wait for other sets: a SUBSCRIBE's until they have applied its interest
+// (INV-suback-last), an OPEN's until they have applied the client's wills, and a barrier's until
+// they have applied its marks (INV-in-turn). From level 12 on an OPEN sends a mark after each will,
+// and the will's set answers that when the sets of its subscribers have it. Interests keeps what
+// waits; this part decides how the wait ends. Apply thread only.
+//
+// Invariants:
+// - A command that was answered kLater is settled once: when other sets have it, or after 5 s.
+// - Only the connection that asked gets the answer, and only while it owns the session.
+// - A subscription is taken back only if that connection is told so. An OPEN is never refused for
+//   having waited.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "core/state/session/session_table.h"
+#include "core/state/session/subscribe.h"
+#include "core/state/table/context.h"
+#include "core/state/table/interests.h"
+#include "core/state/table/peers.h"
+#include "core/state/table/streams.h"
+
+namespace causeway::state {
+
+class DeferredReplies {
+public:
+    struct Uses {
+        SessionTable& table;
+        const Streams& streams;
+        Peers& peers;
+        Interests& interests;
+        Subscriptions& subscriptions;
+    };
+    DeferredReplies(Context& context, const Uses& uses)
+        : context_(context),
+          table_(uses.table),
+          streams_(uses.streams),
+          peers_(uses.peers),
+          interests_(uses.interests),
+          subscriptions_(uses.subscriptions) {}
+
+    // Returns kLater if wills of the client are in flight to other sets. Its next commands then
+    // wait up to 5 s for StreamOutputs::settled. Call after Sessions::open() and its wills.
+    ResultCode await_wills(const Open& command, const CommandHeader& header,
+                           const std::string& answer);
+    // Returns kLater, unless there is nothing to wait for or a limit forbids the wait.
+    ResultCode barrier(const Barrier& command, const CommandHeader& header);
+    // Returns kLater if the reply to a forwarded retained publish must wait until the topic's owner
+    // has it, so that a later SUBSCRIBE cannot read the old value.
+    ResultCode await_owner(const Publish& publish, const CommandHeader& header);
+    // These two functions apply a kMark and a kMarkPassed from another set's peer channel.
+    void receive_mark(GroupId from, const PeerItem& mark);
+    void receive_mark_passed(GroupId from, const PeerItem& passed);
+    // Answers the commands that waited for `set` to apply this set's items up to `upto`.
+    void on_peer_applied(GroupId set, std::uint64_t upto);
+    // Call when the wait of the command with this id has timed out.
+    // Returns the units of work that it counts as in a step.
+    std::uint32_t on_timer(std::uint64_t id);
+
+private:
+    // Returns whether the connection that sent the waiting command still owns the session.
+    [[nodiscard]] bool is_still_connected(const WaitingSubscribe& waiting,
+                                          const Session& session) const;
+    // Sends a mark to `set`. Returns the item's number, or 0 if the peer channel is full.
+    std::uint64_t send_mark(GroupId set, std::string_view client_id, std::uint64_t waiting_id);
+    // Stores the reply so far, and makes it wait for the items `on`. `waiting.id` may be 0.
+    void defer_reply(WaitingSubscribe waiting, PeerItemRefs on);
+    void send_reply(const WaitingSubscribe& waiting);
+    void send_mark_passed(GroupId set, std::uint64_t waiting_id);
+
+    Context& context_;
+    SessionTable& table_;
+    const Streams& streams_;
+    Peers& peers_;
+    Interests& interests_;
+    Subscriptions& subscriptions_;
+};
+
+}  // namespace causeway::state

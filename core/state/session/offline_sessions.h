@@ -1,0 +1,88 @@
+// Orders the offline sessions by the time at which they left, and chooses which to end when
+// capacity is short (docs/decisions/0083-written-ages.md). A session is abandoned once it has been
+// offline for StateLimits::session_abandoned_after_s of the time that the set ran. This part only
+// chooses, and Sessions ends them. Apply thread only.
+//
+// Invariants:
+// - From level 22 on, this part lists exactly the detached sessions. Below that it lists none.
+// - Its order follows from the rows of the sessions, so a restarted replica chooses the same.
+// - A session that is not abandoned is never chosen. One of another owner than the claimant's is
+//   chosen only while that owner holds more than an even share.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include <absl/container/btree_set.h>
+
+#include "core/state/session/inbox_store.h"
+#include "core/state/session/session_table.h"
+#include "core/state/table/budgets.h"
+#include "core/state/table/queue_survey.h"
+
+namespace causeway::state {
+
+// Returns the session's expiry interval. A session that was last opened below level 22 may have
+// been cut to a week by the default of that time, and gets what the limits allow now.
+[[nodiscard]] std::uint32_t expiry_of(const Context& context, const Session& session);
+// Returns when the session ends, or 0 if it has a connection or never ends.
+[[nodiscard]] SetMs session_end_of(const Context& context, const Session& session);
+// Returns when the session's stored expiry interval runs out, or 0 if it has a connection.
+[[nodiscard]] SetMs expiry_timer_of(const Session& session, const Calendar& calendar);
+[[nodiscard]] bool has_ended(const Context& context, const Session& session);
+
+class OfflineSessions {
+public:
+    // The session timer with this id says when sweep() is due.
+    static constexpr std::uint64_t kSweepTimer = 0;
+
+    OfflineSessions(Context& context, SessionTable& table, const InboxStore& store)
+        : context_(context), table_(table), store_(store) {}
+
+    // Call after SessionTenants has been loaded.
+    void load();
+    // Call after each change of the limits, which may have raised the format level to 22.
+    void on_limits_changed();
+    // add() and remove() ignore a connected session. Its expiry and tenant must not change between.
+    void add(const Session& session);
+    void remove(const Session& session);
+
+    // Returns the abandoned session of this device or user that is offline longest, or null.
+    [[nodiscard]] Session* oldest_abandoned_of(std::string_view tenant_member) const;
+    // Returns the session to end so that `device` can have a new one in spite of a limit, or null.
+    [[nodiscard]] Session* choose_session_to_evict(const Claim& claim,
+                                                   std::string_view device) const;
+
+    // Sets the timer for sweep() if the inboxes or the disk run short.
+    void end_entry();
+    // Returns the next sessions to end for their bytes. Sets the timer again, if need be.
+    std::vector<Session*> sweep();
+
+    [[nodiscard]] AbandonedSessions survey(SetMs now) const;
+
+private:
+    using Place = std::pair<SetMs, std::uint64_t>;  // when it left, and its id
+    using Line = absl::btree_set<Place>;
+
+    [[nodiscard]] Place place_of(const Session& session) const;
+    [[nodiscard]] std::uint64_t absent_ms(SetMs left_at, SetMs now) const;
+    [[nodiscard]] bool is_abandoned(SetMs left_at, SetMs now) const;
+    [[nodiscard]] Session* first_abandoned(const Line& line) const;
+    [[nodiscard]] std::uint64_t bytes_to_free() const;
+    void sweep_at(SetMs at);
+
+    Context& context_;
+    SessionTable& table_;
+    const InboxStore& store_;
+    Line all_;
+    std::map<std::string, Line, std::less<>> by_owner_;  // none of them is empty
+    // This index has the sessions of devices and users, by the hash of their name.
+    absl::btree_set<std::pair<std::uint64_t, Place>> by_member_;
+};
+
+}  // namespace causeway::state

@@ -1,0 +1,131 @@
+#include "core/state/table/peer_channel_reserves.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "core/base/hash.h"
+#include "core/state/table/row_codec.h"
+#include "core/state/table/tables.h"
+
+namespace causeway::state {
+
+template struct RowCodec<ReserveRow>;
+
+namespace {
+
+// This is an upper bound on the bytes that an item adds to its message.
+constexpr std::uint64_t kItemHeadBytes = 128;
+
+using Borrower = ReserveRow::Borrower;
+
+std::uint64_t lent_to(const ReserveRow& row, std::uint64_t hash) {
+    const auto found = std::ranges::find(row.borrowers, hash, &Borrower::hash);
+    return found == row.borrowers.end() ? 0 : found->bytes;
+}
+
+void count_loan(std::vector<Borrower>& borrowers, Borrower loan) {
+    if (const auto found = std::ranges::find(borrowers, loan.hash, &Borrower::hash);
+        found != borrowers.end()) {
+        found->bytes += loan.bytes;
+        return;
+    }
+    borrowers.push_back(loan);
+    if (borrowers.size() > ReserveRow::kBorrowersMax) {
+        const std::uint64_t least = std::ranges::min(borrowers, {}, &Borrower::bytes).bytes;
+        for (Borrower& one : borrowers) {
+            one.bytes -= least;
+        }
+        std::erase_if(borrowers, [](const Borrower& one) { return one.bytes == 0; });
+    }
+}
+
+}  // namespace
+
+PeerChannelReserves::Claim PeerChannelReserves::claim_for(Kind kind, std::string_view tenant_member,
+                                                          std::string_view client_id,
+                                                          std::uint64_t bytes) {
+    const std::string_view name = tenant_member.empty() ? client_id : tenant_member;
+    const bool has_owner = !tenant_member.empty() || !member_in(name).empty();
+    return {kind, has_owner ? owner_in(name) : "", name, name.size() + bytes};
+}
+
+bool PeerChannelReserves::load() {
+    std::string bytes;
+    return std::ranges::all_of(kKinds, [&](Kind kind) {
+        return !context_.kv.get(key_of(Table::kReserve, kind), bytes) ||
+               read_row(bytes, rows_[kind]);
+    });
+}
+
+void PeerChannelReserves::flush() {
+    for (const Kind kind : kKinds) {
+        if (!std::exchange(changed_[kind], false)) {
+            continue;
+        }
+        if (has_lent(kind)) {
+            put_row(context_.kv, key_of(Table::kReserve, kind), rows_[kind]);
+        } else {
+            context_.kv.erase(key_of(Table::kReserve, kind));
+        }
+    }
+}
+
+std::uint64_t PeerChannelReserves::base_limit(Kind kind) const {
+    switch (kind) {
+        case kPeerChannels:
+            return context_.meta.limits.peer.bytes_max;
+        case kCovers:
+            return context_.meta.limits.cover_bytes_max;
+        case kDeferredRuns:
+            return kDeferredRunBytesMax;
+        case kEvents:
+            return kEventBytesMax;
+    }
+    return 0;
+}
+
+// An owner may have as much as is still free, and a member an eighth of that.
+bool PeerChannelReserves::lend(const Claim& claim, absl::FunctionRef<bool()> fits) {
+    if (context_.below_level_21()) {
+        return false;
+    }
+    ReserveRow& row = rows_[claim.kind];
+    const std::uint64_t size = base_limit(claim.kind) / kReserveParts;
+    const std::uint64_t free = size - std::min(size, row.lent);
+    const std::uint64_t bytes = claim.bytes + kItemHeadBytes;
+    const std::uint64_t owner = hash64(claim.owner);
+    const std::uint64_t member = 3 * owner + hash64(claim.member) + 1;
+    if (lent_to(row, owner) + bytes > free || lent_to(row, member) + bytes > free / kReserveParts) {
+        return false;
+    }
+    open_[claim.kind] = true;
+    const bool is_lent = fits();
+    open_[claim.kind] = false;
+    if (is_lent) {
+        row.lent += bytes;
+        count_loan(row.borrowers, {owner, bytes});
+        count_loan(row.borrowers, {member, bytes});
+        changed_[claim.kind] = true;
+    }
+    return is_lent;
+}
+
+void PeerChannelReserves::refill(Kind kind) {
+    rows_[kind] = {};
+    changed_[kind] = true;
+}
+
+void PeerChannelReserves::repay(std::uint64_t item_bytes) {
+    const std::uint64_t bytes = item_bytes + kItemHeadBytes;
+    for (const Kind kind : {kDeferredRuns, kEvents}) {
+        if (rows_[kind].lent > bytes) {
+            rows_[kind].lent -= bytes;
+            changed_[kind] = true;
+        } else if (has_lent(kind)) {
+            refill(kind);
+        }
+    }
+}
+
+}  // namespace causeway::state

@@ -1,0 +1,119 @@
+#include "gateway/admin/api/rules/rule_changes.h"
+
+#include <algorithm>
+
+#include "cluster/control/folder_rules.h"
+#include "core/base/concat.h"
+#include "gateway/admin/api/rules/canary.h"
+
+namespace causeway::api {
+namespace {
+
+constexpr std::size_t kNamedRulesMax = 50;
+
+// Null: the node is silent, or its program does not know the question.
+Json folder_in(const Part& part, const char* key) {
+    const Json answer = part.text ? parse_json(*part.text) : Json();
+    return answer.is_object() ? answer.value(key, Json()) : Json();
+}
+
+RuleIds enabled_in_active_version(const control::Model& model) {
+    const control::RuleVersion* active = control::find_rules(model, model.active_rules);
+    RuleIds ids;
+    if (active == nullptr) {
+        return ids;
+    }
+    if (const auto set = rules::RuleSet::compile(sources_of(active->files))) {
+        for (const rules::RuleInfo& rule : (*set)->rules()) {
+            if (rule.enabled) {
+                ids.insert(rule.id);
+            }
+        }
+    }
+    return ids;
+}
+
+}  // namespace
+
+RuleIds rules_ended_by(const rules::RuleSet& wanted, const control::Model& model,
+                       const std::vector<Part>& folders) {
+    RuleIds ids = enabled_in_active_version(model);
+    for (const Part& part : folders) {
+        const Json held = folder_in(part, "rules");
+        for (const auto& rule : held.items()) {
+            if (rule.value() == true) {
+                ids.insert(rule.key());
+            }
+        }
+    }
+    for (const rules::RuleInfo& rule : wanted.rules()) {
+        ids.erase(rule.id);
+    }
+    return ids;
+}
+
+RuleIds rules_ended_by_folders(const node::ClusterView& view, const std::vector<Part>& folders) {
+    const RuleIds running = enabled_in_active_version(view.model);
+    RuleIds ended;
+    for (const Part& part : folders) {
+        const auto node = view.model.nodes.find(part.node ? part.node : view.self);
+        const Json held = folder_in(part, "rules");
+        if (node == view.model.nodes.end() || !node->second.roles.core) {
+            continue;
+        }
+        for (const std::string& id : running) {
+            if (!held.contains(id)) {
+                ended.insert(id);
+            }
+        }
+    }
+    return ended;
+}
+
+std::string obstacle_in_folders(const std::vector<Part>& folders) {
+    for (const Part& part : folders) {
+        if (folder_in(part, "refused") == true) {
+            return concat(part.name.empty() ? "this node" : part.name,
+                          " has faulty files in its rules_dir, or has lost them all; see `causeway "
+                          "rules check`, or put a file there that holds []");
+        }
+    }
+    return {};
+}
+
+std::string running_rules_text(const RuleIds& ids) {
+    std::string text;
+    std::size_t named = 0;
+    for (auto id = ids.begin(); id != ids.end() && named < kNamedRulesMax; ++id, ++named) {
+        text.append(named == 0 ? "" : ", ").append(*id);
+    }
+    if (named < ids.size()) {
+        text += concat(" and ", ids.size() - named, " more");
+    }
+    return ids.empty() ? "" : concat("the running rule", ids.size() == 1 ? " " : "s ", text);
+}
+
+bool same_files(const control::RuleVersion& one, const control::RuleVersion& other) {
+    return std::ranges::is_permutation(one.files, other.files);
+}
+
+std::optional<control::RuleVersion> version_of_folder(std::span<const rules::SourceFile> files,
+                                                      const node::ClusterView& view) {
+    const auto self = view.model.nodes.find(view.self);
+    control::RuleVersion copy;
+    copy.author = control::kFolderAuthor;
+    copy.comment =
+        "the rules_dir of " + (self == view.model.nodes.end() ? "a node" : self->second.name);
+    std::size_t bytes = copy.author.size() + copy.comment.size();
+    for (const rules::SourceFile& file : files) {
+        bytes += file.path.size() + file.text.size();
+        if (bytes > control::kRuleBytesMax || copy.files.size() == control::kRuleFilesMax ||
+            file.path.size() > control::kAddressBytesMax) {
+            return std::nullopt;
+        }
+        copy.files.push_back({file.path, file.text});
+    }
+    return copy;
+}
+
+}  // namespace causeway::api

@@ -1,0 +1,236 @@
+#include "gateway/devices/session/packet_order.h"
+
+#include <algorithm>
+
+#include "core/base/seeded_bug.h"
+#include "core/message/readers.h"
+#include "core/message/topic.h"
+#include "core/queue/name.h"
+#include "gateway/devices/session/parts.h"
+
+namespace causeway::session {
+namespace {
+
+// The next page of retained messages is requested when at most this much is unsent or held.
+constexpr std::size_t kPageRestBytes = 128U << 10;
+// So many commands of a client may wait for its covered home beyond the window of the stream.
+constexpr std::size_t kForCoveredHomeMax = 16;
+
+// Returns the sets, other than the client's home, that have topics of the filter.
+CrossSetTraffic::Sets sets_of(std::string_view filter, const Submitter& core, GroupId home) {
+    if (is_queue_filter(filter)) {
+        return 0;
+    }
+    const auto shared = parse_shared_filter(filter);
+    const std::string_view key = device_key(shared ? shared->filter : filter);
+    if (has_wildcard(key)) {
+        return CrossSetTraffic::kAllSets;
+    }
+    const GroupId set = core.home(key);
+    return set == home ? 0 : CrossSetTraffic::bit_of(set);
+}
+
+GroupId logging_set_of(const Context& c, const mqtt::Publish& publish, const Submitter& core) {
+    const std::string_view topic = c.inbound.topic_of(c, publish);
+    return core.home(publish.qos == 2 || core.spread().covers(topic) ? c.client_id : topic);
+}
+
+// A client that owes acknowledgements may be the slow reader itself, so it must go on being read.
+std::uint8_t blocking_readers_version(const Context& c, const mqtt::Publish& publish,
+                                      const Submitter& core) {
+    const Submitter::SlowReaders slow = core.slow_readers();
+    const bool waits = !slow.list.empty() && publish.qos != 0 &&
+                       c.outbound.in_flight().size() == 0 &&
+                       any_would_receive(slow.list, c.inbound.topic_of(c, publish));
+    return waits ? slow.version : 0;
+}
+
+}  // namespace
+
+bool PacketOrder::may_process(Context& c, const mqtt::Packet& packet, const Submitter& core,
+                              Effects& out) {
+    if (c.phase != Phase::kOnline || CAUSEWAY_BUG(kPublishPassesSubscribe)) {
+        return true;
+    }
+    const auto* publish = std::get_if<mqtt::Publish>(&packet);
+    if (publish != nullptr && out.run.is_repeated_by(*publish, c.inbound.topic_of(c, *publish))) {
+        return true;
+    }
+    if (publish != nullptr) {
+        const GroupId set = logging_set_of(c, *publish, core);
+        braked_by_ = core.is_braked(standby_ ? core.taker_of(set) : set) ? set : GroupId();
+        slow_readers_version_ = blocking_readers_version(c, *publish, core);
+        if (braked_by_ || slow_readers_version_ != 0) {
+            return false;
+        }
+    }
+    // A barrier could take as long as the outage, and a client whose pings go unread disconnects.
+    if (standby_ && !core.all_available()) {
+        record_packet(c, packet, core);
+        return true;
+    }
+    if (publish != nullptr && c.rare &&
+        !(c.rare->subscribes.empty() && c.rare->unsubscribes.empty())) {
+        // A publish, and any reply to it, must see the pending subscription changes. A hint goes to
+        // all sets, whichever owns the filter.
+        waits_for_result_ = (traffic_ && traffic_->has_subscribed()) || !core.spread().empty() ||
+                            core.home(c.inbound.topic_of(c, *publish)) != core.home(c.client_id);
+    }
+    if (waits_for_split_ && publish != nullptr) {  // QoS 0 would overtake held commands
+        waits_for_split_ = c.commands.due != 0;
+        waits_for_result_ = waits_for_result_ || waits_for_split_;
+    }
+    while (c.takes_packets() && !record_packet(c, packet, core) && !CAUSEWAY_BUG(kNoBarrier)) {
+        submit_barriers(c, core, out);
+    }
+    return c.takes_packets();
+}
+
+void PacketOrder::on_split(Context& c, GroupId parent, GroupId child, const Submitter& core) {
+    if (traffic_) {
+        traffic_->split(CrossSetTraffic::bit_of(parent), CrossSetTraffic::bit_of(child));
+    }
+    if (!c.online() || (c.commands.due == 0 && !page_ended_)) {
+        return;
+    }
+    const GroupId home = core.home(c.client_id);
+    const bool at_home = home == parent || home == child;
+    const auto halves = static_cast<CrossSetTraffic::Sets>(CrossSetTraffic::bit_of(parent) |
+                                                           CrossSetTraffic::bit_of(child));
+    if (barriers_due_ != 0) {  // the barriers were for the old layout
+        traffic().assume(at_home ? CrossSetTraffic::kAllSets : halves, {true, true, true});
+    }
+    if (!at_home) {
+        return;
+    }
+    // Traffic inside the home set was not recorded, so it is derived from the pending packets.
+    CrossSetTraffic::Kinds kinds{c.inbound.unanswered() != 0, false, page_ended_};
+    if (c.rare) {
+        const auto at_qos2 = static_cast<std::uint32_t>(
+            c.rare->receiving.size() -
+            static_cast<std::size_t>(
+                std::ranges::count(c.rare->receiving, Stage::kReceived, &Receiving::stage)));
+        kinds.direct = c.inbound.unanswered() > at_qos2;
+        kinds.forwarded = at_qos2 != 0;
+        kinds.filters = page_ended_ || !c.rare->subscribes.empty() || !c.rare->unsubscribes.empty();
+    }
+    kinds.forwarded = kinds.forwarded || (kinds.direct && !core.spread().empty());
+    traffic().assume(halves, kinds);
+    waits_for_split_ = waits_for_split_ || kinds.filters || (kinds.direct && kinds.forwarded);
+}
+
+CrossSetTraffic& PacketOrder::traffic() {
+    if (!traffic_) {
+        traffic_ = std::make_unique<CrossSetTraffic>();
+    }
+    return *traffic_;
+}
+
+bool PacketOrder::record_packet(Context& c, const mqtt::Packet& packet, const Submitter& core) {
+    if (const auto* publish = std::get_if<mqtt::Publish>(&packet)) {
+        const std::string_view topic = c.inbound.topic_of(c, *publish);
+        const GroupId set = core.home(topic);
+        if (set == core.home(c.client_id)) {
+            return true;
+        }
+        if (publish->qos == 0 && traffic().awaits_retained(CrossSetTraffic::bit_of(set), topic)) {
+            return false;
+        }
+        if (core.spread().covers(topic)) {
+            traffic().publish_at_home(CrossSetTraffic::bit_of(set));
+            return true;
+        }
+        return traffic().publish(CrossSetTraffic::bit_of(set), topic, publish->qos);
+    }
+    const CrossSetTraffic before = traffic_ ? *traffic_ : CrossSetTraffic{};
+    if (const auto* subscribe = std::get_if<mqtt::Subscribe>(&packet)) {
+        CrossSetTraffic next = before;
+        for (const mqtt::Subscription& one : subscribe->subscriptions) {
+            const CrossSetTraffic::Sets sets = sets_of(one.filter, core, core.home(c.client_id));
+            if (!before.may_subscribe(sets, one.filter)) {
+                return false;
+            }
+            next.subscribe(sets, one.filter);
+        }
+        if (next.has_subscribed()) {
+            traffic() = next;
+        }
+        return true;
+    }
+    const auto* unsubscribe = std::get_if<mqtt::Unsubscribe>(&packet);
+    return unsubscribe == nullptr ||
+           std::ranges::all_of(unsubscribe->filters, [&](std::string_view filter) {
+               return before.may_subscribe(sets_of(filter, core, core.home(c.client_id)), filter);
+           });
+}
+
+std::string_view Inbound::topic_of(const Context& c, const mqtt::Publish& packet) const {
+    const std::size_t alias = packet.properties.topic_alias.value_or(0);
+    const bool known = c.rare && alias != 0 && alias <= c.rare->aliases.size();
+    return packet.topic.empty() && known ? c.rare->aliases[alias - 1] : packet.topic;
+}
+
+void PacketOrder::submit_barriers(Context& c, const Submitter& core, Effects& out) {
+    const GroupId home = core.home(c.client_id);
+    traffic().on_spread_count(core.spread().all().size());
+    const CrossSetTraffic::Barriers next = traffic().take_barriers();
+    Barrier from_home{c.client_id, {}};
+    const auto submit_at = [&](GroupId set, const Barrier& barrier) {
+        c.submit(make_token(Ticket::kBarrier, 0), barrier, {}, out);
+        out.submissions.back().set = set;
+        ++barriers_due_;
+    };
+    for (const GroupId set : core.sets()) {
+        // A set without a leader would keep the client waiting for as long as that lasts.
+        if (set == home || (next.sets & CrossSetTraffic::bit_of(set)) == 0 ||
+            !core.available(set)) {
+            continue;
+        }
+        if (next.from_home) {
+            from_home.sets.push_back(set);
+        } else {
+            submit_at(set, Barrier{c.client_id, {home}});
+        }
+    }
+    if (!from_home.sets.empty()) {
+        submit_at(home, from_home);
+    }
+}
+
+// A publish without a standby may wait for a set that is away, and later ones must not pass it.
+bool PacketOrder::update_standby(Context& c, Submitter& core) {
+    if (standby_ != wants_standby_ && (c.inbound.unanswered() == 0 || core.all_available())) {
+        standby_ = wants_standby_;
+    }
+    core.want_covers();
+    return standby_;
+}
+
+bool PacketOrder::set_has_capacity(const Context& c, const Submitter& core) const {
+    if (braked_by_ && core.is_braked(standby_ ? core.taker_of(braked_by_) : braked_by_)) {
+        return false;
+    }
+    if (slow_readers_version_ != 0 && slow_readers_version_ == core.slow_readers().version) {
+        return false;
+    }
+    const GroupId home = core.home(c.client_id);
+    if (!standby_) {
+        return core.has_room(home);
+    }
+    const std::size_t at_qos2 = c.rare ? c.rare->receiving.size() : 0;
+    const bool few_wait = c.commands.due + at_qos2 < c.inbound.unanswered() + kForCoveredHomeMax;
+    return core.has_room(few_wait ? core.taker_of(home) : home);
+}
+
+bool PacketOrder::ask_next_page(Context& c, std::size_t unsent_bytes, Effects& out) {
+    const std::size_t held = c.rare && c.rare->held ? c.rare->held->bytes : 0;
+    if (!page_ended_ || !c.online() || unsent_bytes > kPageRestBytes || held > kPageRestBytes) {
+        return false;
+    }
+    page_ended_ = false;
+    c.outbound.on_drained(c, out);
+    c.submit(make_token(Ticket::kNextPage, 0), NextPage{c.epoch}, {}, out);
+    return true;
+}
+
+}  // namespace causeway::session

@@ -1,0 +1,87 @@
+#include "gateway/program/serve/api/listeners_api.h"
+
+#include <unistd.h>
+
+#include <array>
+#include <string>
+
+#include "certs/server_name.h"
+#include "gateway/http/json_body.h"
+#include "gateway/program/serve/api/descriptions.h"
+#include "gateway/program/serve/api/resources.h"
+
+namespace causeway::root {
+namespace {
+
+constexpr const char* kListenersQuestion = "listeners";
+
+std::string advertised_host(const Config& config, const ListenerConfig& listener) {
+    const bool any = listener.bind.host == "0.0.0.0" || listener.bind.host == "::";
+    if (any && config.tls.link.certificate.empty()) {
+        std::array<char, 256> machine{};
+        ::gethostname(machine.data(), machine.size() - 1);
+        return listener.tls ? certs::certified_name(listener.certificate, machine.data())
+                            : machine.data();
+    }
+    const Endpoint known{any ? config.node.host : listener.bind.host};
+    const Endpoint certified{listener.tls ? certs::certified_name(listener.certificate, known.host)
+                                          : known.host};
+    return certified.is_loopback() == known.is_loopback() ? certified.host : known.host;
+}
+
+api::Json listener_json(const Config& config, const ListenerConfig& listener, std::uint16_t port) {
+    constexpr std::array kVerifyWords = {"none", "optional", "required"};
+    api::Json schemes = api::Json::array();
+    for (std::size_t i = 0; i < auth::kSchemes; ++i) {
+        const auto scheme = static_cast<auth::Scheme>(i);
+        if (listener.policy.schemes.has(scheme) ||
+            (scheme == auth::Scheme::kPsk && listener.takes_psk())) {
+            schemes.push_back(auth::name(scheme));
+        }
+    }
+    if (listener.kafka) {
+        schemes.push_back("token");
+    }
+    const std::string protocol = listener.kafka ? "kafka" : listener.translated;
+    const Endpoint advertised = advertised_endpoint(config, listener, port);
+    return {
+        {"protocol", protocol.empty() ? "mqtt" : protocol},
+        {"type", transport::type_of_listener(listener.tls, listener.websocket, listener.datagrams)},
+        {"bind", Endpoint{listener.bind.host, port}.text()},
+        {"host", advertised.host},
+        {"port", advertised.port},
+        {"auth", schemes},
+        {"anonymous", listener.policy.anonymous},
+        {"product", listener.policy.product},
+        {"client_certificate", kVerifyWords.at(static_cast<std::size_t>(listener.verify))},
+        {"proxy_protocol", listener.proxy_protocol}};
+}
+
+}  // namespace
+
+Endpoint advertised_endpoint(const Config& config, const ListenerConfig& listener,
+                             std::uint16_t port) {
+    return listener.advertise.port != 0 ? listener.advertise
+                                        : Endpoint{advertised_host(config, listener), port};
+}
+
+void add_listeners_route(const Config& config, const std::vector<std::uint16_t>& ports,
+                         api::Routes& routes, api::Questions& questions) {
+    api::Json own{{"listeners", api::Json::array()}};
+    for (std::size_t i = 0; i < config.listeners.size(); ++i) {
+        own["listeners"].push_back(listener_json(config, config.listeners[i], ports[i]));
+    }
+    questions.add(kListenersQuestion,
+                  [text = api::compact_json(own)](std::string_view, api::Questions::Reply reply) {
+                      reply(text);
+                  });
+    routes.describe(kListenerDescriptions);
+    routes.add("reference/cluster-api.md",
+               {{"GET /v1/listeners?limit", api::kReader,
+                 answers_of_all_nodes(questions, kListenersQuestion), "List listeners",
+                 "{nodes!:[{name! listeners!:[{protocol! type! bind! host! port!:int auth!:[text] "
+                 "anonymous!:bool product! client_certificate! proxy_protocol!:bool}]}] "
+                 "missing_nodes!:[text]}"}});
+}
+
+}  // namespace causeway::root
