@@ -52,19 +52,19 @@ def test_sessions():
 
 
 def test_inboxes():
-    """Each of her sessions may hold 8 MiB whatever the limit is, which makes three times that limit."""
+    """Her sessions get more than the limit in each set. The two others are within their shares, and lose nothing."""
     away = {"users/bob": "tablet", "blue/app": "blue/app"}
     for key, client in away.items():
         with Device(key, client, 86400) as app:
             app.subscribe(f"{key}/#")
-    for key, count in (("users/ann", 40), *((key, 160) for key in away)):
+    for key, count in (*((key, 64) for key in away), ("users/ann", 440)):
         with Device(key, "phone-0" if key == "users/ann" else f"{key}/sender".removeprefix("users/")) as sender:
             for _ in range(count // 8):
                 assert set(sender.publish_all([f"{key}/camera"] * 8, bytes(MIB // 4))) == {0}
-    is_used_up("inbox_bytes", "users", "ann", 200)
+    is_used_up("inbox_bytes", "users", "ann", 90)
     for key, client in away.items():
         with Device(key, client, 86400) as app:
-            app.take("/camera", 160)
+            app.take("/camera", 64)
 
 
 def test_records_of_devices():
@@ -96,7 +96,7 @@ def test_bytes_of_streams():
     """The records are made in one set and stored in another."""
     assert first_node().send("PUT", "/v1/streams/of-red", {"retention_ms": None})[0] in (200, 201)
     flood(lambda n: f"red/{n}/stream", b"x" * 20_000)
-    is_used_up("stream_bytes", "", "of-red", 90)
+    is_used_up("stream_bytes", "@loopback", "of-red", 90)
 
 
 def make_all(path):
@@ -196,4 +196,5 @@ def test_no_budget_is_left_out():
 
 
 if __name__ == "__main__":
-    run([*PARTS[sys.argv[2]], test_all_holds_without_a_node_and_after_its_return, test_no_budget_is_left_out])
+    run([*PARTS[sys.argv[2]], test_all_holds_without_a_node_and_after_its_return, test_no_budget_is_left_out],
+        {"all_inboxes_bytes_max": 96 * MIB})

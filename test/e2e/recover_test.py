@@ -176,6 +176,7 @@ def let_sets_lag_unequally(cluster):
         node.kill()
     with configuration(survivor) as config:
         del config["cluster"]["crl"]
+    shutil.rmtree(survivor.folder / "data/revocations")  # A node would keep the list in force.
 
 
 def files_of(folder):

@@ -339,8 +339,8 @@ def test_what_a_silent_partner_holds_comes_late():
 
 
 def test_a_long_outage_fills_the_partner():
-    """More messages than the way between two sets holds, and then all the bytes that a partner holds by default."""
-    with five_nodes() as scene:
+    """More messages than the way between two sets holds, and then all the bytes that a partner may hold."""
+    with five_nodes(limits={"standby_bytes_max": 1 << 30}) as scene:
         device = scene.device(scene.others[0])
         neighbours = [scene.device(scene.others[0], product) for product in ("meter", "valve")]
         sender = Sender(scene.others[0], scene.queue(ordered=True))

@@ -94,8 +94,10 @@ void ClockSteps::round() {
     }
     world_.note(absl::StrCat(wrong, " of ", all, " clocks go wrong by ", by_ms, " ms"));
     step(errors, outvoted ? 0 : by_ms);
+    error_of_most_ms_ = outvoted ? 0 : by_ms;
     world_.note("the clocks are put right");
     step({}, 0);
+    error_of_most_ms_ = 0;
 }
 
 void ClockSteps::step(const std::map<SimNode*, std::int64_t>& errors, std::int64_t of_most) {
@@ -113,6 +115,11 @@ void ClockSteps::step(const std::map<SimNode*, std::int64_t>& errors, std::int64
     }
     for (SimNode* node : cluster_.nodes) {
         node->crash(world_.random.chance(1, 2));
+    }
+    // No set can tell a short stop from a clock that has come back ahead by as much.
+    if (const std::int64_t ahead_ms = of_most - error_of_most_ms_;
+        ahead_ms > 0 && std::cmp_less(ahead_ms, Calendar::kGapMinMs)) {
+        world_.stops_overstated_by += static_cast<TimeUs>(ahead_ms) * kMs;
     }
     errors_ms_ = errors;
     wait(world_.delay(100 * kMs, 3 * kSecond), never);

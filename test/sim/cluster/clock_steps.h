@@ -41,7 +41,8 @@ private:
     Fleet& fleet_;
     DateMs date_at_zero_;
     std::map<SimNode*, std::int64_t> errors_ms_;
-    std::map<GroupId, SetMs> latest_;  // set times
+    std::map<GroupId, SetMs> latest_;    // set times
+    std::int64_t error_of_most_ms_ = 0;  // of the majority's clocks, before the step under way
     bool had_gap_ = false;
 };
 

@@ -285,7 +285,8 @@ void SimDevice::connect() {
     // Whether a session with an expiry is still there may be unsure; before its time it must be.
     const TimeUs expiry = options_.expiry_s * kSecond;
     may_have_expired_ = options_.persistent && options_.expiry_s != ~0U &&
-                        world_.now() - known_at_ + kTimeSlack > expiry * 9 / 10;
+                        world_.now() - known_at_ + world_.stops_overstated_by + kTimeSlack >
+                            expiry * 9 / 10;
     // A CONNECT without an answer may have made a new session in the place of one that expired.
     // That one is "present" too, and knows nothing of the QoS 2 publishes under way.
     wiping_ = wiping_ || (may_have_expired_ && unsure_ &&

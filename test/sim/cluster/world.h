@@ -73,6 +73,8 @@ public:
     }
 
     Random random;
+    // How much longer the stops of all nodes have seemed, because their clocks came back ahead.
+    TimeUs stops_overstated_by = 0;
     std::string failure;
     std::size_t trace_lines = 0;
     std::deque<std::string> trace;
