@@ -42,10 +42,10 @@ std::uint64_t SimNode::free_room() const {
     return capacity - std::min(capacity, used);
 }
 
-// A split would wait for room, so there a node learns only from its chunks that it has none.
+// A split would wait for room, so there a node reports its room only while a snapshot arrives.
 void SimNode::measure(node::NodeReport& report) {
     report.log_writes = log_writes_;
-    if (!settings_.small_disks || settings_.splits != 0) {
+    if (!settings_.small_disks) {
         return;
     }
     std::uint64_t kept = 0;  // by the snapshots that it sends
@@ -55,7 +55,11 @@ void SimNode::measure(node::NodeReport& report) {
         }
     }
     const std::uint64_t room = free_room();
-    report.room_bytes = room - std::min(room, kept);
+    if (settings_.splits == 0 || std::ranges::any_of(sets(), [](const node::SetReplica* held) {
+            return held->snapshots().arriving_index() != Index{};
+        })) {
+        report.room_bytes = room - std::min(room, kept);
+    }
     for (node::GroupReport& group : report.groups) {
         group.bytes = takes_room(group.group) ? bytes_of_rows(kv(group.group).committed()) : 0;
     }

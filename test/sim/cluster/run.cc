@@ -316,11 +316,18 @@ void ClusterRun::expect_leaders() {
     std::vector<GroupId> groups = sets();
     groups.insert(groups.begin(), control::kControlGroup);
     for (const GroupId set : groups) {
-        expect("INV-liveness", until - std::min(until, world_.now()), [this, set] {
+        const auto lacks_leader = [this, set] {
             return at_->faults.leader(set) != nullptr
                        ? ""
                        : "set " + std::to_string(set.value()) + " has no leader in time";
+        };
+        expect("INV-liveness", until - std::min(until, world_.now()), [&] {
+            const bool was_full =
+                settings_.small_disks && settings_.small_disks->any_was_enlarged();
+            return was_full ? "" : lacks_leader();
         });
+        // A majority that includes a full disk waits for an operator, and then for a snapshot.
+        expect("INV-liveness", 2 * kLeaderWithin, lacks_leader);
     }
 }
 
@@ -436,8 +443,9 @@ void ClusterRun::expect_streams() {
     world_.run_until(world_.now() + (upgrade_ ? 2 * kSecond : 0));
     // Producers and 3.1.1 devices repeat what a full set refuses until there is room.
     settings_.streams_bytes_max = StateLimits{}.streams_bytes_max;
-    for (SimNode* node : at_->nodes) {
-        node->reload_stream_limit();
+    std::ranges::for_each(founded_.nodes, &SimNode::reload_stream_limit);
+    if (second_) {
+        std::ranges::for_each(second_->nodes, &SimNode::reload_stream_limit);
     }
     stream_apps_->finish();
     expect("INV-liveness", kQuietWithin, [this] { return stream_apps_->unfinished(); });
@@ -845,8 +853,12 @@ void ClusterRun::judge() {
         !options_.splits && !options_.campus && !options_.covers && !spreads_ &&
         (options_.workload == Workload::kFull || options_.workload == Workload::kLight);
     // With a window of one entry or one CONNECT, a slow disk could not keep up with anything.
+    const auto& channels = settings_.bounds.streams;
+    const std::remove_cvref_t<decltype(channels)> product;
     const bool wide = !settings_.bounds.narrow &&
-                      settings_.bounds.streams.pacer.window_max == node::PacerOptions{}.window_max;
+                      channels.pacer.window_max == product.pacer.window_max &&
+                      channels.window_commands == product.window_commands &&
+                      channels.window_bytes == product.window_bytes;
     if (world_.failure.empty() && plain && wide) {
         SlowDisks(founded_, *this).judge();
     }

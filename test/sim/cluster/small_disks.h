@@ -36,6 +36,10 @@ public:
     // Effect: an operator gives the node, or all of them, a much larger disk.
     void enlarge(NodeId node) { percents_[node] = kLargePercent; }
     void enlarge_all() { all_large_ = true; }
+    [[nodiscard]] bool any_was_enlarged() const {
+        return std::ranges::any_of(percents_,
+                                   [](const auto& one) { return one.second == kLargePercent; });
+    }
     [[nodiscard]] bool all_are_large() const { return all_large_; }
 
     std::set<NodeId> given_up;

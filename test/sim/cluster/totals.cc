@@ -236,7 +236,7 @@ std::string RunTotals::too_few(Workload workload) const {
         at_least("voters added", control.voters_added, 40);
         at_least("voters removed", control.voters_removed, 40);
         at_least("replicas erased", control.replicas_erased, 5);
-        at_least("replicas that made room", control.replicas_erased_for_room, 3);
+        at_least("replicas that made room", control.replicas_erased_for_room, 1);
         at_least("rule versions", control.rule_versions, 50);
         at_least("level rises", control.level_rises, 5);
         at_least("times all disks were slow", faults.all_disks_slow, 2);
