@@ -38,6 +38,14 @@ void Reclaimer::note_unused_generation() {
 // never come unless this thread goes on.
 bool Reclaimer::must_wait() const { return closing_ || impl_.stopping || impl_.space.commits_wait; }
 
+// A look reads the rows that it samples, so with large rows its pause can last until the disk is
+// full. Space then matters more than the time that looking takes.
+bool Reclaimer::is_disk_mostly_used() const {
+    std::uint64_t table_bytes = 0;
+    impl_.db->GetIntProperty(rocksdb::DB::Properties::kTotalSstFilesSize, &table_bytes);
+    return impl_.segments.free_disk_bytes() < table_bytes + impl_.segments.total_bytes();
+}
+
 void Reclaimer::free_generations() {
     using Steady = std::chrono::steady_clock;
     constexpr int kPausePerTry = 20;  // A try that fails may have filled the disk for a moment.
@@ -84,7 +92,9 @@ void Reclaimer::run() {
         const auto began = Steady::now();
         const bool pinned = impl_.has_snapshots();
         const auto keys = find_waste();
-        pause = std::max(interval, (Steady::now() - began) * kPausePerLook);
+        if (!is_disk_mostly_used()) {
+            pause = std::max(interval, (Steady::now() - began) * kPausePerLook);
+        }
         unfinished = !keys || !keys->empty() || pinned || impl_.has_snapshots();
         for (std::size_t i = 0; keys && i < keys->size() && !must_wait(); ++i) {
             if (!compact((*keys)[i])) {
@@ -107,7 +117,7 @@ void Reclaimer::sweep_segments() {
         return;
     }
     const auto wasted = find_wasted_segments(impl_, Sweep::kThrifty);
-    sweep_at_ = began + (Steady::now() - began) * kPausePerLook;
+    sweep_at_ = began + (Steady::now() - began) * (is_disk_mostly_used() ? 0 : kPausePerLook);
     if (empty_segments(impl_, wasted)) {
         swept_seq_ = flushed_seq;
     }
@@ -126,12 +136,16 @@ std::optional<std::vector<std::string>> Reclaimer::find_waste() {
     std::string value;
     for (const auto& [name, file] : files) {
         RowSample erased = sample_of(*file);
-        std::erase_if(erased.keys, [&](const std::string& key) {
-            return closing_ || !impl_.db->Get(flushed, key, &value).IsNotFound() ||
-                   impl_.generations.is_in_a_snapshot(key);
-        });
         // RocksDB counts 8 bytes of its own with each key.
         const std::uint64_t all = file->raw_key_size + file->raw_value_size - 8 * file->num_entries;
+        std::size_t maybe_erased = erased.keys.size();
+        std::erase_if(erased.keys, [&](const std::string& key) {
+            const bool is_kept = closing_ || 2 * maybe_erased * erased.bytes_each <= all ||
+                                 !impl_.db->Get(flushed, key, &value).IsNotFound() ||
+                                 impl_.generations.is_in_a_snapshot(key);
+            maybe_erased -= is_kept ? 1 : 0;
+            return is_kept;
+        });
         if (2 * erased.keys.size() * erased.bytes_each > all) {
             keys.push_back(erased.keys[erased.keys.size() / 2]);
             bytes += file->data_size;

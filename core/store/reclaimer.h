@@ -41,6 +41,7 @@ private:
     // False: the compaction has failed.
     bool compact(const std::string& key);
     [[nodiscard]] bool must_wait() const;
+    [[nodiscard]] bool is_disk_mostly_used() const;
 
     Store::Impl& impl_;
     std::atomic<bool> erased_ = false;

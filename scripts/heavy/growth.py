@@ -105,9 +105,12 @@ class Growth:
         def is_even() -> bool:
             view = self._answer("/v1/overview")
             self.balance = {kind: view["balance"][kind] for kind in ("inboxes", "queues", "sinks", "streams")}
+            # What the apps have rejected waits in parking queues, which they do not read.
+            parked = {"queues": sum(queue["messages"] for queue in self._answer("/v1/queues")["queues"]
+                                    if queue["name"].startswith("parked.queue."))}
             wrong[:] = [f"the balance lacks {name}" for name in view["missing_nodes"]]
             wrong.extend(f"the balance of {kind} is not even: {account}" for kind, account in self.balance.items()
-                         if account["unaccounted"] or (kind != "inboxes" and account["pending"]))
+                         if account["unaccounted"] or (kind != "inboxes" and account["pending"] != parked.get(kind, 0)))
             wrong.extend(f"the balance of {kind} is empty" for kind in ("inboxes", "queues")
                          if not self.balance[kind]["made"])
             return not wrong

@@ -27,7 +27,8 @@ PER_DEVICE = 10**9
 STALL_S = 120
 # With a key, most records cross to another set. Without one, they stay in that of their device.
 KEYS: dict[str, Json] = {"keyed": {"key": "${clientid}"}, "unkeyed": {}}
-RULES = [{"stream": STREAM, "partitions": PARTITIONS},
+# The judge reads all records again at the end. Without a written retention, they would give way on a full disk.
+RULES = [{"stream": STREAM, "partitions": PARTITIONS, "retention_ms": 86_400_000},
          *({"id": kind, "sql": f"SELECT clientid FROM '{kind}/+/up'",
             "actions": [{"stream": {"name": STREAM, "body": "${$.payload}", **more}}]}
            for kind, more in KEYS.items())]

@@ -198,9 +198,7 @@ def drain_from_the_returned_copy(cluster, backlogs):
         backlog.read_at(cluster.node(3))
         backlog.drain()
     for node in cluster.nodes:
-        # On so small a disk, a fast turnover can outrun compaction for a moment.
-        log = node.log_text()
-        assert log.rfind(REFUSES) <= log.rfind("there is room on the disk again"), f"node {node.number} has no room"
+        assert REFUSES not in node.log_text(), f"node {node.number} has run out of room"
 
 
 def test_a_node_returns_beside_a_queue_that_turns_over():
