@@ -10,6 +10,7 @@
 #include <openssl/x509v3.h>
 
 #include "certs/files.h"
+#include "certs/openssl.h"
 
 namespace causeway::certs {
 namespace {
@@ -53,6 +54,27 @@ std::string certified_name(const std::string& file, const std::string& wanted) {
         }
     }
     return wanted;
+}
+
+std::string root_authority_pem(const std::string& file, const std::vector<std::string>& ca_files) {
+    const auto chain = read_certificates(file, "certificate");
+    if (!chain) {
+        return "";
+    }
+    X509* top = chain->back().get();
+    if (X509_self_signed(top, 0) == 1) {
+        return to_pem(top);
+    }
+    for (const std::string& ca_file : ca_files) {
+        const auto authorities = read_certificates(ca_file, "CA");
+        for (std::size_t i = 0; authorities && i < authorities->size(); ++i) {
+            X509* authority = (*authorities)[i].get();
+            if (has_signed(authority, top) && X509_self_signed(authority, 0) == 1) {
+                return to_pem(authority);
+            }
+        }
+    }
+    return "";
 }
 
 }  // namespace causeway::certs

@@ -5,6 +5,7 @@ import shutil
 import subprocess
 import sys
 import tempfile
+import time
 import unittest
 from pathlib import Path
 
@@ -29,7 +30,10 @@ WHOLE = "lint quick sanitized long_dev long_bench"
 NOTICES_FALSE = "assert sys.argv[1] != '/bin/false'"
 KILLS_THE_CHECK = """def kill_the_check():
     until = time.monotonic() + 60
-    while "e2e_north" not in open({results!r}).read() and time.monotonic() < until:
+    while time.monotonic() < until:
+        stored = open({results!r}).read()
+        if "e2e_north" in stored and stored.count('"passed": true') == 3:
+            break
         time.sleep(0.01)
     os.killpg(os.getsid(0), 9)
 """
@@ -80,6 +84,21 @@ class ReleaseCheck(unittest.TestCase):
         self.assertNotIn("e2e_crate", said)
         self.assertRegex(self.check(0, "long_bench can_fail", "--packaging"), r"1/1 Test +#\d+: e2e_crate")
         self.check(0, "")
+
+    def test_lint_and_the_simulation_run_beside_the_others_and_their_time_counts_once(self):
+        """Both wait for the last test of the others, which lasts a second."""
+        waits = 'for _ in $(seq 3000); do [ ! -e "$MARK" ] || exit 0; sleep 0.1; done; exit 1'
+        self.commit({"test/areas.txt": AREAS + "seeds bench 0 beside E.\n", "scripts/lint": f"#!/bin/sh\n{waits}\n",
+                     "CMakeLists.txt": CMAKE + "causeway_add_test(seed LONG seeds COMMAND "
+                                               "${PROJECT_SOURCE_DIR}/scripts/lint)\n",
+                     "test/e2e/east_test.py": cases("time.sleep(1)", "open(os.environ['MARK'], 'w')")})
+        began = time.monotonic()
+        self.check(0, WHOLE.replace("lint", "lint seeds"))
+        steps = json.loads(self.results.read_text())["steps"]
+        seeds = steps["scripts/test --long seeds"]
+        self.assertEqual(seeds["outcomes"], {"seed": "passed"})
+        self.assertGreater(seeds["seconds"] - seeds["own_seconds"], 1)
+        self.assertTrue(1 < sum(one["own_seconds"] for one in steps.values()) < time.monotonic() - began)
 
     def test_no_result_counts_for_another_tree(self):
         self.check(0, WHOLE)

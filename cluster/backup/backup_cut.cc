@@ -25,27 +25,27 @@ void fields(auto& a, Record& record) {
 
 namespace {
 
-CutPeerChannel peer_channel_with(const CutSet& set, const CutSet& other) {
-    const auto& streams = set.content.streams;
-    const auto found = std::find_if(streams.begin(), streams.end(), [&](const CutPeerChannel& one) {
-        return one.set == other.set;
-    });
-    return found == streams.end() ? CutPeerChannel{} : *found;
+PeerChannelItemCounts peer_channel_with(const SetInBackupCut& set, const SetInBackupCut& other) {
+    const auto& streams = set.content.peer_channels;
+    const auto found =
+        std::find_if(streams.begin(), streams.end(),
+                     [&](const PeerChannelItemCounts& one) { return one.set == other.set; });
+    return found == streams.end() ? PeerChannelItemCounts{} : *found;
 }
 
 }  // namespace
 
-std::string encode(const Cut& cut) { return control::tagged_bytes(cut); }
-std::string encode(const CutRequest& request) { return control::tagged_bytes(request); }
+std::string encode(const Cut& cut) { return control::encode_tagged(cut); }
+std::string encode(const CutRequest& request) { return control::encode_tagged(request); }
 bool decode(std::string_view bytes, Cut& out) { return control::read_tagged(bytes, out); }
 bool decode(std::string_view bytes, CutRequest& out) { return control::read_tagged(bytes, out); }
 
-const CutSet* find_set(const Cut& cut, std::uint64_t set) {
-    const auto found = std::ranges::find(cut.sets, set, &CutSet::set);
+const SetInBackupCut* find_set(const Cut& cut, std::uint64_t set) {
+    const auto found = std::ranges::find(cut.sets, set, &SetInBackupCut::set);
     return found == cut.sets.end() ? nullptr : &*found;
 }
 
-std::string part_name_of(const CutSet& set) {
+std::string part_name_of(const SetInBackupCut& set) {
     return set.set == 0 ? "control"
                         : "sets/" + std::to_string(set.set) + (set.since == 0 ? "/state" : "/log");
 }
@@ -62,26 +62,27 @@ std::string folder_of_node(std::string_view name) {
     return folder;
 }
 
-Result<> check_cut_consistency(const std::vector<CutSet>& sets) {
+Result<> check_cut_consistency(const std::vector<SetInBackupCut>& sets) {
     if (sets.size() < 2 || sets.size() > control::kSetsMax + 1) {
         return fail("no cluster has this number of sets");
     }
     for (std::size_t number = 0; number < sets.size(); ++number) {
-        const CutSet& from = sets[number];
+        const SetInBackupCut& from = sets[number];
         // Set ids have gaps only in a cluster whose sets have split.
-        const bool in_place = number == 0 || from.layout == 0 ? from.set == number
-                                                              : from.set > sets[number - 1].set &&
-                                                                    from.set <= control::kSetIdMax;
+        const bool in_place =
+            number == 0 || from.set_count == 0
+                ? from.set == number
+                : from.set > sets[number - 1].set && from.set <= control::kSetIdMax;
         if (!in_place || from.since > from.index) {
             return fail("set " + std::to_string(number) + " is not there exactly once");
         }
-        if (from.layout != 0 && from.layout != sets.size() - 1) {
+        if (from.set_count != 0 && from.set_count != sets.size() - 1) {
             return fail("a set is splitting at this moment");
         }
-        for (const CutSet& to : sets) {
-            const CutPeerChannel sent = peer_channel_with(from, to);
-            const std::uint64_t accepted = peer_channel_with(to, from).accepted;
-            if (accepted < sent.acked || accepted > sent.made) {
+        for (const SetInBackupCut& to : sets) {
+            const PeerChannelItemCounts sent = peer_channel_with(from, to);
+            const std::uint64_t accepted = peer_channel_with(to, from).items_received;
+            if (accepted < sent.items_acknowledged || accepted > sent.items_queued) {
                 return fail("sets " + std::to_string(from.set) + " and " + std::to_string(to.set) +
                             " are not of the same instant");
             }

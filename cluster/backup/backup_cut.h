@@ -15,24 +15,24 @@ namespace causeway::node {
 // Each record lists its members in each(), with their tags on the wire and their keys in JSON.
 
 // The item counts of the peer channels between a set and another set, one in each direction.
-struct CutPeerChannel {
+struct PeerChannelItemCounts {
     std::uint64_t set = 0;
-    std::uint64_t made = 0;      // items that were queued for the other set
-    std::uint64_t acked = 0;     // those of `made` that the other set has confirmed
-    std::uint64_t accepted = 0;  // items of the other set that were applied here
+    std::uint64_t items_queued = 0;        // The items that this set has queued for the other.
+    std::uint64_t items_acknowledged = 0;  // Those of them that the other set has confirmed.
+    std::uint64_t items_received = 0;      // The other set's items that this set has applied.
 
-    bool operator==(const CutPeerChannel&) const = default;
+    bool operator==(const PeerChannelItemCounts&) const = default;
     template <typename Self, typename Visit>
     static void each(Self& self, Visit visit) {
         visit(1, "set", self.set);
-        visit(2, "made", self.made);
-        visit(3, "acked", self.acked);
-        visit(4, "accepted", self.accepted);
+        visit(2, "made", self.items_queued);
+        visit(3, "acked", self.items_acknowledged);
+        visit(4, "accepted", self.items_received);
     }
 };
 
-// The counts of what a set holds. A restore must arrive at the same numbers.
-struct CutContent {
+// How many sessions, messages and devices a set holds. A restore must arrive at the same numbers.
+struct CutContentCounts {
     std::uint64_t level = 0;
     std::uint64_t sessions = 0;
     std::uint64_t subscriptions = 0;
@@ -41,9 +41,9 @@ struct CutContent {
     std::uint64_t queue_messages = 0;
     std::uint64_t outbox_messages = 0;
     std::uint64_t devices = 0;
-    std::vector<CutPeerChannel> streams;
+    std::vector<PeerChannelItemCounts> peer_channels;
 
-    bool operator==(const CutContent&) const = default;
+    bool operator==(const CutContentCounts&) const = default;
     template <typename Self, typename Visit>
     static void each(Self& self, Visit visit) {
         visit(1, "level", self.level);
@@ -54,19 +54,19 @@ struct CutContent {
         visit(6, "queue_messages", self.queue_messages);
         visit(7, "outbox_messages", self.outbox_messages);
         visit(8, "devices", self.devices);
-        visit(9, "streams", self.streams);
+        visit(9, "streams", self.peer_channels);
     }
 };
 
-struct CutSet {
+struct SetInBackupCut {
     std::uint64_t set = 0;   // 0: the control group
     std::uint64_t node = 0;  // the node that led the set in `term`
     std::uint64_t term = 0;
     std::vector<std::uint64_t> voters;
     std::uint64_t index = 0;  // the last entry that is in the cut
-    std::uint64_t since = 0;  // the entries after this one are copied; 0: the whole state is
-    CutContent content;
-    std::uint64_t layout = 0;  // the number of sets as this set knows it; 0 in an old backup
+    std::uint64_t since = 0;  // The backup has the entries after this index; if 0, the state.
+    CutContentCounts content;
+    std::uint64_t set_count = 0;  // the number of sets as this set knows it; 0 in an old backup
 
     template <typename Self, typename Visit>
     static void each(Self& self, Visit visit) {
@@ -77,12 +77,12 @@ struct CutSet {
         visit(5, "index", self.index);
         visit(6, "since", self.since);
         visit(7, "content", self.content);
-        visit(8, "layout", self.layout);
+        visit(8, "layout", self.set_count);
     }
 };
 
 // A file that belongs to a single node, such as "nodes/n1/audit/audit-00000001.jsonl".
-struct CutFile {
+struct NodeFileInCut {
     std::uint64_t node = 0;
     std::string name;
 
@@ -97,10 +97,10 @@ struct CutFile {
 struct Cut {
     std::string id;
     std::string cluster;
-    std::uint64_t at_ms = 0;    // the wall clock time of the cut
-    std::uint64_t held_ms = 0;  // the longest time that sets were paused for the cut
-    std::vector<CutSet> sets;   // In a whole cut they ascend from set 0.
-    std::vector<CutFile> files;
+    std::uint64_t at_ms = 0;           // the wall clock time of the cut
+    std::uint64_t paused_ms = 0;       // the longest time that sets were paused for the cut
+    std::vector<SetInBackupCut> sets;  // In a whole cut they ascend from set 0.
+    std::vector<NodeFileInCut> files;
     std::vector<std::string> missing_nodes;  // nodes whose files are not in the cut
 
     template <typename Self, typename Visit>
@@ -108,34 +108,36 @@ struct Cut {
         visit(1, "id", self.id);
         visit(2, "cluster", self.cluster);
         visit(3, "at_ms", self.at_ms);
-        visit(4, "held_ms", self.held_ms);
+        visit(4, "held_ms", self.paused_ms);
         visit(5, "sets", self.sets);
         visit(6, "files", self.files);
         visit(7, "missing_nodes", self.missing_nodes);
     }
 };
 
-enum class CutStep : std::uint8_t { kOpen = 1, kHold, kRelease, kRead, kTouch, kEnd };
+enum class CutRequestKind : std::uint8_t { kOpen = 1, kHold, kRelease, kRead, kTouch, kEnd };
 
 struct CutRequest {
-    CutStep step{};
+    CutRequestKind step{};
     std::string id;
     // kOpen: incremental backups will follow. kEnd: the backup is complete; keep the log after it.
-    bool keep_log = false;
+    bool keep_log_for_incremental = false;
     std::string base;  // kOpen: the previous backup of an incremental one, or empty
-    std::string part;  // kRead: the part to read; `at` is CutPiece::next of the previous piece
+    std::string
+        part;  // kRead: the part to read; `at` is BackupPartPiece::next of the previous piece
     std::uint64_t at = 0;
-    std::vector<std::uint64_t> indexes;  // kEnd: the cut's last index by set id; 0: no such set
+    std::vector<std::uint64_t>
+        last_index_by_set;  // kEnd: the cut's last index by set id; 0: no such set
 
     template <typename Self, typename Visit>
     static void each(Self& self, Visit visit) {
         visit(1, "step", self.step);
         visit(2, "id", self.id);
-        visit(3, "keep_log", self.keep_log);
+        visit(3, "keep_log", self.keep_log_for_incremental);
         visit(4, "base", self.base);
         visit(5, "part", self.part);
         visit(6, "at", self.at);
-        visit(7, "indexes", self.indexes);
+        visit(7, "indexes", self.last_index_by_set);
     }
 };
 
@@ -156,14 +158,14 @@ bool decode(std::string_view bytes, Cut& out);
 bool decode(std::string_view bytes, CutRequest& out);
 
 // Returns the set's record in the cut, or null if the cut has no such set.
-const CutSet* find_set(const Cut& cut, std::uint64_t set);
+const SetInBackupCut* find_set(const Cut& cut, std::uint64_t set);
 // Returns the name of the set's part in a backup: "control", "sets/3/state" or "sets/3/log".
-std::string part_name_of(const CutSet& set);
+std::string part_name_of(const SetInBackupCut& set);
 // Returns a node's folder in a backup, such as "nodes/n1". Slashes in the name are escaped.
 std::string folder_of_node(std::string_view name);
 
 // Checks that `sets` are the control group and all sets of one layout, and that every peer channel
 // between two of them continues without a gap and without a number that is used twice.
-Result<> check_cut_consistency(const std::vector<CutSet>& sets);
+Result<> check_cut_consistency(const std::vector<SetInBackupCut>& sets);
 
 }  // namespace causeway::node

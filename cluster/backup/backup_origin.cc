@@ -22,7 +22,7 @@ Result<BackupOrigin> read_backup_origin(const std::string& data_dir) {
                     " holds a restore that is not finished: run `causeway backup restore` again, "
                     "or empty the directory to start without data");
     }
-    if (std::filesystem::exists(folder / kRecoveredFolder, unknown)) {
+    if (std::filesystem::exists(folder / kUnfinishedRecoveryFolder, unknown)) {
         return fail(data_dir +
                     " holds a recovery that is not finished: run `causeway cluster recover` or "
                     "`causeway cluster grow` again");

@@ -14,7 +14,7 @@ namespace causeway::node {
 inline constexpr std::string_view kRestoringFile = "restoring";
 inline constexpr std::string_view kRestoredFile = "restored-from";
 // While this folder is there, a recovery has not put all of its data in place.
-inline constexpr std::string_view kRecoveredFolder = "recovered";
+inline constexpr std::string_view kUnfinishedRecoveryFolder = "recovered";
 
 struct BackupOrigin {
     std::string id;  // empty: the directory was not restored

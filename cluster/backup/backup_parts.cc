@@ -20,8 +20,8 @@ std::uint64_t next_piece_offset(std::uint64_t at, std::uint64_t size) {
     return size - at > kCutPieceBytes ? at + kCutPieceBytes : 0;
 }
 
-CutPart file_part(std::string path, std::uint64_t size) {
-    return [path = std::move(path), size](std::uint64_t at) -> Result<CutPiece> {
+BackupPartReader make_file_part(std::string path, std::uint64_t size) {
+    return [path = std::move(path), size](std::uint64_t at) -> Result<BackupPartPiece> {
         if (at > size) {
             return no_piece_error(at);
         }
@@ -31,7 +31,7 @@ CutPart file_part(std::string path, std::uint64_t size) {
         if (!file.read(bytes.data(), static_cast<std::streamsize>(bytes.size()))) {
             return fail(path + " cannot be read, or was removed during the backup");
         }
-        return CutPiece{std::move(bytes), next_piece_offset(at, size)};
+        return BackupPartPiece{std::move(bytes), next_piece_offset(at, size)};
     };
 }
 
@@ -45,36 +45,36 @@ std::uint64_t count_messages(const std::vector<QueueStatus>& queues) {
 
 }  // namespace
 
-CutPart text_part(std::string text) {
-    return [text = std::move(text)](std::uint64_t at) -> Result<CutPiece> {
+BackupPartReader make_text_part(std::string text) {
+    return [text = std::move(text)](std::uint64_t at) -> Result<BackupPartPiece> {
         if (at > text.size()) {
             return no_piece_error(at);
         }
-        return CutPiece{text.substr(at, kCutPieceBytes), next_piece_offset(at, text.size())};
+        return BackupPartPiece{text.substr(at, kCutPieceBytes), next_piece_offset(at, text.size())};
     };
 }
 
-CutPart state_part(std::unique_ptr<state::SnapshotReader> reader) {
+BackupPartReader make_state_part(std::unique_ptr<state::SnapshotReader> reader) {
     return [reader = std::move(reader), last = state::SnapshotPosition{},
-            more = true](std::uint64_t at) mutable -> Result<CutPiece> {
+            more = true](std::uint64_t at) mutable -> Result<BackupPartPiece> {
         if (at == last.number) {
             reader->seek(last);
         } else if (!more || at != reader->position().number) {
             return no_piece_error(at);
         }
         last = reader->position();
-        CutPiece piece;
+        BackupPartPiece piece;
         more = reader->next(piece.bytes, kCutPieceBytes);
         piece.next = more ? at + 1 : 0;
         return piece;
     };
 }
 
-CutPart log_part(const wal::Log& log, const CutSet& set) {
+BackupPartReader make_log_part(const wal::Log& log, const SetInBackupCut& set) {
     return [&log, group = GroupId(static_cast<std::uint32_t>(set.set)), since = set.since,
-            count = set.index - set.since](std::uint64_t at) -> Result<CutPiece> {
+            count = set.index - set.since](std::uint64_t at) -> Result<BackupPartPiece> {
         if (at >= count) {
-            return at == 0 ? Result<CutPiece>() : no_piece_error(at);
+            return at == 0 ? Result<BackupPartPiece>() : no_piece_error(at);
         }
         const auto entries = log.read(group, Index(since + at + 1), kCutPieceBytes);
         if (!entries && entries.error().fault != wal::LogFault::kNotFound) {
@@ -83,7 +83,7 @@ CutPart log_part(const wal::Log& log, const CutSet& set) {
         if (!entries || entries->empty()) {
             return fail("the log had to make room meanwhile; the next backup copies the state");
         }
-        CutPiece piece;
+        BackupPartPiece piece;
         ByteWriter out(piece.bytes);
         for (auto entry = entries->begin(); entry != entries->end() && at < count; ++entry, ++at) {
             const auto kind = static_cast<raft::EntryKind>(entry->flags);
@@ -95,12 +95,12 @@ CutPart log_part(const wal::Log& log, const CutSet& set) {
     };
 }
 
-Result<CutParts> file_parts(const BackupFiles& files, const std::string& node) {
+Result<PartReadersByName> make_file_parts(const BackupFiles& files, const std::string& node) {
     namespace fs = std::filesystem;
     const std::string folder = folder_of_node(node);
-    CutParts parts;
+    PartReadersByName parts;
     for (const BackupFiles::Text& file : files.rules) {
-        parts[folder + "/rules/" + file.name] = text_part(file.text);
+        parts[folder + "/rules/" + file.name] = make_text_part(file.text);
     }
     std::error_code error;
     for (fs::directory_iterator at(files.audit_dir, error);
@@ -108,7 +108,7 @@ Result<CutParts> file_parts(const BackupFiles& files, const std::string& node) {
         std::error_code no_file;
         if (const std::uint64_t size = at->file_size(no_file); !no_file) {
             parts[folder + "/audit/" + at->path().filename().string()] =
-                file_part(at->path(), size);
+                make_file_part(at->path(), size);
         }
     }
     // A node without an API has no audit log.
@@ -118,9 +118,9 @@ Result<CutParts> file_parts(const BackupFiles& files, const std::string& node) {
     return parts;
 }
 
-CutContent count_content(const state::Machine& machine) {
+CutContentCounts count_content(const state::Machine& machine) {
     const state::Statistics all = machine.statistics();
-    CutContent content;
+    CutContentCounts content;
     content.level = machine.limits().level;
     content.sessions = all.sessions;
     content.subscriptions = all.subscriptions;
@@ -130,7 +130,7 @@ CutContent count_content(const state::Machine& machine) {
     content.outbox_messages = count_messages(all.outboxes);
     content.devices = all.records;
     for (const state::PeerStatus& peer : all.peers) {
-        content.streams.push_back({peer.set.value(), peer.made, peer.acked, peer.accepted});
+        content.peer_channels.push_back({peer.set.value(), peer.made, peer.acked, peer.accepted});
     }
     return content;
 }

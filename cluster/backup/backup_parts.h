@@ -16,21 +16,21 @@
 
 namespace causeway::node {
 
-struct CutPiece {
+struct BackupPartPiece {
     std::string bytes;       // about 256 KiB, or one larger record
     std::uint64_t next = 0;  // the position of the next piece; 0: this is the last
 };
 // Reads the piece at `at`; the first is at 0. The piece that was read last may be read again.
-using CutPart = absl::AnyInvocable<Result<CutPiece>(std::uint64_t at)>;
-using CutParts = std::map<std::string, CutPart>;
+using BackupPartReader = absl::AnyInvocable<Result<BackupPartPiece>(std::uint64_t at)>;
+using PartReadersByName = std::map<std::string, BackupPartReader>;
 
-CutPart text_part(std::string text);
-CutPart state_part(std::unique_ptr<state::SnapshotReader> reader);
+BackupPartReader make_text_part(std::string text);
+BackupPartReader make_state_part(std::unique_ptr<state::SnapshotReader> reader);
 // Returns a part with the log entries in (set.since, set.index]. `log` must outlive the part.
-CutPart log_part(const wal::Log& log, const CutSet& set);
+BackupPartReader make_log_part(const wal::Log& log, const SetInBackupCut& set);
 // Returns one part for each file of `node`, at its current length. Fails if listing them fails.
-Result<CutParts> file_parts(const BackupFiles& files, const std::string& node);
+Result<PartReadersByName> make_file_parts(const BackupFiles& files, const std::string& node);
 
-CutContent count_content(const state::Machine& machine);
+CutContentCounts count_content(const state::Machine& machine);
 
 }  // namespace causeway::node

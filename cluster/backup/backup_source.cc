@@ -12,12 +12,12 @@
 namespace causeway::node {
 namespace {
 
-constexpr auto kPauseMax = std::chrono::milliseconds(500);
+constexpr auto kApplyPauseMax = std::chrono::milliseconds(500);
 constexpr std::size_t kReaderTasksMax = 16;
-constexpr std::string_view kMarkFile = "backup-mark";
+constexpr std::string_view kBackupEndFile = "backup-mark";
 
-CutSet describe_led_set(const replica::Replica& replica) {
-    CutSet set;
+SetInBackupCut describe_led_set(const replica::Replica& replica) {
+    SetInBackupCut set;
     set.set = replica.group().value();
     set.node = replica.raft().id().value();
     set.term = replica.term().value();
@@ -30,10 +30,10 @@ CutSet describe_led_set(const replica::Replica& replica) {
 }  // namespace
 
 // The apply threads wait here during a cut. It times out, so no other node can stall this one.
-struct BackupSource::PauseGate {
+struct BackupSource::ApplyPauseGate {
     void wait() {
         std::unique_lock lock(mutex);
-        opened.wait_for(lock, kPauseMax, [this] { return is_open; });
+        opened.wait_for(lock, kApplyPauseMax, [this] { return is_open; });
         is_open = true;
         opened.notify_all();
     }
@@ -50,33 +50,34 @@ struct BackupSource::PauseGate {
 };
 
 // A kHold request that waits until every lane has paused its apply thread.
-struct BackupSource::PendingHold {
-    std::shared_ptr<PauseGate> gate;
-    std::shared_ptr<CutParts> parts;
+struct BackupSource::PendingApplyPause {
+    std::shared_ptr<ApplyPauseGate> pause_gate;
+    std::shared_ptr<PartReadersByName> parts;
     bool incremental = false;
     // Only the core loop uses the following members.
     std::size_t lanes_pending = 0;
     Cut own;
-    CutCallback answered;
+    CutReplyCallback answered;
 };
 
-// An unreadable mark file costs one full copy. The backup itself checks that a mark is right.
-BackupSource::BackupSource(Dependencies node) : node_(std::move(node)) {
-    const auto kept = read_whole(node_.files, kMarkFile);
-    if (!kept || !*kept || !decode(**kept, backup_mark_)) {
-        backup_mark_ = {};
+// If the file with the last backup's end is unreadable, the next backup is a full one.
+BackupSource::BackupSource(Dependencies node) : dependencies_(std::move(node)) {
+    const auto kept = read_whole(dependencies_.files, kBackupEndFile);
+    if (!kept || !*kept || !decode(**kept, last_backup_end_request_)) {
+        last_backup_end_request_ = {};
     }
-    reader_.start("backup-reader");
+    reader_thread_.start("backup-reader");
 }
 
-void BackupSource::handle_request(const CutRequest& request, CutCallback answered) {
-    if (request.step == CutStep::kOpen) {
+void BackupSource::handle_request(const CutRequest& request, CutReplyCallback answered) {
+    if (request.step == CutRequestKind::kOpen) {
         open_cut(request, std::move(answered));
         return;
     }
-    if (request.step == CutStep::kEnd) {
-        request.keep_log ? save_backup_mark(request, std::move(answered)) : answered(std::string());
-        drop_cut(request.id);  // The mark is set first, so no lane compacts in between.
+    if (request.step == CutRequestKind::kEnd) {
+        request.keep_log_for_incremental ? save_backup_end(request, std::move(answered))
+                                         : answered(std::string());
+        discard_open_cut(request.id);  // The end is recorded first, so no log is compacted.
         return;
     }
     const auto found = open_cuts_.find(request.id);
@@ -85,35 +86,35 @@ void BackupSource::handle_request(const CutRequest& request, CutCallback answere
         return;
     }
     OpenCut& share = found->second;
-    share.used_at = node_.core.clock().mono_ms();
+    share.last_used_at = dependencies_.core.clock().mono_ms();
     switch (request.step) {
-        case CutStep::kHold:
-            return pause_sets(share, std::move(answered));
-        case CutStep::kRelease:
-            return answered(resume_sets(share));
-        case CutStep::kRead:
+        case CutRequestKind::kHold:
+            return pause_apply_of_led_sets(share, std::move(answered));
+        case CutRequestKind::kRelease:
+            return answered(capture_control_and_resume_apply(share));
+        case CutRequestKind::kRead:
             return read_piece(share, request, std::move(answered));
-        case CutStep::kTouch:
+        case CutRequestKind::kTouch:
             return answered(std::string());
         default:
             return answered(fail("its program is too old for this backup: upgrade it"));
     }
 }
 
-void BackupSource::open_cut(const CutRequest& request, CutCallback answered) {
-    if (open_cuts_.size() >= kCutsMax) {
+void BackupSource::open_cut(const CutRequest& request, CutReplyCallback answered) {
+    if (open_cuts_.size() >= kOpenCutsMax) {
         answered(fail("too many backups are under way; one that was broken off ends after " +
-                      std::to_string(kCutIdleMs / 1000) + " s"));
+                      std::to_string(kCutIdleTimeoutMs / 1000) + " s"));
         return;
     }
     OpenCut& share = open_cuts_[request.id];
-    share.opened = request;
-    update_mark_expected();
-    share.used_at = node_.core.clock().mono_ms();
-    run_on_reader(
-        [parts = share.parts, files = files_, name = node_.name,
-         self = node_.core.options().self]() -> Result<std::string> {
-            auto found = file_parts(files, name);
+    share.open_request = request;
+    update_incremental_backup_expected();
+    share.last_used_at = dependencies_.core.clock().mono_ms();
+    run_on_reader_thread(
+        [parts = share.parts, files = backup_files_, name = dependencies_.name,
+         self = dependencies_.core.options().self]() -> Result<std::string> {
+            auto found = make_file_parts(files, name);
             if (!found) {
                 return tl::unexpected(found.error());
             }
@@ -127,28 +128,31 @@ void BackupSource::open_cut(const CutRequest& request, CutCallback answered) {
         std::move(answered));
 }
 
-void BackupSource::pause_sets(OpenCut& share, CutCallback answered) {
-    share.gate = std::make_shared<PauseGate>();
-    const auto holding =
-        std::make_shared<PendingHold>(PendingHold{share.gate,
-                                                  share.parts,
-                                                  share.opened.base == backup_mark_.id,
-                                                  node_.core.options().lanes,
-                                                  {},
-                                                  std::move(answered)});
-    node_.core.tell_lanes([this, holding](Lane& lane) { pause_lane(lane, holding); });
+void BackupSource::pause_apply_of_led_sets(OpenCut& share, CutReplyCallback answered) {
+    share.pause_gate = std::make_shared<ApplyPauseGate>();
+    const auto holding = std::make_shared<PendingApplyPause>(
+        PendingApplyPause{share.pause_gate,
+                          share.parts,
+                          share.open_request.base == last_backup_end_request_.id,
+                          dependencies_.core.options().lanes,
+                          {},
+                          std::move(answered)});
+    dependencies_.core.tell_lanes(
+        [this, holding](Lane& lane) { pause_apply_on_lane(lane, holding); });
 }
 
 // Only the lane queues entries for its apply thread, so none is applied before the gate opens.
-void BackupSource::pause_lane(Lane& lane, const std::shared_ptr<PendingHold>& holding) {
-    auto sets = std::make_shared<std::vector<CutSet>>();
+void BackupSource::pause_apply_on_lane(Lane& lane,
+                                       const std::shared_ptr<PendingApplyPause>& holding) {
+    auto sets = std::make_shared<std::vector<SetInBackupCut>>();
     const auto report = [this, holding, sets] {
-        node_.loop.post([holding, sets] {
-            std::vector<CutSet>& all = holding->own.sets;
+        dependencies_.loop.post([holding, sets] {
+            std::vector<SetInBackupCut>& all = holding->own.sets;
             all.insert(all.end(), sets->begin(), sets->end());
             if (--holding->lanes_pending == 0) {
-                std::sort(all.begin(), all.end(),
-                          [](const CutSet& a, const CutSet& b) { return a.set < b.set; });
+                std::sort(
+                    all.begin(), all.end(),
+                    [](const SetInBackupCut& a, const SetInBackupCut& b) { return a.set < b.set; });
                 std::exchange(holding->answered, nullptr)(encode(holding->own));
             }
         });
@@ -157,12 +161,12 @@ void BackupSource::pause_lane(Lane& lane, const std::shared_ptr<PendingHold>& ho
         report();
         return;
     }
-    replica::ApplyThread& apply = node_.apply_thread_of(lane.sets().begin()->first);
+    replica::ApplyThread& apply = dependencies_.apply_thread_of(lane.sets().begin()->first);
     for (const auto& [id, held] : lane.sets()) {
         if (!held->serving()) {
             continue;
         }
-        CutSet set = describe_led_set(held->replica());
+        SetInBackupCut set = describe_led_set(held->replica());
         set.since = holding->incremental ? last_backup_index(*held) : 0;
         apply.ask(id, [this, id = id, sets, set,
                        parts = holding->parts](replica::SetState& state) mutable {
@@ -174,43 +178,43 @@ void BackupSource::pause_lane(Lane& lane, const std::shared_ptr<PendingHold>& ho
             state.store();
             set.index = state.machine().applied().value();
             set.content = count_content(state.machine());
-            set.layout = split.sets;
+            set.set_count = split.sets;
             add_part(std::move(parts), part_name_of(set),
-                     set.since == 0 ? state_part(node_.store.snapshot_reader(id))
-                                    : log_part(node_.log, set));
+                     set.since == 0 ? make_state_part(dependencies_.store.snapshot_reader(id))
+                                    : make_log_part(dependencies_.log, set));
             sets->push_back(std::move(set));
         });
     }
     apply.run_there([holding, report] {
         report();
-        holding->gate->wait();
+        holding->pause_gate->wait();
     });
 }
 
 // The control state is captured after the sets, so it has every product and level that they use.
-Result<std::string> BackupSource::resume_sets(OpenCut& share) {
-    if (share.gate && !share.gate->open()) {
+Result<std::string> BackupSource::capture_control_and_resume_apply(OpenCut& share) {
+    if (share.pause_gate && !share.pause_gate->open()) {
         return fail("it could not wait any longer for a slower node");
     }
     Cut own;
-    if (ControlGroup& group = node_.control.group(); group.serving()) {
-        CutSet& set = own.sets.emplace_back(describe_led_set(*group.replica()));
+    if (ControlGroup& group = dependencies_.control.group(); group.serving()) {
+        SetInBackupCut& set = own.sets.emplace_back(describe_led_set(*group.replica()));
         set.index = group.model().applied.value();
         set.content.level = group.model().level_required;
-        add_part(share.parts, part_name_of(set), text_part(group.newest().snapshot()));
+        add_part(share.parts, part_name_of(set), make_text_part(group.newest().snapshot()));
     }
     return encode(own);
 }
 
 void BackupSource::read_piece(const OpenCut& share, const CutRequest& request,
-                              CutCallback answered) {
-    run_on_reader(
+                              CutReplyCallback answered) {
+    run_on_reader_thread(
         [parts = share.parts, name = request.part, at = request.at]() -> Result<std::string> {
             const auto part = parts->find(name);
             if (part == parts->end()) {
                 return fail("it has no part " + name);
             }
-            return part->second(at).map([](const CutPiece& piece) {
+            return part->second(at).map([](const BackupPartPiece& piece) {
                 std::string answer;
                 ByteWriter(answer).u64(piece.next);
                 answer += piece.bytes;
@@ -220,60 +224,67 @@ void BackupSource::read_piece(const OpenCut& share, const CutRequest& request,
         std::move(answered));
 }
 
-void BackupSource::save_backup_mark(const CutRequest& request, CutCallback answered) {
+void BackupSource::save_backup_end(const CutRequest& request, CutReplyCallback answered) {
     {
         const std::lock_guard lock(mutex_);
-        backup_mark_ = request;
+        last_backup_end_request_ = request;
     }
-    run_on_reader(
+    run_on_reader_thread(
         [this, bytes = encode(request)] {
-            return write_whole(node_.files, kMarkFile, bytes).map([] { return std::string(); });
+            return write_whole(dependencies_.files, kBackupEndFile, bytes).map([] {
+                return std::string();
+            });
         },
         std::move(answered));
 }
 
-void BackupSource::drop_cut(const std::string& id) {
+void BackupSource::discard_open_cut(const std::string& id) {
     if (auto share = open_cuts_.extract(id)) {
-        if (share.mapped().gate) {
-            share.mapped().gate->open();
+        if (share.mapped().pause_gate) {
+            share.mapped().pause_gate->open();
         }
-        reader_.run_there([parts = std::move(share.mapped().parts)] { parts->clear(); });
+        reader_thread_.run_there([parts = std::move(share.mapped().parts)] { parts->clear(); });
     }
-    update_mark_expected();
+    update_incremental_backup_expected();
 }
 
-void BackupSource::update_mark_expected() {
+void BackupSource::update_incremental_backup_expected() {
     const std::lock_guard lock(mutex_);
-    mark_expected_ = std::any_of(open_cuts_.begin(), open_cuts_.end(),
-                                 [](const auto& share) { return share.second.opened.keep_log; });
+    incremental_backup_expected_ = std::any_of(
+        open_cuts_.begin(), open_cuts_.end(),
+        [](const auto& share) { return share.second.open_request.keep_log_for_incremental; });
 }
 
 void BackupSource::on_tick() {
-    const MonoMs now = node_.core.clock().mono_ms();
+    const MonoMs now = dependencies_.core.clock().mono_ms();
     const auto idle = std::find_if(open_cuts_.begin(), open_cuts_.end(), [now](const auto& share) {
-        return now - share.second.used_at >= kCutIdleMs;
+        return now - share.second.last_used_at >= kCutIdleTimeoutMs;
     });
     if (idle != open_cuts_.end()) {
-        drop_cut(idle->first);
+        discard_open_cut(idle->first);
     }
 }
 
 // Any thread may call this.
-void BackupSource::add_part(std::shared_ptr<CutParts> parts, std::string name, CutPart part) {
-    reader_.run_there([parts = std::move(parts), name = std::move(name),
-                       part = std::move(part)]() mutable { (*parts)[name] = std::move(part); });
+void BackupSource::add_part(std::shared_ptr<PartReadersByName> parts, std::string name,
+                            BackupPartReader part) {
+    reader_thread_.run_there(
+        [parts = std::move(parts), name = std::move(name), part = std::move(part)]() mutable {
+            (*parts)[name] = std::move(part);
+        });
 }
 
-void BackupSource::run_on_reader(absl::AnyInvocable<Result<std::string>()> task,
-                                 CutCallback answered) {
-    if (reader_tasks_ >= kReaderTasksMax) {
+void BackupSource::run_on_reader_thread(absl::AnyInvocable<Result<std::string>()> task,
+                                        CutReplyCallback answered) {
+    if (pending_reader_tasks_ >= kReaderTasksMax) {
         answered(fail("too many requests of backups wait for its disk"));
         return;
     }
-    ++reader_tasks_;
-    reader_.run_there([this, task = std::move(task), answered = std::move(answered)]() mutable {
-        node_.loop.post([this, answer = task(), answered = std::move(answered)]() mutable {
-            --reader_tasks_;
+    ++pending_reader_tasks_;
+    reader_thread_.run_there([this, task = std::move(task),
+                              answered = std::move(answered)]() mutable {
+        dependencies_.loop.post([this, answer = task(), answered = std::move(answered)]() mutable {
+            --pending_reader_tasks_;
             answered(std::move(answer));
         });
     });
@@ -282,16 +293,18 @@ void BackupSource::run_on_reader(absl::AnyInvocable<Result<std::string>()> task,
 std::uint64_t BackupSource::last_backup_index(const SetReplica& held) const {
     const std::lock_guard lock(mutex_);
     const std::size_t set = held.id().value();
-    const std::uint64_t index = set < backup_mark_.indexes.size() ? backup_mark_.indexes[set] : 0;
+    const std::uint64_t index = set < last_backup_end_request_.last_index_by_set.size()
+                                    ? last_backup_end_request_.last_index_by_set[set]
+                                    : 0;
     return held.replica().raft().log().compacted().value() <= index ? index : 0;
 }
 
-Index BackupSource::compaction_limit(const SetReplica& held, bool disk_low) const {
+Index BackupSource::compaction_limit_for_backups(const SetReplica& held, bool disk_low) const {
     const Index all = held.replica().applied();
-    if (disk_low || node_.log.status().used_bytes > node_.kept_bytes_max) {
+    if (disk_low || dependencies_.log.status().used_bytes > dependencies_.retained_log_bytes_max) {
         return all;
     }
-    if (const std::lock_guard lock(mutex_); mark_expected_) {
+    if (const std::lock_guard lock(mutex_); incremental_backup_expected_) {
         return Index{};
     }
     const auto or_all = [all](Index index) { return index ? index : all; };

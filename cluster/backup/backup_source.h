@@ -1,6 +1,6 @@
-// One node's share in backups. On request of the node that takes a cut (backup_taker.h) it pauses
-// the sets that it leads for a moment, keeps their state of that moment, and hands it out piece by
-// piece. Between incremental backups, and for a second campus, it keeps the log from being
+// Supplies one node's data for backups. On request of the node that takes a cut (backup_taker.h) it
+// pauses the sets that it leads for a moment, keeps their state of that moment, and hands it out
+// piece by piece. Between incremental backups, and for a second campus, it keeps the log from being
 // compacted.
 //
 // Core loop. Pieces are read on a thread of its own, so that apply does not wait for them.
@@ -24,10 +24,10 @@ namespace causeway::node {
 // The method name of backup calls between nodes. The body of such a call is a CutRequest.
 inline constexpr std::string_view kBackupMethod = "backup";
 // An open cut keeps the store from freeing overwritten rows, so an idle cut is dropped.
-inline constexpr MonoMs kCutIdleMs = 120'000;
-inline constexpr std::size_t kCutsMax = 8;
+inline constexpr MonoMs kCutIdleTimeoutMs = 120'000;
+inline constexpr std::size_t kOpenCutsMax = 8;
 
-using CutCallback = absl::AnyInvocable<void(Result<std::string>)>;
+using CutReplyCallback = absl::AnyInvocable<void(Result<std::string>)>;
 
 class BackupSource {
 public:
@@ -40,53 +40,56 @@ public:
         store::Store& store;
         const wal::Log& log;
         wal::Disk& files;
-        std::string name;                  // the name of this node
-        std::uint64_t kept_bytes_max = 0;  // A larger log retains no entries for backups.
+        std::string name;                          // the name of this node
+        std::uint64_t retained_log_bytes_max = 0;  // A larger log retains no entries for backups.
     };
     // The constructor reads a file, so call it before the loop runs.
     explicit BackupSource(Dependencies node);
 
-    void set_files(BackupFiles files) { files_ = std::move(files); }
+    void set_rule_and_audit_files(BackupFiles files) { backup_files_ = std::move(files); }
     // Executes the request's step. kRead is answered with u64 next and the piece, other steps with
     // this node's part of the Cut. `answered` may be called before this returns.
-    void handle_request(const CutRequest& request, CutCallback answered);
-    // Drops a cut that has been idle for kCutIdleMs.
+    void handle_request(const CutRequest& request, CutReplyCallback answered);
+    // Drops a cut that has been idle for kCutIdleTimeoutMs.
     void on_tick();
-    [[nodiscard]] bool busy() const { return !open_cuts_.empty(); }
+    [[nodiscard]] bool has_open_cuts() const { return !open_cuts_.empty(); }
     // Returns the index up to which the set's log may be compacted. Call it on the set's lane.
-    [[nodiscard]] Index compaction_limit(const SetReplica& held, bool disk_low) const;
+    [[nodiscard]] Index compaction_limit_for_backups(const SetReplica& held, bool disk_low) const;
 
 private:
-    struct PauseGate;
-    struct PendingHold;
+    struct ApplyPauseGate;
+    struct PendingApplyPause;
     struct OpenCut {
-        CutRequest opened;
-        MonoMs used_at = 0;
-        std::shared_ptr<PauseGate> gate;
-        std::shared_ptr<CutParts> parts = std::make_shared<CutParts>();  // Only the reader uses it.
+        CutRequest open_request;
+        MonoMs last_used_at = 0;
+        std::shared_ptr<ApplyPauseGate> pause_gate;
+        std::shared_ptr<PartReadersByName> parts =
+            std::make_shared<PartReadersByName>();  // for reader_thread_ only
     };
 
-    void open_cut(const CutRequest& request, CutCallback answered);
-    void pause_sets(OpenCut& share, CutCallback answered);
-    void pause_lane(Lane& lane, const std::shared_ptr<PendingHold>& holding);
-    void update_mark_expected();
-    Result<std::string> resume_sets(OpenCut& share);
-    void read_piece(const OpenCut& share, const CutRequest& request, CutCallback answered);
-    void save_backup_mark(const CutRequest& request, CutCallback answered);
-    void drop_cut(const std::string& id);
-    void add_part(std::shared_ptr<CutParts> parts, std::string name, CutPart part);
-    void run_on_reader(absl::AnyInvocable<Result<std::string>()> task, CutCallback answered);
+    void open_cut(const CutRequest& request, CutReplyCallback answered);
+    void pause_apply_of_led_sets(OpenCut& share, CutReplyCallback answered);
+    void pause_apply_on_lane(Lane& lane, const std::shared_ptr<PendingApplyPause>& holding);
+    void update_incremental_backup_expected();
+    Result<std::string> capture_control_and_resume_apply(OpenCut& share);
+    void read_piece(const OpenCut& share, const CutRequest& request, CutReplyCallback answered);
+    void save_backup_end(const CutRequest& request, CutReplyCallback answered);
+    void discard_open_cut(const std::string& id);
+    void add_part(std::shared_ptr<PartReadersByName> parts, std::string name,
+                  BackupPartReader part);
+    void run_on_reader_thread(absl::AnyInvocable<Result<std::string>()> task,
+                              CutReplyCallback answered);
     // Returns the index at which the last incremental backup ended, or 0 if the log begins later.
     [[nodiscard]] std::uint64_t last_backup_index(const SetReplica& held) const;
 
-    Dependencies node_;
-    BackupFiles files_;
-    mutable std::mutex mutex_;  // Guards the next two, which only the core loop writes.
-    CutRequest backup_mark_;    // the request that ended the last incremental backup
-    bool mark_expected_ = false;
+    Dependencies dependencies_;
+    BackupFiles backup_files_;
+    mutable std::mutex mutex_;  // It guards the next two members; only the core loop writes them.
+    CutRequest last_backup_end_request_;  // the request that ended the last incremental backup
+    bool incremental_backup_expected_ = false;
     std::map<std::string, OpenCut> open_cuts_;
-    std::size_t reader_tasks_ = 0;
-    replica::ApplyThread reader_;  // This thread has no sets, and only runs tasks.
+    std::size_t pending_reader_tasks_ = 0;
+    replica::ApplyThread reader_thread_;  // This thread has no sets, and only runs tasks.
 };
 
 }  // namespace causeway::node

@@ -6,11 +6,11 @@
 namespace causeway::node {
 namespace {
 
-constexpr MonoMs kCutStepMs = 5'000;
-constexpr MonoMs kCutReadMs = 30'000;
-constexpr MonoMs kCutTouchMs = 5'000;
+constexpr MonoMs kCutStepTimeoutMs = 5'000;
+constexpr MonoMs kCutReadTimeoutMs = 30'000;
+constexpr MonoMs kCutKeepAliveMs = 5'000;
 
-CutRequest request_for(const Cut& cut, CutStep step) {
+CutRequest request_for(const Cut& cut, CutRequestKind step) {
     CutRequest request;
     request.step = step;
     request.id = cut.id;
@@ -18,19 +18,19 @@ CutRequest request_for(const Cut& cut, CutStep step) {
 }
 
 NodeId node_with_part(const Cut& cut, const std::string& part) {
-    for (const CutSet& set : cut.sets) {
+    for (const SetInBackupCut& set : cut.sets) {
         if (part_name_of(set) == part) {
             return NodeId(set.node);
         }
     }
     const auto file = std::find_if(cut.files.begin(), cut.files.end(),
-                                   [&part](const CutFile& one) { return one.name == part; });
+                                   [&part](const NodeFileInCut& one) { return one.name == part; });
     return file == cut.files.end() ? NodeId{} : NodeId(file->node);
 }
 
 }  // namespace
 
-bool kept_leadership(const CutSet& set, const Reports& reports) {
+bool kept_leadership(const SetInBackupCut& set, const Reports& reports) {
     const auto agrees = [&](std::uint64_t voter) {
         const auto report = reports.find(NodeId(voter));
         return report != reports.end() &&
@@ -43,11 +43,11 @@ bool kept_leadership(const CutSet& set, const Reports& reports) {
     return 2 * std::count_if(set.voters.begin(), set.voters.end(), agrees) > std::ssize(set.voters);
 }
 
-void BackupTaker::handle_request(CutRequest request, CutCallback answered) {
+void BackupTaker::handle_request(CutRequest request, CutReplyCallback answered) {
     std::erase_if(open_cuts_, [now = core_.clock().mono_ms()](const auto& one) {
-        return now - one.second->used_at >= kCutIdleMs;
+        return now - one.second->last_used_at >= kCutIdleTimeoutMs;
     });
-    if (request.step == CutStep::kOpen) {
+    if (request.step == CutRequestKind::kOpen) {
         begin_cut(request, std::move(answered));
         return;
     }
@@ -56,25 +56,25 @@ void BackupTaker::handle_request(CutRequest request, CutCallback answered) {
         answered(
             fail("this node knows no such backup: it was begun at another node, this one was "
                  "restarted, or nothing was read for " +
-                 std::to_string(kCutIdleMs / 1000) + " s"));
+                 std::to_string(kCutIdleTimeoutMs / 1000) + " s"));
         return;
     }
     const AttemptPtr attempt = found->second;
-    if (request.step == CutStep::kRead) {
+    if (request.step == CutRequestKind::kRead) {
         read_piece(attempt, request, std::move(answered));
         return;
     }
     open_cuts_.erase(found);
-    for (const CutSet& set : attempt->cut.sets) {
-        request.indexes.resize(set.set);
-        request.indexes.push_back(set.index);
+    for (const SetInBackupCut& set : attempt->cut.sets) {
+        request.last_index_by_set.resize(set.set);
+        request.last_index_by_set.push_back(set.index);
     }
     // A node that misses this request drops the cut as idle, and keeps no log for the next backup.
     call_nodes(attempt, attempt->nodes, request,
                [answered = std::move(answered)]() mutable { answered(std::string()); });
 }
 
-void BackupTaker::begin_cut(const CutRequest& request, CutCallback answered) {
+void BackupTaker::begin_cut(const CutRequest& request, CutReplyCallback answered) {
     if (control_.model().cluster_id.empty()) {
         answered(fail("the control group has no leader"));
         return;
@@ -99,17 +99,17 @@ void BackupTaker::begin_cut(const CutRequest& request, CutCallback answered) {
     const auto& nodes = control_.model().nodes;
     if (std::ranges::all_of(nodes,
                             [this](const auto& one) { return control_.links_to(one.first); })) {
-        open_on_nodes(attempt, request, leaders, {});
+        open_cut_on_nodes(attempt, request, leaders, {});
         return;
     }
     control_.view([this, attempt, request, leaders](const ClusterView& view) {
-        open_on_nodes(attempt, request, leaders, view.reports);
+        open_cut_on_nodes(attempt, request, leaders, view.reports);
     });
 }
 
 // `reports` show which of the nodes that have no link to this one are alive.
-void BackupTaker::open_on_nodes(const AttemptPtr& attempt, const CutRequest& request,
-                                const std::set<NodeId>& leaders, const Reports& reports) {
+void BackupTaker::open_cut_on_nodes(const AttemptPtr& attempt, const CutRequest& request,
+                                    const std::set<NodeId>& leaders, const Reports& reports) {
     for (const auto& [id, node] : control_.model().nodes) {
         if (core_.hears(id) || (!control_.links_to(id) && reports.contains(id))) {
             attempt->nodes.insert(id);
@@ -127,43 +127,45 @@ void BackupTaker::open_on_nodes(const AttemptPtr& attempt, const CutRequest& req
 // When the last leader has answered, all sets are paused. That is the instant of the cut.
 void BackupTaker::pause_leaders(const AttemptPtr& attempt, const std::set<NodeId>& leaders) {
     attempt->cut.at_ms = core_.clock().wall_ms();
-    attempt->used_at = core_.clock().mono_ms();
-    call_nodes(attempt, leaders, request_for(attempt->cut, CutStep::kHold), [this, attempt] {
-        call_nodes(
-            attempt, attempt->nodes, request_for(attempt->cut, CutStep::kRelease), [this, attempt] {
-                attempt->cut.held_ms = core_.clock().mono_ms() - attempt->used_at;
-                if (!abort_if_failed(attempt)) {
-                    control_.view(
-                        [this, attempt](const ClusterView& view) { verify_cut(attempt, view); });
-                }
-            });
+    attempt->last_used_at = core_.clock().mono_ms();
+    call_nodes(attempt, leaders, request_for(attempt->cut, CutRequestKind::kHold), [this, attempt] {
+        call_nodes(attempt, attempt->nodes, request_for(attempt->cut, CutRequestKind::kRelease),
+                   [this, attempt] {
+                       attempt->cut.paused_ms = core_.clock().mono_ms() - attempt->last_used_at;
+                       if (!abort_if_failed(attempt)) {
+                           control_.view([this, attempt](const ClusterView& view) {
+                               verify_cut(attempt, view);
+                           });
+                       }
+                   });
     });
 }
 
 void BackupTaker::verify_cut(const AttemptPtr& attempt, const ClusterView& view) {
     Cut& cut = attempt->cut;
     std::sort(cut.sets.begin(), cut.sets.end(),
-              [](const CutSet& a, const CutSet& b) { return a.set < b.set; });
+              [](const SetInBackupCut& a, const SetInBackupCut& b) { return a.set < b.set; });
     std::sort(cut.files.begin(), cut.files.end(),
-              [](const CutFile& a, const CutFile& b) { return a.name < b.name; });
+              [](const NodeFileInCut& a, const NodeFileInCut& b) { return a.name < b.name; });
     // The child of a split may be in the cut before the control group has recorded its slots.
     std::set<std::uint64_t> wanted{control::kControlGroup.value()};
     for (const GroupId set : view.model.slots.sets()) {
         wanted.insert(set.value());
     }
-    for (const CutSet& set : cut.sets) {
+    for (const SetInBackupCut& set : cut.sets) {
         wanted.insert(set.set);
     }
     for (const std::uint64_t set : wanted) {
-        const CutSet* taken = find_set(cut, set);
-        if (attempt->fault.empty() &&
+        const SetInBackupCut* taken = find_set(cut, set);
+        if (attempt->first_error.empty() &&
             (taken == nullptr || !kept_leadership(*taken, view.reports))) {
-            attempt->fault =
+            attempt->first_error =
                 "set " + std::to_string(set) + " has no leader that a majority follows";
         }
     }
-    if (const auto sound = check_cut_consistency(cut.sets); !sound && attempt->fault.empty()) {
-        attempt->fault = sound.error().message;
+    if (const auto sound = check_cut_consistency(cut.sets);
+        !sound && attempt->first_error.empty()) {
+        attempt->first_error = sound.error().message;
     }
     if (!abort_if_failed(attempt)) {
         open_cuts_[cut.id] = attempt;
@@ -172,20 +174,22 @@ void BackupTaker::verify_cut(const AttemptPtr& attempt, const ClusterView& view)
 }
 
 bool BackupTaker::abort_if_failed(const AttemptPtr& attempt) {
-    if (attempt->fault.empty()) {
+    if (attempt->first_error.empty()) {
         return false;
     }
-    call_nodes(attempt, attempt->nodes, request_for(attempt->cut, CutStep::kEnd), [] {});
-    std::exchange(attempt->answered, nullptr)(fail(attempt->fault));
+    call_nodes(attempt, attempt->nodes, request_for(attempt->cut, CutRequestKind::kEnd), [] {});
+    std::exchange(attempt->answered, nullptr)(fail(attempt->first_error));
     return true;
 }
 
 void BackupTaker::read_piece(const AttemptPtr& attempt, const CutRequest& request,
-                             CutCallback answered) {
-    attempt->used_at = core_.clock().mono_ms();
-    if (attempt->used_at - attempt->touched_at >= kCutTouchMs) {  // Keeps the cut open everywhere.
-        attempt->touched_at = attempt->used_at;
-        call_nodes(attempt, attempt->nodes, request_for(attempt->cut, CutStep::kTouch), [] {});
+                             CutReplyCallback answered) {
+    attempt->last_used_at = core_.clock().mono_ms();
+    // Other nodes drop a cut that stays idle.
+    if (attempt->last_used_at - attempt->keep_alive_sent_at >= kCutKeepAliveMs) {
+        attempt->keep_alive_sent_at = attempt->last_used_at;
+        call_nodes(attempt, attempt->nodes, request_for(attempt->cut, CutRequestKind::kTouch),
+                   [] {});
     }
     if (const NodeId source_node = node_with_part(attempt->cut, request.part)) {
         call_node(source_node, request, std::move(answered));
@@ -194,15 +198,15 @@ void BackupTaker::read_piece(const AttemptPtr& attempt, const CutRequest& reques
     }
 }
 
-void BackupTaker::call_node(NodeId node, const CutRequest& request, CutCallback answered) {
+void BackupTaker::call_node(NodeId node, const CutRequest& request, CutReplyCallback answered) {
     const auto& nodes = control_.model().nodes;
     std::string name = nodes.contains(node) ? nodes.at(node).name : std::to_string(node.value());
-    CutCallback named = [name = std::move(name),
-                         answered = std::move(answered)](Result<std::string> answer) mutable {
+    CutReplyCallback named = [name = std::move(name),
+                              answered = std::move(answered)](Result<std::string> answer) mutable {
         answered(answer ? std::move(answer) : fail("node " + name + ": " + answer.error().message));
     };
     if (node == core_.options().self) {
-        source_.handle_request(request, std::move(named));
+        local_source_.handle_request(request, std::move(named));
         return;
     }
     if (!core_.hears(control_.way_to(node))) {
@@ -211,7 +215,7 @@ void BackupTaker::call_node(NodeId node, const CutRequest& request, CutCallback 
     }
     control_.calls().call(
         node, std::string(kBackupMethod), encode(request),
-        request.step == CutStep::kRead ? kCutReadMs : kCutStepMs,
+        request.step == CutRequestKind::kRead ? kCutReadTimeoutMs : kCutStepTimeoutMs,
         [named = std::move(named)](bool ok, std::string_view body) mutable {
             if (ok) {
                 named(std::string(body));
@@ -227,8 +231,9 @@ void BackupTaker::call_nodes(const AttemptPtr& attempt, const std::set<NodeId>& 
         std::make_shared<std::pair<std::size_t, decltype(then)>>(nodes.size() + 1, std::move(then));
     const auto on_answer = [attempt, waiting](const Result<std::string>& answer) {
         Cut share;
-        if ((!answer || !decode(*answer, share)) && attempt->fault.empty()) {
-            attempt->fault = answer ? "the answer of a node is malformed" : answer.error().message;
+        if ((!answer || !decode(*answer, share)) && attempt->first_error.empty()) {
+            attempt->first_error =
+                answer ? "the answer of a node is malformed" : answer.error().message;
         }
         Cut& cut = attempt->cut;
         cut.sets.insert(cut.sets.end(), share.sets.begin(), share.sets.end());

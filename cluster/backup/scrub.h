@@ -29,29 +29,35 @@ public:
         // Stores all that is applied, calls Store::rewrite_files(), and answers on the core loop.
         std::function<void(std::function<void(const Result<>&)>)> rewrite_store;
     };
-    explicit Scrub(Dependencies node) : node_(std::move(node)) {}
+    explicit Scrub(Dependencies node) : dependencies_(std::move(node)) {}
 
-    // `upto` has an index for each group, the control group first. Effect: takes the next step to
-    // remove from the disk what the entries up to `upto` have replaced. `take` gets a text that
-    // says what the scrub waits for, or an empty one when it is done. Call again until then.
-    void advance(const std::vector<std::uint64_t>& upto,
+    // `target_indexes` has a log index for the control group and then each set. This takes the next
+    // step to remove from the disk what the entries up to `target_indexes` have replaced. `take`
+    // gets a text that says what the scrub waits for, or an empty one when it is done. Call again
+    // until then.
+    void advance(const std::vector<std::uint64_t>& target_indexes,
                  absl::AnyInvocable<void(std::string)> take);
 
 private:
-    enum class Stage : std::uint8_t { kApplying, kRewriting, kCompacting, kRetiring };
+    enum class Stage : std::uint8_t {
+        kAwaitingApply,
+        kRewritingStore,
+        kCompactingLogs,
+        kRetiringSegments
+    };
 
     // Returns what the scrub waits for. `behind` is a set that has yet to apply its target, or 0.
-    std::string run_stage(GroupId behind);
+    std::string run_current_stage(GroupId behind);
     [[nodiscard]] std::string reason_to_wait(GroupId behind) const;
     void rewrite_store();
     // Compacts the logs. Returns true once the log and DATA/control begin after the targets.
     bool compact_logs();
 
-    Dependencies node_;
-    std::vector<std::uint64_t> targets_;
-    Stage stage_ = Stage::kApplying;
-    std::string failure_;  // Why the last rewrite of the store failed. It is retried at retry_at_.
-    MonoMs retry_at_ = 0;
+    Dependencies dependencies_;
+    std::vector<std::uint64_t> target_indexes_;
+    Stage stage_ = Stage::kAwaitingApply;
+    std::string rewrite_error_;  // It is empty unless the last rewrite failed.
+    MonoMs rewrite_retry_at_ = 0;
 };
 
 }  // namespace causeway::node

@@ -11,12 +11,12 @@
 namespace causeway::campus {
 namespace {
 
-constexpr MonoMs kAdminCallMs = 5'000;
+constexpr MonoMs kAdminCallTimeoutMs = 5'000;
 
 // Answers a request exactly once. The destructor answers with a failure if nobody else has.
 class PendingAnswer {
 public:
-    explicit PendingAnswer(Answered answered) : answered_(std::move(answered)) {}
+    explicit PendingAnswer(AnswerCallback answered) : answered_(std::move(answered)) {}
     ~PendingAnswer() { (*this)(fail("the control group has lost its leader: try again")); }
     PendingAnswer(const PendingAnswer&) = delete;
     PendingAnswer& operator=(const PendingAnswer&) = delete;
@@ -29,10 +29,10 @@ public:
     [[nodiscard]] bool open() const { return static_cast<bool>(answered_); }
 
 private:
-    Answered answered_;
+    AnswerCallback answered_;
 };
 
-StateChanges::Done answer_when_done(Answered answered) {
+CampusStateProposer::Done answer_when_done(AnswerCallback answered) {
     return [answered = std::move(answered)](const Result<>& done) mutable {
         answered(done.map([] { return std::string(); }));
     };
@@ -40,7 +40,7 @@ StateChanges::Done answer_when_done(Answered answered) {
 
 }  // namespace
 
-void AdminRequests::handle_request(const Request& request, Answered answered) {
+void AdminRequests::handle_request(const Request& request, AnswerCallback answered) {
     if (request.step == Step::kStatus) {
         answered(encode(status()));
     } else if (request.step == Step::kFollow) {
@@ -52,24 +52,24 @@ void AdminRequests::handle_request(const Request& request, Answered answered) {
     } else if (request.step == Step::kLeave) {
         end_pairing(std::move(answered));
     } else {
-        export_page(request, std::move(answered));
+        export_tail_page(request, std::move(answered));
     }
 }
 
 Status AdminRequests::status() const {
-    Status status = describe_();
-    status.promotion_obstacles =
-        promotion_obstacles(site_.campus(), status, orders_.stuck_set_text());
-    status.switch_obstacles = switch_obstacles(site_.model(), status);
-    status.remarks = operator_warnings(site_.campus(), status);
+    Status status = status_of_both_campuses_();
+    status.promotion_obstacles = promotion_obstacles(
+        context_.campus(), status, set_order_sender_.describe_set_accepting_no_orders());
+    status.switch_obstacles = switch_obstacles(context_.model(), status);
+    status.warnings = operator_warnings(context_.campus(), status);
     return status;
 }
 
-void AdminRequests::start_following(bool confirmed, Answered answered) {
-    const Role role = site_.campus().role;
+void AdminRequests::start_following(bool confirmed, AnswerCallback answered) {
+    const Role role = context_.campus().role;
     const auto promise = std::make_shared<PendingAnswer>(std::move(answered));
     if (role == Role::kFirst || role == Role::kPromoting) {
-        return (*promise)(fail("this campus serves, and " + site_.campus().other +
+        return (*promise)(fail("this campus serves, and " + context_.campus().other +
                                " is its second: to turn that, run `causeway campus switch`"));
     }
     if (role != Role::kAlone && !confirmed) {
@@ -79,30 +79,30 @@ void AdminRequests::start_following(bool confirmed, Answered answered) {
                 : "this campus holds what the other one lacks: save that with `causeway campus "
                   "export`, and then add --discard"));
     }
-    const auto pair = guard_([this, promise] {
-        Heartbeat own = describe_().own;
+    const auto pair = callback_guard_([this, promise] {
+        Heartbeat own = status_of_both_campuses_().own;
         own.intent = Heartbeat::Intent::kPair;
-        site_.ports.call_other_campus(
+        context_.ports.call_other_campus(
             {.step = Step::kHeartbeat, .bytes = encode(own)},
-            guard_([this, promise](const Result<std::string>& answer) {
-                const Result<Heartbeat> first = decoded<Heartbeat>(answer);
+            callback_guard_([this, promise](const Result<std::string>& answer) {
+                const Result<Heartbeat> first = decode_answer<Heartbeat>(answer);
                 if (!first) {
                     return (*promise)(tl::unexpected(first.error()));
                 }
-                changes_.add(
-                    [&site = site_, heartbeat = *first](control::Campus& campus) {
-                        return begin_following(heartbeat, site.model(), site.random.next() | 1U,
-                                               campus);
+                state_proposer_.enqueue_change(
+                    [&context = context_, heartbeat = *first](control::Campus& campus) {
+                        return begin_following(heartbeat, context.model(),
+                                               context.random.next() | 1U, campus);
                     },
                     answer_when_done(
                         [promise](Result<std::string> done) { (*promise)(std::move(done)); }));
             }));
     });
     const std::vector<GroupId> sets =
-        confirmed ? std::vector<GroupId>() : site_.model().slots.sets();
+        confirmed ? std::vector<GroupId>() : context_.model().slots.sets();
     const auto missing = std::make_shared<std::size_t>(sets.size() + 1);
     auto on_answer = [promise, missing, then = pair,
-                      name = site_.options.name](const Result<std::string>& holds) mutable {
+                      name = context_.options.name](const Result<std::string>& holds) mutable {
         if (!holds || !holds->empty()) {
             (*promise)(holds ? fail(name +
                                     " holds sessions, devices or messages, which would be "
@@ -113,26 +113,28 @@ void AdminRequests::start_following(bool confirmed, Answered answered) {
         }
     };
     for (const GroupId set : sets) {
-        site_.ask({.step = Step::kHoldsData, .node = site_.core.leader_of(set).node, .set = set},
-                  kAdminCallMs, on_answer);
+        context_.ask(
+            {.step = Step::kHoldsData, .node = context_.core.leader_of(set).node, .set = set},
+            kAdminCallTimeoutMs, on_answer);
     }
     on_answer(std::string());
 }
 
-void AdminRequests::switch_over(const Request& request, Answered answered) {
-    if (const auto reasons = switch_obstacles(site_.model(), describe_()); !reasons.empty()) {
+void AdminRequests::switch_over(const Request& request, AnswerCallback answered) {
+    if (const auto reasons = switch_obstacles(context_.model(), status_of_both_campuses_());
+        !reasons.empty()) {
         answered(fail(absl::StrJoin(reasons, "; ")));
-    } else if (site_.campus().role == Role::kSecond && request.era == 0) {
-        site_.ports.call_other_campus({.step = Step::kSwitch, .era = site_.campus().follows},
-                                      std::move(answered));
+    } else if (context_.campus().role == Role::kSecond && request.era == 0) {
+        context_.ports.call_other_campus({.step = Step::kSwitch, .era = context_.campus().follows},
+                                         std::move(answered));
     } else {
-        changes_.add(
-            [&site = site_, era = request.era](control::Campus& own) -> Result<> {
+        state_proposer_.enqueue_change(
+            [&context = context_, era = request.era](control::Campus& own) -> Result<> {
                 if (own.role != Role::kFirst || (era != 0 && era != own.era) ||
-                    control::is_growing(site.model())) {
+                    control::is_growing(context.model())) {
                     return fail("the campus has changed meanwhile: see `causeway campus status`");
                 }
-                own.grace_ms = site.options.grace_ms;
+                own.grace_ms = context.options.grace_ms;
                 seal(control::SealCause::kSwitch, own);
                 return {};
             },
@@ -140,29 +142,30 @@ void AdminRequests::switch_over(const Request& request, Answered answered) {
     }
 }
 
-void AdminRequests::promote_by_force(Answered answered) {
-    const Status known = describe_();
-    const bool gives_cuts = last_cut_at_ != 0 && site_.now() - last_cut_at_ <= kAliveWithinMs;
-    const auto reasons =
-        forced_promotion_obstacles(site_.campus(), known, orders_.stuck_set_text(), gives_cuts);
+void AdminRequests::promote_by_force(AnswerCallback answered) {
+    const Status known = status_of_both_campuses_();
+    const bool gives_cuts =
+        last_cut_received_at_ != 0 && context_.now() - last_cut_received_at_ <= kHeartbeatTimeoutMs;
+    const auto reasons = forced_promotion_obstacles(
+        context_.campus(), known, set_order_sender_.describe_set_accepting_no_orders(), gives_cuts);
     if (!reasons.empty()) {
         answered(fail(absl::StrJoin(reasons, "; ")));
         return;
     }
-    changes_.add(
-        [&site = site_, cut = known.own.cut](control::Campus& own) {
+    state_proposer_.enqueue_change(
+        [&context = context_, cut = known.own.cut](control::Campus& own) {
             if (own.role == Role::kSecond || is_fully_sealed(own)) {
-                own.cut = is_same_instant(own.cut, cut) ? cut : own.cut;
-                own.grace_ms = site.options.grace_ms;
-                promote(true, site.random.next() | 1U, own);
+                own.cut = cuts_end_at_same_entries(own.cut, cut) ? cut : own.cut;
+                own.grace_ms = context.options.grace_ms;
+                promote(true, context.random.next() | 1U, own);
             }
             return Result<>();
         },
         answer_when_done(std::move(answered)));
 }
 
-void AdminRequests::end_pairing(Answered answered) {
-    changes_.add(
+void AdminRequests::end_pairing(AnswerCallback answered) {
+    state_proposer_.enqueue_change(
         [](control::Campus& own) -> Result<> {
             if (!control::serves(own)) {
                 return fail("only the campus that serves can let the other one go");
@@ -174,8 +177,8 @@ void AdminRequests::end_pairing(Answered answered) {
 }
 
 // If the other campus was promoted from its own sealed state, it lacks all entries of this era.
-void AdminRequests::export_page(const Request& request, Answered answered) {
-    const control::Campus& own = site_.campus();
+void AdminRequests::export_tail_page(const Request& request, AnswerCallback answered) {
+    const control::Campus& own = context_.campus();
     if (!is_superseded(own.role, own.cause) || !is_fully_sealed(own)) {
         answered(
             fail("there is something to export only in a campus that has sealed itself after "
@@ -193,13 +196,13 @@ void AdminRequests::export_page(const Request& request, Answered answered) {
     if (!after && theirs != nullptr) {
         after = own.origin.campus == own.cut.campus ? theirs->index : set->base;
     }
-    site_.ask({.step = Step::kTail,
-               .node = node_with_sealed_log(site_, *set),
-               .set = set->set,
-               .after = after,
-               .upto = set->index,
-               .confirmed = !request.after},
-              kAdminCallMs, std::move(answered));
+    context_.ask({.step = Step::kTail,
+                  .node = node_with_sealed_log(context_, *set),
+                  .set = set->set,
+                  .after = after,
+                  .last_index = set->index,
+                  .confirmed = !request.after},
+                 kAdminCallTimeoutMs, std::move(answered));
 }
 
 }  // namespace causeway::campus

@@ -12,30 +12,35 @@ namespace causeway::campus {
 class AdminRequests {
 public:
     // `describe` returns the known status of both campuses, without the lists of obstacles.
-    AdminRequests(const Site& site, const Orders& orders, StateChanges& changes,
-                  std::function<Status()> describe)
-        : site_(site), orders_(orders), changes_(changes), describe_(std::move(describe)) {}
+    AdminRequests(const CampusContext& context, const SetOrderSender& orders,
+                  CampusStateProposer& changes, std::function<Status()> describe)
+        : context_(context),
+          set_order_sender_(orders),
+          state_proposer_(changes),
+          status_of_both_campuses_(std::move(describe)) {}
 
     // Handles an operator's request. `answered` is called even if this object is gone by then.
-    void handle_request(const Request& request, Answered answered);
+    void handle_request(const Request& request, AnswerCallback answered);
     // Records whether the first campus has answered the last request for a cut.
-    void record_cut_given(bool given) { last_cut_at_ = given ? site_.now() : 0; }
+    void record_cut_request_outcome(bool given) {
+        last_cut_received_at_ = given ? context_.now() : 0;
+    }
 
 private:
     [[nodiscard]] Status status() const;
-    void start_following(bool confirmed, Answered answered);
-    void switch_over(const Request& request, Answered answered);
-    void promote_by_force(Answered answered);
-    void end_pairing(Answered answered);
-    void export_page(const Request& request, Answered answered);
+    void start_following(bool confirmed, AnswerCallback answered);
+    void switch_over(const Request& request, AnswerCallback answered);
+    void promote_by_force(AnswerCallback answered);
+    void end_pairing(AnswerCallback answered);
+    void export_tail_page(const Request& request, AnswerCallback answered);
 
-    const Site& site_;
-    const Orders& orders_;
-    StateChanges& changes_;
-    std::function<Status()> describe_;
-    MonoMs last_cut_at_ =
-        site_.now();  // A new leader assumes at first that the first campus is alive.
-    CallbackGuard guard_;
+    const CampusContext& context_;
+    const SetOrderSender& set_order_sender_;
+    CampusStateProposer& state_proposer_;
+    std::function<Status()> status_of_both_campuses_;
+    MonoMs last_cut_received_at_ =
+        context_.now();  // A new leader assumes at first that the first campus is alive.
+    CallbackGuard callback_guard_;
 };
 
 }  // namespace causeway::campus

@@ -10,43 +10,45 @@ namespace causeway::campus {
 Campus::Campus(Options options, node::Core& core, node::Control& control, Ports& ports)
     : options_(std::move(options)),
       random_(options_.seed),
-      site_{options_, core, control, ports, random_, std::bind_front(&Campus::ask, this)} {}
+      context_{options_, core,    control,
+               ports,    random_, std::bind_front(&Campus::send_to_node, this)} {}
 
-void Campus::handle_request(Request request, Answered answered) {
+void Campus::handle_request(Request request, AnswerCallback answered) {
     constexpr MonoMs kForwardedMs = 8'000;
-    const control::Model& model = site_.model();
+    const control::Model& model = context_.model();
     if (request.forwarded) {
-        request.node = site_.core.options().self;
+        request.node = context_.core.options().self;
     } else if (request.is_for_coordinator()) {
-        request.node = site_.control.leader();
+        request.node = context_.control.leader();
     }
     if (request.is_for_coordinator() && !request.node) {
         answered(fail("the control group has no leader: see `causeway cluster status`"));
     } else if (request.step == Step::kChunk &&
-               !(model.nodes.contains(request.node) && site_.core.hears(request.node))) {
-        answered(encode(Piece{.gone = true}));  // Another node will have to begin the copy anew.
+               !(model.nodes.contains(request.node) && context_.core.hears(request.node))) {
+        // Another node will have to begin the copy anew.
+        answered(encode(Piece{.is_compacted_or_abandoned = true}));
     } else {
-        ask(std::move(request), kForwardedMs, std::move(answered));
+        send_to_node(std::move(request), kForwardedMs, std::move(answered));
     }
 }
 
-void Campus::ask(Request request, MonoMs limit_ms, Answered answered) {
+void Campus::send_to_node(Request request, MonoMs limit_ms, AnswerCallback answered) {
     const NodeId to = request.node;
-    if (to == site_.core.options().self && !request.is_for_coordinator()) {
-        return source_.handle_request(request, std::move(answered));
+    if (to == context_.core.options().self && !request.is_for_coordinator()) {
+        return local_replicas_.handle_request(request, std::move(answered));
     }
-    if (to == site_.core.options().self) {
+    if (to == context_.core.options().self) {
         start_or_stop_coordinator();
         return coordinator_ ? coordinator_->handle_request(request, std::move(answered))
                             : answered(fail("the control group is changing its leader: try again"));
     }
-    if (!site_.model().nodes.contains(to) || !site_.core.hears(to)) {
+    if (!context_.model().nodes.contains(to) || !context_.core.hears(to)) {
         return answered(fail(node::group_text(request.set) + " has no leader that answers"));
     }
     request.forwarded = true;
-    site_.control.calls().call(
+    context_.control.calls().call(
         to, std::string(kMethod), encode(request), limit_ms,
-        [name = node::name_of(site_.model(), to), answered = std::move(answered)](
+        [name = node::name_of(context_.model(), to), answered = std::move(answered)](
             bool ok, std::string_view body) mutable {
             if (ok) {
                 answered(std::string(body));
@@ -57,29 +59,29 @@ void Campus::ask(Request request, MonoMs limit_ms, Answered answered) {
 }
 
 void Campus::start_or_stop_coordinator() {
-    const node::ControlGroup& group = site_.control.group();
+    const node::ControlGroup& group = context_.control.group();
     const Term term = group.serving() ? group.replica()->term() : Term{};
-    if (std::exchange(term_, term) != term) {
+    if (std::exchange(coordinator_term_, term) != term) {
         coordinator_.reset();
     }
     if (term && !coordinator_) {
-        coordinator_.emplace(site_);
-        logged_state_ = site_.campus();
+        coordinator_.emplace(context_);
+        last_logged_state_ = context_.campus();
     }
 }
 
 void Campus::on_tick() {
-    source_.tick();
+    local_replicas_.tick();
     start_or_stop_coordinator();
     if (!coordinator_) {
         return;
     }
     coordinator_->tick();
-    if (logged_state_.revision != site_.campus().revision) {
-        const std::string line = role_change_log_line(logged_state_, site_.campus());
-        logged_state_ = site_.campus();
+    if (last_logged_state_.revision != context_.campus().revision) {
+        const std::string line = role_change_log_line(last_logged_state_, context_.campus());
+        last_logged_state_ = context_.campus();
         if (!line.empty()) {
-            site_.ports.note(line);
+            context_.ports.note(line);
         }
     }
 }

@@ -6,7 +6,7 @@
 
 namespace causeway::campus {
 
-std::uint64_t content_digest(const control::Model& model) {
+std::uint64_t rules_and_documents_digest(const control::Model& model) {
     std::uint64_t digest = model.active_rules;
     for (const control::RuleVersion& rules : model.rules) {
         digest += rules.version;
@@ -23,7 +23,8 @@ std::uint64_t content_digest(const control::Model& model) {
 }
 
 // Rules come first, since the document of a canary names a version of them.
-std::deque<control::Adopt> adoptions(const control::Model& own, const control::Model& first) {
+std::deque<control::Adopt> commands_to_copy_rules_and_documents(const control::Model& own,
+                                                                const control::Model& first) {
     std::deque<control::Adopt> all;
     const auto add = [&all](const control::Command& command) {
         all.push_back({control::encode(command)});

@@ -23,12 +23,14 @@ constexpr MonoMs kFaultGraceMs = 2'000;
 
 }  // namespace
 
-Coordinator::Coordinator(const Site& site)
-    : site_(site), admin_requests_(site, orders_, changes_, [this] { return describe(); }) {
-    other_.received_at = latest_.taken_at = site.now();
+Coordinator::Coordinator(const CampusContext& context)
+    : context_(context), admin_requests_(context, set_order_sender_, state_proposer_, [this] {
+          return status_of_campuses();
+      }) {
+    other_campus_.received_at = last_cut_attempt_.taken_at = context.now();
 }
 
-void Coordinator::handle_request(const Request& request, Answered answered) {
+void Coordinator::handle_request(const Request& request, AnswerCallback answered) {
     if (request.step != Step::kHeartbeat) {
         admin_requests_.handle_request(request, std::move(answered));
     } else if (Heartbeat other; decode(request.bytes, other)) {
@@ -40,9 +42,9 @@ void Coordinator::handle_request(const Request& request, Answered answered) {
 
 // --- heartbeats ----------------------------------------------------------------------------------
 
-void Coordinator::answer_heartbeat(const Heartbeat& other, Answered answered) {
-    const control::Campus& own = site_.campus();
-    if (other.name.empty() || other.name == site_.options.name) {
+void Coordinator::answer_heartbeat(const Heartbeat& other, AnswerCallback answered) {
+    const control::Campus& own = context_.campus();
+    if (other.name.empty() || other.name == context_.options.name) {
         return answered(
             fail("each campus needs its own campus.name, and campus.peers must lead "
                  "to the other one"));
@@ -51,246 +53,258 @@ void Coordinator::answer_heartbeat(const Heartbeat& other, Answered answered) {
         return pair_with(other, std::move(answered));
     }
     if (own.role != Role::kAlone && other.name != own.other) {
-        return answered(fail(absl::StrCat(site_.options.name, " belongs with ", own.other,
+        return answered(fail(absl::StrCat(context_.options.name, " belongs with ", own.other,
                                           ", and not with ", other.name)));
     }
     receive_heartbeat(other);
     const bool wanted = other.intent == Heartbeat::Intent::kCut &&
-                        (other.follows == own.era || other.follows == own.origin.era);
-    if (!wanted || own.role != Role::kFirst || cuts_.busy()) {
+                        (other.followed_era == own.era || other.followed_era == own.origin.era);
+    if (!wanted || own.role != Role::kFirst || cut_taker_.is_busy_or_cooling_down()) {
         const bool offers = wanted && is_fully_sealed(own) && own.cause == SealCause::kSwitch;
-        return answered(encode(make_reply(other, offers ? own.cut : Cut{})));
+        return answered(encode(make_heartbeat_reply(other, offers ? own.cut : Cut{})));
     }
     const auto reply = std::make_shared<Result<std::string>>(fail("its control leader changed"));
-    cuts_.take_cut([note = guard_([this, other, reply](const Result<Cut>& cut) {
-                        record_cut_attempt(cut);
-                        // A campus that was sealed meanwhile offers only the seal's cut.
-                        const bool serves = cut && site_.campus().role == Role::kFirst;
-                        *reply = encode(make_reply(other, serves ? *cut : Cut{}));
-                    }),
-                    reply, answered = std::move(answered)](const Result<Cut>& cut) mutable {
+    cut_taker_.take_cut([note = callback_guard_([this, other, reply](const Result<Cut>& cut) {
+                             record_cut_attempt(cut);
+                             // A campus that was sealed meanwhile offers only the seal's cut.
+                             const bool serves = cut && context_.campus().role == Role::kFirst;
+                             *reply = encode(make_heartbeat_reply(other, serves ? *cut : Cut{}));
+                         }),
+                         reply, answered = std::move(answered)](const Result<Cut>& cut) mutable {
         note(cut);
         answered(std::move(*reply));
     });
 }
 
-void Coordinator::pair_with(const Heartbeat& second, Answered answered) {
-    const control::Model& model = site_.model();
-    // An incompatible campus is not paired. It finds the reason in the reply, and reports it.
-    if (second.level < model.level || second.sets.founded != control::founding_sets(model) ||
-        second.sets.now.sets.size() > model.sets) {
-        return answered(encode(make_reply(second, {})));
+void Coordinator::pair_with(const Heartbeat& second, AnswerCallback answered) {
+    const control::Model& model = context_.model();
+    // A campus with another level or other sets is not paired. The reply shows it the reason.
+    if (second.level < model.level || second.sets.founding_count != control::founding_sets(model) ||
+        second.sets.current_layout.sets.size() > model.sets) {
+        return answered(encode(make_heartbeat_reply(second, {})));
     }
-    changes_.add([second, new_era = site_.random.next() | 1U](
-                     control::Campus& own) { return accept_follower(second, new_era, own); },
-                 [this, second, answered = std::move(answered)](const Result<>& paired) mutable {
-                     answered(paired.map([&] { return encode(make_reply(second, {})); }));
-                 });
+    state_proposer_.enqueue_change(
+        [second, new_era = context_.random.next() | 1U](control::Campus& own) {
+            return accept_follower(second, new_era, own);
+        },
+        [this, second, answered = std::move(answered)](const Result<>& paired) mutable {
+            answered(paired.map([&] { return encode(make_heartbeat_reply(second, {})); }));
+        });
 }
 
-// The control state is captured after the sets, so it has every product that they rely on.
-Heartbeat Coordinator::make_reply(const Heartbeat& other, const Cut& cut) const {
+// The control snapshot is taken after the cut, so it has every product that the cut's devices use.
+Heartbeat Coordinator::make_heartbeat_reply(const Heartbeat& other, const Cut& cut) const {
     Heartbeat heartbeat = own_heartbeat();
     if (heartbeat.role == Role::kSecond) {
         return heartbeat;
     }
     heartbeat.cut = cut;
-    heartbeat.digest = cut.sets.empty() ? 0 : content_digest(site_.model());
-    if (!cut.sets.empty() && heartbeat.digest != other.digest) {
-        heartbeat.content = site_.control.group().newest().snapshot();
+    heartbeat.rules_digest = cut.sets.empty() ? 0 : rules_and_documents_digest(context_.model());
+    if (!cut.sets.empty() && heartbeat.rules_digest != other.rules_digest) {
+        heartbeat.control_snapshot = context_.control.group().newest().snapshot();
     }
     for (control::SetInCut& set : heartbeat.cut.sets) {
-        set.node = heartbeat.role == Role::kSealed ? node_with_sealed_log(site_, set) : set.node;
+        set.node = heartbeat.role == Role::kSealed ? node_with_sealed_log(context_, set) : set.node;
     }
     return heartbeat;
 }
 
 void Coordinator::send_heartbeat() {
     constexpr MonoMs kQuickRetryMs = 50;
-    const MonoMs now = site_.now();
-    const bool wants_cut = follower_ && follower_->wants_cut();
+    const MonoMs now = context_.now();
+    const bool needs_next_cut = follower_ && follower_->needs_next_cut();
     // A campus that receives heartbeats regularly need not send its own.
-    const bool is_asked = !follower_ && role_since_ <= other_.received_at &&
-                          now - other_.received_at < 2 * site_.options.round_ms;
-    if (other_.call_in_flight || now < other_.call_at || is_asked) {
+    const bool is_asked = !follower_ && role_since_ <= other_campus_.received_at &&
+                          now - other_campus_.received_at < 2 * context_.options.cut_interval_ms;
+    if (other_campus_.call_in_flight || now < other_campus_.next_call_at || is_asked) {
         return;
     }
-    other_.call_in_flight = true;
-    other_.call_at = now + site_.options.round_ms;
+    other_campus_.call_in_flight = true;
+    other_campus_.next_call_at = now + context_.options.cut_interval_ms;
     Heartbeat own = own_heartbeat();
-    own.intent = wants_cut ? Heartbeat::Intent::kCut : own.intent;
-    const auto on_answer = [this, wants_cut,
+    own.intent = needs_next_cut ? Heartbeat::Intent::kCut : own.intent;
+    const auto on_answer = [this, needs_next_cut,
                             asked_ms = own.wall_ms](const Result<std::string>& answer) {
-        other_.call_in_flight = false;
-        const Result<Heartbeat> other = decoded<Heartbeat>(answer);
-        other_.fault = other ? "" : other.error().message;
-        if (!other || other->name != site_.campus().other) {
-            admin_requests_.record_cut_given(false);
+        other_campus_.call_in_flight = false;
+        const Result<Heartbeat> other = decode_answer<Heartbeat>(answer);
+        other_campus_.error_message = other ? "" : other.error().message;
+        if (!other || other->name != context_.campus().other) {
+            admin_requests_.record_cut_request_outcome(false);
             return;
         }
         receive_heartbeat(*other);
         const bool given = !other->cut.sets.empty();
-        if (other->role == Role::kFirst && (given || !wants_cut)) {
-            admin_requests_.record_cut_given(true);
+        if (other->role == Role::kFirst && (given || !needs_next_cut)) {
+            admin_requests_.record_cut_request_outcome(true);
         }
-        if (follower_ && wants_cut) {
-            follower_->on_answer(*other, asked_ms);
-            const bool soon = !given && other->progress.trouble.empty() &&
-                              following_obstacle(site_.model(), *other).empty();
-            other_.call_at = soon ? site_.now() + kQuickRetryMs : other_.call_at;
+        if (follower_ && needs_next_cut) {
+            follower_->on_heartbeat_reply(*other, asked_ms);
+            const bool soon = !given && other->progress.obstacle.empty() &&
+                              following_obstacle(context_.model(), *other).empty();
+            other_campus_.next_call_at =
+                soon ? context_.now() + kQuickRetryMs : other_campus_.next_call_at;
         }
     };
-    site_.ports.call_other_campus({.step = Step::kHeartbeat, .bytes = encode(own)},
-                                  guard_(on_answer));
+    context_.ports.call_other_campus({.step = Step::kHeartbeat, .bytes = encode(own)},
+                                     callback_guard_(on_answer));
 }
 
 void Coordinator::receive_heartbeat(const Heartbeat& other) {
-    other_.heartbeat = other;
-    other_.heartbeat.content.clear();
-    other_.received_at = site_.now();
-    other_.fault.clear();
-    const std::uint64_t new_era = site_.random.next() | 1U;
-    control::Campus after = site_.campus();
-    react_to_heartbeat(other, new_era, after);
-    if (after != site_.campus()) {
-        changes_.add([heartbeat = other_.heartbeat, new_era](control::Campus& own) {
-            react_to_heartbeat(heartbeat, new_era, own);
-            return Result<>();
-        });
+    other_campus_.heartbeat = other;
+    other_campus_.heartbeat.control_snapshot.clear();
+    other_campus_.received_at = context_.now();
+    other_campus_.error_message.clear();
+    const std::uint64_t new_era = context_.random.next() | 1U;
+    control::Campus after = context_.campus();
+    update_role_from_heartbeat(other, new_era, after);
+    if (after != context_.campus()) {
+        state_proposer_.enqueue_change(
+            [heartbeat = other_campus_.heartbeat, new_era](control::Campus& own) {
+                update_role_from_heartbeat(heartbeat, new_era, own);
+                return Result<>();
+            });
     }
 }
 
 void Coordinator::record_cut_attempt(const Result<Cut>& cut) {
-    latest_.tried_at = site_.now();
-    latest_.fault = cut ? "" : cut.error().message;
+    last_cut_attempt_.tried_at = context_.now();
+    last_cut_attempt_.error_message = cut ? "" : cut.error().message;
     if (cut) {
-        latest_.cut = *cut;
-        latest_.taken_at = site_.now();
+        last_cut_attempt_.cut = *cut;
+        last_cut_attempt_.taken_at = context_.now();
     }
 }
 
 // --- the sets ------------------------------------------------------------------------------------
 
 void Coordinator::tick() {
-    changes_.tick();
-    const Role role = site_.campus().role;
+    state_proposer_.tick();
+    const Role role = context_.campus().role;
     if (std::exchange(role_, role) != role) {
-        role_since_ = latest_.taken_at = other_.call_at = site_.now();
-        role == Role::kSecond ? void(follower_.emplace(site_, orders_, changes_))
-                              : follower_.reset();
+        role_since_ = last_cut_attempt_.taken_at = other_campus_.next_call_at = context_.now();
+        role == Role::kSecond
+            ? void(follower_.emplace(context_, set_order_sender_, state_proposer_))
+            : follower_.reset();
     }
     if (role == Role::kAlone) {
         return;
     }
     send_heartbeat();
-    if (orders_.coordinator() == 0) {
+    if (set_order_sender_.coordinator_number() == 0) {
         claim_coordinator_number();
     } else if (role == Role::kFirst) {
-        retain_set_logs();
+        order_sets_to_retain_logs();
     } else if (role == Role::kSealed) {
-        seal_sets();
+        order_sets_to_seal();
     } else if (role == Role::kPromoting) {
         promote_sets();
     } else if (follower_) {
-        apply_cut();
+        order_sets_to_apply_cut();
         follower_->tick();
     }
-    changes_.tick();
+    state_proposer_.tick();
 }
 
 void Coordinator::claim_coordinator_number() {
-    if (changes_.idle()) {
-        const std::uint64_t number =
-            std::max(site_.campus().coordinator, orders_.highest_coordinator()) + 1;
-        changes_.add(
+    if (state_proposer_.has_no_pending_changes()) {
+        const std::uint64_t number = std::max(context_.campus().coordinator,
+                                              set_order_sender_.highest_coordinator_number()) +
+                                     1;
+        state_proposer_.enqueue_change(
             [number](control::Campus& own) {
                 own.coordinator = number;
                 return Result<>();
             },
-            guard_(
-                [this, number](const Result<>& claimed) { orders_.begin(claimed ? number : 0); }));
+            callback_guard_([this, number](const Result<>& claimed) {
+                set_order_sender_.use_coordinator_number(claimed ? number : 0);
+            }));
     }
 }
 
-void Coordinator::retain_set_logs() {
+void Coordinator::order_sets_to_retain_logs() {
     constexpr MonoMs kRetainIntervalMs = 5'000;
     // A kKeep order adds an entry itself, and that entry must not trigger the next order.
     constexpr std::uint64_t kReleasedMin = 8;
-    const MonoMs now = site_.now();
-    const bool due = now - logs_retained_at_ >= kRetainIntervalMs;
-    logs_retained_at_ = due ? now : logs_retained_at_;
-    for (const auto& [set, members] : site_.model().groups) {
-        const CampusStatus* status =
-            set && !control::is_mirror(site_.model(), set) ? orders_.current_status(set) : nullptr;
-        const Position held = position_in(other_.heartbeat.cut, set);
-        const bool follows =
-            other_.heartbeat.role == Role::kSecond && held.era == site_.campus().era;
+    const MonoMs now = context_.now();
+    const bool due = now - log_retention_ordered_at_ >= kRetainIntervalMs;
+    log_retention_ordered_at_ = due ? now : log_retention_ordered_at_;
+    for (const auto& [set, members] : context_.model().groups) {
+        const CampusStatus* status = set && !control::is_mirror(context_.model(), set)
+                                         ? set_order_sender_.current_status(set)
+                                         : nullptr;
+        const Position held = position_in(other_campus_.heartbeat.cut, set);
+        const bool follows = other_campus_.heartbeat.role == Role::kSecond &&
+                             held.serving_period == context_.campus().era;
         if (status != nullptr &&
             (!status->kept ||
              (due && follows && held.index >= raft::after(status->kept, kReleasedMin)))) {
-            orders_.send_order(set, {.action = SetAction::kKeep, .at = held});
+            set_order_sender_.send_order(set, {.action = SetAction::kKeep, .at = held});
         }
     }
     // While the second campus asks for no cuts, this campus takes its own to measure the lag.
-    if (now - latest_.tried_at >= kFaultGraceMs && !cuts_.busy()) {
-        cuts_.take_cut(guard_([this](const Result<Cut>& cut) { record_cut_attempt(cut); }));
+    if (now - last_cut_attempt_.tried_at >= kFaultGraceMs &&
+        !cut_taker_.is_busy_or_cooling_down()) {
+        cut_taker_.take_cut(
+            callback_guard_([this](const Result<Cut>& cut) { record_cut_attempt(cut); }));
     }
 }
 
-void Coordinator::seal_sets() {
-    const control::Campus& campus = site_.campus();
+void Coordinator::order_sets_to_seal() {
+    const control::Campus& campus = context_.campus();
     std::vector<control::SetInCut> sealed;
-    for (const auto& [set, members] : site_.model().groups) {
-        const CampusStatus* status =
-            set && !control::is_mirror(site_.model(), set) ? orders_.current_status(set) : nullptr;
+    for (const auto& [set, members] : context_.model().groups) {
+        const CampusStatus* status = set && !control::is_mirror(context_.model(), set)
+                                         ? set_order_sender_.current_status(set)
+                                         : nullptr;
         if (status != nullptr && !status->standby) {
-            orders_.send_order(set, {.action = SetAction::kSeal, .at = {campus.era, {}}});
+            set_order_sender_.send_order(set, {.action = SetAction::kSeal, .at = {campus.era, {}}});
         } else if (status != nullptr) {
             sealed.push_back(
-                {set, status->performed.index, {}, status->base, orders_.leader_of(set)});
+                {set, status->applied.index, {}, status->base, set_order_sender_.leader_of(set)});
         }
     }
-    if (sealed.size() != site_.model().sets || !changes_.idle() ||
+    if (sealed.size() != context_.model().sets || !state_proposer_.has_no_pending_changes() ||
         (is_fully_sealed(campus) && campus.cut.sets.size() == sealed.size() &&
          campus.cause != SealCause::kFollow)) {
         return;
     }
-    changes_.add([cut = make_cut(site_, std::move(sealed))](control::Campus& own) {
-        if (own.role == Role::kSealed && own.era == cut.era) {
-            own.cut = is_same_instant(own.cut, cut) ? own.cut : cut;
-            own.role = own.cause == SealCause::kFollow ? Role::kSecond : own.role;
-        }
-        return Result<>();
-    });
+    state_proposer_.enqueue_change(
+        [cut = make_cut(context_, std::move(sealed))](control::Campus& own) {
+            if (own.role == Role::kSealed && own.era == cut.era) {
+                own.cut = cuts_end_at_same_entries(own.cut, cut) ? own.cut : cut;
+                own.role = own.cause == SealCause::kFollow ? Role::kSecond : own.role;
+            }
+            return Result<>();
+        });
 }
 
-void Coordinator::apply_cut() {
-    const Cut& cut = site_.campus().cut;
+void Coordinator::order_sets_to_apply_cut() {
+    const Cut& cut = context_.campus().cut;
     for (const control::SetInCut& set : cut.sets) {
-        const CampusStatus* status = orders_.current_status(set.set);
+        const CampusStatus* status = set_order_sender_.current_status(set.set);
         if (status != nullptr && status->standby &&
-            status->performed != Position{cut.era, set.index}) {
-            orders_.send_order(set.set, {});
+            status->applied != Position{cut.era, set.index}) {
+            set_order_sender_.send_order(set.set, {});
         }
     }
 }
 
 void Coordinator::promote_sets() {
-    const control::Campus& campus = site_.campus();
-    apply_cut();
+    const control::Campus& campus = context_.campus();
+    order_sets_to_apply_cut();
     bool all = true;
     for (const control::SetInCut& set : campus.cut.sets) {
-        const CampusStatus* status = orders_.current_status(set.set);
+        const CampusStatus* status = set_order_sender_.current_status(set.set);
         all = all && status != nullptr && !status->standby;
         if (status != nullptr && status->standby) {
-            orders_.send_order(set.set,
-                               {.action = campus.forced ? SetAction::kForce : SetAction::kPromote,
-                                .at = {campus.era, {}},
-                                .value = campus.grace_ms});
+            set_order_sender_.send_order(
+                set.set, {.action = campus.forced ? SetAction::kForce : SetAction::kPromote,
+                          .at = {campus.era, {}},
+                          .value = campus.grace_ms});
         }
     }
-    if (all && changes_.idle()) {
-        changes_.add([](control::Campus& own) {
+    if (all && state_proposer_.has_no_pending_changes()) {
+        state_proposer_.enqueue_change([](control::Campus& own) {
             own.role = own.role == Role::kPromoting ? Role::kFirst : own.role;
             return Result<>();
         });
@@ -299,24 +313,25 @@ void Coordinator::promote_sets() {
 
 // --- status --------------------------------------------------------------------------------------
 
-std::uint64_t Coordinator::lag_bytes() const {
+std::uint64_t Coordinator::replication_lag_bytes() const {
     std::uint64_t bytes = 0;
-    for (const control::SetInCut& set : latest_.cut.sets) {
-        const Position held = position_in(other_.heartbeat.cut, set.set);
-        const CampusStatus* status = orders_.last_status(set.set);
+    for (const control::SetInCut& set : last_cut_attempt_.cut.sets) {
+        const Position held = position_in(other_campus_.heartbeat.cut, set.set);
+        const CampusStatus* status = set_order_sender_.last_status(set.set);
         const Index kept = status == nullptr ? set.index : status->kept;
-        const Index from = std::min(set.index, held.era == latest_.cut.era ? held.index : kept);
+        const Index from = std::min(
+            set.index, held.serving_period == last_cut_attempt_.cut.era ? held.index : kept);
         bytes += (set.index.value() - from.value()) * set.entry_bytes;
     }
     return bytes;
 }
 
 Heartbeat Coordinator::own_heartbeat() const {
-    const control::Model& model = site_.model();
+    const control::Model& model = context_.model();
     const control::Campus& own = model.campus;
-    const MonoMs now = site_.now();
-    Heartbeat heartbeat{site_.options.name,
-                        site_.options.reference,
+    const MonoMs now = context_.now();
+    Heartbeat heartbeat{context_.options.name,
+                        context_.options.reference,
                         own.role,
                         own.cause,
                         own.generation,
@@ -327,27 +342,32 @@ Heartbeat Coordinator::own_heartbeat() const {
                         {},
                         own.origin};
     heartbeat.level = model.level;
-    heartbeat.sets.founded = control::founding_sets(model);
+    heartbeat.sets.founding_count = control::founding_sets(model);
     for (const GroupId set : model.slots.sets()) {
-        heartbeat.sets.now.sets.push_back({set, {}, control::first_slot_of(model.slots, set)});
+        heartbeat.sets.current_layout.sets.push_back(
+            {set, {}, control::first_slot_of(model.slots, set)});
     }
-    heartbeat.has_own_rules = model.active_rules == 0;
-    heartbeat.wall_ms = site_.core.clock().wall_ms();
-    heartbeat.progress.trouble = own.role == Role::kAlone ? "" : orders_.stuck_set_text();
+    heartbeat.nodes_read_own_rule_folders = model.active_rules == 0;
+    heartbeat.wall_ms = context_.core.clock().wall_ms();
+    heartbeat.progress.obstacle =
+        own.role == Role::kAlone ? "" : set_order_sender_.describe_set_accepting_no_orders();
     if (own.role == Role::kSecond && follower_) {
-        follower_->describe(heartbeat);
-        heartbeat.progress.lag_bytes = other_.heartbeat.progress.lag_bytes;
+        follower_->fill_in_progress(heartbeat);
+        heartbeat.progress.lag_bytes = other_campus_.heartbeat.progress.lag_bytes;
     } else if (own.role == Role::kFirst) {
-        const bool follows = other_.heartbeat.role == Role::kSecond;
+        const bool follows = other_campus_.heartbeat.role == Role::kSecond;
         heartbeat.progress.lag_ms =
-            follows ? other_.heartbeat.progress.lag_ms + (now - other_.received_at)
+            follows ? other_campus_.heartbeat.progress.lag_ms + (now - other_campus_.received_at)
                     : now - role_since_;
-        heartbeat.progress.lag_bytes = latest_.cut.era == own.era ? lag_bytes() : 0;
-        if (!latest_.fault.empty() && now - latest_.taken_at >= kFaultGraceMs) {
-            heartbeat.progress.trouble = "no cut can be taken, because " + latest_.fault;
+        heartbeat.progress.lag_bytes =
+            last_cut_attempt_.cut.era == own.era ? replication_lag_bytes() : 0;
+        if (!last_cut_attempt_.error_message.empty() &&
+            now - last_cut_attempt_.taken_at >= kFaultGraceMs) {
+            heartbeat.progress.obstacle =
+                "no cut can be taken, because " + last_cut_attempt_.error_message;
         }
-        if (!other_.heartbeat.name.empty() && other_.heartbeat.role == Role::kAlone) {
-            heartbeat.progress.trouble =
+        if (!other_campus_.heartbeat.name.empty() && other_campus_.heartbeat.role == Role::kAlone) {
+            heartbeat.progress.obstacle =
                 own.other + " serves alone and does not follow: stop it, or let it follow";
         }
     } else if (own.role == Role::kSealed && own.cause == SealCause::kSwitch && role_ == own.role &&
@@ -357,20 +377,23 @@ Heartbeat Coordinator::own_heartbeat() const {
     return heartbeat;
 }
 
-Status Coordinator::describe() const {
-    const control::Campus& own = site_.campus();
-    Status status{own_heartbeat(), other_.heartbeat, own.other, site_.now() - other_.received_at};
+Status Coordinator::status_of_campuses() const {
+    const control::Campus& own = context_.campus();
+    Status status{own_heartbeat(), other_campus_.heartbeat, own.other,
+                  context_.now() - other_campus_.received_at};
     // On a slow link heartbeats queue behind the pieces of a copy, so a piece also proves liveness.
-    if (const MonoMs last_piece_at = follower_ ? follower_->last_piece_at() : 0;
-        last_piece_at > other_.received_at) {
-        status.silent_ms -= last_piece_at - other_.received_at;
-        status.other.wall_ms += last_piece_at - other_.received_at;
+    if (const MonoMs last_piece_received_at = follower_ ? follower_->last_piece_received_at() : 0;
+        last_piece_received_at > other_campus_.received_at) {
+        status.ms_since_other_heartbeat -= last_piece_received_at - other_campus_.received_at;
+        status.other.wall_ms += last_piece_received_at - other_campus_.received_at;
     }
     if (!follower_ && !control::serves(own)) {
         status.own.cut = own.cut;
     }
-    if (own.role != Role::kAlone && !other_.fault.empty() && status.silent_ms >= kFaultGraceMs) {
-        status.own.progress.trouble = own.other + " does not answer: " + other_.fault;
+    if (own.role != Role::kAlone && !other_campus_.error_message.empty() &&
+        status.ms_since_other_heartbeat >= kFaultGraceMs) {
+        status.own.progress.obstacle =
+            own.other + " does not answer: " + other_campus_.error_message;
     }
     return status;
 }

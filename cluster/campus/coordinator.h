@@ -16,58 +16,58 @@ namespace causeway::campus {
 
 class Coordinator {
 public:
-    explicit Coordinator(const Site& site);
+    explicit Coordinator(const CampusContext& context);
 
     // Handles a request for which Request::is_for_coordinator() is true.
-    void handle_request(const Request& request, Answered answered);
+    void handle_request(const Request& request, AnswerCallback answered);
     void tick();
 
 private:
-    void answer_heartbeat(const Heartbeat& other, Answered answered);
-    void pair_with(const Heartbeat& second, Answered answered);
-    [[nodiscard]] Heartbeat make_reply(const Heartbeat& other, const Cut& cut) const;
+    void answer_heartbeat(const Heartbeat& other, AnswerCallback answered);
+    void pair_with(const Heartbeat& second, AnswerCallback answered);
+    [[nodiscard]] Heartbeat make_heartbeat_reply(const Heartbeat& other, const Cut& cut) const;
     void send_heartbeat();
     void receive_heartbeat(const Heartbeat& other);
     void record_cut_attempt(const Result<Cut>& cut);
 
     void claim_coordinator_number();
-    void retain_set_logs();
-    void seal_sets();
-    void apply_cut();
+    void order_sets_to_retain_logs();
+    void order_sets_to_seal();
+    void order_sets_to_apply_cut();
     void promote_sets();
 
     [[nodiscard]] Heartbeat own_heartbeat() const;
-    [[nodiscard]] Status describe() const;
-    [[nodiscard]] std::uint64_t lag_bytes() const;
+    [[nodiscard]] Status status_of_campuses() const;
+    [[nodiscard]] std::uint64_t replication_lag_bytes() const;
 
-    // What is known of the other campus.
-    struct OtherCampus {
+    // Holds the other campus's last heartbeat, and the state of the calls to it.
+    struct OtherCampusContact {
         Heartbeat heartbeat{};
         MonoMs received_at = 0;
         bool call_in_flight = false;
-        MonoMs call_at = 0;
-        std::string fault{};  // the error of the last call
+        MonoMs next_call_at = 0;
+        std::string error_message{};  // the error of the last call
     };
     // The last attempt to take a cut of this campus.
-    struct LatestCut {
+    struct CutAttemptResult {
         Cut cut{};
         MonoMs tried_at = 0;
         MonoMs taken_at = 0;
-        std::string fault{};
+        std::string error_message{};
     };
 
-    const Site& site_;
-    StateChanges changes_{site_};
-    Orders orders_{site_};
-    CutTaker cuts_{site_};
+    const CampusContext& context_;
+    CampusStateProposer state_proposer_{context_};
+    SetOrderSender set_order_sender_{context_};
+    CutTaker cut_taker_{context_};
     AdminRequests admin_requests_;
     std::optional<Follower> follower_;
-    OtherCampus other_;
-    LatestCut latest_;
+    OtherCampusContact other_campus_;
+    CutAttemptResult last_cut_attempt_;
     Role role_ = Role::kAlone;
     MonoMs role_since_ = 0;
-    MonoMs logs_retained_at_ = 0;
-    CallbackGuard guard_;
+    MonoMs log_retention_ordered_at_ = 0;
+    CallbackGuard callback_guard_;
 };
 
 }  // namespace causeway::campus

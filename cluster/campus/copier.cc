@@ -10,127 +10,134 @@
 namespace causeway::campus {
 namespace {
 
-constexpr std::size_t kFetchesMax = 8;
+constexpr std::size_t kConcurrentFetchesMax = 8;
 
 }  // namespace
 
-Copier::Progress Copier::stage_up_to(const Cut& cut, const Cut& origin, bool may_copy) {
+SetLogCopier::Progress SetLogCopier::copy_entries_up_to_cut(const Cut& cut, const Cut& origin,
+                                                            bool may_copy) {
     bool under_way = false;
     bool passed = false;
     for (const control::SetInCut& set : cut.sets) {
-        const Progress one = failed_ ? Progress::kFailed : stage_up_to(cut, set, origin, may_copy);
+        const Progress one =
+            copy_failed_ ? Progress::kFailed : copy_entries_up_to_cut(cut, set, origin, may_copy);
         under_way = under_way || one == Progress::kUnderWay;
-        passed = passed || one == Progress::kPassed;
+        passed = passed || one == Progress::kSetIsBeyondCut;
     }
-    if (!fetching_.empty() || (under_way && !failed_)) {
+    if (!sets_being_fetched_.empty() || (under_way && !copy_failed_)) {
         return Progress::kUnderWay;
     }
-    if (std::exchange(failed_, false)) {
+    if (std::exchange(copy_failed_, false)) {
         return Progress::kFailed;
     }
-    return passed ? Progress::kPassed : Progress::kReached;
+    return passed ? Progress::kSetIsBeyondCut : Progress::kAllSetsAtCut;
 }
 
-Copier::Progress Copier::stage_up_to(const Cut& cut, const control::SetInCut& set,
-                                     const Cut& origin, bool may_copy) {
-    if (const std::string why = orders_.take_refusal(set.set); !why.empty()) {
-        failed_ = true;
-        fault_ = node::group_text(set.set) + " takes no more: " + why;
+SetLogCopier::Progress SetLogCopier::copy_entries_up_to_cut(const Cut& cut,
+                                                            const control::SetInCut& set,
+                                                            const Cut& origin, bool may_copy) {
+    if (const std::string why = set_order_sender_.take_entries_refusal_reason(set.set);
+        !why.empty()) {
+        copy_failed_ = true;
+        last_error_ = node::group_text(set.set) + " takes no more: " + why;
         return Progress::kFailed;
     }
     const CampusStatus* status =
-        fetching_.contains(set.set) ? nullptr : orders_.current_status(set.set);
-    const Position recorded = position_in(site_.campus().cut, set.set);
+        sets_being_fetched_.contains(set.set) ? nullptr : set_order_sender_.current_status(set.set);
+    const Position recorded = position_in(context_.campus().cut, set.set);
     // The set must first apply the recorded cut, so that its staged entries are not discarded.
     if (status == nullptr || !status->standby ||
-        (recorded.era != 0 && status->performed != recorded)) {
+        (recorded.serving_period != 0 && status->applied != recorded)) {
         return Progress::kUnderWay;
     }
     Request request{.node = set.node, .set = set.set, .era = cut.era};
-    const bool stranded = need_full_copy_.contains(set.set);
-    if (stranded || status->staged.era != cut.era) {
+    const bool stranded = sets_needing_full_copy_.contains(set.set);
+    if (stranded || status->staged.serving_period != cut.era) {
         if (!may_copy) {
-            return Progress::kPassed;
+            return Progress::kSetIsBeyondCut;
         }
-        if (!stranded && set.base && recorded.era != 0 &&
+        if (!stranded && set.base && recorded.serving_period != 0 &&
             recorded == position_in(origin, set.set)) {
-            orders_.send_order(set.set, {.action = CampusOrder::Action::kAttach,
-                                         .at = {cut.era, Index(set.base.value() - 1)}});
+            set_order_sender_.send_order(set.set, {.action = CampusOrder::Action::kAttach,
+                                                   .at = {cut.era, Index(set.base.value() - 1)}});
             return Progress::kUnderWay;
         }
         request.step = Step::kOpenCopy;
     } else if (status->awaits_chunks) {
         request.step = Step::kChunk;
-        request.node = NodeId(status->holder);
+        request.node = NodeId(status->table_sender_node);
         request.after = status->staged.index;
-        request.number = status->chunks;
+        request.chunk_or_cut_number = status->chunks;
     } else if (status->staged.index < set.index) {
         request.step = Step::kEntries;
         request.after = status->staged.index;
-        request.upto = set.index;
+        request.last_index = set.index;
     } else {
-        return status->staged.index == set.index ? Progress::kReached : Progress::kPassed;
+        return status->staged.index == set.index ? Progress::kAllSetsAtCut
+                                                 : Progress::kSetIsBeyondCut;
     }
     fetch_piece(request);
     return Progress::kUnderWay;
 }
 
-void Copier::fetch_piece(const Request& request) {
-    if (fetching_.size() >= kFetchesMax) {
+void SetLogCopier::fetch_piece(const Request& request) {
+    if (sets_being_fetched_.size() >= kConcurrentFetchesMax) {
         return;
     }
-    fetching_.insert(request.set);
-    site_.ports.call_other_campus(request,
-                                  guard_([this, request](const Result<std::string>& answer) {
-                                      fetching_.erase(request.set);
-                                      if (const Result<Piece> piece = decoded<Piece>(answer)) {
-                                          last_piece_at_ = site_.now();
-                                          stage_piece(request, *piece);
-                                      } else {
-                                          failed_ = true;
-                                          fault_ = piece.error().message;
-                                      }
-                                  }));
+    sets_being_fetched_.insert(request.set);
+    context_.ports.call_other_campus(
+        request, callback_guard_([this, request](const Result<std::string>& answer) {
+            sets_being_fetched_.erase(request.set);
+            if (const Result<Piece> piece = decode_answer<Piece>(answer)) {
+                last_piece_received_at_ = context_.now();
+                send_piece_to_set(request, *piece);
+            } else {
+                copy_failed_ = true;
+                last_error_ = piece.error().message;
+            }
+        }));
 }
 
-void Copier::stage_piece(const Request& asked, const Piece& piece) {
+void SetLogCopier::send_piece_to_set(const Request& asked, const Piece& piece) {
     using Action = CampusOrder::Action;
-    if (site_.campus().role != Role::kSecond) {
+    if (context_.campus().role != Role::kSecond) {
         return;
     }
-    if (piece.gone) {
-        need_full_copy_.insert(asked.set);
-        site_.ports.note(absl::StrCat(site_.campus().other, " no longer has what ",
-                                      node::group_text(asked.set),
-                                      " needs next, so its table is copied anew"));
+    if (piece.is_compacted_or_abandoned) {
+        sets_needing_full_copy_.insert(asked.set);
+        context_.ports.note(absl::StrCat(context_.campus().other, " no longer has what ",
+                                         node::group_text(asked.set),
+                                         " needs next, so its table is copied anew"));
     } else if (asked.step == Step::kOpenCopy) {
-        need_full_copy_.erase(asked.set);
-        orders_.send_order(asked.set, {.action = Action::kCopy,
-                                       .at = {asked.era, Index(piece.number)},
-                                       .value = asked.node.value()});
+        sets_needing_full_copy_.erase(asked.set);
+        set_order_sender_.send_order(asked.set,
+                                     {.action = Action::kCopy,
+                                      .at = {asked.era, Index(piece.entry_count_or_table_index)},
+                                      .value = asked.node.value()});
     } else {
-        const Action of_chunk = piece.last ? Action::kLastChunk : Action::kChunk;
+        const Action of_chunk = piece.is_last_chunk ? Action::kLastChunk : Action::kChunk;
         const bool chunk = asked.step == Step::kChunk;
-        orders_.send_order(asked.set, {.action = chunk ? of_chunk : Action::kEntries,
-                                       .at = {asked.era, asked.after},
-                                       .value = chunk ? asked.number : piece.number,
-                                       .bytes = piece.bytes});
+        set_order_sender_.send_order(asked.set, {.action = chunk ? of_chunk : Action::kEntries,
+                                                 .at = {asked.era, asked.after},
+                                                 .value = chunk ? asked.chunk_or_cut_number
+                                                                : piece.entry_count_or_table_index,
+                                                 .bytes = piece.bytes});
     }
 }
 
-std::string Copier::progress_text() const {
+std::string SetLogCopier::progress_text() const {
     std::uint64_t sets = 0;
     std::uint64_t chunks = 0;
-    for (const auto& [set, members] : site_.model().groups) {
-        if (const CampusStatus* status = orders_.last_status(set);
-            status != nullptr && status->holder != 0) {
+    for (const auto& [set, members] : context_.model().groups) {
+        if (const CampusStatus* status = set_order_sender_.last_status(set);
+            status != nullptr && status->table_sender_node != 0) {
             ++sets;
             chunks += status->chunks;
         }
     }
     return sets == 0 ? ""
                      : absl::StrCat("copying ", sets, sets == 1 ? " set, " : " sets, ",
-                                    chunks * site_.options.piece_bytes >> 20U, " MiB so far");
+                                    chunks * context_.options.piece_bytes >> 20U, " MiB so far");
 }
 
 }  // namespace causeway::campus

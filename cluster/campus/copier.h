@@ -12,41 +12,42 @@
 
 namespace causeway::campus {
 
-class Copier {
+class SetLogCopier {
 public:
     enum class Progress : std::uint8_t {
         kUnderWay,
-        kReached,  // every set holds exactly the entries up to the cut
-        kPassed,   // some set holds a later table, so a later cut is needed
+        kAllSetsAtCut,    // every set holds exactly the entries up to the cut
+        kSetIsBeyondCut,  // some set holds a later table, so a later cut is needed
         kFailed,
     };
 
-    Copier(const Site& site, Orders& orders) : site_(site), orders_(orders) {}
+    SetLogCopier(const CampusContext& context, SetOrderSender& orders)
+        : context_(context), set_order_sender_(orders) {}
 
     // Sends the sets their next orders. `origin` is the cut at which the era of `cut` began, or
     // empty. `may_copy` says that the era is not over. Any result but kUnderWay ends this cut.
-    Progress stage_up_to(const Cut& cut, const Cut& origin, bool may_copy);
-    // Returns the reason for the last kFailed.
-    [[nodiscard]] const std::string& fault() const { return fault_; }
+    Progress copy_entries_up_to_cut(const Cut& cut, const Cut& origin, bool may_copy);
+    // Returns why copying has last ended with Progress::kFailed.
+    [[nodiscard]] const std::string& last_error() const { return last_error_; }
     // Returns a text on the tables that are being copied, or an empty one if none is.
     [[nodiscard]] std::string progress_text() const;
     // Returns when the first campus last sent a piece, or 0 if it never has.
-    [[nodiscard]] MonoMs last_piece_at() const { return last_piece_at_; }
+    [[nodiscard]] MonoMs last_piece_received_at() const { return last_piece_received_at_; }
 
 private:
-    Progress stage_up_to(const Cut& cut, const control::SetInCut& set, const Cut& origin,
-                         bool may_copy);
+    Progress copy_entries_up_to_cut(const Cut& cut, const control::SetInCut& set, const Cut& origin,
+                                    bool may_copy);
     void fetch_piece(const Request& request);
-    void stage_piece(const Request& asked, const Piece& piece);
+    void send_piece_to_set(const Request& asked, const Piece& piece);
 
-    const Site& site_;
-    Orders& orders_;
-    std::set<GroupId> fetching_;
-    std::set<GroupId> need_full_copy_;  // sets whose next entries were compacted away
-    bool failed_ = false;
-    std::string fault_;
-    MonoMs last_piece_at_ = 0;
-    CallbackGuard guard_;
+    const CampusContext& context_;
+    SetOrderSender& set_order_sender_;
+    std::set<GroupId> sets_being_fetched_;
+    std::set<GroupId> sets_needing_full_copy_;  // Their next entries were compacted away.
+    bool copy_failed_ = false;
+    std::string last_error_;
+    MonoMs last_piece_received_at_ = 0;
+    CallbackGuard callback_guard_;
 };
 
 }  // namespace causeway::campus

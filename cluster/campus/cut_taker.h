@@ -12,32 +12,36 @@ namespace causeway::campus {
 
 // Bounds for how long sets are held for a cut. A hold times out after twice the time that the
 // leaders last took to answer, and that attempt is then dropped.
-inline constexpr MonoMs kHoldMs = 50;
-inline constexpr MonoMs kHoldMsMax = 1'000;
+inline constexpr MonoMs kApplyHoldMsMin = 50;
+inline constexpr MonoMs kApplyHoldMsMax = 1'000;
 
 class CutTaker {
 public:
     using OnCut = absl::AnyInvocable<void(Result<Cut>)>;
 
-    explicit CutTaker(const Site& site) : site_(site) {}
+    explicit CutTaker(const CampusContext& context) : context_(context) {}
     // Returns whether a cut is being taken, or the pause after a long hold is not over.
-    [[nodiscard]] bool busy() const { return pace_->taking || site_.now() < pace_->paused_until; }
+    [[nodiscard]] bool is_busy_or_cooling_down() const {
+        return apply_hold_pacing_->cut_in_progress ||
+               context_.now() < apply_hold_pacing_->next_cut_allowed_at;
+    }
     // `taken` may be called before this returns. It is called even if this object is gone.
     void take_cut(OnCut taken);
 
 private:
     struct Attempt;
-    struct HoldPacing {
-        bool taking = false;
+    struct ApplyHoldPacing {
+        bool cut_in_progress = false;
         MonoMs round_trip_ms = 0;  // the round trip to the slowest leader that has answered
-        MonoMs paused_until = 0;
+        MonoMs next_cut_allowed_at = 0;
     };
 
-    const Site& site_;
-    std::shared_ptr<HoldPacing> pace_ = std::make_shared<HoldPacing>();  // Attempts share it.
+    const CampusContext& context_;
+    std::shared_ptr<ApplyHoldPacing> apply_hold_pacing_ =
+        std::make_shared<ApplyHoldPacing>();  // Attempts share it.
 };
 
 // Returns a cut of this campus with the positions in `sets` and the current time.
-[[nodiscard]] Cut make_cut(const Site& site, std::vector<control::SetInCut> sets);
+[[nodiscard]] Cut make_cut(const CampusContext& context, std::vector<control::SetInCut> sets);
 
 }  // namespace causeway::campus

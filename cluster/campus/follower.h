@@ -14,48 +14,51 @@ namespace causeway::campus {
 
 class Follower {
 public:
-    Follower(const Site& site, Orders& orders, StateChanges& changes)
-        : site_(site), changes_(changes), copier_(site, orders) {}
+    Follower(const CampusContext& context, SetOrderSender& orders, CampusStateProposer& changes)
+        : context_(context), state_proposer_(changes), entry_copier_(context, orders) {}
 
-    [[nodiscard]] bool wants_cut() const { return !round_; }
+    [[nodiscard]] bool needs_next_cut() const { return !current_round_; }
     // Handles the first campus's heartbeat. `asked_ms` is the wall clock time of the request.
-    void on_answer(const Heartbeat& first, std::uint64_t asked_ms);
+    void on_heartbeat_reply(const Heartbeat& first, std::uint64_t asked_ms);
     void tick();
 
     // Returns the recorded cut, with the last time at which the first campus was still at that cut.
-    [[nodiscard]] Cut cut() const;
-    [[nodiscard]] MonoMs last_piece_at() const { return copier_.last_piece_at(); }
-    // Effect: fills in the fields of `own` in which a second campus reports its progress.
-    void describe(Heartbeat& own) const;
+    [[nodiscard]] Cut recorded_cut() const;
+    [[nodiscard]] MonoMs last_piece_received_at() const {
+        return entry_copier_.last_piece_received_at();
+    }
+    // Fills in the fields of `own` in which a second campus reports its progress.
+    void fill_in_progress(Heartbeat& own) const;
 
 private:
-    struct Round {
+    struct ReplicationRound {
         Cut cut{};
         Cut origin{};
-        bool era_is_over = false;  // This round only leads to the origin of the next era.
-        bool is_last = false;      // The first campus is sealed after this cut.
-        std::uint64_t digest = 0;
-        std::deque<control::Adopt> adoptions{};
+        bool era_is_over = false;          // This round only leads to the origin of the next era.
+        bool is_last_before_seal = false;  // The first campus is sealed after this cut.
+        std::uint64_t rules_digest = 0;
+        std::deque<control::Adopt> pending_rule_and_document_copies{};
         enum class Stage : std::uint8_t { kStaging, kAdopting, kWaiting } stage = Stage::kStaging;
     };
-    [[nodiscard]] Result<Round> plan_round(const Heartbeat& first, std::uint64_t asked_ms) const;
+    [[nodiscard]] Result<ReplicationRound> plan_round(const Heartbeat& first,
+                                                      std::uint64_t asked_ms) const;
     // Creates the sets that the cut has and this campus lacks. Returns true once each has a voter.
     bool create_new_sets();
-    [[nodiscard]] std::vector<control::Newcomer> sets_to_create() const;
-    void adopt_next();
-    void record_cut();
+    [[nodiscard]] std::vector<control::Newcomer> sets_missing_locally() const;
+    void propose_next_rule_or_document_copy();
+    void record_cut_in_control_group();
     void end_round(const std::string& trouble);
 
-    const Site& site_;
-    StateChanges& changes_;
-    Copier copier_;
-    std::optional<Round> round_;
-    std::uint64_t digest_ = 0;           // the digest of the adopted rules and documents
-    std::uint64_t unreachable_era_ = 0;  // an era whose end cannot be reached by entries
-    Cut confirmed_;                      // the newest cut with the same entries as the recorded one
-    MonoMs founded_at_ = 0;
-    std::string trouble_;
-    CallbackGuard guard_;
+    const CampusContext& context_;
+    CampusStateProposer& state_proposer_;
+    SetLogCopier entry_copier_;
+    std::optional<ReplicationRound> current_round_;
+    std::uint64_t copied_rules_and_documents_digest_ = 0;
+    std::uint64_t era_needing_full_copy_ = 0;  // Log entries cannot reach this era's end.
+    Cut newest_cut_with_recorded_entries_;
+    MonoMs set_creation_requested_at_ = 0;
+    std::string last_round_error_;
+    CallbackGuard callback_guard_;
 };
 
 }  // namespace causeway::campus

@@ -18,7 +18,7 @@ namespace causeway::campus {
 
 using Role = control::CampusRole;
 using Cut = control::CampusCut;
-using Answered = absl::AnyInvocable<void(Result<std::string>)>;
+using AnswerCallback = absl::AnyInvocable<void(Result<std::string>)>;
 
 // The method name of calls about campuses, within one and between two. The body is a Request.
 inline constexpr std::string_view kMethod = "campus";
@@ -26,23 +26,23 @@ inline constexpr std::string_view kMethod = "campus";
 // The kind of a Request. The numbers go on the wire. Each comment begins with the answer's type.
 enum class Step : std::uint8_t {
     // The other campus may send these requests to the node that a request names.
-    kEntries = 1,  // Piece: the entries of `set` after `after`, up to `upto`
+    kEntries = 1,  // Piece: the entries of `set` after `after`, up to `last_index`
     kOpenCopy,     // Piece: only the index of the table that is read from now on
-    kChunk,        // Piece: chunk `number` of the table at `after`
+    kChunk,        // Piece: one chunk of the table whose index is `after`
     // The other campus may send these requests to the control group's leader.
     kHeartbeat,  // Heartbeat; `bytes` is the sender's heartbeat
     kSwitch,     // no answer body; an operator may send it too
     // An operator sends these requests to the control group's leader.
     kStatus,   // Status
     kFollow,   // no answer body; `confirmed` allows discarding this campus's data
-    kPromote,  // nothing
-    kLeave,    // nothing
+    kPromote,  // no answer body
+    kLeave,    // no answer body
     kExport,   // Tail: of the first set from `set` on, after entry `after`
     // The control group's leader sends these requests to a node of its own campus.
-    kHold,       // Replicas: the replicas that are now held for the cut `number`
-    kRelease,    // Replicas: all replicas of the node
-    kOrder,      // Replicas: the replica of `set`; `bytes` is the command
-    kFound,      // nothing
+    kHold,       // HoldOrOrderReply: the replicas that now hold back apply for the cut
+    kRelease,    // HoldOrOrderReply: all replicas of the node
+    kOrder,      // HoldOrOrderReply: the replica of `set`; `bytes` is the command
+    kFound,      // no answer body
     kHoldsData,  // a text, which is empty if `set` holds no data
     kTail,       // Tail
 };
@@ -53,19 +53,20 @@ struct Request {
     GroupId set{};
     std::uint64_t era = 0;
     Index after{};
-    Index upto{};
-    std::uint64_t number = 0;
+    Index last_index{};
+    std::uint64_t chunk_or_cut_number = 0;
     bool confirmed = false;
     bool forwarded = false;
     std::string bytes{};
-    std::uint64_t hold_ms = 0;  // kHold: the longest time to hold; 0: kHoldMs
+    std::uint64_t apply_hold_ms_max = 0;  // kHold: the longest time to hold; 0: kApplyHoldMsMin
 
     [[nodiscard]] bool is_allowed_from_other_campus() const { return step <= Step::kSwitch; }
     [[nodiscard]] bool is_for_coordinator() const {
         return step >= Step::kHeartbeat && step <= Step::kExport;
     }
-    // Returns whether the request counts against the bandwidth limit.
-    [[nodiscard]] bool is_bulk() const { return step == Step::kEntries || step == Step::kChunk; }
+    [[nodiscard]] bool is_bandwidth_limited() const {
+        return step == Step::kEntries || step == Step::kChunk;
+    }
 };
 
 // What a campus reports about itself to the other campus, both in a request and in the answer.
@@ -83,25 +84,25 @@ struct Heartbeat {
     std::uint64_t generation = 0;  // The fields from here to `origin` are as in control::Campus.
     bool forced = false;
     std::uint64_t era = 0;
-    std::uint64_t follows = 0;
-    std::uint64_t refused = 0;
+    std::uint64_t followed_era = 0;
+    std::uint64_t era_of_refused_switch = 0;
     Cut cut{};  // A campus that is followed fills this in only if a cut was wanted.
     Cut origin{};
     Intent intent = Intent::kNone;
     std::uint32_t level = 0;
     struct Sets {
-        std::uint32_t founded = 0;  // how many sets the campus began with
-        Cut now{};                  // the ids and first slots of the current sets
+        std::uint32_t founding_count = 0;  // how many sets the campus began with
+        Cut current_layout{};              // the ids and first slots of the current sets
     } sets{};
-    bool has_own_rules = false;  // The campus's nodes read their own rule folders.
+    bool nodes_read_own_rule_folders = false;
     std::uint64_t wall_ms = 0;
-    std::uint64_t digest = 0;  // The digest of the rules and documents (content.h).
-    std::string content{};     // The control group's snapshot, if the digests differ.
+    std::uint64_t rules_digest = 0;  // The digest of the rules and documents (content.h).
+    std::string control_snapshot{};  // The control group's snapshot, if the digests differ.
     struct {
         std::uint64_t lag_ms = 0;
         std::uint64_t lag_bytes = 0;
-        std::string doing{};    // The long task in progress, such as a table copy.
-        std::string trouble{};  // What blocks progress, and the remedy.
+        std::string current_task{};  // The long task in progress, such as a table copy.
+        std::string obstacle{};      // What blocks progress, and the remedy.
     } progress{};
 };
 
@@ -109,33 +110,33 @@ struct Status {
     Heartbeat own{};
     Heartbeat other{};  // The last heartbeat that was received; without a name if none was.
     std::string other_name{};
-    std::uint64_t silent_ms = 0;  // The time since `other` arrived, or since this node leads.
+    std::uint64_t ms_since_other_heartbeat = 0;  // If none came, it counts from the election.
     std::vector<std::string> promotion_obstacles{};
     std::vector<std::string> switch_obstacles{};
-    std::vector<std::string> remarks{};
+    std::vector<std::string> warnings{};
 };
 
 struct Piece {
-    bool gone = false;  // The entries are compacted, or the copy was given up.
-    bool last = false;
-    std::uint64_t number = 0;  // How many entries there are, or the index of the table.
+    bool is_compacted_or_abandoned = false;
+    bool is_last_chunk = false;
+    std::uint64_t entry_count_or_table_index = 0;
     std::string bytes{};
 };
 
-struct ReplicaReport {
+struct ReplicaProgress {
     GroupId set{};
     NodeId leader{};
     Term term{};
     std::vector<NodeId> voters{};
     bool done = false;  // The replica is held, was held until now, or has applied the order.
     Index index{};
-    std::uint32_t layout = 0;  // the number of sets that this replica knows of
+    std::uint32_t set_count = 0;  // the number of sets that this replica knows of
     std::uint32_t level = 0;
     std::uint64_t entry_bytes = 0;
     CampusStatus status{};
 };
-struct Replicas {
-    std::vector<ReplicaReport> all{};
+struct HoldOrOrderReply {
+    std::vector<ReplicaProgress> progress_by_replica{};
 };
 
 // A page of the log of a sealed set.
@@ -143,7 +144,8 @@ struct Tail {
     struct Entry {
         Index index{};
         std::string bytes{};
-        std::string undone{};  // the encoded state::UnappliedCommand records of this entry
+        std::string
+            unapplied_commands{};  // the encoded state::UnappliedCommand records of this entry
     };
     struct Stream {
         std::uint64_t id = 0;
@@ -153,25 +155,25 @@ struct Tail {
     Index next{};   // The next page begins after this entry; 0: the set has no next page.
     std::vector<Entry> entries{};
     std::vector<Stream> streams{};  // the streams that the entries append to
-    std::vector<std::string> gaps{};
+    std::vector<std::string> missing_entries_warnings{};
 };
 
 std::string encode(const Request& request);
 std::string encode(const Heartbeat& heartbeat);
 std::string encode(const Status& status);
 std::string encode(const Piece& piece);
-std::string encode(const Replicas& replicas);
+std::string encode(const HoldOrOrderReply& replicas);
 std::string encode(const Tail& tail);
 // These return false if the bytes are damaged. They skip unknown fields.
 bool decode(std::string_view bytes, Request& out);
 bool decode(std::string_view bytes, Heartbeat& out);
 bool decode(std::string_view bytes, Status& out);
 bool decode(std::string_view bytes, Piece& out);
-bool decode(std::string_view bytes, Replicas& out);
+bool decode(std::string_view bytes, HoldOrOrderReply& out);
 bool decode(std::string_view bytes, Tail& out);
 
 template <typename Record>
-[[nodiscard]] Result<Record> decoded(const Result<std::string>& answer) {
+[[nodiscard]] Result<Record> decode_answer(const Result<std::string>& answer) {
     Record record;
     if (!answer) {
         return tl::unexpected(answer.error());

@@ -10,9 +10,9 @@
 namespace causeway::campus {
 namespace {
 
-constexpr MonoMs kOrderLimitMs = 2'000;
-constexpr MonoMs kOrderAgainMs = 30;
-constexpr MonoMs kOrderTroubleMs = 3'000;
+constexpr MonoMs kOrderTimeoutMs = 2'000;
+constexpr MonoMs kOrderRetryMs = 30;
+constexpr MonoMs kSetStuckAfterMs = 3'000;
 
 }  // namespace
 
@@ -21,112 +21,125 @@ Position position_in(const Cut& cut, GroupId set) {
     return found == nullptr ? Position{} : Position{cut.era, found->index};
 }
 
-NodeId node_with_sealed_log(const Site& site, const control::SetInCut& sealed) {
-    std::vector<NodeId> voters = site.model().groups.at(sealed.set).voters;
-    std::erase_if(voters, [&site](NodeId id) { return !site.core.hears(id); });
+NodeId node_with_sealed_log(const CampusContext& context, const control::SetInCut& sealed) {
+    std::vector<NodeId> voters = context.model().groups.at(sealed.set).voters;
+    std::erase_if(voters, [&context](NodeId id) { return !context.core.hears(id); });
     return voters.empty() || std::ranges::count(voters, sealed.node) != 0 ? sealed.node
                                                                           : voters.front();
 }
 
-void Orders::begin(std::uint64_t coordinator) {
-    coordinator_ = coordinator;
-    for (auto& [set, known] : sets_) {
+void SetOrderSender::use_coordinator_number(std::uint64_t coordinator) {
+    coordinator_number_ = coordinator;
+    for (auto& [set, known] : progress_by_set_) {
         known.status_is_current = false;
     }
 }
 
-const CampusStatus* Orders::current_status(GroupId set) {
-    const SetProgress& known = sets_[set];
+const CampusStatus* SetOrderSender::current_status(GroupId set) {
+    const OrderProgress& known = progress_by_set_[set];
     if (!known.status_is_current) {
         send_order(set, {});
     }
-    return known.status_is_current && !known.in_flight && known.status ? &*known.status : nullptr;
+    return known.status_is_current && !known.order_in_flight && known.status ? &*known.status
+                                                                             : nullptr;
 }
 
-const CampusStatus* Orders::last_status(GroupId set) const {
-    const auto found = sets_.find(set);
-    return found != sets_.end() && found->second.status ? &*found->second.status : nullptr;
+const CampusStatus* SetOrderSender::last_status(GroupId set) const {
+    const auto found = progress_by_set_.find(set);
+    return found != progress_by_set_.end() && found->second.status ? &*found->second.status
+                                                                   : nullptr;
 }
 
-NodeId Orders::leader_of(GroupId set) const {
-    const auto found = sets_.find(set);
-    return found == sets_.end() ? NodeId{} : found->second.node;
+NodeId SetOrderSender::leader_of(GroupId set) const {
+    const auto found = progress_by_set_.find(set);
+    return found == progress_by_set_.end() ? NodeId{} : found->second.node;
 }
 
 // A standby set does not announce its leader, so the last announced one may be long gone. Every
 // second attempt therefore goes to the next core node in turn.
-NodeId Orders::next_node(GroupId set, SetProgress& known) {
-    const NodeId serving = site_.core.leader_of(set).node;
-    if (serving && serving != known.node && site_.core.hears(serving)) {
+NodeId SetOrderSender::next_node_to_try(GroupId set, OrderProgress& known) {
+    const NodeId serving = context_.core.leader_of(set).node;
+    if (serving && serving != known.node && context_.core.hears(serving)) {
         return serving;
     }
     std::vector<NodeId> reachable;
-    for (const auto& [id, node] : site_.model().nodes) {
-        if (node.roles.core && site_.core.hears(id)) {
+    for (const auto& [id, node] : context_.model().nodes) {
+        if (node.roles.core && context_.core.hears(id)) {
             reachable.push_back(id);
         }
     }
-    const auto next = std::ranges::upper_bound(reachable, known.last_tried);
-    known.last_tried = next != reachable.end() ? *next
-                       : reachable.empty()     ? site_.core.options().self
-                                               : reachable.front();
-    return known.last_tried;
+    const auto next = std::ranges::upper_bound(reachable, known.last_tried_node);
+    known.last_tried_node = next != reachable.end() ? *next
+                            : reachable.empty()     ? context_.core.options().self
+                                                    : reachable.front();
+    return known.last_tried_node;
 }
 
-void Orders::send_order(GroupId set, CampusOrder order) {
-    SetProgress& known = sets_[set];
-    if (known.in_flight || coordinator() == 0 || site_.now() < known.next_at) {
+void SetOrderSender::send_order(GroupId set, CampusOrder order) {
+    OrderProgress& known = progress_by_set_[set];
+    if (known.order_in_flight || coordinator_number() == 0 ||
+        context_.now() < known.next_order_at) {
         return;
     }
-    if (!known.node || !site_.core.hears(known.node)) {
-        known.node = next_node(set, known);
+    if (!known.node || !context_.core.hears(known.node)) {
+        known.node = next_node_to_try(set, known);
     }
-    order.number = {coordinator_, ++order_count_};
-    order.cut = position_in(site_.campus().cut, set);
-    known.in_flight = true;
-    known.carries_data = !order.bytes.empty();
+    order.number = {coordinator_number_, ++orders_sent_};
+    order.cut = position_in(context_.campus().cut, set);
+    known.order_in_flight = true;
+    known.last_order_had_entries_or_chunk = !order.bytes.empty();
     known.status_is_current = false;
     Request request{.step = Step::kOrder, .node = known.node, .set = set};
     encode(CommandHeader{}, order, request.bytes);
-    site_.ask(std::move(request), kOrderLimitMs,
-              guard_([this, set, number = order.number](const Result<std::string>& answer) {
-                  on_answer(set, number, decoded<Replicas>(answer));
-              }));
+    context_.ask(
+        std::move(request), kOrderTimeoutMs,
+        callback_guard_([this, set, number = order.number](const Result<std::string>& answer) {
+            on_order_answer(set, number, decode_answer<HoldOrOrderReply>(answer));
+        }));
 }
 
-void Orders::on_answer(GroupId set, OrderNumber number, const Result<Replicas>& answer) {
-    SetProgress& known = sets_.at(set);
-    known.in_flight = false;
-    const ReplicaReport report =
-        answer && !answer->all.empty() ? answer->all.front() : ReplicaReport{};
-    highest_coordinator_ = std::max(highest_coordinator_, report.status.last.coordinator);
+void SetOrderSender::on_order_answer(GroupId set, OrderNumber number,
+                                     const Result<HoldOrOrderReply>& answer) {
+    OrderProgress& known = progress_by_set_.at(set);
+    known.order_in_flight = false;
+    const ReplicaProgress report = answer && !answer->progress_by_replica.empty()
+                                       ? answer->progress_by_replica.front()
+                                       : ReplicaProgress{};
+    highest_coordinator_number_ =
+        std::max(highest_coordinator_number_, report.status.last.coordinator);
     // A coordinator from before a restore may have used the same number, so a higher one is needed.
-    if (report.status.last.coordinator == coordinator_ && report.status.last.count > order_count_) {
-        highest_coordinator_ = std::max(highest_coordinator_, coordinator_ + 1);
+    if (report.status.last.coordinator == coordinator_number_ &&
+        report.status.last.count > orders_sent_) {
+        highest_coordinator_number_ =
+            std::max(highest_coordinator_number_, coordinator_number_ + 1);
     }
     if (report.done && report.status.last == number) {
         known.status = report.status;
-        known.status_is_current = number.coordinator == coordinator_;
+        known.status_is_current = number.coordinator == coordinator_number_;
         known.failing_since = 0;
-        known.fault.clear();
+        known.last_error.clear();
         return;
     }
-    known.failing_since = known.failing_since == 0 ? site_.now() : known.failing_since;
-    known.fault = answer ? known.fault : answer.error().message;
-    known.refusal = known.carries_data && !answer ? known.fault : known.refusal;
-    known.next_at = site_.now() + kOrderAgainMs;
-    known.node = report.leader ? report.leader : next_node(set, known);
+    known.failing_since = known.failing_since == 0 ? context_.now() : known.failing_since;
+    known.last_error = answer ? known.last_error : answer.error().message;
+    known.entries_refusal_reason = known.last_order_had_entries_or_chunk && !answer
+                                       ? known.last_error
+                                       : known.entries_refusal_reason;
+    known.next_order_at = context_.now() + kOrderRetryMs;
+    known.node = report.leader ? report.leader : next_node_to_try(set, known);
 }
 
-std::string Orders::take_refusal(GroupId set) { return std::exchange(sets_[set].refusal, ""); }
+std::string SetOrderSender::take_entries_refusal_reason(GroupId set) {
+    return std::exchange(progress_by_set_[set].entries_refusal_reason, "");
+}
 
-std::string Orders::stuck_set_text() const {
-    for (const auto& [set, known] : sets_) {
-        if (known.failing_since != 0 && site_.now() - known.failing_since >= kOrderTroubleMs &&
-            site_.model().groups.contains(set)) {
+std::string SetOrderSender::describe_set_accepting_no_orders() const {
+    for (const auto& [set, known] : progress_by_set_) {
+        if (known.failing_since != 0 && context_.now() - known.failing_since >= kSetStuckAfterMs &&
+            context_.model().groups.contains(set)) {
             return node::group_text(set) + " takes no order: " +
-                   (known.fault.empty() ? "it has no leader; see `causeway cluster status`"
-                                        : known.fault);
+                   (known.last_error.empty() ? "it has no leader; see `causeway cluster status`"
+                                             : known.last_error);
         }
     }
     return "";

@@ -18,7 +18,7 @@ struct Options {
     std::string name{};       // the name of this campus; empty: none is configured
     std::string reference{};  // the address to which the devices of this campus connect
     MonoMs grace_ms = 120'000;
-    MonoMs round_ms = 500;                   // the interval at which a second campus asks for a cut
+    MonoMs cut_interval_ms = 500;            // the interval at which a second campus asks for a cut
     std::size_t piece_bytes = 512U << 10;    // the size of a chunk, or of one answer's entries
     std::size_t order_bytes_max = 8U << 20;  // the largest order that this node's log takes
     std::uint64_t seed = 1;
@@ -30,29 +30,29 @@ class Ports {
 public:
     virtual ~Ports() = default;
     // Sends the request to any node of the other campus.
-    virtual void call_other_campus(const Request& request, Answered answered) = 0;
+    virtual void call_other_campus(const Request& request, AnswerCallback answered) = 0;
     // Runs `reading` on the set's apply thread. Fails if this node has no replica of the set.
-    using Reading = absl::AnyInvocable<Result<std::string>(replica::SetState&)>;
-    virtual void read_set_state(GroupId set, Reading reading, Answered answered) = 0;
-    // Effect: `work` runs on the reader thread, which may wait for the store, in order of calls.
-    using Work = absl::AnyInvocable<Result<std::string>()>;
-    virtual void run_on_reader(Work work, Answered answered) = 0;
-    // Opens a snapshot of the set's table. Call it only within run_on_reader().
-    virtual std::unique_ptr<state::SnapshotReader> open_table(GroupId set) = 0;
+    using StateRead = absl::AnyInvocable<Result<std::string>(replica::SetState&)>;
+    virtual void read_set_state(GroupId set, StateRead reading, AnswerCallback answered) = 0;
+    // Runs `work` on a thread that may wait for the store. Tasks run in the order of the calls.
+    using ReaderTask = absl::AnyInvocable<Result<std::string>()>;
+    virtual void run_on_reader_thread(ReaderTask work, AnswerCallback answered) = 0;
+    // Opens a snapshot of the set's table. Call it only within run_on_reader_thread().
+    virtual std::unique_ptr<state::SnapshotReader> open_table_snapshot(GroupId set) = 0;
     // Returns a text on the keys that this node lacks to open the secrets of `other`, if any.
     [[nodiscard]] virtual std::string missing_sealing_keys(const control::Model& other) const = 0;
     virtual void note(const std::string& line) = 0;
 };
 
 // What the parts of cluster/campus share. All members must outlive those parts.
-struct Site {
+struct CampusContext {
     const Options& options;
     node::Core& core;
     node::Control& control;
     Ports& ports;
     Random& random;
     // Sends the request to the node of this campus that it names. It may answer at once.
-    std::function<void(Request, MonoMs limit_ms, Answered)> ask;
+    std::function<void(Request, MonoMs limit_ms, AnswerCallback)> ask;
 
     [[nodiscard]] MonoMs now() const { return core.clock().mono_ms(); }
     [[nodiscard]] const control::Model& model() const { return control.model(); }

@@ -15,7 +15,7 @@ namespace {
 using absl::StrCat;
 using control::SealCause;
 
-constexpr std::uint64_t kClocksApartMsMax = 10'000;
+constexpr std::uint64_t kClockSkewMsMax = 10'000;
 constexpr const char* kStartEmptyAdvice = "start this campus with empty data directories";
 
 // A campus that is sealed for a switch may still serve again.
@@ -24,20 +24,20 @@ bool may_serve(const Heartbeat& heartbeat) {
            (heartbeat.role != Role::kSealed || heartbeat.cause == SealCause::kSwitch);
 }
 
-bool outranks(const Heartbeat& other, const control::Campus& own) {
+bool has_higher_precedence(const Heartbeat& other, const control::Campus& own) {
     return may_serve(other) && std::tie(other.generation, other.forced, other.era) >
                                    std::tie(own.generation, own.forced, own.era);
 }
 
-std::uint64_t clocks_apart_ms(const Status& status) {
-    const std::uint64_t there = status.other.wall_ms + status.silent_ms;
+std::uint64_t clock_skew_ms(const Status& status) {
+    const std::uint64_t there = status.other.wall_ms + status.ms_since_other_heartbeat;
     return status.other.name.empty()
                ? 0
                : std::max(there, status.own.wall_ms) - std::min(there, status.own.wall_ms);
 }
 
 bool has_split_differently(const control::Model& model, const Heartbeat& other) {
-    const Cut& sets = other.cut.sets.empty() ? other.sets.now : other.cut;
+    const Cut& sets = other.cut.sets.empty() ? other.sets.current_layout : other.cut;
     return !sets.sets.empty() && !control::slots_of(sets, model);
 }
 
@@ -59,7 +59,7 @@ const char* name_of(Role role) {
     return "unknown";
 }
 
-bool is_same_instant(const Cut& one, const Cut& other) {
+bool cuts_end_at_same_entries(const Cut& one, const Cut& other) {
     return one.era == other.era &&
            std::ranges::equal(one.sets, other.sets, [](const auto& a, const auto& b) {
                return a.set == b.set && a.index == b.index;
@@ -78,7 +78,7 @@ bool is_caught_up(const Heartbeat& first, const Heartbeat& second) {
     constexpr std::uint64_t kLagMsMax = 3'000;
     return first.role == Role::kFirst && second.role == Role::kSecond &&
            second.cut.era == first.era && second.progress.lag_ms <= kLagMsMax &&
-           second.progress.doing.empty();
+           second.progress.current_task.empty();
 }
 
 void seal(SealCause cause, control::Campus& own) {
@@ -120,7 +120,7 @@ Result<> begin_following(const Heartbeat& first, const control::Model& model, st
     if (own.role == Role::kFirst || own.role == Role::kPromoting) {
         return fail("this campus has begun to serve meanwhile");
     }
-    if (const std::string why = incompatibility(model, first); !why.empty()) {
+    if (const std::string why = incompatibility_reason(model, first); !why.empty()) {
         return fail(why);
     }
     if (own.role == Role::kAlone) {
@@ -136,37 +136,38 @@ Result<> begin_following(const Heartbeat& first, const control::Model& model, st
 }
 
 // A campus in the role kAlone has ended the pairing, so the other campus can never seal it.
-void react_to_heartbeat(const Heartbeat& other, std::uint64_t new_era, control::Campus& own) {
+void update_role_from_heartbeat(const Heartbeat& other, std::uint64_t new_era,
+                                control::Campus& own) {
     if (own.role == Role::kAlone || other.name != own.other) {
         return;
     }
     own.reference = other.reference;
     const bool switches = own.role == Role::kSealed && own.cause == SealCause::kSwitch;
-    if ((own.role == Role::kFirst || switches) && outranks(other, own)) {
+    if ((own.role == Role::kFirst || switches) && has_higher_precedence(other, own)) {
         seal(SealCause::kSuperseded, own);
         own.generation = other.generation;
         own.follows = other.era;
         own.origin = other.origin;
     } else if (switches && is_fully_sealed(own) && other.role == Role::kSecond &&
-               other.refused == own.era) {
+               other.era_of_refused_switch == own.era) {
         promote(false, new_era, own);
     } else if (own.role == Role::kSecond && other.intent == Heartbeat::Intent::kResume) {
         own.refused = other.era;
     }
     // If this campus has no entries after the other's origin, it has nothing to export and follows.
     if (is_superseded(own.role, own.cause) && is_fully_sealed(own) &&
-        is_same_instant(own.cut, own.origin)) {
+        cuts_end_at_same_entries(own.cut, own.origin)) {
         own.role = Role::kSecond;
     }
 }
 
-std::string incompatibility(const control::Model& model, const Heartbeat& other) {
+std::string incompatibility_reason(const control::Model& model, const Heartbeat& other) {
     if (other.level > model.level) {
         return StrCat(other.name, " has format level ", other.level, ", and this campus only ",
                       model.level, ": upgrade this campus first");
     }
-    if (other.sets.founded != control::founding_sets(model)) {
-        return StrCat(other.name, " was founded with cluster.sets = ", other.sets.founded,
+    if (other.sets.founding_count != control::founding_sets(model)) {
+        return StrCat(other.name, " was founded with cluster.sets = ", other.sets.founding_count,
                       ", and this campus with ", control::founding_sets(model),
                       ": set that key, and ", kStartEmptyAdvice);
     }
@@ -174,7 +175,7 @@ std::string incompatibility(const control::Model& model, const Heartbeat& other)
         return StrCat("the sets here have split otherwise than those of ", other.name, ": ",
                       kStartEmptyAdvice, ", and run `causeway campus follow`");
     }
-    if (other.has_own_rules && model.active_rules != 0 &&
+    if (other.nodes_read_own_rule_folders && model.active_rules != 0 &&
         model.level < control::kLevelOfFolderRules) {
         return StrCat("the nodes of ", other.name,
                       " read their own rules, and these no longer do: ",
@@ -200,7 +201,7 @@ std::string following_obstacle(const control::Model& model, const Heartbeat& oth
         return StrCat(other.name,
                       " has let this campus go: `causeway campus follow --discard` begins again");
     }
-    return incompatibility(model, other);
+    return incompatibility_reason(model, other);
 }
 
 std::vector<std::string> promotion_obstacles(const control::Campus& own, const Status& status,
@@ -215,7 +216,7 @@ std::vector<std::string> promotion_obstacles(const control::Campus& own, const S
         return {own.role == Role::kSealed ? "not all sets of this campus are sealed yet"
                                           : "this campus has no whole copy yet"};
     }
-    if (!trouble.empty() && !status.own.progress.doing.starts_with("copy")) {
+    if (!trouble.empty() && !status.own.progress.current_task.starts_with("copy")) {
         return {trouble};
     }
     return {};
@@ -225,7 +226,8 @@ std::vector<std::string> forced_promotion_obstacles(const control::Campus& own,
                                                     const Status& status,
                                                     const std::string& trouble, bool gives_cuts) {
     std::vector<std::string> reasons = promotion_obstacles(own, status, trouble);
-    const bool is_alive = !status.other.name.empty() && status.silent_ms <= kAliveWithinMs;
+    const bool is_alive =
+        !status.other.name.empty() && status.ms_since_other_heartbeat <= kHeartbeatTimeoutMs;
     const bool serves = is_alive && status.other.role == Role::kFirst;
     if (reasons.empty() && (status.own.role == Role::kSecond ? gives_cuts : serves)) {
         reasons.push_back(
@@ -245,7 +247,7 @@ std::vector<std::string> switch_obstacles(const control::Model& model, const Sta
     if (status.own.role == Role::kAlone) {
         return {"no second campus follows this one"};
     }
-    if (status.other.name.empty() || status.silent_ms > kAliveWithinMs) {
+    if (status.other.name.empty() || status.ms_since_other_heartbeat > kHeartbeatTimeoutMs) {
         return {status.other_name + " does not answer"};
     }
     if (serving.role != Role::kFirst || second.role != Role::kSecond) {
@@ -256,13 +258,13 @@ std::vector<std::string> switch_obstacles(const control::Model& model, const Sta
     // A sealed set cannot be copied, so the second campus must have the child of the last split.
     if (!is_caught_up(serving, second) || (first && second.cut.sets.size() != model.sets)) {
         reasons.push_back(StrCat(second.name, " has not caught up",
-                                 second.progress.trouble.empty() ? "" : ": ",
-                                 second.progress.trouble));
+                                 second.progress.obstacle.empty() ? "" : ": ",
+                                 second.progress.obstacle));
     }
     if (first && control::is_growing(model)) {
         reasons.emplace_back("sets are splitting: wait, or run `causeway cluster grow --cancel`");
     }
-    if (clocks_apart_ms(status) > kClocksApartMsMax) {
+    if (clock_skew_ms(status) > kClockSkewMsMax) {
         reasons.emplace_back("the clocks of the campuses are more than 10 s apart: set them");
     }
     return reasons;
@@ -271,12 +273,13 @@ std::vector<std::string> switch_obstacles(const control::Model& model, const Sta
 std::vector<std::string> operator_warnings(const control::Campus& own, const Status& status) {
     std::vector<std::string> remarks;
     const bool first = control::serves(own);
-    if (status.own.role != Role::kAlone && (first ? status.own : status.other).has_own_rules) {
+    if (status.own.role != Role::kAlone &&
+        (first ? status.own : status.other).nodes_read_own_rule_folders) {
         remarks.emplace_back(
             "rules are read from each node's rules_dir, which is not copied: keep the folders "
             "alike, or run `causeway rules apply`");
     }
-    if (const std::uint64_t apart_ms = clocks_apart_ms(status); apart_ms > kClocksApartMsMax) {
+    if (const std::uint64_t apart_ms = clock_skew_ms(status); apart_ms > kClockSkewMsMax) {
         remarks.push_back(StrCat(
             "the clocks of the campuses are ", apart_ms / 1000,
             " s apart; if the second one's is ahead, a promotion lets sessions and messages expire "

@@ -12,11 +12,11 @@
 namespace causeway::campus {
 
 // The other campus counts as alive if its last heartbeat arrived within this time.
-inline constexpr std::uint64_t kAliveWithinMs = 3'000;
+inline constexpr std::uint64_t kHeartbeatTimeoutMs = 3'000;
 
 [[nodiscard]] const char* name_of(Role role);
 // Returns whether both cuts end at the same entries of the same logs.
-[[nodiscard]] bool is_same_instant(const Cut& one, const Cut& other);
+[[nodiscard]] bool cuts_end_at_same_entries(const Cut& one, const Cut& other);
 // Returns whether the campus is sealed and Campus::cut records where each set has stopped.
 [[nodiscard]] bool is_fully_sealed(const control::Campus& own);
 // Returns whether a campus was sealed because the other one was promoted in its place.
@@ -25,18 +25,20 @@ inline constexpr std::uint64_t kAliveWithinMs = 3'000;
 [[nodiscard]] bool is_caught_up(const Heartbeat& first, const Heartbeat& second);
 
 // Changes `own` as the other campus's heartbeat requires. `new_era` must be random and not 0.
-void react_to_heartbeat(const Heartbeat& other, std::uint64_t new_era, control::Campus& own);
+void update_role_from_heartbeat(const Heartbeat& other, std::uint64_t new_era,
+                                control::Campus& own);
 void seal(control::SealCause cause, control::Campus& own);
 // Begins the promotion of this campus, which must have a cut and must not be serving.
 void promote(bool forced, std::uint64_t new_era, control::Campus& own);
-// Effect: `second` follows this campus from now on. An error leaves `own` as it is.
+// Records `second` as the follower of this campus. An error leaves `own` as it is.
 Result<> accept_follower(const Heartbeat& second, std::uint64_t new_era, control::Campus& own);
-// Effect: this campus gives up its data to follow `first`. An error leaves `own` as it is.
+// This campus gives up its data to follow `first`. An error leaves `own` as it is.
 Result<> begin_following(const Heartbeat& first, const control::Model& model, std::uint64_t new_era,
                          control::Campus& own);
 
 // Returns why this cluster cannot hold the other campus's sets, with the remedy, or an empty text.
-[[nodiscard]] std::string incompatibility(const control::Model& model, const Heartbeat& other);
+[[nodiscard]] std::string incompatibility_reason(const control::Model& model,
+                                                 const Heartbeat& other);
 // Returns why a second campus must stop following until an operator acts, or an empty text.
 [[nodiscard]] std::string following_obstacle(const control::Model& model, const Heartbeat& other);
 

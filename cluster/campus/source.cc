@@ -13,7 +13,7 @@
 namespace causeway::campus {
 
 // Reads a table in chunks. It can repeat the last chunk, because an answer may be lost.
-struct CopyReader {
+struct TableCopyReader {
     std::unique_ptr<state::SnapshotReader> table;
     state::SnapshotPosition last;
 
@@ -21,10 +21,10 @@ struct CopyReader {
         if (number == last.number) {
             table->seek(last);
         }
-        Piece piece{.gone = number != table->position().number};
-        if (!piece.gone) {
+        Piece piece{.is_compacted_or_abandoned = number != table->position().number};
+        if (!piece.is_compacted_or_abandoned) {
             last = table->position();
-            piece.last = !table->next(piece.bytes, bytes_max);
+            piece.is_last_chunk = !table->next(piece.bytes, bytes_max);
         }
         return piece;
     }
@@ -32,35 +32,36 @@ struct CopyReader {
 
 namespace {
 
-constexpr MonoMs kCopyIdleMs = 120'000;
+constexpr MonoMs kCopyIdleTimeoutMs = 120'000;
 constexpr MonoMs kCopyEndMs = 10'000;
 
-ReplicaReport replica_report_of(const node::SetReplica& held) {
+ReplicaProgress replica_report_of(const node::SetReplica& held) {
     const replica::Replica& replica = held.replica();
     const auto& voters = replica.raft().configuration().voters;
     return {.set = held.id(),
             .leader = replica.leader(),
             .term = replica.term(),
             .voters = {voters.begin(), voters.end()},
-            .layout = held.split().sets,
+            .set_count = held.split().sets,
             .level = held.level(),
             .entry_bytes = held.campus().mean_entry_bytes(),
             .status = held.campus().status()};
 }
 
-// Returns the committed entries after `after`, or none if they are compacted. Errors are temporary.
+// Returns the requested committed entries, or none if they are compacted. Errors are temporary.
 Result<std::vector<raft::Entry>> log_entries(node::Lane& lane, const Request& request,
                                              std::size_t bytes_max) {
     const node::SetReplica* held = lane.find_set(request.set);
     std::vector<raft::Entry> entries;
-    if (held != nullptr && held->replica().raft().log().commit() >= request.upto) {
+    if (held != nullptr && held->replica().raft().log().commit() >= request.last_index) {
         const raft::Log& log = held->replica().raft().log();
         if (request.after < log.compacted()) {
             return entries;
         }
         log.read(request.after.next(), bytes_max, true, entries);
     }
-    std::erase_if(entries, [&](const raft::Entry& entry) { return entry.index > request.upto; });
+    std::erase_if(entries,
+                  [&](const raft::Entry& entry) { return entry.index > request.last_index; });
     for (raft::Entry& entry : entries) {
         entry.payload = entry.kind == raft::EntryKind::kCommand ? entry.payload : SharedBytes{};
     }
@@ -73,7 +74,7 @@ Result<std::vector<raft::Entry>> log_entries(node::Lane& lane, const Request& re
 
 }  // namespace
 
-void Source::handle_request(const Request& request, Answered answered) {
+void LocalReplicaServer::handle_request(const Request& request, AnswerCallback answered) {
     if (request.is_allowed_from_other_campus() && !has_log_of_era(request.era)) {
         return answered(fail("its role has changed"));
     }
@@ -81,58 +82,60 @@ void Source::handle_request(const Request& request, Answered answered) {
         case Step::kEntries:
             return read_entries(request, std::move(answered));
         case Step::kOpenCopy:
-            return open_copy(request, std::move(answered));
+            return open_table_copy(request, std::move(answered));
         case Step::kChunk:
-            return read_chunk(request, std::move(answered));
+            return read_table_chunk(request, std::move(answered));
         case Step::kHold:
         case Step::kRelease:
-            return hold_or_release(request, std::move(answered));
+            return hold_or_release_apply(request, std::move(answered));
         case Step::kOrder:
-            return propose_order(request, std::move(answered));
+            return propose_coordinator_order(request, std::move(answered));
         case Step::kFound:
-            site_.control.found_newcomer(request.set);
+            context_.control.found_newcomer(request.set);
             return answered(std::string());
         case Step::kHoldsData:
-            return site_.ports.read_set_state(
+            return context_.ports.read_set_state(
                 request.set,
                 [](replica::SetState& state) -> Result<std::string> {
                     return std::string(state.machine().holds_data() ? "yes" : "");
                 },
                 std::move(answered));
         case Step::kTail:
-            return read_tail(request, std::move(answered));
+            return read_tail_page(request, std::move(answered));
         default:
             return answered(fail("its program is too old for this request: upgrade it"));
     }
 }
 
-bool Source::has_log_of_era(std::uint64_t era) const {
-    const control::Campus& own = site_.campus();
+bool LocalReplicaServer::has_log_of_era(std::uint64_t era) const {
+    const control::Campus& own = context_.campus();
     return (own.role == Role::kFirst || own.role == Role::kSealed) &&
-           (era == own.era || (era == own.origin.era && own.origin.campus == site_.options.name));
+           (era == own.era ||
+            (era == own.origin.era && own.origin.campus == context_.options.name));
 }
 
 // --- for the other campus ------------------------------------------------------------------------
 
-void Source::read_entries(const Request& request, Answered answered) {
-    const auto read = [request, bytes_max = site_.options.piece_bytes](node::Lane& lane) {
+void LocalReplicaServer::read_entries(const Request& request, AnswerCallback answered) {
+    const auto read = [request, bytes_max = context_.options.piece_bytes](node::Lane& lane) {
         return log_entries(lane, request, bytes_max).map([](const std::vector<raft::Entry>& all) {
-            Piece piece{.gone = all.empty(), .number = all.size()};
+            Piece piece{.is_compacted_or_abandoned = all.empty(),
+                        .entry_count_or_table_index = all.size()};
             for (const raft::Entry& entry : all) {
                 ByteWriter(piece.bytes).string(entry.payload.view());
             }
             return encode(piece);
         });
     };
-    site_.core.ask_lane(request.set, read, std::move(answered));
+    context_.core.ask_lane(request.set, read, std::move(answered));
 }
 
-void Source::open_copy(const Request& request, Answered answered) {
+void LocalReplicaServer::open_table_copy(const Request& request, AnswerCallback answered) {
     const GroupId set = request.set;
-    const auto reader = std::make_shared<CopyReader>();
-    const auto open = [&ports = site_.ports, set, reader]() -> Result<std::string> {
-        reader->table = ports.open_table(set);
-        return encode(Piece{.number = reader->table->applied().value()});
+    const auto reader = std::make_shared<TableCopyReader>();
+    const auto open = [&ports = context_.ports, set, reader]() -> Result<std::string> {
+        reader->table = ports.open_table_snapshot(set);
+        return encode(Piece{.entry_count_or_table_index = reader->table->applied().value()});
     };
     const auto store = [](replica::SetState& state) -> Result<std::string> {
         state.store();
@@ -144,44 +147,47 @@ void Source::open_copy(const Request& request, Answered answered) {
     };
     auto keep = [this, set, reader,
                  answered = std::move(answered)](Result<std::string> opened) mutable {
-        if (const Result<Piece> piece = decoded<Piece>(opened)) {
-            close_copy(set);
-            copies_[set] = {Index(piece->number), site_.now() + kCopyIdleMs, reader};
+        if (const Result<Piece> piece = decode_answer<Piece>(opened)) {
+            close_table_copy(set);
+            outgoing_table_copies_[set] = {Index(piece->entry_count_or_table_index),
+                                           context_.now() + kCopyIdleTimeoutMs, reader};
         }
         answered(std::move(opened));
     };
-    site_.ports.read_set_state(
+    context_.ports.read_set_state(
         set, store, [this, open, then = std::move(keep)](Result<std::string> stored) mutable {
-            stored ? site_.ports.run_on_reader(open, std::move(then)) : then(std::move(stored));
+            stored ? context_.ports.run_on_reader_thread(open, std::move(then))
+                   : then(std::move(stored));
         });
 }
 
-void Source::read_chunk(const Request& request, Answered answered) {
-    const auto copy = copies_.find(request.set);
-    if (copy == copies_.end() || copy->second.index != request.after) {
-        return answered(encode(Piece{.gone = true}));
+void LocalReplicaServer::read_table_chunk(const Request& request, AnswerCallback answered) {
+    const auto copy = outgoing_table_copies_.find(request.set);
+    if (copy == outgoing_table_copies_.end() || copy->second.index != request.after) {
+        return answered(encode(Piece{.is_compacted_or_abandoned = true}));
     }
-    copy->second.ends_at = site_.now() + kCopyIdleMs;
+    copy->second.expires_at = context_.now() + kCopyIdleTimeoutMs;
     const auto last = std::make_shared<bool>(false);
-    site_.ports.run_on_reader(
-        [reader = copy->second.reader, number = request.number, last,
-         bytes_max = site_.options.piece_bytes]() -> Result<std::string> {
+    context_.ports.run_on_reader_thread(
+        [reader = copy->second.reader, number = request.chunk_or_cut_number, last,
+         bytes_max = context_.options.piece_bytes]() -> Result<std::string> {
             const Piece piece = reader->read(number, bytes_max);
-            *last = piece.last;
+            *last = piece.is_last_chunk;
             return encode(piece);
         },
         [this, request, last, answered = std::move(answered)](Result<std::string> piece) mutable {
-            if (const auto ended = copies_.find(request.set);
-                *last && ended != copies_.end() && ended->second.index == request.after) {
-                ended->second.ends_at = site_.now() + kCopyEndMs;
+            if (const auto ended = outgoing_table_copies_.find(request.set);
+                *last && ended != outgoing_table_copies_.end() &&
+                ended->second.index == request.after) {
+                ended->second.expires_at = context_.now() + kCopyEndMs;
             }
             answered(std::move(piece));
         });
 }
 
-void Source::close_copy(GroupId set) {
-    if (auto copy = copies_.extract(set)) {
-        site_.ports.run_on_reader(
+void LocalReplicaServer::close_table_copy(GroupId set) {
+    if (auto copy = outgoing_table_copies_.extract(set)) {
+        context_.ports.run_on_reader_thread(
             [reader = std::move(copy.mapped().reader)]() -> Result<std::string> {
                 reader->table.reset();
                 return std::string();
@@ -190,29 +196,30 @@ void Source::close_copy(GroupId set) {
     }
 }
 
-void Source::tick() {
-    const auto idle = std::ranges::find_if(
-        copies_, [this](const auto& copy) { return copy.second.ends_at <= site_.now(); });
-    if (idle != copies_.end()) {
-        close_copy(idle->first);
+void LocalReplicaServer::tick() {
+    const auto idle = std::ranges::find_if(outgoing_table_copies_, [this](const auto& copy) {
+        return copy.second.expires_at <= context_.now();
+    });
+    if (idle != outgoing_table_copies_.end()) {
+        close_table_copy(idle->first);
     }
 }
 
-// --- for this campus's coordinator
-// -------------------------------------------------------------------
+// --- for this campus's coordinator ---------------------------------------------------------------
 
-void Source::hold_or_release(const Request& request, Answered answered) {
+void LocalReplicaServer::hold_or_release_apply(const Request& request, AnswerCallback answered) {
     const bool holds = request.step == Step::kHold;
-    const auto of_lane = [holds, cut = request.number,
-                          hold_ms =
-                              std::clamp(request.hold_ms, kHoldMs, kHoldMsMax)](node::Lane& lane) {
-        std::vector<ReplicaReport> reports;
+    const auto of_lane = [holds, cut = request.chunk_or_cut_number,
+                          apply_hold_ms_max = std::clamp(request.apply_hold_ms_max, kApplyHoldMsMin,
+                                                         kApplyHoldMsMax)](node::Lane& lane) {
+        std::vector<ReplicaProgress> reports;
         for (const auto& [set, held] : lane.sets()) {
-            ReplicaReport report = replica_report_of(*held);
+            ReplicaProgress report = replica_report_of(*held);
             if (!holds) {
-                report.done = held->campus().release(cut);
+                report.done = held->campus().release_held_entries(cut);
             } else if (held->serving()) {
-                const auto index = held->campus().hold(cut, lane.view().clock.mono_ms() + hold_ms);
+                const auto index = held->campus().hold_entries_for_cut(
+                    cut, lane.view().clock.mono_ms() + apply_hold_ms_max);
                 report.done = index.has_value();
                 report.index = index.value_or(Index{});
             }
@@ -222,22 +229,24 @@ void Source::hold_or_release(const Request& request, Answered answered) {
         }
         return reports;
     };
-    Replicas own;
-    if (const replica::Replica* control = site_.control.group().replica();
+    HoldOrOrderReply own;
+    if (const replica::Replica* control = context_.control.group().replica();
         control != nullptr && !holds) {
-        own.all.push_back({.term = control->term()});
+        own.progress_by_replica.push_back({.term = control->term()});
     }
-    site_.core.ask_lanes(of_lane,
-                         [own, answered = std::move(answered)](
-                             const std::vector<std::vector<ReplicaReport>>& lanes) mutable {
-                             for (const std::vector<ReplicaReport>& reports : lanes) {
-                                 own.all.insert(own.all.end(), reports.begin(), reports.end());
-                             }
-                             answered(encode(own));
-                         });
+    context_.core.ask_lanes(of_lane,
+                            [own, answered = std::move(answered)](
+                                const std::vector<std::vector<ReplicaProgress>>& lanes) mutable {
+                                for (const std::vector<ReplicaProgress>& reports : lanes) {
+                                    own.progress_by_replica.insert(own.progress_by_replica.end(),
+                                                                   reports.begin(), reports.end());
+                                }
+                                answered(encode(own));
+                            });
 }
 
-void Source::propose_order(const Request& request, Answered answered) {
+void LocalReplicaServer::propose_coordinator_order(const Request& request,
+                                                   AnswerCallback answered) {
     using Action = CampusOrder::Action;
     ByteReader in(request.bytes);
     CommandHeader header;
@@ -245,61 +254,61 @@ void Source::propose_order(const Request& request, Answered answered) {
     if (!decode_header(in, header) || !decode(in, order)) {
         return answered(fail("a malformed order"));
     }
-    if (request.bytes.size() > site_.options.order_bytes_max) {
+    if (request.bytes.size() > context_.options.order_bytes_max) {
         return answered(
             fail("an entry is too large for its log: give wal.segment_bytes the value "
                  "that the other campus has"));
     }
-    if (!order.bytes.empty() && site_.core.disk_low()) {
+    if (!order.bytes.empty() && context_.core.disk_low()) {
         return answered(fail("its disk is nearly full: free some space"));
     }
     // Only a promotion carries a time stamp, so other orders do not advance the set's time.
     const bool stamped = order.action >= Action::kPromote;
-    site_.core.tell_lane(
-        request.set, [request, stamped, answered = std::move(answered)](node::Lane& lane) mutable {
-            node::SetReplica* held = lane.find_set(request.set);
-            ReplicaReport report = held == nullptr ? ReplicaReport{} : replica_report_of(*held);
-            node::CampusSide::Applied reply = [&lane, report, answered = std::move(answered)](
-                                                  const CampusStatus* status) mutable {
-                report.done = status != nullptr;
-                report.status = report.done ? *status : report.status;
-                lane.to_core([bytes = encode(Replicas{{report}}), to = std::move(answered)](
-                                 node::Core&) mutable { to(std::move(bytes)); });
-            };
-            if (held == nullptr || !held->replica().serving() ||
-                !held->campus().propose(request.bytes, stamped ? held->now() : 0, reply)) {
-                reply(nullptr);
-            }
-        });
+    context_.core.tell_lane(request.set, [request, stamped, answered = std::move(answered)](
+                                             node::Lane& lane) mutable {
+        node::SetReplica* held = lane.find_set(request.set);
+        ReplicaProgress report = held == nullptr ? ReplicaProgress{} : replica_report_of(*held);
+        node::ReplicaCampusControl::Applied reply = [&lane, report, answered = std::move(answered)](
+                                                        const CampusStatus* status) mutable {
+            report.done = status != nullptr;
+            report.status = report.done ? *status : report.status;
+            lane.to_core([bytes = encode(HoldOrOrderReply{{report}}),
+                          to = std::move(answered)](node::Core&) mutable { to(std::move(bytes)); });
+        };
+        if (held == nullptr || !held->replica().serving() ||
+            !held->campus().propose_order(request.bytes, stamped ? held->now() : 0, reply)) {
+            reply(nullptr);
+        }
+    });
 }
 
-void Source::read_tail(const Request& asked, Answered answered) {
+void LocalReplicaServer::read_tail_page(const Request& asked, AnswerCallback answered) {
     const auto read = [asked,
-                       bytes_max = site_.options.piece_bytes](node::Lane& lane) -> Result<Tail> {
+                       bytes_max = context_.options.piece_bytes](node::Lane& lane) -> Result<Tail> {
         Request request = asked;
         const node::SetReplica* held = lane.find_set(request.set);
         if (held == nullptr || !held->campus().status().standby) {
             return fail(node::group_text(request.set) + " cannot be read now: try again");
         }
-        Tail page = begin_tail(*held, request.confirmed, request.after);
-        if (request.after >= request.upto) {
+        Tail page = begin_tail_page(*held, request.confirmed, request.after);
+        if (request.after >= request.last_index) {
             return page;
         }
         return log_entries(lane, request, bytes_max).map([&](const std::vector<raft::Entry>& all) {
-            fill_tail(held->campus().status(), all, request.upto, page);
+            fill_tail_page(held->campus().status(), all, request.last_index, page);
             return page;
         });
     };
-    site_.core.ask_lane(
+    context_.core.ask_lane(
         asked.set, read, [this, answered = std::move(answered)](Result<Tail> page) mutable {
             if (!page) {
                 return answered(tl::unexpected(page.error()));
             }
             const GroupId set = page->set;
-            site_.ports.read_set_state(
+            context_.ports.read_set_state(
                 set,
                 [tail = std::move(*page)](replica::SetState& state) mutable -> Result<std::string> {
-                    annotate_tail(state.machine(), tail);
+                    annotate_tail_page(state.machine(), tail);
                     return encode(tail);
                 },
                 std::move(answered));

@@ -9,35 +9,35 @@
 
 namespace causeway::campus {
 
-struct CopyReader;
+struct TableCopyReader;
 
-class Source {
+class LocalReplicaServer {
 public:
-    explicit Source(const Site& site) : site_(site) {}
+    explicit LocalReplicaServer(const CampusContext& context) : context_(context) {}
 
     // Handles a request for which Request::is_for_coordinator() is false.
-    void handle_request(const Request& request, Answered answered);
+    void handle_request(const Request& request, AnswerCallback answered);
     // Closes idle table copies, because an open snapshot keeps the store from freeing space.
     void tick();
 
 private:
-    struct Copy {
+    struct OutgoingTableCopy {
         Index index;
-        MonoMs ends_at = 0;
-        std::shared_ptr<CopyReader> reader;  // used on the reader's thread only
+        MonoMs expires_at = 0;
+        std::shared_ptr<TableCopyReader> reader;  // used on the reader's thread only
     };
 
     [[nodiscard]] bool has_log_of_era(std::uint64_t era) const;
-    void read_entries(const Request& request, Answered answered);
-    void open_copy(const Request& request, Answered answered);
-    void read_chunk(const Request& request, Answered answered);
-    void close_copy(GroupId set);
-    void hold_or_release(const Request& request, Answered answered);
-    void propose_order(const Request& request, Answered answered);
-    void read_tail(const Request& asked, Answered answered);
+    void read_entries(const Request& request, AnswerCallback answered);
+    void open_table_copy(const Request& request, AnswerCallback answered);
+    void read_table_chunk(const Request& request, AnswerCallback answered);
+    void close_table_copy(GroupId set);
+    void hold_or_release_apply(const Request& request, AnswerCallback answered);
+    void propose_coordinator_order(const Request& request, AnswerCallback answered);
+    void read_tail_page(const Request& asked, AnswerCallback answered);
 
-    const Site& site_;
-    std::map<GroupId, Copy> copies_;
+    const CampusContext& context_;
+    std::map<GroupId, OutgoingTableCopy> outgoing_table_copies_;
 };
 
 }  // namespace causeway::campus

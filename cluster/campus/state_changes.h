@@ -9,21 +9,21 @@
 
 namespace causeway::campus {
 
-class StateChanges {
+class CampusStateProposer {
 public:
     // An Edit changes the campus state in place, or returns an error to refuse the change.
     using Edit = absl::AnyInvocable<Result<>(control::Campus&)>;
     using Done = absl::AnyInvocable<void(Result<>)>;
 
-    explicit StateChanges(const Site& site) : site_(site) {}
+    explicit CampusStateProposer(const CampusContext& context) : context_(context) {}
     // Calls `done` of each waiting change with an error that says that its outcome is unknown.
-    ~StateChanges();
-    StateChanges(const StateChanges&) = delete;
-    StateChanges& operator=(const StateChanges&) = delete;
+    ~CampusStateProposer();
+    CampusStateProposer(const CampusStateProposer&) = delete;
+    CampusStateProposer& operator=(const CampusStateProposer&) = delete;
 
     // `done`, unless it is empty, is called from tick() once the model has the change.
-    void add(Edit edit, Done done = nullptr);
-    [[nodiscard]] bool idle() const { return waiting_.empty(); }
+    void enqueue_change(Edit edit, Done done = nullptr);
+    [[nodiscard]] bool has_no_pending_changes() const { return pending_changes_.empty(); }
     void tick();
 
 private:
@@ -31,13 +31,13 @@ private:
         Edit edit;
         Done done;
     };
-    void propose_first();
+    void propose_oldest_change();
 
-    const Site& site_;
-    std::deque<Change> waiting_;
-    bool proposed_ = false;            // the first of `waiting_` has been proposed
-    std::optional<Result<>> outcome_;  // the outcome of the proposed change
-    CallbackGuard guard_;
+    const CampusContext& context_;
+    std::deque<Change> pending_changes_;
+    bool oldest_change_is_proposed_ = false;
+    std::optional<Result<>> proposal_outcome_;
+    CallbackGuard callback_guard_;
 };
 
 }  // namespace causeway::campus

@@ -28,7 +28,7 @@ void for_each_command(const Tail::Entry& entry, auto visit) {
         if (!decode_header(in, header) || header.stream == 0) {
             continue;
         }
-        AppliedCommand one{head.time, header.kind, in.rest()};
+        AppliedTailCommand one{head.time, header.kind, in.rest()};
         if (PublishRun run; header.kind == CommandKind::kRun && decode(in, run)) {
             one.kind = CommandKind::kPublish;
             for (RunReader reader(header, run); reader.next();) {
@@ -43,27 +43,29 @@ void for_each_command(const Tail::Entry& entry, auto visit) {
 
 }  // namespace
 
-Tail begin_tail(const node::SetReplica& held, bool first, Index& after) {
+Tail begin_tail_page(const node::SetReplica& held, bool first, Index& after) {
     Tail page;
     page.set = held.id();
     const std::string set = node::group_text(held.id());
     after = after ? after : held.split().born;
     if (const Index compacted = held.replica().raft().log().compacted(); compacted > after) {
-        page.gaps.push_back(absl::StrCat("the log of ", set, " no longer has the entries ",
-                                         after.value() + 1, " to ", compacted.value()));
+        page.missing_entries_warnings.push_back(
+            absl::StrCat("the log of ", set, " no longer has the entries ", after.value() + 1,
+                         " to ", compacted.value()));
         after = compacted;
     }
     if (first && held.campus().status().unnoted > after) {
-        page.gaps.push_back(set +
-                            " has refused too much to note it all, so some of its messages "
-                            "in the export may have been refused");
+        page.missing_entries_warnings.push_back(
+            set +
+            " has refused too much to note it all, so some of its messages "
+            "in the export may have been refused");
     }
     return page;
 }
 
 // Entries between a seal and the promotion that lifted it were never applied, and are left out.
-void fill_tail(const CampusStatus& status, const std::vector<raft::Entry>& entries, Index end,
-               Tail& page) {
+void fill_tail_page(const CampusStatus& status, const std::vector<raft::Entry>& entries, Index end,
+                    Tail& page) {
     for (const raft::Entry& entry : entries) {
         const bool sealed =
             status.sealed_last && entry.index > status.sealed_last && entry.index < status.base;
@@ -74,19 +76,19 @@ void fill_tail(const CampusStatus& status, const std::vector<raft::Entry>& entri
     }
 }
 
-void annotate_tail(const state::Machine& machine, Tail& page) {
+void annotate_tail_page(const state::Machine& machine, Tail& page) {
     std::map<streaming::Id, std::string> streams;
     for (Tail::Entry& entry : page.entries) {
         ByteReader bytes(entry.bytes);
-        if (EntryHead head; decode(bytes, head)) {  // The exporter cannot convert set time.
+        if (EntryHead head; decode(bytes, head)) {  // Only the set can turn its time into a date.
             std::string dated;
             begin_entry(machine.calendar().date(head.time), dated);
             entry.bytes.replace(0, dated.size(), dated);
         }
         for (const state::UnappliedCommand& one : machine.undone_in(entry.index)) {
-            flat::write(one, entry.undone);
+            flat::write(one, entry.unapplied_commands);
         }
-        for_each_command(entry, [&](const CommandHeader&, const AppliedCommand& one) {
+        for_each_command(entry, [&](const CommandHeader&, const AppliedTailCommand& one) {
             ByteReader in(one.fields);
             streaming::Command command;
             if (one.kind == CommandKind::kStreaming && decode(in, command)) {
@@ -102,22 +104,23 @@ void annotate_tail(const state::Machine& machine, Tail& page) {
     }
 }
 
-// If an entry holds a command twice, apply noted the repeat as undone. This skips the first
+// If an entry holds a command twice, the repeat was recorded as not applied. This skips the first
 // occurrence instead, which has the same result.
-void for_each_applied(const Tail& page, absl::FunctionRef<void(const AppliedCommand&)> visit) {
+void for_each_applied_command(const Tail& page,
+                              absl::FunctionRef<void(const AppliedTailCommand&)> visit) {
     for (const Tail::Entry& entry : page.entries) {
         std::multimap<std::pair<StreamId, std::uint64_t>, state::UnappliedCommand> undone;
-        for (ByteReader in(entry.undone); !in.at_end() && !in.failed();) {
+        for (ByteReader in(entry.unapplied_commands); !in.at_end() && !in.failed();) {
             state::UnappliedCommand one;
             flat::read<flat::Refuse::kOverflow>(in, one);
             undone.emplace(std::pair(one.stream, one.seq), std::move(one));
         }
-        for_each_command(entry, [&](const CommandHeader& header, AppliedCommand one) {
+        for_each_command(entry, [&](const CommandHeader& header, AppliedTailCommand one) {
             const auto note = undone.extract({header.stream, header.seq});
             if (note) {
-                one.failed = note.mapped().places;
+                one.failed_outcome_indexes = note.mapped().failed_outcome_indexes;
             }
-            if (!note || !one.failed.empty()) {
+            if (!note || !one.failed_outcome_indexes.empty()) {
                 visit(one);
             }
         });

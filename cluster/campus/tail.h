@@ -13,21 +13,24 @@
 
 namespace causeway::campus {
 
-// begin_tail(), fill_tail() and annotate_tail() make a page, the first two on the set's lane.
-// begin_tail() moves `after` to where the log can be read. `first` marks the set's first page.
-[[nodiscard]] Tail begin_tail(const node::SetReplica& held, bool first, Index& after);
-void fill_tail(const CampusStatus& status, const std::vector<raft::Entry>& entries, Index end,
-               Tail& page);
-void annotate_tail(const state::Machine& machine, Tail& page);
+// begin_tail_page(), fill_tail_page() and annotate_tail_page() make a page, the first two on the
+// set's lane. begin_tail_page() moves `after` to where the log can be read. `first` marks the set's
+// first page.
+[[nodiscard]] Tail begin_tail_page(const node::SetReplica& held, bool first, Index& after);
+void fill_tail_page(const CampusStatus& status, const std::vector<raft::Entry>& entries, Index end,
+                    Tail& page);
+void annotate_tail_page(const state::Machine& machine, Tail& page);
 
 // A client's command that was applied. Its views live as long as the page.
-struct AppliedCommand {
+struct AppliedTailCommand {
     SetMs at = 0;
     CommandKind kind{};
-    std::string_view fields{};                // the command's bytes after its header
-    Publish publish{};                        // the message of a kPublish, or one of a run
-    std::span<const std::uint64_t> failed{};  // the positions of the outcomes that failed
+    std::string_view fields{};  // the command's bytes after its header
+    Publish publish{};          // the message of a kPublish, or one of a run
+    std::span<const std::uint64_t>
+        failed_outcome_indexes{};  // the positions of the outcomes that failed
 };
-void for_each_applied(const Tail& page, absl::FunctionRef<void(const AppliedCommand&)> visit);
+void for_each_applied_command(const Tail& page,
+                              absl::FunctionRef<void(const AppliedTailCommand&)> visit);
 
 }  // namespace causeway::campus

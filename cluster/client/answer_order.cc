@@ -9,43 +9,43 @@ namespace causeway::node {
 
 // The set refuses only what was sent before the loop knew of a refusal. So the session must learn
 // of it at once, or it would go on publishing behind it (INV-refusal-order).
-bool AnswerOrder::queue_if_waiting(const CommandTag& tag, ResultCode code,
-                                   std::string_view detail) {
+bool AnswerOrder::queue_behind_late_answer(const CommandTag& tag, ResultCode code,
+                                           std::string_view detail) {
     if (code != ResultCode::kOk && code != ResultCode::kNoSubscribers &&
         code != ResultCode::kRejected) {
         return false;
     }
-    const auto answers = queues_.find(SplitOrderGuard::connection_of(tag));
-    if (answers != queues_.end()) {
+    const auto answers = answers_by_connection_.find(SplitOrderGuard::connection_of(tag));
+    if (answers != answers_by_connection_.end()) {
         answers->second.push_back({tag, code, std::string(detail)});
     }
-    return answers != queues_.end();
+    return answers != answers_by_connection_.end();
 }
 
 std::uint64_t AnswerOrder::reserve_answer(const CommandTag& tag, std::string_view detail) {
-    queues_[SplitOrderGuard::connection_of(tag)].push_back(
-        {tag, ResultCode::kOk, std::string(detail), ++tickets_});
-    return tickets_;
+    answers_by_connection_[SplitOrderGuard::connection_of(tag)].push_back(
+        {tag, ResultCode::kOk, std::string(detail), ++last_ticket_});
+    return last_ticket_;
 }
 
-// The callbacks cannot add to the queue, because only results of the sets do.
+// The queue cannot grow during the callbacks, because only results from the sets add answers.
 void AnswerOrder::complete_answer(const CommandTag& tag, std::uint64_t ticket, bool lost) {
     const std::uint64_t connection = SplitOrderGuard::connection_of(tag);
-    std::deque<Answer>& answers = queues_.at(connection);
-    Answer& late = *std::ranges::find(answers, ticket, &Answer::ticket);
+    std::deque<QueuedAnswer>& answers = answers_by_connection_.at(connection);
+    QueuedAnswer& late = *std::ranges::find(answers, ticket, &QueuedAnswer::ticket);
     late.ticket = 0;
-    late.lost = lost;
+    late.result_lost = lost;
     while (!answers.empty() && answers.front().ticket == 0) {
-        const Answer next = std::move(answers.front());
+        const QueuedAnswer next = std::move(answers.front());
         answers.pop_front();
-        if (next.lost) {
+        if (next.result_lost) {
             events_.on_result_lost(next.tag, true);
         } else {
             events_.on_result(next.tag, next.code, next.detail);
         }
     }
     if (answers.empty()) {
-        queues_.erase(connection);
+        answers_by_connection_.erase(connection);
     }
 }
 

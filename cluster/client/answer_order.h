@@ -2,7 +2,7 @@
 // late, as those to retained publishes under a spread prefix are. If a later PUBACK passed, the
 // client would send only the earlier message again after a break, and undo the later one.
 //
-// It holds no more than the sessions let their clients have unanswered. Part of Streams. Pure.
+// The sessions' limits on unanswered publishes bound its size. Part of Streams. Pure.
 #pragma once
 
 #include <cstdint>
@@ -21,8 +21,8 @@ public:
     explicit AnswerOrder(SubmitterEvents& events) : events_(events) {}
 
     // Calls SubmitterEvents::on_result(), now or after the connection's late answers.
-    void answer(const CommandTag& tag, ResultCode code, std::string_view detail) {
-        if (queues_.empty() || !queue_if_waiting(tag, code, detail)) {
+    void deliver_in_order(const CommandTag& tag, ResultCode code, std::string_view detail) {
+        if (answers_by_connection_.empty() || !queue_behind_late_answer(tag, code, detail)) {
             events_.on_result(tag, code, detail);
         }
     }
@@ -32,19 +32,20 @@ public:
     void complete_answer(const CommandTag& tag, std::uint64_t ticket, bool lost);
 
 private:
-    struct Answer {
+    struct QueuedAnswer {
         CommandTag tag;
         ResultCode code{};
         std::string detail;
         std::uint64_t ticket = 0;  // 0: the answer is complete
-        bool lost = false;
+        bool result_lost = false;
     };
     // Returns true if the answer was queued behind a late one of its connection.
-    bool queue_if_waiting(const CommandTag& tag, ResultCode code, std::string_view detail);
+    bool queue_behind_late_answer(const CommandTag& tag, ResultCode code, std::string_view detail);
 
     SubmitterEvents& events_;
-    absl::flat_hash_map<std::uint64_t, std::deque<Answer>> queues_;  // by connection; none is empty
-    std::uint64_t tickets_ = 0;
+    absl::flat_hash_map<std::uint64_t, std::deque<QueuedAnswer>>
+        answers_by_connection_;  // No queue is empty.
+    std::uint64_t last_ticket_ = 0;
 };
 
 }  // namespace causeway::node

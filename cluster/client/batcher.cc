@@ -9,7 +9,7 @@ namespace causeway::node {
 
 namespace {
 
-// No loop has more connections. Other senders take their slots from the top.
+// Connections have slots below this number. Other senders, such as the API, use higher ones.
 constexpr std::uint32_t kConnectionSlotsMax = 1U << 24U;
 
 // An app's publish over HTTP has the epoch 0, and its caller waits for the answer.
@@ -27,49 +27,53 @@ bool Batcher::may_wait(std::string_view command, const CommandTag& tag, MonoMs n
         !is_publish_of_connection(command)) {
         return false;
     }
-    publishers_.resize(std::max<std::size_t>(publishers_.size(), tag.slot + 1));
-    Publisher& last = publishers_[tag.slot];
+    last_publish_by_connection_.resize(
+        std::max<std::size_t>(last_publish_by_connection_.size(), tag.slot + 1));
+    LastPublish& last = last_publish_by_connection_[tag.slot];
     const auto at = static_cast<std::uint32_t>(now);
-    const bool is_recent = at - last.at < options_.recent_ms;
+    const bool is_recent = at - last.published_at_low_bits < options_.frequent_publisher_gap_ms;
     if (!is_recent) {
         count_publish(now);
     }
     // A client whose last publish is still delayed is not waiting for each answer.
-    const bool waits = is_busy(now) && (!is_recent || last.batch == batch_);
-    last = {waits ? batch_ : 0, at};
+    const bool waits = is_batching(now) && (!is_recent || last.batch_number == batch_number_);
+    last = {waits ? batch_number_ : 0, at};
     return waits;
 }
 
 void Batcher::count_publish(MonoMs now) {
-    if (now - rate_window_at_ >= kRateWindowMs) {
-        rate_window_at_ = now;
-        publishes_ = 0;
+    if (now - rate_window_started_at_ >= kRateWindowMs) {
+        rate_window_started_at_ = now;
+        publishes_in_window_ = 0;
     }
-    if (++publishes_ >= options_.busy_publishes / (is_busy(now) ? 2 : 1)) {
-        busy_until_ = rate_window_at_ + 2 * kRateWindowMs;
+    if (++publishes_in_window_ >=
+        options_.publishes_to_begin_batching / (is_batching(now) ? 2 : 1)) {
+        batching_until_ = rate_window_started_at_ + 2 * kRateWindowMs;
     }
 }
 
-bool Batcher::is_batch(const LoopStream& stream) const {
-    const std::size_t unsent = stream.commands.unsent();
-    return unsent != 0 && unsent == stream.may_wait && unsent < options_.commands_max &&
-           stream.level >= kLevelServedMin && !stream.unlogged.has_unsent();
+bool Batcher::all_unsent_may_wait(const CommandChannel& stream) const {
+    const std::size_t unsent = stream.commands.unsent_count();
+    return unsent != 0 && unsent == stream.batchable_unsent_count &&
+           unsent < options_.commands_max && stream.level >= kLevelServedMin &&
+           !stream.uncredited_qos0.has_unsent();
 }
 
-bool Batcher::delay_until_beat(const LoopStream& stream, MonoMs now) {
-    if (!stream.open || !is_batch(stream)) {
+bool Batcher::delay_until_beat(const CommandChannel& stream, MonoMs now) {
+    if (!stream.open || !all_unsent_may_wait(stream)) {
         return false;
     }
-    overdue_at_ = awaits_beat() ? overdue_at_ : now + options_.beat_ms + 2;
+    flush_overdue_at_ =
+        has_commands_waiting_for_beat() ? flush_overdue_at_ : now + options_.beat_ms + 2;
     return true;
 }
 
 bool Batcher::take_due_beat(MonoMs now) {
-    if (!awaits_beat() || now < overdue_at_) {
+    if (!has_commands_waiting_for_beat() || now < flush_overdue_at_) {
         return false;
     }
-    overdue_at_ = 0;
-    batch_ += 2;  // The number stays odd, and so is never 0.
+    flush_overdue_at_ = 0;
+    batch_number_ += 2;  // The number stays odd, and so is never 0.
     return true;
 }
 

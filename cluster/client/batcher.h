@@ -16,10 +16,10 @@ namespace causeway::node {
 
 struct BatcherOptions {
     MonoMs beat_ms = 0;  // 0: nothing waits
-    // A connection that has published so recently is not kept waiting.
-    MonoMs recent_ms = 50;
-    // Batching begins at this many publishes of quiet connections per window, and ends below half.
-    std::uint32_t busy_publishes = 25;
+    // A publish is not delayed if its connection's previous one came within this time.
+    MonoMs frequent_publisher_gap_ms = 50;
+    // It counts the publishes of infrequent publishers per window. Batching ends below half of it.
+    std::uint32_t publishes_to_begin_batching = 25;
     std::size_t commands_max = 256;  // A batch of this size is sent at once.
 };
 
@@ -31,36 +31,36 @@ public:
 
     // Returns whether this headerless command may wait for the beat. Call once for each command.
     [[nodiscard]] bool may_wait(std::string_view command, const CommandTag& tag, MonoMs now);
-    [[nodiscard]] bool is_busy(MonoMs now) const { return now < busy_until_; }
+    [[nodiscard]] bool is_batching(MonoMs now) const { return now < batching_until_; }
 
     // Returns whether the channel's unsent commands are a batch, because all of them may wait.
-    [[nodiscard]] bool is_batch(const LoopStream& stream) const;
+    [[nodiscard]] bool all_unsent_may_wait(const CommandChannel& stream) const;
     // Returns whether the channel's unsent commands wait for the next beat.
-    [[nodiscard]] bool delay_until_beat(const LoopStream& stream, MonoMs now);
+    [[nodiscard]] bool delay_until_beat(const CommandChannel& stream, MonoMs now);
     // Returns true if the beat has come or is overdue, so that all delayed commands must be sent.
     [[nodiscard]] bool take_due_beat(MonoMs now);
 
-    [[nodiscard]] bool awaits_beat() const { return overdue_at_ != 0; }
-    void on_beat() { overdue_at_ = awaits_beat() ? 1 : 0; }
+    [[nodiscard]] bool has_commands_waiting_for_beat() const { return flush_overdue_at_ != 0; }
+    void on_beat() { flush_overdue_at_ = has_commands_waiting_for_beat() ? 1 : 0; }
     // Returns the time to the next beat, which nodes share as far as their wall clocks agree.
-    [[nodiscard]] MonoMs until_beat(std::uint64_t wall_ms) const {
+    [[nodiscard]] MonoMs ms_until_next_beat(std::uint64_t wall_ms) const {
         return options_.beat_ms - wall_ms % options_.beat_ms;
     }
 
 private:
-    struct Publisher {
-        std::uint32_t batch = 0;  // in which its last publish waited; 0: it did not
-        std::uint32_t at = 0;     // the lower half of that publish's time
+    struct LastPublish {
+        std::uint32_t batch_number = 0;  // The publish waited in this batch; 0: it did not wait.
+        std::uint32_t published_at_low_bits = 0;
     };
     void count_publish(MonoMs now);
 
     BatcherOptions options_;
-    std::vector<Publisher> publishers_;  // by the slots of their connections
-    std::uint32_t batch_ = 1;
-    std::uint32_t publishes_ = 0;  // since rate_window_at_
-    MonoMs rate_window_at_ = 0;
-    MonoMs busy_until_ = 0;
-    MonoMs overdue_at_ = 0;  // 0: nothing is kept back
+    std::vector<LastPublish> last_publish_by_connection_;  // It is indexed by connection slot.
+    std::uint32_t batch_number_ = 1;
+    std::uint32_t publishes_in_window_ = 0;
+    MonoMs rate_window_started_at_ = 0;
+    MonoMs batching_until_ = 0;
+    MonoMs flush_overdue_at_ = 0;  // It is 0 while no command is delayed.
 };
 
 }  // namespace causeway::node

@@ -13,86 +13,90 @@
 
 namespace causeway::node {
 
-LoopStream& CommandRerouter::add_stream(GroupId set, Pacer pacer) {
-    LoopStream& stream = loop_.streams_[set];
+CommandChannel& CommandRerouter::add_channel(GroupId set, Pacer pacer) {
+    CommandChannel& stream = channels_.streams_[set];
     stream.set = set;
     stream.pacer = std::move(pacer);
-    stream.contact.closed_at = loop_.now_;
-    stream.contact.received_at = loop_.now_;
-    stream.unlogged = UncreditedPublishes(loop_.options_.window_bytes);
-    if (const auto told = early_leaders_.extract(set)) {
+    stream.leader_contact.closed_at = channels_.now_;
+    stream.leader_contact.received_at = channels_.now_;
+    stream.uncredited_qos0 = UncreditedPublishes(channels_.options_.window_bytes);
+    if (const auto told = leaders_of_unknown_sets_.extract(set)) {
         stream.leader = told.mapped().node;
         stream.term = told.mapped().term;
     }
     return stream;
 }
 
-void CommandRerouter::take(const LayoutIs& layout) {
-    control_layout_ = layout.slots;
-    for (auto& [set, stream] : loop_.streams_) {
-        follow_control_layout(stream);
+void CommandRerouter::take(const SlotMapUpdate& layout) {
+    control_group_layout_ = layout.slots;
+    for (auto& [set, stream] : channels_.streams_) {
+        reroute_by_control_group_layout(stream);
     }
 }
 
 void CommandRerouter::take(const LeaderIs& leader) {
-    LeaderIs& known = early_leaders_[leader.set];
+    LeaderIs& known = leaders_of_unknown_sets_[leader.set];
     known = leader.term < known.term ? known : leader;
 }
 
-void CommandRerouter::follow_control_layout(LoopStream& stream) {
-    if (stream.id == 0 && adopt_spread(stream)) {
-        divide(stream, {}, 0);
+void CommandRerouter::reroute_by_control_group_layout(CommandChannel& stream) {
+    if (stream.id == 0 && adopt_spread_prefixes(stream)) {
+        divide_commands_among_sets(stream, {}, 0);
     }
-    if (control_layout_ && (stream.id == 0 || CAUSEWAY_BUG(kLayoutFromControl))) {
-        if (const std::vector<GroupId> children = adopt_children(stream, *control_layout_);
+    if (control_group_layout_ && (stream.id == 0 || CAUSEWAY_BUG(kLayoutFromControl))) {
+        if (const std::vector<GroupId> children =
+                assign_slots_to_new_sets(stream, *control_group_layout_);
             !children.empty()) {
-            divide(stream, children, 0);
+            divide_commands_among_sets(stream, children, 0);
         }
     }
 }
 
-void CommandRerouter::follow_opened(LoopStream& stream, const wire::StreamOpened& opened) {
+void CommandRerouter::reroute_on_channel_opened(CommandChannel& stream,
+                                                const wire::StreamOpened& opened) {
     ByteReader in(opened.layout);
     CommandHeader header;
     if (SetLayout layout; decode_header(in, header) && decode(in, layout)) {
         for (const std::string& prefix : opened.spread) {
-            reported_spread_.add(prefix);
+            spread_prefixes_from_other_sets_.add(prefix);
         }
-        const bool spreads = adopt_spread(stream);
-        const std::vector<GroupId> children = adopt_children(stream, layout.slots);
+        const bool spreads = adopt_spread_prefixes(stream);
+        const std::vector<GroupId> children = assign_slots_to_new_sets(stream, layout.slots);
         if (spreads || !children.empty() || opened.applied != 0) {
-            divide(stream, children, opened.applied);
+            divide_commands_among_sets(stream, children, opened.applied);
         }
     }
 }
 
-bool CommandRerouter::adopt_spread(const LoopStream& owner) {
+bool CommandRerouter::adopt_spread_prefixes(const CommandChannel& owner) {
     bool any = false;
-    for (const std::string& prefix : reported_spread_.all()) {
-        any = (slots_.set_of(prefix) == owner.set && loop_.spread_.add(prefix)) || any;
+    for (const std::string& prefix : spread_prefixes_from_other_sets_.all()) {
+        any = (slot_map_.set_of(prefix) == owner.set && channels_.spread_.add(prefix)) || any;
     }
     return any;
 }
 
-void CommandRerouter::take_spread(LoopStream& owner, std::string_view prefix) {
-    loop_.spread_.add(prefix);
-    divide(owner, {}, kSplitLeap);
+void CommandRerouter::reroute_after_spread(CommandChannel& owner, std::string_view prefix) {
+    channels_.spread_.add(prefix);
+    divide_commands_among_sets(owner, {}, kSplitLeap);
 }
 
-void CommandRerouter::forget_spread() { loop_.spread_ = reported_spread_ = {}; }
+void CommandRerouter::forget_spread_prefixes() {
+    channels_.spread_ = spread_prefixes_from_other_sets_ = {};
+}
 
 // A request for a shadow has outputs, and stays on the route of its topic.
 bool CommandRerouter::redirect_to_home(UnnumberedCommand& one) const {
     const auto kind = static_cast<CommandKind>(one.command.front());
     ByteReader in(std::string_view{one.command}.substr(1));
     const auto change = [&](auto& publishes) {
-        if (publishes.epoch == 0 || publishes.at_home || !loop_.spread_.covers(publishes.topic) ||
-            CAUSEWAY_BUG(kDirectBehindSpread)) {
+        if (publishes.epoch == 0 || publishes.at_home ||
+            !channels_.spread_.covers(publishes.topic) || CAUSEWAY_BUG(kDirectBehindSpread)) {
             return false;
         }
         publishes.at_home = true;
         one.slot = slot_of(publishes.client_id);
-        one.set = slots_.owner(one.slot);
+        one.set = slot_map_.owner(one.slot);
         one.command = encode_headerless(publishes);
         return true;
     };
@@ -105,116 +109,120 @@ bool CommandRerouter::redirect_to_home(UnnumberedCommand& one) const {
 }
 
 // An older layout than ours names only known sets, and so changes nothing.
-std::vector<GroupId> CommandRerouter::adopt_children(const LoopStream& parent,
-                                                     const SlotMap& layout) {
+std::vector<GroupId> CommandRerouter::assign_slots_to_new_sets(const CommandChannel& parent,
+                                                               const SlotMap& layout) {
     std::set<GroupId> children;
     for (std::uint16_t number = 0; number < kSlots; ++number) {
         const Slot slot(number);
-        if (slots_.owner(slot) == parent.set && !loop_.streams_.contains(layout.owner(slot))) {
-            slots_.assign(slot, layout.owner(slot));
+        if (slot_map_.owner(slot) == parent.set &&
+            !channels_.streams_.contains(layout.owner(slot))) {
+            slot_map_.assign(slot, layout.owner(slot));
             children.insert(layout.owner(slot));
         }
     }
     for (const GroupId child : children) {
-        add_stream(child, parent.pacer.clone_empty());
+        add_channel(child, parent.pacer.clone_empty());
     }
     return {children.begin(), children.end()};
 }
 
-void CommandRerouter::take_split(LoopStream& parent, GroupId child) {
+void CommandRerouter::reroute_after_split(CommandChannel& parent, GroupId child) {
     if (child <= parent.split.last_child) {
         return;
     }
     parent.split.last_child = child;
     // The control group may have reported the split while this channel was being opened.
-    if (loop_.streams_.contains(child)) {
-        divide(parent, {}, kSplitLeap);
+    if (channels_.streams_.contains(child)) {
+        divide_commands_among_sets(parent, {}, kSplitLeap);
         return;
     }
-    slots_.divide(parent.set, child);
-    LoopStream& half = add_stream(child, parent.pacer.clone_empty());
+    slot_map_.divide(parent.set, child);
+    CommandChannel& half = add_channel(child, parent.pacer.clone_empty());
     half.id = parent.id;
     half.level = parent.level;
-    half.commands = UnansweredCommands(parent.commands.first());
-    half.split.made_by_split = true;
-    divide(parent, {child}, kSplitLeap);
+    half.commands = UnansweredCommands(parent.commands.first_number());
+    half.split.channel_unopened_since_split = true;
+    divide_commands_among_sets(parent, {child}, kSplitLeap);
 }
 
-void CommandRerouter::divide(LoopStream& parent, const std::vector<GroupId>& children,
-                             std::uint64_t leap) {
-    loop_.options_.sets = slots_.sets();
-    loop_.covers_.stop_covers_involving(parent.set);
-    loop_.send_acks(parent);
+void CommandRerouter::divide_commands_among_sets(CommandChannel& parent,
+                                                 const std::vector<GroupId>& children,
+                                                 std::uint64_t leap) {
+    channels_.options_.sets = slot_map_.sets();
+    channels_.covers_.stop_covers_involving(parent.set);
+    channels_.send_acks(parent);
     const UnansweredCommands before =
-        std::exchange(parent.commands, UnansweredCommands(parent.commands.first()));
+        std::exchange(parent.commands, UnansweredCommands(parent.commands.first_number()));
     std::vector<GroupId> halves = children;
     halves.push_back(parent.set);
     for (const GroupId set : halves) {
-        if (LoopStream& half = loop_.stream_of(set); half.id != 0 && leap != 0) {
-            half.commands = UnansweredCommands(half.commands.first() + leap);
-            half.split.owes_crossed = true;
+        if (CommandChannel& half = channels_.stream_of(set); half.id != 0 && leap != 0) {
+            half.commands = UnansweredCommands(half.commands.first_number() + leap);
+            half.split.must_send_crossed_command = true;
         }
     }
     const UnansweredCommands given_up = move_commands(parent, before, halves);
-    for (const auto& [seq, later] : std::exchange(parent.later, {})) {
-        loop_.stream_of(half_of(halves, later.slot)).later.emplace(seq, later);
+    for (const auto& [seq, later] : std::exchange(parent.deferred_commands, {})) {
+        channels_.stream_of(set_owning_slot(halves, later.slot))
+            .deferred_commands.emplace(seq, later);
     }
-    loop_.reads_.divide(
-        parent.set, [&](Slot slot) { return half_of(halves, slot); }, loop_.now_);
+    channels_.reads_.divide(
+        parent.set, [&](Slot slot) { return set_owning_slot(halves, slot); }, channels_.now_);
     release_held_commands();
     for (const GroupId child : children) {
-        loop_.reach(loop_.stream_of(child));
-        // A watcher may add another.
+        channels_.reach(channels_.stream_of(child));
+        // A split watcher may register another one during this loop.
         for (std::size_t i = 0, count = split_watchers_.size(); i < count; ++i) {
             split_watchers_[i](parent.set, child);
         }
-        loop_.events_.on_split(parent.set, child);
+        channels_.events_.on_split(parent.set, child);
     }
     if (parent.open) {
-        loop_.ask_all(parent);
+        channels_.ask_all(parent);
     }
-    given_up.report_lost(loop_.events_);
+    given_up.report_lost(channels_.events_);
 }
 
-GroupId CommandRerouter::half_of(const std::vector<GroupId>& halves, Slot slot) const {
-    const bool moves = slot != kNoSlot && std::ranges::count(halves, slots_.owner(slot)) != 0;
-    return moves ? slots_.owner(slot) : halves.back();
+GroupId CommandRerouter::set_owning_slot(const std::vector<GroupId>& halves, Slot slot) const {
+    const bool moves = slot != kNoSlot && std::ranges::count(halves, slot_map_.owner(slot)) != 0;
+    return moves ? slot_map_.owner(slot) : halves.back();
 }
 
-UnansweredCommands CommandRerouter::move_commands(LoopStream& parent,
+UnansweredCommands CommandRerouter::move_commands(CommandChannel& parent,
                                                   const UnansweredCommands& before,
                                                   const std::vector<GroupId>& halves) {
-    std::vector<Pacer::Held> paced = parent.pacer.clear();
-    std::vector<UnnumberedCommand> held = order_guard_.begin(halves, loop_.now_);
-    const std::string unsent = parent.unlogged.take_back();
+    std::vector<Pacer::HeldCommand> paced = parent.pacer.clear();
+    std::vector<UnnumberedCommand> held = order_guard_.begin_division(halves, channels_.now_);
+    const std::string unsent = parent.uncredited_qos0.withdraw_all_frames();
     ByteReader unlogged(unsent);
     UnansweredCommands given_up;
     // Returns false if the publish is given up, since it may follow a refusal (INV-refusal-order).
     const auto route = [&](UnnumberedCommand& one) {
-        one.set = half_of(halves, one.slot);
-        if (one.oldest) {
-            *one.oldest += loop_.stream_of(one.set).commands.first() - before.first();
+        one.set = set_owning_slot(halves, one.slot);
+        if (one.oldest_unanswered_number) {
+            *one.oldest_unanswered_number +=
+                channels_.stream_of(one.set).commands.first_number() - before.first_number();
         }
         const GroupId direct = one.set;
-        if (loop_.spread_.empty() || !redirect_to_home(one) || one.set == direct) {
+        if (channels_.spread_.empty() || !redirect_to_home(one) || one.set == direct) {
             return true;
         }
-        one.oldest.reset();
-        if (!parent.may_follow_refusal(one.tag, before.first())) {
+        one.oldest_unanswered_number.reset();
+        if (!parent.may_follow_refusal(one.tag, before.first_number())) {
             return true;
         }
         given_up.add(std::move(one));
         return false;
     };
     before.for_each([&](std::uint64_t seq, UnnumberedCommand one) {
-        move_unlogged(unlogged, seq, halves);
+        move_qos0_publishes(unlogged, seq, halves);
         const auto kind = static_cast<CommandKind>(one.command.front());
         if (!route(one)) {
             return;
         }
         if (kind == CommandKind::kAck) {  // each half ignores the epochs of the other
             for (const GroupId set : halves) {
-                loop_.add(loop_.stream_of(set), one.command, {});
+                channels_.add(channels_.stream_of(set), one.command, {});
             }
         } else if (kind != CommandKind::kCrossed && !order_guard_.hold_if_overtaking(one)) {
             number_and_queue(std::move(one));
@@ -225,23 +233,23 @@ UnansweredCommands CommandRerouter::move_commands(LoopStream& parent,
             number_and_queue(std::move(one));
         }
     }
-    move_unlogged(unlogged, before.next(), halves);
-    for (Pacer::Held& waited : paced) {
+    move_qos0_publishes(unlogged, before.next_number(), halves);
+    for (Pacer::HeldCommand& waited : paced) {
         UnnumberedCommand one{waited.tag, std::move(waited.command), waited.slot};
         route(one);
         if (!order_guard_.hold_if_overtaking(one)) {
-            LoopStream& half = loop_.stream_of(one.set);
-            half.pacer.hold({one.tag, std::move(one.command), one.slot});
-            loop_.go_on(half);
+            CommandChannel& half = channels_.stream_of(one.set);
+            half.pacer.hold_command({one.tag, std::move(one.command), one.slot});
+            channels_.go_on(half);
         }
     }
-    order_guard_.end();
+    order_guard_.end_division();
     return given_up;
 }
 
-// QoS 0 cannot wait for its turn. So it is dropped where it could pass a command of its client.
-void CommandRerouter::move_unlogged(ByteReader& frames, std::uint64_t before,
-                                    const std::vector<GroupId>& halves) {
+// A QoS 0 publish cannot be held, so it is dropped if it could pass a command of its client.
+void CommandRerouter::move_qos0_publishes(ByteReader& frames, std::uint64_t before,
+                                          const std::vector<GroupId>& halves) {
     ByteReader ahead = frames;
     for (std::string_view frame; next_frame(ahead, frame) && number_of(frame) <= before;
          frames = ahead) {
@@ -249,58 +257,59 @@ void CommandRerouter::move_unlogged(ByteReader& frames, std::uint64_t before,
         CommandHeader header;
         Publish publish;
         CW_CHECK(decode_header(in, header) && decode(in, publish));
-        publish.at_home = publish.epoch != 0 && loop_.spread_.covers(publish.topic);
-        const GroupId client = loop_.home(publish.client_id);
-        const bool parted = publish.epoch != 0 && client != loop_.home(publish.topic) &&
+        publish.at_home = publish.epoch != 0 && channels_.spread_.covers(publish.topic);
+        const GroupId client = channels_.home(publish.client_id);
+        const bool parted = publish.epoch != 0 && client != channels_.home(publish.topic) &&
                             std::ranges::count(halves, client) != 0;
         if (parted || order_guard_.holds_client(publish.client_id)) {
-            ++loop_.unlogged_dropped_;
+            ++channels_.unlogged_dropped_;
         } else {
-            loop_.submit_unlogged(publish.key(), publish);
+            channels_.submit_unlogged(publish.key(), publish);
         }
     }
 }
 
 void CommandRerouter::number_and_queue(UnnumberedCommand one) {
-    if (one.tag.standby && loop_.covers_.divert(one.set, one.command, one.tag, one.slot)) {
+    if (one.tag.standby &&
+        channels_.covers_.divert_to_partner(one.set, one.command, one.tag, one.slot)) {
         return;
     }
-    LoopStream& stream = loop_.stream_of(one.set);
-    loop_.note_work(stream);
-    loop_.send_acks(stream);  // Acknowledgements must precede a CLOSE.
+    CommandChannel& stream = channels_.stream_of(one.set);
+    channels_.note_work(stream);
+    channels_.send_acks(stream);  // Acknowledgements must precede a CLOSE.
     if (Pacer::is_paced(one.command)) {
-        stream.pacer.sent(loop_.now_);
+        stream.pacer.on_command_sent(channels_.now_);
     }
     stream.commands.add(std::move(one));
 }
 
-bool CommandRerouter::hold_if_overtaking(const LoopStream& stream, Slot slot,
+bool CommandRerouter::hold_if_overtaking(const CommandChannel& stream, Slot slot,
                                          const std::string& command, const CommandTag& tag) {
-    UnnumberedCommand one{tag, command, slot, stream.set, stream.commands.first()};
+    UnnumberedCommand one{tag, command, slot, stream.set, stream.commands.first_number()};
     return order_guard_.hold_if_overtaking(one);
 }
 
 void CommandRerouter::release_held_commands() {
     if (!order_guard_.empty()) {
         std::set<std::uint64_t> busy;
-        for (const auto& [set, stream] : loop_.streams_) {
-            for (const UnansweredCommands::Waiting& one : stream.commands.waiting()) {
+        for (const auto& [set, stream] : channels_.streams_) {
+            for (const UnansweredCommands::PendingCommand& one : stream.commands.waiting()) {
                 busy.insert(SplitOrderGuard::connection_of(one.tag));
             }
-            for (const auto& [seq, later] : stream.later) {
+            for (const auto& [seq, later] : stream.deferred_commands) {
                 busy.insert(SplitOrderGuard::connection_of(later.tag));
             }
         }
-        for (UnnumberedCommand& one : order_guard_.release_ready(busy, loop_.now_)) {
+        for (UnnumberedCommand& one : order_guard_.release_ready_commands(busy, channels_.now_)) {
             number_and_queue(std::move(one));
         }
     }
     has_held_commands_ = !order_guard_.empty();
-    for (auto& [set, stream] : loop_.streams_) {
-        if (!has_held_commands_ && std::exchange(stream.split.owes_crossed, false)) {
-            loop_.add(stream, encode_headerless(Crossed{}), {});
+    for (auto& [set, stream] : channels_.streams_) {
+        if (!has_held_commands_ && std::exchange(stream.split.must_send_crossed_command, false)) {
+            channels_.add(stream, encode_headerless(Crossed{}), {});
         }
-        loop_.flush(stream);
+        channels_.flush(stream);
     }
 }
 

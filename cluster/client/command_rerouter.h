@@ -24,55 +24,59 @@ class Streams;
 
 class CommandRerouter {
 public:
-    CommandRerouter(Streams& loop, SlotMap& slots) : loop_(loop), slots_(slots) {}
+    CommandRerouter(Streams& loop, SlotMap& slots) : channels_(loop), slot_map_(slots) {}
 
-    void watch(Submitter::SplitWatcher&& split) { split_watchers_.push_back(std::move(split)); }
-    LoopStream& add_stream(GroupId set, Pacer pacer);
-    void take(const LayoutIs& layout);
+    void add_split_watcher(Submitter::SplitWatcher&& split) {
+        split_watchers_.push_back(std::move(split));
+    }
+    CommandChannel& add_channel(GroupId set, Pacer pacer);
+    void take(const SlotMapUpdate& layout);
     // Remembers the leader of a set that this loop does not know yet.
     void take(const LeaderIs& leader);
-    void follow_opened(LoopStream& stream, const wire::StreamOpened& opened);
-    void follow_control_layout(LoopStream& stream);
-    void take_split(LoopStream& parent, GroupId child);
-    void take_spread(LoopStream& owner, std::string_view prefix);
+    void reroute_on_channel_opened(CommandChannel& stream, const wire::StreamOpened& opened);
+    void reroute_by_control_group_layout(CommandChannel& stream);
+    void reroute_after_split(CommandChannel& parent, GroupId child);
+    void reroute_after_spread(CommandChannel& owner, std::string_view prefix);
     // Call when the campus ceases to serve, since it may return with the other campus's state.
-    void forget_spread();
+    void forget_spread_prefixes();
 
-    // Returns whether commands are still held so that they overtake none of their connection.
+    // Returns whether commands still wait after a split for earlier ones of their connection.
     [[nodiscard]] bool has_held_commands() const { return has_held_commands_; }
     SplitOrderGuard& order_guard() { return order_guard_; }
-    bool hold_if_overtaking(const LoopStream& stream, Slot slot, const std::string& command,
+    bool hold_if_overtaking(const CommandChannel& stream, Slot slot, const std::string& command,
                             const CommandTag& tag);
-    // Sends the commands whose turn has come, and Crossed after the last of them.
+    // Sends the held commands that can no longer pass earlier ones, and at the end a Crossed.
     void release_held_commands();
 
 private:
     // Gives the parent's slots to the new sets that `layout` names. Returns those sets.
-    std::vector<GroupId> adopt_children(const LoopStream& parent, const SlotMap& layout);
+    std::vector<GroupId> assign_slots_to_new_sets(const CommandChannel& parent,
+                                                  const SlotMap& layout);
     // Spreads this set's prefixes that other sets have reported. Returns true if there were any.
-    bool adopt_spread(const LoopStream& owner);
+    bool adopt_spread_prefixes(const CommandChannel& owner);
     // Moves each unanswered command of the parent to the set of its slot, and calls the watchers.
     // The command numbers of the channels that have an id grow by `leap`.
-    void divide(LoopStream& parent, const std::vector<GroupId>& children, std::uint64_t leap);
+    void divide_commands_among_sets(CommandChannel& parent, const std::vector<GroupId>& children,
+                                    std::uint64_t leap);
     // Returns true if it has redirected a publish under a spread prefix to its client's home.
     bool redirect_to_home(UnnumberedCommand& one) const;
     // In the next three functions, the parent is the last of `halves`.
-    [[nodiscard]] GroupId half_of(const std::vector<GroupId>& halves, Slot slot) const;
-    // Returns the commands that are given up.
-    UnansweredCommands move_commands(LoopStream& parent, const UnansweredCommands& before,
+    [[nodiscard]] GroupId set_owning_slot(const std::vector<GroupId>& halves, Slot slot) const;
+    // Moves the commands to their new sets. Returns those whose results must be reported as lost.
+    UnansweredCommands move_commands(CommandChannel& parent, const UnansweredCommands& before,
                                      const std::vector<GroupId>& halves);
-    void move_unlogged(ByteReader& frames, std::uint64_t before,
-                       const std::vector<GroupId>& halves);
-    // Numbers the command, whatever the pacer's window says.
+    void move_qos0_publishes(ByteReader& frames, std::uint64_t before,
+                             const std::vector<GroupId>& halves);
+    // Gives the command its number and queues it, even if the pacer's window is full.
     void number_and_queue(UnnumberedCommand one);
 
-    Streams& loop_;
-    SlotMap& slots_;
-    SplitOrderGuard order_guard_{slots_};
+    Streams& channels_;
+    SlotMap& slot_map_;
+    SplitOrderGuard order_guard_{slot_map_};
     bool has_held_commands_ = false;
-    std::map<GroupId, LeaderIs> early_leaders_;
-    std::shared_ptr<const SlotMap> control_layout_;
-    PrefixSet reported_spread_;
+    std::map<GroupId, LeaderIs> leaders_of_unknown_sets_;
+    std::shared_ptr<const SlotMap> control_group_layout_;
+    PrefixSet spread_prefixes_from_other_sets_;
     std::deque<Submitter::SplitWatcher> split_watchers_;
 };
 

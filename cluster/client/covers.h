@@ -26,67 +26,70 @@ namespace causeway::node {
 class Covers {
 public:
     // A set counts as silent after five heartbeats. Electing a new leader takes less.
-    static constexpr MonoMs kSilentMs = 2'500;
-    static constexpr MonoMs kAskEveryMs = 250;
+    static constexpr MonoMs kSetSilenceTimeoutMs = 2'500;
+    static constexpr MonoMs kCoverRequestIntervalMs = 250;
 
     // Covers uses these parts of Streams.
     struct Dependencies {
-        std::map<GroupId, LoopStream>& streams;
+        std::map<GroupId, CommandChannel>& streams;
         SubmitterEvents& events;
-        absl::AnyInvocable<void(LoopStream&)> note_work;
+        absl::AnyInvocable<void(CommandChannel&)> schedule_flush;
         // Gives up the channel's reads, and attaches again, which resends its commands.
-        absl::AnyInvocable<void(LoopStream&)> attach_anew;
+        absl::AnyInvocable<void(CommandChannel&)> attach_anew;
         // Answers the retained publishes that wait for their topic's set.
-        absl::AnyInvocable<void(LoopStream&)> answer_retained;
+        absl::AnyInvocable<void(CommandChannel&)> answer_deferred_retained_publishes;
     };
-    explicit Covers(Dependencies uses) : uses_(std::move(uses)) {}
+    explicit Covers(Dependencies uses) : dependencies_(std::move(uses)) {}
 
     void enable() { enabled_ = true; }
     [[nodiscard]] bool is_enabled() const { return enabled_; }
-    [[nodiscard]] GroupId taker_of(GroupId set) const;
-    // Returns whether the return that was sent to this set is still unanswered.
-    [[nodiscard]] bool awaits_return(GroupId set) const;
+    [[nodiscard]] GroupId set_or_covering_partner(GroupId set) const;
+    // Returns whether the set has yet to confirm that it took back what its partner held.
+    [[nodiscard]] bool awaits_handback(GroupId set) const;
     // Returns when a partner last confirmed that it covers the set, or 0.
-    [[nodiscard]] MonoMs confirmed_at(GroupId set) const;
-    [[nodiscard]] std::uint64_t sent_twice() const { return sent_twice_; }
+    [[nodiscard]] MonoMs cover_confirmed_at(GroupId set) const;
+    [[nodiscard]] std::uint64_t sent_to_set_and_partner_count() const {
+        return sent_to_set_and_partner_count_;
+    }
 
     // Returns true if this headerless command with a standby has gone to the set's partner.
-    bool divert(GroupId set, const std::string& command, const CommandTag& tag, Slot slot);
+    bool divert_to_partner(GroupId set, const std::string& command, const CommandTag& tag,
+                           Slot slot);
     void on_tick(MonoMs now);
     // Notes the result of the channel's first command. Returns true if that is a queue send which
     // was moved from this channel back to its own set.
-    bool on_result(LoopStream& stream, ResultCode code);
+    bool on_result(CommandChannel& stream, ResultCode code);
     // Takes the result of a CoverOrder that was sent on this channel.
-    void on_order_result(LoopStream& stream, const std::string& command,
+    void on_order_result(CommandChannel& stream, const std::string& command,
                          const CommandResult& result, MonoMs now);
     // Stops using every cover of `set` or by `set`, until a partner confirms it again.
     void stop_covers_involving(GroupId set);
     // Stops using the cover of `set`, and moves its commands back from the partner.
     void stop_using_cover(GroupId set);
     // Call when the command channel starts anew and has lost all its commands.
-    void on_lost(LoopStream& stream);
+    void on_channel_reset(CommandChannel& stream);
 
 private:
     struct Cover {
         GroupId partner;
         CoverNumber number = 0;
-        bool used = false;
-        bool awaiting_return = false;
-        MonoMs asked_at = 0;
-        MonoMs confirmed_at = 0;
-        std::set<GroupId> asked{};  // partners that were asked and have not answered
+        bool in_use = false;
+        bool awaiting_handback = false;
+        MonoMs requested_at = 0;
+        MonoMs cover_confirmed_at = 0;
+        std::set<GroupId> asked_partners{};  // These have not answered yet.
     };
 
-    [[nodiscard]] static bool is_silent(const LoopStream& stream, MonoMs now);
-    void request_cover(LoopStream& stream, Cover& cover, MonoMs now);
-    [[nodiscard]] LoopStream* partner_for(GroupId set, const Cover& cover, MonoMs now);
-    void use_cover(LoopStream& stream, GroupId partner, CoverNumber number);
-    void add(LoopStream& stream, const CoverOrder& order);
+    [[nodiscard]] static bool is_silent(const CommandChannel& stream, MonoMs now);
+    void request_cover(CommandChannel& stream, Cover& cover, MonoMs now);
+    [[nodiscard]] CommandChannel* choose_partner(GroupId set, const Cover& cover, MonoMs now);
+    void use_cover(CommandChannel& stream, GroupId partner, CoverNumber number);
+    void queue_cover_order(CommandChannel& stream, const CoverOrder& order);
 
-    Dependencies uses_;
-    std::map<GroupId, Cover> covers_;  // of the sets that have ever been silent
+    Dependencies dependencies_;
+    std::map<GroupId, Cover> cover_by_set_;  // Each set that was ever silent has an entry.
     bool enabled_ = false;
-    std::uint64_t sent_twice_ = 0;
+    std::uint64_t sent_to_set_and_partner_count_ = 0;
 };
 
 }  // namespace causeway::node

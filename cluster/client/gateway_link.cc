@@ -25,8 +25,8 @@ MonoMs GatewayLink::wake() {
 void GatewayLink::flush() {
     give_up_silent(loop_.now_ms());
     Streams::flush();
-    if (batcher_.awaits_beat() && !beat_.active()) {
-        beat_.start(batcher_.until_beat(io::SystemClock().wall_ms()));
+    if (batcher_.has_commands_waiting_for_beat() && !beat_.active()) {
+        beat_.start(batcher_.ms_until_next_beat(io::SystemClock().wall_ms()));
     }
 }
 
@@ -42,11 +42,11 @@ void GatewayLink::receive(std::vector<Letter>& letters) {
             turn_.push_back(std::move(*letter.message));
         }
     };
-    for (; !later_.empty() && bytes <= NotificationBacklog::kTurnBytes; later_.pop_front()) {
+    for (; !later_.empty() && bytes <= NotificationBacklog::kBytesPerLoopTurn; later_.pop_front()) {
         add_to_turn(later_.front());
     }
     for (Letter& letter : letters) {
-        if (bytes <= NotificationBacklog::kTurnBytes) {
+        if (bytes <= NotificationBacklog::kBytesPerLoopTurn) {
             add_to_turn(letter);
         } else {
             later_.push_back(std::move(letter));

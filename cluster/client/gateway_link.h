@@ -25,7 +25,7 @@ public:
     // Effect: the loop takes the message in its turn. Any thread; messages of one stay in order.
     void deliver(ToLoop message) { mailbox_.push(Letter{std::move(message), {}}); }
     // The same for news that backlog() has admitted.
-    void deliver_news(ToLoop news, const NotificationBacklog::Weight& weight) {
+    void deliver_news(ToLoop news, const NotificationBacklog::NotificationSize& weight) {
         mailbox_.push(Letter{std::move(news), weight});
     }
     NotificationBacklog& backlog() { return backlog_; }
@@ -33,7 +33,7 @@ public:
 private:
     struct Letter {
         std::optional<ToLoop> message;  // nullopt: only asks for another turn
-        NotificationBacklog::Weight weight;     // no bytes: it is no news
+        NotificationBacklog::NotificationSize weight;     // no bytes: it is no news
     };
     MonoMs wake() override;
     void receive(std::vector<Letter>& letters);

@@ -18,69 +18,74 @@ public:
     static constexpr std::size_t kWindowMin = 16;
 
     // Messages are taken only while fewer commands than this are unanswered.
-    [[nodiscard]] std::size_t window() const { return window_; }
+    [[nodiscard]] std::size_t window() const { return congestion_window_; }
 
-    // Returns whether messages must wait. If so, take_release() is true once when that ends.
-    [[nodiscard]] bool is_holding(std::size_t unanswered) const {
-        const bool held = engaged_ || unanswered >= window_;
-        release_awaited_ = release_awaited_ || held;
+    // Returns whether messages must wait. If so, take_resume_signal() is true once when that ends.
+    [[nodiscard]] bool must_hold_messages(std::size_t unanswered) const {
+        const bool held = brake_engaged_ || unanswered >= congestion_window_;
+        resume_signal_awaited_ = resume_signal_awaited_ || held;
         return held;
     }
-    [[nodiscard]] bool take_release(std::size_t unanswered) {
-        return release_awaited_ && !engaged_ && unanswered < window_ &&
-               std::exchange(release_awaited_, false);
+    [[nodiscard]] bool take_resume_signal(std::size_t unanswered) {
+        return resume_signal_awaited_ && !brake_engaged_ && unanswered < congestion_window_ &&
+               std::exchange(resume_signal_awaited_, false);
     }
 
     // Call when the leader is lost. The window stays: all that the loop takes until the next leader
     // serves reaches that one in one burst.
     void on_leader_lost() {
-        engaged_ = false;
+        brake_engaged_ = false;
         set_slow_readers({});
     }
-    // Call when the set is given up for now. A client that is held cannot even ping.
-    void reset_window() { window_ = kNoWindow; }
+    // Lifts the window's limit. Call when the set is unavailable, since a held client cannot ping.
+    void reset_window() { congestion_window_ = kUnlimitedWindow; }
     void set_engaged(bool engaged) {
-        engaged_ = engaged;
-        release_awaited_ = release_awaited_ || engaged;
+        brake_engaged_ = engaged;
+        resume_signal_awaited_ = resume_signal_awaited_ || engaged;
         if (engaged) {
-            window_ = window_ == kNoWindow ? kWindowMin : std::max(window_ / 4, kWindowMin);
+            congestion_window_ = congestion_window_ == kUnlimitedWindow
+                                     ? kWindowMin
+                                     : std::max(congestion_window_ / 4, kWindowMin);
         }
     }
 
     // Returns the set's part of Submitter::slow_readers().
     [[nodiscard]] const std::string& slow_readers() const { return slow_readers_; }
     void set_slow_readers(std::string_view list) {
-        readers_changed_ = readers_changed_ || list != slow_readers_;
+        slow_readers_changed_ = slow_readers_changed_ || list != slow_readers_;
         slow_readers_ = list;
     }
     // Returns true once after each change of the slow readers.
-    [[nodiscard]] bool take_readers_changed() { return std::exchange(readers_changed_, false); }
+    [[nodiscard]] bool take_slow_readers_changed() {
+        return std::exchange(slow_readers_changed_, false);
+    }
 
     // Call for each notification of the set. The window doubles in a round trip, but stays within
     // four times what was lately in use.
     void on_notification(std::size_t unanswered_before, std::size_t answered, MonoMs now) {
-        if (window_ == kNoWindow) {
+        if (congestion_window_ == kUnlimitedWindow) {
             return;
         }
-        if (now >= decay_at_) {
-            decay_at_ = now + kDecayMs;
-            in_use_ /= 4;
+        if (now >= peak_decays_at_) {
+            peak_decays_at_ = now + kPeakDecayMs;
+            recent_unanswered_peak_ /= 4;
         }
-        in_use_ = std::max(in_use_, unanswered_before);
-        window_ = std::min(window_ + (engaged_ ? 0 : answered), std::max(4 * in_use_, kWindowMin));
+        recent_unanswered_peak_ = std::max(recent_unanswered_peak_, unanswered_before);
+        congestion_window_ = std::min(congestion_window_ + (brake_engaged_ ? 0 : answered),
+                                      std::max(4 * recent_unanswered_peak_, kWindowMin));
     }
 
 private:
-    static constexpr std::size_t kNoWindow = ~std::size_t{0};
-    static constexpr MonoMs kDecayMs = 1'000;
+    static constexpr std::size_t kUnlimitedWindow = ~std::size_t{0};
+    static constexpr MonoMs kPeakDecayMs = 1'000;
 
-    bool engaged_ = false;
-    mutable bool release_awaited_ = false;
-    std::size_t window_ = kNoWindow;
-    std::size_t in_use_ = 0;
-    MonoMs decay_at_ = 0;
+    bool brake_engaged_ = false;
+    mutable bool resume_signal_awaited_ = false;
+    std::size_t congestion_window_ = kUnlimitedWindow;
+    std::size_t recent_unanswered_peak_ = 0;
+    MonoMs peak_decays_at_ = 0;
     std::string slow_readers_;
-    bool readers_changed_ = false;
+    bool slow_readers_changed_ = false;
 };
 
 }  // namespace causeway::node

@@ -18,7 +18,7 @@ struct LeaderIs {
     Term term;
 };
 // All that was in flight between this node and `node` is lost.
-struct PeerReset {
+struct PeerLinkReset {
     NodeId node;
 };
 // Says how many nodes of the cluster accept clients.
@@ -26,7 +26,7 @@ struct GatewayCount {
     std::size_t nodes = 1;
 };
 // Says which set owns each slot, according to the control group.
-struct LayoutIs {
+struct SlotMapUpdate {
     std::shared_ptr<const SlotMap> slots;
 };
 // This campus does not serve, and clients are sent to `reference`, which may be empty. nullopt: the
@@ -38,13 +38,13 @@ struct ClientRedirect {
 struct LocalNotifications {
     GroupId set;
     wire::Attachment attachment = 0;
-    Index upto;
+    Index last_index;
     std::shared_ptr<const StreamOutputs> outputs;  // null: none
 };
 using ToLoop =
-    std::variant<LeaderIs, PeerReset, GatewayCount, LayoutIs, ClientRedirect, LocalNotifications,
-                 wire::StreamOpened, wire::Welcome, wire::StreamRefused, wire::StreamNews,
-                 wire::RecordsRead, wire::RecordsChanged, wire::SlowEntries>;
+    std::variant<LeaderIs, PeerLinkReset, GatewayCount, SlotMapUpdate, ClientRedirect,
+                 LocalNotifications, wire::StreamOpened, wire::Welcome, wire::StreamRefused,
+                 wire::StreamNews, wire::RecordsRead, wire::RecordsChanged, wire::SlowEntries>;
 
 struct FromLoop {
     NodeId to;

@@ -5,24 +5,25 @@
 
 namespace causeway::node {
 
-std::size_t NotificationBacklog::index_of(GroupId set) const {
+std::size_t NotificationBacklog::table_index_of(GroupId set) const {
     std::size_t place = set.value() % kSlots;
     for (std::size_t tried = 0; tried < kSlots; ++tried, place = (place + 1) % kSlots) {
-        if (const std::uint32_t there = streams_[place].set; there == set.value() || there == 0) {
+        if (const std::uint32_t there = backlog_by_set_[place].set;
+            there == set.value() || there == 0) {
             break;
         }
     }
     return place;
 }
 
-NotificationBacklog::Stream* NotificationBacklog::find_or_add(GroupId set) {
+NotificationBacklog::SetBacklog* NotificationBacklog::find_or_add_backlog(GroupId set) {
     std::size_t place = set.value() % kSlots;
     for (std::size_t tried = 0; set && tried < kSlots; ++tried, place = (place + 1) % kSlots) {
-        Stream& stream = streams_[place];
+        SetBacklog& stream = backlog_by_set_[place];
         if (std::uint32_t there = stream.set;
             there == 0 && stream.set.compare_exchange_strong(there, set.value())) {
-            std::size_t used = used_;
-            while (used <= place && !used_.compare_exchange_weak(used, place + 1)) {
+            std::size_t used = used_table_slots_end_;
+            while (used <= place && !used_table_slots_end_.compare_exchange_weak(used, place + 1)) {
             }
         }
         if (stream.set == set.value()) {
@@ -37,7 +38,7 @@ std::size_t NotificationBacklog::bytes_of(const StreamOutputs* outputs) {
     if (outputs == nullptr) {
         return sum;
     }
-    // Results are not weighed: the loop's own window bounds them.
+    // Command results do not count, because the loop's window of commands bounds them.
     sum += outputs->deliveries.size() * sizeof(Delivery);
     for (const Message& message : outputs->messages) {
         sum += sizeof(Message) + message.topic.size() + message.body.size();
@@ -45,22 +46,23 @@ std::size_t NotificationBacklog::bytes_of(const StreamOutputs* outputs) {
     return sum;
 }
 
-NotificationBacklog::Verdict NotificationBacklog::admit(const Weight& weight,
+NotificationBacklog::Verdict NotificationBacklog::admit(const NotificationSize& weight,
                                                         wire::Attachment attachment) {
-    Stream* found = find_or_add(weight.set);
+    SetBacklog* found = find_or_add_backlog(weight.set);
     if (found == nullptr) {
         return Verdict::kDrop;
     }
-    Stream& stream = *found;
-    wire::Attachment cut = stream.cut;
+    SetBacklog& stream = *found;
+    wire::Attachment cut = stream.last_cut_attachment;
     if (attachment <= cut) {
         return Verdict::kDrop;
     }
-    const std::uint32_t idle = idle_checks_;
-    if (idle >= kGoneChecks ||
-        stream.bytes > (idle >= kStalledChecks ? kStalledBytesMax : kBytesMax)) {
+    const std::uint32_t idle = checks_without_progress_;
+    if (idle >= kChecksUntilLoopAbandoned ||
+        stream.bytes > (idle >= kChecksUntilStalled ? kStalledBytesMax : kBytesMax)) {
         // A leader that was replaced may still send on another thread.
-        while (cut < attachment && !stream.cut.compare_exchange_weak(cut, attachment)) {
+        while (cut < attachment &&
+               !stream.last_cut_attachment.compare_exchange_weak(cut, attachment)) {
         }
         return Verdict::kCut;
     }
@@ -71,34 +73,34 @@ NotificationBacklog::Verdict NotificationBacklog::admit(const Weight& weight,
     return Verdict::kPass;
 }
 
-bool NotificationBacklog::on_taken(const Weight& weight) {
-    Stream& stream = streams_[index_of(weight.set)];
+bool NotificationBacklog::on_taken(const NotificationSize& weight) {
+    SetBacklog& stream = backlog_by_set_[table_index_of(weight.set)];
     const auto falls_to = [&weight](std::atomic<std::size_t>& bytes, std::size_t mark) {
         const std::size_t before = bytes.fetch_sub(weight.bytes);
         return before > mark && before - weight.bytes <= mark;
     };
-    idle_checks_.store(0, std::memory_order_relaxed);
-    const bool entries_go_on = falls_to(stream.bytes, kHoldBytes);
-    return (weight.unlogged && falls_to(stream.unlogged_bytes, kTurnBytes)) || entries_go_on;
+    checks_without_progress_.store(0, std::memory_order_relaxed);
+    const bool entries_go_on = falls_to(stream.bytes, kPauseApplyBytes);
+    return (weight.unlogged && falls_to(stream.unlogged_bytes, kBytesPerLoopTurn)) || entries_go_on;
 }
 
 bool NotificationBacklog::check_progress() {
-    const bool waits = std::ranges::any_of(std::span(streams_).first(used_),
-                                           [](const Stream& one) { return one.bytes != 0; });
-    return waits && ++idle_checks_ == kStalledChecks;
+    const bool waits = std::ranges::any_of(std::span(backlog_by_set_).first(used_table_slots_end_),
+                                           [](const SetBacklog& one) { return one.bytes != 0; });
+    return waits && ++checks_without_progress_ == kChecksUntilStalled;
 }
 
-bool NotificationBacklog::is_behind() const {
-    return std::ranges::any_of(std::span(streams_).first(used_),
-                               [](const Stream& one) { return one.bytes > kTurnBytes; });
+bool NotificationBacklog::is_loop_lagging() const {
+    return std::ranges::any_of(std::span(backlog_by_set_).first(used_table_slots_end_),
+                               [](const SetBacklog& one) { return one.bytes > kBytesPerLoopTurn; });
 }
 
 std::size_t NotificationBacklog::bytes(GroupId set) const {
-    return is_stalled() ? 0 : streams_[index_of(set)].bytes.load();
+    return is_stalled() ? 0 : backlog_by_set_[table_index_of(set)].bytes.load();
 }
 
-bool NotificationBacklog::unlogged_waits(GroupId set) const {
-    return !is_stalled() && streams_[index_of(set)].unlogged_bytes > kTurnBytes;
+bool NotificationBacklog::must_pause_qos0(GroupId set) const {
+    return !is_stalled() && backlog_by_set_[table_index_of(set)].unlogged_bytes > kBytesPerLoopTurn;
 }
 
 }  // namespace causeway::node

@@ -19,20 +19,20 @@ namespace causeway::node {
 
 class NotificationBacklog {
 public:
-    // A loop takes this much in a turn. Above it, QoS 0 and long work wait unless the loop stalls.
-    static constexpr std::size_t kTurnBytes = 4U << 20;
+    // Above this backlog, QoS 0 publishes and long work wait, unless the loop is stalled.
+    static constexpr std::size_t kBytesPerLoopTurn = 4U << 20;
     // Above this backlog, the set applies no more entries unless the loop is stalled.
-    static constexpr std::size_t kHoldBytes = 32U << 20;
+    static constexpr std::size_t kPauseApplyBytes = 32U << 20;
     // Above this backlog, the command channel of a stalled loop is cut.
     static constexpr std::size_t kStalledBytesMax = 64U << 20;
     // Above this backlog, any command channel is cut: a leader on another node is not slowed down.
     static constexpr std::size_t kBytesMax = 256U << 20;
     // A loop is stalled when it has taken nothing during this many checks, which is 1 s.
-    static constexpr std::uint32_t kStalledChecks = 5;
+    static constexpr std::uint32_t kChecksUntilStalled = 5;
     // A loop that is stalled for 6 s will give up its channels, so nothing more is kept for it.
-    static constexpr std::uint32_t kGoneChecks = 30;
+    static constexpr std::uint32_t kChecksUntilLoopAbandoned = 30;
 
-    struct Weight {
+    struct NotificationSize {
         GroupId set;
         std::size_t bytes = 0;
         bool unlogged = false;
@@ -45,35 +45,38 @@ public:
 
     // Returns the bytes for which a notification counts. `outputs` may be null.
     [[nodiscard]] static std::size_t bytes_of(const StreamOutputs* outputs);
-    Verdict admit(const Weight& weight, wire::Attachment attachment);
+    Verdict admit(const NotificationSize& weight, wire::Attachment attachment);
     // Both return whether work that waited for this loop may resume. Check progress every 200 ms.
-    bool on_taken(const Weight& weight);
+    bool on_taken(const NotificationSize& weight);
     bool check_progress();
 
-    [[nodiscard]] bool is_stalled() const { return idle_checks_ >= kStalledChecks; }
+    [[nodiscard]] bool is_stalled() const {
+        return checks_without_progress_ >= kChecksUntilStalled;
+    }
     // Returns whether the backlog of some set is more than the loop takes in one turn.
-    [[nodiscard]] bool is_behind() const;
+    [[nodiscard]] bool is_loop_lagging() const;
     // Returns the backlog that should slow the set down, or 0 while the loop is stalled.
     [[nodiscard]] std::size_t bytes(GroupId set) const;
-    [[nodiscard]] bool unlogged_waits(GroupId set) const;
+    [[nodiscard]] bool must_pause_qos0(GroupId set) const;
 
 private:
-    struct Stream {
-        std::atomic<std::uint32_t> set{0};  // 0: the place is free; it is taken once
+    struct SetBacklog {
+        std::atomic<std::uint32_t> set{0};  // 0 marks a free entry. None is freed again.
         std::atomic<std::size_t> bytes{0};
         // QoS 0 is also counted apart, so that logged messages cannot keep it waiting for ever.
         std::atomic<std::size_t> unlogged_bytes{0};
-        std::atomic<wire::Attachment> cut{0};  // this attachment and all earlier ones are cut
+        std::atomic<wire::Attachment> last_cut_attachment{
+            0};  // All earlier attachments are cut too.
     };
 
-    // Returns the index in `streams_` that the set has, or would get.
-    [[nodiscard]] std::size_t index_of(GroupId set) const;
-    // Returns null if the table is full.
-    Stream* find_or_add(GroupId set);
+    // Returns the index in `backlog_by_set_` that the set has, or would get.
+    [[nodiscard]] std::size_t table_index_of(GroupId set) const;
+    // Returns the set's entry, which is added if it is missing, or null if the table is full.
+    SetBacklog* find_or_add_backlog(GroupId set);
 
-    std::array<Stream, kSlots> streams_{};  // a hash table by set, with linear probing
-    std::atomic<std::size_t> used_{0};      // All entries from this index on are free.
-    std::atomic<std::uint32_t> idle_checks_{0};
+    std::array<SetBacklog, kSlots> backlog_by_set_{};   // a hash table by set, with linear probing
+    std::atomic<std::size_t> used_table_slots_end_{0};  // All entries from this index on are free.
+    std::atomic<std::uint32_t> checks_without_progress_{0};
 };
 
 }  // namespace causeway::node

@@ -9,12 +9,12 @@
 namespace causeway::node {
 namespace {
 
-constexpr std::uint32_t kQuickAnswersPerStep =
-    8;  // a window of quick answers widens it by an eighth
+constexpr std::uint32_t kQuickAnswersPerWindowStep =
+    8;  // So a whole window of quick answers widens the window by an eighth.
 // The window is reset after a storm, because in the next one all loops may begin at once.
-constexpr MonoMs kWindowLastsMs = 1'000;
-constexpr MonoMs kShortestPeriodMs = 30'000;
-constexpr MonoMs kShortestMaxMs = 200;
+constexpr MonoMs kWindowResetAfterMs = 1'000;
+constexpr MonoMs kShortestDelayPeriodMs = 30'000;
+constexpr MonoMs kShortestDelayMsMax = 200;
 constexpr MonoMs kSlowDisksLastMs = 2'000;
 
 std::uint64_t connection_of(const CommandTag& tag) {
@@ -47,72 +47,79 @@ Pacer::Queue Pacer::queue_of(std::string_view command) {
     return kind == CommandKind::kOpen ? kOpens : kSubscribes;
 }
 
-std::uint32_t Pacer::first_window() const { return std::min(2 * window_min_, options_.window_max); }
+std::uint32_t Pacer::initial_window() const {
+    return std::min(2 * window_min_, options_.window_max);
+}
 
-void Pacer::share_among_gateways(std::size_t gateways) {
-    const std::size_t share = options_.window_min * kFewGateways / std::max(gateways, kFewGateways);
+void Pacer::scale_window_to_gateway_count(std::size_t gateways) {
+    const std::size_t share =
+        options_.window_min * kReferenceGatewayCount / std::max(gateways, kReferenceGatewayCount);
     window_min_ = std::max(static_cast<std::uint32_t>(share), 1U);
-    window_ = empty() ? first_window() : std::max(window_, window_min_);
+    in_flight_window_ = empty() ? initial_window() : std::max(in_flight_window_, window_min_);
 }
 
 void Pacer::on_slow_disks(MonoMs delay_ms, MonoMs now) {
     const MonoMs windows =
         std::min<MonoMs>(delay_ms / std::max<MonoMs>(options_.slow_ms, 1), options_.window_max);
-    disks_.window =
+    slow_disk_allowance_.window =
         std::min(window_min_ * static_cast<std::uint32_t>(windows), options_.window_max);
-    disks_.until = now + kSlowDisksLastMs;
+    slow_disk_allowance_.until = now + kSlowDisksLastMs;
 }
 
 bool Pacer::must_wait(MonoMs now) {
-    disks_.window = now < disks_.until ? disks_.window : 0;
-    if (empty() && now - needed_at_ >= kWindowLastsMs) {
-        window_ = first_window();
+    slow_disk_allowance_.window =
+        now < slow_disk_allowance_.until ? slow_disk_allowance_.window : 0;
+    if (empty() && now - window_last_full_at_ >= kWindowResetAfterMs) {
+        in_flight_window_ = initial_window();
     }
     return !empty() || !has_capacity();
 }
 
-void Pacer::hold(Held held) {
+void Pacer::hold_command(HeldCommand held) {
     const Queue queue = queue_of(held.command);
-    bytes_ += held.command.size();
-    const auto place = queues_[queue].insert(queues_[queue].end(), std::move(held));
+    held_bytes_ += held.command.size();
+    const auto place = queue_by_kind_[queue].insert(queue_by_kind_[queue].end(), std::move(held));
     if (queue != kCloses) {  // A CLOSE is the last command of its connection.
-        of_connection_[connection_of(place->tag)] = place;
+        command_by_connection_[connection_of(place->tag)] = place;
     }
     if (queue == kSubscribes) {
-        of_epoch_[epoch_of_subscribe(place->command)] = place;
+        subscribe_by_epoch_[epoch_of_subscribe(place->command)] = place;
     }
 }
 
-std::optional<Pacer::Held> Pacer::next() {
-    if (empty() || (!has_capacity() && bytes_ <= options_.bytes_max)) {
+std::optional<Pacer::HeldCommand> Pacer::take_next_sendable() {
+    if (empty() || (!has_capacity() && held_bytes_ <= options_.bytes_max)) {
         return std::nullopt;
     }
     do {
-        turn_ = (turn_ + 1) % kQueueCount;
-    } while (queues_[turn_].empty());
-    return take(queues_[turn_].begin());
+        last_dequeued_kind_ = (last_dequeued_kind_ + 1) % kQueueCount;
+    } while (queue_by_kind_[last_dequeued_kind_].empty());
+    return remove_from_queue(queue_by_kind_[last_dequeued_kind_].begin());
 }
 
-std::optional<Pacer::Held> Pacer::take_of_connection(const CommandTag& connection) {
-    const auto found = of_connection_.find(connection_of(connection));
-    return found == of_connection_.end() ? std::nullopt : std::optional(take(found->second));
+std::optional<Pacer::HeldCommand> Pacer::take_held_command_of_connection(
+    const CommandTag& connection) {
+    const auto found = command_by_connection_.find(connection_of(connection));
+    return found == command_by_connection_.end() ? std::nullopt
+                                                 : std::optional(remove_from_queue(found->second));
 }
 
-std::optional<Pacer::Held> Pacer::take_of_epoch(std::uint64_t epoch) {
-    const auto found = of_epoch_.find(epoch);
-    return found == of_epoch_.end() ? std::nullopt : std::optional(take(found->second));
+std::optional<Pacer::HeldCommand> Pacer::take_held_subscribe_of_epoch(std::uint64_t epoch) {
+    const auto found = subscribe_by_epoch_.find(epoch);
+    return found == subscribe_by_epoch_.end() ? std::nullopt
+                                              : std::optional(remove_from_queue(found->second));
 }
 
-Pacer::Held Pacer::take(Position place) {
-    Held held = std::move(*place);
+Pacer::HeldCommand Pacer::remove_from_queue(Position place) {
+    HeldCommand held = std::move(*place);
     const Queue queue = queue_of(held.command);
-    queues_[queue].erase(place);
-    bytes_ -= held.command.size();
+    queue_by_kind_[queue].erase(place);
+    held_bytes_ -= held.command.size();
     if (queue != kCloses) {
-        of_connection_.erase(connection_of(held.tag));
+        command_by_connection_.erase(connection_of(held.tag));
     }
     if (queue == kSubscribes) {
-        of_epoch_.erase(epoch_of_subscribe(held.command));
+        subscribe_by_epoch_.erase(epoch_of_subscribe(held.command));
     }
     return held;
 }
@@ -120,58 +127,61 @@ Pacer::Held Pacer::take(Position place) {
 Pacer Pacer::clone_empty() const {
     Pacer other(options_);
     other.window_min_ = window_min_;
-    other.window_ = window_;
-    other.ended_ = ended_;
+    other.in_flight_window_ = in_flight_window_;
+    other.pacing_stopped_ = pacing_stopped_;
     return other;
 }
 
-std::vector<Pacer::Held> Pacer::clear() {
-    std::vector<Held> all;
-    for (std::list<Held>& queue : queues_) {
+std::vector<Pacer::HeldCommand> Pacer::clear() {
+    std::vector<HeldCommand> all;
+    for (std::list<HeldCommand>& queue : queue_by_kind_) {
         while (!queue.empty()) {
-            all.push_back(take(queue.begin()));
+            all.push_back(remove_from_queue(queue.begin()));
         }
     }
-    sent_at_.clear();
-    sent_before_ = 0;
+    in_flight_send_times_.clear();
+    in_flight_from_before_halving_ = 0;
     return all;
 }
 
 // A command may wait for the append before its own, so twice the shortest delay is no queue.
 // Without that allowance a slow disk or a distant replica would keep the window shut.
-MonoMs Pacer::slow_threshold(MonoMs delay_ms, MonoMs now) {
-    if (now - period_at_ >= kShortestPeriodMs) {
-        period_at_ = now;
-        shortest_ms_ = {delay_ms, shortest_ms_[0]};
+MonoMs Pacer::slow_answer_threshold_ms(MonoMs delay_ms, MonoMs now) {
+    if (now - delay_period_started_at_ >= kShortestDelayPeriodMs) {
+        delay_period_started_at_ = now;
+        shortest_delay_ms_ = {delay_ms, shortest_delay_ms_[0]};
     }
-    shortest_ms_[0] = std::min(shortest_ms_[0], delay_ms);
-    return options_.slow_ms + 2 * std::min({shortest_ms_[0], shortest_ms_[1], kShortestMaxMs});
+    shortest_delay_ms_[0] = std::min(shortest_delay_ms_[0], delay_ms);
+    return options_.slow_ms +
+           2 * std::min({shortest_delay_ms_[0], shortest_delay_ms_[1], kShortestDelayMsMax});
 }
 
-void Pacer::answered(MonoMs now) {
-    const MonoMs delay_ms = now - sent_at_.front();
-    sent_at_.pop_front();
-    disks_.window = now < disks_.until ? disks_.window : 0;
-    needed_at_ = empty() ? needed_at_ : now;
-    const bool slow = delay_ms > slow_threshold(delay_ms, now);
-    if (sent_before_ != 0) {
-        sent_before_ = std::min(sent_before_ - 1, sent_at_.size());
-    } else if (slow && window_ > window_min_) {
-        window_ = std::max(window_ / 2, window_min_);
-        sent_before_ = sent_at_.size();
-        ++slowdowns_;
-    } else if (!slow && !empty() && ++quick_answers_ >= kQuickAnswersPerStep) {
-        quick_answers_ = 0;
-        window_ = std::min(window_ + 1, options_.window_max);
+void Pacer::on_command_answered(MonoMs now) {
+    const MonoMs delay_ms = now - in_flight_send_times_.front();
+    in_flight_send_times_.pop_front();
+    slow_disk_allowance_.window =
+        now < slow_disk_allowance_.until ? slow_disk_allowance_.window : 0;
+    window_last_full_at_ = empty() ? window_last_full_at_ : now;
+    const bool slow = delay_ms > slow_answer_threshold_ms(delay_ms, now);
+    if (in_flight_from_before_halving_ != 0) {
+        in_flight_from_before_halving_ =
+            std::min(in_flight_from_before_halving_ - 1, in_flight_send_times_.size());
+    } else if (slow && in_flight_window_ > window_min_) {
+        in_flight_window_ = std::max(in_flight_window_ / 2, window_min_);
+        in_flight_from_before_halving_ = in_flight_send_times_.size();
+        ++window_halvings_;
+    } else if (!slow && !empty() && ++quick_answers_since_widening_ >= kQuickAnswersPerWindowStep) {
+        quick_answers_since_widening_ = 0;
+        in_flight_window_ = std::min(in_flight_window_ + 1, options_.window_max);
     }
 }
 
-void Pacer::add_to(Pacing& sum) const {
-    sum.opens += queues_[kOpens].size();
-    sum.subscribes += queues_[kSubscribes].size();
-    sum.closes += queues_[kCloses].size();
-    sum.window += window_;
-    sum.slowdowns += slowdowns_;
+void Pacer::add_statistics_to(Pacing& sum) const {
+    sum.opens += queue_by_kind_[kOpens].size();
+    sum.subscribes += queue_by_kind_[kSubscribes].size();
+    sum.closes += queue_by_kind_[kCloses].size();
+    sum.window += in_flight_window_;
+    sum.slowdowns += window_halvings_;
 }
 
 }  // namespace causeway::node

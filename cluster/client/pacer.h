@@ -34,92 +34,97 @@
 namespace causeway::node {
 
 struct PacerOptions {
-    std::uint32_t window_min = 16;  // the window starts at twice this; see share_among_gateways()
+    std::uint32_t window_min = 16;  // The window starts at twice this size.
     std::uint32_t window_max = 1024;
-    MonoMs slow_ms = 50;               // beyond what the disks and the links take by themselves
-    std::size_t bytes_max = 4U << 20;  // of waiting commands; above it the oldest are sent anyway
+    MonoMs slow_ms = 50;               // An answer is slow if it takes this much longer than usual.
+    std::size_t bytes_max = 4U << 20;  // If more bytes wait, the oldest commands are sent.
 };
 
 class Pacer {
 public:
-    struct Held {
+    struct HeldCommand {
         CommandTag tag;
-        std::string command;  // its kind and its fields
+        std::string command;  // It is encoded without its header.
         Slot slot = kNoSlot;
     };
 
-    explicit Pacer(const PacerOptions& options = {}) : options_(options), window_(first_window()) {}
+    explicit Pacer(const PacerOptions& options = {})
+        : options_(options), in_flight_window_(initial_window()) {}
 
     // Returns whether this headerless command is of a kind that is paced.
     [[nodiscard]] static bool is_paced(std::string_view command);
 
-    // Scales the minimum window, so that those of `gateways` add up to those of kFewGateways, but
-    // not below 1. Else a large cluster would flood its leaders at the minimum.
-    void share_among_gateways(std::size_t gateways);
-    static constexpr std::size_t kFewGateways = 4;
+    // Scales the minimum window, so that those of `gateways` add up to those of
+    // kReferenceGatewayCount, but not below 1. Else a large cluster would flood its leaders at the
+    // minimum.
+    void scale_window_to_gateway_count(std::size_t gateways);
+    static constexpr std::size_t kReferenceGatewayCount = 4;
     // Effect: for the next two seconds at least the minimum window may be sent per `slow_ms` of the
-    // disks' delay, up to the maximum. Ask next() afterwards.
+    // disks' delay, up to the maximum. Ask take_next_sendable() afterwards.
     void on_slow_disks(MonoMs delay_ms, MonoMs now);
 
-    // Returns false if a command that comes now may be sent at once.
+    // Returns whether a paced command that arrives now must be held.
     [[nodiscard]] bool must_wait(MonoMs now);
-    // Queues a paced command, whose connection must have none here. Call next() afterwards.
-    void hold(Held held);
+    // Queues a paced command, whose connection must have none here. Then call take_next_sendable().
+    void hold_command(HeldCommand held);
     // Takes out a command that may be sent now.
-    [[nodiscard]] std::optional<Held> next();
+    [[nodiscard]] std::optional<HeldCommand> take_next_sendable();
     // Both take out, whatever the window says, a connection's command or an epoch's SUBSCRIBE.
-    [[nodiscard]] std::optional<Held> take_of_connection(const CommandTag& connection);
-    [[nodiscard]] std::optional<Held> take_of_epoch(std::uint64_t epoch);
+    [[nodiscard]] std::optional<HeldCommand> take_held_command_of_connection(
+        const CommandTag& connection);
+    [[nodiscard]] std::optional<HeldCommand> take_held_subscribe_of_epoch(std::uint64_t epoch);
     // Lets all commands be sent from now on.
-    void end() { ended_ = true; }
+    void stop_pacing() { pacing_stopped_ = true; }
     // Forgets all commands, waiting or in flight. Returns those that waited.
-    [[nodiscard]] std::vector<Held> clear();
+    [[nodiscard]] std::vector<HeldCommand> clear();
     // Returns an empty pacer with the same window, for the other half of a split.
     [[nodiscard]] Pacer clone_empty() const;
 
     // These report that a paced command is sent, that the oldest is answered, or one is withdrawn.
-    void sent(MonoMs now) { sent_at_.push_back(now); }
-    void answered(MonoMs now);
-    void withdrawn() { sent_at_.pop_back(); }
+    void on_command_sent(MonoMs now) { in_flight_send_times_.push_back(now); }
+    void on_command_answered(MonoMs now);
+    void on_command_withdrawn() { in_flight_send_times_.pop_back(); }
 
-    [[nodiscard]] bool empty() const { return bytes_ == 0; }
+    [[nodiscard]] bool empty() const { return held_bytes_ == 0; }
     // Adds this pacer's figures to `sum`, and leaves `sum.crowded` alone.
-    void add_to(Pacing& sum) const;
+    void add_statistics_to(Pacing& sum) const;
 
 private:
     enum Queue : std::uint8_t { kOpens, kSubscribes, kCloses, kQueueCount };
-    using Position = std::list<Held>::iterator;
+    using Position = std::list<HeldCommand>::iterator;
 
     [[nodiscard]] static Queue queue_of(std::string_view command);
-    [[nodiscard]] std::uint32_t first_window() const;
+    [[nodiscard]] std::uint32_t initial_window() const;
     [[nodiscard]] bool has_capacity() const {
-        return ended_ || sent_at_.size() < std::max(window_, disks_.window);
+        return pacing_stopped_ || in_flight_send_times_.size() <
+                                      std::max(in_flight_window_, slow_disk_allowance_.window);
     }
-    Held take(Position place);
+    HeldCommand remove_from_queue(Position place);
     // Returns the delay from which an answer counts as slow.
-    MonoMs slow_threshold(MonoMs delay_ms, MonoMs now);
+    MonoMs slow_answer_threshold_ms(MonoMs delay_ms, MonoMs now);
 
     PacerOptions options_;
     std::uint32_t window_min_ = options_.window_min;
-    std::array<std::list<Held>, kQueueCount> queues_;
-    absl::flat_hash_map<std::uint64_t, Position> of_connection_;  // all but the CLOSEs
-    absl::flat_hash_map<std::uint64_t, Position> of_epoch_;       // the SUBSCRIBEs
-    std::size_t bytes_ = 0;
-    std::size_t turn_ = 0;  // the queue that was served last
-    std::uint32_t window_;
+    std::array<std::list<HeldCommand>, kQueueCount> queue_by_kind_;
+    absl::flat_hash_map<std::uint64_t, Position> command_by_connection_;  // CLOSEs have no entry.
+    absl::flat_hash_map<std::uint64_t, Position> subscribe_by_epoch_;
+    std::size_t held_bytes_ = 0;
+    std::size_t last_dequeued_kind_ = 0;
+    std::uint32_t in_flight_window_;
     struct {
         std::uint32_t window = 0;
         MonoMs until = 0;
-    } disks_{};  // by on_slow_disks()
-    bool ended_ = false;
-    std::deque<MonoMs> sent_at_;       // of commands in flight, bounded by the channel's window
-    std::size_t sent_before_ = 0;      // of those, how many were sent before the window was halved
-    std::uint32_t quick_answers_ = 0;  // answers since the window was widened
-    MonoMs needed_at_ = 0;             // when the window last kept something waiting
-    // The shortest delay since period_at_, and that of the period before.
-    std::array<MonoMs, 2> shortest_ms_{~MonoMs{0}, ~MonoMs{0}};
-    MonoMs period_at_ = 0;
-    std::uint64_t slowdowns_ = 0;
+    } slow_disk_allowance_{};  // on_slow_disks() sets it.
+    bool pacing_stopped_ = false;
+    std::deque<MonoMs> in_flight_send_times_;  // The channel's window bounds its size.
+    std::size_t in_flight_from_before_halving_ =
+        0;  // It counts only commands that are still in flight.
+    std::uint32_t quick_answers_since_widening_ = 0;
+    MonoMs window_last_full_at_ = 0;
+    // The shortest delay since delay_period_started_at_, and that of the period before.
+    std::array<MonoMs, 2> shortest_delay_ms_{~MonoMs{0}, ~MonoMs{0}};
+    MonoMs delay_period_started_at_ = 0;
+    std::uint64_t window_halvings_ = 0;
 };
 
 }  // namespace causeway::node

@@ -14,7 +14,7 @@ class Streams;
 
 class Receiver {
 public:
-    Receiver(Streams& loop, SubmitterEvents& events) : loop_(loop), answer_order_(events) {}
+    Receiver(Streams& loop, SubmitterEvents& events) : channels_(loop), answer_order_(events) {}
 
     void take(const wire::StreamOpened& opened);
     void take(const wire::Welcome& welcome);
@@ -24,22 +24,22 @@ public:
     void take(wire::RecordsRead& answer);
     void take(const wire::SlowEntries& slow);
     // Reports the result of a command that waited for other sets as lost.
-    void report_unsettled(const LoopStream::Later& later);
+    void report_deferred_result_lost(const CommandChannel::DeferredCommand& later);
     // Answers the retained publishes that the set has logged and their topic's set has not
     // confirmed.
-    void answer_retained(LoopStream& stream);
+    void answer_deferred_retained_publishes(CommandChannel& stream);
 
 private:
-    LoopStream* find(GroupId set, wire::Attachment attachment);
+    CommandChannel* find_attached_channel(GroupId set, wire::Attachment attachment);
     void take_notifications(GroupId set, wire::Attachment attachment, Index upto,
                             const StreamOutputs* outputs);
     // Returns false if the result is out of order, so that the channel must be attached anew.
-    [[nodiscard]] bool answer(LoopStream& stream, const CommandResult& result);
-    void settle(LoopStream& stream, const Settled& settled);
+    [[nodiscard]] bool deliver_result(CommandChannel& stream, const CommandResult& result);
+    void deliver_deferred_result(CommandChannel& stream, const Settled& settled);
 
-    Streams& loop_;
+    Streams& channels_;
     AnswerOrder answer_order_;
-    std::string packet_ids_;  // of the range that is being answered
+    std::string answered_packet_ids_;  // They belong to the run that is being answered.
 };
 
 }  // namespace causeway::node

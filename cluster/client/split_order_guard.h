@@ -24,78 +24,82 @@ namespace causeway::node {
 class SplitOrderGuard {
 public:
     // `slots` must outlive this object.
-    explicit SplitOrderGuard(const SlotMap& slots) : slots_(slots) {}
+    explicit SplitOrderGuard(const SlotMap& slots) : slot_map_(slots) {}
 
     // Begins the division of a channel. The caller passes to hold_if_overtaking() the unanswered
-    // commands, then the returned ones, which an earlier division held, and then calls end().
-    [[nodiscard]] std::vector<UnnumberedCommand> begin(const std::vector<GroupId>& halves,
-                                                       MonoMs now);
-    void end();
+    // commands, then the returned ones, which an earlier division held, and then calls
+    // end_division().
+    [[nodiscard]] std::vector<UnnumberedCommand> begin_division(const std::vector<GroupId>& halves,
+                                                                MonoMs now);
+    void end_division();
 
     // Returns true if the command has to wait, and then moves from it. Call unless empty().
     [[nodiscard]] bool hold_if_overtaking(UnnumberedCommand& one);
     [[nodiscard]] bool holds_client(std::string_view client_id) const {
-        return held_clients_.contains(client_id);
+        return connection_by_held_client_.contains(client_id);
     }
-    [[nodiscard]] bool empty() const { return connections_.empty(); }
+    [[nodiscard]] bool empty() const { return commands_by_connection_.empty(); }
 
     // Takes out the commands that may be numbered now. `busy`: connection_of() each command in
     // flight. The returned commands may include barriers, whose results nobody awaits.
-    [[nodiscard]] std::vector<UnnumberedCommand> release_ready(const std::set<std::uint64_t>& busy,
-                                                               MonoMs now);
+    [[nodiscard]] std::vector<UnnumberedCommand> release_ready_commands(
+        const std::set<std::uint64_t>& busy, MonoMs now);
     [[nodiscard]] static std::uint64_t connection_of(const CommandTag& tag) {
         return std::uint64_t{tag.slot} << 32U | (tag.generation != 0 ? tag.generation : tag.token);
     }
-    // Takes out and returns the chosen commands, whatever they wait for.
-    std::vector<UnnumberedCommand> take_if(
+    // Removes and returns the held commands that `chosen` selects, even if they must still wait.
+    std::vector<UnnumberedCommand> take_held_commands_if(
         const std::function<bool(const UnnumberedCommand&)>& chosen);
 
     // After this time without an answer, held commands go on even if that breaks the order.
     static constexpr MonoMs kHoldMsMax = 5'000;
 
 private:
-    enum class Path : std::uint8_t {
+    enum class CommandPath : std::uint8_t {
         kNone,
         kDirect,          // a publish that goes to the set of its topic
         kForwarded,       // a publish that goes through the client's home
         kFilter,          // SUBSCRIBE or UNSUBSCRIBE
         kAfterPublishes,  // a barrier, or a CLOSE that publishes the will
     };
-    struct Routing {
-        Path path = Path::kNone;
+    struct CommandRoute {
+        CommandPath path = CommandPath::kNone;
         std::string_view client_id{};
-        std::vector<std::string_view> names{};  // the topic, or the filters
+        std::vector<std::string_view> topic_or_filters{};
     };
-    struct InFlight {
-        std::map<std::string, Path, std::less<>>
-            foreign_topics;  // topics that are not in the client's home
+    struct InFlightCommands {
+        std::map<std::string, CommandPath, std::less<>> topics_outside_home;
         std::set<std::string, std::less<>> filters;
     };
-    enum class Stage : std::uint8_t { kAnswers, kOutward, kBack };
+    enum class BarrierStage : std::uint8_t {
+        kAwaitingAnswers,
+        kBarrierToOtherHalf,
+        kBarrierToHome
+    };
     // The commands in flight and the held commands of one connection.
-    struct ConnectionOrder {
+    struct ConnectionCommands {
         std::string client_id;  // empty until a publish has named it
-        Slot home;
-        InFlight in_flight;
-        std::deque<UnnumberedCommand> held;
-        Stage stage = Stage::kAnswers;
-        MonoMs since = 0;
+        Slot home_slot;
+        InFlightCommands in_flight;
+        std::deque<UnnumberedCommand> held_commands;
+        BarrierStage stage = BarrierStage::kAwaitingAnswers;
+        MonoMs held_since = 0;
     };
 
-    [[nodiscard]] static Routing routing_of(std::string_view command);
+    [[nodiscard]] static CommandRoute route_of(std::string_view command);
     // Notes the command as in flight. Returns false instead if it could overtake one in flight.
-    bool try_add_in_flight(ConnectionOrder& order, const Routing& routing) const;
-    void add_barriers(std::uint64_t connection, ConnectionOrder& order,
+    bool try_add_in_flight(ConnectionCommands& order, const CommandRoute& routing) const;
+    void add_barriers(std::uint64_t connection, ConnectionCommands& order,
                       std::vector<UnnumberedCommand>& out) const;
     void drop_idle_connections();
 
-    const SlotMap& slots_;
-    std::set<GroupId> halves_;
-    std::map<std::uint64_t, ConnectionOrder>
-        connections_;  // between divisions, only those that hold something
-    std::map<std::string, std::uint64_t, std::less<>> held_clients_;
-    bool dividing_ = false;
-    MonoMs begun_at_ = 0;
+    const SlotMap& slot_map_;
+    std::set<GroupId> split_halves_;
+    std::map<std::uint64_t, ConnectionCommands>
+        commands_by_connection_;  // Outside a division, each entry has held commands.
+    std::map<std::string, std::uint64_t, std::less<>> connection_by_held_client_;
+    bool division_in_progress_ = false;
+    MonoMs division_began_at_ = 0;
 };
 
 }  // namespace causeway::node

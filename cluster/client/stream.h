@@ -14,14 +14,14 @@
 
 namespace causeway::node {
 
-struct LoopStream {
+struct CommandChannel {
     // A command that waits for other sets: a SUBSCRIBE, a retained publish under a spread prefix,
     // or an OPEN that has its answer already.
-    struct Later {
+    struct DeferredCommand {
         CommandTag tag;
         MonoMs since = 0;
         Slot slot = kNoSlot;
-        std::uint64_t ticket = 0;  // of a publish, in AnswerOrder
+        std::uint64_t ticket = 0;  // A publish has this ticket in AnswerOrder.
     };
 
     GroupId set;
@@ -29,65 +29,68 @@ struct LoopStream {
     NodeId leader;
     Term term;
     wire::Attachment attachment = 0;
-    Index received;
+    Index last_received_index;
     UnansweredCommands commands;
-    std::size_t may_wait = 0;  // how many of the unsent commands Batcher::may_wait() has passed
-    UncreditedPublishes unlogged;
-    std::map<std::uint64_t, Later> later;  // answered kLater, by number
+    std::size_t batchable_unsent_count = 0;  // Batcher::may_wait() has let these commands wait.
+    UncreditedPublishes uncredited_qos0;
+    std::map<std::uint64_t, DeferredCommand>
+        deferred_commands;  // The set answered these with kLater.
     Pacer pacer;
-    UnsentAcks acks;
+    UnsentAcks unsent_acks;
     struct {
-        MonoMs tried_at = 0;
-        MonoMs received_at = 0;         // when a leader last sent something
-        MonoMs closed_at = 0;           // when the channel closed; meaningful while !open
-        std::uint64_t welcomed_at = 0;  // Welcome::applied
-        bool welcome_due = false;  // the leader has confirmed the attach, so it is not tried again
-    } contact{};
-    std::uint32_t level = 0;  // StreamOutputs::level
+        MonoMs attach_tried_at = 0;
+        MonoMs received_at = 0;  // when a leader last sent something
+        MonoMs closed_at = 0;    // when the channel closed; meaningful while !open
+        std::uint64_t last_applied_command_at_attach = 0;
+        bool attach_confirmed = false;  // While this is true, the attach is not retried.
+    } leader_contact{};
+    std::uint32_t level = 0;  // The set has last reported this format level.
     struct {
         GroupId last_child;
-        bool made_by_split = false;  // the channel was made by a split, and has not been open since
-        bool owes_crossed = false;
+        bool channel_unopened_since_split = false;
+        bool must_send_crossed_command = false;  // It follows the commands that the split moved.
     } split{};
-    bool open = false;             // attached: commands may be sent
-    bool in_work_list = false;     // among the channels with work
-    mutable bool blocked = false;  // The channel was full when a caller asked.
+    bool open = false;          // attached: commands may be sent
+    bool in_work_list = false;  // The channel is in the loop's list of channels to flush.
+    mutable bool caller_awaits_capacity = false;  // The channel was full when a caller asked.
     LoopBrake brake;
-    // The connections, by slot, that had a publish refused while the commands below `upto`
+    // The connections, by slot, that had a publish refused while the commands below the number
     // were in flight. Only this set knows to refuse their later ones too (INV-refusal-order).
-    struct Refusals {
-        absl::flat_hash_set<std::uint32_t> slots;
-        std::uint64_t upto = 0;
-    } refused;
+    struct RefusedConnections {
+        absl::flat_hash_set<std::uint32_t> connection_slots;
+        std::uint64_t in_flight_below_number = 0;
+    } recent_refusals;
 
     // Resets the channel as if it had never been opened. Its commands stay.
     void reset_to_unopened(MonoMs now, std::size_t window_bytes) {
         id = 0;
         attachment = 0;
-        received = {};
+        last_received_index = {};
         level = 0;
-        acks = {};
-        contact.received_at = now;
-        unlogged = UncreditedPublishes(window_bytes);
-        contact.welcomed_at = 0;
-        split.made_by_split = split.owes_crossed = false;
+        unsent_acks = {};
+        leader_contact.received_at = now;
+        uncredited_qos0 = UncreditedPublishes(window_bytes);
+        leader_contact.last_applied_command_at_attach = 0;
+        split.channel_unopened_since_split = split.must_send_crossed_command = false;
     }
     void note_refusal(const CommandTag& tag) {
-        if (commands.first() >= std::exchange(refused.upto, commands.next())) {
-            refused.slots.clear();
+        if (commands.first_number() >=
+            std::exchange(recent_refusals.in_flight_below_number, commands.next_number())) {
+            recent_refusals.connection_slots.clear();
         }
-        refused.slots.insert(tag.slot);
+        recent_refusals.connection_slots.insert(tag.slot);
     }
     // Returns whether a publish may follow a refused one of its connection, and must not pass it.
     [[nodiscard]] bool may_follow_refusal(const CommandTag& tag) const {
-        return may_follow_refusal(tag, commands.first());
+        return may_follow_refusal(tag, commands.first_number());
     }
     [[nodiscard]] bool may_follow_refusal(const CommandTag& tag, std::uint64_t first) const {
-        return first < refused.upto && refused.slots.contains(tag.slot);
+        return first < recent_refusals.in_flight_below_number &&
+               recent_refusals.connection_slots.contains(tag.slot);
     }
     // Returns whether the set's command numbers have leapt, and the split is not reported yet.
     [[nodiscard]] bool awaits_split_notification() const {
-        return contact.welcomed_at >= commands.next();
+        return leader_contact.last_applied_command_at_attach >= commands.next_number();
     }
 };
 

@@ -24,9 +24,9 @@ bool ends_ownership(std::string_view command) {
     return kind == CommandKind::kClose || kind == CommandKind::kOpen;
 }
 
-bool window_open(const LoopStream& stream, const StreamsOptions& options) {
+bool window_open(const CommandChannel& stream, const StreamsOptions& options) {
     return stream.commands.waiting().size() < options.window_commands &&
-           stream.commands.bytes() < options.window_bytes && stream.unlogged.has_capacity();
+           stream.commands.bytes() < options.window_bytes && stream.uncredited_qos0.has_capacity();
 }
 
 }  // namespace
@@ -39,7 +39,7 @@ Streams::Streams(const StreamsOptions& options, SubmitterEvents& events, Send se
       now_(now),
       last_attachment_(options.boot << 32U) {
     for (const GroupId set : options_.sets) {
-        division_.add_stream(set, Pacer(options_.pacer));
+        division_.add_channel(set, Pacer(options_.pacer));
     }
 }
 
@@ -55,21 +55,21 @@ bool Streams::submit_for(GroupId set, Slot slot, std::string_view command, const
     Stream& stream = stream_of(set);
     std::string kept = strip_header(command);
     if (!(division_.has_held_commands() && division_.hold_if_overtaking(stream, slot, kept, tag)) &&
-        !(tag.standby && covers_.divert(set, kept, tag, slot))) {
+        !(tag.standby && covers_.divert_to_partner(set, kept, tag, slot))) {
         enqueue(stream, {tag, std::move(kept), slot});
     }
     return tag.standby ? has_room(taker_of(set)) : has_room(stream);
 }
 
-void Streams::enqueue(Stream& stream, Pacer::Held&& one) {
+void Streams::enqueue(Stream& stream, Pacer::HeldCommand&& one) {
     const bool paced = Pacer::is_paced(one.command);
     if (!stream.pacer.empty() && (paced || !CAUSEWAY_BUG(kPassesHeldSubscribe))) {
-        if (auto before = stream.pacer.take_of_connection(one.tag)) {
+        if (auto before = stream.pacer.take_held_command_of_connection(one.tag)) {
             add_paced(stream, std::move(*before));
         }
     }
     if (paced && stream.pacer.must_wait(now_)) {
-        stream.pacer.hold(std::move(one));
+        stream.pacer.hold_command(std::move(one));
         go_on(stream);
     } else if (paced) {
         add_paced(stream, std::move(one));
@@ -79,9 +79,9 @@ void Streams::enqueue(Stream& stream, Pacer::Held&& one) {
         }
         stir();
         const bool may_wait = batcher_.may_wait(one.command, one.tag, now_);
-        const std::size_t unsent = stream.commands.unsent();
+        const std::size_t unsent = stream.commands.unsent_count();
         add(stream, std::move(one.command), one.tag, one.slot);
-        stream.may_wait += may_wait ? stream.commands.unsent() - unsent : 0;
+        stream.batchable_unsent_count += may_wait ? stream.commands.unsent_count() - unsent : 0;
     }
 }
 
@@ -105,16 +105,16 @@ void Streams::add(Stream& stream, std::string command, const CommandTag& tag, Sl
     stream.commands.add(std::move(command), tag, slot);
 }
 
-void Streams::add_paced(Stream& stream, Pacer::Held held) {
+void Streams::add_paced(Stream& stream, Pacer::HeldCommand held) {
     if (ends_ownership(held.command)) {
         send_acks(stream);
     }
     add(stream, std::move(held.command), held.tag, held.slot);
-    stream.pacer.sent(now_);
+    stream.pacer.on_command_sent(now_);
 }
 
 void Streams::go_on(Stream& stream) {
-    while (auto held = stream.pacer.next()) {
+    while (auto held = stream.pacer.take_next_sendable()) {
         add_paced(stream, std::move(*held));
     }
 }
@@ -124,9 +124,9 @@ Pacing Streams::pacing() const {
     Pacing all;
     Pacing reached;
     for (const auto& [set, stream] : streams_) {
-        stream.pacer.add_to(all);
+        stream.pacer.add_statistics_to(all);
         if (stream.open) {
-            stream.pacer.add_to(reached);
+            stream.pacer.add_statistics_to(reached);
         }
     }
     all.crowded = reached.opens > kCrowdedWindows * reached.window;
@@ -135,7 +135,7 @@ Pacing Streams::pacing() const {
 
 void Streams::end_pacing() {
     for (auto& [set, stream] : streams_) {
-        stream.pacer.end();
+        stream.pacer.stop_pacing();
         go_on(stream);
     }
 }
@@ -143,18 +143,18 @@ void Streams::end_pacing() {
 bool Streams::withdraw(std::string_view key, const CommandTag& tag) {
     Stream& stream = stream_of(key);
     const auto is_it = [&tag](const UnnumberedCommand& one) { return one.tag == tag; };
-    if (stream.pacer.take_of_connection(tag) || !division_.order_guard().take_if(is_it).empty()) {
+    if (stream.pacer.take_held_command_of_connection(tag) || !division_.order_guard().take_held_commands_if(is_it).empty()) {
         return true;  // a connection has nothing else while its OPEN waits
     }
-    const UnansweredCommands::Waiting* found = stream.commands.find(tag);
+    const UnansweredCommands::PendingCommand* found = stream.commands.find(tag);
     if (found == nullptr) {
         return false;  // its result was here
     }
     if (Pacer::is_paced(found->command)) {
-        stream.pacer.withdrawn();
+        stream.pacer.on_command_withdrawn();
     }
     // QoS 0 that waits has its place by the numbers behind it.
-    const bool never = stream.commands.withdraw(tag, stream.unlogged.has_unsent());
+    const bool never = stream.commands.withdraw(tag, stream.uncredited_qos0.has_unsent());
     go_on(stream);
     return never;
 }
@@ -162,30 +162,30 @@ bool Streams::withdraw(std::string_view key, const CommandTag& tag) {
 void Streams::acknowledge(std::string_view client_id, const AckRange& range, bool urgent) {
     Stream& stream = stream_of(client_id);
     note_work(stream);
-    stream.acks.add(range, urgent);
+    stream.unsent_acks.add(range, urgent);
     acks_since_ = acks_since_ == 0 ? now_ : acks_since_;
 }
 
 void Streams::send_acks(Stream& stream) {
-    if (!stream.acks.empty()) {
-        stream.may_wait += !stream.acks.is_urgent() && batcher_.is_busy(now_) ? 1 : 0;
-        add(stream, stream.acks.take(), CommandTag{});
+    if (!stream.unsent_acks.empty()) {
+        stream.batchable_unsent_count += !stream.unsent_acks.is_urgent() && batcher_.is_batching(now_) ? 1 : 0;
+        add(stream, stream.unsent_acks.take(), CommandTag{});
     }
 }
 
 bool Streams::submit_unlogged(std::string_view key, const Publish& publish) {
     Stream& stream = stream_of(key);
-    if ((!stream.open && !stream.split.made_by_split) || covers_.awaits_return(stream.set)) {
+    if ((!stream.open && !stream.split.channel_unopened_since_split) || covers_.awaits_handback(stream.set)) {
         ++unlogged_dropped_;  // there is no leader (INV-qos0-unlogged)
         return true;
     }
     note_work(stream);
     if (!stream.pacer.empty() && !CAUSEWAY_BUG(kPassesHeldSubscribe)) {
-        if (auto before = stream.pacer.take_of_epoch(publish.epoch)) {
+        if (auto before = stream.pacer.take_held_subscribe_of_epoch(publish.epoch)) {
             add_paced(stream, std::move(*before));
         }
     }
-    stream.unlogged.add(publish, stream.commands.next());
+    stream.uncredited_qos0.add(publish, stream.commands.next_number());
     return has_room(stream);
 }
 
@@ -196,7 +196,7 @@ bool Streams::has_room(GroupId set) const {
 
 bool Streams::is_braked(GroupId set) const {
     const auto found = streams_.find(set);
-    return found != streams_.end() && found->second.brake.is_holding(found->second.commands.waiting().size());
+    return found != streams_.end() && found->second.brake.must_hold_messages(found->second.commands.waiting().size());
 }
 
 std::size_t Streams::run_messages_max(GroupId set) const {
@@ -213,7 +213,7 @@ std::size_t Streams::run_messages_max(GroupId set) const {
 bool Streams::has_room(const Stream& stream) const {
     const bool room = window_open(stream, options_);
     // Whoever is told so waits for on_room(), even if room comes back before this turn ends.
-    stream.blocked = stream.blocked || !room;
+    stream.caller_awaits_capacity = stream.caller_awaits_capacity || !room;
     return room;
 }
 
@@ -221,12 +221,12 @@ void Streams::tell_room() {
     bool opened = false;
     bool other_readers = false;
     for (auto& [set, stream] : streams_) {
-        other_readers = stream.brake.take_readers_changed() || other_readers;
-        if (stream.blocked && window_open(stream, options_)) {
-            stream.blocked = false;
+        other_readers = stream.brake.take_slow_readers_changed() || other_readers;
+        if (stream.caller_awaits_capacity && window_open(stream, options_)) {
+            stream.caller_awaits_capacity = false;
             opened = true;
         }
-        opened = stream.brake.take_release(stream.commands.waiting().size()) || opened;
+        opened = stream.brake.take_resume_signal(stream.commands.waiting().size()) || opened;
     }
     if (other_readers) {
         slow_readers_.clear();
@@ -242,18 +242,18 @@ void Streams::tell_room() {
 
 bool Streams::available(GroupId set) const {
     const auto found = streams_.find(set);
-    if (found == streams_.end() || covers_.awaits_return(set)) {
+    if (found == streams_.end() || covers_.awaits_handback(set)) {
         return false;
     }
     const Stream& stream = found->second;
     return stream.open ||
-           (stream.id != 0 && now_ - stream.contact.closed_at < options_.unavailable_ms);
+           (stream.id != 0 && now_ - stream.leader_contact.closed_at < options_.unavailable_ms);
 }
 
 void Streams::flush() {
     const bool is_beat = batcher_.take_due_beat(now_);
     std::erase_if(with_work_, [&](Stream* stream) {
-        if (stream->acks.is_urgent()) {
+        if (stream->unsent_acks.is_urgent()) {
             send_acks(*stream);
         }
         if (!is_beat && batcher_.delay_until_beat(*stream, now_)) {
@@ -266,13 +266,13 @@ void Streams::flush() {
 }
 
 void Streams::flush(Stream& stream) {
-    const bool batched = batcher_.is_batch(stream);
-    stream.may_wait = 0;
+    const bool batched = batcher_.all_unsent_may_wait(stream);
+    stream.batchable_unsent_count = 0;
     if (!stream.open) {
         return;
     }
     UnansweredCommands& own = stream.commands;
-    while (own.unsent() != 0 || stream.unlogged.has_unsent()) {
+    while (own.unsent_count() != 0 || stream.uncredited_qos0.has_unsent()) {
         wire::Commands commands;
         commands.set = stream.set;
         commands.loop = options_.loop;
@@ -281,7 +281,7 @@ void Streams::flush(Stream& stream) {
         commands.batched = batched;
         own.encode_unsent(stream.id, options_.frame_bytes, commands.frames);
         commands.unlogged =
-            stream.unlogged.take(own.next() - own.unsent(), own.unsent() == 0, now_);
+            stream.uncredited_qos0.take(own.next_number() - own.unsent_count(), own.unsent_count() == 0, now_);
         send_(FromLoop{stream.leader, std::move(commands)});
     }
 }
@@ -309,7 +309,7 @@ void Streams::take(std::vector<ToLoop>& messages, MonoMs now) {
 // Asks the leader; the answer is StreamOpened, Welcome or StreamRefused.
 void Streams::reach(Stream& stream) {
     detach(stream);
-    stream.contact.tried_at = now_;
+    stream.leader_contact.attach_tried_at = now_;
     if (!stream.leader || elsewhere_) {
         return;
     }
@@ -324,21 +324,21 @@ void Streams::reach(Stream& stream) {
     }
     stream.attachment = ++last_attachment_;
     send_(FromLoop{stream.leader, wire::AttachStream{stream.set, options_.loop, stream.attachment,
-                                                     stream.id, stream.received}});
+                                                     stream.id, stream.last_received_index}});
 }
 
 void Streams::detach(Stream& stream) {
-    stream.contact.welcome_due = false;
+    stream.leader_contact.attach_confirmed = false;
     if (!stream.open) {
         return;
     }
     stir();
     stream.open = false;
-    stream.contact.closed_at = now_;
+    stream.leader_contact.closed_at = now_;
     stream.brake.on_leader_lost();
     // QoS 0 that was under way is gone; everything else is sent again.
-    stream.unlogged = UncreditedPublishes(options_.window_bytes);
-    stream.commands.send_again();
+    stream.uncredited_qos0 = UncreditedPublishes(options_.window_bytes);
+    stream.commands.mark_unsent_after();
 }
 
 void Streams::take(const LeaderIs& leader) {
@@ -356,7 +356,7 @@ void Streams::take(const LeaderIs& leader) {
     reach(stream);
 }
 
-void Streams::take(const PeerReset& reset) {
+void Streams::take(const PeerLinkReset& reset) {
     for (auto& [set, stream] : streams_) {
         if (stream.leader == reset.node) {
             reach(stream);
@@ -366,7 +366,7 @@ void Streams::take(const PeerReset& reset) {
 
 void Streams::take(const GatewayCount& count) {
     for (auto& [set, stream] : streams_) {
-        stream.pacer.share_among_gateways(count.nodes);
+        stream.pacer.scale_window_to_gateway_count(count.nodes);
     }
 }
 
@@ -375,7 +375,7 @@ void Streams::take(const GatewayCount& count) {
 void Streams::take(const ClientRedirect& told) {
     const bool served = !std::exchange(elsewhere_, told.reference);
     if (elsewhere_) {
-        division_.forget_spread();
+        division_.forget_spread_prefixes();
     }
     for (auto& [set, stream] : streams_) {
         if (served && elsewhere_) {
@@ -392,21 +392,21 @@ void Streams::lose(Stream& stream) {
     detach(stream);
     stream.reset_to_unopened(now_, options_.window_bytes);
     for (UnnumberedCommand& one :
-         division_.order_guard().take_if([&](const auto& it) { return it.set == stream.set; })) {
+         division_.order_guard().take_held_commands_if([&](const auto& it) { return it.set == stream.set; })) {
         stream.commands.add(std::move(one));
     }
     const UnansweredCommands lost = std::exchange(stream.commands, {});
-    const auto later = std::exchange(stream.later, {});
-    const std::vector<Pacer::Held> held = stream.pacer.clear();
-    covers_.on_lost(stream);
+    const auto later = std::exchange(stream.deferred_commands, {});
+    const std::vector<Pacer::HeldCommand> held = stream.pacer.clear();
+    covers_.on_channel_reset(stream);
     // The sessions at home there first: what others owed to this set is theirs to end.
     events_.on_home_lost(stream.set);
     lost.report_lost(events_);
-    for (const Pacer::Held& one : held) {
+    for (const Pacer::HeldCommand& one : held) {
         report_lost(events_, one.tag, false);
     }
     for (const auto& [number, unsettled] : later) {
-        receiver_.report_unsettled(unsettled);
+        receiver_.report_deferred_result_lost(unsettled);
     }
     reach(stream);
 }
@@ -421,7 +421,7 @@ void Streams::give_up_silent(MonoMs now) {
     }
     MonoMs received_at = now;
     for (auto& [set, stream] : streams_) {
-        const MonoMs last_word = std::max(stream.contact.received_at, covers_.confirmed_at(set));
+        const MonoMs last_word = std::max(stream.leader_contact.received_at, covers_.cover_confirmed_at(set));
         if (stream.id != 0 && (stalled || now - last_word >= options_.give_up_ms)) {
             lose(stream);
         }
@@ -441,21 +441,21 @@ MonoMs Streams::on_tick(MonoMs now) {
         if (acks_due) {
             send_acks(stream);
         }
-        division_.follow_control_layout(stream);
-        if (!stream.open && (stream.id == 0 || covers_.awaits_return(set))) {
+        division_.reroute_by_control_group_layout(stream);
+        if (!stream.open && (stream.id == 0 || covers_.awaits_handback(set))) {
             stream.brake.reset_window();
         }
-        if (!stream.open && !stream.contact.welcome_due && stream.leader &&
-            now - stream.contact.tried_at >= options_.retry_ms) {
+        if (!stream.open && !stream.leader_contact.attach_confirmed && stream.leader &&
+            now - stream.leader_contact.attach_tried_at >= options_.retry_ms) {
             reach(stream);
         }
         // The client that asked is gone, or it would have been settled. Its connection counts until
         // every command has an end.
-        while (!stream.later.empty() && now - stream.later.begin()->second.since > kLaterMaxMs) {
-            const auto unsettled = stream.later.extract(stream.later.begin());
-            receiver_.report_unsettled(unsettled.mapped());
+        while (!stream.deferred_commands.empty() && now - stream.deferred_commands.begin()->second.since > kLaterMaxMs) {
+            const auto unsettled = stream.deferred_commands.extract(stream.deferred_commands.begin());
+            receiver_.report_deferred_result_lost(unsettled.mapped());
         }
-        if (!batcher_.is_batch(stream)) {
+        if (!batcher_.all_unsent_may_wait(stream)) {
             flush(stream);
         }
     }
@@ -470,12 +470,12 @@ MonoMs Streams::on_tick(MonoMs now) {
     tell_room();
     const auto rests = [](const auto& item) {
         const Stream& stream = item.second;
-        return stream.open && !stream.blocked && stream.commands.waiting().empty() &&
-               stream.later.empty() && !stream.unlogged.has_unsent();
+        return stream.open && !stream.caller_awaits_capacity && stream.commands.waiting().empty() &&
+               stream.deferred_commands.empty() && !stream.uncredited_qos0.has_unsent();
     };
     asleep_ = acks_since_ == 0 && !division_.has_held_commands() && reads_.empty() &&
               std::ranges::all_of(streams_, rests);
-    const MonoMs rest_ms = covers_.is_enabled() ? Covers::kAskEveryMs : options_.give_up_ms;
+    const MonoMs rest_ms = covers_.is_enabled() ? Covers::kCoverRequestIntervalMs : options_.give_up_ms;
     return asleep_ ? std::min(give_up_at_ - now, rest_ms) : kTickMs;
 }
 

@@ -69,7 +69,7 @@ public:
     }
     bool submit_for(GroupId set, Slot slot, std::string_view command,
                     const CommandTag& tag) override;
-    void watch_splits(SplitWatcher&& split) override { division_.watch(std::move(split)); }
+    void watch_splits(SplitWatcher&& split) override { division_.add_split_watcher(std::move(split)); }
     bool withdraw(std::string_view key, const CommandTag& tag) override;
     [[nodiscard]] const std::vector<GroupId>& sets() const override { return options_.sets; }
     void acknowledge(std::string_view client_id, const AckRange& range, bool urgent) override;
@@ -85,8 +85,8 @@ public:
     [[nodiscard]] const std::string* elsewhere() const override {
         return elsewhere_ ? &*elsewhere_ : nullptr;
     }
-    [[nodiscard]] GroupId taker_of(GroupId set) const override { return covers_.taker_of(set); }
-    [[nodiscard]] std::uint64_t sent_twice() const override { return covers_.sent_twice(); }
+    [[nodiscard]] GroupId taker_of(GroupId set) const override { return covers_.set_or_covering_partner(set); }
+    [[nodiscard]] std::uint64_t sent_twice() const override { return covers_.sent_to_set_and_partner_count(); }
     void want_covers() override {
         if (!covers_.is_enabled()) {
             covers_.enable();
@@ -133,12 +133,12 @@ protected:
 private:
     friend class CommandRerouter;
     friend class Receiver;
-    using Stream = LoopStream;
+    using Stream = CommandChannel;
 
     void take(const LeaderIs& leader);
-    void take(const PeerReset& reset);
+    void take(const PeerLinkReset& reset);
     void take(const GatewayCount& count);
-    void take(const LayoutIs& layout) { division_.take(layout); }
+    void take(const SlotMapUpdate& layout) { division_.take(layout); }
     void take(const ClientRedirect& told);
     void take(const wire::RecordsChanged& changed) { reads_.take(changed); }
 
@@ -149,10 +149,10 @@ private:
     void stir();
     void note_work(Stream& stream);
     // Effect: numbers it, or gives it to the pacer.
-    void enqueue(Stream& stream, Pacer::Held&& one);
+    void enqueue(Stream& stream, Pacer::HeldCommand&& one);
     void add(Stream& stream, std::string command, const CommandTag& tag, Slot slot = kNoSlot);
     // Effect: numbers a command for which Pacer::is_paced() holds.
-    void add_paced(Stream& stream, Pacer::Held held);
+    void add_paced(Stream& stream, Pacer::HeldCommand held);
     // Effect: numbers what the pacer lets go.
     void go_on(Stream& stream);
     void reach(Stream& stream);
@@ -179,7 +179,7 @@ private:
                         reads_.give_up(stream.set);
                         reach(stream);
                     },
-                    [this](Stream& stream) { receiver_.answer_retained(stream); }}};
+                    [this](Stream& stream) { receiver_.answer_deferred_retained_publishes(stream); }}};
     std::optional<std::string> elsewhere_;
     std::string slow_readers_;  // of all sets
     std::uint8_t slow_readers_version_ = 0;

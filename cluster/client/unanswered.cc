@@ -24,7 +24,7 @@ std::string strip_header(std::string_view command) {
 
 void UnansweredCommands::add(std::string&& command, const CommandTag& tag, Slot slot,
                              GroupId covered) {
-    const auto behind = static_cast<std::uint32_t>(waiting_.size());
+    const auto behind = static_cast<std::uint32_t>(pending_commands_.size());
     if (static_cast<CommandKind>(command.front()) == CommandKind::kRun) {
         ByteReader fields(std::string_view{command}.substr(1));
         PublishRun run;
@@ -32,29 +32,30 @@ void UnansweredCommands::add(std::string&& command, const CommandTag& tag, Slot 
         ByteReader messages(run.messages);
         std::uint16_t place = 0;
         for (RunMessage message; next_run_message(messages, message); ++place) {
-            waiting_.push_back(Waiting{tag, behind, message.packet_id, place, {}});
+            pending_commands_.push_back(PendingCommand{tag, behind, message.packet_id, place, {}});
         }
         CW_CHECK(place != 0);
     } else {
-        waiting_.push_back(Waiting{tag, behind, 0, 0, {}, slot});
+        pending_commands_.push_back(PendingCommand{tag, behind, 0, 0, {}, slot});
     }
-    unsent_ += waiting_.size() - behind;
+    unsent_count_ += pending_commands_.size() - behind;
     bytes_ += command.size();
-    waiting_.back().command = std::move(command);
-    for (std::size_t i = behind; covered && i < waiting_.size(); ++i) {
-        waiting_[i].covered = covered;
+    pending_commands_.back().command = std::move(command);
+    for (std::size_t i = behind; covered && i < pending_commands_.size(); ++i) {
+        pending_commands_[i].covered_set = covered;
     }
 }
 
 void UnansweredCommands::add(UnnumberedCommand one) {
-    const std::uint64_t seq = next();
+    const std::uint64_t seq = next_number();
     add(std::move(one.command), one.tag, one.slot);
-    waiting_.back().behind = static_cast<std::uint32_t>(seq - one.oldest.value_or(first_));
+    pending_commands_.back().behind =
+        static_cast<std::uint32_t>(seq - one.oldest_unanswered_number.value_or(first_number_));
 }
 
 void UnansweredCommands::for_each(Visit visit) const {
-    std::uint64_t seq = first_;
-    for (const Waiting& one : waiting_) {
+    std::uint64_t seq = first_number_;
+    for (const PendingCommand& one : pending_commands_) {
         if (one.packet_id == 0) {
             visit(seq, {one.tag, one.command, one.slot, {}, seq - one.behind});
         } else if (!one.command.empty()) {
@@ -64,13 +65,13 @@ void UnansweredCommands::for_each(Visit visit) const {
     }
 }
 
-void UnansweredCommands::for_each_of_run(std::uint64_t last, const Waiting& run,
+void UnansweredCommands::for_each_of_run(std::uint64_t last, const PendingCommand& run,
                                          Visit visit) const {
     ByteReader fields(std::string_view{run.command}.substr(1));
     PublishRun head;
     CW_CHECK(decode(fields, head));
     ByteReader messages(std::exchange(head.messages, {}));
-    std::uint64_t seq = last - run.place;
+    std::uint64_t seq = last - run.position_in_run;
     const std::uint64_t oldest = seq - run.behind;
     std::string piece;
     const auto end_piece = [&] {
@@ -84,7 +85,7 @@ void UnansweredCommands::for_each_of_run(std::uint64_t last, const Waiting& run,
             end_piece();
             head.topic = std::exchange(message.topic, {});
         }
-        if (seq < first_) {
+        if (seq < first_number_) {
             continue;
         }
         if (piece.empty()) {
@@ -95,20 +96,22 @@ void UnansweredCommands::for_each_of_run(std::uint64_t last, const Waiting& run,
     end_piece();
 }
 
-const UnansweredCommands::Waiting* UnansweredCommands::find(const CommandTag& tag) const {
-    const auto found = std::find_if(waiting_.begin(), waiting_.end(),
-                                    [&tag](const Waiting& one) { return one.tag == tag; });
-    return found == waiting_.end() ? nullptr : &*found;
+const UnansweredCommands::PendingCommand* UnansweredCommands::find(const CommandTag& tag) const {
+    const auto found = std::find_if(pending_commands_.begin(), pending_commands_.end(),
+                                    [&tag](const PendingCommand& one) { return one.tag == tag; });
+    return found == pending_commands_.end() ? nullptr : &*found;
 }
 
 bool UnansweredCommands::withdraw(const CommandTag& tag, bool keep_numbers) {
-    const auto found = std::find_if(waiting_.begin(), waiting_.end(),
-                                    [&tag](const Waiting& one) { return one.tag == tag; });
+    const auto found = std::find_if(pending_commands_.begin(), pending_commands_.end(),
+                                    [&tag](const PendingCommand& one) { return one.tag == tag; });
     bytes_ -= found->command.size();
-    const bool never = first_ + static_cast<std::uint64_t>(found - waiting_.begin()) > sent_;
+    const bool never =
+        first_number_ + static_cast<std::uint64_t>(found - pending_commands_.begin()) >
+        highest_sent_number_;
     if (never && !keep_numbers) {
-        waiting_.erase(found);
-        --unsent_;
+        pending_commands_.erase(found);
+        --unsent_count_;
         return true;
     }
     // A leader that has the command may apply it, and any other gets the refusal. A number is
@@ -119,95 +122,100 @@ bool UnansweredCommands::withdraw(const CommandTag& tag, bool keep_numbers) {
     return never;
 }
 
-UnansweredCommands UnansweredCommands::take_out(Choose chosen, bool keep_numbers) {
-    UnansweredCommands taken(first_);
+UnansweredCommands UnansweredCommands::withdraw_if(CommandPredicate chosen, bool keep_numbers) {
+    UnansweredCommands taken(first_number_);
     const std::string refusal = encode_headerless(Refused{ResultCode::kStale});
-    std::deque<Waiting> all = std::exchange(waiting_, {});
-    std::uint64_t seq = first_;
+    std::deque<PendingCommand> all = std::exchange(pending_commands_, {});
+    std::uint64_t seq = first_number_;
     for (auto begin = all.begin(); begin != all.end();) {
-        const auto last =
-            std::find_if(begin, all.end(), [](const Waiting& one) { return !one.command.empty(); });
+        const auto last = std::find_if(
+            begin, all.end(), [](const PendingCommand& one) { return !one.command.empty(); });
         const bool takes = chosen(*last, seq);
         bytes_ -= takes ? last->command.size() : 0;
         for (; begin != std::next(last); ++begin, ++seq) {
-            if (takes && (seq <= sent_ || keep_numbers)) {
-                waiting_.push_back(
+            if (takes && (seq <= highest_sent_number_ || keep_numbers)) {
+                pending_commands_.push_back(
                     {{}, begin->behind, 0, 0, refusal, kNoSlot, begin->packet_id != 0});
                 bytes_ += refusal.size();
             } else if (takes) {
-                --unsent_;
+                --unsent_count_;
             }
-            if (takes && seq <= sent_) {
-                ++taken.sent_;
+            if (takes && seq <= highest_sent_number_) {
+                ++taken.highest_sent_number_;
                 begin->tag.sent_before = true;
             }
-            (takes ? taken.waiting_ : waiting_).push_back(std::move(*begin));
+            (takes ? taken.pending_commands_ : pending_commands_).push_back(std::move(*begin));
         }
     }
     return taken;
 }
 
 void UnansweredCommands::report_lost(SubmitterEvents& events) const {
-    std::uint64_t seq = first_;
-    for (const Waiting& one : waiting_) {
-        node::report_lost(events, one.tag, seq++ <= sent_);
+    std::uint64_t seq = first_number_;
+    for (const PendingCommand& one : pending_commands_) {
+        node::report_lost(events, one.tag, seq++ <= highest_sent_number_);
     }
 }
 
 void UnansweredCommands::encode_unsent(StreamId stream, std::size_t bytes_max,
                                        std::string& frames) {
-    std::size_t at = waiting_.size() - unsent_;
-    auto next = waiting_.begin() + static_cast<std::ptrdiff_t>(at);
-    for (; next != waiting_.end() && frames.size() < bytes_max; ++next, ++at) {
-        const Waiting& one = *next;
+    std::size_t at = pending_commands_.size() - unsent_count_;
+    auto next = pending_commands_.begin() + static_cast<std::ptrdiff_t>(at);
+    for (; next != pending_commands_.end() && frames.size() < bytes_max; ++next, ++at) {
+        const PendingCommand& one = *next;
         if (one.command.empty()) {
             continue;
         }
-        // A run goes as a whole, also if a leader has cut it and applied its beginning.
+        // A run is sent again as a whole, even if a leader has already applied its first messages.
         const auto kind = static_cast<CommandKind>(one.command.front());
         frame_in_place(frames, [&](std::string& out) {
-            encode_header({kind, stream, first_ + at - one.place, one.behind}, out);
+            encode_header({kind, stream, first_number_ + at - one.position_in_run, one.behind},
+                          out);
             out.append(one.command, 1);
         });
     }
-    sent_ = std::max(sent_, first_ + at - 1);
-    unsent_ = waiting_.size() - at;
+    highest_sent_number_ = std::max(highest_sent_number_, first_number_ + at - 1);
+    unsent_count_ = pending_commands_.size() - at;
 }
 
-void UnansweredCommands::send_again(std::uint64_t applied) {
-    const std::uint64_t done = applied >= first_ ? applied - first_ + 1 : 0;
-    unsent_ = waiting_.size() - std::min<std::uint64_t>(done, waiting_.size());
-    sent_ = std::max(sent_, next() - unsent_ - 1);  // behind a split, `applied` is beyond all
+void UnansweredCommands::mark_unsent_after(std::uint64_t applied) {
+    const std::uint64_t done = applied >= first_number_ ? applied - first_number_ + 1 : 0;
+    unsent_count_ =
+        pending_commands_.size() - std::min<std::uint64_t>(done, pending_commands_.size());
+    highest_sent_number_ = std::max(
+        highest_sent_number_,
+        next_number() - unsent_count_ - 1);  // After a split, `applied` exceeds all numbers.
 }
 
-UnansweredCommands::Waiting UnansweredCommands::pop() {
-    Waiting front = std::move(waiting_.front());
-    waiting_.pop_front();
-    unsent_ = std::min(unsent_, waiting_.size());
+UnansweredCommands::PendingCommand UnansweredCommands::pop() {
+    PendingCommand front = std::move(pending_commands_.front());
+    pending_commands_.pop_front();
+    unsent_count_ = std::min(unsent_count_, pending_commands_.size());
     bytes_ -= front.command.size();
-    ++first_;
+    ++first_number_;
     return front;
 }
 
-void UnansweredCommands::pop_range(std::uint64_t count, std::string& packet_ids) {
+void UnansweredCommands::pop_run_messages(std::uint64_t count, std::string& packet_ids) {
     for (bool is_last = false; count != 0 && !is_last; --count) {
-        const Waiting& front = waiting_.front();
+        const PendingCommand& front = pending_commands_.front();
         packet_ids.push_back(static_cast<char>(front.packet_id));
         packet_ids.push_back(static_cast<char>(front.packet_id >> 8U));
         is_last = !front.command.empty();
         bytes_ -= front.command.size();
-        waiting_.pop_front();
-        ++first_;
+        pending_commands_.pop_front();
+        ++first_number_;
     }
-    unsent_ = std::min(unsent_, waiting_.size());
+    unsent_count_ = std::min(unsent_count_, pending_commands_.size());
 }
 
-// A leader may have applied the run itself, and then answers in ranges.
-bool UnansweredCommands::pop_withdrawn(const CommandResult& result) {
-    if (!waiting_.front().was_of_run) {
+// A leader may have applied the run before it was withdrawn, and then answers in ranges.
+bool UnansweredCommands::pop_messages_of_withdrawn_run(const CommandResult& result) {
+    if (!pending_commands_.front().is_from_withdrawn_run) {
         return false;
     }
-    for (std::uint64_t count = range_of(result); count != 0 && !waiting_.empty(); --count) {
+    for (std::uint64_t count = range_of(result); count != 0 && !pending_commands_.empty();
+         --count) {
         pop();
     }
     return true;
@@ -239,49 +247,50 @@ std::string UnsentAcks::take() {
 void UncreditedPublishes::add(const Publish& publish, std::uint64_t before) {
     CommandHeader place;
     place.seq = before;
-    bytes_ += frame_in_place(frames_, [&](std::string& out) { encode(place, publish, out); });
+    bytes_ +=
+        frame_in_place(unsent_frames_, [&](std::string& out) { encode(place, publish, out); });
 }
 
 std::string UncreditedPublishes::take(std::uint64_t unsent, bool all, MonoMs now) {
     std::string later;
     if (!all) {
-        ByteReader left(frames_);
+        ByteReader left(unsent_frames_);
         ByteReader ahead = left;
         std::string_view command;
         while (next_frame(ahead, command) && number_of(command) <= unsent) {
             left = ahead;
         }
         later = left.rest();
-        frames_.resize(frames_.size() - later.size());
+        unsent_frames_.resize(unsent_frames_.size() - later.size());
     }
-    if (!frames_.empty() && probe_ == 0) {
-        probe_ = bytes_;
-        probe_at_ = now;
+    if (!unsent_frames_.empty() && round_trip_probe_bytes_left_ == 0) {
+        round_trip_probe_bytes_left_ = bytes_;
+        round_trip_probe_sent_at_ = now;
     }
-    return std::exchange(frames_, std::move(later));
+    return std::exchange(unsent_frames_, std::move(later));
 }
 
-std::string UncreditedPublishes::take_back() {
-    bytes_ -= std::min(bytes_, frames_.size());
-    return std::exchange(frames_, {});
+std::string UncreditedPublishes::withdraw_all_frames() {
+    bytes_ -= std::min(bytes_, unsent_frames_.size());
+    return std::exchange(unsent_frames_, {});
 }
 
-void UncreditedPublishes::credit(std::size_t bytes, MonoMs now) {
-    constexpr MonoMs kSlowMs = 200;  // halves the window
-    constexpr MonoMs kFastMs = 100;  // doubles it, up to the configured one
+void UncreditedPublishes::on_bytes_credited(std::size_t bytes, MonoMs now) {
+    constexpr MonoMs kSlowMs = 200;  // A slower round trip halves the window.
+    constexpr MonoMs kFastMs = 100;  // A faster one doubles it, up to the configured size.
     constexpr std::size_t kWindowMin = 4096;
     bytes_ -= std::min(bytes_, bytes);
-    if (probe_ == 0) {
+    if (round_trip_probe_bytes_left_ == 0) {
         return;
     }
-    probe_ -= std::min(probe_, bytes);
-    if (probe_ != 0) {
+    round_trip_probe_bytes_left_ -= std::min(round_trip_probe_bytes_left_, bytes);
+    if (round_trip_probe_bytes_left_ != 0) {
         return;
     }
-    if (now - probe_at_ > kSlowMs) {
-        window_ = std::max(window_ / 2, kWindowMin);
-    } else if (now - probe_at_ < kFastMs) {
-        window_ = std::min(window_ * 2, window_max_);
+    if (now - round_trip_probe_sent_at_ > kSlowMs) {
+        window_bytes_ = std::max(window_bytes_ / 2, kWindowMin);
+    } else if (now - round_trip_probe_sent_at_ < kFastMs) {
+        window_bytes_ = std::min(window_bytes_ * 2, window_bytes_max_);
     }
 }
 

@@ -35,7 +35,7 @@ struct UnnumberedCommand {
     Slot slot = kNoSlot;
     GroupId set{};
     // The first unanswered number when this command came; CommandHeader::behind reaches back to it.
-    std::optional<std::uint64_t> oldest{};
+    std::optional<std::uint64_t> oldest_unanswered_number{};
 };
 
 // Reports that a command's result is lost, unless nobody waits for that result.
@@ -48,68 +48,71 @@ inline void report_lost(SubmitterEvents& events, const CommandTag& tag, bool sen
 // A channel's unanswered commands, in the order of their numbers. Each message of a run has one.
 class UnansweredCommands {
 public:
-    struct Waiting {
+    struct PendingCommand {
         CommandTag tag;
         std::uint32_t behind = 0;     // commands waiting when it came: CommandHeader::behind
         std::uint16_t packet_id = 0;  // 0: the command is not part of a run
-        std::uint16_t place = 0;      // in its run
+        std::uint16_t position_in_run = 0;
         // The command as strip_header() gives it. In a run only the last message has it, so that it
         // stays until all of them are answered.
         std::string command;
-        Slot slot = kNoSlot;      // the command follows this slot at a split; not for a run
-        bool was_of_run = false;  // a message of a run that was replaced by a refusal
-        GroupId covered{};        // the set that the command is for, if sent to its partner
+        Slot slot = kNoSlot;  // the command follows this slot at a split; not for a run
+        bool is_from_withdrawn_run = false;  // A refusal has replaced its run.
+        GroupId covered_set{};  // the set that the command is for, if sent to its partner
     };
 
     UnansweredCommands() = default;
-    explicit UnansweredCommands(std::uint64_t first) : first_(first), sent_(first - 1) {}
+    explicit UnansweredCommands(std::uint64_t first)
+        : first_number_(first), highest_sent_number_(first - 1) {}
 
     void add(std::string&& command, const CommandTag& tag, Slot slot = kNoSlot,
-             GroupId covered = {});
+             GroupId covered_set = {});
     void add(UnnumberedCommand one);
     // Visits each command with its number. The unanswered rest of a run is cut into runs of one
     // topic.
     using Visit = absl::FunctionRef<void(std::uint64_t seq, UnnumberedCommand one)>;
     void for_each(Visit visit) const;
     // Returns the command with this tag, or null if it has had its result.
-    [[nodiscard]] const Waiting* find(const CommandTag& tag) const;
+    [[nodiscard]] const PendingCommand* find(const CommandTag& tag) const;
     // Takes out a command that is no run, or replaces it by a refusal. With `keep_numbers` it is
     // always replaced. Returns true if it was never sent.
     bool withdraw(const CommandTag& tag, bool keep_numbers);
     // Withdraws all commands that `chosen` picks, which sees a run as its last message and first
-    // number. Returns them in order, with sent() at the last of them that was sent.
-    using Choose = absl::FunctionRef<bool(const Waiting&, std::uint64_t seq)>;
-    UnansweredCommands take_out(Choose chosen, bool keep_numbers);
+    // number. Returns them in order, with highest_sent_number() at the last of them that was sent.
+    using CommandPredicate = absl::FunctionRef<bool(const PendingCommand&, std::uint64_t seq)>;
+    UnansweredCommands withdraw_if(CommandPredicate chosen, bool keep_numbers);
     // Calls SubmitterEvents::on_result_lost() for each command.
     void report_lost(SubmitterEvents& events) const;
 
     // Appends frames of unsent commands, until `frames` has `bytes_max`.
     void encode_unsent(StreamId stream, std::size_t bytes_max, std::string& frames);
     // Effect: the commands with a higher number than `applied` count as unsent.
-    void send_again(std::uint64_t applied = 0);
+    void mark_unsent_after(std::uint64_t applied = 0);
 
     // Both take off the front: one command, or up to `count` messages of one run. The packet ids of
     // those are appended, as a u16 each.
-    Waiting pop();
-    void pop_range(std::uint64_t count, std::string& packet_ids);
+    PendingCommand pop();
+    void pop_run_messages(std::uint64_t count, std::string& packet_ids);
     // Removes the messages of a withdrawn run that the result is for. Returns whether it did.
-    bool pop_withdrawn(const CommandResult& result);
+    bool pop_messages_of_withdrawn_run(const CommandResult& result);
 
-    [[nodiscard]] const std::deque<Waiting>& waiting() const { return waiting_; }
+    [[nodiscard]] const std::deque<PendingCommand>& waiting() const { return pending_commands_; }
     [[nodiscard]] std::size_t bytes() const { return bytes_; }
-    [[nodiscard]] std::size_t unsent() const { return unsent_; }
+    [[nodiscard]] std::size_t unsent_count() const { return unsent_count_; }
     // These return the numbers of the first waiting command, the next to add, and the highest sent.
-    [[nodiscard]] std::uint64_t first() const { return first_; }
-    [[nodiscard]] std::uint64_t next() const { return first_ + waiting_.size(); }
-    [[nodiscard]] std::uint64_t sent() const { return sent_; }
+    [[nodiscard]] std::uint64_t first_number() const { return first_number_; }
+    [[nodiscard]] std::uint64_t next_number() const {
+        return first_number_ + pending_commands_.size();
+    }
+    [[nodiscard]] std::uint64_t highest_sent_number() const { return highest_sent_number_; }
 
 private:
-    void for_each_of_run(std::uint64_t last, const Waiting& run, Visit visit) const;
+    void for_each_of_run(std::uint64_t last, const PendingCommand& run, Visit visit) const;
 
-    std::deque<Waiting> waiting_;
-    std::uint64_t first_ = 1;
-    std::uint64_t sent_ = 0;
-    std::size_t unsent_ = 0;  // at the end of waiting_
+    std::deque<PendingCommand> pending_commands_;
+    std::uint64_t first_number_ = 1;
+    std::uint64_t highest_sent_number_ = 0;
+    std::size_t unsent_count_ = 0;  // The unsent commands are the last ones.
     std::size_t bytes_ = 0;
 };
 
@@ -134,26 +137,26 @@ private:
 class UncreditedPublishes {
 public:
     explicit UncreditedPublishes(std::size_t window_max = 0)
-        : window_max_(window_max), window_(window_max) {}
+        : window_bytes_max_(window_max), window_bytes_(window_max) {}
 
     // Adds a publish that precedes the command with the number `before`.
     void add(const Publish& publish, std::uint64_t before);
     // Takes out the frames that come in front of the command `unsent`, or `all`.
     [[nodiscard]] std::string take(std::uint64_t unsent, bool all, MonoMs now);
     // Takes out all frames, which then count as never added.
-    [[nodiscard]] std::string take_back();
-    void credit(std::size_t bytes, MonoMs now);
+    [[nodiscard]] std::string withdraw_all_frames();
+    void on_bytes_credited(std::size_t bytes, MonoMs now);
 
-    [[nodiscard]] bool has_unsent() const { return !frames_.empty(); }
-    [[nodiscard]] bool has_capacity() const { return bytes_ < window_; }
+    [[nodiscard]] bool has_unsent() const { return !unsent_frames_.empty(); }
+    [[nodiscard]] bool has_capacity() const { return bytes_ < window_bytes_; }
 
 private:
-    std::size_t window_max_;
-    std::size_t window_;
-    std::string frames_;
-    std::size_t bytes_ = 0;  // sent and not credited, and frames_
-    std::size_t probe_ = 0;  // to be credited until the probe is back; 0: none
-    MonoMs probe_at_ = 0;
+    std::size_t window_bytes_max_;
+    std::size_t window_bytes_;
+    std::string unsent_frames_;
+    std::size_t bytes_ = 0;                        // It includes the unsent frames.
+    std::size_t round_trip_probe_bytes_left_ = 0;  // The round trip ends once these are credited.
+    MonoMs round_trip_probe_sent_at_ = 0;
 };
 
 }  // namespace causeway::node

@@ -94,13 +94,13 @@ private:
     Sink& sink_;
 };
 
-// Effect: appends the record's fields.
+// Appends the record's fields.
 void write_tagged(const auto& record, std::string& out) {
     flat::Append sink(out);
     TaggedWriter<flat::Append>(sink).content(record);
 }
 
-[[nodiscard]] std::string tagged_bytes(const auto& record) {
+[[nodiscard]] std::string encode_tagged(const auto& record) {
     std::string bytes;
     write_tagged(record, bytes);
     return bytes;
@@ -114,28 +114,29 @@ bool read_tagged(std::string_view bytes, T& record);
 class TaggedReader {
 public:
     // `whole` holds the field's bytes including its tag and size.
-    TaggedReader(const Field& field, std::string_view whole) : field_(field), whole_(whole) {}
-    [[nodiscard]] bool failed() const { return took_ == Took::kBad; }
+    TaggedReader(const Field& field, std::string_view whole)
+        : field_(field), encoded_field_(whole) {}
+    [[nodiscard]] bool failed() const { return decode_outcome_ == Took::kBad; }
 
     void field(std::uint64_t tag, const char*, auto& value) {
         if (tag == field_.tag) {
-            took_ = took(decode_value(value));
+            decode_outcome_ = took(decode_value(value));
         }
     }
     void unless_zero(std::uint64_t tag, const char* name, auto& value) { field(tag, name, value); }
     void maybe(std::uint64_t tag, const char*, auto& value) {
         if (tag == field_.tag) {
-            took_ = took(decode_value(value.emplace()));
+            decode_outcome_ = took(decode_value(value.emplace()));
         }
     }
     void embedded(std::uint64_t tag, const char*, auto& value, auto /*encode*/, auto decode) {
         if (tag == field_.tag) {
-            took_ = took(decode(field_.bytes, value));
+            decode_outcome_ = took(decode(field_.bytes, value));
         }
     }
     void repeated(std::uint64_t tag, const char*, auto& items, std::size_t count_max) {
         if (tag == field_.tag) {
-            took_ = took(items.size() < count_max && decode_value(items.emplace_back()));
+            decode_outcome_ = took(items.size() < count_max && decode_value(items.emplace_back()));
         }
     }
     template <typename Map>
@@ -144,21 +145,21 @@ public:
             typename Map::mapped_type value;
             const bool sound = map.size() < count_max && decode_value(value);
             auto key = key_of(value);
-            took_ = took(sound && map.emplace(std::move(key), std::move(value)).second);
+            decode_outcome_ = took(sound && map.emplace(std::move(key), std::move(value)).second);
         }
     }
     template <typename Map>
     void entries(std::uint64_t tag, const char*, Map& map, std::size_t count_max) {
         if (tag == field_.tag) {
             std::pair<typename Map::key_type, typename Map::mapped_type> entry;
-            took_ = took(map.size() < count_max && decode_value(entry) &&
-                         map.emplace(std::move(entry)).second);
+            decode_outcome_ = took(map.size() < count_max && decode_value(entry) &&
+                                   map.emplace(std::move(entry)).second);
         }
     }
     void since(std::uint32_t /*level*/, bool /*written*/, auto describe) { describe(); }
     void unknown(std::string& extra) const {
-        if (took_ == Took::kUnknown) {
-            extra.append(whole_);
+        if (decode_outcome_ == Took::kUnknown) {
+            extra.append(encoded_field_);
         }
     }
 
@@ -182,8 +183,8 @@ private:
     }
 
     const Field& field_;
-    std::string_view whole_;
-    Took took_ = Took::kUnknown;
+    std::string_view encoded_field_;
+    Took decode_outcome_ = Took::kUnknown;
 };
 
 template <typename T>

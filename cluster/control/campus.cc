@@ -25,7 +25,7 @@ void adopt_slot_map(const SlotMap& slots, Model& model) {
 }
 
 // Removes the new sets that the promoted cut lacks. They count as children of abandoned splits.
-void drop_newcomers(const Campus& promoted, Model& model) {
+void drop_sets_missing_from_cut(const Campus& promoted, Model& model) {
     GroupId last = std::max(model.growth.last_child, promoted.cut.last_child);
     std::erase_if(model.groups, [&](const auto& group) {
         const bool is_new = group.first && model.slots.count(group.first) == 0 &&
@@ -75,7 +75,7 @@ bool is_local_to_campus(std::string_view kind) {
     return kind == "alarms" || kind == "console" || kind == "trace";
 }
 
-bool changes_what_is_copied(const Command& command) {
+bool changes_replicated_content(const Command& command) {
     if (const auto* put = std::get_if<PutDocument>(&command)) {
         return !is_local_to_campus(put->kind);
     }
@@ -87,7 +87,7 @@ bool changes_what_is_copied(const Command& command) {
            std::holds_alternative<ResealRules>(command) || std::holds_alternative<Grow>(command);
 }
 
-void serve_by_force(const CampusCut& cut, std::uint64_t era, Campus& own) {
+void apply_forced_promotion(const CampusCut& cut, std::uint64_t era, Campus& own) {
     own.role = CampusRole::kFirst;
     own.generation = std::max(own.generation, cut.generation) + 1;
     own.forced = true;
@@ -122,7 +122,7 @@ Code set_campus(const Campus& wanted, Model& model) {
     }
     if (promotes) {
         now.newcomers.clear();
-        drop_newcomers(now, model);
+        drop_sets_missing_from_cut(now, model);
     } else if (now.role == CampusRole::kSealed) {
         stop_growth(GiveUp::kCancelled, model.growth);
     }

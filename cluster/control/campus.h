@@ -17,12 +17,12 @@ namespace causeway::control {
 // Returns whether each campus has its own documents of this kind. All other kinds are copied.
 [[nodiscard]] bool is_local_to_campus(std::string_view kind);
 // Returns whether the command changes what a second campus copies, which only the first may do.
-[[nodiscard]] bool changes_what_is_copied(const Command& command);
+[[nodiscard]] bool changes_replicated_content(const Command& command);
 
 // Replaces the model's campus state. Any result but kOk leaves the model unchanged.
 Code set_campus(const Campus& wanted, Model& model);
 
 // Starts a new generation after an offline promotion, so that the other campus will seal itself.
-void serve_by_force(const CampusCut& cut, std::uint64_t era, Campus& own);
+void apply_forced_promotion(const CampusCut& cut, std::uint64_t era, Campus& own);
 
 }  // namespace causeway::control

@@ -66,8 +66,10 @@ struct PutRules {
     RuleVersion rules;
 };
 
+// `base`: nothing is done (kStale) unless this version is the active one, or `version` is already.
 struct ActivateRules {
     std::uint64_t version = 0;
+    std::optional<std::uint64_t> base{};
 };
 
 // `expected`: the revision of the document that is replaced; 0: there must be none; kAnyDocument:

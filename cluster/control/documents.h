@@ -42,24 +42,26 @@ public:
         // NOLINTEND(readability-identifier-naming)
 
         Iterator() = default;
-        explicit Iterator(const std::shared_ptr<const value_type>* at) : at_(at) {}
-        reference operator*() const { return **at_; }
-        pointer operator->() const { return at_->get(); }
+        explicit Iterator(const std::shared_ptr<const value_type>* at) : position_(at) {}
+        reference operator*() const { return **position_; }
+        pointer operator->() const { return position_->get(); }
         Iterator& operator++() {
-            ++at_;
+            ++position_;
             return *this;
         }
-        Iterator operator++(int) { return Iterator(at_++); }
+        Iterator operator++(int) { return Iterator(position_++); }
         bool operator==(const Iterator&) const = default;
 
     private:
-        const std::shared_ptr<const value_type>* at_ = nullptr;
+        const std::shared_ptr<const value_type>* position_ = nullptr;
     };
 
-    [[nodiscard]] Iterator begin() const { return Iterator(entries_.data()); }
-    [[nodiscard]] Iterator end() const { return Iterator(entries_.data() + entries_.size()); }
-    [[nodiscard]] std::size_t size() const { return entries_.size(); }
-    [[nodiscard]] bool empty() const { return entries_.empty(); }
+    [[nodiscard]] Iterator begin() const { return Iterator(sorted_entries_.data()); }
+    [[nodiscard]] Iterator end() const {
+        return Iterator(sorted_entries_.data() + sorted_entries_.size());
+    }
+    [[nodiscard]] std::size_t size() const { return sorted_entries_.size(); }
+    [[nodiscard]] bool empty() const { return sorted_entries_.empty(); }
     [[nodiscard]] Iterator lower_bound(const key_type& key) const;
     [[nodiscard]] Iterator find(const key_type& key) const;
     [[nodiscard]] bool contains(const key_type& key) const { return find(key) != end(); }
@@ -72,13 +74,13 @@ public:
     void erase(const key_type& key);
 
     // Returns the sorted keys of the documents that were added, changed or removed since `before`.
-    [[nodiscard]] std::vector<key_type> changed_since(const Documents& before) const;
-    bool operator==(const Documents& other) const { return changed_since(other).empty(); }
+    [[nodiscard]] std::vector<key_type> keys_changed_since(const Documents& before) const;
+    bool operator==(const Documents& other) const { return keys_changed_since(other).empty(); }
 
 private:
-    [[nodiscard]] std::size_t index_of(const key_type& key) const;
+    [[nodiscard]] std::size_t lower_bound_index(const key_type& key) const;
 
-    std::vector<std::shared_ptr<const value_type>> entries_;
+    std::vector<std::shared_ptr<const value_type>> sorted_entries_;
 };
 
 }  // namespace causeway::control

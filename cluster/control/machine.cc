@@ -200,7 +200,7 @@ Outcome Machine::apply(Index index, std::string_view command) {
     if (model_.cluster_id.empty() && !std::holds_alternative<CreateCluster>(*decoded)) {
         return refuse(Code::kNotCreated);
     }
-    if (!serves(model_.campus) && changes_what_is_copied(*decoded)) {
+    if (!serves(model_.campus) && changes_replicated_content(*decoded)) {
         return refuse(Code::kStandby);
     }
     return std::visit([&](const auto& known) { return on(known); }, *decoded);
@@ -255,7 +255,7 @@ void Machine::refound(const Refounding& how) {
         members = {};
     }
     stop_growth(GiveUp::kRecovered, model_.growth);
-    how.promoted_to ? serve_by_force(*how.promoted_to, how.era, model_.campus)
+    how.promoted_to ? apply_forced_promotion(*how.promoted_to, how.era, model_.campus)
                     : forget_other_campus(model_.campus);
     model_.documents_revision += how.skipped_revisions;
     on(RaiseLevel{how.level, true});
@@ -491,6 +491,10 @@ Outcome Machine::on(const ActivateRules& command) {
     const bool to_folders = command.version == 0 && model_.level >= kLevelOfFolderRules;
     if (!to_folders && find_rules(model_, command.version) == nullptr) {
         return refuse(Code::kUnknownVersion);
+    }
+    const std::uint64_t active = model_.active_rules;
+    if (command.base && *command.base != active && command.version != active) {
+        return {.code = Code::kStale, .node = {}, .version = active};
     }
     model_.active_rules = command.version;
     return {.code = Code::kOk, .node = {}, .version = command.version};

@@ -221,7 +221,10 @@ void fields(auto& a, flat::Is<SetMembers> auto& v) {
 
 void fields(auto& a, flat::Is<PutRules> auto& v) { a.field(1, "rule version", v.rules); }
 
-void fields(auto& a, flat::Is<ActivateRules> auto& v) { a.field(1, "version", v.version); }
+void fields(auto& a, flat::Is<ActivateRules> auto& v) {
+    a.field(1, "version", v.version);
+    a.since(22, v.base.has_value(), [&] { a.maybe(2, "version that must be active", v.base); });
+}
 
 void fields(auto& a, flat::Is<PutDocument> auto& v) {
     a.field(1, "kind", v.kind);

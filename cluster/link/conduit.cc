@@ -4,23 +4,23 @@
 
 namespace causeway::link {
 
-DirectConduit::DirectConduit(io::Loop& loop, const Dial& dial, Owner& owner)
-    : owner_(owner),
+DirectConduit::DirectConduit(io::Loop& loop, const DialOptions& dial, Owner& owner)
+    : event_receiver_(owner),
       unacknowledged_limit_ms_(dial.unacknowledged_limit_ms),
-      stream_(io::TcpStream::connect(loop, dial.to, *this)) {}
+      tcp_stream_(io::TcpStream::connect(loop, dial.to, *this)) {}
 
 DirectConduit::DirectConduit(io::StreamPtr accepted, ssl_ctx_st* server, Owner& owner)
-    : owner_(owner), stream_(std::move(accepted)) {
-    if (auto session = io::TlsSession::server(server); session && stream_ != nullptr) {
-        stream_->start(*this, std::move(*session));
+    : event_receiver_(owner), tcp_stream_(std::move(accepted)) {
+    if (auto session = io::TlsSession::server(server); session && tcp_stream_ != nullptr) {
+        tcp_stream_->start(*this, std::move(*session));
     }
 }
 
 void DirectConduit::on_open(io::Stream& stream) {
     if (unacknowledged_limit_ms_ != 0) {
-        stream_->set_unacknowledged_limit(unacknowledged_limit_ms_);
+        tcp_stream_->set_unacknowledged_limit(unacknowledged_limit_ms_);
     }
-    owner_.on_open(certified_name(stream.tls()));
+    event_receiver_.on_open(certified_name(stream.tls()));
 }
 
 }  // namespace causeway::link

@@ -14,18 +14,18 @@ namespace causeway::link {
 // The destructor closes the socket, and no event follows. It may be called from within an event.
 class Conduit {
 public:
-    using Name = tl::expected<Certified, Refusal>;
+    using PeerCertificateName = tl::expected<Certified, Refusal>;
 
     // Receives a conduit's events, which mean the same as those of io::StreamOwner.
     class Owner {
     public:
         virtual ~Owner() = default;
         // The connection is open. `name` is the name in the other end's certificate.
-        virtual void on_open(Name name) = 0;
+        virtual void on_open(PeerCertificateName name) = 0;
         virtual void on_bytes(std::string_view bytes) = 0;
         virtual void on_end(io::StreamEnd end, const std::string& why) = 0;
     };
-    struct Dial {
+    struct DialOptions {
         io::ConnectOptions to;
         unsigned unacknowledged_limit_ms = 0;
     };
@@ -43,32 +43,32 @@ public:
 // A conduit whose socket is on the owner's loop.
 class DirectConduit final : public Conduit, io::StreamOwner {
 public:
-    DirectConduit(io::Loop& loop, const Dial& dial, Owner& owner);
+    DirectConduit(io::Loop& loop, const DialOptions& dial, Owner& owner);
     // Wraps an accepted stream. If that is null, or TLS lacks memory, the owner gets no event.
     DirectConduit(io::StreamPtr accepted, ssl_ctx_st* server, Owner& owner);
 
-    void write(std::string_view bytes) override { stream_->write(bytes); }
-    void write(SharedBytes piece) override { stream_->write(std::move(piece)); }
-    void close_after_flush() override { io::TcpStream::close_after_flush(std::move(stream_)); }
+    void write(std::string_view bytes) override { tcp_stream_->write(bytes); }
+    void write(SharedBytes piece) override { tcp_stream_->write(std::move(piece)); }
+    void close_after_flush() override { io::TcpStream::close_after_flush(std::move(tcp_stream_)); }
     [[nodiscard]] std::size_t queued_bytes() const override {
-        return stream_ != nullptr ? stream_->queued_bytes() : 0;
+        return tcp_stream_ != nullptr ? tcp_stream_->queued_bytes() : 0;
     }
     void set_reading(bool reading) override {
-        reading ? stream_->resume_reading() : stream_->pause_reading();
+        reading ? tcp_stream_->resume_reading() : tcp_stream_->pause_reading();
     }
 
 private:
     void on_open(io::Stream& stream) override;
-    void on_bytes(io::Stream&, std::string_view bytes) override { owner_.on_bytes(bytes); }
+    void on_bytes(io::Stream&, std::string_view bytes) override { event_receiver_.on_bytes(bytes); }
     void on_writable(io::Stream&) override {}
     // Copies `why`, because the stream owns that text and the owner may destroy the stream.
     void on_end(io::Stream&, io::StreamEnd end, std::string_view why) override {
-        owner_.on_end(end, std::string(why));
+        event_receiver_.on_end(end, std::string(why));
     }
 
-    Owner& owner_;
+    Owner& event_receiver_;
     unsigned unacknowledged_limit_ms_ = 0;
-    io::StreamPtr stream_;
+    io::StreamPtr tcp_stream_;
 };
 
 }  // namespace causeway::link

@@ -205,7 +205,7 @@ MonoMs Hub::until_tick(MonoMs silence_ms) const {
     return io::until_beat(loop.now_ms(), std::max<MonoMs>(silence_ms / kSilentTicksMax, 1));
 }
 
-std::optional<Neighbour> Hub::neighbour(NodeId peer) const {
+std::optional<DirectlyLinkedPeer> Hub::neighbour(NodeId peer) const {
     const Peer* found = find(peer);
     if (found == nullptr || found->address.name.empty() || !found->outgoing->is_open()) {
         return std::nullopt;
@@ -213,8 +213,8 @@ std::optional<Neighbour> Hub::neighbour(NodeId peer) const {
     return found->outgoing->first_hop();
 }
 
-std::vector<Neighbour> Hub::relays() const {
-    std::vector<Neighbour> all;
+std::vector<DirectlyLinkedPeer> Hub::relays() const {
+    std::vector<DirectlyLinkedPeer> all;
     for (const auto& peer : peers_) {
         if (peer->outgoing->can_relay()) {
             all.push_back(peer->outgoing->first_hop());

@@ -52,9 +52,9 @@ public:
     // The time until the next of the ticks in which `silence_ms` is counted.
     [[nodiscard]] MonoMs until_tick(MonoMs silence_ms) const;
     // Nothing, unless our direct way to the peer is open.
-    [[nodiscard]] std::optional<Neighbour> neighbour(NodeId peer) const;
+    [[nodiscard]] std::optional<DirectlyLinkedPeer> neighbour(NodeId peer) const;
     // The neighbours that may be asked to relay.
-    [[nodiscard]] std::vector<Neighbour> relays() const;
+    [[nodiscard]] std::vector<DirectlyLinkedPeer> relays() const;
     // The line of the table that a node may connect by.
     [[nodiscard]] bool knows(NodeId id, std::string_view name) const;
     // Effect: the peer's older connection is closed; events; our way there is tried at once.
@@ -75,7 +75,7 @@ public:
     LinkEvents& events;
     Random random;
     AcceptedStatus accepted;
-    LinkLoops loops;  // Outlives the connections.
+    LinkSocketThreads loops;  // Outlives the connections.
 
 private:
     struct Peer {

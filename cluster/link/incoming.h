@@ -38,7 +38,7 @@ public:
 private:
     enum class State : std::uint8_t { kShaking, kUp, kRelaying, kClosed };
 
-    void on_open(Conduit::Name name) override;
+    void on_open(Conduit::PeerCertificateName name) override;
     void on_bytes(std::string_view bytes) override;
     void on_end(io::StreamEnd end, const std::string& why) override;
 
@@ -59,7 +59,7 @@ private:
     Certified certified_;
     Remote remote_;
     std::unique_ptr<Conduit> stream_;
-    std::unique_ptr<Splice> splice_;
+    std::unique_ptr<RelayedConnection> splice_;
     wire::FrameReader reader_;
     unsigned silent_ticks_ = 0;
     std::uint64_t ticks_ = 0;

@@ -10,35 +10,37 @@
 
 namespace causeway::link {
 
-LinkLoops::LinkLoops(io::Loop& own, std::size_t count) : hub_loop_(own) {
+LinkSocketThreads::LinkSocketThreads(io::Loop& own, std::size_t count) : owner_loop_(own) {
     for (std::size_t i = 0; i < count; ++i) {
-        loops_.push_back(std::make_shared<io::Loop>());
-        threads_.emplace_back([&loop = *loops_.back(), i] {
+        socket_loops_.push_back(std::make_shared<io::Loop>());
+        socket_threads_.emplace_back([&loop = *socket_loops_.back(), i] {
             io::name_thread("links-" + std::to_string(i));
             loop.run();
         });
     }
 }
 
-LinkLoops::~LinkLoops() {
-    for (const auto& one : loops_) {
+LinkSocketThreads::~LinkSocketThreads() {
+    for (const auto& one : socket_loops_) {
         one->post([&loop = *one] { loop.stop(); });  // This runs after its conduits have closed.
     }
-    for (std::thread& thread : threads_) {
+    for (std::thread& thread : socket_threads_) {
         thread.join();
     }
 }
 
-std::unique_ptr<Conduit> LinkLoops::connect(const Conduit::Dial& dial, Conduit::Owner& owner) {
+std::unique_ptr<Conduit> LinkSocketThreads::connect(const Conduit::DialOptions& dial,
+                                                    Conduit::Owner& owner) {
     const auto make = [dial](io::Loop& loop, Conduit::Owner& events) {
         return std::make_unique<DirectConduit>(loop, dial, events);
     };
-    return loops_.empty() ? make(hub_loop_, owner) : make_remote_conduit(make, owner);
+    return socket_loops_.empty() ? make(owner_loop_, owner) : make_remote_conduit(make, owner);
 }
 
-std::unique_ptr<Conduit> LinkLoops::accept(io::StreamPtr stream, std::shared_ptr<ssl_ctx_st> server,
-                                           Conduit::Owner& owner) {
-    if (loops_.empty()) {
+std::unique_ptr<Conduit> LinkSocketThreads::accept(io::StreamPtr stream,
+                                                   std::shared_ptr<ssl_ctx_st> server,
+                                                   Conduit::Owner& owner) {
+    if (socket_loops_.empty()) {
         return std::make_unique<DirectConduit>(std::move(stream), server.get(), owner);
     }
     auto loose = std::make_unique<io::LooseStream>();
@@ -51,15 +53,16 @@ std::unique_ptr<Conduit> LinkLoops::accept(io::StreamPtr stream, std::shared_ptr
     return make_remote_conduit(std::move(make), owner);
 }
 
-std::unique_ptr<Conduit> LinkLoops::make_remote_conduit(RemoteConduit::Make make,
-                                                        Conduit::Owner& owner) {
-    const auto least = std::ranges::min_element(loops_, {}, &std::shared_ptr<io::Loop>::use_count);
-    return std::make_unique<RemoteConduit>(hub_loop_, *least, std::move(make), owner);
+std::unique_ptr<Conduit> LinkSocketThreads::make_remote_conduit(RemoteConduit::ConduitFactory make,
+                                                                Conduit::Owner& owner) {
+    const auto least =
+        std::ranges::min_element(socket_loops_, {}, &std::shared_ptr<io::Loop>::use_count);
+    return std::make_unique<RemoteConduit>(owner_loop_, *least, std::move(make), owner);
 }
 
-void LinkLoops::ping(io::Task done) {
-    const auto round = after_all(loops_.size() + 1, std::move(done));
-    for (const auto& loop : loops_) {
+void LinkSocketThreads::ping(io::Task done) {
+    const auto round = after_all(socket_loops_.size() + 1, std::move(done));
+    for (const auto& loop : socket_loops_) {
         loop->post([round] { round->arrive(); });
     }
     round->arrive();

@@ -12,27 +12,29 @@
 
 namespace causeway::link {
 
-class LinkLoops {
+class LinkSocketThreads {
 public:
     // Starts `count` threads. If that is 0, all sockets run on the loop `own`.
-    LinkLoops(io::Loop& own, std::size_t count);
+    LinkSocketThreads(io::Loop& own, std::size_t count);
     // All conduits must have been destroyed before this object is.
-    ~LinkLoops();
-    LinkLoops(const LinkLoops&) = delete;
-    LinkLoops& operator=(const LinkLoops&) = delete;
+    ~LinkSocketThreads();
+    LinkSocketThreads(const LinkSocketThreads&) = delete;
+    LinkSocketThreads& operator=(const LinkSocketThreads&) = delete;
 
-    std::unique_ptr<Conduit> connect(const Conduit::Dial& dial, Conduit::Owner& owner);
+    std::unique_ptr<Conduit> connect(const Conduit::DialOptions& dial, Conduit::Owner& owner);
     std::unique_ptr<Conduit> accept(io::StreamPtr stream, std::shared_ptr<ssl_ctx_st> server,
                                     Conduit::Owner& owner);
     // Runs `done` after every link thread has completed a turn of its loop.
     void ping(io::Task done);
 
 private:
-    std::unique_ptr<Conduit> make_remote_conduit(RemoteConduit::Make make, Conduit::Owner& owner);
+    std::unique_ptr<Conduit> make_remote_conduit(RemoteConduit::ConduitFactory make,
+                                                 Conduit::Owner& owner);
 
-    io::Loop& hub_loop_;
-    std::vector<std::shared_ptr<io::Loop>> loops_;  // A loop's use_count() counts its conduits.
-    std::vector<std::thread> threads_;
+    io::Loop& owner_loop_;
+    std::vector<std::shared_ptr<io::Loop>>
+        socket_loops_;  // A loop's use_count() counts its conduits.
+    std::vector<std::thread> socket_threads_;
 };
 
 }  // namespace causeway::link

@@ -77,7 +77,7 @@ void Outgoing::dial() {
 
 // Each pair of nodes begins with another relay, which spreads the load.
 void Outgoing::dial_relay() {
-    const std::vector<Neighbour> relays = hub_.relays();
+    const std::vector<DirectlyLinkedPeer> relays = hub_.relays();
     const std::size_t turn = hub_.options.self.value() + address_.id.value() + relays_tried_++;
     if (relays.empty()) {
         return wait();
@@ -205,7 +205,7 @@ void Outgoing::try_again_now() {
     route_ == Route::kDirect ? dial() : wait();
 }
 
-void Outgoing::on_open(Conduit::Name name) {
+void Outgoing::on_open(Conduit::PeerCertificateName name) {
     if (!name) {
         return refuse(name.error().certificate, name.error().why);
     }

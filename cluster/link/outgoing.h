@@ -39,7 +39,7 @@ public:
     // The detour if that is open, and else this way.
     [[nodiscard]] Outgoing& in_use() { return is_relayed() ? *detour_ : *this; }
     // Whom it has dialed last, which is the peer or a relay.
-    [[nodiscard]] const Neighbour& first_hop() const { return first_hop_; }
+    [[nodiscard]] const DirectlyLinkedPeer& first_hop() const { return first_hop_; }
     [[nodiscard]] bool can_relay() const { return is_open() && address_.relays && both_relay_; }
 
     bool send(std::string_view frames);
@@ -61,7 +61,7 @@ public:
 private:
     enum class State : std::uint8_t { kWaiting, kResolving, kConnecting, kOpen };
 
-    void on_open(Conduit::Name name) override;
+    void on_open(Conduit::PeerCertificateName name) override;
     void on_bytes(std::string_view bytes) override;
     void on_end(io::StreamEnd end, const std::string& why) override;
 
@@ -93,7 +93,7 @@ private:
     bool wanted_;
     std::unique_ptr<Outgoing> detour_;  // A seed and a detour have none.
     std::size_t relays_tried_ = 0;      // since the peer was last known to be alive
-    Neighbour first_hop_;
+    DirectlyLinkedPeer first_hop_;
     bool both_relay_ = false;  // Such a peer also sends signs of life on this connection.
     unsigned silent_ticks_ = 0;
     Place told_;                          // by itself

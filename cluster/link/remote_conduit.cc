@@ -23,12 +23,12 @@ public:
         bool first = false;
         {
             const std::lock_guard lock(mutex_);
-            first = output_.empty();
-            if (first || !output_.back().kept.empty()) {
-                output_.emplace_back();
+            first = pending_writes_.empty();
+            if (first || !pending_writes_.back().kept.empty()) {
+                pending_writes_.emplace_back();
             }
-            output_.back().copied += copied;
-            output_.back().kept = std::move(kept);
+            pending_writes_.back().copied += copied;
+            pending_writes_.back().kept = std::move(kept);
         }
         if (first) {
             socket_loop_.post([self = shared_from_this()] { self->write_output(); });
@@ -44,40 +44,41 @@ public:
 
     // --- the socket's loop ---------------------------------------------------------------------
 
-    void open(Make& make) {
-        direct_ = make(socket_loop_, *this);
-        hook_ = socket_loop_.at_turn_end([this] { count_queued(); });
+    void open(ConduitFactory& make) {
+        socket_conduit_ = make(socket_loop_, *this);
+        turn_hook_ = socket_loop_.at_turn_end([this] { update_queued_bytes(); });
     }
     void close(bool flush) {
         if (flush) {
-            direct_->close_after_flush();
+            socket_conduit_->close_after_flush();
         }
-        direct_.reset();
-        hook_ = {};
+        socket_conduit_.reset();
+        turn_hook_ = {};
     }
-    void on_open(Name name) override {
-        post_to_owner([&name](Input& input) { input.name = std::move(name); });
+    void on_open(PeerCertificateName name) override {
+        post_to_owner([&name](UndeliveredEvents& input) { input.name = std::move(name); });
     }
     void on_bytes(std::string_view bytes) override {
-        post_to_owner([this, bytes](Input& input) {
+        post_to_owner([this, bytes](UndeliveredEvents& input) {
             input.bytes += bytes;
             if (input.bytes.size() >= kUnreadBytesMax) {
                 input.paused = true;
-                direct_->set_reading(false);
+                socket_conduit_->set_reading(false);
             }
         });
     }
     void on_end(io::StreamEnd end, const std::string& why) override {
-        post_to_owner([&](Input& input) { input.end = input.end.value_or(std::pair(end, why)); });
+        post_to_owner(
+            [&](UndeliveredEvents& input) { input.end = input.end.value_or(std::pair(end, why)); });
     }
 
 private:
-    struct Output {
+    struct PendingWrite {
         std::string copied;
-        SharedBytes kept;  // is written after `copied`
+        SharedBytes kept;  // These bytes are written after `copied`.
     };
-    struct Input {
-        std::optional<Name> name;
+    struct UndeliveredEvents {
+        std::optional<PeerCertificateName> name;
         std::string bytes;
         std::optional<std::pair<io::StreamEnd, std::string>> end;
         bool posted = false;
@@ -89,8 +90,8 @@ private:
         bool first = false;
         {
             const std::lock_guard lock(mutex_);
-            change(input_);
-            first = !std::exchange(input_.posted, true);
+            change(undelivered_events_);
+            first = !std::exchange(undelivered_events_.posted, true);
         }
         if (first) {
             owner_loop_.post([self = shared_from_this()] { self->deliver_input(); });
@@ -102,13 +103,14 @@ private:
         if (!reading_) {
             return;
         }
-        Input input;
+        UndeliveredEvents input;
         {
             const std::lock_guard lock(mutex_);
-            std::swap(input, input_);
+            std::swap(input, undelivered_events_);
         }
         if (owner_ != nullptr && input.paused) {
-            socket_loop_.post([self = shared_from_this()] { self->direct_->set_reading(true); });
+            socket_loop_.post(
+                [self = shared_from_this()] { self->socket_conduit_->set_reading(true); });
         }
         if (owner_ != nullptr && input.name) {
             owner_->on_open(std::move(*input.name));
@@ -122,27 +124,27 @@ private:
     }
 
     void write_output() {
-        std::vector<Output> output;
+        std::vector<PendingWrite> output;
         {
             const std::lock_guard lock(mutex_);
-            output.swap(output_);
+            output.swap(pending_writes_);
         }
-        for (Output& one : output) {
-            counted_bytes_ += one.copied.size() + one.kept.size();
-            direct_->write(one.copied);
-            direct_->write(std::move(one.kept));
+        for (PendingWrite& one : output) {
+            bytes_queued_in_socket_ += one.copied.size() + one.kept.size();
+            socket_conduit_->write(one.copied);
+            socket_conduit_->write(std::move(one.kept));
         }
         unflushed_ = true;
     }
 
     // Turn hooks run before the loop flushes, so the socket's progress is seen one turn later.
-    void count_queued() {
+    void update_queued_bytes() {
         if (std::exchange(unflushed_, false)) {
             socket_loop_.again();
         }
-        if (counted_bytes_ != 0) {
-            const std::size_t left = direct_->queued_bytes();
-            queued_bytes_ += left - std::exchange(counted_bytes_, left);
+        if (bytes_queued_in_socket_ != 0) {
+            const std::size_t left = socket_conduit_->queued_bytes();
+            queued_bytes_ += left - std::exchange(bytes_queued_in_socket_, left);
         }
     }
 
@@ -152,36 +154,36 @@ private:
     bool reading_ = true;  // Used on the owner's loop.
 
     std::atomic<std::size_t> queued_bytes_{0};
-    std::mutex mutex_;  // Guards the next two.
-    std::vector<Output> output_;
-    Input input_;
+    std::mutex mutex_;  // It guards the writes and events below.
+    std::vector<PendingWrite> pending_writes_;
+    UndeliveredEvents undelivered_events_;
 
     // Only the socket's loop uses the following members.
-    std::unique_ptr<DirectConduit> direct_;
-    io::TurnHook hook_;
-    std::size_t counted_bytes_ = 0;  // the part of queued_bytes_ that direct_ has
+    std::unique_ptr<DirectConduit> socket_conduit_;
+    io::TurnHook turn_hook_;
+    std::size_t bytes_queued_in_socket_ = 0;  // They count in queued_bytes_ too.
     bool unflushed_ = false;
 };
 
-RemoteConduit::RemoteConduit(io::Loop& owner_loop, std::shared_ptr<io::Loop> socket_loop, Make make,
-                             Owner& owner)
+RemoteConduit::RemoteConduit(io::Loop& owner_loop, std::shared_ptr<io::Loop> socket_loop,
+                             ConduitFactory make, Owner& owner)
     : socket_loop_(std::move(socket_loop)),
-      shared_(std::make_shared<SharedState>(owner_loop, *socket_loop_, owner)) {
+      shared_state_(std::make_shared<SharedState>(owner_loop, *socket_loop_, owner)) {
     socket_loop_->post(
-        [shared = shared_, make = std::move(make)]() mutable { shared->open(make); });
+        [shared = shared_state_, make = std::move(make)]() mutable { shared->open(make); });
 }
 
 RemoteConduit::~RemoteConduit() {
-    shared_->detach_owner();
-    socket_loop_->post([shared = shared_, flush = flush_on_close_] { shared->close(flush); });
+    shared_state_->detach_owner();
+    socket_loop_->post([shared = shared_state_, flush = flush_on_close_] { shared->close(flush); });
 }
 
-void RemoteConduit::write(std::string_view bytes) { shared_->write(bytes, {}); }
+void RemoteConduit::write(std::string_view bytes) { shared_state_->write(bytes, {}); }
 
-void RemoteConduit::write(SharedBytes piece) { shared_->write({}, std::move(piece)); }
+void RemoteConduit::write(SharedBytes piece) { shared_state_->write({}, std::move(piece)); }
 
-void RemoteConduit::set_reading(bool reading) { shared_->set_reading(reading); }
+void RemoteConduit::set_reading(bool reading) { shared_state_->set_reading(reading); }
 
-std::size_t RemoteConduit::queued_bytes() const { return shared_->queued_bytes(); }
+std::size_t RemoteConduit::queued_bytes() const { return shared_state_->queued_bytes(); }
 
 }  // namespace causeway::link

@@ -18,10 +18,10 @@ public:
     static constexpr std::size_t kUnreadBytesMax = std::size_t{1} << 20;
 
     // Makes the conduit that has the socket. Called once, on the socket's loop.
-    using Make = absl::AnyInvocable<std::unique_ptr<DirectConduit>(io::Loop&, Owner&)>;
+    using ConduitFactory = absl::AnyInvocable<std::unique_ptr<DirectConduit>(io::Loop&, Owner&)>;
 
     // `socket_loop` must keep running until it has run the task that the destructor posts.
-    RemoteConduit(io::Loop& owner_loop, std::shared_ptr<io::Loop> socket_loop, Make make,
+    RemoteConduit(io::Loop& owner_loop, std::shared_ptr<io::Loop> socket_loop, ConduitFactory make,
                   Owner& owner);
     ~RemoteConduit() override;
     RemoteConduit(const RemoteConduit&) = delete;
@@ -37,7 +37,7 @@ private:
     class SharedState;
 
     std::shared_ptr<io::Loop> socket_loop_;
-    std::shared_ptr<SharedState> shared_;
+    std::shared_ptr<SharedState> shared_state_;
     bool flush_on_close_ = false;
 };
 

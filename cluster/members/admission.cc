@@ -16,7 +16,7 @@ void fields(auto& a, flat::Is<AdmissionRecord> auto& v) {
 }
 
 std::string encode(const Admission& admission) {
-    return control::tagged_bytes(AdmissionRecord{admission.id, admission.machine.snapshot()});
+    return control::encode_tagged(AdmissionRecord{admission.id, admission.machine.snapshot()});
 }
 
 std::optional<Admission> decode_admission(std::string_view bytes) {
@@ -39,7 +39,7 @@ Result<> store_admission(wal::Disk& files, const Admission& admission) {
     return store_membership(files, Membership{admission.id, true});
 }
 
-std::optional<control::Machine> stored_control(wal::Disk& files) {
+std::optional<control::Machine> read_stored_control_state(wal::Disk& files) {
     const auto image = load_control(files);
     control::Machine machine;
     if (!image || !*image || !machine.restore((*image)->state)) {

@@ -24,6 +24,6 @@ std::optional<Admission> decode_admission(std::string_view bytes);
 Result<> store_admission(wal::Disk& files, const Admission& admission);
 
 // Returns the control state of a data directory, or nullopt if it is missing or unreadable.
-std::optional<control::Machine> stored_control(wal::Disk& files);
+std::optional<control::Machine> read_stored_control_state(wal::Disk& files);
 
 }  // namespace causeway::node

@@ -7,11 +7,11 @@
 
 namespace causeway::node {
 
-std::vector<std::string> AutoSpread::due_prefixes(const control::Model& model,
-                                                  const Reports& reports, MonoMs now) {
+std::vector<std::string> AutoSpread::prefixes_to_spread(const control::Model& model,
+                                                        const Reports& reports, MonoMs now) {
     std::vector<std::string> prefixes;
     const std::map<std::string, MonoMs> before = std::exchange(busy_since_, {});
-    if (after_ms_ == 0) {
+    if (spread_after_ms_ == 0) {
         return prefixes;
     }
     for (const auto& [set, members] : model.groups) {
@@ -25,7 +25,7 @@ std::vector<std::string> AutoSpread::due_prefixes(const control::Model& model,
             }
             const auto known = before.find(load.prefix);
             MonoMs& since = busy_since_[load.prefix] = known == before.end() ? now : known->second;
-            if (now - since >= after_ms_) {
+            if (now - since >= spread_after_ms_) {
                 since = now;
                 prefixes.push_back(load.prefix);
             }

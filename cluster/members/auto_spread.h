@@ -20,16 +20,16 @@ inline constexpr std::string_view kSpreadMethod = "spread";
 class AutoSpread {
 public:
     // A prefix is due when it has been busy for `after_ms`; 0: none ever is.
-    explicit AutoSpread(MonoMs after_ms) : after_ms_(after_ms) {}
+    explicit AutoSpread(MonoMs after_ms) : spread_after_ms_(after_ms) {}
 
-    // Returns the prefixes to spread now. Call it once a round. A busy prefix is due repeatedly.
-    std::vector<std::string> due_prefixes(const control::Model& model, const Reports& reports,
-                                          MonoMs now);
+    // Returns the prefixes that have stayed busy. Call it with each round of the nodes' reports.
+    std::vector<std::string> prefixes_to_spread(const control::Model& model, const Reports& reports,
+                                                MonoMs now);
     void reset() { busy_since_.clear(); }
 
 private:
-    MonoMs after_ms_;
-    std::map<std::string, MonoMs> busy_since_;  // The reports bound its size.
+    MonoMs spread_after_ms_;
+    std::map<std::string, MonoMs> busy_since_;  // It holds only prefixes in current reports.
 };
 
 // Proposes to spread the prefix, if this node leads the set that keeps the list of such prefixes.

@@ -24,7 +24,7 @@ void fields(auto& a, flat::Is<RelayedCall> auto& v) {
 
 void Calls::call(NodeId to, std::string method, std::string body, MonoMs limit_ms, Done done) {
     if (const NodeId via = via_(to); via != to) {
-        body = control::tagged_bytes(RelayedCall{std::exchange(to, via),
+        body = control::encode_tagged(RelayedCall{std::exchange(to, via),
                                                  std::exchange(method, kRelayMethod),
                                                  std::move(body), limit_ms});
     }

@@ -72,13 +72,13 @@ bool Control::belongs(NodeId id, std::uint64_t uuid) const {
 
 void Control::on_tick() {
     founding_.tick();
-    group_.hold_elections(founding_.must_wait());
+    group_.hold_elections(founding_.must_wait_for_founders());
     group_.tick();
     calls_.on_tick();
     nudge();
     try_proposals();
     if (group_.serving()) {
-        leader_.start_round_if_due();
+        leader_.start_report_round_if_due();
     } else {
         leader_.reset();
     }
@@ -113,7 +113,7 @@ void Control::set_level_marked(std::uint32_t level) {
 
 void Control::step(GroupId group, raft::Message message) {
     if (group == control::kControlGroup && group_.replica() != nullptr) {
-        if (!founding_.must_wait() || !std::holds_alternative<raft::VoteRequest>(message.body)) {
+        if (!founding_.must_wait_for_founders() || !std::holds_alternative<raft::VoteRequest>(message.body)) {
             group_.step(std::move(message));
         }
         return;
@@ -182,7 +182,7 @@ void Control::fetch(NodeId from) {
     if (std::exchange(fetching_, true)) {
         return;
     }
-    calls_.call(from, "state", "", kCallMs, [this](bool ok, std::string_view body) {
+    calls_.call(from, "state", "", kControlCallTimeoutMs, [this](bool ok, std::string_view body) {
         fetching_ = false;
         control::Machine machine;
         if (ok && machine.restore(body)) {
@@ -198,8 +198,8 @@ void Control::on_changed() {
     // No set is led before the rise, so a leader may count on it even if this model lags.
     const std::uint32_t level = std::max(model().level, kLevelServedMin);
     core_.tell_lanes([level, rate = model().growth.bytes_per_s, keeps](Lane& lane) {
-        lane.view().keeps_for_campus = keeps;
-        lane.view().follow.copy_bytes_per_s = rate;
+        lane.view().logs_senders_for_campus = keeps;
+        lane.view().mirror_limits.copy_bytes_per_s = rate;
         lane.view().level = level;
         lane.view().router.keep_to_level(level);
     });
@@ -243,7 +243,7 @@ void Control::settle_elections() {
 
 // After a change of who belongs, an entry behind it shows that the new majority holds all there is.
 void Control::nudge() {
-    if (now() - nudged_at_ < (model().growth.split.child ? kQuickRoundMs : options_.round_ms)) {
+    if (now() - nudged_at_ < (model().growth.split.child ? kReportIntervalDuringSplitMs : options_.round_ms)) {
         return;
     }
     nudged_at_ = now();
@@ -331,7 +331,7 @@ void Control::own_report(absl::AnyInvocable<void(NodeReport)> take) {
             groups.back().mirror.copied_bytes = held->mirror().copied_bytes;
             groups.back().mirror.stranded = held->mirror().stranded;
             if (auto* leadership = held->leadership()) {
-                groups.back().prefixes = leadership->intake.prefixes().hot_prefixes();
+                groups.back().prefixes = leadership->intake.prefix_sampler().hot_prefixes();
             }
             for (const CoverStatus::With& cover : held->covers().held) {
                 part.covers.push_back({id, cover.set});

@@ -50,7 +50,7 @@ struct ControlOptions {
     // effect is given again after two rounds.
     MonoMs round_ms = 500;
     MonoMs grow_after_ms = 0;  // a set that is hot for so long splits by itself; 0: none does
-    std::uint32_t hot_load = kHotLoad;
+    std::uint32_t hot_load = kHotLoadPermille;
     MonoMs spread_after_ms = 0;  // a prefix that is busy for so long is spread; 0: none is
     // A split is given up when a node of it is silent, or its child gets no further, for so long.
     MonoMs split_patience_ms = 30'000;
@@ -78,7 +78,7 @@ public:
     [[nodiscard]] ControlGroup& group() { return group_; }
     [[nodiscard]] Calls& calls() { return calls_; }
     [[nodiscard]] Founding& founding() { return founding_; }
-    [[nodiscard]] StateWaits& waits() { return waits_; }
+    [[nodiscard]] ControlStateWaits& waits() { return waits_; }
     [[nodiscard]] const control::Model& model() const { return group_.model(); }
     // Effect: what the disk held is known, and who may lead is settled. Once, before any event.
     void begin();
@@ -214,7 +214,7 @@ private:
     MonoMs nudged_at_ = 0;
     std::map<std::uint64_t, Proposal> proposals_;
     std::uint64_t next_proposal_ = 1;
-    StateWaits waits_{options_.self, group_, clock_};
+    ControlStateWaits waits_{options_.self, group_, clock_};
 };
 
 }  // namespace causeway::node

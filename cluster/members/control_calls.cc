@@ -323,7 +323,7 @@ void Control::on_call(std::uint64_t connection, NodeId from, std::string_view na
         });
     } else if (call.method == "state") {
         control_.reply(connection, wire::Reply{call.id, true, group_.newest().snapshot()});
-    } else if (call.method == kExistsMethod) {
+    } else if (call.method == kClusterExistsMethod) {
         founding_.on_cluster_exists(from);
         control_.reply(connection, wire::Reply{call.id, true, ""});
     } else if (call.method == kRelayMethod) {
@@ -355,7 +355,7 @@ void Control::on_call(std::uint64_t connection, NodeId from, std::string_view na
                           id = call.id](const std::optional<control::Outcome>& outcome) {
             control_.reply(connection,
                            wire::Reply{id, outcome.has_value(),
-                                       outcome ? control::tagged_bytes(*outcome) : "not known"});
+                                       outcome ? control::encode_tagged(*outcome) : "not known"});
         });
     } else {
         reply(connection, call.id, refuse("no such method: " + call.method));

@@ -36,7 +36,7 @@ void ControlGroup::hold(const replica::ReplicaOptions& options, const raft::Star
                         const raft::LogReader& reader, control::Machine machine) {
     machine_ = std::move(machine);
     saved_ = machine_.model().applied;
-    schedule_ = SaveSchedule(machine_.model());
+    schedule_ = ControlStateSaveSchedule(machine_.model());
     replica_ = std::make_unique<replica::Replica>(options, start, reader, *this);
     // A program that cannot read the control state is refused its link.
     snapshots_ = std::make_unique<SnapshotExchange>(*replica_, snapshot_store_, ports_,
@@ -110,7 +110,7 @@ void ControlGroup::drain() {
     if (!replica_) {
         return;
     }
-    snapshot_store_.answer(*snapshots_);
+    snapshot_store_.deliver_queued_answers(*snapshots_);
     do {
         replica_->drain();
     } while (apply_committed());
@@ -133,7 +133,7 @@ bool ControlGroup::apply_committed() {
     }
     const auto addresses = addresses_in(machine_.model());
     const std::uint64_t rules = machine_.model().active_rules;
-    const keyring::Agreement keys = agreement_in(machine_.model());
+    const keyring::Agreement keys = key_agreement_in(machine_.model());
     const control::Growth growth = machine_.model().growth;
     const control::CampusRole role = machine_.model().campus.role;
     const std::set<std::string> paused = control::paused_sinks(machine_.model().documents);
@@ -147,7 +147,7 @@ bool ControlGroup::apply_committed() {
     replica_->on_applied(machine_.model().applied);
     save_at_once_ = save_at_once_ || addresses != addresses_in(machine_.model()) ||
                     rules != machine_.model().active_rules || growth != machine_.model().growth ||
-                    keys != agreement_in(machine_.model()) ||
+                    keys != key_agreement_in(machine_.model()) ||
                     role != machine_.model().campus.role ||
                     paused != control::paused_sinks(machine_.model().documents);
     schedule_.on_applied(clock_.mono_ms());
@@ -282,13 +282,13 @@ void ControlGroup::hold_elections(bool held) {
 }
 
 void ControlGroup::send_snapshot(GroupId, raft::Message message) {
-    snapshots_->send(std::move(message));
+    snapshots_->begin_sending(std::move(message));
 }
 
 // The state is taken now: while a save is under way, a newer transfer may begin.
 void ControlGroup::install(GroupId, const raft::SnapshotMeta& meta) {
     to_install_ = meta;
-    received_ = snapshot_store_.take_received();
+    received_ = snapshot_store_.take_received_state();
 }
 
 // What was received becomes the state, and is durable before the log speaks of it.
@@ -311,7 +311,7 @@ tl::expected<std::unique_ptr<replica::WalReader>, RecoveryError> recover_control
     control::Machine machine;
     if (image && !machine.restore(image->state)) {
         return tl::unexpected(RecoveryError{{"control is of a version this program cannot read"},
-                                            RecoveryFault::kTooNew});
+                                            RecoveryFault::kWrittenByNewerVersion});
     }
     const bool own = image && image->replica;
     if (image && !own) {

@@ -134,7 +134,7 @@ private:
     bool saving_ = false;
     bool save_at_once_ = false;
     Index saved_;
-    SaveSchedule schedule_;
+    ControlStateSaveSchedule schedule_;
 
     ControlSnapshots snapshot_store_{machine_};
     std::unique_ptr<SnapshotExchange> snapshots_;   // null when replica_ is

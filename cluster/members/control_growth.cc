@@ -45,7 +45,7 @@ void Control::found_newcomer(GroupId set) {
     core_.tell_lane(set, [set](Lane& lane) {
         if (SetReplica* empty = lane.find_set(set)) {
             // This node becomes the only voter of the new standby set. No other node may do so.
-            empty->snapshots().found_with_chunk(state::standby_chunk());
+            empty->snapshots().found_set_from_single_chunk(state::standby_chunk());
         }
     });
 }
@@ -53,7 +53,7 @@ void Control::found_newcomer(GroupId set) {
 void Control::tell_of_growth() {
     const control::Growth before = std::exchange(noted_, model().growth);
     if (before.splits != noted_.splits) {
-        ports_.tell_loops(LayoutIs{std::make_shared<const SlotMap>(model().slots)});
+        ports_.tell_loops(SlotMapUpdate{std::make_shared<const SlotMap>(model().slots)});
     }
     if (group_.serving() && before != noted_) {
         if (const std::string line = growth_log_line(before, model()); !line.empty()) {

@@ -10,9 +10,9 @@
 
 namespace causeway::node {
 
-inline constexpr MonoMs kCallMs = 1'000;
-// The time between rounds during a split, which has about twenty steps of a round or two each.
-inline constexpr MonoMs kQuickRoundMs = 50;
+inline constexpr MonoMs kControlCallTimeoutMs = 1'000;
+// The interval of the nodes' reports during a split, each of whose twenty steps needs one or two.
+inline constexpr MonoMs kReportIntervalDuringSplitMs = 50;
 
 class Control;
 
@@ -20,46 +20,46 @@ class ControlLeader {
 public:
     explicit ControlLeader(Control& control);
 
-    // Effect: begins a round if one is due. Call at each tick while this node leads.
-    void start_round_if_due();
-    // Effect: drops all that the rounds have gathered. Call at each tick while not leading.
+    // Asks all nodes for their reports if that is due. Call it at each tick while this node leads.
+    void start_report_round_if_due();
+    // Drops the collected reports and pending orders. Call it at each tick while not leading.
     void reset();
     void on_disconnected(NodeId peer);
 
 private:
     [[nodiscard]] SplitCoordinator new_split_coordinator() const;
-    [[nodiscard]] Reports recent_reports() const;
+    [[nodiscard]] Reports recent_node_reports() const;
     void create_cluster();
-    // Effect: proposes a command that must precede all other work, unless one is in flight.
-    void propose_prerequisite(const control::Command& command);
-    void act_on_reports(NodeReport own);
-    void advance_growth();
+    // Proposes a command that must precede all other work, unless one is in flight.
+    void propose_before_other_work(const control::Command& command);
+    void coordinate_from_node_reports(NodeReport own);
+    void advance_set_splits();
     void spread_busy_prefixes(const Reports& reports);
-    void request_reports(bool gateways_too);
+    void request_node_reports(bool gateways_too);
     void remove_silent_gateways(const Reports& reports);
     void send_order(const Order& order);
 
     Control& control_;
-    Balance balance_;
+    Balance leadership_balance_;
     SlowNodes slow_nodes_;
-    SplitCoordinator splits_;
+    SplitCoordinator split_coordinator_;
     AutoSpread auto_spread_;
-    bool prerequisite_in_flight_ = false;  // a command of propose_prerequisite() is in flight
-    bool awaits_own_report_ = false;       // this round waits for the lanes' report
-    struct ReceivedReport {
+    bool blocking_proposal_in_flight_ = false;
+    bool awaits_own_report_ = false;  // The round waits for this node's lanes.
+    struct ReceivedNodeReport {
         NodeReport report;
         MonoMs at = 0;
     };
-    std::map<NodeId, ReceivedReport> received_;
-    MonoMs asked_at_ = 0;
-    MonoMs asked_all_at_ = 0;  // when the gateways were last asked, which quick rounds skip
-    struct LastSent {
+    std::map<NodeId, ReceivedNodeReport> reports_by_node_;
+    MonoMs reports_requested_at_ = 0;
+    MonoMs gateway_reports_requested_at_ = 0;  // The frequent rounds of a split skip gateways.
+    struct LastMembershipAction {
         Index configuration_at;
         MonoMs at = 0;
     };
-    std::map<GroupId, LastSent> proposed_members_;
-    std::map<GroupId, LastSent> sent_orders_;
-    std::map<NodeId, MonoMs> silent_ms_;  // for how long each gateway-only member has been silent
+    std::map<GroupId, LastMembershipAction> last_membership_proposal_by_group_;
+    std::map<GroupId, LastMembershipAction> last_membership_order_by_group_;
+    std::map<NodeId, MonoMs> gateway_silence_ms_;  // Only gateway-only nodes have an entry.
 };
 
 }  // namespace causeway::node

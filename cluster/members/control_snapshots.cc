@@ -9,40 +9,46 @@ constexpr std::size_t kControlPieceBytes = 256U << 10;
 
 }  // namespace
 
-void ControlSnapshots::answer(SnapshotExchange& exchange) {
-    while (!answers_.empty()) {
-        const auto next = std::move(answers_.front());
-        answers_.pop_front();
+void ControlSnapshots::deliver_queued_answers(SnapshotExchange& exchange) {
+    while (!queued_answers_.empty()) {
+        const auto next = std::move(queued_answers_.front());
+        queued_answers_.pop_front();
         next(exchange);
     }
 }
 
-std::string ControlSnapshots::take_received() { return std::exchange(taker_, {}).take(); }
-
-void ControlSnapshots::open_snapshot(GroupId) {
-    const Index index = applied_.model().applied;
-    reader_.emplace(index, applied_.snapshot());
-    answers_.emplace_back([index](SnapshotExchange& exchange) { exchange.on_opened(index); });
+std::string ControlSnapshots::take_received_state() {
+    return std::exchange(snapshot_assembler_, {}).take();
 }
 
-void ControlSnapshots::close_snapshot(GroupId) { reader_.reset(); }
+void ControlSnapshots::open_snapshot(GroupId) {
+    const Index index = applied_state_.model().applied;
+    snapshot_reader_.emplace(index, applied_state_.snapshot());
+    queued_answers_.emplace_back(
+        [index](SnapshotExchange& exchange) { exchange.on_snapshot_reader_opened(index); });
+}
+
+void ControlSnapshots::close_snapshot(GroupId) { snapshot_reader_.reset(); }
 
 void ControlSnapshots::read_snapshot(GroupId, NodeId to, replica::TransferId transfer,
                                      const replica::SnapshotRead& read) {
-    if (reader_) {
-        answers_.emplace_back(
-            [to, transfer, pieces = replica::read_pieces(*reader_, read, kControlPieceBytes)](
-                SnapshotExchange& exchange) { exchange.on_pieces(to, transfer, pieces); });
+    if (snapshot_reader_) {
+        queued_answers_.emplace_back(
+            [to, transfer,
+             pieces = replica::read_pieces(*snapshot_reader_, read, kControlPieceBytes)](
+                SnapshotExchange& exchange) {
+                exchange.on_snapshot_chunks_read(to, transfer, pieces);
+            });
     }
 }
 
-void ControlSnapshots::take_snapshot(GroupId, bool) { taker_ = {}; }
+void ControlSnapshots::take_snapshot(GroupId, bool) { snapshot_assembler_ = {}; }
 
 void ControlSnapshots::add_snapshot(GroupId, replica::TransferId transfer, std::uint64_t number,
                                     const SharedBytes& bytes) {
-    const bool added = taker_.add(bytes.view());
-    answers_.emplace_back([transfer, number, added](SnapshotExchange& exchange) {
-        exchange.on_added(transfer, number, added);
+    const bool added = snapshot_assembler_.add(bytes.view());
+    queued_answers_.emplace_back([transfer, number, added](SnapshotExchange& exchange) {
+        exchange.on_received_chunk_stored(transfer, number, added);
     });
 }
 

@@ -1,5 +1,6 @@
 // Sends and receives snapshots of the control state. That is in memory, so all work is done at
-// once. Only the answers wait until answer(), so that the SnapshotExchange is not re-entered.
+// once. Only the answers wait until deliver_queued_answers(), so that the SnapshotExchange is not
+// re-entered.
 //
 // Deterministic; core loop only.
 #pragma once
@@ -18,12 +19,12 @@ namespace causeway::node {
 
 class ControlSnapshots final : public SnapshotStore {
 public:
-    explicit ControlSnapshots(const control::Machine& applied) : applied_(applied) {}
+    explicit ControlSnapshots(const control::Machine& applied) : applied_state_(applied) {}
 
     // Delivers all queued answers to the exchange, also those to requests that it makes meanwhile.
-    void answer(SnapshotExchange& exchange);
+    void deliver_queued_answers(SnapshotExchange& exchange);
     // Returns and clears the state that the received chunks form, which is empty if there is none.
-    std::string take_received();
+    std::string take_received_state();
 
     void open_snapshot(GroupId group) override;
     void close_snapshot(GroupId group) override;
@@ -34,11 +35,11 @@ public:
                       const SharedBytes& bytes) override;
 
 private:
-    const control::Machine& applied_;
-    std::optional<StateReader> reader_;
-    StateTaker taker_;
+    const control::Machine& applied_state_;
+    std::optional<StateReader> snapshot_reader_;
+    StateTaker snapshot_assembler_;
     // The answers of one turn. The exchange has only one request open for each transfer.
-    std::deque<std::function<void(SnapshotExchange&)>> answers_;
+    std::deque<std::function<void(SnapshotExchange&)>> queued_answers_;
 };
 
 }  // namespace causeway::node

@@ -20,7 +20,7 @@ bool is_awaited_everywhere(const control::Command& command) {
            control::is_growth_command(command);
 }
 
-// A founder holds a replica of every group before that is recorded, and may not be removed yet.
+// A founding node may not be removed until the control group has recorded its replicas.
 bool removes_too_early(const control::Command& command, const control::Model& model,
                        const std::vector<GroupId>& sets) {
     const auto unrecorded = [&model](GroupId id) {
@@ -76,11 +76,11 @@ void fields(auto& a, flat::Is<AwaitedIndex> auto& v) { a.field(1, "index", v.ind
 void Control::spread(Index index, absl::AnyInvocable<void()> done) {
     const auto all = after_all(1, std::move(done));
     const auto one_less = [all](bool) { all->arrive(); };
-    const std::string body = control::tagged_bytes(AwaitedIndex{index});
+    const std::string body = control::encode_tagged(AwaitedIndex{index});
     for (const auto& [id, node] : model().nodes) {
         if (id != options_.self && core_.hears(id)) {
             all->expect_another();
-            calls_.call(id, "await", body, kPropagationMs,
+            calls_.call(id, "await", body, kPropagationTimeoutMs,
                         [one_less](bool known, std::string_view) { one_less(known); });
         }
     }

@@ -56,7 +56,7 @@ void fields(auto& a, flat::Is<Order> auto& v) {
     a.field(6, "step node", v.step.node);
 }
 
-std::string encode(const Order& order) { return control::tagged_bytes(order); }
+std::string encode(const Order& order) { return control::encode_tagged(order); }
 
 std::optional<Order> decode_order(std::string_view bytes) {
     Order out{};

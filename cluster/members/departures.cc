@@ -70,7 +70,7 @@ bool has_snapshot(const std::map<GroupId, Index>& snapshots, GroupId set, Index 
 
 }  // namespace
 
-wal::Batch Departures::make_record(GroupId set, const Departure& departure, bool erased) {
+wal::Batch Departures::make_departure_record(GroupId set, const Departure& departure, bool erased) {
     std::string bytes;
     ByteWriter out(bytes);
     out.u8(erased ? 1 : 0);
@@ -79,7 +79,7 @@ wal::Batch Departures::make_record(GroupId set, const Departure& departure, bool
     out.u64(departure.end.term.value());
     out.u64(departure.end.index.value());
     wal::Batch batch;
-    batch.group = record_group_of(set);
+    batch.group = departure_record_group_of(set);
     batch.hard_state = SharedBytes::take(std::move(bytes));
     if (departure.members) {
         batch.configuration = raft::encode(*departure.members);
@@ -87,10 +87,10 @@ wal::Batch Departures::make_record(GroupId set, const Departure& departure, bool
     return batch;
 }
 
-Result<Departures::Departure> Departures::read_record(GroupId set,
-                                                      const std::vector<wal::GroupSummary>& log) {
+Result<Departures::Departure> Departures::read_departure_record(
+    GroupId set, const std::vector<wal::GroupSummary>& log) {
     Departure departure;
-    const wal::GroupSummary* kept = summary_in(log, record_group_of(set));
+    const wal::GroupSummary* kept = summary_in(log, departure_record_group_of(set));
     if (kept == nullptr) {
         return departure;
     }
@@ -103,7 +103,7 @@ Result<Departures::Departure> Departures::read_record(GroupId set,
     departure.end.term = Term(in.u64());
     departure.end.index = Index(in.u64());
     departure.members = raft::decode_configuration(kept->configuration);
-    departure.stays = departure.members.has_value();
+    departure.remains_raft_member = departure.members.has_value();
     if (in.failed()) {
         return fail("the log's record that set " + std::to_string(set.value()) +
                     " was moved away is damaged");
@@ -113,15 +113,15 @@ Result<Departures::Departure> Departures::read_record(GroupId set,
 
 Result<> Departures::recover(const std::vector<wal::GroupSummary>& log) {
     for (const wal::GroupSummary& kept : log) {
-        const GroupId set(kept.group.value() & ~kRecordGroupBit);
-        if (!set || kept.group != record_group_of(set) || !lane_.owns(set)) {
+        const GroupId set(kept.group.value() & ~kDepartureRecordBit);
+        if (!set || kept.group != departure_record_group_of(set) || !lane_.is_lane_of(set)) {
             continue;
         }
-        auto departure = read_record(set, log);
+        auto departure = read_departure_record(set, log);
         if (!departure) {
             return fail(departure.error().message);
         }
-        departures_[set] = std::move(*departure);
+        departure_by_set_[set] = std::move(*departure);
     }
     return {};
 }
@@ -130,10 +130,10 @@ Result<wal::Batch> Departures::erasure_batch(GroupId set,
                                              const std::vector<wal::GroupSummary>& log) {
     const std::string name = "set " + std::to_string(set.value());
     const wal::GroupSummary* held = summary_in(log, set);
-    if (!set || set == record_group_of(set) || held == nullptr) {
+    if (!set || set == departure_record_group_of(set) || held == nullptr) {
         return fail("this node holds no replica of " + name);
     }
-    auto departure = read_record(set, log);
+    auto departure = read_departure_record(set, log);
     if (!departure) {
         return fail(departure.error().message);
     }
@@ -143,38 +143,39 @@ Result<wal::Batch> Departures::erasure_batch(GroupId set,
     }
     departure->end = std::max(departure->end, {held->last_term, held->last});
     departure->members = raft::decode_configuration(held->configuration);
-    return make_record(set, *departure, false);
+    return make_departure_record(set, *departure, false);
 }
 
-Result<replica::LogEnd> Departures::erased_end(GroupId set,
-                                               const std::vector<wal::GroupSummary>& log) {
-    return read_record(set, log).map([](const Departure& departure) { return departure.end; });
+Result<replica::LogEnd> Departures::erased_log_end(GroupId set,
+                                                   const std::vector<wal::GroupSummary>& log) {
+    return read_departure_record(set, log).map(
+        [](const Departure& departure) { return departure.end; });
 }
 
-bool Departures::is_refilled_here(GroupId set) const {
-    const auto found = departures_.find(set);
-    return found != departures_.end() && found->second.stays;
+bool Departures::is_erased_for_refill(GroupId set) const {
+    const auto found = departure_by_set_.find(set);
+    return found != departure_by_set_.end() && found->second.remains_raft_member;
 }
 
 bool Departures::has_moved_away(GroupId set) const {
-    const auto found = departures_.find(set);
-    return found != departures_.end() && found->second.stage != Stage::kReturned;
+    const auto found = departure_by_set_.find(set);
+    return found != departure_by_set_.end() && found->second.stage != Stage::kReturned;
 }
 
-replica::LogEnd Departures::erased_end(GroupId set) const {
-    const auto found = departures_.find(set);
-    return found == departures_.end() ? replica::LogEnd{} : found->second.end;
+replica::LogEnd Departures::erased_log_end(GroupId set) const {
+    const auto found = departure_by_set_.find(set);
+    return found == departure_by_set_.end() ? replica::LogEnd{} : found->second.end;
 }
 
 // The set is recorded in the log again before anything of it is written to the store.
-std::optional<raft::Start> Departures::prepare_empty_replica(GroupId set, bool to_vote) {
-    const auto found = departures_.find(set);
-    if (found == departures_.end()) {
+std::optional<raft::Start> Departures::start_state_for_empty_replica(GroupId set, bool to_vote) {
+    const auto found = departure_by_set_.find(set);
+    if (found == departure_by_set_.end()) {
         return to_vote ? std::nullopt : std::optional(raft::Start{});
     }
     Departure& departure = found->second;
     if (departure.stage == Stage::kReturned) {
-        // The stored members may be newer, but the replica cannot campaign before it has caught up.
+        // The stored configuration may be newer, but the replica campaigns only once caught up.
         raft::Start start{departure.hard_state, Index{}, {}};
         if (departure.members) {
             start.configurations.push_back({Index{}, *departure.members});
@@ -183,7 +184,8 @@ std::optional<raft::Start> Departures::prepare_empty_replica(GroupId set, bool t
     }
     if (departure.stage == Stage::kErased) {
         departure.stage = Stage::kReturning;
-        wal::Batch batch = make_record(set, departure, true);  // The batch carries the members.
+        wal::Batch batch =
+            make_departure_record(set, departure, true);  // It has the Raft configuration.
         batch.group = set;
         batch.hard_state = SharedBytes::take(replica::encode_hard_state(departure.hard_state));
         ports_.append_durably(std::move(batch),
@@ -194,43 +196,45 @@ std::optional<raft::Start> Departures::prepare_empty_replica(GroupId set, bool t
 
 bool Departures::tick(const control::Model& model) {
     const MonoMs now = lane_.view().clock.mono_ms();
-    // Until old data is raised, an older program could return that does not know erasure records.
-    if (awaits_reports_ || model.level < kLevelServedMin) {
+    // Below this format level an older program could return, which cannot read erasure records.
+    if (awaits_node_reports_ || model.level < kLevelServedMin) {
         return false;
     }
-    if (now - checked_at_ < kDepartureCheckMs) {
-        awaits_reports_ = may_lack_capacity(false);
-        return awaits_reports_;
+    if (now - last_checked_at_ < kDepartureCheckMs) {
+        awaits_node_reports_ = snapshot_may_not_fit(false);
+        return awaits_node_reports_;
     }
-    checked_at_ = now;
-    for (const auto& [set, departure] : departures_) {
-        if (departure.stage == Stage::kInterrupted) {
-            erase(set);
+    last_checked_at_ = now;
+    for (const auto& [set, departure] : departure_by_set_) {
+        if (departure.stage == Stage::kErasureInterrupted) {
+            erase_replica(set);
         }
     }
-    erase_abandoned(model);
-    maybe_moved_.clear();
+    erase_children_of_abandoned_splits(model);
+    message_count_by_possibly_moved_set_.clear();
     for (const auto& [set, held] : lane_.sets()) {
         const auto members = model.groups.find(set);
         if (members != model.groups.end() && excludes_node(members->second, lane_.view().self)) {
-            maybe_moved_[set] = held->messages_heard();
+            message_count_by_possibly_moved_set_[set] = held->messages_heard();
         }
     }
-    awaits_reports_ = !maybe_moved_.empty() || may_lack_capacity(true);
-    return awaits_reports_;
+    awaits_node_reports_ =
+        !message_count_by_possibly_moved_set_.empty() || snapshot_may_not_fit(true);
+    return awaits_node_reports_;
 }
 
-bool Departures::may_lack_capacity(bool again) const {
-    const bool waits = !lane_.view().snapshot_capacity.accepts_chunks;
+bool Departures::snapshot_may_not_fit(bool again) const {
+    const bool waits = !lane_.view().disk_pressure.has_space_for_snapshot_chunks;
     return std::ranges::any_of(std::as_const(lane_).sets(), [&](const auto& held) {
         const Index index = replacing_snapshot_index(*held.second);
-        return index && (again ? waits || !has_snapshot(fitting_snapshots_, held.first, index)
-                               : !has_snapshot(checked_snapshots_, held.first, index));
+        return index &&
+               (again ? waits || !has_snapshot(fitting_snapshot_index_by_set_, held.first, index)
+                      : !has_snapshot(size_checked_snapshot_index_by_set_, held.first, index));
     });
 }
 
 // Free space shrinks while a snapshot arrives, so one that did fit is not checked by size again.
-void Departures::erase_to_fit_snapshots(const Reports& reports) {
+void Departures::erase_replicas_to_fit_snapshots(const Reports& reports) {
     const NodeView& view = lane_.view();
     const bool fit = snapshots_fit(reports, view.self);
     const Lane::Sets& sets = lane_.sets();
@@ -240,26 +244,26 @@ void Departures::erase_to_fit_snapshots(const Reports& reports) {
         if (!index) {
             continue;
         }
-        checked_snapshots_[held.id()] = index;
+        size_checked_snapshot_index_by_set_[held.id()] = index;
         const GroupReport* leader = leading(reports, held.id());
         if (leader == nullptr) {
             continue;
         }
-        if (view.snapshot_capacity.accepts_chunks &&
-            (fit || has_snapshot(fitting_snapshots_, held.id(), index))) {
-            fitting_snapshots_[held.id()] = index;
+        if (view.disk_pressure.has_space_for_snapshot_chunks &&
+            (fit || has_snapshot(fitting_snapshot_index_by_set_, held.id(), index))) {
+            fitting_snapshot_index_by_set_[held.id()] = index;
         } else if (is_dispensable(held.replica().raft(), *leader)) {
-            begin_departure(held.id(), held.replica().raft(), true);
+            begin_erasing_replica(held.id(), held.replica().raft(), true);
         }
     }
 }
 
-void Departures::erase_abandoned(const control::Model& model) {
+void Departures::erase_children_of_abandoned_splits(const control::Model& model) {
     const Lane::Sets& sets = lane_.sets();
     for (auto next = sets.begin(); next != sets.end();) {
         const replica::Replica& held = (next++)->second->replica();
         if (control::is_abandoned(model, held.group()) && !held.installing()) {
-            begin_departure(held.group(), held.raft());
+            begin_erasing_replica(held.group(), held.raft());
         }
     }
 }
@@ -267,8 +271,8 @@ void Departures::erase_abandoned(const control::Model& model) {
 // The control state may be stale, so the report of the set's leader decides. A replica that has
 // received a message since the request may have been added back and have acknowledged entries.
 void Departures::on_reports(const Reports& reports) {
-    awaits_reports_ = false;
-    for (const auto& [set, received] : std::exchange(maybe_moved_, {})) {
+    awaits_node_reports_ = false;
+    for (const auto& [set, received] : std::exchange(message_count_by_possibly_moved_set_, {})) {
         const SetReplica& held = *lane_.find_set(set);
         const raft::Raft& raft = held.replica().raft();
         const GroupReport* leader = leading(reports, set);
@@ -276,15 +280,15 @@ void Departures::on_reports(const Reports& reports) {
                           excludes_node(*leader, raft.id());
         if (left && held.messages_heard() == received && !raft.leads() &&
             !held.snapshots().is_receiving()) {
-            begin_departure(set, raft);
+            begin_erasing_replica(set, raft);
         }
     }
-    erase_to_fit_snapshots(reports);
+    erase_replicas_to_fit_snapshots(reports);
 }
 
-void Departures::begin_departure(GroupId set, const raft::Raft& raft, bool stays) {
-    Departure& departure = departures_[set];
-    departure.stays = stays;
+void Departures::begin_erasing_replica(GroupId set, const raft::Raft& raft, bool stays) {
+    Departure& departure = departure_by_set_[set];
+    departure.remains_raft_member = stays;
     if (stays && !raft.configuration().voters.empty()) {
         departure.members = raft.configuration();
     }
@@ -294,26 +298,27 @@ void Departures::begin_departure(GroupId set, const raft::Raft& raft, bool stays
     departure.end = std::max(departure.end, {raft.log().last_term(), raft.log().last()});
     lane_.remove_set(set);
     ports_.close_set(set);
-    ports_.append_durably(make_record(set, departure, false), [this, set] { erase(set); });
+    ports_.append_durably(make_departure_record(set, departure, false),
+                          [this, set] { erase_replica(set); });
 }
 
-void Departures::erase(GroupId set) {
-    departures_.at(set).stage = Stage::kErasing;
+void Departures::erase_replica(GroupId set) {
+    departure_by_set_.at(set).stage = Stage::kErasing;
     wal::Batch forget;
     forget.group = set;
     forget.remove = true;
     ports_.append_durably(std::move(forget), [this, set] {
-        ports_.erase_state(set, [this, set](bool erased) { on_erased(set, erased); });
+        ports_.erase_state(set, [this, set](bool erased) { on_replica_erased(set, erased); });
     });
 }
 
-void Departures::on_erased(GroupId set, bool erased) {
-    Departure& departure = departures_.at(set);
+void Departures::on_replica_erased(GroupId set, bool erased) {
+    Departure& departure = departure_by_set_.at(set);
     if (erased) {
-        ports_.append_durably(make_record(set, departure, true),
+        ports_.append_durably(make_departure_record(set, departure, true),
                               [&departure] { departure.stage = Stage::kErased; });
     } else {
-        departure.stage = Stage::kInterrupted;
+        departure.stage = Stage::kErasureInterrupted;
     }
 }
 

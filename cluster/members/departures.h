@@ -26,7 +26,7 @@ namespace causeway::node {
 class DeparturePorts {
 public:
     virtual ~DeparturePorts() = default;
-    // Effect: appends to the node's log, in order with Ports::append; `done` when it is synced.
+    // Appends to the node's log, in order with Ports::append; `done` when it is synced.
     virtual void append_durably(wal::Batch batch, std::function<void()> done) = 0;
     // Closes the state machine of a set that has left the lane, after its queued work.
     virtual void close_set(GroupId set) = 0;
@@ -43,14 +43,14 @@ public:
     // Returns whether the set was moved away and has not come back. A start must not open it.
     [[nodiscard]] bool has_moved_away(GroupId set) const;
     // Returns whether the replica is or was erased to be refilled on this node.
-    [[nodiscard]] bool is_refilled_here(GroupId set) const;
+    [[nodiscard]] bool is_erased_for_refill(GroupId set) const;
     // Returns where the log of the erased replica ended, for ReplicaOptions::erased.
-    [[nodiscard]] replica::LogEnd erased_end(GroupId set) const;
+    [[nodiscard]] replica::LogEnd erased_log_end(GroupId set) const;
     // Returns the start state of an empty replica for a set that this node does not hold, or
     // nullopt while that is prepared, in which case the leader retries. With `to_vote` the caller
     // is a candidate that may not know that this voter left, and only an erased replica is
     // reopened.
-    std::optional<raft::Start> prepare_empty_replica(GroupId set, bool to_vote = false);
+    std::optional<raft::Start> start_state_for_empty_replica(GroupId set, bool to_vote = false);
 
     // Resumes interrupted erasures. Call it a few times a second. If it returns true, ask all nodes
     // for their reports, and pass those that arrive to on_reports().
@@ -61,46 +61,54 @@ public:
     // the next start. It stays a member, and the leader refills it. Errors: set not in log; damage.
     static Result<wal::Batch> erasure_batch(GroupId set, const std::vector<wal::GroupSummary>& log);
     // Returns where an erased replica's log ended, from a stopped node's log. Fails on damage.
-    static Result<replica::LogEnd> erased_end(GroupId set,
-                                              const std::vector<wal::GroupSummary>& log);
+    static Result<replica::LogEnd> erased_log_end(GroupId set,
+                                                  const std::vector<wal::GroupSummary>& log);
 
     // Returns the group id under which the log keeps a set's departure record. No set has that id.
-    static constexpr GroupId record_group_of(GroupId set) {
-        return GroupId(set.value() | kRecordGroupBit);
+    static constexpr GroupId departure_record_group_of(GroupId set) {
+        return GroupId(set.value() | kDepartureRecordBit);
     }
 
 private:
-    enum class Stage : std::uint8_t { kInterrupted, kErasing, kErased, kReturning, kReturned };
+    enum class Stage : std::uint8_t {
+        kErasureInterrupted,
+        kErasing,
+        kErased,
+        kReturning,
+        kReturned
+    };
     struct Departure {
-        Stage stage = Stage::kInterrupted;
+        Stage stage = Stage::kErasureInterrupted;
         raft::HardState hard_state;
         replica::LogEnd end;
-        // A refilled replica keeps its members here, since no log entry names a set's founders.
+        // A replica that is to be refilled keeps its Raft configuration, which the log may lack.
         std::optional<raft::Configuration> members;
-        bool stays = false;
+        bool remains_raft_member = false;
     };
 
     // Returns whether some replica is being sent a snapshot that may not fit. With `again`, one
     // that was found to fit counts too if the disk accepts no more chunks.
-    [[nodiscard]] bool may_lack_capacity(bool again) const;
-    void erase_to_fit_snapshots(const Reports& reports);
-    void begin_departure(GroupId set, const raft::Raft& raft, bool stays = false);
-    void erase(GroupId set);
-    void on_erased(GroupId set, bool erased);
-    void erase_abandoned(const control::Model& model);
-    static wal::Batch make_record(GroupId set, const Departure& departure, bool erased);
-    static Result<Departure> read_record(GroupId set, const std::vector<wal::GroupSummary>& log);
+    [[nodiscard]] bool snapshot_may_not_fit(bool again) const;
+    void erase_replicas_to_fit_snapshots(const Reports& reports);
+    void begin_erasing_replica(GroupId set, const raft::Raft& raft, bool stays = false);
+    void erase_replica(GroupId set);
+    void on_replica_erased(GroupId set, bool erased);
+    void erase_children_of_abandoned_splits(const control::Model& model);
+    static wal::Batch make_departure_record(GroupId set, const Departure& departure, bool erased);
+    static Result<Departure> read_departure_record(GroupId set,
+                                                   const std::vector<wal::GroupSummary>& log);
 
     Lane& lane_;
     DeparturePorts& ports_;
-    std::map<GroupId, Departure> departures_;
-    // The replicas that seem to have been moved away, with their count of received messages then.
-    std::map<GroupId, std::uint64_t> maybe_moved_;
+    std::map<GroupId, Departure> departure_by_set_;
+    // The count of Raft messages that each replica had received when it seemed to be moved away.
+    std::map<GroupId, std::uint64_t> message_count_by_possibly_moved_set_;
     // For each set, the index of the last snapshot whose size was checked against the disk.
-    std::map<GroupId, Index> checked_snapshots_;
-    std::map<GroupId, Index> fitting_snapshots_;  // the last snapshot of each set that did fit
-    MonoMs checked_at_ = 0;
-    bool awaits_reports_ = false;
+    std::map<GroupId, Index> size_checked_snapshot_index_by_set_;
+    std::map<GroupId, Index>
+        fitting_snapshot_index_by_set_;  // the last snapshot of each set that did fit
+    MonoMs last_checked_at_ = 0;
+    bool awaits_node_reports_ = false;
 };
 
 }  // namespace causeway::node

@@ -1,4 +1,4 @@
-// See growth.h: the plan and the progress. growth_advice.cc has the advice.
+// Computes the plan and the progress of growth. growth_advice.cc computes when to grow.
 #include "cluster/members/growth.h"
 
 #include <algorithm>
@@ -28,14 +28,14 @@ GrowthPlan splits_up_to(std::uint32_t sets, const control::Model& model, const R
     const control::Splitting& split = model.growth.split;
     const bool begun =
         control::is_mirror(model, split.child) && split.giving_up == control::GiveUp::kNone;
-    std::vector<SetSize> sizes = set_sizes_of(model, reports);
+    std::vector<SetSizeAndLoad> sizes = sizes_and_loads_of_sets(model, reports);
     const std::size_t voters = placement::voters_wanted(model);
     GroupId first = begun ? split.parent : model.growth.hot;
     GrowthPlan plan;
     for (GroupId child = begun ? split.child : control::next_set(model); sizes.size() < sets;
          child = child.next()) {
-        SetSize& parent = next_parent(sizes, std::exchange(first, {}));
-        const SetSize half{child, parent.slots / 2, parent.load / 2, parent.bytes / 2};
+        SetSizeAndLoad& parent = choose_set_to_split(sizes, std::exchange(first, {}));
+        const SetSizeAndLoad half{child, parent.slots / 2, parent.load / 2, parent.bytes / 2};
         plan.splits.push_back({parent.set, child, half.slots, parent.bytes * voters});
         plan.bytes += plan.splits.back().bytes;
         parent = {parent.set, parent.slots - half.slots, half.load, half.bytes};
@@ -49,7 +49,7 @@ control::Code check_request(const control::Grow& request, const control::Model& 
     if (model.cluster_id.empty()) {
         return control::Code::kNotCreated;
     }
-    if (upgrade_of(model, reports).stage == UpgradeStage::kReplacing) {
+    if (upgrade_status_of(model, reports).stage == UpgradeStage::kReplacing) {
         return control::Code::kUpgrading;
     }
     return control::check_grow(request, model);
@@ -57,8 +57,8 @@ control::Code check_request(const control::Grow& request, const control::Model& 
 
 void count_copies(const control::Model& model, const Reports& reports, GrowthProgress& progress) {
     const control::Splitting& split = model.growth.split;
-    std::vector<SetSize> sizes = set_sizes_of(model, reports);
-    const std::uint64_t table = next_parent(sizes, split.parent).bytes;
+    std::vector<SetSizeAndLoad> sizes = sizes_and_loads_of_sets(model, reports);
+    const std::uint64_t table = choose_set_to_split(sizes, split.parent).bytes;
     std::uint64_t whole = 0;  // the number of complete copies
     std::uint64_t sent = 0;
     for (const NodeId id : split.voters) {
@@ -80,7 +80,8 @@ bool is_blocked(const SplitStep& step, const control::Model& model, const Report
         return false;
     }
     const auto lacks_leader = [&reports](GroupId set) { return leading(reports, set) == nullptr; };
-    return step.stage == GrowthStage::kWaiting || step.trouble == control::GiveUp::kNodeGone ||
+    return step.stage == GrowthStage::kWaiting ||
+           step.give_up_reason == control::GiveUp::kNodeGone ||
            std::ranges::any_of(model.slots.sets(), lacks_leader);
 }
 
@@ -107,7 +108,7 @@ GrowthPlan plan_growth(const control::Model& model, const Reports& reports, std:
         control::Model asked = model;
         asked.growth.wanted = sets;
         if (SplitStep first = next_split_step(asked, reports); !first.command) {
-            plan.warnings.push_back(std::move(first.waits_for));
+            plan.first_split_blockers.push_back(std::move(first.waits_for));
         }
     }
     return plan;
@@ -130,7 +131,7 @@ GrowthProgress growth_progress_of(const control::Model& model, const Reports& re
     const GrowthPlan left = splits_up_to(progress.wanted, model, reports);
     progress.left_bytes =
         left.bytes - (split.divided ? 0 : std::min(left.bytes, progress.copied_bytes));
-    progress.left_ms =
+    progress.estimated_remaining_ms =
         estimate_duration_ms(left.splits.size(), progress.left_bytes, growth.bytes_per_s);
     return progress;
 }

@@ -24,8 +24,8 @@ struct GrowthPlan {
     std::string refusal{};  // why growth is refused, with the remedy; empty: it is allowed
     std::vector<PlannedSplit> splits{};
     std::uint64_t bytes = 0;
-    MonoMs duration_ms = 0;               // the estimated time for all splits
-    std::vector<std::string> warnings{};  // what the first split would have to wait for
+    MonoMs duration_ms = 0;  // the estimated time for all splits
+    std::vector<std::string> first_split_blockers{};
 };
 
 // Plans growth to `sets` sets. The current number needs no splits, and the number that is wanted
@@ -56,19 +56,19 @@ struct GrowthProgress {
     GroupId child{};
     std::uint64_t bytes = 0;
     std::uint64_t copied_bytes = 0;
-    // The next two fields cover all splits that are left.
+    // The next two fields are totals over all splits that have yet to finish.
     std::uint64_t left_bytes = 0;
-    MonoMs left_ms = 0;
+    MonoMs estimated_remaining_ms = 0;
     std::string waits_for{};  // a text on what growth waits for; empty only at kNone
     std::string gave_up{};    // why the last attempt was given up; empty: it was not
-    bool blocked = false;     // Growth waits for a node or an operator; `left_ms` omits that.
+    bool blocked = false;     // Growth waits for a node or an operator, for an unknown time.
     bool failed = false;      // growth has ended because too many tries were given up
 };
 
 GrowthProgress growth_progress_of(const control::Model& model, const Reports& reports);
 
 // A lane is hot from this load on, in thousandths (GroupReport::load).
-inline constexpr std::uint32_t kHotLoad = 700;
+inline constexpr std::uint32_t kHotLoadPermille = 700;
 
 struct GrowthAdvice {
     enum class Limit : std::uint8_t { kLane, kDisk, kPrefix };
@@ -84,6 +84,6 @@ struct GrowthAdvice {
 // Returns at most one advice per set and limit or prefix, the busiest lane first. Advice is
 // momentary, so an alarm should wait until it lasts. Finding idle lanes needs all cores' reports.
 std::vector<GrowthAdvice> advise_growth(const control::Model& model, const Reports& reports,
-                                        std::uint32_t hot_load = kHotLoad);
+                                        std::uint32_t hot_load = kHotLoadPermille);
 
 }  // namespace causeway::node

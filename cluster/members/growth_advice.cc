@@ -23,7 +23,7 @@ class Adviser {
 public:
     Adviser(const control::Model& model, const Reports& reports, std::uint32_t hot_load)
         : model_(model), reports_(reports), hot_load_(hot_load) {
-        for (const SetSize& size : set_sizes_of(model, reports)) {
+        for (const SetSizeAndLoad& size : sizes_and_loads_of_sets(model, reports)) {
             sizes_[size.set] = size;
             slots_max_ = std::max(slots_max_, size.slots);
             load_of_all_ += size.load;
@@ -101,13 +101,13 @@ private:
 
     // Returns whether the load sits in few slots: the set is far smaller than another and still the
     // busiest, or it does nearly all the work with an eighth of the slots.
-    [[nodiscard]] bool has_hot_slot(const SetSize& size) const {
+    [[nodiscard]] bool has_hot_slot(const SetSizeAndLoad& size) const {
         return size.slots * 4 <= slots_max_ ||
                (size.slots * 8 <= kSlots && size.load * 10 >= load_of_all_ * 9);
     }
 
-    // Returns the set count at which this set has split, as have all of about its size or larger.
-    [[nodiscard]] std::uint32_t set_count_to_split(const SetSize& size) const {
+    // Returns to how many sets the cluster must grow before this set is the one that splits.
+    [[nodiscard]] std::uint32_t set_count_to_split(const SetSizeAndLoad& size) const {
         std::uint32_t sets = 0;
         for (const auto& [id, other] : sizes_) {
             std::uint32_t parts = 1;
@@ -163,7 +163,7 @@ private:
         if (leader == nullptr) {
             return nullptr;
         }
-        const auto found = std::ranges::find_if(leader->prefixes, &PrefixLoad::is_dominant);
+        const auto found = std::ranges::find_if(leader->prefixes, &PrefixLoad::dominates_its_set);
         return found == leader->prefixes.end() ? nullptr : &*found;
     }
 
@@ -213,7 +213,7 @@ private:
     const control::Model& model_;
     const Reports& reports_;
     std::uint32_t hot_load_;
-    std::map<GroupId, SetSize> sizes_;
+    std::map<GroupId, SetSizeAndLoad> sizes_;
     std::uint32_t slots_max_ = 0;
     std::uint32_t load_of_all_ = 0;
     std::uint32_t nodes_ = 0;      // the number of reachable nodes that may hold sets

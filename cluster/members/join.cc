@@ -173,7 +173,7 @@ tl::expected<NodeId, JoinError> join(io::Loop& loop, const JoinOptions& options)
     link::LinkOptions link;
     link.self = NodeId{};
     // A directory that has joined before may hold replicas, which only its own cluster can use.
-    if (const auto known = stored_control(**files)) {
+    if (const auto known = read_stored_control_state(**files)) {
         link.cluster_id = control::handshake_id(known->model(), options.cluster);
     }
     link.name = options.name;
@@ -215,7 +215,7 @@ DataKind kind_of_data(const std::string& data_dir) {
                           std::filesystem::exists(data_dir + "/store", ignored);
         return used ? DataKind::kOther : DataKind::kNew;
     }
-    const auto known = stored_control(**files);
+    const auto known = read_stored_control_state(**files);
     if (!membership->joined || !known) {
         return DataKind::kOther;
     }

@@ -36,7 +36,7 @@ std::string too_old_message(std::string_view what, std::uint32_t required, std::
            std::to_string(required);
 }
 
-std::uint32_t level_to_mark(const control::Model& model, NodeId self, std::uint32_t marked) {
+std::uint32_t level_for_level_file(const control::Model& model, NodeId self, std::uint32_t marked) {
     return model.nodes.contains(self) ? std::max(marked, model.level_required) : marked;
 }
 

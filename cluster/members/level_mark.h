@@ -26,7 +26,7 @@ std::string too_old_message(std::string_view what, std::uint32_t required, std::
 // Returns the level to write to the file of node `self`, which now holds `marked`. A state that
 // lacks the node is ignored: a lagging member may answer a join with such a state, and marking its
 // outdated level would admit entries that need a later one.
-[[nodiscard]] std::uint32_t level_to_mark(const control::Model& model, NodeId self,
-                                          std::uint32_t marked);
+[[nodiscard]] std::uint32_t level_for_level_file(const control::Model& model, NodeId self,
+                                                 std::uint32_t marked);
 
 }  // namespace causeway::node

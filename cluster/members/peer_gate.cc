@@ -9,44 +9,49 @@ namespace causeway::node {
 
 void PeerGate::on_connected(NodeId peer, std::uint64_t uuid, std::uint32_t level) {
     if (level < kLevelServedMin) {
-        untrusted_.insert(peer);  // Such an old program would misread our entries.
+        mismatched_or_too_old_peers_.insert(
+            peer);  // Such an old program would misread our entries.
         return;
     }
     if (control_.belongs(peer, uuid)) {
         core_.on_connected(peer);
         return;
     }
-    untrusted_.insert(peer);
+    mismatched_or_too_old_peers_.insert(peer);
     if (control_.model().nodes.contains(peer)) {
         control_.founding().send_cluster_exists(peer);
     }
 }
 
 void PeerGate::on_disconnected(NodeId peer) {
-    if (untrusted_.erase(peer) == 0) {
+    if (mismatched_or_too_old_peers_.erase(peer) == 0) {
         core_.on_disconnected(peer);
     }
 }
 
-bool PeerGate::on_unknown(const PeerHandshake& peer) {
+bool PeerGate::on_unknown_peer(const PeerHandshake& peer) {
     const control::Model& model = control_.model();
     if (peer.id < model.next_node || control_.leader() || CAUSEWAY_BUG(kStateOnlyFromLeader) ||
         model.cluster_id.empty() ||
-        (newcomers_.size() >= control::kCoreNodesMax && !newcomers_.contains(peer.id))) {
+        (address_by_unknown_peer_.size() >= control::kCoreNodesMax &&
+         !address_by_unknown_peer_.contains(peer.id))) {
         return false;
     }
-    const bool changed = std::exchange(newcomers_[peer.id], peer.address) != peer.address;
-    if (untrusted_.contains(peer.id)) {  // An earlier attempt has opened our link to the peer.
+    const bool changed =
+        std::exchange(address_by_unknown_peer_[peer.id], peer.address) != peer.address;
+    if (mismatched_or_too_old_peers_.contains(
+            peer.id)) {  // An earlier attempt has opened our link to the peer.
         control_.fetch(peer.id);
     }
     return changed;
 }
 
-std::vector<NodeId> PeerGate::forget_newcomers() {
+std::vector<NodeId> PeerGate::forget_unknown_peers_now_known() {
     std::vector<NodeId> known;
-    while (!newcomers_.empty() && newcomers_.begin()->first < control_.model().next_node) {
-        known.push_back(newcomers_.begin()->first);
-        newcomers_.erase(newcomers_.begin());
+    while (!address_by_unknown_peer_.empty() &&
+           address_by_unknown_peer_.begin()->first < control_.model().next_node) {
+        known.push_back(address_by_unknown_peer_.begin()->first);
+        address_by_unknown_peer_.erase(address_by_unknown_peer_.begin());
     }
     return known;
 }
@@ -59,18 +64,18 @@ std::optional<std::string> PeerGate::why_refused(const PeerHandshake& peer) cons
                "causeway cluster repair " +
                peer.name;
     }
-    return why_too_old(peer);
+    return why_program_too_old(peer);
 }
 
 // A member is accepted until the new level is in force, so that it learns that it is too old.
-std::optional<std::string> PeerGate::why_too_old(const PeerHandshake& peer) const {
+std::optional<std::string> PeerGate::why_program_too_old(const PeerHandshake& peer) const {
     const control::Model& model = control_.model();
     // A program of kLevelServedMin knows that level, but would serve old data without raising it.
     if (peer.level < kLevelServedMin || (peer.level == kLevelServedMin && control_.awaits_rise())) {
         return peer.name +
                " runs an older program, and a rolling upgrade is not possible from its "
                "release or before its last upgrade is finished: stop all nodes, install version " +
-               version_ + " on each, and start them";
+               program_version_ + " on each, and start them";
     }
     const std::uint32_t required = peer.id ? model.level : model.level_required;
     if (peer.level >= required) {
@@ -78,11 +83,11 @@ std::optional<std::string> PeerGate::why_too_old(const PeerHandshake& peer) cons
     }
     return "the program of " + peer.name + " knows levels up to " + std::to_string(peer.level) +
            " and the cluster requires level " + std::to_string(required) + ": install version " +
-           version_ + " there";
+           program_version_ + " there";
 }
 
-void PeerGate::admit(const PeerHandshake& peer) {
-    admitted_[peer.id] = peer.uuid;
+void PeerGate::admit_peer(const PeerHandshake& peer) {
+    uuid_by_admitted_peer_[peer.id] = peer.uuid;
     if (!peer.address.empty()) {
         control_.hear_address(peer.id, peer.boot, peer.address);
     }
@@ -90,14 +95,14 @@ void PeerGate::admit(const PeerHandshake& peer) {
 }
 
 void PeerGate::on_peer_down(NodeId peer) {
-    if (admitted_.erase(peer) != 0) {
+    if (uuid_by_admitted_peer_.erase(peer) != 0) {
         core_.on_peer_down(peer);
     }
 }
 
 std::vector<NodeId> PeerGate::former_members() const {
     std::vector<NodeId> former;
-    for (const auto& [peer, uuid] : admitted_) {
+    for (const auto& [peer, uuid] : uuid_by_admitted_peer_) {
         if (!control_.belongs(peer, uuid)) {
             former.push_back(peer);
         }

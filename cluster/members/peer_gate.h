@@ -27,46 +27,53 @@ struct PeerHandshake {
 class PeerGate {
 public:
     PeerGate(Core& core, Control& control, std::string version)
-        : core_(core), control_(control), version_(std::move(version)) {}
+        : core_(core), control_(control), program_version_(std::move(version)) {}
 
     // These report events of the outgoing link to a peer. `level` is the highest that it knows.
     void on_connected(NodeId peer, std::uint64_t uuid, std::uint32_t level);
     void on_disconnected(NodeId peer);
-    [[nodiscard]] bool is_untrusted(NodeId peer) const { return untrusted_.contains(peer); }
+    [[nodiscard]] bool is_untrusted(NodeId peer) const {
+        return mismatched_or_too_old_peers_.contains(peer);
+    }
     [[nodiscard]] bool may_send_frame(NodeId peer, const wire::Frame& frame) const {
         const auto* call = std::get_if<wire::Call>(&frame);
         return !is_untrusted(peer) ||
-               (call != nullptr && (newcomers_.contains(peer) || call->method == kExistsMethod));
+               (call != nullptr &&
+                (address_by_unknown_peer_.contains(peer) || call->method == kClusterExistsMethod));
     }
 
     // Records a peer that says it joined after all nodes that this one knows, and returns whether
     // newcomers() has changed. Its frames are ignored. But while there is no leader it is dialed
     // and asked for the control state, since every node that this one knows may be gone.
-    bool on_unknown(const PeerHandshake& peer);
-    // Returns the peers that on_unknown() has recorded, each with its address.
-    [[nodiscard]] const std::map<NodeId, std::string>& newcomers() const { return newcomers_; }
-    // Effect: forgets the newcomers that the control state has caught up with, and returns them.
+    bool on_unknown_peer(const PeerHandshake& peer);
+    // Returns the peers that on_unknown_peer() has recorded, each with its address.
+    [[nodiscard]] const std::map<NodeId, std::string>& newcomers() const {
+        return address_by_unknown_peer_;
+    }
+    // Forgets the newcomers that the control state has caught up with, and returns them.
     // The caller closes the outgoing links to them.
-    std::vector<NodeId> forget_newcomers();
+    std::vector<NodeId> forget_unknown_peers_now_known();
 
     // These return why a peer's incoming link is refused, as a line for the operator, or nullopt.
     [[nodiscard]] std::optional<std::string> why_refused(const PeerHandshake& peer) const;
-    [[nodiscard]] std::optional<std::string> why_too_old(const PeerHandshake& peer) const;
-    void admit(const PeerHandshake& peer);
+    [[nodiscard]] std::optional<std::string> why_program_too_old(const PeerHandshake& peer) const;
+    void admit_peer(const PeerHandshake& peer);
     void on_peer_down(NodeId peer);
     // Returns the peers whose incoming links were admitted, with their data directories' uuids.
-    [[nodiscard]] const std::map<NodeId, std::uint64_t>& admitted() const { return admitted_; }
+    [[nodiscard]] const std::map<NodeId, std::uint64_t>& admitted() const {
+        return uuid_by_admitted_peer_;
+    }
     // Returns the admitted peers that are no longer members. The caller closes their links.
     [[nodiscard]] std::vector<NodeId> former_members() const;
 
 private:
     Core& core_;
     Control& control_;
-    std::string version_;
-    // Nodes at a peer's address that have another data directory, or a program that is too old.
-    std::set<NodeId> untrusted_;
-    std::map<NodeId, std::uint64_t> admitted_;
-    std::map<NodeId, std::string> newcomers_;
+    std::string program_version_;
+    // These peers have another data directory than the cluster knows, or too old a program.
+    std::set<NodeId> mismatched_or_too_old_peers_;
+    std::map<NodeId, std::uint64_t> uuid_by_admitted_peer_;
+    std::map<NodeId, std::string> address_by_unknown_peer_;
 };
 
 }  // namespace causeway::node

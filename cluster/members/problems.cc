@@ -103,7 +103,7 @@ std::vector<std::string> problems_of(const ClusterView& view) {
     return lines;
 }
 
-placement::Survival survival_of(const ClusterView& view) {
+placement::FailureTolerance survival_of(const ClusterView& view) {
     std::set<NodeId> alive;
     for (const auto& [id, report] : view.reports) {
         alive.insert(id);

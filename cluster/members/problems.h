@@ -18,7 +18,7 @@ std::string name_of(const control::Model& model, NodeId id);
 [[nodiscard]] std::vector<std::string> problems_of(const ClusterView& view);
 
 // Returns which further losses the cluster survives, besides the nodes that do not answer.
-placement::Survival survival_of(const ClusterView& view);
+placement::FailureTolerance survival_of(const ClusterView& view);
 
 // Returns why node `id` would not take or keep the group's leadership now, or an empty text.
 std::string leadership_obstacle(const ClusterView& view, GroupId group, NodeId id);

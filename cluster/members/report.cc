@@ -58,7 +58,7 @@ void fields(auto& a, flat::Is<GroupReport> auto& v) {
     a.repeated(10, "voters", v.voters, raft::kMembersMax);
     a.repeated(11, "learners", v.learners, raft::kMembersMax);
     a.repeated(12, "members", v.members, raft::kMembersMax + 1);
-    a.repeated(21, "prefixes", v.prefixes, PrefixSampler::kPrefixesMax);
+    a.repeated(21, "prefixes", v.prefixes, PrefixSampler::kTalliedPrefixesMax);
 }
 
 void fields(auto& a, flat::Is<CoverReport> auto& v) {
@@ -90,7 +90,7 @@ void fields(auto& a, flat::Is<NodeReport> auto& v) {
     a.repeated(8, "groups", v.groups, control::kSetIdMax + 1);
 }
 
-std::string encode(const NodeReport& report) { return control::tagged_bytes(report); }
+std::string encode(const NodeReport& report) { return control::encode_tagged(report); }
 
 std::optional<NodeReport> decode_report(std::string_view bytes) {
     NodeReport out;

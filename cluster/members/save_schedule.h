@@ -9,11 +9,11 @@
 
 namespace causeway::node {
 
-class SaveSchedule {
+class ControlStateSaveSchedule {
 public:
-    SaveSchedule() = default;
+    ControlStateSaveSchedule() = default;
     // `saved` is what the disk holds.
-    explicit SaveSchedule(const control::Model& saved);
+    explicit ControlStateSaveSchedule(const control::Model& saved);
 
     void on_applied(MonoMs now);
     // Records that `model` is being written to the disk.
@@ -23,12 +23,13 @@ public:
 
 private:
     // These three describe the state that was last written to the disk.
-    bool has_cluster_ = false;
-    std::uint32_t level_required_ = 0;
-    std::uint64_t documents_revision_ = 0;
+    bool saved_has_cluster_ = false;
+    std::uint32_t saved_level_required_ = 0;
+    std::uint64_t saved_documents_revision_ = 0;
 
-    MonoMs changed_at_ = 0;  // when the first unsaved entry was applied; 0: all are saved
-    MonoMs documents_due_at_ = 0;
+    MonoMs first_unsaved_change_at_ =
+        0;  // when the first unsaved entry was applied; 0: all are saved
+    MonoMs next_documents_save_at_ = 0;
 };
 
 }  // namespace causeway::node

@@ -33,7 +33,7 @@ void seal_rule_files(const keyring::Keyring& keys, std::uint64_t version,
 // Updates `opened` from the decrypted form of `before` to the decrypted form of `stored`.
 void open_changes(const keyring::Keyring& keys, const control::Documents& before,
                   const control::Documents& stored, control::Documents& opened) {
-    for (const auto& key : stored.changed_since(before)) {
+    for (const auto& key : stored.keys_changed_since(before)) {
         if (const auto found = stored.find(key); found == stored.end()) {
             opened.erase(key);
         } else if (control::Document& document = opened[key] = found->second;
@@ -45,25 +45,25 @@ void open_changes(const keyring::Keyring& keys, const control::Documents& before
 
 }  // namespace
 
-keyring::Agreement agreement_in(const control::Model& model) {
+keyring::Agreement key_agreement_in(const control::Model& model) {
     const auto found = model.documents.find({kAgreementKind, kAgreementName});
     return found == model.documents.end() ? keyring::Agreement{}
                                           : keyring::agreement_of(found->second.text);
 }
 
-control::PutDocument put_agreement(const control::Model& model,
-                                   const keyring::Agreement& agreement) {
+control::PutDocument put_key_agreement_command(const control::Model& model,
+                                               const keyring::Agreement& agreement) {
     const auto found = model.documents.find({kAgreementKind, kAgreementName});
     return {kAgreementKind, kAgreementName,
             found == model.documents.end() ? 0 : found->second.revision, to_text(agreement)};
 }
 
-keyring::Agreement stored_agreement(const std::string& data_dir) {
+keyring::Agreement read_stored_key_agreement(const std::string& data_dir) {
     std::ostringstream bytes;
     bytes << std::ifstream(data_dir + "/control", std::ios::binary).rdbuf();
     const auto image = decode_control_image(bytes.str());
     control::Machine machine;
-    return image && machine.restore(image->state) ? agreement_in(machine.model())
+    return image && machine.restore(image->state) ? key_agreement_in(machine.model())
                                                   : keyring::Agreement{};
 }
 
@@ -114,8 +114,8 @@ std::shared_ptr<const control::Documents> with_open_secrets(
     return last.opened;
 }
 
-Result<std::vector<control::Command>> commands_to_seal(const keyring::Keyring& keys,
-                                                       const control::Model& stored) {
+Result<std::vector<control::Command>> commands_to_reseal_secrets(const keyring::Keyring& keys,
+                                                                 const control::Model& stored) {
     const std::string agreed = keys.agreement().key();
     std::vector<control::Command> commands;
     for (const auto& [key, document] : stored.documents) {

@@ -14,13 +14,13 @@
 namespace causeway::node {
 
 // Returns the model's agreement on sealing keys, which has no ids if the cluster has never sealed.
-[[nodiscard]] keyring::Agreement agreement_in(const control::Model& model);
+[[nodiscard]] keyring::Agreement key_agreement_in(const control::Model& model);
 // Returns the command that replaces the agreement of `model`, unless another one does so first.
-[[nodiscard]] control::PutDocument put_agreement(const control::Model& model,
-                                                 const keyring::Agreement& agreement);
+[[nodiscard]] control::PutDocument put_key_agreement_command(const control::Model& model,
+                                                             const keyring::Agreement& agreement);
 // Reads DATA/control, also beside a running hub. A file that is missing or damaged has no
 // agreement; the start of the node says what is wrong with it.
-[[nodiscard]] keyring::Agreement stored_agreement(const std::string& data_dir);
+[[nodiscard]] keyring::Agreement read_stored_key_agreement(const std::string& data_dir);
 
 void seal_secrets(const keyring::Keyring& keys, control::Command& command);
 // A value that cannot be opened stays sealed, and its reader then treats it as unreadable.
@@ -31,7 +31,7 @@ void open_secrets(const keyring::Keyring& keys, control::Model& model);
 
 // Returns the commands that store again what `stored` does not hold under the agreed key. They are
 // in the clear, for Node::propose(). The error names a value that cannot be opened.
-Result<std::vector<control::Command>> commands_to_seal(const keyring::Keyring& keys,
-                                                       const control::Model& stored);
+Result<std::vector<control::Command>> commands_to_reseal_secrets(const keyring::Keyring& keys,
+                                                                 const control::Model& stored);
 
 }  // namespace causeway::node

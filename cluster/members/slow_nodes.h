@@ -14,21 +14,21 @@ class SlowNodes {
 public:
     // A node stays slow for `memory_ms` after its last slow writes. If it writes nothing, it cannot
     // show that it has recovered, and stays slow for ten times as long.
-    explicit SlowNodes(MonoMs memory_ms) : memory_ms_(memory_ms) {}
+    explicit SlowNodes(MonoMs memory_ms) : stays_slow_ms_(memory_ms) {}
 
     // Returns the nodes that are slow now. Call with the reports of each round.
-    [[nodiscard]] std::set<NodeId> update(const Reports& reports, MonoMs now);
+    [[nodiscard]] std::set<NodeId> find_slow_nodes(const Reports& reports, MonoMs now);
 
 private:
-    struct WriteHistory {
+    struct LogWriteLatencyHistory {
         std::uint64_t boot = 0;
         NodeReport::LogWrites writes;
-        MonoMs slow_at = 0;  // when the node was last slow; 0: never
+        MonoMs last_slow_at = 0;  // It is 0 if the node was never slow.
         bool recovered = false;
     };
 
-    MonoMs memory_ms_;
-    std::map<NodeId, WriteHistory> seen_;  // one for each node that reports
+    MonoMs stays_slow_ms_;
+    std::map<NodeId, LogWriteLatencyHistory> history_by_node_;
 };
 
 }  // namespace causeway::node

@@ -12,7 +12,7 @@ namespace causeway::node {
 namespace {
 
 constexpr MonoMs kRepeatStepMs = 250;
-constexpr MonoMs kQuickRoundsMs = 3'000;
+constexpr MonoMs kFrequentReportsForMs = 3'000;
 constexpr std::uint64_t kAutomaticBytesPerS = 50U << 20;
 
 // Returns the backoff: 1 s after the first failed attempt, doubled after each further one.
@@ -39,54 +39,61 @@ SplitCoordinator::Actions SplitCoordinator::next_actions(const control::Model& m
     Actions out;
     SplitStep step = next_split_step(model, reports);
     const GroupId child = model.growth.split.child;
-    if (waiting_.observe(step.waits_for, now) == 0 && step.stage != GrowthStage::kNone) {
-        quick_rounds_until_ = now + kQuickRoundsMs;
+    if (wait_reason_age_.observe(step.waits_for, now) == 0 && step.stage != GrowthStage::kNone) {
+        frequent_reports_until_ = now + kFrequentReportsForMs;
     }
-    if (child_.observe(child, now) < backoff_after(model.growth.failed_tries) && !child) {
+    if (current_split_age_.observe(child, now) < backoff_after(model.growth.failed_tries) &&
+        !child) {
         step.command.reset();
     }
-    if (should_give_up(step, model, reports, now)) {
+    if (should_abandon_split(step, model, reports, now)) {
         step.command =
-            control::AdvanceSplit{child, control::AdvanceSplit::To::kGivingUp, step.trouble};
+            control::AdvanceSplit{child, control::AdvanceSplit::To::kGivingUp, step.give_up_reason};
     }
     const std::string bytes = (step.command ? control::encode(*step.command) : "") +
                               (step.order ? encode(*step.order) : "");
-    if (const MonoMs ago = sent_.observe(bytes, now); ago == 0 || ago >= kRepeatStepMs) {
-        sent_.since = now;
+    if (const MonoMs ago = last_sent_step_age_.observe(bytes, now);
+        ago == 0 || ago >= kRepeatStepMs) {
+        last_sent_step_age_.since = now;
         out.order = step.order;
         if (step.command) {
             out.commands.push_back(std::move(*step.command));
         }
     }
     const std::uint32_t voters = configured_voters(model, reports);
-    constexpr std::uint32_t kDefaultVoters = 3;  // The default does not show that anybody wants it.
+    constexpr std::uint32_t kDefaultVoters = 3;  // Only a higher count shows an operator's wish.
     if (voters > std::max(model.voters_per_set, kDefaultVoters) && voters % 2 == 1 &&
         voters <= control::kVotersMax) {
         out.commands.emplace_back(control::RaiseVoters{voters});
     }
-    grow_if_hot(model, reports, now, out);
-    update_weights(model, reports, now, out);
+    request_split_if_set_overloaded(model, reports, now, out);
+    update_set_weights(model, reports, now, out);
     return out;
 }
 
-bool SplitCoordinator::should_give_up(const SplitStep& step, const control::Model& model,
-                                      const Reports& reports, MonoMs now) {
-    if (trouble_.observe({step.stage, step.trouble}, now) == 0 || step.distance < distance_ ||
-        (step.stage == GrowthStage::kFounding && step.distance != distance_)) {
-        distance_ = step.distance;  // A founder that has restarted copies from the beginning.
-        trouble_.since = now;
+bool SplitCoordinator::should_abandon_split(const SplitStep& step, const control::Model& model,
+                                            const Reports& reports, MonoMs now) {
+    if (give_up_reason_age_.observe({step.stage, step.give_up_reason}, now) == 0 ||
+        step.work_left < least_work_left_ ||
+        (step.stage == GrowthStage::kFounding && step.work_left != least_work_left_)) {
+        least_work_left_ =
+            step.work_left;  // A founder that has restarted copies from the beginning.
+        give_up_reason_age_.since = now;
     }
     // Loading a table shows no progress, and takes longer the larger it is.
     constexpr std::uint64_t kLoadBytesPerMs = 10'000;
     const GroupReport* parent = leading(reports, model.growth.split.parent);
-    const bool loads = step.trouble == control::GiveUp::kStalled && parent != nullptr;
-    const MonoMs patience_ms = options_.patience_ms + (loads ? parent->bytes / kLoadBytesPerMs : 0);
-    return step.trouble != control::GiveUp::kNone && now - trouble_.since >= patience_ms;
+    const bool loads = step.give_up_reason == control::GiveUp::kStalled && parent != nullptr;
+    const MonoMs give_up_stalled_split_after_ms =
+        options_.give_up_stalled_split_after_ms + (loads ? parent->bytes / kLoadBytesPerMs : 0);
+    return step.give_up_reason != control::GiveUp::kNone &&
+           now - give_up_reason_age_.since >= give_up_stalled_split_after_ms;
 }
 
-// Requests one split of a set that has stayed hot, and then watches the load anew.
-void SplitCoordinator::grow_if_hot(const control::Model& model, const Reports& reports, MonoMs now,
-                                   Actions& out) {
+// Requests one split of a set whose load has stayed high, and then watches the load anew.
+void SplitCoordinator::request_split_if_set_overloaded(const control::Model& model,
+                                                       const Reports& reports, MonoMs now,
+                                                       Actions& out) {
     control::Grow grow{model.sets + 1, kAutomaticBytesPerS};
     if (options_.grow_after_ms != 0 && !control::is_growing(model) &&
         model.growth.failed_tries < control::kFailedTriesMax) {
@@ -96,32 +103,35 @@ void SplitCoordinator::grow_if_hot(const control::Model& model, const Reports& r
             }
         }
     }
-    if (hot_.observe(static_cast<bool>(grow.hot), now) < options_.grow_after_ms || !grow.hot) {
+    if (set_overloaded_duration_.observe(static_cast<bool>(grow.hot), now) <
+            options_.grow_after_ms ||
+        !grow.hot) {
         return;
     }
-    hot_.since = now;
+    set_overloaded_duration_.since = now;
     const GrowthPlan plan = plan_growth(model, reports, grow.sets, grow.bytes_per_s);
-    if (plan.refusal.empty() && plan.warnings.empty()) {
+    if (plan.refusal.empty() && plan.first_split_blockers.empty()) {
         out.commands.emplace_back(grow);
     }
 }
 
-// A set weighs 1, plus 1 per eighth of a lane and per GiB (or eighth of the largest set, if more).
-void SplitCoordinator::update_weights(const control::Model& model, const Reports& reports,
-                                      MonoMs now, Actions& out) {
+// A set's placement weight is 1, plus 1 for each eighth of a lane that it keeps busy, plus 1 for
+// each GiB of its size (or each eighth of the largest set, if that is more).
+void SplitCoordinator::update_set_weights(const control::Model& model, const Reports& reports,
+                                          MonoMs now, Actions& out) {
     constexpr std::uint32_t kLoadUnit = 125;
-    if (now < weigh_at_) {
+    if (now < next_set_weights_check_at_) {
         return;
     }
-    weigh_at_ = now + kUpdateWeightsMs / 60;
-    const std::vector<SetSize> sizes = set_sizes_of(model, reports);
+    next_set_weights_check_at_ = now + kSetWeightsUpdateAfterMs / 60;
+    const std::vector<SetSizeAndLoad> sizes = sizes_and_loads_of_sets(model, reports);
     std::uint64_t size_unit = 1U << 30;
-    for (const SetSize& size : sizes) {
+    for (const SetSizeAndLoad& size : sizes) {
         size_unit = std::max(size_unit, size.bytes / 8);
     }
     control::SetWeights measured;
     bool far_off = false;
-    for (const SetSize& size : sizes) {
+    for (const SetSizeAndLoad& size : sizes) {
         const std::uint32_t recorded = control::weight_of(model, size.set);
         const auto by_size = static_cast<std::uint32_t>(size.bytes / size_unit);
         std::uint32_t weight = std::min(1 + size.load / kLoadUnit + by_size, control::kWeightMax);
@@ -135,8 +145,8 @@ void SplitCoordinator::update_weights(const control::Model& model, const Reports
         }
     }
     far_off = far_off && !model.growth.split.child;
-    if (weights_are_off_.observe(far_off, now) >= kUpdateWeightsMs && far_off) {
-        weights_are_off_.since = now;
+    if (stale_weights_age_.observe(far_off, now) >= kSetWeightsUpdateAfterMs && far_off) {
+        stale_weights_age_.since = now;
         out.commands.emplace_back(std::move(measured));
     }
 }

@@ -15,15 +15,15 @@
 namespace causeway::node {
 
 // The recorded weights of the sets are replaced when they have been far off for this time.
-inline constexpr MonoMs kUpdateWeightsMs = 300'000;
+inline constexpr MonoMs kSetWeightsUpdateAfterMs = 300'000;
 
 class SplitCoordinator {
 public:
     // These values come from ControlOptions, which describes them.
     struct Options {
-        MonoMs patience_ms = 30'000;
+        MonoMs give_up_stalled_split_after_ms = 30'000;
         MonoMs grow_after_ms = 0;
-        std::uint32_t hot_load = kHotLoad;
+        std::uint32_t hot_load = kHotLoadPermille;
     };
     struct Actions {
         std::vector<control::Command> commands{};
@@ -35,12 +35,14 @@ public:
     // Returns what to propose and order. Call it once a round, with reports of the same moment.
     Actions next_actions(const control::Model& model, const Reports& reports, MonoMs now);
     // Returns whether a split has just made progress, so that the next round should come soon.
-    [[nodiscard]] bool wants_quick_round(MonoMs now) const { return now < quick_rounds_until_; }
+    [[nodiscard]] bool wants_frequent_reports(MonoMs now) const {
+        return now < frequent_reports_until_;
+    }
 
 private:
     // Tracks for how long a value has stayed the same.
     template <typename Value>
-    struct ValueAge {
+    struct UnchangedDuration {
         MonoMs observe(const Value& seen, MonoMs now) {
             if (value != seen) {
                 value = seen;
@@ -52,22 +54,23 @@ private:
         MonoMs since = 0;
     };
 
-    [[nodiscard]] bool should_give_up(const SplitStep& step, const control::Model& model,
-                                      const Reports& reports, MonoMs now);
-    void grow_if_hot(const control::Model& model, const Reports& reports, MonoMs now, Actions& out);
-    void update_weights(const control::Model& model, const Reports& reports, MonoMs now,
-                        Actions& out);
+    [[nodiscard]] bool should_abandon_split(const SplitStep& step, const control::Model& model,
+                                            const Reports& reports, MonoMs now);
+    void request_split_if_set_overloaded(const control::Model& model, const Reports& reports,
+                                         MonoMs now, Actions& out);
+    void update_set_weights(const control::Model& model, const Reports& reports, MonoMs now,
+                            Actions& out);
 
     Options options_;
-    MonoMs quick_rounds_until_ = 0;
-    ValueAge<GroupId> child_;
-    ValueAge<std::string> waiting_;
-    ValueAge<std::string> sent_;
-    ValueAge<std::pair<GrowthStage, control::GiveUp>> trouble_;
-    std::int64_t distance_ = 0;  // the least SplitStep::distance during the current trouble
-    ValueAge<bool> hot_;
-    ValueAge<bool> weights_are_off_;
-    MonoMs weigh_at_ = 0;
+    MonoMs frequent_reports_until_ = 0;
+    UnchangedDuration<GroupId> current_split_age_;
+    UnchangedDuration<std::string> wait_reason_age_;
+    UnchangedDuration<std::string> last_sent_step_age_;
+    UnchangedDuration<std::pair<GrowthStage, control::GiveUp>> give_up_reason_age_;
+    std::int64_t least_work_left_ = 0;  // the lowest SplitStep::work_left since the split stalled
+    UnchangedDuration<bool> set_overloaded_duration_;
+    UnchangedDuration<bool> stale_weights_age_;
+    MonoMs next_set_weights_check_at_ = 0;
 };
 
 // Returns a log line about how growth has changed, or an empty text if there is nothing to say.

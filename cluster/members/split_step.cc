@@ -52,8 +52,8 @@ class NextSplitChooser {
 public:
     NextSplitChooser(const control::Model& model, const Reports& reports)
         : model_(model), reports_(reports) {
-        std::vector<SetSize> sizes = set_sizes_of(model, reports);
-        parent_ = next_parent(sizes, model.growth.hot);
+        std::vector<SetSizeAndLoad> sizes = sizes_and_loads_of_sets(model, reports);
+        parent_ = choose_set_to_split(sizes, model.growth.hot);
     }
 
     [[nodiscard]] SplitStep step() const {
@@ -150,7 +150,7 @@ private:
 
     const control::Model& model_;
     const Reports& reports_;
-    SetSize parent_;
+    SetSizeAndLoad parent_;
 };
 
 // Works out the next step of the split that is in progress.
@@ -207,7 +207,7 @@ private:
         return nullptr;
     }
 
-    // The parent's nodes count too: they keep its log, and cannot leave meanwhile.
+    // The parent's voters are checked too, because they must keep its log until the split ends.
     [[nodiscard]] GiveUp reason_to_give_up() const {
         for (const auto* nodes : {&split_.voters, &model_.groups.at(split_.parent).voters}) {
             for (const NodeId id : *nodes) {
@@ -232,11 +232,11 @@ private:
             return missing_node_step(stage, split_.founder);
         }
         SplitStep next{stage, group_text(split_.child) + " has no leader that answers"};
-        next.trouble = GiveUp::kStalled;
+        next.give_up_reason = GiveUp::kStalled;
         if (!founded) {
             next.waits_for =
                 name_of(model_, split_.founder) + " copies " + group_text(split_.parent);
-            next.distance =
+            next.work_left =
                 copy == nullptr ? 0 : -static_cast<std::int64_t>(copy->mirror.copied_bytes);
             if (is_prepared(replica_of(reports_, split_.founder, split_.parent))) {
                 next.order = {split_.founder, SplitOrder::Kind::kFound, split_.parent,
@@ -251,10 +251,10 @@ private:
         SplitStep next = voters_step(parent, child);
         const Index followed = child.split.followed;
         if (next.stage == GrowthStage::kDividing) {
-            next.trouble = GiveUp::kStalled;  // A parent may refuse to divide forever.
-        } else if (next.trouble == GiveUp::kNone && !is_nearly_caught_up(&child, parent)) {
-            next.trouble = GiveUp::kStalled;
-            next.distance = static_cast<std::int64_t>(parent.commit.value() - followed.value());
+            next.give_up_reason = GiveUp::kStalled;  // A parent may refuse to divide forever.
+        } else if (next.give_up_reason == GiveUp::kNone && !is_nearly_caught_up(&child, parent)) {
+            next.give_up_reason = GiveUp::kStalled;
+            next.work_left = static_cast<std::int64_t>(parent.commit.value() - followed.value());
         }
         return next;
     }
@@ -342,8 +342,9 @@ SplitStep next_split_step(const control::Model& model, const Reports& reports) {
     return step;
 }
 
-std::vector<SetSize> set_sizes_of(const control::Model& model, const Reports& reports) {
-    std::map<GroupId, SetSize> sets;
+std::vector<SetSizeAndLoad> sizes_and_loads_of_sets(const control::Model& model,
+                                                    const Reports& reports) {
+    std::map<GroupId, SetSizeAndLoad> sets;
     auto run = sets.end();
     for (std::uint16_t slot = 0; slot < kSlots; ++slot) {
         const GroupId owner = model.slots.owner(Slot(slot));
@@ -358,7 +359,7 @@ std::vector<SetSize> set_sizes_of(const control::Model& model, const Reports& re
             }
         }
     }
-    std::vector<SetSize> sizes;
+    std::vector<SetSizeAndLoad> sizes;
     sizes.reserve(sets.size());
     for (const auto& [id, size] : sets) {
         sizes.emplace_back(size).set = id;
@@ -366,14 +367,15 @@ std::vector<SetSize> set_sizes_of(const control::Model& model, const Reports& re
     return sizes;
 }
 
-SetSize& next_parent(std::vector<SetSize>& sizes, GroupId hot) {
+SetSizeAndLoad& choose_set_to_split(std::vector<SetSizeAndLoad>& sizes, GroupId hot) {
     // Loads are compared in steps of this size, because smaller differences are noise.
     constexpr std::uint32_t kLoadStep = 50;
-    const auto rank = [hot](const SetSize& one) {
+    const auto rank = [hot](const SetSizeAndLoad& one) {
         return std::tuple(one.set == hot, one.slots, one.load / kLoadStep, one.bytes);
     };
-    return *std::max_element(sizes.begin(), sizes.end(),
-                             [&](const SetSize& a, const SetSize& b) { return rank(a) < rank(b); });
+    return *std::max_element(
+        sizes.begin(), sizes.end(),
+        [&](const SetSizeAndLoad& a, const SetSizeAndLoad& b) { return rank(a) < rank(b); });
 }
 
 std::string_view text_of(GiveUp why) {
@@ -403,7 +405,7 @@ void fields(auto& a, flat::Is<SplitOrder> auto& v) {
     a.field(4, "child", v.child);
 }
 
-std::string encode(const SplitOrder& order) { return control::tagged_bytes(order); }
+std::string encode(const SplitOrder& order) { return control::encode_tagged(order); }
 
 std::optional<SplitOrder> decode_split_order(std::string_view bytes) {
     SplitOrder out;

@@ -32,25 +32,26 @@ struct SplitStep {
     std::string waits_for{};
     std::optional<control::Command> command{};
     std::optional<SplitOrder> order{};
-    // The split is to be given up if this trouble lasts while `distance` does not fall.
-    control::GiveUp trouble{};
-    std::int64_t distance = 0;
+    // The split is abandoned if this reason persists while `work_left` does not fall.
+    control::GiveUp give_up_reason{};
+    std::int64_t work_left = 0;
 };
 
 SplitStep next_split_step(const control::Model& model, const Reports& reports);
 
-// The measures of a set that decide which set splits next.
-struct SetSize {
+// These figures of each set decide which set splits next.
+struct SetSizeAndLoad {
     GroupId set{};
     std::uint32_t slots = 0;
     std::uint32_t load = 0;   // the load on the set's leader
     std::uint64_t bytes = 0;  // the size of the set's largest replica
 };
 // Returns the sizes of the sets that own slots, ascending by set.
-std::vector<SetSize> set_sizes_of(const control::Model& model, const Reports& reports);
+std::vector<SetSizeAndLoad> sizes_and_loads_of_sets(const control::Model& model,
+                                                    const Reports& reports);
 // Picks the set to split: `hot` if it is in `sizes`, else the one with most slots, so that 8 or 16
 // sets are even, and of those the busiest and then the largest. Precondition: there is a set.
-SetSize& next_parent(std::vector<SetSize>& sizes, GroupId hot);
+SetSizeAndLoad& choose_set_to_split(std::vector<SetSizeAndLoad>& sizes, GroupId hot);
 
 std::string_view text_of(control::GiveUp why);
 

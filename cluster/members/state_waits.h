@@ -12,25 +12,25 @@
 namespace causeway::node {
 
 // The longest wait for one change to be known on a node.
-inline constexpr MonoMs kPropagationMs = 1'000;
+inline constexpr MonoMs kPropagationTimeoutMs = 1'000;
 
-class StateWaits {
+class ControlStateWaits {
 public:
     // `group` and `clock` must outlive this object.
-    StateWaits(NodeId self, const ControlGroup& group, Clock& clock)
-        : self_(self), group_(group), clock_(clock) {}
+    ControlStateWaits(NodeId self, const ControlGroup& group, Clock& clock)
+        : self_(self), control_group_(group), clock_(clock) {}
 
-    // Calls `done` once the state has `index`, which node `from` has, or after kPropagationMs.
+    // Calls `done` once the state has `index`, which node `from` has, or when the wait times out.
     void await_index(Index index, NodeId from, absl::AnyInvocable<void(bool known)> done);
     // Calls `done` once the state is as new as the leader's, or after 5 s. One caller may wait.
-    void await_leader(absl::AnyInvocable<void()> done);
+    void await_catch_up_with_leader(absl::AnyInvocable<void()> done);
     // Ends the waits that are over, and calls `fetch` with each node whose state is needed.
     // `needed` is the index at which this node has caught up with the leader, if that is known.
     void finish_due_waits(std::optional<Index> needed, absl::FunctionRef<void(NodeId)> fetch);
-    [[nodiscard]] bool empty() const { return waiters_.empty() && !caught_up_; }
+    [[nodiscard]] bool empty() const { return index_waiters_.empty() && !on_caught_up_; }
 
 private:
-    struct Waiter {
+    struct IndexWaiter {
         Index index;
         NodeId from;
         MonoMs since = 0;
@@ -38,11 +38,11 @@ private:
     };
 
     NodeId self_;
-    const ControlGroup& group_;
+    const ControlGroup& control_group_;
     Clock& clock_;
-    std::vector<Waiter> waiters_;
-    absl::AnyInvocable<void()> caught_up_;
-    MonoMs catch_up_until_ = 0;
+    std::vector<IndexWaiter> index_waiters_;
+    absl::AnyInvocable<void()> on_caught_up_;
+    MonoMs catch_up_deadline_ = 0;
 };
 
 }  // namespace causeway::node

@@ -14,7 +14,7 @@
 
 namespace causeway::node {
 
-class TransferPace {
+class SnapshotTransferThrottle {
 public:
     // A transfer that has sent nothing for this time counts as stalled, and throttles nobody.
     static constexpr MonoMs kStalledMs = 5'000;
@@ -27,26 +27,26 @@ public:
     [[nodiscard]] std::set<NodeId> nodes_to_throttle(const Reports& reports, MonoMs now);
 
 private:
-    struct Copy {
+    struct SnapshotSendProgress {
         std::uint64_t bytes = 0;   // the size of the set's table
         std::uint64_t copied = 0;  // the bytes that had been sent at the last report
     };
     // The transfers of one node, since the first of them began or last stalled.
-    struct SenderProgress {
-        std::uint64_t first_capacity = 0;
-        std::map<GroupId, Copy> sets;
-        std::uint64_t sent = 0;
-        MonoMs sent_at = 0;
+    struct SendingNodeProgress {
+        std::uint64_t initial_free_bytes = 0;
+        std::map<GroupId, SnapshotSendProgress> sets;
+        std::uint64_t sent_bytes = 0;
+        MonoMs last_sent_at = 0;
     };
 
     // Adds the node's newly sent bytes to `sending`. Returns false if it sends no snapshot.
-    static bool count_sent_bytes(const NodeReport& report, SenderProgress& sending);
-    static std::uint64_t capacity_to_keep(const SenderProgress& sending);
+    static bool count_sent_bytes(const NodeReport& report, SendingNodeProgress& sending);
+    static std::uint64_t free_bytes_to_keep(const SendingNodeProgress& sending);
 
-    std::map<NodeId, SenderProgress> senders_;
-    std::uint64_t logged_bytes_ = 0;  // the bytes that had been logged at `asked_at_`
-    MonoMs asked_at_ = 0;
-    bool awaits_reports_ = false;
+    std::map<NodeId, SendingNodeProgress> progress_by_sender_;
+    std::uint64_t logged_bytes_at_report_request_ = 0;
+    MonoMs reports_requested_at_ = 0;
+    bool awaits_node_reports_ = false;
 };
 
 }  // namespace causeway::node

@@ -9,7 +9,7 @@
 namespace causeway::node {
 namespace {
 
-// The levels that the members report, combined. A silent member may return with any program.
+// Combines the format levels that the nodes report. A silent node may return with any program.
 struct Levels {
     std::uint32_t in_force = 0;
     std::uint32_t required = 0;
@@ -32,7 +32,7 @@ Levels levels_of(const control::Model& model, const Reports& reports) {
         levels.finish_in_ms = levels.finish_in_ms && report.finish_in_ms
                                   ? std::max(levels.finish_in_ms, report.finish_in_ms)
                                   : std::nullopt;
-        // The model may lag behind the sets.
+        // A set may be at a higher format level than the control state says yet.
         for (const GroupReport& group : report.groups) {
             levels.in_force = std::max(levels.in_force, group.level);
         }
@@ -66,7 +66,7 @@ std::string level_feature(std::uint32_t level) { return "state-edition-" + std::
 
 }  // namespace
 
-Upgrade upgrade_of(const control::Model& model, const Reports& reports) {
+Upgrade upgrade_status_of(const control::Model& model, const Reports& reports) {
     const Levels levels = levels_of(model, reports);
     Upgrade upgrade;
     upgrade.level = upgrade.target = levels.in_force;
@@ -93,15 +93,15 @@ Upgrade upgrade_of(const control::Model& model, const Reports& reports) {
     return upgrade;
 }
 
-std::optional<control::RaiseLevel> raise_before_serving(const control::Model& model) {
+std::optional<control::RaiseLevel> level_raise_before_serving(const control::Model& model) {
     if (model.level >= kLevelServedMin) {
         return std::nullopt;
     }
     return control::RaiseLevel{kLevelServedMin, true};
 }
 
-std::optional<control::RaiseLevel> raise_if_due(const control::Model& model,
-                                                const Reports& reports) {
+std::optional<control::RaiseLevel> due_level_raise(const control::Model& model,
+                                                   const Reports& reports) {
     const Levels levels = levels_of(model, reports);
     if (levels.required > model.level) {
         if (levels.known_by_all < levels.required) {
@@ -110,7 +110,7 @@ std::optional<control::RaiseLevel> raise_if_due(const control::Model& model,
         return control::RaiseLevel{levels.required, levels.marked_by_all >= levels.required ||
                                                         CAUSEWAY_BUG(kLevelBeforeMarks)};
     }
-    const Upgrade upgrade = upgrade_of(model, reports);
+    const Upgrade upgrade = upgrade_status_of(model, reports);
     if (upgrade.stage == UpgradeStage::kReady && upgrade.finish_in_ms == MonoMs{0}) {
         return control::RaiseLevel{upgrade.target, false};
     }

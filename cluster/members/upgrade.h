@@ -29,15 +29,15 @@ struct Upgrade {
     std::vector<std::string> waits_for;
 };
 
-Upgrade upgrade_of(const control::Model& model, const Reports& reports);
+Upgrade upgrade_status_of(const control::Model& model, const Reports& reports);
 
 // Returns the command that raises old data to kLevelServedMin, if it is below. It needs no reports,
 // so a majority of the control group is enough (docs/decisions/0092-rise-before-serving.md).
-std::optional<control::RaiseLevel> raise_before_serving(const control::Model& model);
+std::optional<control::RaiseLevel> level_raise_before_serving(const control::Model& model);
 
 // Returns the next command of a rolling upgrade, if one is due.
-std::optional<control::RaiseLevel> raise_if_due(const control::Model& model,
-                                                const Reports& reports);
+std::optional<control::RaiseLevel> due_level_raise(const control::Model& model,
+                                                   const Reports& reports);
 
 // Convert between a level and the features that name it in a handshake (docs/formats/wire.md).
 std::vector<std::string> level_features(std::uint32_t level);

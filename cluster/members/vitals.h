@@ -27,25 +27,26 @@ struct Vitals {
     struct Group {
         NodeId leader;  // 0: the leader is unknown or unreachable
         std::vector<NodeId> voters;
-        // Time since the set, while led here, last marked a message as late; nullopt: never.
-        std::optional<MonoMs> late_ms_ago{};
+        // It counts only messages that the set marked as late while led here; nullopt: none.
+        std::optional<MonoMs> ms_since_last_late_message{};
     };
 
     NodeId self;
-    std::uint32_t voters_wanted = 0;
+    std::uint32_t voters_wanted_per_set = 0;
     std::map<NodeId, Member> members;  // this node and its linked peers; none before the founding
     std::map<GroupId, Group> groups;   // the control group and all sets
     std::vector<GroupReport> replicas;
     bool disk_low = false;
+    std::uint64_t disk_bytes = 0;  // the size of the file system; 0: not known
     std::uint64_t disk_free_bytes = 0;
     std::uint64_t disk_reserve_bytes = 0;
     BacklogCapacity backlogs;
     wal::WriterStatus log;
-    std::vector<TimeWarnings> times{};  // the clock problems of the sets that are led here
+    std::vector<TimeWarnings> clock_warnings{};  // the clock problems of the sets that are led here
 };
 
 // An alarm's message, as in the command Announce, but with its own copy of the bytes.
-struct Announcement {
+struct AlarmAnnouncement {
     std::uint64_t number = 0;
     bool cleared = false;
     std::string topic;

@@ -7,15 +7,16 @@
 
 namespace causeway::node {
 
-void BatchReader::add(GroupId set, replica::ReadRecords asked, state::ReadPlan plan) {
-    const std::size_t reserve = plan.rows.size() <= kSmallFetchRowsMax ? kWaitingRowsMax / 8 : 0;
+void BatchReader::add(GroupId set, replica::ReadRecords asked, state::RecordReadPlan plan) {
+    const std::size_t reserve =
+        plan.rows.size() <= kSmallFetchRowsMax ? kQueuedFetchRowsMax / 8 : 0;
     const std::lock_guard lock(mutex_);
-    if (stopping_ || waiting_rows_ + plan.rows.size() > kWaitingRowsMax + reserve) {
+    if (stopping_ || waiting_rows_ + plan.rows.size() > kQueuedFetchRowsMax + reserve) {
         return;
     }
     waiting_rows_ += plan.rows.size();
-    waiting_.push_back(
-        {set, std::move(asked), std::move(plan), std::chrono::steady_clock::now() + timeout_});
+    waiting_fetches_.push_back({set, std::move(asked), std::move(plan),
+                                std::chrono::steady_clock::now() + fetch_timeout_});
     if (!thread_.joinable()) {
         thread_ = std::thread([this] {
             io::name_thread("batch-reader");
@@ -24,7 +25,7 @@ void BatchReader::add(GroupId set, replica::ReadRecords asked, state::ReadPlan p
             }
         });
     }
-    wake_.notify_one();
+    work_available_.notify_one();
 }
 
 void BatchReader::stop() {
@@ -32,7 +33,7 @@ void BatchReader::stop() {
         const std::lock_guard lock(mutex_);
         stopping_ = true;
     }
-    wake_.notify_one();
+    work_available_.notify_one();
     if (thread_.joinable()) {
         thread_.join();
     }
@@ -43,18 +44,18 @@ std::optional<BatchReader::Fetch> BatchReader::wait_for_fetch() {
     std::unique_lock lock(mutex_);
     while (!stopping_) {
         const auto now = std::chrono::steady_clock::now();
-        const auto next = std::ranges::find_if(waiting_, [this, now](const Fetch& one) {
-            return one.until <= now || calls_.has_capacity(one.asked.route.address.node);
+        const auto next = std::ranges::find_if(waiting_fetches_, [this, now](const Fetch& one) {
+            return one.deadline <= now || callbacks_.has_capacity(one.request.route.address.node);
         });
-        if (waiting_.empty()) {
-            wake_.wait(lock);
-        } else if (next == waiting_.end()) {
-            wake_.wait_for(lock, kCapacityPoll);
+        if (waiting_fetches_.empty()) {
+            work_available_.wait(lock);
+        } else if (next == waiting_fetches_.end()) {
+            work_available_.wait_for(lock, kCapacityPoll);
         } else {
             Fetch fetch = std::move(*next);
-            waiting_.erase(next);
+            waiting_fetches_.erase(next);
             waiting_rows_ -= fetch.plan.rows.size();
-            if (now < fetch.until) {
+            if (now < fetch.deadline) {
                 return fetch;
             }
         }
@@ -63,7 +64,7 @@ std::optional<BatchReader::Fetch> BatchReader::wait_for_fetch() {
 }
 
 void BatchReader::read_and_answer(Fetch& fetch) const {
-    std::vector<state::ReadPlan::Row>& rows = fetch.plan.rows;
+    std::vector<state::RecordReadPlan::Row>& rows = fetch.plan.rows;
     RecordsFound& found = fetch.plan.found;
     std::vector<std::string> keys;
     for (auto row = rows.begin(); row != rows.end(); keys.clear()) {
@@ -71,15 +72,15 @@ void BatchReader::read_and_answer(Fetch& fetch) const {
         for (; row != rows.end() && row->record == record; ++row) {
             keys.push_back(std::move(row->key));
         }
-        if (!calls_.read_rows(fetch.set, keys, found.records[record].value)) {
-            calls_.plan_again(fetch.set, std::move(fetch.asked));
+        if (!callbacks_.read_rows(fetch.set, keys, found.records[record].value)) {
+            callbacks_.replan_after_batch_removed(fetch.set, std::move(fetch.request));
             return;
         }
     }
     // A gateway loop repeats a read if it knows of a record change after this index. Such changes
     // never outdate batches, and during an import of devices no fetch would ever be answered.
     found.index = Index(UINT64_MAX);
-    calls_.answer(fetch.set, fetch.asked, std::move(found));
+    callbacks_.answer(fetch.set, fetch.request, std::move(found));
 }
 
 }  // namespace causeway::node

@@ -23,7 +23,7 @@ namespace causeway::node {
 class BatchReader {
 public:
     // The limit on the rows of all waiting plans. A fetch that would exceed it is dropped.
-    static constexpr std::size_t kWaitingRowsMax = 256U << 10;
+    static constexpr std::size_t kQueuedFetchRowsMax = 256U << 10;
     // Fetches of at most this many rows may exceed that limit by an eighth, so that a consumer that
     // reads a long history does not block those that keep up.
     static constexpr std::size_t kSmallFetchRowsMax = 128;
@@ -35,38 +35,38 @@ public:
         std::function<bool(NodeId)> has_capacity;
         std::function<void(GroupId, const replica::ReadRecords&, RecordsFound)> answer;
         // Called when retention or compaction has removed a batch since the plan was made.
-        std::function<void(GroupId, replica::ReadRecords)> plan_again;
+        std::function<void(GroupId, replica::ReadRecords)> replan_after_batch_removed;
     };
 
     // A fetch that has waited for `timeout` is dropped.
     BatchReader(Callbacks calls, std::chrono::milliseconds timeout)
-        : calls_(std::move(calls)), timeout_(timeout) {}
+        : callbacks_(std::move(calls)), fetch_timeout_(timeout) {}
     ~BatchReader() { stop(); }
     BatchReader(const BatchReader&) = delete;
     BatchReader& operator=(const BatchReader&) = delete;
 
     // Queues a fetch. The rows of the plan must be committed. Any thread may call this.
-    void add(GroupId set, replica::ReadRecords asked, state::ReadPlan plan);
-    // Effect: the thread ends. What waits, or is added later, is dropped.
+    void add(GroupId set, replica::ReadRecords asked, state::RecordReadPlan plan);
+    // Ends the thread. Fetches that are queued, or are added later, get no answer.
     void stop();
 
 private:
     struct Fetch {
         GroupId set;
-        replica::ReadRecords asked;
-        state::ReadPlan plan;
-        std::chrono::steady_clock::time_point until;
+        replica::ReadRecords request;
+        state::RecordReadPlan plan;
+        std::chrono::steady_clock::time_point deadline;
     };
 
     // Returns the next fetch that can be answered, or nullopt when the thread is to end.
     std::optional<Fetch> wait_for_fetch();
     void read_and_answer(Fetch& fetch) const;
 
-    const Callbacks calls_;
-    const std::chrono::milliseconds timeout_;
+    const Callbacks callbacks_;
+    const std::chrono::milliseconds fetch_timeout_;
     std::mutex mutex_;  // Guards the rest.
-    std::condition_variable wake_;
-    std::deque<Fetch> waiting_;
+    std::condition_variable work_available_;
+    std::deque<Fetch> waiting_fetches_;
     std::size_t waiting_rows_ = 0;
     bool stopping_ = false;
     std::thread thread_;

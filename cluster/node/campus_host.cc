@@ -21,69 +21,73 @@ campus::Options campus_options_of(const NodeOptions& node) {
 }  // namespace
 
 CampusHost::CampusHost(DataDirectory& data, io::Loop& loop, ControlHost& host, Lanes& lanes)
-    : data_(data),
-      loop_(loop),
-      host_(host),
+    : data_directory_(data),
+      core_loop_(loop),
+      control_host_(host),
       lanes_(lanes),
       campus_(campus_options_of(data.options()), host.core(), host.control(), *this) {}
 
 OpenResult CampusHost::open() {
-    host_.peers().add_handler(
+    control_host_.peers().add_handler(
         campus::kMethod, [this](const std::string& body, PeerLinks::Reply reply) {
             if (campus::Request request; decode(body, request)) {
-                campus_.handle_request(std::move(request), guard_(std::move(reply)));
+                campus_.handle_request(std::move(request), callback_guard_(std::move(reply)));
             } else {
                 reply(fail("a malformed request"));
             }
         });
-    if (!data_.options().campus.server || !data_.options().core) {
+    if (!data_directory_.options().campus.server || !data_directory_.options().core) {
         return {};
     }
-    link_ = std::make_unique<CampusLink>(
-        data_, [this](campus::Request request, campus::Answered answered) {
-            loop_.post([this, asked = std::move(request), then = std::move(answered)]() mutable {
-                campus_.handle_request(std::move(asked), guard_(std::move(then)));
-            });
+    campus_link_ = std::make_unique<CampusLink>(
+        data_directory_, [this](campus::Request request, campus::AnswerCallback answered) {
+            core_loop_.post(
+                [this, asked = std::move(request), then = std::move(answered)]() mutable {
+                    campus_.handle_request(std::move(asked), callback_guard_(std::move(then)));
+                });
         });
-    const Result<> opened = link_->open();
+    const Result<> opened = campus_link_->open();
     return opened ? OpenResult() : refuse_start(OpenFault::kNotNow, opened.error().message);
 }
 
-void CampusHost::call_other_campus(const campus::Request& request, campus::Answered answered) {
-    auto then = on_loop(loop_, std::move(answered));
-    if (link_) {
-        link_->call(request, std::move(then));
+void CampusHost::call_other_campus(const campus::Request& request,
+                                   campus::AnswerCallback answered) {
+    auto then = on_loop(core_loop_, std::move(answered));
+    if (campus_link_) {
+        campus_link_->call(request, std::move(then));
     } else {
         then(Result<std::string>(
-            fail(data_.options().name + " has no section campus in its configuration")));
+            fail(data_directory_.options().name + " has no section campus in its configuration")));
     }
 }
 
-void CampusHost::read_set_state(GroupId set, Reading reading, campus::Answered answered) {
-    host_.core().tell_lane(set, [this, set, read = std::move(reading),
-                                 then = on_loop(loop_, std::move(answered))](Lane& lane) mutable {
-        if (lane.find_set(set) == nullptr) {
-            then(Result<std::string>(fail(group_text(set) + " has moved to another node")));
-            return;
-        }
-        lanes_.host_of(set).apply_thread().ask(
-            set, [read = std::move(read),
-                  then = std::move(then)](replica::SetState& state) mutable { then(read(state)); });
-    });
+void CampusHost::read_set_state(GroupId set, StateRead reading, campus::AnswerCallback answered) {
+    control_host_.core().tell_lane(
+        set, [this, set, read = std::move(reading),
+              then = on_loop(core_loop_, std::move(answered))](Lane& lane) mutable {
+            if (lane.find_set(set) == nullptr) {
+                then(Result<std::string>(fail(group_text(set) + " has moved to another node")));
+                return;
+            }
+            lanes_.host_of(set).apply_thread().ask(
+                set, [read = std::move(read), then = std::move(then)](
+                         replica::SetState& state) mutable { then(read(state)); });
+        });
 }
 
-void CampusHost::run_on_reader(Work work, campus::Answered answered) {
-    reader_.run([work = std::move(work), then = on_loop(loop_, std::move(answered))]() mutable {
-        then(work());
-    });
+void CampusHost::run_on_reader_thread(ReaderTask work, campus::AnswerCallback answered) {
+    reader_thread_.run(
+        [work = std::move(work), then = on_loop(core_loop_, std::move(answered))]() mutable {
+            then(work());
+        });
 }
 
-std::unique_ptr<state::SnapshotReader> CampusHost::open_table(GroupId set) {
-    return data_.store().snapshot_reader(set);
+std::unique_ptr<state::SnapshotReader> CampusHost::open_table_snapshot(GroupId set) {
+    return data_directory_.store().snapshot_reader(set);
 }
 
 std::string CampusHost::missing_sealing_keys(const control::Model& other) const {
-    return keyring::lack_of_keys(agreement_in(other), data_.options().keys->given());
+    return keyring::lack_of_keys(key_agreement_in(other), data_directory_.options().keys->given());
 }
 
 }  // namespace causeway::node

@@ -41,13 +41,13 @@ Result<> CampusLink::open() {
     constexpr MonoMs kIdleMs = 600'000;
     link::LinkOptions options;
     options.name = options_.name;
-    options.node_uuid = data_.identity().id;
-    options.boot = data_.identity().boot;
+    options.node_uuid = data_directory_.identity().id;
+    options.boot = data_directory_.identity().boot;
     options.host = options_.host;
     options.port = options_.port;
     options.server = options_.server;
     options.client = options_.client;
-    options.seed = data_.options().random;
+    options.seed = data_directory_.options().random;
     options.accepted_max = 2 * control::kCoreNodesMax;
     options.times.handshake_ms = options.times.silence_ms = kCampusSilenceMs;
     options.times.caller_silence_ms = kIdleMs;
@@ -76,57 +76,62 @@ void CampusLink::set_contexts(std::shared_ptr<ssl_ctx_st> server,
     });
 }
 
-void CampusLink::call(const campus::Request& request, campus::Answered answered) {
-    loop_.post(
-        [this, call = Call{encode(request), request.is_bulk(), std::move(answered)}]() mutable {
-            if (call.bulk) {
-                throttled_.push_back(std::move(call));
-            } else {
-                send(std::move(call));
-            }
-            timer_.start(0, kTickMs);
-        });
+void CampusLink::call(const campus::Request& request, campus::AnswerCallback answered) {
+    loop_.post([this, call = Call{encode(request), request.is_bandwidth_limited(),
+                                  std::move(answered)}]() mutable {
+        if (call.is_bandwidth_limited) {
+            throttled_calls_.push_back(std::move(call));
+        } else {
+            send_call(std::move(call));
+        }
+        pending_calls_timer_.start(0, kTickMs);
+    });
 }
 
-void CampusLink::send(Call call) {
+void CampusLink::send_call(Call call) {
     const std::size_t peers = options_.peers.size();
-    for (std::size_t tries = 0; tries < peers && !links_->is_open(NodeId(peer_ + 1)); ++tries) {
-        peer_ = (peer_ + 1) % peers;
+    for (std::size_t tries = 0; tries < peers && !links_->is_open(NodeId(current_peer_index_ + 1));
+         ++tries) {
+        current_peer_index_ = (current_peer_index_ + 1) % peers;
     }
-    call.to = NodeId(peer_ + 1);
+    call.to = NodeId(current_peer_index_ + 1);
     std::string frame;
-    append(wire::Call{next_id_, std::string(campus::kMethod), compress_body(call.body)}, frame);
+    append(wire::Call{next_call_id_, std::string(campus::kMethod), compress_body(call.body)},
+           frame);
     if (!links_->send(call.to, frame)) {
         const link::Status status = links_->status();
-        const std::string why = status.peers.empty() ? "" : status.peers[peer_].last_error;
+        const std::string why =
+            status.peers.empty() ? "" : status.peers[current_peer_index_].last_error;
         call.answered(fail("no address of campus.peers can be reached" +
                            (why.empty() ? "" : " (" + why + ")")));
         return;
     }
-    waiting_since_ = in_flight_.empty() ? loop_.now_ms() : waiting_since_;
-    in_flight_.emplace(next_id_++, std::move(call));
+    awaiting_answer_since_ = calls_in_flight_.empty() ? loop_.now_ms() : awaiting_answer_since_;
+    calls_in_flight_.emplace(next_call_id_++, std::move(call));
 }
 
 void CampusLink::on_tick() {
     const MonoMs now = loop_.now_ms();
-    pace_.refill(now, options_.bytes_per_s);
-    for (; !throttled_.empty() && pace_.allowed_bytes() != 0; throttled_.pop_front()) {
-        send(std::move(throttled_.front()));
+    bandwidth_limit_.refill_credit(now, options_.bytes_per_s);
+    for (; !throttled_calls_.empty() && bandwidth_limit_.allowed_bytes() != 0;
+         throttled_calls_.pop_front()) {
+        send_call(std::move(throttled_calls_.front()));
     }
-    if (!in_flight_.empty() && now >= waiting_since_ + kCampusSilenceMs) {
-        fail_calls_to(in_flight_.begin()->second.to, "nothing has come over the link for 10 s");
-        peer_ = (peer_ + 1) % options_.peers.size();
+    if (!calls_in_flight_.empty() && now >= awaiting_answer_since_ + kCampusSilenceMs) {
+        fail_calls_to(calls_in_flight_.begin()->second.to,
+                      "nothing has come over the link for 10 s");
+        current_peer_index_ = (current_peer_index_ + 1) % options_.peers.size();
     }
-    if (in_flight_.empty() && throttled_.empty()) {
-        timer_.stop();
+    if (calls_in_flight_.empty() && throttled_calls_.empty()) {
+        pending_calls_timer_.stop();
     }
 }
 
 void CampusLink::fail_calls_to(NodeId peer, const std::string& why) {
-    for (auto at = in_flight_.begin(); at != in_flight_.end();) {
+    for (auto at = calls_in_flight_.begin(); at != calls_in_flight_.end();) {
         if (at->second.to == peer) {
             at->second.answered(fail(why));
-            at = in_flight_.erase(at);
+            at = calls_in_flight_.erase(at);
         } else {
             ++at;
         }
@@ -136,40 +141,40 @@ void CampusLink::fail_calls_to(NodeId peer, const std::string& why) {
 void CampusLink::on_disconnected(NodeId peer) { fail_calls_to(peer, "the link was reset"); }
 
 void CampusLink::on_reply(NodeId /*from*/, wire::Reply reply) {
-    waiting_since_ = loop_.now_ms();
-    pace_.spend(reply.body.size());
-    auto call = in_flight_.extract(reply.id);
+    awaiting_answer_since_ = loop_.now_ms();
+    bandwidth_limit_.spend_bytes(reply.body.size());
+    auto call = calls_in_flight_.extract(reply.id);
     if (!call) {
         return;
     }
     // After an error try the next address, since this node may be cut off from its own campus.
-    if (!reply.ok && call.mapped().to == NodeId(peer_ + 1)) {
-        peer_ = (peer_ + 1) % options_.peers.size();
+    if (!reply.ok && call.mapped().to == NodeId(current_peer_index_ + 1)) {
+        current_peer_index_ = (current_peer_index_ + 1) % options_.peers.size();
     }
     call.mapped().answered(reply.ok ? decompress_body(reply.body) : fail(std::move(reply.body)));
 }
 
 void CampusLink::on_call(link::ConnectionId connection, const link::Remote& /*from*/,
                          wire::Call call) {
-    auto request = campus::decoded<campus::Request>(decompress_body(call.body));
+    auto request = campus::decode_answer<campus::Request>(decompress_body(call.body));
     if (call.method != campus::kMethod || !request || !request->is_allowed_from_other_campus()) {
         links_->reply(connection, {call.id, false, "this is the port for another campus"});
         return;
     }
     request->forwarded = false;
-    serve_(std::move(*request),
-           on_loop(loop_, [this, connection, id = call.id](const Result<std::string>& answer) {
-               links_->reply(connection,
-                             {id, answer.has_value(),
-                              answer ? compress_body(*answer) : answer.error().message});
-           }));
+    handle_request_(
+        std::move(*request),
+        on_loop(loop_, [this, connection, id = call.id](const Result<std::string>& answer) {
+            links_->reply(connection, {id, answer.has_value(),
+                                       answer ? compress_body(*answer) : answer.error().message});
+        }));
 }
 
 void CampusLink::on_refused(std::string_view line) {
     constexpr MonoMs kLogIntervalMs = 60'000;
-    if (loop_.now_ms() >= log_refusal_at_) {
-        log_refusal_at_ = loop_.now_ms() + kLogIntervalMs;
-        data_.log_line("link to the other campus: " + std::string(line));
+    if (loop_.now_ms() >= next_refusal_log_at_) {
+        next_refusal_log_at_ = loop_.now_ms() + kLogIntervalMs;
+        data_directory_.log_line("link to the other campus: " + std::string(line));
     }
 }
 

@@ -24,24 +24,25 @@ namespace causeway::node {
 class CampusLink final : link::LinkEvents {
 public:
     // `serve` is called on the link's thread. Any thread may answer.
-    using Serve = std::function<void(campus::Request, campus::Answered)>;
-    CampusLink(const DataDirectory& data, Serve serve) : data_(data), serve_(std::move(serve)) {}
+    using RequestHandler = std::function<void(campus::Request, campus::AnswerCallback)>;
+    CampusLink(const DataDirectory& data, RequestHandler serve)
+        : data_directory_(data), handle_request_(std::move(serve)) {}
     ~CampusLink() override;
     CampusLink(const CampusLink&) = delete;
     CampusLink& operator=(const CampusLink&) = delete;
 
-    // Effect: listens, dials, and starts the thread.
+    // Listens, dials, and starts the thread.
     Result<> open();
     // Any thread may call this and set_contexts(). `answered` is called on the link's thread.
-    void call(const campus::Request& request, campus::Answered answered);
+    void call(const campus::Request& request, campus::AnswerCallback answered);
     void set_contexts(std::shared_ptr<ssl_ctx_st> server, std::shared_ptr<ssl_ctx_st> client,
                       bool again);
 
 private:
     struct Call {
         std::string body;
-        bool bulk = false;
-        campus::Answered answered;
+        bool is_bandwidth_limited = false;
+        campus::AnswerCallback answered;
         NodeId to{};
     };
 
@@ -54,23 +55,23 @@ private:
     void on_reply(NodeId from, wire::Reply reply) override;
     void on_refused(std::string_view line) override;
 
-    void send(Call call);
+    void send_call(Call call);
     void on_tick();
     void fail_calls_to(NodeId peer, const std::string& why);
 
-    const DataDirectory& data_;
-    const CampusOptions& options_ = data_.options().campus;
-    Serve serve_;
+    const DataDirectory& data_directory_;
+    const CampusOptions& options_ = data_directory_.options().campus;
+    RequestHandler handle_request_;
     io::Loop loop_;
     std::unique_ptr<link::Links> links_;
-    io::Timer timer_{loop_, [this] { on_tick(); }};  // runs while calls are pending
-    CopyPace pace_;
-    std::deque<Call> throttled_;
-    std::map<std::uint64_t, Call> in_flight_;
-    std::uint64_t next_id_ = 1;
-    std::size_t peer_ = 0;       // the index of the current address in CampusOptions::peers
-    MonoMs waiting_since_ = 0;   // when the current wait for any answer began
-    MonoMs log_refusal_at_ = 0;  // when the next refusal may be logged
+    io::Timer pending_calls_timer_{loop_, [this] { on_tick(); }};
+    CopyRateLimiter bandwidth_limit_;
+    std::deque<Call> throttled_calls_;
+    std::map<std::uint64_t, Call> calls_in_flight_;
+    std::uint64_t next_call_id_ = 1;
+    std::size_t current_peer_index_ = 0;  // It indexes CampusOptions::peers.
+    MonoMs awaiting_answer_since_ = 0;
+    MonoMs next_refusal_log_at_ = 0;
     std::thread thread_;
 };
 

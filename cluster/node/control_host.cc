@@ -47,41 +47,41 @@ ControlOptions control_options_of(const DataDirectory& data) {
 
 ControlHost::ControlHost(DataDirectory& data, Clock& clock, io::Loop& loop, GatewayLoops& loops,
                          OutgoingFrames& outgoing, Lanes& lanes)
-    : data_(data),
-      loop_(loop),
-      loops_(loops),
-      outgoing_(outgoing),
+    : data_directory_(data),
+      core_loop_(loop),
+      gateway_loops_(loops),
+      outgoing_frames_(outgoing),
       lanes_(lanes),
       core_(lanes.options(), clock, *this, lanes),
       control_(control_options_of(data), core_, clock, *this, *this),
-      peers_(data, core_, control_, outgoing) {
+      peer_links_(data, core_, control_, outgoing) {
     lanes.attach(core_);
-    mark_.level = data.level_marked();
-    control_.set_level_marked(mark_.level);
+    level_file_.level = data.level_at_start();
+    control_.set_level_marked(level_file_.level);
 }
 
 OpenResult ControlHost::open() {
-    const auto image = load_control(data_.files());
+    const auto image = load_control(data_directory_.files());
     if (!image) {
         return refuse_start(OpenFault::kDamage,
-                            data_.options().data_dir + ": " + image.error().message);
+                            data_directory_.options().data_dir + ": " + image.error().message);
     }
-    Recovery recovery = data_.recovery();
-    auto reader = recover_control(recovery, data_.replica_options(control::kControlGroup), *image,
-                                  control_.group());
+    Recovery recovery = data_directory_.recovery();
+    auto reader = recover_control(recovery, data_directory_.replica_options(control::kControlGroup),
+                                  *image, control_.group());
     if (!reader) {
-        return data_.open_error_of(reader.error());
+        return data_directory_.start_error_of_recovery_error(reader.error());
     }
-    reader_ = std::move(*reader);
-    if (const auto opened = peers_.open(loop_); !opened) {
+    control_log_reader_ = std::move(*reader);
+    if (const auto opened = peer_links_.open(core_loop_); !opened) {
         return refuse_start(OpenFault::kNotNow, opened.error().message);
     }
     return {};
 }
 
 void ControlHost::watch(absl::AnyInvocable<void(const SharedModel&)> watcher) {
-    watchers_.push_back(std::move(watcher));
-    watchers_.back()(model_);
+    model_watchers_.push_back(std::move(watcher));
+    model_watchers_.back()(model_);
 }
 
 // --- NodePorts ---------------------------------------------------------------------------------
@@ -89,45 +89,47 @@ void ControlHost::watch(absl::AnyInvocable<void(const SharedModel&)> watcher) {
 void ControlHost::append(GroupId, std::uint64_t seq, wal::Batch batch) {
     io::Task synced;
     if (seq != 0) {
-        synced = [this, seq] { loop_.post([this, seq] { core_.on_appended(seq); }); };
+        synced = [this, seq] { core_loop_.post([this, seq] { core_.on_appended(seq); }); };
     }
-    data_.append(std::move(batch), std::move(synced));
+    data_directory_.append(std::move(batch), std::move(synced));
 }
 
 void ControlHost::tell_loop(wire::LoopId loop, ToLoop message) {
-    loops_.send_to_loop(loop, std::move(message));
+    gateway_loops_.send_to_loop(loop, std::move(message));
 }
 
 void ControlHost::queues_ready(std::vector<std::string> queues) {
-    loops_.queues_ready(std::move(queues));
+    gateway_loops_.queues_ready(std::move(queues));
 }
 
 // --- ControlPorts ------------------------------------------------------------------------------
 
 void ControlHost::control_changed(const SharedModel& model) {
-    const NodeOptions& options = data_.options();
+    const NodeOptions& options = data_directory_.options();
     // This program was rolled back after the leader checked all versions and before the level rose.
     if (model->level_required > options.level) {
-        data_.exit_as_misconfigured(
+        data_directory_.exit_as_misconfigured(
             too_old_message("its cluster", model->level_required, options.level));
     }
     // A key is agreed on only when every member has it, so a node that lacks it has joined or was
     // restarted with other keys. It could not authenticate devices, and must not serve.
-    if (const auto followed = options.keys->follow(agreement_in(*model)); !followed) {
-        data_.exit_as_misconfigured("the cluster " + followed.error().message);
+    if (const auto followed = options.keys->follow(key_agreement_in(*model)); !followed) {
+        data_directory_.exit_as_misconfigured("the cluster " + followed.error().message);
     }
     model_ = model;
     lanes_.on_control_changed(model);
     control_.on_changed();
-    if (std::exchange(awaits_rise_, control_.awaits_rise()) != control_.awaits_rise()) {
-        data_.log_line(awaits_rise_ ? std::string(kAwaitsRise)
-                                    : "the control group has upgraded the data");
+    if (std::exchange(logged_awaiting_level_raise_, control_.awaits_rise()) !=
+        control_.awaits_rise()) {
+        data_directory_.log_line(logged_awaiting_level_raise_
+                                     ? std::string(kAwaitsRise)
+                                     : "the control group has upgraded the data");
     }
-    update_level_mark();
-    for (auto& watcher : watchers_) {
+    update_level_file();
+    for (auto& watcher : model_watchers_) {
         watcher(model);
     }
-    peers_.on_changed();
+    peer_links_.on_control_state_changed();
 }
 
 void ControlHost::open_group(GroupId group, bool to_vote) {
@@ -136,84 +138,91 @@ void ControlHost::open_group(GroupId group, bool to_vote) {
             host.open_empty_replica(group, to_vote);
         });
     } else if (control_.group().replica() == nullptr) {
-        reader_ = std::make_unique<replica::WalReader>(data_.writer().log(), group,
-                                                       replica::WalReader::New{});
-        control_.group().hold(data_.replica_options(group), {}, *reader_, control::Machine());
+        control_log_reader_ = std::make_unique<replica::WalReader>(
+            data_directory_.writer().log(), group, replica::WalReader::New{});
+        control_.group().hold(data_directory_.replica_options(group), {}, *control_log_reader_,
+                              control::Machine());
     }
 }
 
 void ControlHost::measure(NodeReport& report) {
-    report.zone = data_.options().zone;
-    const wal::WriterStatus log = data_.writer().status();
+    report.zone = data_directory_.options().zone;
+    const wal::WriterStatus log = data_directory_.writer().status();
     report.log_stalls = log.oldest_pending_ms > 1'000;
     report.log_writes = {log.syncs, log.sync_us};
-    report.leaving = data_.options().is_leaving && data_.options().is_leaving();
-    if (const auto free_bytes = data_.log_disk().free_bytes()) {
-        report.room_bytes = *free_bytes - std::min(*free_bytes, data_.options().disk_reserve_bytes);
+    report.leaving = data_directory_.options().is_leaving && data_directory_.options().is_leaving();
+    if (const auto free_bytes = data_directory_.log_disk().free_bytes()) {
+        report.room_bytes =
+            *free_bytes - std::min(*free_bytes, data_directory_.options().disk_reserve_bytes);
     }
     for (GroupReport& group : report.groups) {
-        const SetGauge gauge = lanes_.gauges().of(group.group);
-        group.bytes = gauge.bytes;
-        group.load = std::max(gauge.lane_permille, gauge.apply_permille);
-        if (gauge.copy_lacks_capacity && control::is_mirror(*model_, group.group)) {
+        const ReplicaSizeAndLoad measured = lanes_.measurements().size_and_load_of(group.group);
+        group.bytes = measured.bytes;
+        group.load = std::max(measured.lane_permille, measured.apply_permille);
+        if (measured.mirror_copy_ran_out_of_disk && control::is_mirror(*model_, group.group)) {
             report.room_bytes = 0;
         }
     }
 }
 
 void ControlHost::reply(std::uint64_t connection, const wire::Reply& reply) {
-    peers_.reply(connection, reply);
+    peer_links_.reply(connection, reply);
 }
 
 // --- the small files ---------------------------------------------------------------------------
 
 void ControlHost::save_control(ControlImage image) {
-    write_image(encode(image), image.applied, image.replica);
+    write_control_image(encode(image), image.applied, image.replica);
 }
 
 // A failed write is only retried, because the log holds the same state.
-void ControlHost::write_image(const std::string& bytes, Index applied, bool replica) {
+void ControlHost::write_control_image(const std::string& bytes, Index applied, bool replica) {
     static constexpr std::uint64_t kSaveAgainMs = 1'000;
-    data_.run_on_file_writer([this, bytes, applied, replica] {
-        loop_.post([this, stored = store_control(data_.files(), bytes), bytes, applied, replica] {
+    data_directory_.run_on_file_writer([this, bytes, applied, replica] {
+        core_loop_.post([this, stored = store_control(data_directory_.files(), bytes), bytes,
+                         applied, replica] {
             if (stored) {
                 control_.on_saved(applied, replica);
                 return;
             }
-            data_.log_line("the control state cannot be saved: " + stored.error().message);
-            save_again_ = std::make_unique<io::Timer>(
-                loop_, [this, bytes, applied, replica] { write_image(bytes, applied, replica); });
-            save_again_->start(kSaveAgainMs);
+            data_directory_.log_line("the control state cannot be saved: " +
+                                     stored.error().message);
+            save_retry_timer_ = std::make_unique<io::Timer>(
+                core_loop_,
+                [this, bytes, applied, replica] { write_control_image(bytes, applied, replica); });
+            save_retry_timer_->start(kSaveAgainMs);
         });
     });
 }
 
-void ControlHost::update_level_mark() {
-    const std::uint32_t level = level_to_mark(control_.model(), data_.options().self, mark_.level);
-    if (level <= mark_.level || std::exchange(mark_.writing, true)) {
+void ControlHost::update_level_file() {
+    const std::uint32_t level =
+        level_for_level_file(control_.model(), data_directory_.options().self, level_file_.level);
+    if (level <= level_file_.level || std::exchange(level_file_.writing, true)) {
         return;
     }
-    data_.run_on_file_writer([this, level] {
-        const Result<> written = write_whole(data_.files(), kLevelMarkFile,
-                                             encode_level_mark(level, data_.options().version));
-        loop_.post([this, level, written] { on_level_mark_written(level, written); });
+    data_directory_.run_on_file_writer([this, level] {
+        const Result<> written =
+            write_whole(data_directory_.files(), kLevelMarkFile,
+                        encode_level_mark(level, data_directory_.options().version));
+        core_loop_.post([this, level, written] { on_level_file_written(level, written); });
     });
 }
 
-void ControlHost::on_level_mark_written(std::uint32_t level, const Result<>& written) {
-    mark_.writing = false;
-    mark_.level = written ? level : mark_.level;
-    control_.set_level_marked(mark_.level);
-    const bool failed_before = std::exchange(mark_.failed, !written);
-    if (written && data_.identity().boot > 1) {
-        data_.log_line("from now on the data needs a program that knows level " +
-                       std::to_string(level));
+void ControlHost::on_level_file_written(std::uint32_t level, const Result<>& written) {
+    level_file_.writing = false;
+    level_file_.level = written ? level : level_file_.level;
+    control_.set_level_marked(level_file_.level);
+    const bool failed_before = std::exchange(level_file_.failed, !written);
+    if (written && data_directory_.identity().boot > 1) {
+        data_directory_.log_line("from now on the data needs a program that knows level " +
+                                 std::to_string(level));
     } else if (!written && !failed_before) {
         const std::string what = control_.admits_entries()
                                      ? "the upgrade waits"
                                      : "this node neither leads nor follows a set";
-        data_.log_line(what + " until " + data_.options().data_dir +
-                       "/level can be written: " + written.error().message);
+        data_directory_.log_line(what + " until " + data_directory_.options().data_dir +
+                                 "/level can be written: " + written.error().message);
     }
 }
 

@@ -18,27 +18,27 @@ public:
     ControlHost(DataDirectory& data, Clock& clock, io::Loop& loop, GatewayLoops& loops,
                 OutgoingFrames& outgoing, Lanes& lanes);
 
-    // Effect: recovers the control state, and opens the links.
+    // Recovers the control state, and opens the links.
     OpenResult open();
 
     [[nodiscard]] Core& core() { return core_; }
     [[nodiscard]] Control& control() { return control_; }
-    [[nodiscard]] PeerLinks& peers() { return peers_; }
+    [[nodiscard]] PeerLinks& peers() { return peer_links_; }
     // Returns the current control state. A model is immutable, so other threads may read it.
     [[nodiscard]] const SharedModel& model() const { return model_; }
     // Effect: `watcher` gets the control state now, and after every change.
     void watch(absl::AnyInvocable<void(const SharedModel&)> watcher);
     // Writes the required format level to DATA/level. Call it a few times a second.
-    void update_level_mark();
+    void update_level_file();
 
     // These implement NodePorts.
     void append(GroupId group, std::uint64_t seq, wal::Batch batch) override;
-    void send(NodeId to, const wire::Frame& frame) override { outgoing_.send(to, frame); }
+    void send(NodeId to, const wire::Frame& frame) override { outgoing_frames_.send(to, frame); }
     [[nodiscard]] bool link_has_room(NodeId to) const override {
-        return outgoing_.has_capacity(to);
+        return outgoing_frames_.has_capacity(to);
     }
     void tell_loop(wire::LoopId loop, ToLoop message) override;
-    void tell_loops(const ToLoop& message) override { loops_.send_to_all(message); }
+    void tell_loops(const ToLoop& message) override { gateway_loops_.send_to_all(message); }
     void queues_ready(std::vector<std::string> queues) override;
 
     // These implement ControlPorts.
@@ -46,31 +46,31 @@ public:
     void control_changed(const SharedModel& model) override;
     void open_group(GroupId group, bool to_vote) override;
     void measure(NodeReport& report) override;
-    void note(const std::string& line) override { data_.log_line(line); }
+    void note(const std::string& line) override { data_directory_.log_line(line); }
     void reply(std::uint64_t connection, const wire::Reply& reply) override;
 
 private:
-    void write_image(const std::string& bytes, Index applied, bool replica);
-    void on_level_mark_written(std::uint32_t level, const Result<>& written);
+    void write_control_image(const std::string& bytes, Index applied, bool replica);
+    void on_level_file_written(std::uint32_t level, const Result<>& written);
 
-    DataDirectory& data_;
-    io::Loop& loop_;
-    GatewayLoops& loops_;
-    OutgoingFrames& outgoing_;
+    DataDirectory& data_directory_;
+    io::Loop& core_loop_;
+    GatewayLoops& gateway_loops_;
+    OutgoingFrames& outgoing_frames_;
     Lanes& lanes_;
     SharedModel model_ = std::make_shared<const control::Model>();
-    std::unique_ptr<replica::WalReader> reader_;
+    std::unique_ptr<replica::WalReader> control_log_reader_;
     Core core_;
     Control control_;
-    PeerLinks peers_;
-    std::unique_ptr<io::Timer> save_again_;
-    std::vector<absl::AnyInvocable<void(const SharedModel&)>> watchers_;
-    bool awaits_rise_ = false;  // what the program's log last said about raising old data
+    PeerLinks peer_links_;
+    std::unique_ptr<io::Timer> save_retry_timer_;
+    std::vector<absl::AnyInvocable<void(const SharedModel&)>> model_watchers_;
+    bool logged_awaiting_level_raise_ = false;
     struct {
         std::uint32_t level = 0;  // the level that DATA/level holds
         bool writing = false;
         bool failed = false;
-    } mark_;
+    } level_file_;
 };
 
 }  // namespace causeway::node

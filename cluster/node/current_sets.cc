@@ -6,8 +6,8 @@
 namespace causeway::node {
 
 CurrentSets::CurrentSets(std::uint32_t founding_sets, std::size_t lanes)
-    : founding_(std::make_shared<const SlotMap>(SlotMap::even(GroupId(1), founding_sets))),
-      lanes_(lanes) {
+    : founding_slots_(std::make_shared<const SlotMap>(SlotMap::even(GroupId(1), founding_sets))),
+      lane_count_(lanes) {
     for (std::uint32_t set = 1; set <= founding_sets; ++set) {
         (void)lane_of(GroupId(set));
     }
@@ -16,7 +16,7 @@ CurrentSets::CurrentSets(std::uint32_t founding_sets, std::size_t lanes)
 void CurrentSets::update_from(const std::shared_ptr<const control::Model>& model) {
     if (const std::lock_guard lock(mutex_); model->growth.splits >= model_->growth.splits) {
         if (model->growth.splits > model_->growth.splits) {
-            slots_ = std::make_shared<const SlotMap>(model->slots);
+            current_slots_ = std::make_shared<const SlotMap>(model->slots);
         }
         model_ = model;
     }
@@ -27,7 +27,7 @@ void CurrentSets::update_from(const std::shared_ptr<const control::Model>& model
 
 std::shared_ptr<const SlotMap> CurrentSets::slots() const {
     const std::lock_guard lock(mutex_);
-    return slots_;
+    return current_slots_;
 }
 
 bool CurrentSets::is_mirror(GroupId set) const {
@@ -50,7 +50,7 @@ std::size_t CurrentSets::lane_of(GroupId set) const {
     }
     const std::lock_guard lock(mutex_);
     if (picked == 0) {
-        std::vector<std::size_t> counts(lanes_);
+        std::vector<std::size_t> counts(lane_count_);
         for (std::uint32_t id = 1; id < lane_by_set_.size(); ++id) {
             if (lane_by_set_[id] != 0 && !control::is_abandoned(*model_, GroupId(id))) {
                 ++counts[lane_by_set_[id] - 1U];

@@ -14,7 +14,7 @@ namespace causeway::node {
 namespace {
 
 // The store reserves 4 MiB for its manifest and writes a few small files.
-constexpr std::uint64_t kStartBytes = 8U << 20;
+constexpr std::uint64_t kFreeBytesToStart = 8U << 20;
 constexpr std::uint64_t kFilesPerDiskMin = 256;
 constexpr std::uint64_t kFileBytesMin = 4U << 20;
 
@@ -33,7 +33,7 @@ OpenResult ok_or_refuse(const Outcome& outcome, OpenFault fault) {
 std::uint32_t count_logged_sets(const wal::Log& log) {
     std::uint32_t logged = 0;
     for (std::uint32_t set = 1; set <= control::kSetsMax; ++set) {
-        const bool moved = replica::knows(log, Departures::record_group_of(GroupId(set)));
+        const bool moved = replica::knows(log, Departures::departure_record_group_of(GroupId(set)));
         logged += moved || replica::knows(log, GroupId(set)) ? 1U : 0U;
     }
     return logged;
@@ -50,44 +50,44 @@ OpenResult DataDirectory::open() {
     if (!files) {
         return refuse_start(OpenFault::kNotNow, files.error().message);
     }
-    files_ = std::move(*files);
-    if (auto read = read_level_mark(); !read) {
+    metadata_files_ = std::move(*files);
+    if (auto read = read_level_file(); !read) {
         return read;
     }
-    const auto identity = read_identity(*files_, options_.data_dir, options_.random);
+    const auto identity = read_identity(*metadata_files_, options_.data_dir, options_.random);
     if (!identity) {
         return refuse_start(OpenFault::kDamage, identity.error().message);
     }
     identity_ = *identity;
     // The store comes before the log, which takes space for its next segment as soon as it is open.
-    return ok_or_refuse(count_boot(*files_, identity_), OpenFault::kNotNow)
+    return ok_or_refuse(count_boot(*metadata_files_, identity_), OpenFault::kNotNow)
         .and_then([this] { return open_membership(); })
         .and_then([this] { return open_store(); })
         .and_then([this] { return open_log(); })
         .and_then([this] { return check_set_count(); });
 }
 
-OpenResult DataDirectory::read_level_mark() {
-    const auto text = read_whole(*files_, kLevelMarkFile);
+OpenResult DataDirectory::read_level_file() {
+    const auto text = read_whole(*metadata_files_, kLevelMarkFile);
     if (!text || !*text) {
         return ok_or_refuse(text, OpenFault::kNotNow);
     }
     const auto level = check_level_mark(**text, options_.data_dir, options_.level);
-    level_marked_ = level.value_or(0);
+    level_at_start_ = level.value_or(0);
     return ok_or_refuse(level, OpenFault::kConfiguration);
 }
 
 OpenResult DataDirectory::open_membership() {
-    const auto known = load_membership(*files_);
+    const auto known = load_membership(*metadata_files_);
     if (!known) {
         return refuse_start(OpenFault::kDamage, options_.data_dir + ": " + known.error().message);
     }
-    if (auto fits = check_membership(options_, *known, has_links(), *files_); !fits) {
+    if (auto fits = check_membership(options_, *known, has_links(), *metadata_files_); !fits) {
         return refuse_start(OpenFault::kConfiguration, fits.error().message);
     }
     if (!*known) {
         membership_ = Membership{options_.self, false};
-        return ok_or_refuse(store_membership(*files_, membership_), OpenFault::kNotNow);
+        return ok_or_refuse(store_membership(*metadata_files_, membership_), OpenFault::kNotNow);
     }
     membership_ = **known;
     options_.self = membership_.self;
@@ -97,7 +97,7 @@ OpenResult DataDirectory::open_membership() {
     // A node that joined takes the number of sets from the cluster, not from its configuration.
     options_.members.clear();
     control::Machine machine;
-    const auto image = load_control(*files_);
+    const auto image = load_control(*metadata_files_);
     if (!image || !*image || !machine.restore((*image)->state) || machine.model().sets == 0) {
         return refuse_start(
             OpenFault::kDamage,
@@ -111,10 +111,10 @@ OpenResult DataDirectory::open_membership() {
 // With a wrong number of sets, sessions and messages would be looked up in the wrong set. A log
 // that has exactly the configured sets was written with that number, whatever the founders had.
 OpenResult DataDirectory::check_set_count() {
-    const auto machine = stored_control(*files_);
+    const auto machine = read_stored_control_state(*metadata_files_);
     const std::uint32_t stored = machine ? control::founding_sets(machine->model()) : 0;
     const bool split = machine && machine->model().growth.last_child;
-    const std::uint32_t logged = split ? stored : count_logged_sets(writer_->log());
+    const std::uint32_t logged = split ? stored : count_logged_sets(log_writer_->log());
     if (stored != 0 && options_.sets != stored && options_.sets != logged) {
         return refuse_start(
             OpenFault::kConfiguration,
@@ -144,13 +144,15 @@ OpenResult DataDirectory::open_store() {
         if (!opened) {
             return refuse_start(OpenFault::kNotNow, opened.error().message);
         }
-        own_log_disk_ = std::move(*opened);
-        log_disk_ = own_log_disk_.get();
+        separate_log_disk_ = std::move(*opened);
+        log_disk_ = separate_log_disk_.get();
     }
-    if (const auto free_bytes = log_disk_->free_bytes(); free_bytes && *free_bytes < kStartBytes) {
+    if (const auto free_bytes = log_disk_->free_bytes();
+        free_bytes && *free_bytes < kFreeBytesToStart) {
         return refuse_start(OpenFault::kNotNow,
                             options_.data_dir + ": no space: " + std::to_string(*free_bytes) +
-                                " bytes are free and a start takes " + std::to_string(kStartBytes) +
+                                " bytes are free and a start takes " +
+                                std::to_string(kFreeBytesToStart) +
                                 "; free some on this file system and start again");
     }
     store::StoreOptions store_options;
@@ -164,7 +166,7 @@ OpenResult DataDirectory::open_store() {
     }
     store_options.block_cache_bytes = options_.store_cache_bytes;
     store_options.open_files_max = options_.store_files_max;
-    store_options.fatal = fatal_;
+    store_options.fatal = on_fatal_error_;
     store_options.note = options_.note;
     store_options.layer = disk_layers().store;
     const std::string directory = options_.data_dir + "/store";
@@ -191,13 +193,13 @@ OpenResult DataDirectory::open_log() {
     // Raft bounds what each group has in flight (raft::Options::unapplied_bytes_max), and cannot
     // take an append back. A second limit in the writer could therefore only end the process.
     options_.writer.queue_bytes_max = UINT64_MAX;
-    writer_ = std::make_unique<wal::Writer>(*log_disk_, std::move(*log), options_.writer);
+    log_writer_ = std::make_unique<wal::Writer>(*log_disk_, std::move(*log), options_.writer);
     return {};
 }
 
 void DataDirectory::stop_writing() {
-    if (writer_) {
-        writer_->stop();
+    if (log_writer_) {
+        log_writer_->stop();
     }
     if (store_) {
         store_->stop_waiting();  // The log has all that the store could not write.
@@ -205,8 +207,8 @@ void DataDirectory::stop_writing() {
 }
 
 void DataDirectory::close() {
-    file_writer_.stop();
-    eraser_.stop();
+    file_writer_thread_.stop();
+    eraser_thread_.stop();
     (void)store_->flush();  // A failure only means more replay at the next start.
 }
 
@@ -226,7 +228,7 @@ Recovery DataDirectory::recovery() {
     }
     const auto append_and_wait = [this](wal::Batch batch) -> Result<> {
         std::promise<bool> written;
-        const auto appended = writer_->append(std::move(batch), [&](const auto& outcome) {
+        const auto appended = log_writer_->append(std::move(batch), [&](const auto& outcome) {
             written.set_value(outcome.result.has_value());
         });
         if (!appended || !written.get_future().get()) {
@@ -234,11 +236,12 @@ Recovery DataDirectory::recovery() {
         }
         return {};
     };
-    return {writer_->log(), std::move(founders), options_.sets, append_and_wait};
+    return {log_writer_->log(), std::move(founders), options_.sets, append_and_wait};
 }
 
-tl::unexpected<OpenError> DataDirectory::open_error_of(const RecoveryError& error) const {
-    if (error.fault == RecoveryFault::kTooNew) {
+tl::unexpected<OpenError> DataDirectory::start_error_of_recovery_error(
+    const RecoveryError& error) const {
+    if (error.fault == RecoveryFault::kWrittenByNewerVersion) {
         return refuse_start(OpenFault::kConfiguration, options_.data_dir + "/" + error.message);
     }
     const bool damage = error.fault == RecoveryFault::kDamage;
@@ -260,20 +263,20 @@ void DataDirectory::append(wal::Batch batch, io::Task synced, bool wakes) {
         bytes += entry.payload.size();
     }
     logged_bytes_.fetch_add(bytes, std::memory_order_relaxed);
-    const std::uint64_t bytes_max = writer_->log().batch_bytes_max();
+    const std::uint64_t bytes_max = log_writer_->log().batch_bytes_max();
     if (wal::Log::staged_bytes_of(batch) > bytes_max) {
         std::vector<wal::Batch> parts = wal::in_parts(std::move(batch), bytes_max);
         batch = std::move(parts.back());
         parts.pop_back();
         for (wal::Batch& part : parts) {
-            append_part(std::move(part), nullptr, wakes);
+            append_batch_part(std::move(part), nullptr, wakes);
         }
     }
-    append_part(std::move(batch), std::move(synced), wakes);
+    append_batch_part(std::move(batch), std::move(synced), wakes);
 }
 
-void DataDirectory::append_part(wal::Batch batch, io::Task synced, bool wakes) {
-    const auto queued = writer_->append(
+void DataDirectory::append_batch_part(wal::Batch batch, io::Task synced, bool wakes) {
+    const auto queued = log_writer_->append(
         std::move(batch),
         [this, synced = std::move(synced)](const auto& outcome) mutable {
             if (!outcome.result) {
@@ -299,7 +302,7 @@ void DataDirectory::log_line(const std::string& line) const {
 }
 
 void DataDirectory::exit_as_misconfigured(const std::string& line) const {
-    (options_.too_old ? options_.too_old : fatal_)(line);
+    (options_.too_old ? options_.too_old : on_fatal_error_)(line);
 }
 
 }  // namespace causeway::node

@@ -21,13 +21,13 @@ tl::unexpected<OpenError> refuse_start(OpenFault fault, std::string line);
 class DataDirectory {
 public:
     DataDirectory(NodeOptions options, Fatal fatal)
-        : options_(std::move(options)), fatal_(std::move(fatal)) {}
+        : options_(std::move(options)), on_fatal_error_(std::move(fatal)) {}
 
-    // Effect: recovers the log and the store, and counts the start.
+    // Recovers the log and the store, and counts the start.
     OpenResult open();
-    // Effect: the log takes no more appends, and nothing waits for space any more.
+    // Makes the log refuse appends, and ends all waits for disk space.
     void stop_writing();
-    // Effect: waits for the workers, and flushes the store. Call after the apply threads end.
+    // Waits for the workers, and flushes the store. Call after the apply threads end.
     void close();
 
     // Returns the options, with the node's id and the counts of sets and loops as they are in use.
@@ -36,58 +36,59 @@ public:
     [[nodiscard]] bool joined() const { return membership_.joined; }
     [[nodiscard]] bool has_links() const { return options_.link_server != nullptr; }
     // Returns the level that DATA/level held at the start.
-    [[nodiscard]] std::uint32_t level_marked() const { return level_marked_; }
-    [[nodiscard]] wal::Disk& files() const { return *files_; }
+    [[nodiscard]] std::uint32_t level_at_start() const { return level_at_start_; }
+    [[nodiscard]] wal::Disk& files() const { return *metadata_files_; }
     [[nodiscard]] wal::Disk& log_disk() const { return *log_disk_; }
-    [[nodiscard]] wal::Writer& writer() const { return *writer_; }
+    [[nodiscard]] wal::Writer& writer() const { return *log_writer_; }
     [[nodiscard]] store::Store& store() const { return *store_; }  // Call it only after open().
 
     // Returns what recovers the replicas from the log. Call it before the threads run.
     Recovery recovery();
-    [[nodiscard]] tl::unexpected<OpenError> open_error_of(const RecoveryError& error) const;
+    [[nodiscard]] tl::unexpected<OpenError> start_error_of_recovery_error(
+        const RecoveryError& error) const;
     [[nodiscard]] replica::ReplicaOptions replica_options(GroupId group) const;
 
-    // Effect: appends in order with the caller's other appends. `synced`, unless it is empty, runs
+    // Appends in order with the caller's other appends. `synced`, unless it is empty, runs
     // on the log's thread once the batch is durable. A failure ends the process.
-    // `wakes` is that of wal::Writer::append().
+    // If `wakes` is false, the caller wakes the log's thread later.
     void append(wal::Batch batch, io::Task synced, bool wakes = true);
     // Returns the bytes of the entries that were appended since the node started.
     [[nodiscard]] std::uint64_t logged_bytes() const { return logged_bytes_; }
 
-    // Effect: runs long work on the store on a thread of its own, which is made when first needed.
-    void run_on_eraser(io::Task task) { eraser_.run(std::move(task)); }
-    // Effect: writes a small file on a separate thread, so that it never waits for the eraser.
-    void run_on_file_writer(io::Task task) { file_writer_.run(std::move(task)); }
+    // Runs long work on the store on a thread of its own, which is made when first needed.
+    void run_on_eraser_thread(io::Task task) { eraser_thread_.run(std::move(task)); }
+    // Writes a small file on a separate thread, so that it never waits for the eraser.
+    void run_on_file_writer(io::Task task) { file_writer_thread_.run(std::move(task)); }
     // Returns whether `bytes` more would leave the disk reserve untouched. May wait for the store.
     [[nodiscard]] bool has_capacity_for(std::uint64_t bytes) const;
 
-    // Effect: logs a line for the operator.
+    // Logs a line for the operator.
     void log_line(const std::string& line) const;
     // Both end the process: the first for damage, the second for an unfit program or configuration.
-    void exit_as_damaged(const std::string& line) const { fatal_(line); }
+    void exit_as_damaged(const std::string& line) const { on_fatal_error_(line); }
     void exit_as_misconfigured(const std::string& line) const;
 
 private:
-    OpenResult read_level_mark();
+    OpenResult read_level_file();
     OpenResult open_membership();
     OpenResult check_set_count();
     OpenResult open_store();
     OpenResult open_log();
-    void append_part(wal::Batch batch, io::Task synced, bool wakes);
+    void append_batch_part(wal::Batch batch, io::Task synced, bool wakes);
 
     NodeOptions options_;
-    Fatal fatal_;
+    Fatal on_fatal_error_;
     Identity identity_;
     Membership membership_;
-    std::uint32_t level_marked_ = 0;
-    std::shared_ptr<wal::Disk> files_;
-    std::shared_ptr<wal::Disk> own_log_disk_;
+    std::uint32_t level_at_start_ = 0;
+    std::shared_ptr<wal::Disk> metadata_files_;
+    std::shared_ptr<wal::Disk> separate_log_disk_;
     wal::Disk* log_disk_ = nullptr;
-    std::unique_ptr<wal::Writer> writer_;
+    std::unique_ptr<wal::Writer> log_writer_;
     std::unique_ptr<store::Store> store_;
     std::atomic<std::uint64_t> logged_bytes_{0};
-    Worker eraser_{"eraser"};
-    Worker file_writer_{"small-files"};
+    Worker eraser_thread_{"eraser"};
+    Worker file_writer_thread_{"small-files"};
 };
 
 }  // namespace causeway::node

@@ -13,7 +13,7 @@ namespace {
 Result<> check_not_alone(const NodeOptions& options, wal::Disk& files) {
     const bool names_others =
         options.members.size() > 1 || (options.members.empty() && !options.seeds.empty());
-    const auto machine = names_others ? stored_control(files) : std::nullopt;
+    const auto machine = names_others ? read_stored_control_state(files) : std::nullopt;
     if (!machine || !control::was_always_alone(machine->model())) {
         return {};
     }
@@ -26,7 +26,7 @@ Result<> check_not_alone(const NodeOptions& options, wal::Disk& files) {
 // Returns whether the stored control state gives `name` the id `self`. Ids in the configuration are
 // list positions, which may change after the founding, so the name then identifies the node.
 bool has_name(NodeId self, const std::string& name, wal::Disk& files) {
-    const auto machine = stored_control(files);
+    const auto machine = read_stored_control_state(files);
     const control::Node* named = machine ? control::find_node(machine->model(), name) : nullptr;
     return named != nullptr && named->id == self;
 }
@@ -67,9 +67,9 @@ Result<> check_data_directory(const NodeOptions& options, bool has_links, wal::D
     if (auto fits = check_membership(options, *known, has_links, files); !fits) {
         return fits;
     }
-    const auto machine = stored_control(files);
+    const auto machine = read_stored_control_state(files);
     const std::uint32_t sets = machine ? control::founding_sets(machine->model()) : 0;
-    const bool joined = known->value_or(Membership{}).joined;  // It then uses the cluster's sets.
+    const bool joined = known->value_or(Membership{}).joined;  // The cluster sets its set count.
     if (joined && sets == 0) {
         return fail(options.data_dir +
                     ": what this node learned when it joined is gone: join again with an empty "

@@ -23,43 +23,47 @@ public:
 
     // Runs all periodic checks of the disk. Call it a few times a second.
     void on_tick();
-    [[nodiscard]] const DiskWatch& watch() const { return watch_; }
-    [[nodiscard]] const BacklogCapacity& backlog_capacity() const { return forecast_.capacity(); }
+    [[nodiscard]] const DiskWatch& watch() const { return disk_watch_; }
+    [[nodiscard]] std::uint64_t disk_bytes() const { return disk_plan_.disk_bytes; }
+    [[nodiscard]] const BacklogCapacity& backlog_capacity() const {
+        return backlog_forecast_.capacity();
+    }
 
 private:
     using RetainedLogs = std::vector<std::pair<replica::Replica*, Index>>;
 
     void check_free_space(MonoMs now);
-    void measure_backlogs(const state::DiskBytes& backlogs);
+    void update_backlog_forecast(const state::DiskBytes& backlogs);
+    void send_disk_pressure_to_lanes();
     void divide_disk_among_sets();
-    void check_departures();
-    void pace_snapshots(MonoMs now);
-    void measure_sets(MonoMs now);
+    void erase_moved_away_replicas();
+    void throttle_publishers_during_snapshots(MonoMs now);
+    void measure_set_sizes(MonoMs now);
     void flush(MonoMs now);
     void release_retained_logs(MonoMs now);
     [[nodiscard]] RetainedLogs retained_control_log() const;
     // These two run on the lane's loop.
-    void compact_flushed(Lane& lane, GroupId set) const;
+    void compact_log_to_flushed_index(Lane& lane, GroupId set) const;
     [[nodiscard]] RetainedLogs retained_logs(Lane& lane) const;
 
-    DataDirectory& data_;
-    ControlHost& host_;
+    DataDirectory& data_directory_;
+    ControlHost& control_host_;
     Lanes& lanes_;
     const BackupSource& backups_;
-    DiskWatch watch_;
-    DiskPlan plan_;  // It has the current size of the file system.
-    DiskForecast forecast_;
-    TransferPace pace_;
-    SnapshotCapacity snapshot_room_;  // the value that was last sent to the lanes
-    std::weak_ptr<void> flush_;       // The lanes hold this token until a flush ends.
+    DiskWatch disk_watch_;
+    NodeDiskBudget disk_plan_;  // It has the current size of the file system.
+    DiskForecast backlog_forecast_;
+    SnapshotTransferThrottle snapshot_throttle_;
+    DiskPressure disk_pressure_;             // the value that was last sent to the lanes
+    std::weak_ptr<void> flush_in_progress_;  // It expires when every lane has flushed.
     MonoMs flushed_at_;
-    std::uint64_t flushed_bytes_ = 0;  // the bytes that had been logged at `flushed_at_`
-    MonoMs released_at_ = 0;
-    bool dividing_disk_ = false;  // The lanes are being asked what their sets use.
-    std::weak_ptr<void> measuring_;
-    MonoMs measured_at_ = 0;
-    std::uint64_t measured_work_ = 0;  // what the log and the store had done by `measured_at_`
-    bool growing_ = false;
+    std::uint64_t logged_bytes_at_last_flush_ = 0;
+    MonoMs retained_logs_released_at_ = 0;
+    bool disk_division_in_progress_ = false;  // The lanes are being asked what their sets use.
+    std::weak_ptr<void> size_measurement_in_progress_;
+    MonoMs set_sizes_measured_at_ = 0;
+    std::uint64_t disk_activity_at_last_measurement_ = 0;
+    bool cluster_is_growing_ = false;
 };
 
 }  // namespace causeway::node

@@ -12,15 +12,15 @@ std::unique_ptr<GatewayLink> GatewayLoops::add(
     const std::lock_guard lock(mutex_);
     CW_CHECK(loop_count_ < kLoopsMax, "a node has at most 256 gateway loops");
     std::unique_ptr<GatewayLink> link = make(loop_count_);
-    links_[loop_count_++].store(link.get(), std::memory_order_release);
+    link_by_loop_[loop_count_++].store(link.get(), std::memory_order_release);
     return link;
 }
 
 GatewayLink* GatewayLoops::link_of(wire::LoopId loop) const {
-    return loop < kLoopsMax ? links_[loop].load(std::memory_order_acquire) : nullptr;
+    return loop < kLoopsMax ? link_by_loop_[loop].load(std::memory_order_acquire) : nullptr;
 }
 
-std::size_t GatewayLoops::backlog(GroupId set) const {
+std::size_t GatewayLoops::largest_backlog_bytes(GroupId set) const {
     std::size_t most = 0;
     for (wire::LoopId loop = 0; GatewayLink* link = link_of(loop); ++loop) {
         most = std::max(most, link->backlog().bytes(set));
@@ -30,23 +30,23 @@ std::size_t GatewayLoops::backlog(GroupId set) const {
 
 bool GatewayLoops::unlogged_waits(GroupId set) const {
     for (wire::LoopId loop = 0; GatewayLink* link = link_of(loop); ++loop) {
-        if (link->backlog().unlogged_waits(set)) {
+        if (link->backlog().must_pause_qos0(set)) {
             return true;
         }
     }
     return false;
 }
 
-bool GatewayLoops::any_is_behind() const {
+bool GatewayLoops::any_loop_is_behind() const {
     for (wire::LoopId loop = 0; GatewayLink* link = link_of(loop); ++loop) {
-        if (link->backlog().is_behind()) {
+        if (link->backlog().is_loop_lagging()) {
             return true;
         }
     }
     return false;
 }
 
-bool GatewayLoops::check_backlogs() {
+bool GatewayLoops::poll_loop_backlogs() {
     bool goes_on = false;
     for (wire::LoopId loop = 0; GatewayLink* link = link_of(loop); ++loop) {
         goes_on = link->backlog().check_progress() || goes_on;
@@ -56,14 +56,14 @@ bool GatewayLoops::check_backlogs() {
 
 // `outputs` points to the outputs inside `notifications`.
 template <typename Notifications>
-void GatewayLoops::deliver_within_backlog(wire::LoopId loop, Notifications& notifications,
-                                          const StreamOutputs* outputs, bool unlogged) {
+void GatewayLoops::deliver_if_backlog_has_capacity(wire::LoopId loop, Notifications& notifications,
+                                                   const StreamOutputs* outputs, bool unlogged) {
     GatewayLink* link = link_of(loop);
     if (link == nullptr) {
         return;
     }
-    const NotificationBacklog::Weight weight{notifications.set,
-                                             NotificationBacklog::bytes_of(outputs), unlogged};
+    const NotificationBacklog::NotificationSize weight{
+        notifications.set, NotificationBacklog::bytes_of(outputs), unlogged};
     const NotificationBacklog::Verdict verdict =
         link->backlog().admit(weight, notifications.attachment);
     if (verdict == NotificationBacklog::Verdict::kPass) {
@@ -71,14 +71,14 @@ void GatewayLoops::deliver_within_backlog(wire::LoopId loop, Notifications& noti
         return;
     }
     if (outputs != nullptr) {
-        unlogged_dropped_ += static_cast<std::uint64_t>(
+        dropped_qos0_deliveries_ += static_cast<std::uint64_t>(
             std::count_if(outputs->deliveries.begin(), outputs->deliveries.end(),
                           [](const Delivery& one) { return one.qos == 0; }));
     }
     if (verdict == NotificationBacklog::Verdict::kCut) {
         link->deliver(wire::StreamRefused{notifications.set, loop, notifications.attachment,
                                           wire::StreamRefused::Reason::kNotLeader, NodeId{}});
-        data_.log_line(
+        data_directory_.log_line(
             "loop " + std::to_string(loop) + " is too far behind set " +
             std::to_string(notifications.set.value()) +
             " and is sent nothing until it has caught up; its clients may have to connect "
@@ -88,12 +88,12 @@ void GatewayLoops::deliver_within_backlog(wire::LoopId loop, Notifications& noti
 
 void GatewayLoops::send_notifications(wire::LoopId loop, LocalNotifications notifications,
                                       bool unlogged) {
-    deliver_within_backlog(loop, notifications, notifications.outputs.get(), unlogged);
+    deliver_if_backlog_has_capacity(loop, notifications, notifications.outputs.get(), unlogged);
 }
 
 void GatewayLoops::send_to_loop(wire::LoopId loop, ToLoop message) {
     if (auto* notifications = std::get_if<wire::StreamNews>(&message)) {
-        deliver_within_backlog(loop, *notifications, &notifications->outputs, false);
+        deliver_if_backlog_has_capacity(loop, *notifications, &notifications->outputs, false);
     } else if (GatewayLink* link = link_of(loop)) {
         auto* changed = std::get_if<wire::RecordsChanged>(&message);
         if (changed != nullptr && link->backlog().is_stalled()) {
@@ -128,7 +128,7 @@ void GatewayLoops::queues_ready(std::vector<std::string> queues) {
     }
 }
 
-bool GatewayLoops::queues_are_waited_for() {
+bool GatewayLoops::any_consumer_waits_for_queues() {
     const std::lock_guard lock(mutex_);
     return std::any_of(queue_watchers_.begin(), queue_watchers_.end(),
                        [](const QueueWatcher& watcher) { return watcher.waiters->load() != 0; });

@@ -1,5 +1,5 @@
-// The loops that submit commands to this node, as the sets reach them: each loop's link and
-// backlog, and the watchers that wait for queues. Any thread.
+// Delivers the sets' notifications to this node's gateway and API loops. It has each loop's link
+// and backlog, and the watchers that wait for queues. Any thread.
 #pragma once
 
 #include <array>
@@ -18,7 +18,7 @@ namespace causeway::node {
 
 class GatewayLoops {
 public:
-    explicit GatewayLoops(const DataDirectory& data) : data_(data) {}
+    explicit GatewayLoops(const DataDirectory& data) : data_directory_(data) {}
 
     // Adds a loop. `make` builds its link from its id. The link must live while the node runs.
     std::unique_ptr<GatewayLink> add(
@@ -30,21 +30,21 @@ public:
     void send_notifications(wire::LoopId loop, LocalNotifications notifications, bool unlogged);
 
     // Returns the largest number of bytes from this set that any loop has yet to process.
-    [[nodiscard]] std::size_t backlog(GroupId set) const;
+    [[nodiscard]] std::size_t largest_backlog_bytes(GroupId set) const;
     [[nodiscard]] bool unlogged_waits(GroupId set) const;
     // Returns whether some loop has a larger backlog than it can process in one turn.
-    [[nodiscard]] bool any_is_behind() const;
+    [[nodiscard]] bool any_loop_is_behind() const;
     // Returns whether work that waited for a loop may go on. Call it every 200 ms while one lags.
-    bool check_backlogs();
+    bool poll_loop_backlogs();
     // Returns how many QoS 0 deliveries were dropped because their command channel was cut.
-    [[nodiscard]] std::uint64_t unlogged_dropped() const { return unlogged_dropped_; }
+    [[nodiscard]] std::uint64_t unlogged_dropped() const { return dropped_qos0_deliveries_; }
 
     // `on_ready` gets the sorted names of ready queues while `waiters` is not 0. It must not block.
     using QueuesReady = absl::AnyInvocable<void(std::vector<std::string>)>;
     void watch_queues(std::shared_ptr<const std::atomic<std::size_t>> waiters,
                       QueuesReady on_ready);
     void queues_ready(std::vector<std::string> queues);
-    [[nodiscard]] bool queues_are_waited_for();
+    [[nodiscard]] bool any_consumer_waits_for_queues();
 
 private:
     static constexpr std::size_t kLoopsMax = 2 * 256 + 8;  // gateway loops and API loops
@@ -55,12 +55,12 @@ private:
 
     [[nodiscard]] GatewayLink* link_of(wire::LoopId loop) const;
     template <typename Notifications>
-    void deliver_within_backlog(wire::LoopId loop, Notifications& notifications,
-                                const StreamOutputs* outputs, bool unlogged);
+    void deliver_if_backlog_has_capacity(wire::LoopId loop, Notifications& notifications,
+                                         const StreamOutputs* outputs, bool unlogged);
 
-    const DataDirectory& data_;
-    std::array<std::atomic<GatewayLink*>, kLoopsMax> links_{};  // indexed by loop id; set once
-    std::atomic<std::uint64_t> unlogged_dropped_{0};
+    const DataDirectory& data_directory_;
+    std::array<std::atomic<GatewayLink*>, kLoopsMax> link_by_loop_{};  // Each is set once.
+    std::atomic<std::uint64_t> dropped_qos0_deliveries_{0};
     std::mutex mutex_;  // Guards the rest. It is taken once per batch that fills a queue.
     wire::LoopId loop_count_ = 0;
     std::vector<QueueWatcher> queue_watchers_;

@@ -19,38 +19,38 @@ const std::string* unlogged_items_of(const wire::Frame& frame) {
 
 LaneHost::LaneHost(const LaneDependencies& share, const CoreOptions& options, std::size_t index,
                    Router& router)
-    : share_(share),
+    : dependencies_(share),
       own_loop_(options.lanes == 1 ? nullptr : std::make_unique<io::Loop>()),
       loop_(own_loop_ ? *own_loop_ : share.core_loop),
-      inbox_(loop_, [this](std::vector<InboxItem>& items) { receive(items); }),
-      applied_(loop_, [this](std::vector<replica::Applied>& all) { on_applied(all); }),
-      batches_(batch_callbacks(), std::chrono::milliseconds(RecordReads::kWaitMs)),
-      outputs_(options.self, share.loops, share.outgoing, applied_, batches_),
-      tables_(share.data, share.sets, share.gauges,
+      mailbox_(loop_, [this](std::vector<MailboxItem>& items) { process_mailbox_items(items); }),
+      applied_results_(loop_, [this](std::vector<replica::Applied>& all) { on_applied(all); }),
+      batch_reader_(batch_reader_callbacks(), std::chrono::milliseconds(RecordReads::kWaitMs)),
+      set_outputs_(options.self, share.loops, share.outgoing, applied_results_, batch_reader_),
+      tables_(share.data, share.sets, share.measurements,
               [this](LaneMail::LaneTask task) { post(std::move(task)); }),
       lane_(options, index, NodeView{.clock = share.clock, .router = router, .ports = *this},
             share.mail),
       departures_(lane_, *this),
-      tick_(loop_, [this] { on_tick(); }) {
+      tick_timer_(loop_, [this] { on_tick(); }) {
     lane_.view().limits = share.data.options().limits;
     lane_.view().batching.beat_ms = share.data.options().batch_ms;
     lane_.view().disk = share.data.options().disk_plan;
 }
 
-BatchReader::Callbacks LaneHost::batch_callbacks() {
+BatchReader::Callbacks LaneHost::batch_reader_callbacks() {
     BatchReader::Callbacks calls;
     calls.read_rows = [this](GroupId set, std::span<const std::string> keys, std::string& out) {
-        return share_.data.store().read_rows(set, keys, out);
+        return dependencies_.data.store().read_rows(set, keys, out);
     };
     calls.has_capacity = [this](NodeId to) { return link_has_room(to); };
     calls.answer = [this](GroupId set, const replica::ReadRecords& asked, RecordsFound found) {
-        outputs_.on_records(set, asked.route, asked.question, std::move(found));
+        set_outputs_.on_records(set, asked.route, asked.question, std::move(found));
     };
     // The request goes through the lane, which knows whether the set is still on this node.
-    calls.plan_again = [this](GroupId set, replica::ReadRecords asked) {
+    calls.replan_after_batch_removed = [this](GroupId set, replica::ReadRecords asked) {
         post([this, set, work = std::move(asked)](Lane& lane) {
             if (lane.find_set(set) != nullptr) {
-                apply_.push(set, work);
+                apply_thread_.push(set, work);
             }
         });
     };
@@ -60,15 +60,15 @@ BatchReader::Callbacks LaneHost::batch_callbacks() {
 // --- the start and the end ---------------------------------------------------------------------
 
 OpenResult LaneHost::open() {
-    DataDirectory& data = share_.data;
+    DataDirectory& data = dependencies_.data;
     if (auto recovered = departures_.recover(data.writer().log().groups()); !recovered) {
         return refuse_start(OpenFault::kDamage, recovered.error().message);
     }
     for (const GroupId set : data.recovery().sets(data.store().groups())) {
-        if (!lane_.owns(set) || departures_.has_moved_away(set)) {
+        if (!lane_.is_lane_of(set) || departures_.has_moved_away(set)) {
             continue;
         }
-        auto machine = tables_.load(set);
+        auto machine = tables_.load_table(set);
         if (!machine) {
             return refuse_start(OpenFault::kDamage, machine.error().message);
         }
@@ -81,7 +81,7 @@ OpenResult LaneHost::open() {
         auto recovered = data.recovery().open_replica(replica_options(set), tables_.applied(set),
                                                       data.store().snapshot_meta(set));
         if (!recovered) {
-            return data.open_error_of(recovered.error());
+            return data.start_error_of_recovery_error(recovered.error());
         }
         add_set(set, recovered->start, std::move(recovered->reader), std::move(*machine));
     }
@@ -90,42 +90,43 @@ OpenResult LaneHost::open() {
 
 void LaneHost::open_empty_replica(GroupId set, bool to_vote) {
     const bool held = lane_.find_set(set) != nullptr;
-    const auto start = held ? std::nullopt : departures_.prepare_empty_replica(set, to_vote);
+    const auto start =
+        held ? std::nullopt : departures_.start_state_for_empty_replica(set, to_vote);
     if (!start) {
         return;
     }
-    auto machine = tables_.load(set);
+    auto machine = tables_.load_table(set);
     if (!machine) {
-        share_.data.exit_as_damaged(machine.error().message);
+        dependencies_.data.exit_as_damaged(machine.error().message);
         return;
     }
     add_set(set, *start,
-            std::make_unique<replica::WalReader>(share_.data.writer().log(), set,
+            std::make_unique<replica::WalReader>(dependencies_.data.writer().log(), set,
                                                  replica::WalReader::New{}),
             std::move(*machine));
 }
 
 replica::ReplicaOptions LaneHost::replica_options(GroupId set) const {
-    replica::ReplicaOptions options = share_.data.replica_options(set);
-    options.erased = departures_.erased_end(set);
-    options.recorder = share_.data.options().recorder;
+    replica::ReplicaOptions options = dependencies_.data.replica_options(set);
+    options.erased = departures_.erased_log_end(set);
+    options.recorder = dependencies_.data.options().recorder;
     return options;
 }
 
 void LaneHost::add_set(GroupId set, const raft::Start& start,
                        std::unique_ptr<replica::WalReader> reader,
                        std::unique_ptr<state::Machine> machine) {
-    const replica::WalReader& log = tables_.keep_reader(set, std::move(reader));
+    const replica::WalReader& log = tables_.keep_log_reader(set, std::move(reader));
     const replica::ReplicaOptions options = replica_options(set);
     lane_.add_set(options, start, log, *machine);
     replica::RingLimits ring;
-    // A single node needs no ring of outputs, because its loops never attach to another leader.
-    ring.bytes_max = share_.data.has_links() ? ring.bytes_max : 0;
-    auto applied = std::make_unique<replica::SetState>(set, std::move(machine), outputs_, ring);
+    // A single node keeps no outputs for resending, since its loops never attach to another leader.
+    ring.bytes_max = dependencies_.data.has_links() ? ring.bytes_max : 0;
+    auto applied = std::make_unique<replica::SetState>(set, std::move(machine), set_outputs_, ring);
     applied->record_steps(options.recorder, log.last_index());
-    apply_.adopt(set, std::move(applied));
-    if (own_loop_ && !tick_.active()) {
-        tick_.start(kTickMs, kTickMs);
+    apply_thread_.adopt(set, std::move(applied));
+    if (own_loop_ && !tick_timer_.active()) {
+        tick_timer_.start(kTickMs, kTickMs);
     }
 }
 
@@ -134,15 +135,16 @@ void LaneHost::start() {
         return;
     }
     has_threads_ = true;
-    hook_ = loop_.at_turn_end([this] {
+    end_of_turn_hook_ = loop_.at_turn_end([this] {
         lane_.end_turn();
-        share_.data.writer().wake();
-        if (const MonoMs at = lane_.view().batching.propose_at; at != Batching::kNever) {
-            proposals_due_.start(at - std::min(at, share_.clock.mono_ms()));
+        dependencies_.data.writer().wake();
+        if (const MonoMs at = lane_.view().batching.delayed_entries_due_at;
+            at != EntryBatching::kNever) {
+            proposal_wake_timer_.start(at - std::min(at, dependencies_.clock.mono_ms()));
         }
     });
     const std::string suffix = own_loop_ ? "-" + std::to_string(lane_.index()) : "";
-    apply_.start("apply" + suffix);
+    apply_thread_.start("apply" + suffix);
     if (own_loop_) {
         thread_ = std::thread([this, suffix] {
             io::name_thread("lane" + suffix);
@@ -157,14 +159,14 @@ void LaneHost::stop_loop() {
         thread_.join();
     }
     if (const auto line = loss_log_.take_line()) {
-        share_.data.log_line(*line);
+        dependencies_.data.log_line(*line);
     }
 }
 
 void LaneHost::stop_apply() {
-    apply_.stop();
+    apply_thread_.stop();
     tables_.loader().stop();
-    batches_.stop();
+    batch_reader_.stop();
 }
 
 // --- what comes in -----------------------------------------------------------------------------
@@ -172,29 +174,29 @@ void LaneHost::stop_apply() {
 void LaneHost::post(NodeId from, wire::Frame frame) {
     constexpr std::size_t kUnloggedBytesMax = 16U << 20;
     if (const std::string* unlogged = unlogged_items_of(frame)) {
-        if (unlogged_bytes_ >= kUnloggedBytesMax) {
+        if (queued_qos0_bytes_ >= kUnloggedBytesMax) {
             ByteReader in(*unlogged);
             for (std::string_view publish; next_frame(in, publish);) {
-                ++unlogged_dropped_;
+                ++dropped_qos0_count_;
             }
             return;
         }
-        unlogged_bytes_ += unlogged->size();
+        queued_qos0_bytes_ += unlogged->size();
     }
     enqueue(ArrivedFrame{from, std::move(frame)});
 }
 
-void LaneHost::enqueue(InboxItem item) {
+void LaneHost::enqueue(MailboxItem item) {
     if (has_threads_) {
-        inbox_.push(std::move(item));
+        mailbox_.push(std::move(item));
         return;
     }
-    inbox_.push_quietly(std::move(item));
-    share_.core_loop.post([this] {
+    mailbox_.push_quietly(std::move(item));
+    dependencies_.core_loop.post([this] {
         if (has_threads_) {
-            loop_.post([this] { inbox_.drain(); });
+            loop_.post([this] { mailbox_.drain(); });
         } else {
-            inbox_.drain();
+            mailbox_.drain();
             start();
         }
     });
@@ -205,18 +207,18 @@ Lane* LaneHost::lane_if_on_core_loop() {
     if (own_loop_) {
         return nullptr;
     }
-    applied_.drain();
+    applied_results_.drain();
     return &lane_;
 }
 
-void LaneHost::receive(std::vector<InboxItem>& items) {
-    applied_.drain();
-    for (InboxItem& item : items) {
-        if (const auto* appended = std::get_if<AppendDone>(&item)) {
+void LaneHost::process_mailbox_items(std::vector<MailboxItem>& items) {
+    applied_results_.drain();
+    for (MailboxItem& item : items) {
+        if (const auto* appended = std::get_if<LogAppendSynced>(&item)) {
             lane_.on_appended(appended->group, appended->seq);
         } else if (auto* arrived = std::get_if<ArrivedFrame>(&item)) {
             if (const std::string* unlogged = unlogged_items_of(arrived->frame)) {
-                unlogged_bytes_ -= unlogged->size();
+                queued_qos0_bytes_ -= unlogged->size();
             }
             on_frame(arrived->from, arrived->frame);
         } else {
@@ -233,49 +235,50 @@ void LaneHost::on_applied(std::vector<replica::Applied>& all) {
             loss_log_.add(applied.losses);
         }
         if (applied.exchange.late_messages != 0 || !applied.covers.over.empty()) {
-            report_covers(applied);
+            report_covers_and_late_messages(applied);
         }
         lane_.on_applied(applied);
     }
 }
 
-void LaneHost::report_covers(const replica::Applied& applied) {
+void LaneHost::report_covers_and_late_messages(const replica::Applied& applied) {
     const SetReplica* led = lane_.find_set(applied.group);
     if (led == nullptr || !led->serving()) {
         return;
     }
     if (applied.exchange.late_messages != 0) {
-        share_.gauges.change(applied.group, [this](SetGauge& gauge) {
-            gauge.last_late_at = share_.clock.mono_ms();
-        });
+        dependencies_.measurements.update_size_and_load(
+            applied.group, [this](ReplicaSizeAndLoad& measured) {
+                measured.last_late_message_at = dependencies_.clock.mono_ms();
+            });
     }
     const std::string set = "set " + std::to_string(applied.group.value());
     const auto& before = led->covers().held;
     for (const CoverStatus::With& cover : applied.covers.held) {
         if (std::ranges::count(before, cover) == 0) {
-            share_.data.log_line(set + " covers set " + std::to_string(cover.set.value()) +
-                                 ", which has no leader");
+            dependencies_.data.log_line(set + " covers set " + std::to_string(cover.set.value()) +
+                                        ", which has no leader");
         }
     }
     for (const CoverStatus::With& cover : before) {
         if (std::ranges::count(applied.covers.held, cover.set, &CoverStatus::With::set) == 0) {
-            share_.data.log_line(set + " has handed back all that it held for set " +
-                                 std::to_string(cover.set.value()));
+            dependencies_.data.log_line(set + " has handed back all that it held for set " +
+                                        std::to_string(cover.set.value()));
         }
     }
 }
 
 void LaneHost::on_tick() {
-    applied_.drain();
-    apply_.wake_for_queued();
+    applied_results_.drain();
+    apply_thread_.wake_for_queued();
     lane_.on_tick();
-    if (meter_.on_tick()) {
+    if (load_meter_.on_tick()) {
         tables_.reclaim_split_space(lane_);
     }
     const SetCounters counters = lane_.counters();
     commands_received_.store(counters.commands + counters.unlogged, std::memory_order_relaxed);
-    if (const auto line = loss_log_.take_due_line(share_.clock.mono_ms())) {
-        share_.data.log_line(*line);
+    if (const auto line = loss_log_.take_due_line(dependencies_.clock.mono_ms())) {
+        dependencies_.data.log_line(*line);
     }
 }
 
@@ -284,10 +287,10 @@ void LaneHost::on_tick() {
 void LaneHost::append(GroupId group, std::uint64_t seq, wal::Batch batch) {
     io::Task synced;
     if (seq != 0) {
-        synced = [this, group, seq] { inbox_.push(AppendDone{group, seq}); };
+        synced = [this, group, seq] { mailbox_.push(LogAppendSynced{group, seq}); };
     }
     // The end of the turn wakes the writer, so that the appends of all sets share an fsync.
-    share_.data.append(std::move(batch), std::move(synced), !has_threads_);
+    dependencies_.data.append(std::move(batch), std::move(synced), !has_threads_);
 }
 
 // A follower's outputs reach nobody, so its entries wait for other work or for the next tick.
@@ -296,38 +299,38 @@ void LaneHost::apply(GroupId group, replica::Work work) {
     const auto set = held.find(group);
     if (std::holds_alternative<replica::ApplyEntries>(work) && set != held.end() &&
         !set->second->replica().raft().leads()) {
-        apply_.push_quietly(group, std::move(work));
+        apply_thread_.push_quietly(group, std::move(work));
     } else {
-        apply_.push(group, std::move(work));
+        apply_thread_.push(group, std::move(work));
     }
 }
 
 void LaneHost::send(NodeId to, const wire::Frame& frame) {
     if (to == lane_.view().self) {
-        share_.to_own_set(frame);
+        dependencies_.send_to_local_set(frame);
     } else if (own_loop_) {
-        share_.outgoing.push(to, frame);
+        dependencies_.outgoing.push(to, frame);
     } else {
-        share_.outgoing.send(to, frame);
+        dependencies_.outgoing.send(to, frame);
     }
 }
 
 bool LaneHost::link_has_room(NodeId to) const {
-    return to == share_.data.options().self || share_.outgoing.has_capacity(to);
+    return to == dependencies_.data.options().self || dependencies_.outgoing.has_capacity(to);
 }
 
 void LaneHost::tell_loop(wire::LoopId loop, ToLoop message) {
-    share_.loops.send_to_loop(loop, std::move(message));
+    dependencies_.loops.send_to_loop(loop, std::move(message));
 }
 
 void LaneHost::queues_ready(std::vector<std::string> queues) {
-    share_.loops.queues_ready(std::move(queues));
+    dependencies_.loops.queues_ready(std::move(queues));
 }
 
 void LaneHost::list_streams(GroupId group) {
-    apply_.ask(group, [this, group](replica::SetState& state) {
+    apply_thread_.ask(group, [this, group](replica::SetState& state) {
         post([group, streams = state.machine().live_streams()](Lane& lane) mutable {
-            lane.on_streams(group, std::move(streams));
+            lane.on_command_channels_listed(group, std::move(streams));
         });
     });
 }
@@ -336,7 +339,9 @@ void LaneHost::install_snapshot(GroupId group, const raft::SnapshotMeta& meta) {
     tables_.install_snapshot(group, meta);
 }
 
-std::size_t LaneHost::loops_backlog(GroupId set) const { return share_.loops.backlog(set); }
+std::size_t LaneHost::loops_backlog(GroupId set) const {
+    return dependencies_.loops.largest_backlog_bytes(set);
+}
 
 void LaneHost::sinks_ready(GroupId set, std::vector<std::string> sinks) {
     if (auto& ready = sink_watchers_[set].ready) {
@@ -356,25 +361,27 @@ void LaneHost::role_changed(GroupId set, bool serving) {
 // --- DeparturePorts ----------------------------------------------------------------------------
 
 void LaneHost::append_durably(wal::Batch batch, std::function<void()> done) {
-    share_.data.append(std::move(batch),
-                       [this, done = std::move(done)] { post([done](Lane&) { done(); }); });
+    dependencies_.data.append(std::move(batch),
+                              [this, done = std::move(done)] { post([done](Lane&) { done(); }); });
 }
 
 // The lane receives the old replica's last apply results before `done`, so none of them reaches a
 // replica that is opened later.
 void LaneHost::erase_state(GroupId set, std::function<void(bool)> done) {
-    const char* why = share_.sets.slots()->count(set) == 0
-                          ? " was made for a split that was given up: "
-                      : departures_.is_refilled_here(set) ? " makes room for its leader's copy: "
-                                                          : " was moved away from this node: ";
+    const char* why =
+        dependencies_.sets.slots()->count(set) == 0 ? " was made for a split that was given up: "
+        : departures_.is_erased_for_refill(set)     ? " makes room for its leader's copy: "
+                                                    : " was moved away from this node: ";
     const auto erase = [this, set, why, done = std::move(done)] {
-        const Result<> freed = share_.data.store().free_group(set);
-        share_.data.log_line("set " + std::to_string(set.value()) + why +
-                             (freed ? "its log and state are erased"
-                                    : "erasing it will be tried again: " + freed.error().message));
+        const Result<> freed = dependencies_.data.store().free_group(set);
+        dependencies_.data.log_line(
+            "set " + std::to_string(set.value()) + why +
+            (freed ? "its log and state are erased"
+                   : "erasing it will be tried again: " + freed.error().message));
         post([done, erased = freed.has_value()](Lane&) { done(erased); });
     };
-    tables_.when_closed(set, [this, erase] { share_.data.run_on_eraser(erase); });
+    tables_.run_when_set_closed(set,
+                                [this, erase] { dependencies_.data.run_on_eraser_thread(erase); });
 }
 
 }  // namespace causeway::node

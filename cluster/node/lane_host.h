@@ -34,8 +34,8 @@ struct LaneDependencies {
     OutgoingFrames& outgoing;
     LaneMail& mail;
     const CurrentSets& sets;
-    SetGauges& gauges;
-    std::function<void(wire::Frame)> to_own_set;  // from this node; any thread
+    ReplicaMeasurements& measurements;
+    std::function<void(wire::Frame)> send_to_local_set;  // Any thread may call it.
 };
 
 // Large because half of its methods are the lane's ports, most of which only pass a call on.
@@ -51,7 +51,7 @@ public:
              Router& router);
 
     // --- the thread that opens and stops the node ----------------------------------------------
-    // Effect: recovers the sets that the node holds.
+    // Recovers the sets that the node holds.
     OpenResult open();
     void start();
     // Call after the core loop has ended.
@@ -63,21 +63,21 @@ public:
     void post(LaneMail::LaneTask task) { enqueue(std::move(task)); }
     // Queues a frame. QoS 0 from other sets has no backpressure, so it is dropped if much waits.
     void post(NodeId from, wire::Frame frame);
-    [[nodiscard]] replica::ApplyThread& apply_thread() { return apply_; }
+    [[nodiscard]] replica::ApplyThread& apply_thread() { return apply_thread_; }
     [[nodiscard]] bool has_threads() const { return has_threads_; }
     // Returns how many commands and QoS 0 publishes the lane had received at its last tick.
     [[nodiscard]] std::uint64_t commands_received() const { return commands_received_; }
-    [[nodiscard]] std::uint64_t unlogged_dropped() const { return unlogged_dropped_; }
+    [[nodiscard]] std::uint64_t unlogged_dropped() const { return dropped_qos0_count_; }
 
     // Returns the lane if it runs on the core loop, and else null. Core loop.
     [[nodiscard]] Lane* lane_if_on_core_loop();
     // Call every 10 ms, unless the lane has a loop of its own, which does that.
     void on_tick();
-    void on_frame(NodeId from, wire::Frame& frame) { meter_.on_frame(from, frame); }
+    void on_frame(NodeId from, wire::Frame& frame) { load_meter_.on_frame(from, frame); }
     [[nodiscard]] SetTables& tables() { return tables_; }
     [[nodiscard]] Departures& departures() { return departures_; }
     [[nodiscard]] SinkWatcher& sink_watcher(GroupId set) { return sink_watchers_[set]; }
-    // Opens an empty replica of the set, if Departures::prepare_empty_replica() allows it.
+    // Opens an empty replica of the set, if Departures::start_state_for_empty_replica() allows it.
     void open_empty_replica(GroupId set, bool to_vote);
 
     // These implement Ports.
@@ -85,7 +85,7 @@ public:
     void send(NodeId to, const wire::Frame& frame) override;
     [[nodiscard]] bool link_has_room(NodeId to) const override;
     void tell_loop(wire::LoopId loop, ToLoop message) override;
-    void tell_loops(const ToLoop& message) override { share_.loops.send_to_all(message); }
+    void tell_loops(const ToLoop& message) override { dependencies_.loops.send_to_all(message); }
     void queues_ready(std::vector<std::string> queues) override;
     SnapshotStore& snapshots() override { return tables_; }
     void apply(GroupId group, replica::Work work) override;
@@ -94,7 +94,9 @@ public:
     void open_parent_snapshot(GroupId child, GroupId parent) override {
         tables_.open_parent_snapshot(child, parent);
     }
-    [[nodiscard]] bool links_crowded() const override { return share_.outgoing.is_congested(); }
+    [[nodiscard]] bool links_crowded() const override {
+        return dependencies_.outgoing.is_congested();
+    }
     [[nodiscard]] std::size_t loops_backlog(GroupId set) const override;
     void sinks_ready(GroupId set, std::vector<std::string> sinks) override;
     void role_changed(GroupId set, bool serving) override;
@@ -109,42 +111,42 @@ private:
         NodeId from;
         wire::Frame frame;
     };
-    struct AppendDone {
+    struct LogAppendSynced {
         GroupId group;
         std::uint64_t seq = 0;
     };
-    using InboxItem = std::variant<AppendDone, ArrivedFrame, LaneMail::LaneTask>;
+    using MailboxItem = std::variant<LogAppendSynced, ArrivedFrame, LaneMail::LaneTask>;
 
-    [[nodiscard]] BatchReader::Callbacks batch_callbacks();
-    void enqueue(InboxItem item);
-    void receive(std::vector<InboxItem>& items);
+    [[nodiscard]] BatchReader::Callbacks batch_reader_callbacks();
+    void enqueue(MailboxItem item);
+    void process_mailbox_items(std::vector<MailboxItem>& items);
     void on_applied(std::vector<replica::Applied>& all);
     // Reports the start and end of covers to the program's log, and late messages to the alarms.
-    void report_covers(const replica::Applied& applied);
+    void report_covers_and_late_messages(const replica::Applied& applied);
     [[nodiscard]] replica::ReplicaOptions replica_options(GroupId set) const;
     void add_set(GroupId set, const raft::Start& start, std::unique_ptr<replica::WalReader> reader,
                  std::unique_ptr<state::Machine> machine);
 
-    LaneDependencies share_;
+    LaneDependencies dependencies_;
     std::unique_ptr<io::Loop> own_loop_;
     io::Loop& loop_;
-    io::Mailbox<InboxItem> inbox_;
-    io::Mailbox<replica::Applied> applied_;
-    BatchReader batches_;
-    SetOutputs outputs_;
+    io::Mailbox<MailboxItem> mailbox_;
+    io::Mailbox<replica::Applied> applied_results_;
+    BatchReader batch_reader_;
+    SetOutputs set_outputs_;
     SetTables tables_;
-    replica::ApplyThread& apply_ = tables_.apply_thread();
+    replica::ApplyThread& apply_thread_ = tables_.apply_thread();
     Lane lane_;
-    LaneMeter meter_{lane_, apply_, share_.gauges};
+    LaneMeter load_meter_{lane_, apply_thread_, dependencies_.measurements};
     Departures departures_;
     std::map<GroupId, SinkWatcher> sink_watchers_;
     LossLog loss_log_;
-    io::Timer tick_;
-    io::Timer proposals_due_{loop_, [] {}};  // This timer only wakes the loop.
-    io::TurnHook hook_;
+    io::Timer tick_timer_;
+    io::Timer proposal_wake_timer_{loop_, [] {}};  // This timer only wakes the loop.
+    io::TurnHook end_of_turn_hook_;
     std::atomic<std::uint64_t> commands_received_{0};
-    std::atomic<std::size_t> unlogged_bytes_{0};  // queued QoS 0 bytes from other sets
-    std::atomic<std::uint64_t> unlogged_dropped_{0};
+    std::atomic<std::size_t> queued_qos0_bytes_{0};  // They come from other sets.
+    std::atomic<std::uint64_t> dropped_qos0_count_{0};
     std::atomic<bool> has_threads_{false};
     std::thread thread_;
 };

@@ -21,7 +21,7 @@ double part_of_whole(Nanoseconds part, Nanoseconds whole) {
 }
 
 // Updates a moving average in which the last second weighs as much as all before it.
-void blend_share(std::uint32_t& permille, double share) {
+void update_moving_average(std::uint32_t& permille, double share) {
     permille = (permille + static_cast<std::uint32_t>(share * 1000)) / 2;
 }
 
@@ -29,40 +29,43 @@ void blend_share(std::uint32_t& permille, double share) {
 
 void LaneMeter::on_frame(NodeId from, wire::Frame& frame) {
     const GroupId set = set_of(frame);
-    const auto began = Steady::now();
+    const auto began = SteadyClock::now();
     lane_.on_frame(from, frame);
     if (std::as_const(lane_).sets().contains(set)) {
-        in_frames_[set] += Steady::now() - began;
+        frame_time_by_set_[set] += SteadyClock::now() - began;
     }
 }
 
 bool LaneMeter::on_tick() {
-    const auto now = Steady::now();
+    const auto now = SteadyClock::now();
     const Lane::Sets& held = std::as_const(lane_).sets();
-    if (now - measured_at_ < std::chrono::seconds(1) || held.empty()) {
+    if (now - loop_measured_at_ < std::chrono::seconds(1) || held.empty()) {
         return false;
     }
     const Nanoseconds used = processor_time_of_thread();
-    const double busy = part_of_whole(used - std::exchange(processor_time_, used),
-                                      now - std::exchange(measured_at_, now));
+    const double busy = part_of_whole(used - std::exchange(last_cpu_time_, used),
+                                      now - std::exchange(loop_measured_at_, now));
     std::vector<GroupId> sets;
     Nanoseconds all{0};
     for (const auto& item : held) {
         sets.push_back(item.first);
-        all += in_frames_[item.first];
+        all += frame_time_by_set_[item.first];
     }
     for (const GroupId set : sets) {
-        const double share = busy * part_of_whole(in_frames_[set], all);
-        gauges_.change(set, [share](SetGauge& gauge) { blend_share(gauge.lane_permille, share); });
+        const double share = busy * part_of_whole(frame_time_by_set_[set], all);
+        replica_measurements_.update_size_and_load(set, [share](ReplicaSizeAndLoad& measured) {
+            update_moving_average(measured.lane_permille, share);
+        });
     }
-    in_frames_.clear();
-    apply_.measure([this, sets](replica::ApplyThread::Spent spent) {
-        const auto at = Steady::now();
+    frame_time_by_set_.clear();
+    apply_thread_.measure([this, sets](replica::ApplyThread::Spent spent) {
+        const auto at = SteadyClock::now();
         const Nanoseconds passed = at - std::exchange(apply_measured_at_, at);
         for (const GroupId set : sets) {
             const double share = part_of_whole(spent[set], passed);
-            gauges_.change(set,
-                           [share](SetGauge& gauge) { blend_share(gauge.apply_permille, share); });
+            replica_measurements_.update_size_and_load(set, [share](ReplicaSizeAndLoad& measured) {
+                update_moving_average(measured.apply_permille, share);
+            });
         }
     });
     return true;

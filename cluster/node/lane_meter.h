@@ -5,7 +5,7 @@
 
 #include <chrono>
 
-#include "cluster/node/set_gauges.h"
+#include "cluster/node/replica_measurements.h"
 #include "cluster/sets/lane.h"
 #include "core/replica/apply_thread.h"
 
@@ -14,24 +14,24 @@ namespace causeway::node {
 class LaneMeter {
 public:
     // All arguments must outlive the meter, and the meter must outlive the run of `apply`.
-    LaneMeter(Lane& lane, replica::ApplyThread& apply, SetGauges& gauges)
-        : lane_(lane), apply_(apply), gauges_(gauges) {}
+    LaneMeter(Lane& lane, replica::ApplyThread& apply, ReplicaMeasurements& measurements)
+        : lane_(lane), apply_thread_(apply), replica_measurements_(measurements) {}
 
-    // Effect: calls Lane::on_frame(), and times it.
+    // Calls Lane::on_frame(), and times it.
     void on_frame(NodeId from, wire::Frame& frame);
-    // Updates the gauges once a second, and returns whether this call has done so.
+    // Updates the sets' loads once a second, and returns whether this call has done so.
     bool on_tick();
 
 private:
-    using Steady = std::chrono::steady_clock;
+    using SteadyClock = std::chrono::steady_clock;
 
     Lane& lane_;
-    replica::ApplyThread& apply_;
-    SetGauges& gauges_;
-    replica::ApplyThread::Spent in_frames_;
-    std::chrono::nanoseconds processor_time_{0};
-    Steady::time_point measured_at_ = Steady::now();
-    Steady::time_point apply_measured_at_ = measured_at_;  // used on the apply thread
+    replica::ApplyThread& apply_thread_;
+    ReplicaMeasurements& replica_measurements_;
+    replica::ApplyThread::Spent frame_time_by_set_;
+    std::chrono::nanoseconds last_cpu_time_{0};
+    SteadyClock::time_point loop_measured_at_ = SteadyClock::now();
+    SteadyClock::time_point apply_measured_at_ = loop_measured_at_;  // used on the apply thread
 };
 
 }  // namespace causeway::node

@@ -37,12 +37,12 @@ std::vector<OwedDelivery> read_pending_deliveries(state::Machine& machine, std::
     std::vector<std::size_t> sizes;
     std::string requests;
     owed.reserve(1024);
-    machine.read_outbox(sink, after, bytes_max, [&](std::uint64_t n, const state::Item& item) {
-        // A sink gives up by age, which includes a clock gap only once the gap is final.
+    machine.read_outbox(sink, after, bytes_max, [&](std::uint64_t number, const state::Item& item) {
+        // A sink drops a delivery by its age. A jump of the clock counts only once it is confirmed.
         const bool doubted = now < calendar.doubted_until;
         const SetMs sent_at = item.sent_at + (doubted ? calendar.downtime_since(item.sent_at)
                                                       : calendar.void_since(item.sent_at));
-        owed.push_back({n, sent_at, std::string(item.key), {}});
+        owed.push_back({number, sent_at, std::string(item.key), {}});
         sizes.push_back(item.message.body.size());
         requests.append(item.message.body);
     });
@@ -59,8 +59,8 @@ std::vector<OwedDelivery> read_pending_deliveries(state::Machine& machine, std::
 // entry does not advance while the set is idle or the hub is stopped.
 void LaneOutbox::read(std::string_view sink, std::uint64_t after, std::uint64_t bytes_max,
                       Take take) {
-    host_.post([&host = host_, set = set_, name = std::string(sink), after, bytes_max,
-                answer = on_loop(loop_, std::move(take))](Lane& lane) mutable {
+    lane_host_.post([&host = lane_host_, set = set_, name = std::string(sink), after, bytes_max,
+                     answer = on_loop(sink_loop_, std::move(take))](Lane& lane) mutable {
         SetReplica* held = lane.find_set(set);
         if (held == nullptr || !held->serving()) {
             answer(std::vector<OwedDelivery>(), SetMs{0}, std::uint64_t{0});  // not the leader
@@ -76,42 +76,42 @@ void LaneOutbox::read(std::string_view sink, std::uint64_t after, std::uint64_t 
     });
 }
 
-void LaneOutbox::done(std::string_view sink, std::uint64_t n, bool delivered,
+void LaneOutbox::done(std::string_view sink, std::uint64_t number, bool delivered,
                       std::string_view reason, std::string_view dead_letter) {
     std::string command;
-    encode(CommandHeader{}, OutboxDone{sink, n, delivered, reason, dead_letter}, command);
-    host_.post([set = set_, command = std::move(command)](Lane& lane) {
+    encode(CommandHeader{}, OutboxDone{sink, number, delivered, reason, dead_letter}, command);
+    lane_host_.post([set = set_, command = std::move(command)](Lane& lane) {
         if (SetReplica* held = lane.find_set(set)) {
             held->propose(command);
         }
     });
 }
 
-void LaneOutbox::park(std::string_view sink, std::uint64_t n, std::string_view reason,
+void LaneOutbox::park(std::string_view sink, std::uint64_t number, std::string_view reason,
                       std::string_view dead_letter) {
-    host_.post([set = set_, name = std::string(sink), n, why = std::string(reason),
-                queue = std::string(dead_letter)](Lane& lane) {
+    lane_host_.post([set = set_, name = std::string(sink), number, why = std::string(reason),
+                     queue = std::string(dead_letter)](Lane& lane) {
         if (SetReplica* held = lane.find_set(set)) {
             std::string command;
-            encode(CommandHeader{}, OutboxDone{name, n, false, why, queue, 0, Fate::kParked},
+            encode(CommandHeader{}, OutboxDone{name, number, false, why, queue, 0, Fate::kParked},
                    command);
             held->propose(command);
         }
     });
 }
 
-// The overtaking is logged only if the child of a split waits for this delivery.
-void LaneOutbox::let_overtake(std::string_view sink, std::uint64_t n) {
-    host_.post([&host = host_, set = set_, name = std::string(sink), n](Lane& lane) {
+// Lets later deliveries pass this one. That is logged only if the child of a split waits for it.
+void LaneOutbox::let_overtake(std::string_view sink, std::uint64_t number) {
+    lane_host_.post([&host = lane_host_, set = set_, name = std::string(sink), number](Lane& lane) {
         if (lane.find_set(set) == nullptr) {
             return;
         }
-        host.apply_thread().ask(set, [&host, set, name, n](replica::SetState& state) {
-            if (state.machine().outbox_marks(name).awaited_upto > n) {
+        host.apply_thread().ask(set, [&host, set, name, number](replica::SetState& state) {
+            if (state.machine().outbox_marks(name).awaited_upto > number) {
                 return;
             }
             std::string command;
-            encode(CommandHeader{}, OutboxDone{name, n, false, {}, {}, 0, Fate::kOvertaken},
+            encode(CommandHeader{}, OutboxDone{name, number, false, {}, {}, 0, Fate::kOvertaken},
                    command);
             host.post([set, command = std::move(command)](Lane& later) {
                 if (SetReplica* held = later.find_set(set)) {
@@ -123,19 +123,22 @@ void LaneOutbox::let_overtake(std::string_view sink, std::uint64_t n) {
 }
 
 void LaneOutbox::delivered(std::string_view sink, std::uint64_t first, std::uint64_t last) {
-    host_.post([set = set_, name = std::string(sink), first, last](Lane& lane) {
+    lane_host_.post([set = set_, name = std::string(sink), first, last](Lane& lane) {
         SetReplica* held = lane.find_set(set);
         if (held == nullptr) {
             return;
         }
         std::string command;
-        for (std::uint64_t n = first; n <= last; n += kOutboxFollowingMax + 1) {
+        for (std::uint64_t number = first; number <= last; number += kOutboxFollowingMax + 1) {
             command.clear();
-            encode(
-                CommandHeader{},
-                OutboxDone{
-                    name, n, true, {}, {}, std::min<std::uint64_t>(last - n, kOutboxFollowingMax)},
-                command);
+            encode(CommandHeader{},
+                   OutboxDone{name,
+                              number,
+                              true,
+                              {},
+                              {},
+                              std::min<std::uint64_t>(last - number, kOutboxFollowingMax)},
+                   command);
             held->propose(command);
         }
     });
@@ -147,18 +150,20 @@ void LaneOutbox::on_ready(absl::AnyInvocable<void(std::string_view)> ready) {
             ready(name);
         }
     };
-    host_.post(
-        [&host = host_, set = set_, notify = watch_on_loop(loop_, std::move(each))](Lane& lane) {
-            host.sink_watcher(set).ready = notify;
-            if (lane.find_set(set) != nullptr) {
-                notify_pending_sinks(host, set);
-            }
-        });
+    lane_host_.post([&host = lane_host_, set = set_,
+                     notify = watch_on_loop(sink_loop_, std::move(each))](Lane& lane) {
+        host.sink_watcher(set).ready = notify;
+        if (lane.find_set(set) != nullptr) {
+            notify_pending_sinks(host, set);
+        }
+    });
 }
 
 void LaneOutbox::on_role(absl::AnyInvocable<void(bool)> changed) {
-    host_.post([&host = host_, set = set_, notify = watch_on_loop(loop_, std::move(changed))](
-                   Lane&) { host.sink_watcher(set).serving = notify; });
+    lane_host_.post([&host = lane_host_, set = set_,
+                     notify = watch_on_loop(sink_loop_, std::move(changed))](Lane&) {
+        host.sink_watcher(set).serving = notify;
+    });
 }
 
 }  // namespace causeway::node

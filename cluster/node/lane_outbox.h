@@ -10,22 +10,23 @@ namespace causeway::node {
 
 class LaneOutbox final : public Outbox {
 public:
-    LaneOutbox(io::Loop& loop, LaneHost& host, GroupId set) : loop_(loop), host_(host), set_(set) {}
+    LaneOutbox(io::Loop& loop, LaneHost& host, GroupId set)
+        : sink_loop_(loop), lane_host_(host), set_(set) {}
 
     void read(std::string_view sink, std::uint64_t after, std::uint64_t bytes_max,
               Take take) override;
-    void done(std::string_view sink, std::uint64_t n, bool delivered, std::string_view reason,
+    void done(std::string_view sink, std::uint64_t number, bool delivered, std::string_view reason,
               std::string_view dead_letter) override;
-    void park(std::string_view sink, std::uint64_t n, std::string_view reason,
+    void park(std::string_view sink, std::uint64_t number, std::string_view reason,
               std::string_view dead_letter) override;
-    void let_overtake(std::string_view sink, std::uint64_t n) override;
+    void let_overtake(std::string_view sink, std::uint64_t number) override;
     void delivered(std::string_view sink, std::uint64_t first, std::uint64_t last) override;
     void on_ready(absl::AnyInvocable<void(std::string_view)> ready) override;
     void on_role(absl::AnyInvocable<void(bool)> changed) override;
 
 private:
-    io::Loop& loop_;
-    LaneHost& host_;
+    io::Loop& sink_loop_;
+    LaneHost& lane_host_;
     GroupId set_;
 };
 

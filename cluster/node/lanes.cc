@@ -11,7 +11,9 @@ namespace causeway::node {
 
 Lanes::Lanes(DataDirectory& data, Clock& clock, io::Loop& core_loop, GatewayLoops& loops,
              OutgoingFrames& outgoing, const Node::Routers& routers)
-    : sets_(data.options().sets, data.options().lanes), core_loop_(core_loop), outgoing_(outgoing) {
+    : current_sets_(data.options().sets, data.options().lanes),
+      core_loop_(core_loop),
+      outgoing_frames_(outgoing) {
     const NodeOptions& node = data.options();
     options_.self = node.self;
     options_.uuid = data.identity().id;
@@ -19,45 +21,52 @@ Lanes::Lanes(DataDirectory& data, Clock& clock, io::Loop& core_loop, GatewayLoop
     for (std::uint32_t set = 1; set <= node.sets; ++set) {
         options_.sets.emplace_back(set);
     }
-    options_.slots = sets_.founding_slots();
-    if (const auto saved = stored_control(data.files())) {
-        sets_.update_from(std::make_shared<const control::Model>(saved->model()));
+    options_.slots = current_sets_.founding_slots();
+    if (const auto saved = read_stored_control_state(data.files())) {
+        current_sets_.update_from(std::make_shared<const control::Model>(saved->model()));
     }
-    options_.pick_lane = [this](GroupId set) { return sets_.lane_of(set); };
+    options_.pick_lane = [this](GroupId set) { return current_sets_.lane_of(set); };
     options_.nodes = std::max<std::size_t>(1, node.members.size());
     options_.lanes = node.lanes;
-    const auto to_own_set = [this](wire::Frame frame) {
+    const auto send_to_local_set = [this](wire::Frame frame) {
         route_frame({options_.self, std::move(frame)});
     };
-    const LaneDependencies share{data,  clock, core_loop, loops,     outgoing,
-                                 *this, sets_, gauges_,   to_own_set};
+    const LaneDependencies share{data,
+                                 clock,
+                                 core_loop,
+                                 loops,
+                                 outgoing,
+                                 *this,
+                                 current_sets_,
+                                 replica_measurements_,
+                                 send_to_local_set};
     for (std::size_t lane = 0; lane < options_.lanes; ++lane) {
-        hosts_.push_back(std::make_unique<LaneHost>(share, options_, lane, routers()));
+        lane_hosts_.push_back(std::make_unique<LaneHost>(share, options_, lane, routers()));
     }
 }
 
 void Lanes::on_control_changed(const std::shared_ptr<const control::Model>& model) {
-    sets_.update_from(model);
+    current_sets_.update_from(model);
 }
 
 void Lanes::route_frame(FromLoop message) {
     if (message.to != options_.self) {
-        outgoing_.push(message.to, message.frame);
+        outgoing_frames_.push(message.to, message.frame);
     } else if (const GroupId set = set_of(message.frame)) {
         host_of(set).post(options_.self, std::move(message.frame));
     }
 }
 
-void Lanes::wake_apply() const {
-    for (const auto& host : hosts_) {
+void Lanes::wake_apply_threads() const {
+    for (const auto& host : lane_hosts_) {
         host->apply_thread().wake();
     }
 }
 
-void Lanes::run_after_stored(bool apart, io::Task task) {
-    const auto one_less = [all = after_all(hosts_.size(), std::move(task))] { all->arrive(); };
-    for (const auto& host : hosts_) {
-        host->post([&own = *host, &first = *hosts_.front(), apart, one_less](Lane&) {
+void Lanes::run_after_applied_state_is_stored(bool apart, io::Task task) {
+    const auto one_less = [all = after_all(lane_hosts_.size(), std::move(task))] { all->arrive(); };
+    for (const auto& host : lane_hosts_) {
+        host->post([&own = *host, &first = *lane_hosts_.front(), apart, one_less](Lane&) {
             replica::ApplyThread& apply = (own.has_threads() ? own : first).apply_thread();
             apart ? apply.run_apart(one_less) : apply.run_there(one_less);
         });
@@ -65,18 +74,18 @@ void Lanes::run_after_stored(bool apart, io::Task task) {
 }
 
 void Lanes::to_lane(std::size_t lane, LaneTask task) {
-    if (Lane* here = hosts_[lane]->lane_if_on_core_loop()) {
+    if (Lane* here = lane_hosts_[lane]->lane_if_on_core_loop()) {
         task(*here);
     } else {
-        hosts_[lane]->post(std::move(task));
+        lane_hosts_[lane]->post(std::move(task));
     }
 }
 
 void Lanes::frame_to_lane(std::size_t lane, NodeId from, wire::Frame& frame) {
-    if (hosts_[lane]->lane_if_on_core_loop() != nullptr) {
-        hosts_[lane]->on_frame(from, frame);
+    if (lane_hosts_[lane]->lane_if_on_core_loop() != nullptr) {
+        lane_hosts_[lane]->on_frame(from, frame);
     } else {
-        hosts_[lane]->post(from, std::move(frame));
+        lane_hosts_[lane]->post(from, std::move(frame));
     }
 }
 

@@ -15,7 +15,7 @@ public:
     // All arguments must outlive this object.
     Lanes(DataDirectory& data, Clock& clock, io::Loop& core_loop, GatewayLoops& loops,
           OutgoingFrames& outgoing, const Node::Routers& routers);
-    // Effect: to_core() reaches `core` from now on. Call before the core loop runs.
+    // Makes to_core() deliver its tasks to `core`. Call before the core loop runs.
     void attach(Core& core) { core_ = &core; }
     // Updates the current sets after a change of the control state. Core loop.
     void on_control_changed(const std::shared_ptr<const control::Model>& model);
@@ -23,31 +23,35 @@ public:
     // --- any thread ----------------------------------------------------------------------------
     // Returns the options as they were when the node started.
     [[nodiscard]] const CoreOptions& options() const { return options_; }
-    [[nodiscard]] const std::vector<std::unique_ptr<LaneHost>>& hosts() const { return hosts_; }
-    [[nodiscard]] LaneHost& host_of(GroupId set) const { return *hosts_[options_.lane_of(set)]; }
-    [[nodiscard]] LaneHost& host_of(const Lane& lane) const { return *hosts_[lane.index()]; }
-    [[nodiscard]] const CurrentSets& sets() const { return sets_; }
-    [[nodiscard]] SetGauges& gauges() { return gauges_; }
-    // Effect: the frame goes to its set's lane, or to the link of another node.
+    [[nodiscard]] const std::vector<std::unique_ptr<LaneHost>>& hosts() const {
+        return lane_hosts_;
+    }
+    [[nodiscard]] LaneHost& host_of(GroupId set) const {
+        return *lane_hosts_[options_.lane_of(set)];
+    }
+    [[nodiscard]] LaneHost& host_of(const Lane& lane) const { return *lane_hosts_[lane.index()]; }
+    [[nodiscard]] const CurrentSets& sets() const { return current_sets_; }
+    [[nodiscard]] ReplicaMeasurements& measurements() { return replica_measurements_; }
+    // Passes a gateway loop's frame to its set's lane, or to the link of another node.
     void route_frame(FromLoop message);
     // Wakes every apply thread, so that it resumes work that was waiting.
-    void wake_apply() const;
+    void wake_apply_threads() const;
     // Effect: `task` runs on an apply thread, once the store has all that the lanes had given to
     // their apply threads. With `apart` it does not wait for sets that are parked.
-    void run_after_stored(bool apart, io::Task task);
+    void run_after_applied_state_is_stored(bool apart, io::Task task);
 
     void to_lane(std::size_t lane, LaneTask task) override;
     void frame_to_lane(std::size_t lane, NodeId from, wire::Frame& frame) override;
     void to_core(CoreTask task) override;
 
 private:
-    CurrentSets sets_;
-    SetGauges gauges_;
+    CurrentSets current_sets_;
+    ReplicaMeasurements replica_measurements_;
     CoreOptions options_;
     io::Loop& core_loop_;
-    OutgoingFrames& outgoing_;
+    OutgoingFrames& outgoing_frames_;
     Core* core_ = nullptr;
-    std::vector<std::unique_ptr<LaneHost>> hosts_;
+    std::vector<std::unique_ptr<LaneHost>> lane_hosts_;
 };
 
 }  // namespace causeway::node

@@ -58,7 +58,7 @@ std::unique_ptr<Submitter> Node::link(io::Loop& loop, SubmitterEvents& events) {
         return std::make_unique<GatewayLink>(
             loop, options, events,
             [&parts](FromLoop message) { parts.lanes.route_frame(std::move(message)); },
-            [&parts] { parts.lanes.wake_apply(); });
+            [&parts] { parts.lanes.wake_apply_threads(); });
     });
     parts.lanes.to_core([id = options.loop](Core& core) { core.on_new_loop(id); });
     parts.watch(
@@ -87,26 +87,26 @@ std::unique_ptr<Outbox> Node::outbox(io::Loop& loop, GroupId set) {
 void Node::declare_queues(const std::vector<QueueDeclaration>& queues) {
     runtime_->lanes.to_core([queues](Core& core) {
         core.tell_lanes([queues](Lane& lane) {
-            lane.view().queues = queues;
+            lane.view().declared_queues = queues;
             for (const auto& [id, held] : lane.sets()) {
                 if (auto* leadership = held->leadership()) {
-                    leadership->declarations.propose_queues();
+                    leadership->declarations.propose_declared_queues();
                 }
             }
         });
     });
 }
 
-void Node::announce(const std::shared_ptr<const std::vector<Announcement>>& all) {
+void Node::announce(const std::shared_ptr<const std::vector<AlarmAnnouncement>>& all) {
     for (const auto& host : runtime_->lanes.hosts()) {
         host->post([all, owners = runtime_->lanes.sets().slots()](Lane& lane) {
-            for (const Announcement& one : *all) {
+            for (const AlarmAnnouncement& one : *all) {
                 // A topic that a split may have moved is announced once the new slots are known.
                 SetReplica* set = lane.find_set(owners->set_of(one.topic));
                 if (set != nullptr &&
                     (!set->split().divided || owners->count(set->split().child) != 0)) {
                     if (auto* leadership = set->leadership()) {
-                        leadership->declarations.announce(
+                        leadership->declarations.propose_announcement(
                             {one.number, one.cleared, one.topic, one.body});
                     }
                 }
@@ -198,7 +198,7 @@ void Node::propose(io::Loop& loop, control::Command command,
     runtime_->loop.post(
         [this, command = std::move(command), answer = on_loop(loop, std::move(take))]() mutable {
             if (const auto* moved = std::get_if<control::UpdateNode>(&command)) {
-                runtime_->host.peers().add_address_hint(*moved);
+                runtime_->host.peers().dial_operator_given_address(*moved);
             }
             runtime_->host.control().propose(command, std::move(answer));
         });
@@ -247,7 +247,7 @@ void Node::watch_documents(io::Loop& loop, absl::AnyInvocable<void(SharedDocumen
     });
     if (caught_up) {
         runtime_->loop.post([this, done = on_loop(loop, std::move(caught_up))]() mutable {
-            runtime_->host.control().waits().await_leader(std::move(done));
+            runtime_->host.control().waits().await_catch_up_with_leader(std::move(done));
         });
     }
 }
@@ -306,19 +306,19 @@ void Node::scrub(io::Loop& loop, std::vector<std::uint64_t> upto,
         });
 }
 
-void Node::backup(io::Loop& loop, const CutRequest& request, CutCallback take) {
+void Node::backup(io::Loop& loop, const CutRequest& request, CutReplyCallback take) {
     runtime_->loop.post([this, request, answer = on_loop(loop, std::move(take))]() mutable {
         runtime_->backup_taker.handle_request(request, std::move(answer));
     });
 }
 
 void Node::set_backup_files(const BackupFiles& files) {
-    runtime_->loop.post([this, files] { runtime_->backup_source.set_files(files); });
+    runtime_->loop.post([this, files] { runtime_->backup_source.set_rule_and_audit_files(files); });
 }
 
 // --- a second campus ---------------------------------------------------------------------------
 
-void Node::campus(io::Loop& loop, const campus::Request& request, campus::Answered take) {
+void Node::campus(io::Loop& loop, const campus::Request& request, campus::AnswerCallback take) {
     runtime_->loop.post([this, request, answer = on_loop(loop, std::move(take))]() mutable {
         runtime_->campus.campus().handle_request(request, std::move(answer));
     });

@@ -44,7 +44,7 @@ struct Request;
 
 namespace causeway::node {
 
-struct Announcement;
+struct AlarmAnnouncement;
 struct BackupFiles;
 struct CutRequest;
 struct Vitals;
@@ -126,7 +126,7 @@ struct NodeOptions {
     wal::LogOptions log;
     wal::WriterOptions writer;
     StateLimits limits;
-    DiskPlan disk_plan;
+    NodeDiskBudget disk_plan;
     std::uint64_t store_cache_bytes = 32U << 20;
     std::uint64_t store_write_buffer_bytes = 32U << 20;
     int store_files_max = 256;  // that are open at once
@@ -323,8 +323,8 @@ public:
     using Surveyed =
         absl::AnyInvocable<void(const state::QueueSurvey&, const std::vector<GroupId>&)>;
     void survey_queues(io::Loop& loop, const state::QueueSurvey& survey, Surveyed take);
-    // Effect: Declarations::announce() of each, which are in ascending order, in its topic's set.
-    void announce(const std::shared_ptr<const std::vector<Announcement>>& all);
+    // Effect: ConfigurationProposer::propose_announcement() of each, which are in ascending order, in its topic's set.
+    void announce(const std::shared_ptr<const std::vector<AlarmAnnouncement>>& all);
 
     // --- sealing (sealed_control.h), any thread; answers on `loop` -----------------------------
     // They follow the cluster's agreement. propose() seals with them, and view() and the watchers

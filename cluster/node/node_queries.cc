@@ -76,7 +76,7 @@ SetStatus set_status_of(const SetReplica& held) {
 
 // `done` gets a map from each set to what `read` returned for it.
 template <typename Read, typename Done>
-void NodeQueries::read_states(const std::vector<GroupId>& sets, const Read& read, Done done) {
+void NodeQueries::read_set_states(const std::vector<GroupId>& sets, const Read& read, Done done) {
     using Value = std::invoke_result_t<const Read&, replica::SetState&>;
     const auto all = gather<std::map<GroupId, Value>>(
         std::max<std::size_t>(sets.size(), 1),
@@ -93,7 +93,7 @@ void NodeQueries::read_states(const std::vector<GroupId>& sets, const Read& read
         });
     };
     for (const GroupId set : sets) {
-        host_.core().tell_lane(set, [this, set, read, give](Lane& lane) {
+        control_host_.core().tell_lane(set, [this, set, read, give](Lane& lane) {
             if (lane.find_set(set) == nullptr) {
                 give(set, std::nullopt);
                 return;
@@ -112,15 +112,16 @@ struct NodeQueries::LaneStatus {
 };
 
 NodeStatus NodeQueries::status_of(const std::vector<LaneStatus>& lanes) const {
-    const Core& core = host_.core();
+    const Core& core = control_host_.core();
     NodeStatus status;
     status.disk_low = core.disk_low();
-    status.backlogs = disk_.backlog_capacity();
-    status.founding = host_.control().awaits_rise() ? std::string(kAwaitsRise)
-                                                    : host_.control().founding().problem();
-    status.log = data_.writer().status();
-    status.store = data_.store().status();
-    if (const link::Links* links = host_.peers().links()) {
+    status.backlogs = disk_keeper_.backlog_capacity();
+    status.founding = control_host_.control().awaits_rise()
+                          ? std::string(kAwaitsRise)
+                          : control_host_.control().founding().problem();
+    status.log = data_directory_.writer().status();
+    status.store = data_directory_.store().status();
+    if (const link::Links* links = control_host_.peers().links()) {
         const link::AcceptedStatus accepted = links->status().accepted;
         status.links_refused = accepted.certificates_refused + accepted.handshakes_refused;
     }
@@ -143,12 +144,12 @@ NodeStatus NodeQueries::status_of(const std::vector<LaneStatus>& lanes) const {
         }
     }
     status.serving = true;
-    status.stands_by = !control::serves(host_.model()->campus);
+    status.stands_by = !control::serves(control_host_.model()->campus);
     for (SetStatus& set : status.sets) {
-        const SetGauge gauge = lanes_.gauges().of(set.set);
-        set.bytes = gauge.bytes;
-        set.lane_permille = gauge.lane_permille;
-        set.apply_permille = gauge.apply_permille;
+        const ReplicaSizeAndLoad measured = lanes_.measurements().size_and_load_of(set.set);
+        set.bytes = measured.bytes;
+        set.lane_permille = measured.lane_permille;
+        set.apply_permille = measured.apply_permille;
         const NodeId leader = core.leader_of(set.set).node;
         set.leader = core.hears(leader) ? leader : NodeId{};
         status.serving = status.serving && set.leader.value() != 0;
@@ -156,7 +157,7 @@ NodeStatus NodeQueries::status_of(const std::vector<LaneStatus>& lanes) const {
     status.commands = counters.commands;
     status.publishes = counters.publishes;
     status.unlogged = counters.unlogged;
-    status.unlogged_dropped = counters.unlogged_dropped + loops_.unlogged_dropped();
+    status.unlogged_dropped = counters.unlogged_dropped + gateway_loops_.unlogged_dropped();
     status.refused_disk = counters.refused_disk;
     status.braked_ms = counters.braked_ms;
     status.gateways_down = counters.gateways_down;
@@ -178,13 +179,13 @@ void NodeQueries::status(absl::AnyInvocable<void(NodeStatus)> take) {
     const auto counted = [](replica::SetState& state) {
         return std::pair(state.machine().statistics(), state.ring_bytes());
     };
-    host_.core().ask_lanes(of_lane, [this, counted, take = std::move(take)](
-                                        const std::vector<LaneStatus>& lanes) mutable {
+    control_host_.core().ask_lanes(of_lane, [this, counted, take = std::move(take)](
+                                                const std::vector<LaneStatus>& lanes) mutable {
         NodeStatus status = status_of(lanes);
         // All replicas of a set have the same counters, so only the leader reports them. No apply
         // thread is asked while one is stalled, because that is when /healthz must answer.
         const bool apply_waits =
-            data_.store().commits_wait() ||
+            data_directory_.store().commits_wait() ||
             std::any_of(status.sets.begin(), status.sets.end(), [](const SetStatus& set) {
                 return set.stuck && set.applied_index < set.commit_index;
             });
@@ -194,14 +195,14 @@ void NodeQueries::status(absl::AnyInvocable<void(NodeStatus)> take) {
                 led.push_back(set.set);
             }
         }
-        read_states(led, counted,
-                    [status = std::move(status), take = std::move(take)](auto& sets) mutable {
-                        for (auto& [set, counts] : sets) {
-                            add_statistics(status.state, std::move(counts.first));
-                            status.ring_bytes += counts.second;
-                        }
-                        take(std::move(status));
-                    });
+        read_set_states(led, counted,
+                        [status = std::move(status), take = std::move(take)](auto& sets) mutable {
+                            for (auto& [set, counts] : sets) {
+                                add_statistics(status.state, std::move(counts.first));
+                                status.ring_bytes += counts.second;
+                            }
+                            take(std::move(status));
+                        });
     });
 }
 
@@ -219,25 +220,26 @@ void NodeQueries::queues(absl::AnyInvocable<void(std::vector<SetQueues>)> take) 
         return sets;
     };
     const auto read = [](replica::SetState& state) { return state.machine().statistics().queues; };
-    host_.core().ask_lanes(of_lane, [this, read, take = std::move(take)](
-                                        const std::vector<Sets>& lanes) mutable {
-        std::map<GroupId, SetQueues> held;
-        std::vector<GroupId> ids;
-        for (const Sets& sets : lanes) {
-            for (const SetQueues& set : sets) {
-                held[set.set] = set;
-                ids.push_back(set.set);
+    control_host_.core().ask_lanes(
+        of_lane, [this, read, take = std::move(take)](const std::vector<Sets>& lanes) mutable {
+            std::map<GroupId, SetQueues> held;
+            std::vector<GroupId> ids;
+            for (const Sets& sets : lanes) {
+                for (const SetQueues& set : sets) {
+                    held[set.set] = set;
+                    ids.push_back(set.set);
+                }
             }
-        }
-        read_states(ids, read, [held = std::move(held), take = std::move(take)](auto& all) mutable {
-            Sets sets;
-            for (auto& [set, queues] : all) {
-                sets.push_back(held.at(set));
-                sets.back().queues = std::move(queues);
-            }
-            take(std::move(sets));
+            read_set_states(ids, read,
+                            [held = std::move(held), take = std::move(take)](auto& all) mutable {
+                                Sets sets;
+                                for (auto& [set, queues] : all) {
+                                    sets.push_back(held.at(set));
+                                    sets.back().queues = std::move(queues);
+                                }
+                                take(std::move(sets));
+                            });
         });
-    });
 }
 
 // --- alarms ------------------------------------------------------------------------------------
@@ -256,7 +258,7 @@ void add_standby_leaders(const Core& core, Vitals& vitals) {
     }
 }
 
-std::vector<TimeWarnings> time_troubles_of(Lane& lane) {
+std::vector<TimeWarnings> time_warnings_of(Lane& lane) {
     std::vector<TimeWarnings> times;
     for (const auto& [id, held] : lane.sets()) {
         if (held->serving()) {
@@ -266,11 +268,12 @@ std::vector<TimeWarnings> time_troubles_of(Lane& lane) {
     return times;
 }
 
-void add_time_troubles(Core& core, Vitals vitals, absl::AnyInvocable<void(Vitals)> take) {
-    core.ask_lanes([](Lane& lane) { return time_troubles_of(lane); },
+void add_time_warnings(Core& core, Vitals vitals, absl::AnyInvocable<void(Vitals)> take) {
+    core.ask_lanes([](Lane& lane) { return time_warnings_of(lane); },
                    [vitals = std::move(vitals), take = std::move(take)](const auto& lanes) mutable {
                        for (const std::vector<TimeWarnings>& times : lanes) {
-                           vitals.times.insert(vitals.times.end(), times.begin(), times.end());
+                           vitals.clock_warnings.insert(vitals.clock_warnings.end(), times.begin(),
+                                                        times.end());
                        }
                        take(std::move(vitals));
                    });
@@ -288,29 +291,32 @@ void add_link_status(const link::Status& links, Vitals& vitals) {
 }  // namespace
 
 void NodeQueries::vitals(absl::AnyInvocable<void(Vitals)> take) {
-    host_.control().own_report([this, take = std::move(take)](NodeReport own) mutable {
-        const Core& core = host_.core();
-        const control::Model& model = host_.control().model();
+    control_host_.control().own_report([this, take = std::move(take)](NodeReport own) mutable {
+        const Core& core = control_host_.core();
+        const control::Model& model = control_host_.control().model();
         Vitals vitals;
         vitals.self = own.id;
         std::uint32_t cores = 0;
         for (const auto& [id, node] : model.nodes) {
-            if (host_.control().links_to(id) || id == own.id) {
+            if (control_host_.control().links_to(id) || id == own.id) {
                 vitals.members[id] = {node.name, core.hears(id), core.clock_ahead_ms(id)};
             }
             cores += static_cast<std::uint32_t>(node.roles.core && !node.draining);
         }
-        if (const link::Links* links = host_.peers().links()) {
+        if (const link::Links* links = control_host_.peers().links()) {
             add_link_status(links->status(), vitals);
         }
-        vitals.voters_wanted = std::min(model.voters_per_set, cores);
+        vitals.voters_wanted_per_set = std::min(model.voters_per_set, cores);
         const auto if_reachable = [&core](NodeId id) { return core.hears(id) ? id : NodeId{}; };
-        vitals.groups[control::kControlGroup].leader = if_reachable(host_.control().leader());
+        vitals.groups[control::kControlGroup].leader =
+            if_reachable(control_host_.control().leader());
         for (const GroupId set : lanes_.sets().slots()->sets()) {
             vitals.groups[set].leader = if_reachable(core.leader_of(set).node);
-            if (const MonoMs last_late_at = lanes_.gauges().of(set).last_late_at;
-                last_late_at != 0) {
-                vitals.groups[set].late_ms_ago = core.clock().mono_ms() - last_late_at;
+            if (const MonoMs last_late_message_at =
+                    lanes_.measurements().size_and_load_of(set).last_late_message_at;
+                last_late_message_at != 0) {
+                vitals.groups[set].ms_since_last_late_message =
+                    core.clock().mono_ms() - last_late_message_at;
             }
         }
         for (const auto& [id, members] : model.groups) {
@@ -325,17 +331,18 @@ void NodeQueries::vitals(absl::AnyInvocable<void(Vitals)> take) {
         if (!control::serves(model.campus)) {
             add_standby_leaders(core, vitals);
         }
-        vitals.disk_low = disk_.watch().low();
-        vitals.backlogs = disk_.backlog_capacity();
-        vitals.disk_free_bytes = disk_.watch().free_bytes();
-        vitals.disk_reserve_bytes = data_.options().disk_reserve_bytes;
-        vitals.log = data_.writer().status();
-        add_time_troubles(host_.core(), std::move(vitals), std::move(take));
+        vitals.disk_low = disk_keeper_.watch().is_disk_low();
+        vitals.backlogs = disk_keeper_.backlog_capacity();
+        vitals.disk_bytes = disk_keeper_.disk_bytes();
+        vitals.disk_free_bytes = disk_keeper_.watch().free_bytes();
+        vitals.disk_reserve_bytes = data_directory_.options().disk_reserve_bytes;
+        vitals.log = data_directory_.writer().status();
+        add_time_warnings(control_host_.core(), std::move(vitals), std::move(take));
     });
 }
 
 // A survey of the queues that moves from thread to thread. Only one thread uses it at a time.
-struct NodeQueries::SurveyInProgress {
+struct NodeQueries::QueueSurveyInProgress {
     state::QueueSurvey survey;
     absl::AnyInvocable<void(state::QueueSurvey, std::vector<GroupId>)> take;
     std::vector<GroupId> sets{};
@@ -346,12 +353,12 @@ struct NodeQueries::SurveyInProgress {
 void NodeQueries::survey_queues(
     const state::QueueSurvey& survey,
     absl::AnyInvocable<void(state::QueueSurvey, std::vector<GroupId>)> take) {
-    continue_survey(std::make_shared<SurveyInProgress>(
-        SurveyInProgress{survey, std::move(take), lanes_.sets().slots()->sets()}));
+    continue_queue_survey(std::make_shared<QueueSurveyInProgress>(
+        QueueSurveyInProgress{survey, std::move(take), lanes_.sets().slots()->sets()}));
 }
 
 // Any thread may call this. Each slice goes through the lane, which knows if the replica exists.
-void NodeQueries::continue_survey(const std::shared_ptr<SurveyInProgress>& all) {
+void NodeQueries::continue_queue_survey(const std::shared_ptr<QueueSurveyInProgress>& all) {
     const std::vector<GroupId>& sets = all->sets;
     if (all->at == sets.size()) {
         all->take(std::move(all->survey), std::move(all->done));
@@ -361,27 +368,27 @@ void NodeQueries::continue_survey(const std::shared_ptr<SurveyInProgress>& all) 
     lanes_.host_of(id).post([this, all, id](Lane& lane) {
         SetReplica* set = lane.find_set(id);
         if (set == nullptr || !set->serving()) {
-            all->survey.after.clear();
-            all->survey.after_client.clear();
+            all->survey.queue_cursor.clear();
+            all->survey.inbox_cursor.clear();
             ++all->at;
-            continue_survey(all);
+            continue_queue_survey(all);
             return;
         }
-        all->survey.set = id.value();
+        all->survey.current_set = id.value();
         all->survey.now = set->now();
         lanes_.host_of(id).apply_thread().ask(id, [this, all, id](replica::SetState& state) {
             state.machine().survey_queues(all->survey);
-            if (all->survey.set_is_done()) {
-                // The limit 1 stands for a low disk, which has an alarm of its own.
+            if (all->survey.is_current_set_surveyed()) {
+                // A stream limit of 1 byte means that the disk is low, which has its own alarm.
                 if (const auto limit = state.machine().limits().streams_bytes_max; limit > 1) {
                     const auto used = state.machine().disk_use();
                     all->survey.streams_full_percent[id.value()] =
-                        (used.streams - used.spare) * 100 / limit;
+                        (used.streams - used.deletable_stream_bytes) * 100 / limit;
                 }
                 all->done.push_back(id);
                 ++all->at;
             }
-            continue_survey(all);
+            continue_queue_survey(all);
         });
     });
 }

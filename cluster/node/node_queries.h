@@ -15,7 +15,11 @@ public:
     // All arguments must outlive this object.
     NodeQueries(DataDirectory& data, ControlHost& host, Lanes& lanes, GatewayLoops& loops,
                 const DiskKeeper& disk)
-        : data_(data), host_(host), lanes_(lanes), loops_(loops), disk_(disk) {}
+        : data_directory_(data),
+          control_host_(host),
+          lanes_(lanes),
+          gateway_loops_(loops),
+          disk_keeper_(disk) {}
 
     // Each implements the method of Node with the same name.
     void status(absl::AnyInvocable<void(NodeStatus)> take);
@@ -26,19 +30,19 @@ public:
 
 private:
     struct LaneStatus;
-    struct SurveyInProgress;
+    struct QueueSurveyInProgress;
 
     [[nodiscard]] NodeStatus status_of(const std::vector<LaneStatus>& lanes) const;
     // Runs `read` on the apply thread of each held set in `sets`, then `done` on the core loop.
     template <typename Read, typename Done>
-    void read_states(const std::vector<GroupId>& sets, const Read& read, Done done);
-    void continue_survey(const std::shared_ptr<SurveyInProgress>& all);
+    void read_set_states(const std::vector<GroupId>& sets, const Read& read, Done done);
+    void continue_queue_survey(const std::shared_ptr<QueueSurveyInProgress>& all);
 
-    DataDirectory& data_;
-    ControlHost& host_;
+    DataDirectory& data_directory_;
+    ControlHost& control_host_;
     Lanes& lanes_;
-    GatewayLoops& loops_;
-    const DiskKeeper& disk_;
+    GatewayLoops& gateway_loops_;
+    const DiskKeeper& disk_keeper_;
 };
 
 }  // namespace causeway::node

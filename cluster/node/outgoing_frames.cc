@@ -14,11 +14,11 @@ constexpr std::size_t kCongestedBytes = 16U << 20;
 }  // namespace
 
 OutgoingFrames::OutgoingFrames(io::Loop& core_loop)
-    : mailbox_(core_loop, [this](std::vector<Encoded>& all) { forward(all); }) {}
+    : mailbox_(core_loop, [this](std::vector<EncodedFrames>& all) { write_to_links(all); }) {}
 
 void OutgoingFrames::attach(link::Links& links, const PeerGate& gate) {
     links_ = &links;
-    gate_ = &gate;
+    peer_gate_ = &gate;
 }
 
 void OutgoingFrames::push(NodeId to, const wire::Frame& frame) {
@@ -32,12 +32,12 @@ void OutgoingFrames::push_encoded(NodeId to, std::string frames) {
     mailbox_.push({to, std::move(frames)});
 }
 
-void OutgoingFrames::forward(std::vector<Encoded>& all) {
+void OutgoingFrames::write_to_links(std::vector<EncodedFrames>& all) {
     // A link keeps large frames where they were written; small ones are cheaper to copy.
     constexpr std::size_t kCopiedBytesMax = 4096;
-    for (Encoded& one : all) {
+    for (EncodedFrames& one : all) {
         const std::size_t bytes = one.frames.size();
-        if (links_ != nullptr && !gate_->is_untrusted(one.to)) {
+        if (links_ != nullptr && !peer_gate_->is_untrusted(one.to)) {
             if (bytes > kCopiedBytesMax) {
                 const SharedBytes frames = SharedBytes::take(std::move(one.frames));
                 links_->send(one.to, absl::MakeConstSpan(&frames, 1));
@@ -51,10 +51,10 @@ void OutgoingFrames::forward(std::vector<Encoded>& all) {
 }
 
 void OutgoingFrames::send(NodeId to, const wire::Frame& frame) {
-    if (links_ != nullptr && gate_->may_send_frame(to, frame)) {
-        scratch_.clear();
-        wire::append(frame, scratch_);
-        links_->send(to, scratch_);
+    if (links_ != nullptr && peer_gate_->may_send_frame(to, frame)) {
+        encode_buffer_.clear();
+        wire::append(frame, encode_buffer_);
+        links_->send(to, encode_buffer_);
         update_congestion(to);
     }
 }
@@ -62,37 +62,38 @@ void OutgoingFrames::send(NodeId to, const wire::Frame& frame) {
 void OutgoingFrames::update_congestion(NodeId peer) {
     const bool open = links_->is_open(peer);
     const bool congested = open && links_->queued_bytes(peer) > kCongestedBytes;
-    const auto known = congested_.find(peer);
-    if (known == congested_.end() ? !open : open && known->second == congested) {
+    const auto known = congested_by_peer_.find(peer);
+    if (known == congested_by_peer_.end() ? !open : open && known->second == congested) {
         return;
     }
     const std::lock_guard lock(mutex_);
     if (open) {
-        congested_[peer] = congested;
+        congested_by_peer_[peer] = congested;
     } else {
-        congested_.erase(peer);
+        congested_by_peer_.erase(peer);
     }
-    congested_count_ = static_cast<std::size_t>(std::count_if(
-        congested_.begin(), congested_.end(), [](const auto& link) { return link.second; }));
+    congested_link_count_ =
+        static_cast<std::size_t>(std::count_if(congested_by_peer_.begin(), congested_by_peer_.end(),
+                                               [](const auto& link) { return link.second; }));
 }
 
 void OutgoingFrames::update_congested_links() {
-    if (congested_count_ == 0) {
+    if (congested_link_count_ == 0) {
         return;
     }
-    for (const auto& link : std::map(congested_)) {  // The loop erases closed links.
+    for (const auto& link : std::map(congested_by_peer_)) {  // The loop erases closed links.
         update_congestion(link.first);
     }
 }
 
 bool OutgoingFrames::has_capacity(NodeId to) const {
     const std::lock_guard lock(mutex_);
-    const auto known = congested_.find(to);
-    return known != congested_.end() && !known->second && mailbox_bytes_ <= kCongestedBytes;
+    const auto known = congested_by_peer_.find(to);
+    return known != congested_by_peer_.end() && !known->second && mailbox_bytes_ <= kCongestedBytes;
 }
 
 bool OutgoingFrames::is_congested() const {
-    return congested_count_ != 0 || mailbox_bytes_ > kCongestedBytes;
+    return congested_link_count_ != 0 || mailbox_bytes_ > kCongestedBytes;
 }
 
 }  // namespace causeway::node

@@ -37,21 +37,21 @@ public:
     void update_congested_links();
 
 private:
-    struct Encoded {
+    struct EncodedFrames {
         NodeId to;
         std::string frames;
     };
 
-    void forward(std::vector<Encoded>& all);
+    void write_to_links(std::vector<EncodedFrames>& all);
 
     link::Links* links_ = nullptr;  // null on a node without a cluster
-    const PeerGate* gate_ = nullptr;
-    std::string scratch_;
-    io::Mailbox<Encoded> mailbox_;
+    const PeerGate* peer_gate_ = nullptr;
+    std::string encode_buffer_;
+    io::Mailbox<EncodedFrames> mailbox_;
     std::atomic<std::size_t> mailbox_bytes_{0};
-    std::atomic<std::size_t> congested_count_{0};
-    mutable std::mutex mutex_;          // Guards congested_, which only the core loop writes.
-    std::map<NodeId, bool> congested_;  // has an entry for each open link
+    std::atomic<std::size_t> congested_link_count_{0};
+    mutable std::mutex mutex_;  // Guards congested_by_peer_, which only the core loop writes.
+    std::map<NodeId, bool> congested_by_peer_;  // has an entry for each open link
 };
 
 }  // namespace causeway::node

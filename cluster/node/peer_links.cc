@@ -12,7 +12,7 @@ namespace {
 
 constexpr MonoMs kDialSeedsAfterMs = 3'000;
 // Seeds get ids from this number on in the table of links. No node has such an id.
-constexpr std::uint64_t kFirstSeed = std::uint64_t{1} << 62U;
+constexpr std::uint64_t kFirstSeedId = std::uint64_t{1} << 62U;
 constexpr std::string_view kRestoredPrefix = "restored-";
 
 PeerHandshake handshake_of(const link::Remote& peer) {
@@ -32,22 +32,22 @@ std::string origin_text(const std::string& id) {
 
 PeerLinks::PeerLinks(const DataDirectory& data, Core& core, Control& control,
                      OutgoingFrames& outgoing)
-    : data_(data),
+    : data_directory_(data),
       options_(data.options()),
       core_(core),
       control_(control),
-      outgoing_(outgoing),
-      gate_(core, control, options_.version) {}
+      outgoing_frames_(outgoing),
+      peer_gate_(core, control, options_.version) {}
 
 Result<> PeerLinks::open(io::Loop& loop) {
-    if (!data_.has_links()) {
+    if (!data_directory_.has_links()) {
         return {};
     }
     link::LinkOptions options;
     options.self = options_.self;
     options.cluster_id = control::handshake_id(control_.model(), options_.cluster);
-    options.node_uuid = data_.identity().id;
-    options.boot = data_.identity().boot;
+    options.node_uuid = data_directory_.identity().id;
+    options.boot = data_directory_.identity().boot;
     options.server = options_.link_server;
     options.client = options_.link_client;
     options.seed = options_.random;
@@ -72,12 +72,12 @@ Result<> PeerLinks::open(io::Loop& loop) {
                             : line);
     }
     links_ = std::move(*links);
-    outgoing_.attach(*links_, gate_);
+    outgoing_frames_.attach(*links_, peer_gate_);
     update_dialed_peers();
     return {};
 }
 
-// --- whom it dials -----------------------------------------------------------------------------
+// --- dialing -----------------------------------------------------------------------------------
 
 void PeerLinks::update_dialed_peers() {
     const control::Model& model = control_.model();
@@ -87,7 +87,8 @@ void PeerLinks::update_dialed_peers() {
         peers.push_back(link::PeerAddress{id, node.name, std::move(host), port});
         peers.back().dialed = control_.links_to(id);
         peers.back().relays = node.roles.core;
-        if (const auto hint = moved_to_.find(id); hint != moved_to_.end()) {
+        if (const auto hint = operator_given_addresses_.find(id);
+            hint != operator_given_addresses_.end()) {
             peers.back().others.push_back(hint->second);
         }
         // The whole cluster may have moved while it was down, so configured addresses count too.
@@ -97,14 +98,14 @@ void PeerLinks::update_dialed_peers() {
             }
         }
     }
-    for (const auto& [id, address] : gate_.newcomers()) {
+    for (const auto& [id, address] : peer_gate_.newcomers()) {
         auto [host, port] = split_address(address);
         peers.push_back(link::PeerAddress{id, "", std::move(host), port});
     }
     for (std::size_t i = 0; dialing_seeds_ && i < options_.seeds.size(); ++i) {
         const auto& [host, port] = options_.seeds[i];
         if (host != options_.host || port != options_.port) {
-            peers.push_back(link::PeerAddress{NodeId(kFirstSeed + i), "", host, port});
+            peers.push_back(link::PeerAddress{NodeId(kFirstSeedId + i), "", host, port});
         }
     }
     if (model.nodes.empty()) {
@@ -115,22 +116,23 @@ void PeerLinks::update_dialed_peers() {
     links_->set_peers(std::move(peers));
 }
 
-void PeerLinks::on_changed() {
+void PeerLinks::on_control_state_changed() {
     if (!links_) {
         return;
     }
-    gate_.forget_newcomers();  // Links closes a connection once its peer gets a name.
+    peer_gate_
+        .forget_unknown_peers_now_known();  // Links closes a connection once its peer gets a name.
     update_dialed_peers();
-    for (const NodeId peer : gate_.former_members()) {
+    for (const NodeId peer : peer_gate_.former_members()) {
         links_->reject(peer, "it is no member of this cluster any more");
     }
 }
 
 // The address is used at once, because nodes that cannot find each other have no leader.
-void PeerLinks::add_address_hint(const control::UpdateNode& moved) {
+void PeerLinks::dial_operator_given_address(const control::UpdateNode& moved) {
     auto [host, port] = split_address(moved.address);
     if (links_ && port != 0 && control_.model().nodes.contains(moved.node)) {
-        moved_to_[moved.node] = link::Place{std::move(host), port};
+        operator_given_addresses_[moved.node] = link::Place{std::move(host), port};
         update_dialed_peers();
     }
 }
@@ -144,8 +146,8 @@ void PeerLinks::check_connectivity() {
         const bool linked = std::any_of(nodes.begin(), nodes.end(), [this](const auto& node) {
             return links_->is_open(node.first);
         });
-        linked_at_ = linked || linked_at_ == 0 ? now : linked_at_;
-        set_dialing_seeds(now - linked_at_ >= kDialSeedsAfterMs);
+        link_last_open_at_ = linked || link_last_open_at_ == 0 ? now : link_last_open_at_;
+        set_dialing_seeds(now - link_last_open_at_ >= kDialSeedsAfterMs);
     }
     // A removed gateway gets no message about its removal, so it can only go by silence.
     if (options_.core || options_.gateways_leave_ms == 0 || !options_.cut_off) {
@@ -169,42 +171,42 @@ void PeerLinks::set_dialing_seeds(bool dialing) {
 // --- events ------------------------------------------------------------------------------------
 
 void PeerLinks::on_connected(const link::Remote& peer) {
-    linked_at_ = core_.clock().mono_ms();
+    link_last_open_at_ = core_.clock().mono_ms();
     set_dialing_seeds(false);
-    outgoing_.update_congestion(peer.id);
-    gate_.on_connected(peer.id, peer.uuid, level_of_features(peer.features));
+    outgoing_frames_.update_congestion(peer.id);
+    peer_gate_.on_connected(peer.id, peer.uuid, level_of_features(peer.features));
 }
 
 void PeerLinks::on_disconnected(NodeId peer) {
-    outgoing_.update_congestion(peer);
-    gate_.on_disconnected(peer);
+    outgoing_frames_.update_congestion(peer);
+    peer_gate_.on_disconnected(peer);
 }
 
 void PeerLinks::on_peer_up(const link::Remote& peer) {
     const PeerHandshake handshake = handshake_of(peer);
-    if (const auto why = gate_.why_refused(handshake)) {
+    if (const auto why = peer_gate_.why_refused(handshake)) {
         links_->reject(peer.id, *why);
         return;
     }
-    if (reject_if_other_backup(peer)) {
+    if (reject_if_restored_from_other_backup(peer)) {
         return;
     }
-    gate_.admit(handshake);
-    core_.ask_lanes(
-        [id = peer.id](Lane& lane) { return lane.has_outdated_replica_on(id); },
-        [this, name = peer.name](const std::vector<bool>& left) {
-            if (std::find(left.begin(), left.end(), true) != left.end()) {
-                data_.log_line(name +
-                               " runs an older version than the one its data has moved on "
-                               "to: its copies of the data stand still until it is started "
-                               "with the newer version again");
-            }
-        });
+    peer_gate_.admit_peer(handshake);
+    core_.ask_lanes([id = peer.id](Lane& lane) { return lane.has_outdated_replica_on(id); },
+                    [this, name = peer.name](const std::vector<bool>& left) {
+                        if (std::find(left.begin(), left.end(), true) != left.end()) {
+                            data_directory_.log_line(
+                                name +
+                                " runs an older version than the one its data has moved on "
+                                "to: its copies of the data stand still until it is started "
+                                "with the newer version again");
+                        }
+                    });
 }
 
 // Raft assumes that replicas at one position are equal, so all founders must come from the same
 // backup. Later the founders are known by their data directories, and new nodes get a snapshot.
-bool PeerLinks::reject_if_other_backup(const link::Remote& peer) {
+bool PeerLinks::reject_if_restored_from_other_backup(const link::Remote& peer) {
     if (!control_.model().cluster_id.empty()) {
         return false;
     }
@@ -223,13 +225,13 @@ bool PeerLinks::reject_if_other_backup(const link::Remote& peer) {
 }
 
 void PeerLinks::on_unknown(const link::Remote& peer) {
-    if (peer.place.port != 0 && gate_.on_unknown(handshake_of(peer))) {
+    if (peer.place.port != 0 && peer_gate_.on_unknown_peer(handshake_of(peer))) {
         update_dialed_peers();
     }
 }
 
 void PeerLinks::on_frame(NodeId from, std::uint8_t type, SharedBytes body) {
-    if (!gate_.admitted().contains(from)) {
+    if (!peer_gate_.admitted().contains(from)) {
         return;  // The peer was rejected, and its connection is about to be closed.
     }
     auto frame = wire::decode(type, body);
@@ -242,16 +244,16 @@ void PeerLinks::on_frame(NodeId from, std::uint8_t type, SharedBytes body) {
 
 void PeerLinks::add_handler(std::string_view method,
                             std::function<void(const std::string&, Reply)> answer) {
-    handlers_[std::string(method)] = std::move(answer);
+    handler_by_method_[std::string(method)] = std::move(answer);
 }
 
 void PeerLinks::on_call(link::ConnectionId connection, const link::Remote& from, wire::Call call) {
-    if (const auto why = gate_.why_too_old(handshake_of(from))) {
+    if (const auto why = peer_gate_.why_program_too_old(handshake_of(from))) {
         reply(connection, wire::Reply{call.id, false, *why});
         return;
     }
-    const auto served = handlers_.find(call.method);
-    if (served == handlers_.end() || !from.id || !control_.belongs(from.id, from.uuid)) {
+    const auto served = handler_by_method_.find(call.method);
+    if (served == handler_by_method_.end() || !from.id || !control_.belongs(from.id, from.uuid)) {
         control_.on_call(connection, from.id, from.name, from.uuid, call);
         return;
     }

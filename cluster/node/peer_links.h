@@ -20,7 +20,7 @@ public:
     // All arguments must outlive this object.
     PeerLinks(const DataDirectory& data, Core& core, Control& control, OutgoingFrames& outgoing);
 
-    // Effect: listens, and dials the members. It does nothing on a node alone.
+    // Listens, and dials the members. It does nothing on a node alone.
     Result<> open(io::Loop& loop);
     // Closes all links without events. Call it on the loop's thread after the loop has ended.
     void close() { links_.reset(); }
@@ -34,41 +34,42 @@ public:
     void reply(std::uint64_t connection, const wire::Reply& reply);
 
     // Updates the dialed peers, and rejects former members, after a change of the control state.
-    void on_changed();
+    void on_control_state_changed();
     // Also dials the node at the address that an operator has given for it.
-    void add_address_hint(const control::UpdateNode& moved);
+    void dial_operator_given_address(const control::UpdateNode& moved);
     // Dials the seeds if no link is open, and ends a cut-off gateway. Call it a few times a second.
     void check_connectivity();
 
     void on_connected(const link::Remote& peer) override;
     void on_disconnected(NodeId peer) override;
     void on_peer_up(const link::Remote& peer) override;
-    void on_peer_down(NodeId peer) override { gate_.on_peer_down(peer); }
+    void on_peer_down(NodeId peer) override { peer_gate_.on_peer_down(peer); }
     void on_unknown(const link::Remote& peer) override;
     void on_frame(NodeId from, std::uint8_t type, SharedBytes body) override;
     void on_call(link::ConnectionId connection, const link::Remote& from, wire::Call call) override;
     void on_reply(NodeId from, wire::Reply reply) override { control_.on_reply(from, reply); }
     void on_refused(std::string_view line) override {
-        data_.log_line("link: " + std::string(line));
+        data_directory_.log_line("link: " + std::string(line));
     }
 
 private:
     void update_dialed_peers();
     void set_dialing_seeds(bool dialing);
-    bool reject_if_other_backup(const link::Remote& peer);
+    bool reject_if_restored_from_other_backup(const link::Remote& peer);
 
-    const DataDirectory& data_;
+    const DataDirectory& data_directory_;
     const NodeOptions& options_;
     Core& core_;
     Control& control_;
-    OutgoingFrames& outgoing_;
-    PeerGate gate_;
+    OutgoingFrames& outgoing_frames_;
+    PeerGate peer_gate_;
     std::unique_ptr<link::Links> links_;
-    std::map<std::string, std::function<void(const std::string&, Reply)>, std::less<>> handlers_;
-    std::map<NodeId, link::Place> moved_to_;  // addresses that operators gave to this node
-    bool dialing_seeds_ = false;              // no peer is reachable, so seeds are dialed
-    MonoMs linked_at_ = 0;                    // when a link was last open
-    MonoMs leader_seen_at_ = 0;               // when the control group last had a known leader
+    std::map<std::string, std::function<void(const std::string&, Reply)>, std::less<>>
+        handler_by_method_;
+    std::map<NodeId, link::Place> operator_given_addresses_;  // Operators gave these addresses.
+    bool dialing_seeds_ = false;  // no peer is reachable, so seeds are dialed
+    MonoMs link_last_open_at_ = 0;
+    MonoMs leader_seen_at_ = 0;  // when the control group last had a known leader
 };
 
 }  // namespace causeway::node

@@ -11,7 +11,7 @@
 namespace causeway::node {
 
 Node::Runtime::Runtime(std::unique_ptr<DataDirectory> opened, Clock& clock, const Routers& routers)
-    : data_(std::move(opened)),
+    : data_directory_(std::move(opened)),
       lanes(data, clock, loop, loops, outgoing, routers),
       host(data, clock, loop, loops, outgoing, lanes),
       backup_source({host.core(), host.control(), loop,
@@ -41,20 +41,20 @@ OpenResult Node::Runtime::start() {
     if (auto opened = campus.open(); !opened) {
         return opened;
     }
-    tick_.start(0, kTickMs);
+    tick_timer_.start(0, kTickMs);
     // This hook runs after that of the links and before that of a lane, which both may give work.
-    hook_ = loop.at_turn_end([this] {
+    end_of_turn_hook_ = loop.at_turn_end([this] {
         host.core().end_turn();
-        if (ticking_.idle && !is_idle()) {
-            ticking_.idle = false;
-            tick_.start(kTickMs, kTickMs);
+        if (tick_state_.idle && !is_idle()) {
+            tick_state_.idle = false;
+            tick_timer_.start(kTickMs, kTickMs);
         }
     });
     host.control().begin();
     for (const auto& lane : lanes.hosts()) {
         lane->start();
     }
-    thread_ = std::thread([this] {
+    core_thread_ = std::thread([this] {
         io::name_thread("core");
         loop.run();
         host.peers().close();
@@ -66,7 +66,7 @@ bool Node::Runtime::is_idle() {
     const Lane* lane =
         data.options().core ? nullptr : lanes.hosts().front()->lane_if_on_core_loop();
     return lane != nullptr && lane->sets().empty() && host.control().rests() &&
-           !outgoing.is_congested() && !loops.any_is_behind();
+           !outgoing.is_congested() && !loops.any_loop_is_behind();
 }
 
 void Node::Runtime::on_tick() {
@@ -82,33 +82,33 @@ void Node::Runtime::on_tick() {
     for (const auto& lane : lanes.hosts()) {
         taken += lane->commands_received();
     }
-    scheduling_.set_busy(load_.is_busy(taken, now));
-    if (now - ticking_.maintained_at >= kMaintenanceMs) {
-        ticking_.maintained_at = now;
-        on_maintenance();
+    thread_scheduling_.set_busy(core_loop_load_.is_busy(taken, now));
+    if (now - tick_state_.maintained_at >= kMaintenanceMs) {
+        tick_state_.maintained_at = now;
+        run_periodic_maintenance();
     }
     if (is_idle()) {
-        ticking_.idle = true;
-        tick_.start(io::until_beat(now, lanes.options().ping_ms), kTickMs);
+        tick_state_.idle = true;
+        tick_timer_.start(io::until_beat(now, lanes.options().ping_ms), kTickMs);
     }
 }
 
-void Node::Runtime::on_maintenance() {
+void Node::Runtime::run_periodic_maintenance() {
     disk_keeper.on_tick();
     host.peers().check_connectivity();
-    if (const auto line = host.control().founding().due_log_line()) {
+    if (const auto line = host.control().founding().problem_line_due_for_log()) {
         data.log_line(*line);
     }
-    if (loops.check_backlogs()) {
-        lanes.wake_apply();
+    if (loops.poll_loop_backlogs()) {
+        lanes.wake_apply_threads();
     }
     backup_source.on_tick();
-    host.update_level_mark();
+    host.update_level_file();
 }
 
 void Node::Runtime::rewrite_store(const std::function<void(const Result<>&)>& done) {
-    lanes.run_after_stored(false, [this, done] {
-        data.run_on_eraser([this, done] {
+    lanes.run_after_applied_state_is_stored(false, [this, done] {
+        data.run_on_eraser_thread([this, done] {
             loop.post([done, rewritten = data.store().rewrite_files()] { done(rewritten); });
         });
     });
@@ -147,10 +147,10 @@ void Node::Runtime::stop() {
         return;
     }
     for (const auto& lane : lanes.hosts()) {
-        lane->tables().stop_waiting();
+        lane->tables().stop_waiting_for_disk_space();
     }
-    if (thread_.joinable()) {
-        // Each replica hands over once. Only its own thread touches its element of `asked`.
+    if (core_thread_.joinable()) {
+        // Each replica transfers leadership once. Only its thread touches its element of `asked`.
         std::vector<std::optional<bool>> asked(control::kSetIdMax + 1);
         const auto hand_over = [&asked](replica::Replica& replica) {
             std::optional<bool>& sent = asked[replica.group().value()];
@@ -168,7 +168,7 @@ void Node::Runtime::stop() {
             std::chrono::seconds(3), [&] { return !control.saving(); },
             [](const SetReplica& set) { return set.idle(); });
         loop.stop();
-        thread_.join();
+        core_thread_.join();
         for (const auto& lane : lanes.hosts()) {
             lane->stop_loop();
         }

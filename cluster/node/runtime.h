@@ -16,7 +16,7 @@ namespace causeway::node {
 
 // Each member may use the members that are declared above it.
 class Node::Runtime {
-    std::unique_ptr<DataDirectory> data_;
+    std::unique_ptr<DataDirectory> data_directory_;
 
 public:
     Runtime(std::unique_ptr<DataDirectory> opened, Clock& clock, const Routers& routers);
@@ -24,7 +24,7 @@ public:
     Runtime(const Runtime&) = delete;
     Runtime& operator=(const Runtime&) = delete;
 
-    // Effect: recovers the replicas, opens the links and starts the threads.
+    // Recovers the replicas, opens the links and starts the threads.
     OpenResult start();
     void stop();
     // Registers a watcher of the control state. Any thread may call this.
@@ -33,7 +33,7 @@ public:
             [this, watcher = std::move(watcher)]() mutable { host.watch(std::move(watcher)); });
     }
 
-    DataDirectory& data = *data_;
+    DataDirectory& data = *data_directory_;
     io::Loop loop;
     GatewayLoops loops{data};
     OutgoingFrames outgoing{loop};
@@ -48,24 +48,24 @@ public:
 
 private:
     void on_tick();
-    void on_maintenance();
+    void run_periodic_maintenance();
     // A node without replicas has nothing to do at a tick while nothing waits.
     [[nodiscard]] bool is_idle();
     void rewrite_store(const std::function<void(const Result<>&)>& done);
-    // Effect: polls `of_control` on the core loop and `of_set` on each lane until true or timeout.
+    // Polls `of_control` on the core loop and `of_set` on each lane until true or timeout.
     void wait_until(std::chrono::milliseconds limit, const std::function<bool()>& of_control,
                     const std::function<bool(SetReplica&)>& of_set);
 
-    io::Timer tick_{loop, [this] { on_tick(); }};
+    io::Timer tick_timer_{loop, [this] { on_tick(); }};
     struct {
         MonoMs maintained_at = 0;
         bool idle = false;  // The node ticks only as often as it pings.
-    } ticking_{};
-    io::TurnHook hook_;
-    io::LoadGauge load_;
-    io::Scheduling scheduling_;
+    } tick_state_{};
+    io::TurnHook end_of_turn_hook_;
+    io::LoadGauge core_loop_load_;
+    io::Scheduling thread_scheduling_;
     bool stopped_ = false;
-    std::thread thread_;
+    std::thread core_thread_;
 };
 
 }  // namespace causeway::node

@@ -7,20 +7,21 @@
 namespace causeway::node {
 
 void SetOutputs::on_applied(replica::Applied& applied) {
-    // Ready queues wake the lane only if a consumer waits here. Other nodes learn at the next tick.
-    if (applied.urgent || (!applied.ready.queues.empty() && loops_.queues_are_waited_for())) {
-        applied_.push(std::move(applied));
+    // A queue with new messages wakes the lane only for a local consumer. Others wait for the tick.
+    if (applied.urgent ||
+        (!applied.ready.queues.empty() && gateway_loops_.any_consumer_waits_for_queues())) {
+        applied_results_.push(std::move(applied));
     } else {
-        applied_.push_quietly(std::move(applied));
+        applied_results_.push_quietly(std::move(applied));
     }
 }
 
 template <typename Message>
 void SetOutputs::send_to_loop(const replica::Route& to, Message message) {
     if (to.address.node == self_) {
-        loops_.send_to_loop(to.address.loop, std::move(message));
+        gateway_loops_.send_to_loop(to.address.loop, std::move(message));
     } else {
-        outgoing_.push(to.address.node, std::move(message));
+        outgoing_frames_.push(to.address.node, std::move(message));
     }
 }
 
@@ -47,7 +48,8 @@ void SetOutputs::on_news(GroupId group, const replica::Route& to, Index upto,
                          std::shared_ptr<const StreamOutputs> outputs) {
     const wire::LoopId loop = to.address.loop;
     if (to.address.node == self_) {
-        loops_.send_notifications(loop, {group, to.attachment, upto, std::move(outputs)}, false);
+        gateway_loops_.send_notifications(loop, {group, to.attachment, upto, std::move(outputs)},
+                                          false);
         return;
     }
     static const StreamOutputs none;
@@ -59,14 +61,14 @@ void SetOutputs::on_news(GroupId group, const replica::Route& to, Index upto,
         on_refused(group, to, replica::AttachRefusal::kGap);
         return;
     }
-    outgoing_.push_encoded(to.address.node, std::move(frames));
+    outgoing_frames_.push_encoded(to.address.node, std::move(frames));
 }
 
 void SetOutputs::on_unlogged_news(GroupId group, const replica::Route& to, Index upto,
                                   std::shared_ptr<const StreamOutputs> outputs) {
     if (to.address.node == self_) {
-        loops_.send_notifications(to.address.loop, {group, to.attachment, upto, std::move(outputs)},
-                                  true);
+        gateway_loops_.send_notifications(to.address.loop,
+                                          {group, to.attachment, upto, std::move(outputs)}, true);
     } else {
         on_news(group, to, upto, std::move(outputs));
     }

@@ -16,7 +16,11 @@ public:
     // All arguments must outlive this object.
     SetOutputs(NodeId self, GatewayLoops& loops, OutgoingFrames& outgoing,
                io::Mailbox<replica::Applied>& applied, BatchReader& batches)
-        : self_(self), loops_(loops), outgoing_(outgoing), applied_(applied), batches_(batches) {}
+        : self_(self),
+          gateway_loops_(loops),
+          outgoing_frames_(outgoing),
+          applied_results_(applied),
+          batch_reader_(batches) {}
 
     void on_applied(replica::Applied& applied) override;
     void on_opened(GroupId group, const replica::Route& to,
@@ -30,14 +34,15 @@ public:
     void on_records(GroupId group, const replica::Route& to, std::uint64_t question,
                     RecordsFound found) override;
     [[nodiscard]] bool reads_batches() const override { return true; }
-    void on_read_plan(GroupId set, replica::ReadRecords& asked, state::ReadPlan& plan) override {
-        batches_.add(set, std::move(asked), std::move(plan));
+    void on_read_plan(GroupId set, replica::ReadRecords& asked,
+                      state::RecordReadPlan& plan) override {
+        batch_reader_.add(set, std::move(asked), std::move(plan));
     }
     [[nodiscard]] bool unlogged_waits(GroupId set) const override {
-        return loops_.unlogged_waits(set);
+        return gateway_loops_.unlogged_waits(set);
     }
     [[nodiscard]] bool entries_wait(GroupId set) const override {
-        return loops_.backlog(set) > NotificationBacklog::kHoldBytes;
+        return gateway_loops_.largest_backlog_bytes(set) > NotificationBacklog::kPauseApplyBytes;
     }
 
 private:
@@ -45,10 +50,10 @@ private:
     void send_to_loop(const replica::Route& to, Message message);
 
     NodeId self_;
-    GatewayLoops& loops_;
-    OutgoingFrames& outgoing_;
-    io::Mailbox<replica::Applied>& applied_;
-    BatchReader& batches_;
+    GatewayLoops& gateway_loops_;
+    OutgoingFrames& outgoing_frames_;
+    io::Mailbox<replica::Applied>& applied_results_;
+    BatchReader& batch_reader_;
 };
 
 }  // namespace causeway::node

@@ -11,7 +11,7 @@
 
 #include "cluster/node/current_sets.h"
 #include "cluster/node/data_directory.h"
-#include "cluster/node/set_gauges.h"
+#include "cluster/node/replica_measurements.h"
 #include "cluster/sets/lane.h"
 #include "core/replica/apply_thread.h"
 
@@ -19,28 +19,33 @@ namespace causeway::node {
 
 class SetTables final : public SnapshotStore {
 public:
-    // A ToLane runs a task on the lane's loop, and may be called from any thread.
-    using ToLane = std::function<void(LaneMail::LaneTask)>;
-    SetTables(DataDirectory& data, const CurrentSets& sets, SetGauges& gauges, ToLane to_lane)
-        : data_(data), sets_(sets), gauges_(gauges), to_lane_(std::move(to_lane)) {}
+    // A PostToLane runs a task on the lane's loop, and may be called from any thread.
+    using PostToLane = std::function<void(LaneMail::LaneTask)>;
+    SetTables(DataDirectory& data, const CurrentSets& sets, ReplicaMeasurements& measurements,
+              PostToLane to_lane)
+        : data_directory_(data),
+          current_sets_(sets),
+          replica_measurements_(measurements),
+          post_to_lane_(std::move(to_lane)) {}
 
     // The thread's set states use the tables, so the thread ends before the tables do.
-    [[nodiscard]] replica::ApplyThread& apply_thread() { return apply_; }
-    [[nodiscard]] Worker& loader() { return loader_; }
+    [[nodiscard]] replica::ApplyThread& apply_thread() { return apply_thread_; }
+    [[nodiscard]] Worker& loader() { return loader_thread_; }
     // Opens the set's table, and returns its state machine. Fails if the table is damaged.
-    Result<std::unique_ptr<state::Machine>> load(GroupId set);
+    Result<std::unique_ptr<state::Machine>> load_table(GroupId set);
     // Returns the applied index of a table that was just loaded.
-    [[nodiscard]] Index applied(GroupId set) const { return tables_.at(set).kv->applied(); }
+    [[nodiscard]] Index applied(GroupId set) const { return table_by_set_.at(set).kv->applied(); }
     // Keeps the set's log reader alive for as long as its table, and returns it.
-    const replica::WalReader& keep_reader(GroupId set, std::unique_ptr<replica::WalReader> reader);
-    // Effect: destroys the set's state and table, after the work that is queued for them.
+    const replica::WalReader& keep_log_reader(GroupId set,
+                                              std::unique_ptr<replica::WalReader> reader);
+    // Destroys the set's state and table, after the work that is queued for them.
     void close(GroupId set);
     // Effect: `then` runs on the lane's loop once the set is closed; at once if it was not open.
-    void when_closed(GroupId set, io::Task then);
+    void run_when_set_closed(GroupId set, io::Task then);
     // Frees the disk space of the rows that were erased after splits. Call it now and then.
     void reclaim_split_space(const Lane& lane);
     // Makes a snapshot installation that waits for disk space give up. Any thread may call this.
-    void stop_waiting() { stopping_ = true; }
+    void stop_waiting_for_disk_space() { stopping_ = true; }
 
     // These implement SnapshotStore and the snapshot methods of Ports.
     void open_snapshot(GroupId group) override;
@@ -53,19 +58,19 @@ public:
                       const SharedBytes& bytes) override;
     void install_snapshot(GroupId group, const raft::SnapshotMeta& meta);
 
-    // Effect: waits for a flush of all that the sets have applied, and holds `token` until then.
+    // Waits for a flush of all that the sets have applied, and holds `token` until then.
     void await_flush(Lane& lane, const std::shared_ptr<void>& token);
     // Polls the store, and calls `flushed` for each set whose flush has ended.
     void poll_flush(const std::function<void(Lane&, GroupId)>& flushed);
     // Returns the index that the set had applied at its last flush.
-    [[nodiscard]] Index flushed(GroupId set) const { return tables_.at(set).flushed; }
+    [[nodiscard]] Index flushed_index(GroupId set) const { return table_by_set_.at(set).flushed; }
 
 private:
     struct OpenTable {
         std::unique_ptr<state::Kv> kv;
         std::unique_ptr<replica::WalReader> reader;
         Index flushed;
-        std::uint32_t reclaimed_at = 1;  // the set count when space was last reclaimed
+        std::uint32_t set_count_at_last_space_reclaim = 1;
         // Only the loader thread uses the following members.
         std::unique_ptr<state::SnapshotReader> snapshot;
         std::unique_ptr<state::SnapshotInstaller> installer;
@@ -75,29 +80,29 @@ private:
         std::shared_ptr<void> token;
     };
 
-    Result<std::unique_ptr<state::Machine>> load(GroupId set, OpenTable& held);
+    Result<std::unique_ptr<state::Machine>> load_table(GroupId set, OpenTable& held);
     void reclaim_split_space(GroupId set, replica::SetState& state);
-    // Effect: `task` runs on the loader with the set's Held, in order with the set's work.
+    // Effect: `task` runs on the loader with the set's OpenTable, in order with the set's work.
     template <typename Task>
     void run_on_loader(GroupId set, Task task);
-    // Both run on the loader.
-    bool add_chunk(GroupId set, OpenTable& held, std::string_view chunk);
-    void install(OpenTable& held, std::unique_ptr<replica::SetState> state, GroupId set,
-                 const raft::SnapshotMeta& meta);
+    // The next two functions run on the loader thread.
+    bool add_snapshot_chunk(GroupId set, OpenTable& held, std::string_view chunk);
+    void install_on_loader(OpenTable& held, std::unique_ptr<replica::SetState> state, GroupId set,
+                           const raft::SnapshotMeta& meta);
     // Calls `notify` on the lane with the set's SnapshotExchange, if the set is still held.
     template <typename Notify>
     void post_to_exchange(GroupId set, Notify notify);
 
-    DataDirectory& data_;
-    const CurrentSets& sets_;
-    SetGauges& gauges_;
-    ToLane to_lane_;
-    std::map<GroupId, OpenTable> tables_;
-    std::map<GroupId, AwaitedFlush> awaited_;
-    std::map<GroupId, io::Task> closing_;  // each with its when_closed() task
+    DataDirectory& data_directory_;
+    const CurrentSets& current_sets_;
+    ReplicaMeasurements& replica_measurements_;
+    PostToLane post_to_lane_;
+    std::map<GroupId, OpenTable> table_by_set_;
+    std::map<GroupId, AwaitedFlush> awaited_flushes_;
+    std::map<GroupId, io::Task> task_by_closing_set_;  // each with its run_when_set_closed() task
     std::atomic<bool> stopping_{false};
-    replica::ApplyThread apply_;
-    Worker loader_{"loader"};
+    replica::ApplyThread apply_thread_;
+    Worker loader_thread_{"loader"};
 };
 
 }  // namespace causeway::node

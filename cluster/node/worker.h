@@ -11,22 +11,22 @@ namespace causeway::node {
 
 class Worker {
 public:
-    explicit Worker(std::string name) : name_(std::move(name)) {}
+    explicit Worker(std::string name) : thread_name_(std::move(name)) {}
 
     // Queues a task. The tasks of one caller run in order.
     void run(replica::ApplyThread::Task task) {
-        std::call_once(started_, [this] { thread_.start(name_); });
+        std::call_once(thread_started_, [this] { thread_.start(thread_name_); });
         thread_.run_there(std::move(task));
     }
-    // Effect: finishes the queued tasks and ends the thread. Later tasks never run.
+    // Finishes the queued tasks and ends the thread. Later tasks never run.
     void stop() {
-        std::call_once(started_, [] {});
+        std::call_once(thread_started_, [] {});
         thread_.stop();
     }
 
 private:
-    std::string name_;
-    std::once_flag started_;
+    std::string thread_name_;
+    std::once_flag thread_started_;
     replica::ApplyThread thread_;  // This apply thread has no sets, and only runs tasks.
 };
 

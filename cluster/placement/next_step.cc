@@ -12,7 +12,7 @@ namespace {
 
 class Stepper {
 public:
-    Stepper(const GroupStatus& status, const std::vector<NodeId>& target, const ZoneLimit& zones)
+    Stepper(const GroupStatus& status, const std::vector<NodeId>& target, const VotersPerZoneLimit& zones)
         : status_(status), target_(target), zones_(zones) {}
 
     std::optional<Step> step() const {
@@ -57,7 +57,7 @@ private:
     // voter, so that no zone has too many while the next one is copied.
     std::optional<Step> leave() const {
         const auto urgency = [this](NodeId id) {
-            return std::pair(!contains(status_.alive, id), !zones_.admits(status_.voters, id));
+            return std::pair(!contains(status_.alive, id), !zones_.allows_voter(status_.voters, id));
         };
         std::optional<NodeId> out;
         for (const NodeId id : status_.voters) {
@@ -106,7 +106,7 @@ private:
 
     const GroupStatus& status_;
     const std::vector<NodeId>& target_;
-    const ZoneLimit& zones_;
+    const VotersPerZoneLimit& zones_;
 };
 
 }  // namespace
@@ -128,7 +128,7 @@ std::vector<Step> next_step(const control::Model& model, const std::vector<Group
         }
     }
     const Placement targets = place(now);
-    const ZoneLimit zones(now);
+    const VotersPerZoneLimit zones(now);
     std::vector<Step> steps;
     for (const GroupStatus& status : actual) {
         const auto target = targets.find(status.group);

@@ -17,7 +17,7 @@ std::string_view zone_of(const control::Model& model, NodeId id) {
 
 }  // namespace
 
-ZoneLimit::ZoneLimit(const control::Model& model) : model_(model) {
+VotersPerZoneLimit::VotersPerZoneLimit(const control::Model& model) : model_(model) {
     std::map<std::string_view, std::size_t> sizes;
     for (const auto& [id, node] : model.nodes) {
         sizes[node.zone] += may_hold(model, id) ? 1 : 0;
@@ -25,36 +25,37 @@ ZoneLimit::ZoneLimit(const control::Model& model) : model_(model) {
     const auto places = [&] {
         std::size_t count = 0;
         for (const auto& [zone, size] : sizes) {
-            count += zone.empty() ? size : std::min(size, voters_max_);
+            count += zone.empty() ? size : std::min(size, voters_per_zone_max_);
         }
         return count;
     };
     for (const std::size_t wanted = voters_wanted(model); places() < wanted;) {
-        ++voters_max_;
+        ++voters_per_zone_max_;
     }
 }
 
-std::size_t ZoneLimit::voters_in_same_zone(const std::vector<NodeId>& voters, NodeId node) const {
+std::size_t VotersPerZoneLimit::voters_in_same_zone(const std::vector<NodeId>& voters,
+                                                    NodeId node) const {
     const std::string_view zone = zone_of(model_, node);
     const auto is_neighbour = [&](NodeId id) { return id != node && zone_of(model_, id) == zone; };
     return zone.empty() ? 0 : static_cast<std::size_t>(std::ranges::count_if(voters, is_neighbour));
 }
 
-Survival survival_of(const control::Model& model, const std::set<NodeId>& alive) {
-    Survival survival;
+FailureTolerance survival_of(const control::Model& model, const std::set<NodeId>& alive) {
+    FailureTolerance survival;
     std::set<std::string> zones;
     for (const auto& [id, node] : model.nodes) {
         if (node.roles.core && !node.zone.empty()) {
             zones.insert(node.zone);
         } else if (node.roles.core) {
-            survival.zoneless.push_back(id);
+            survival.nodes_without_zone.push_back(id);
         }
     }
     for (const std::string& zone : zones) {
         survival.zones.push_back({zone});
     }
     if (zones.empty()) {
-        survival.zoneless.clear();
+        survival.nodes_without_zone.clear();
     }
     std::optional<std::size_t> least_spare;
     for (const auto& [group, members] : model.groups) {
@@ -66,10 +67,10 @@ Survival survival_of(const control::Model& model, const std::set<NodeId>& alive)
         const std::size_t majority = members.voters.size() / 2 + 1;
         const std::size_t spare = left.size() - std::min(left.size(), majority);
         least_spare = std::min(least_spare.value_or(spare), spare);
-        for (ZoneLoss& loss : survival.zones) {
+        for (ZoneFailureImpact& loss : survival.zones) {
             const auto is_outside = [&](NodeId id) { return zone_of(model, id) != loss.zone; };
             if (static_cast<std::size_t>(std::ranges::count_if(left, is_outside)) < majority) {
-                loss.lost.push_back(group);
+                loss.groups_losing_majority.push_back(group);
             }
         }
     }

@@ -11,14 +11,14 @@
 
 namespace causeway::placement {
 
-class ZoneLimit {
+class VotersPerZoneLimit {
 public:
     // Picks the lowest limit at which the eligible nodes fill a group. `model` must outlive this.
-    explicit ZoneLimit(const control::Model& model);
+    explicit VotersPerZoneLimit(const control::Model& model);
 
     // Returns whether the zone of `node` stays within the limit if `node` is added to `voters`.
-    [[nodiscard]] bool admits(const std::vector<NodeId>& voters, NodeId node) const {
-        return voters_in_same_zone(voters, node) < voters_max_;
+    [[nodiscard]] bool allows_voter(const std::vector<NodeId>& voters, NodeId node) const {
+        return voters_in_same_zone(voters, node) < voters_per_zone_max_;
     }
 
 private:
@@ -27,21 +27,23 @@ private:
                                                   NodeId node) const;
 
     const control::Model& model_;
-    std::size_t voters_max_ = 1;
+    std::size_t voters_per_zone_max_ = 1;
 };
 
-struct ZoneLoss {
+struct ZoneFailureImpact {
     std::string zone;
-    std::vector<GroupId> lost{};  // Groups left without a majority. None: the loss is survived.
+    std::vector<GroupId>
+        groups_losing_majority{};  // Groups left without a majority. None: the loss is survived.
 };
 
-struct Survival {
-    std::size_t nodes = 0;           // The cluster survives the loss of any this many nodes.
-    std::vector<ZoneLoss> zones{};   // The zones of the core nodes, by name.
-    std::vector<NodeId> zoneless{};  // Core nodes without a zone, if others have one.
+struct FailureTolerance {
+    std::size_t nodes = 0;  // The cluster survives the loss of any this many nodes.
+    std::vector<ZoneFailureImpact> zones{};    // The zones of the core nodes, by name.
+    std::vector<NodeId> nodes_without_zone{};  // Core nodes without a zone, if others have one.
 };
 
 // Returns which further losses the recorded voters survive, besides the nodes not in `alive`.
-[[nodiscard]] Survival survival_of(const control::Model& model, const std::set<NodeId>& alive);
+[[nodiscard]] FailureTolerance survival_of(const control::Model& model,
+                                           const std::set<NodeId>& alive);
 
 }  // namespace causeway::placement

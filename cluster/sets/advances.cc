@@ -19,7 +19,7 @@ std::string without_capture_by(std::string_view stream, std::string_view outputs
 
 }  // namespace
 
-std::string route_advance(std::string_view command, Router& router, SetMs now) {
+std::string run_rules_on_cursor_advance(std::string_view command, Router& router, SetMs now) {
     namespace cursor = streaming::cursor;
     ByteReader in(command);
     CommandHeader header;

@@ -10,6 +10,7 @@ namespace causeway::node {
 
 // Returns the kCursor as it is to be logged. Each record that it publishes has the outputs of the
 // rules, and the command ends early if these make it too large.
-[[nodiscard]] std::string route_advance(std::string_view command, Router& router, SetMs now);
+[[nodiscard]] std::string run_rules_on_cursor_advance(std::string_view command, Router& router,
+                                                      SetMs now);
 
 }  // namespace causeway::node

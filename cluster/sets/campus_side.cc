@@ -10,75 +10,77 @@
 
 namespace causeway::node {
 
-void CampusSide::committed(std::vector<raft::Entry> entries) {
-    if (held_for_cut_ != 0 && !CAUSEWAY_BUG(kSendsWhileHeld)) {
+void ReplicaCampusControl::on_entries_committed(std::vector<raft::Entry> entries) {
+    if (holding_cut_number_ != 0 && !CAUSEWAY_BUG(kSendsWhileHeld)) {
         std::ranges::move(entries, std::back_inserter(held_entries_));
         return;
     }
     for (const raft::Entry& entry : entries) {
         CW_CHECK(entry.index > last_given_to_apply_, "INV-same-state: an entry is out of order");
         last_given_to_apply_ = entry.index;
-        weighted_bytes_ += entry.payload.size() -
-                           (mean_entry_count_ == kMeanEntryCountMax ? mean_entry_bytes() : 0);
-        mean_entry_count_ = std::min(mean_entry_count_ + 1, kMeanEntryCountMax);
+        recent_entry_bytes_ +=
+            entry.payload.size() -
+            (recent_entry_count_ == kEntriesInMeanSizeMax ? mean_entry_bytes() : 0);
+        recent_entry_count_ = std::min(recent_entry_count_ + 1, kEntriesInMeanSizeMax);
         ByteReader fields(std::string_view{});
         const auto kind = first_command(entry.payload.view(), fields);
         if (kind == CommandKind::kCampus || kind == CommandKind::kSplit) {
             last_campus_or_split_entry_ = entry.index;
         }
     }
-    order_.committed(std::move(entries));
+    unlogged_order_.on_entries_committed(std::move(entries));
 }
 
-void CampusSide::on_applied(const CampusStatus& status) {
-    status_ = status;
-    while (!proposed_.empty() && proposed_.front().index <= replica_.applied()) {
-        Applied applied = std::move(proposed_.front().applied);
-        proposed_.pop_front();
-        applied(&status_);
+void ReplicaCampusControl::on_applied(const CampusStatus& status) {
+    applied_campus_status_ = status;
+    while (!proposed_campus_orders_.empty() &&
+           proposed_campus_orders_.front().index <= replica_.applied()) {
+        Applied applied = std::move(proposed_campus_orders_.front().applied);
+        proposed_campus_orders_.pop_front();
+        applied(&applied_campus_status_);
     }
 }
 
-void CampusSide::end() {
-    for (Proposed& one : std::exchange(proposed_, {})) {
+void ReplicaCampusControl::on_replica_removed() {
+    for (ProposedCampusOrder& one : std::exchange(proposed_campus_orders_, {})) {
         one.applied(nullptr);
     }
 }
 
-void CampusSide::tick(MonoMs now) {
-    if (held_for_cut_ != 0 && now >= held_until_) {
-        release();
+void ReplicaCampusControl::tick(MonoMs now) {
+    if (holding_cut_number_ != 0 && now >= apply_held_until_) {
+        release_held_entries();
     }
 }
 
-std::optional<Index> CampusSide::hold(std::uint64_t cut, MonoMs until) {
-    release();
+std::optional<Index> ReplicaCampusControl::hold_entries_for_cut(std::uint64_t cut, MonoMs until) {
+    release_held_entries();
     if (replica_.applied() < last_campus_or_split_entry_) {
         return std::nullopt;
     }
-    held_for_cut_ = cut;
-    held_until_ = until;
+    holding_cut_number_ = cut;
+    apply_held_until_ = until;
     return std::max(last_given_to_apply_, replica_.applied());
 }
 
-bool CampusSide::release(std::uint64_t cut) {
-    const bool held = held_for_cut_ == cut;
+bool ReplicaCampusControl::release_held_entries(std::uint64_t cut) {
+    const bool held = holding_cut_number_ == cut;
     if (held) {
-        release();
+        release_held_entries();
     }
     return held;
 }
 
-void CampusSide::release() {
-    held_for_cut_ = 0;
+void ReplicaCampusControl::release_held_entries() {
+    holding_cut_number_ = 0;
     if (!held_entries_.empty()) {
-        committed(std::exchange(held_entries_, {}));
+        on_entries_committed(std::exchange(held_entries_, {}));
     }
 }
 
-bool CampusSide::propose(std::string_view order, SetMs time, Applied& applied) {
+bool ReplicaCampusControl::propose_order(std::string_view order, SetMs time, Applied& applied) {
     constexpr std::size_t kProposedMax = 16;
-    if (!replica_.serving() || proposed_.size() >= kProposedMax) {
+    if (!replica_.serving() || proposed_campus_orders_.size() >= kProposedMax) {
         return false;
     }
     std::string entry;
@@ -86,7 +88,7 @@ bool CampusSide::propose(std::string_view order, SetMs time, Applied& applied) {
     append_frame(order, entry);
     const auto index = replica_.propose(SharedBytes::take(std::move(entry)));
     if (index) {
-        proposed_.push_back({*index, std::move(applied)});
+        proposed_campus_orders_.push_back({*index, std::move(applied)});
     }
     return index.has_value();
 }

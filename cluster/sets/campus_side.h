@@ -20,56 +20,56 @@
 
 namespace causeway::node {
 
-class CampusSide {
+class ReplicaCampusControl {
 public:
-    CampusSide(replica::Replica& replica, UnloggedOrder& order, const CampusStatus& status)
-        : replica_(replica), order_(order), status_(status) {}
+    ReplicaCampusControl(replica::Replica& replica, Qos0CommandOrder& order,
+                         const CampusStatus& status)
+        : replica_(replica), unlogged_order_(order), applied_campus_status_(status) {}
 
     // Returns the set's campus status, as applied on this node.
-    [[nodiscard]] const CampusStatus& status() const { return status_; }
+    [[nodiscard]] const CampusStatus& status() const { return applied_campus_status_; }
     // Returns the mean size of the entries that were committed lately.
     [[nodiscard]] std::uint64_t mean_entry_bytes() const {
-        return weighted_bytes_ / std::max<std::uint64_t>(mean_entry_count_, 1);
+        return recent_entry_bytes_ / std::max<std::uint64_t>(recent_entry_count_, 1);
     }
 
-    void committed(std::vector<raft::Entry> entries);
+    void on_entries_committed(std::vector<raft::Entry> entries);
     void on_applied(const CampusStatus& status);
     void tick(MonoMs now);
-    // Call when the replica leaves the node.
-    void end();
+    // Ends the wait of every proposed order. Call it when the replica leaves the node.
+    void on_replica_removed();
 
-    // Holds entries back from apply until release() or `until`. Returns the last entry that apply
-    // gets. nullopt: an entry that may divide or seal the set is about to be applied.
-    [[nodiscard]] std::optional<Index> hold(std::uint64_t cut, MonoMs until);
+    // Holds entries back from apply until release_held_entries() or `until`. Returns the last entry
+    // that apply gets. nullopt: an entry that may divide or seal the set is about to be applied.
+    [[nodiscard]] std::optional<Index> hold_entries_for_cut(std::uint64_t cut, MonoMs until);
     // Ends the hold. Returns true if the set was held for this cut without interruption.
-    bool release(std::uint64_t cut);
-    void release();
+    bool release_held_entries(std::uint64_t cut);
+    void release_held_entries();
 
-    // Proposes the encoded order in an entry of its own. `applied` gets the status once an entry at
+    // Proposes the campus command in its own entry. `applied` gets the status once an entry at
     // that index is applied, which may be another leader's, or null if the replica ends first.
     // Returns false if the replica does not lead or is full, and the caller keeps `applied`.
     using Applied = absl::AnyInvocable<void(const CampusStatus*)>;
-    bool propose(std::string_view order, SetMs time, Applied& applied);
+    bool propose_order(std::string_view order, SetMs time, Applied& applied);
 
 private:
-    static constexpr std::uint64_t kMeanEntryCountMax = 256;
-    struct Proposed {
+    static constexpr std::uint64_t kEntriesInMeanSizeMax = 256;
+    struct ProposedCampusOrder {
         Index index;
         Applied applied;
     };
 
     replica::Replica& replica_;
-    UnloggedOrder& order_;
-    CampusStatus status_;
-    Index last_given_to_apply_;  // the last entry given to apply
-    Index
-        last_campus_or_split_entry_;  // the last given entry that is an order or a split's command
-    std::uint64_t weighted_bytes_ = 0;
-    std::uint64_t mean_entry_count_ = 0;  // entries so far, up to kMeanEntryCountMax
-    std::uint64_t held_for_cut_ = 0;      // the cut for which the set is held; 0: none
-    MonoMs held_until_ = 0;
-    std::vector<raft::Entry> held_entries_;  // as many as Raft lets be unapplied
-    std::deque<Proposed> proposed_;
+    Qos0CommandOrder& unlogged_order_;
+    CampusStatus applied_campus_status_;
+    Index last_given_to_apply_;
+    Index last_campus_or_split_entry_;
+    std::uint64_t recent_entry_bytes_ = 0;
+    std::uint64_t recent_entry_count_ = 0;  // It stops at kEntriesInMeanSizeMax.
+    std::uint64_t holding_cut_number_ = 0;  // It is 0 while apply is not held.
+    MonoMs apply_held_until_ = 0;
+    std::vector<raft::Entry> held_entries_;  // Raft's limit on unapplied entries bounds them.
+    std::deque<ProposedCampusOrder> proposed_campus_orders_;
 };
 
 }  // namespace causeway::node

@@ -15,7 +15,7 @@ namespace causeway::node {
 
 class CapturingRouter final : public Router {
 public:
-    explicit CapturingRouter(Router& rules) : rules_(rules) {}
+    explicit CapturingRouter(Router& rules) : rules_router_(rules) {}
 
     // Matches publishes against `captures` from now on. Returns true if they have changed.
     bool set_captures(const streaming::Captures& captures);
@@ -24,7 +24,7 @@ public:
     void set_declared_streams(const std::vector<std::string>& commands);
     // Returns the router for publishes. Without captures that is the rules' own router, so that a
     // message costs no more.
-    [[nodiscard]] Router& effective_router() { return streams_ ? *this : rules_; }
+    [[nodiscard]] Router& effective_router() { return streams_by_filter_ ? *this : rules_router_; }
 
     // Appends the streams' captures if the outputs of a redrive let a rejected message through.
     void append_captures_of_redrive(std::string_view topic, std::string& outputs);
@@ -32,26 +32,26 @@ public:
     std::uint64_t route(const Publish& publish, SetMs now, std::string& outputs) override;
     [[nodiscard]] bool interested(std::string_view topic) const override;
     [[nodiscard]] bool reads_messages() const override {
-        return streams_ != nullptr || rules_.reads_messages();
+        return streams_by_filter_ != nullptr || rules_router_.reads_messages();
     }
 
 private:
     struct CapturingStream {
         std::string_view stream{};
-        bool only_declared = false;
+        bool awaits_stream_definition = false;
 
         auto operator<=>(const CapturingStream&) const = default;  // NOLINT(modernize-use-nullptr)
     };
 
-    void rebuild_trie();
+    void rebuild_filter_trie();
     void append_captures(std::string_view topic, std::string& outputs);
 
-    Router& rules_;
-    streaming::Captures captures_;
-    std::vector<streaming::Capture> declared_;
+    Router& rules_router_;
+    streaming::Captures applied_captures_;
+    std::vector<streaming::Capture> declared_captures_;
     std::unique_ptr<TopicTrie<CapturingStream>>
-        streams_;  // views `captures_` and `declared_`; null if empty
-    std::vector<CapturingStream> matched_;
+        streams_by_filter_;  // views `applied_captures_` and `declared_captures_`; null if empty
+    std::vector<CapturingStream> matched_streams_;
 };
 
 }  // namespace causeway::node

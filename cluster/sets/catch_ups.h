@@ -13,12 +13,12 @@
 
 namespace causeway::node {
 
-class CatchUps {
+class SnapshotCatchUps {
 public:
     // A follower whose lag has not shrunk for this long no longer holds back log compaction.
-    static constexpr MonoMs kStalledMs = 30'000;
+    static constexpr MonoMs kStalledFollowerTimeoutMs = 30'000;
 
-    void begin(NodeId follower, Index snapshot, MonoMs now) {
+    void add_follower(NodeId follower, Index snapshot, MonoMs now) {
         followers_[follower] = {snapshot, now};
     }
     void clear() { followers_.clear(); }
@@ -34,32 +34,33 @@ public:
         }
     }
 
-    // Returns the compaction limit: `limit`, or less if a follower needs entries before it.
+    // Returns how far the log may be compacted: to `limit`, or less if a follower needs entries.
     [[nodiscard]] Index compaction_limit(Index limit) const {
         for (const auto& [id, follower] : followers_) {
-            limit = std::min(limit, follower.last_held);
+            limit = std::min(limit, follower.last_stored_index);
         }
         return limit;
     }
 
 private:
-    struct Follower {
-        Index last_held;
-        MonoMs lag_min_at = 0;
-        std::uint64_t lag_min = UINT64_MAX;
+    struct CatchingUpFollower {
+        Index last_stored_index;
+        MonoMs lag_last_shrank_at = 0;
+        std::uint64_t lag_entries_min = UINT64_MAX;
 
         bool is_catching_up(Index match, Index applied, MonoMs now) {
-            last_held = std::max(last_held, match);
-            const std::uint64_t lag = applied.value() - std::min(last_held, applied).value();
-            if (lag < lag_min) {
-                lag_min = lag;
-                lag_min_at = now;
+            last_stored_index = std::max(last_stored_index, match);
+            const std::uint64_t lag =
+                applied.value() - std::min(last_stored_index, applied).value();
+            if (lag < lag_entries_min) {
+                lag_entries_min = lag;
+                lag_last_shrank_at = now;
             }
-            return lag != 0 && now - lag_min_at < kStalledMs;
+            return lag != 0 && now - lag_last_shrank_at < kStalledFollowerTimeoutMs;
         }
     };
 
-    std::map<NodeId, Follower> followers_;
+    std::map<NodeId, CatchingUpFollower> followers_;
 };
 
 }  // namespace causeway::node

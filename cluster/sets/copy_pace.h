@@ -10,39 +10,41 @@
 
 namespace causeway::node {
 
-class CopyPace {
+class CopyRateLimiter {
 public:
     // Call at each tick. `bytes_per_s` 0: no limit.
-    void refill(MonoMs now, std::uint64_t bytes_per_s) {
-        rate_ = static_cast<std::int64_t>(std::min(bytes_per_s, kRateMax));
-        const auto passed_ms = std::min(static_cast<std::int64_t>(now - refilled_at_), kBurstMs);
+    void refill_credit(MonoMs now, std::uint64_t bytes_per_s) {
+        bytes_per_s_ = static_cast<std::int64_t>(std::min(bytes_per_s, kBytesPerSMax));
+        const auto passed_ms = std::min(static_cast<std::int64_t>(now - refilled_at_), kBurstMsMax);
         refilled_at_ = now;
-        credit_ = std::clamp(credit_ + passed_ms * rate_, -kDebtMs * rate_, kBurstMs * rate_);
+        credit_millibytes_ = std::clamp(credit_millibytes_ + passed_ms * bytes_per_s_,
+                                        -kDebtMsMax * bytes_per_s_, kBurstMsMax * bytes_per_s_);
     }
     // Returns the bytes that may be read now, or 0 if the copy must wait.
     [[nodiscard]] std::uint64_t allowed_bytes() const {
-        if (rate_ == 0) {
+        if (bytes_per_s_ == 0) {
             return std::numeric_limits<std::uint64_t>::max();
         }
-        return credit_ > 0 ? static_cast<std::uint64_t>(credit_ / kMsPerS) : 0;
+        return credit_millibytes_ > 0 ? static_cast<std::uint64_t>(credit_millibytes_ / kMsPerS)
+                                      : 0;
     }
-    void spend(std::uint64_t bytes) {
-        spent_ += bytes;
-        credit_ -= static_cast<std::int64_t>(bytes) * kMsPerS;
+    void spend_bytes(std::uint64_t bytes) {
+        spent_bytes_ += bytes;
+        credit_millibytes_ -= static_cast<std::int64_t>(bytes) * kMsPerS;
     }
-    [[nodiscard]] std::uint64_t spent_bytes() const { return spent_; }
+    [[nodiscard]] std::uint64_t spent_bytes() const { return spent_bytes_; }
 
 private:
-    static constexpr std::uint64_t kRateMax = std::uint64_t{1} << 40U;
+    static constexpr std::uint64_t kBytesPerSMax = std::uint64_t{1} << 40U;
     static constexpr std::int64_t kMsPerS = 1'000;
-    static constexpr std::int64_t kBurstMs = 100;
+    static constexpr std::int64_t kBurstMsMax = 100;
     // The longest wait that one chunk can cause: a receiver gives up after 30 s without a chunk.
-    static constexpr std::int64_t kDebtMs = 20'000;
+    static constexpr std::int64_t kDebtMsMax = 20'000;
 
-    std::int64_t rate_ = 0;
-    std::int64_t credit_ = 0;  // in thousandths of a byte
+    std::int64_t bytes_per_s_ = 0;
+    std::int64_t credit_millibytes_ = 0;
     MonoMs refilled_at_ = 0;
-    std::uint64_t spent_ = 0;
+    std::uint64_t spent_bytes_ = 0;
 };
 
 }  // namespace causeway::node

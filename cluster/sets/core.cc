@@ -123,7 +123,7 @@ void Core::compare_clocks() {
 void Core::set_wall_at_boot(std::uint64_t wall_ms, std::uint64_t error_ms) {
     if (const AgreedWallClock wall{wall_ms, error_ms}; wall != wall_) {
         wall_ = wall;
-        tell_lanes([wall](Lane& lane) { lane.view().wall = wall; });
+        tell_lanes([wall](Lane& lane) { lane.view().agreed_wall_clock = wall; });
     }
 }
 
@@ -181,7 +181,7 @@ void Core::find_leaderless() {
     }
     if (leaderless != leaderless_) {
         leaderless_ = leaderless;
-        tell_lanes([leaderless](Lane& lane) { lane.view().leaderless = leaderless; });
+        tell_lanes([leaderless](Lane& lane) { lane.view().leaderless_sets = leaderless; });
     }
 }
 
@@ -199,7 +199,7 @@ void Core::on_connected(NodeId peer) {
     if (control_ != nullptr) {
         control_->on_connected(peer);
     }
-    ports_.tell_loops(PeerReset{peer});
+    ports_.tell_loops(PeerLinkReset{peer});
     ports_.send(peer, ping());
 }
 
@@ -208,7 +208,7 @@ void Core::on_disconnected(NodeId peer) {
     if (control_ != nullptr) {
         control_->on_disconnected(peer);
     }
-    ports_.tell_loops(PeerReset{peer});
+    ports_.tell_loops(PeerLinkReset{peer});
 }
 
 void Core::on_peer_up(NodeId id, std::uint64_t uuid, std::uint64_t boot, std::uint32_t level) {
@@ -231,7 +231,7 @@ void Core::on_peer_down(NodeId id) {
     if (control_ != nullptr) {
         control_->on_peer_down(id);
     }
-    ports_.tell_loops(PeerReset{id});
+    ports_.tell_loops(PeerLinkReset{id});
 }
 
 std::uint64_t Core::uuid_of(NodeId peer) const {
@@ -321,7 +321,7 @@ void Core::take(NodeId from, wire::Ping& ping) {
     Peer& peer = peers_[from];
     peer.wall_ms = ping.wall_ms;
     peer.pinged_at = clock_.mono_ms();
-    if (wall_.at_boot_ms == 0) {
+    if (wall_.date_at_boot_ms == 0) {
         compare_clocks();  // else with the next ping of our own: it looks at every node
     }
     if (control_ != nullptr) {
@@ -357,7 +357,7 @@ void Core::on_streams(GroupId set, MonoMs since, const std::vector<state::LiveSt
             gone_at = peer.up ? 0 : std::max(peer.down_at, listens_since);
         }
         const bool silent = now - heard >= options_.gateway_silence_ms;
-        const bool gone = gone_at != 0 && now - gone_at >= options_.gateway_gone_ms;
+        const bool gone = gone_at != 0 && now - gone_at >= options_.gateway_disconnect_grace_ms;
         if (silent || gone) {
             tell_lane(set, [set, since, dead = stream.stream](Lane& lane) {
                 SetReplica* led = lane.find_set(set);

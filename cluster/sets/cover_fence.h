@@ -20,33 +20,33 @@ public:
     // The fence waits this long for a silent partner, which may have to elect a leader.
     static constexpr MonoMs kPartnerTimeoutMs = 3'000;
 
-    explicit CoverFence(CoverStatus status) : status_(std::move(status)) {}
+    explicit CoverFence(CoverStatus status) : applied_cover_status_(std::move(status)) {}
 
-    [[nodiscard]] bool is_up() const { return !awaited_.empty(); }
-    [[nodiscard]] const CoverStatus& status() const { return status_; }
+    [[nodiscard]] bool is_blocking_commands() const { return !awaited_covers_.empty(); }
+    [[nodiscard]] const CoverStatus& status() const { return applied_cover_status_; }
     // Returns the number of this set's cover of `set` until its end is acknowledged, or else 0.
     [[nodiscard]] CoverNumber cover_number_for(GroupId set) const;
 
     // Notes that `partner` covers this set. Returns true if the fence waits for that cover.
-    bool await_cover(GroupId partner, CoverNumber number, MonoMs now);
-    // Notes that a partner hands back items from `first` on. 0 means that this set delays it.
-    void on_items(GroupId partner, std::uint64_t first, MonoMs now);
+    bool await_handback_of_cover(GroupId partner, CoverNumber number, MonoMs now);
+    // Notes that a partner hands back items from `first` on, or with 0 that this set delays them.
+    void on_items_handed_back(GroupId partner, std::uint64_t first, MonoMs now);
     // Returns true if the new status has taken the fence down.
     bool on_applied(CoverStatus status);
     // Restarts the timeout of every awaited partner.
     void restart_timeouts(MonoMs now);
-    // Returns the orders that give up waiting for partners, each once per timeout.
-    [[nodiscard]] std::vector<CoverOrder> take_overdue_orders(MonoMs now);
+    // Returns the commands to propose that stop the wait for silent partners, once per timeout.
+    [[nodiscard]] std::vector<CoverOrder> take_partner_timeout_orders(MonoMs now);
 
 private:
-    struct Awaited {
+    struct AwaitedCover {
         CoverNumber number = 0;
-        std::uint64_t first = 0;  // the first item of the partner's last frame
-        MonoMs progress_at = 0;
+        std::uint64_t first_item_of_last_frame = 0;
+        MonoMs last_progress_at = 0;
     };
 
-    CoverStatus status_;
-    std::map<GroupId, Awaited> awaited_;  // by partner
+    CoverStatus applied_cover_status_;
+    std::map<GroupId, AwaitedCover> awaited_covers_;  // The key is the partner.
 };
 
 }  // namespace causeway::node

@@ -9,15 +9,15 @@
 
 namespace causeway::node {
 
-void Declarations::propose_layout() {
-    if (view_.slots.sets().size() < 2) {
-        return;  // one set owns every topic, which is what a state without a layout does
+void ConfigurationProposer::propose_layout() {
+    if (node_view_.founding_slot_map.sets().size() < 2) {
+        return;  // A cluster of one set needs no layout, since that set owns every topic.
     }
-    set_.propose_own(SetLayout{set_.id(), view_.slots});
+    set_replica_.propose_own(SetLayout{set_replica_.id(), node_view_.founding_slot_map});
 }
 
-void Declarations::propose_queues() {
-    for (const QueueDeclaration& queue : view_.queues) {
+void ConfigurationProposer::propose_declared_queues() {
+    for (const QueueDeclaration& queue : node_view_.declared_queues) {
         QueueDeclare command;
         command.queue = queue.name;
         const auto take = [](const auto& written, auto& value, bool& left_out) {
@@ -34,22 +34,23 @@ void Declarations::propose_queues() {
         take(queue.receive_count_max, command.receive_count_max, left_out.receive_count_max);
         take(queue.dead_letter, command.dead_letter, left_out.dead_letter);
         command.unconfirmed = queue.unconfirmed;
-        set_.propose_own(command);
+        set_replica_.propose_own(command);
     }
 }
 
-void Declarations::propose_limits() {
-    StateLimits wanted = view_.limits;
-    wanted.events = view_.router.events();
-    // A replica that is away is not waited for, because no older program can come back by now.
-    const std::uint32_t in_force = CAUSEWAY_BUG(kRiseBeforeTheCluster) ? kLevel : view_.level;
+void ConfigurationProposer::propose_limits() {
+    StateLimits wanted = node_view_.limits;
+    wanted.events = node_view_.router.events();
+    // The level rises without waiting for offline replicas, since no older version can rejoin.
+    const std::uint32_t in_force = CAUSEWAY_BUG(kRiseBeforeTheCluster) ? kLevel : node_view_.level;
     wanted.level = std::max({applied_limits_.level, proposed_level_, in_force});
-    wanted = limits_by_disk(wanted, proposed_limits_.value_or(applied_limits_), set_.on_disk());
-    wanted.wills_skip_rules = !capturing_.effective_router().reads_messages();
-    wanted.disk_low = view_.disk_low;
-    reset_later_limits(wanted);
-    if (view_.disk_low) {
-        // Records from other sets are never refused, so the set counts as full and tells them.
+    wanted = fill_in_limits_from_disk_share(wanted, proposed_limits_.value_or(applied_limits_),
+                                            set_replica_.on_disk());
+    wanted.wills_skip_rules = !capturing_router_.effective_router().reads_messages();
+    wanted.disk_low = node_view_.disk_low;
+    reset_limits_unknown_to_level(wanted);
+    if (node_view_.disk_low) {
+        // Records from other sets cannot be refused, so the set reports its streams as full.
         wanted.streams_bytes_max = 1;
         // Events and timers are not refused, and must not fill large outboxes from the reserve.
         wanted.outbox.bytes_max = std::min(wanted.outbox.bytes_max, StateLimits{}.outbox.bytes_max);
@@ -60,45 +61,45 @@ void Declarations::propose_limits() {
     const bool rises = wanted.level > std::max(applied_limits_.level, proposed_level_);
     proposed_limits_ = wanted;
     proposed_level_ = wanted.level;
-    set_.propose_own(wanted);
+    set_replica_.propose_own(wanted);
     if (rises && wanted.level >= kLevelOfWrittenAges) {
-        propose_queues();  // The rise drops values that a rule file may have written.
+        propose_declared_queues();  // A new level drops queue settings that a rule file wrote.
     }
 }
 
 // This does not wait for a tick, so that a new rule sees the wills of all later commands.
-void Declarations::propose_for_new_rules() {
-    propose_streams();
+void ConfigurationProposer::propose_for_new_rules() {
+    propose_declared_streams();
     const StateLimits& limits = proposed_limits_ ? *proposed_limits_ : applied_limits_;
-    if (limits.wills_skip_rules && capturing_.effective_router().reads_messages()) {
+    if (limits.wills_skip_rules && capturing_router_.effective_router().reads_messages()) {
         propose_limits();
     }
 }
 
 // Rules may change between any two messages, so the leader also calls this after they have run, and
 // before their outputs go into the entry.
-void Declarations::propose_streams() {
-    const std::uint64_t generation = view_.router.generation();
-    if (generation == proposed_generation_) {
+void ConfigurationProposer::propose_declared_streams() {
+    const std::uint64_t generation = node_view_.router.generation();
+    if (generation == proposed_rules_generation_) {
         return;
     }
-    proposed_generation_ = generation;
-    if (view_.router.has_streams()) {
-        const std::vector<std::string> commands = view_.router.declarations();
-        capturing_.set_declared_streams(commands);
+    proposed_rules_generation_ = generation;
+    if (node_view_.router.has_streams()) {
+        const std::vector<std::string> commands = node_view_.router.declarations();
+        capturing_router_.set_declared_streams(commands);
         propose_limits();
         for (const std::string& command : commands) {
-            set_.propose(command);
+            set_replica_.propose(command);
         }
     }
 }
 
-void Declarations::announce(const Announce& command) {
-    if (command.number <= last_announced_) {
+void ConfigurationProposer::propose_announcement(const Announce& command) {
+    if (command.number <= last_proposed_announcement_) {
         return;
     }
-    last_announced_ = command.number;
-    set_.propose_own(command);
+    last_proposed_announcement_ = command.number;
+    set_replica_.propose_own(command);
 }
 
 }  // namespace causeway::node

@@ -13,35 +13,35 @@ namespace causeway::node {
 
 class SetReplica;
 
-class Declarations {
+class ConfigurationProposer {
 public:
-    Declarations(SetReplica& set, NodeView& view, CapturingRouter& capturing,
-                 const StateLimits& applied_limits, std::uint32_t& proposed_level)
-        : set_(set),
-          view_(view),
-          capturing_(capturing),
+    ConfigurationProposer(SetReplica& set, NodeView& view, CapturingRouter& capturing,
+                          const StateLimits& applied_limits, std::uint32_t& proposed_level)
+        : set_replica_(set),
+          node_view_(view),
+          capturing_router_(capturing),
           applied_limits_(applied_limits),
           proposed_level_(proposed_level) {}
 
     void propose_layout();
-    void propose_queues();
+    void propose_declared_queues();
     // Proposes the set's limits and level, and the events that the rules ask for, if they changed.
     void propose_limits();
     void propose_for_new_rules();
     // Proposes the limits and the streams of new rules, which must precede those rules' records.
-    void propose_streams();
-    // Proposes `command` unless this leadership has proposed its number or a higher one.
-    void announce(const Announce& command);
+    void propose_declared_streams();
+    // Proposes the announcement, unless this leader has proposed one with this or a later number.
+    void propose_announcement(const Announce& command);
 
 private:
-    SetReplica& set_;
-    NodeView& view_;
-    CapturingRouter& capturing_;
+    SetReplica& set_replica_;
+    NodeView& node_view_;
+    CapturingRouter& capturing_router_;
     const StateLimits& applied_limits_;
-    std::uint32_t& proposed_level_;  // in this term, which may have had an earlier leadership
-    std::uint64_t proposed_generation_ = 0;  // the Router::generation() whose streams are proposed
+    std::uint32_t& proposed_level_;                // The replica keeps it for the whole Raft term.
+    std::uint64_t proposed_rules_generation_ = 0;  // It is a Router::generation().
     std::optional<StateLimits> proposed_limits_;
-    std::uint64_t last_announced_ = 0;
+    std::uint64_t last_proposed_announcement_ = 0;
 };
 
 }  // namespace causeway::node

@@ -11,23 +11,24 @@ void DiskForecast::measure(const state::DiskBytes& held, std::uint64_t pool_byte
     constexpr MonoMs kSampleMs = 5'000;
     constexpr MonoMs kWindowMs = 120'000;
     constexpr double kLongestMs = 1e15;
-    const std::uint64_t bytes = sum_of(held);
-    // A set that is loaded or installed appears at once, and that is no growth.
-    if (!samples_.empty() && capacity_.held_bytes == 0 && bytes > pool_bytes / 8) {
-        samples_.clear();
+    const std::uint64_t bytes = total_backlog_bytes(held);
+    // Loading a set or installing a snapshot makes the backlog jump, which is not growth.
+    if (!backlog_size_samples_.empty() && capacity_.held_bytes == 0 && bytes > pool_bytes / 8) {
+        backlog_size_samples_.clear();
     }
-    if (samples_.empty() || now - samples_.back().at >= kSampleMs) {
-        samples_.push_back({now, bytes});
+    if (backlog_size_samples_.empty() || now - backlog_size_samples_.back().at >= kSampleMs) {
+        backlog_size_samples_.push_back({now, bytes});
     }
-    while (now - samples_.front().at > kWindowMs) {
-        samples_.pop_front();
+    while (now - backlog_size_samples_.front().at > kWindowMs) {
+        backlog_size_samples_.pop_front();
     }
     capacity_ = {held, bytes, pool_bytes,
                  std::min(pool_bytes - std::min(pool_bytes, bytes), free_bytes)};
-    if (const Sample& first = samples_.front(); bytes > first.bytes && now > first.at) {
+    if (const BacklogSizeSample& first = backlog_size_samples_.front();
+        bytes > first.bytes && now > first.at) {
         const double per_ms =
             static_cast<double>(bytes - first.bytes) / static_cast<double>(now - first.at);
-        capacity_.lasts_ms = static_cast<MonoMs>(
+        capacity_.until_full_ms = static_cast<MonoMs>(
             std::min(static_cast<double>(capacity_.left_bytes) / per_ms, kLongestMs));
     }
 }

@@ -14,11 +14,11 @@
 namespace causeway::node {
 
 struct BacklogCapacity {
-    state::DiskBytes held{};  // as backlogs_of() returns it
+    state::DiskBytes held{};  // as total_backlogs_by_kind() returns it
     std::uint64_t held_bytes = 0;
     std::uint64_t pool_bytes = 0;
-    std::uint64_t left_bytes = 0;      // of the pool, or of the free space if that is less
-    std::optional<MonoMs> lasts_ms{};  // nullopt: the backlogs do not grow
+    std::uint64_t left_bytes = 0;  // It is the lesser of the unused pool and the free space.
+    std::optional<MonoMs> until_full_ms{};  // nullopt: the backlogs do not grow
 
     // Returns the bytes of each kind of backlog, with its name for operators.
     [[nodiscard]] std::array<std::pair<std::uint64_t, const char*>, 7> by_kind() const {
@@ -40,12 +40,12 @@ public:
     [[nodiscard]] const BacklogCapacity& capacity() const { return capacity_; }
 
 private:
-    struct Sample {
+    struct BacklogSizeSample {
         MonoMs at = 0;
         std::uint64_t bytes = 0;
     };
 
-    std::deque<Sample> samples_;
+    std::deque<BacklogSizeSample> backlog_size_samples_;
     BacklogCapacity capacity_;
 };
 

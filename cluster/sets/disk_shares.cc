@@ -12,17 +12,17 @@ namespace {
 
 using state::DiskBytes;
 
-constexpr std::uint64_t kUnknownDiskBytes = 128ULL << 30;
+constexpr std::uint64_t kAssumedDiskBytes = 128ULL << 30;
 // Each kind of backlog may hold this fraction of the pool, however full the others are.
 constexpr std::uint64_t kGuaranteedShareDivisor = 64;
-// When the free space is short, backlogs below this are not the cause.
-constexpr std::uint64_t kScarceBytesMin = 256U << 20;
+// Backlogs may always hold this much, since smaller ones do not cause a shortage of space.
+constexpr std::uint64_t kShortageBacklogBytesMin = 256U << 20;
 // An outbox or a cover may hold so much however full the others are.
 constexpr std::uint64_t kSinkOrCoverBytesMin = 8U << 20;
-constexpr std::uint64_t kNeverReached = 1ULL << 50;
+constexpr std::uint64_t kUnreachableLimit = 1ULL << 50;
 
-using Kind = std::uint64_t DiskBytes::*;
-constexpr std::array<Kind, 7> kKinds{
+using BacklogKind = std::uint64_t DiskBytes::*;
+constexpr std::array<BacklogKind, 7> kBacklogKinds{
     &DiskBytes::inboxes, &DiskBytes::outboxes,      &DiskBytes::streams, &DiskBytes::queues,
     &DiskBytes::covers,  &DiskBytes::peer_channels, &DiskBytes::parked};
 
@@ -51,23 +51,26 @@ std::uint64_t limit_without_drops(std::uint64_t allowed, std::uint64_t held, std
     return std::max(round_down(allowed), std::min(logged, round_down(held + held / 32)));
 }
 
-DiskBytes backlogs_in(const SetOnDisk& set) {
+DiskBytes backlogs_in(const SetDiskUsage& set) {
     DiskBytes held = set.used;
     held.queues = subtract_or_zero(held.queues, held.parked);
-    held.streams = subtract_or_zero(held.streams, held.spare);
+    held.streams = subtract_or_zero(held.streams, held.deletable_stream_bytes);
     return held;
 }
 
-// Returns the usage of the others in coarse steps, so that ordinary traffic changes no limit.
+// Returns the other backlogs' bytes, rounded coarsely so that ordinary traffic changes no limit.
 std::uint64_t coarse_usage(std::uint64_t pool, std::uint64_t others) {
     return others - others % std::max<std::uint64_t>(pool / 256, 1);
 }
 
-// Spare records may fill what no backlog needs, and each set has a right to an equal part of that.
+// Deletable stream records may fill the space that no backlog needs. All sets share it equally.
 std::uint64_t capacity_with_spare_records(std::uint64_t pool, const DiskBytes& all,
                                           const DiskBytes& own, std::uint64_t sets) {
-    const std::uint64_t others = subtract_or_zero(sum_of(all) + all.spare, own.streams + own.spare);
-    const std::uint64_t unused = subtract_or_zero(pool, coarse_usage(pool, sum_of(all)));
+    const std::uint64_t others =
+        subtract_or_zero(total_backlog_bytes(all) + all.deletable_stream_bytes,
+                         own.streams + own.deletable_stream_bytes);
+    const std::uint64_t unused =
+        subtract_or_zero(pool, coarse_usage(pool, total_backlog_bytes(all)));
     return std::max(
         subtract_or_zero(pool, coarse_usage(pool, others)),
         coarse_usage(pool, own.streams) + std::max(unused / sets, pool / kGuaranteedShareDivisor));
@@ -75,107 +78,111 @@ std::uint64_t capacity_with_spare_records(std::uint64_t pool, const DiskBytes& a
 
 // Inboxes drop messages only while they are the largest kind of backlog, and only in the sets that
 // hold most of them. Those sets also give up capacity to a smaller set whose inboxes run short.
-void choose_inboxes_that_drop(const DiskBytes& all, SetsOnDisk& sets) {
-    const bool is_largest =
-        std::ranges::all_of(kKinds, [&all](Kind kind) { return all.*kind <= all.inboxes; });
+void choose_inboxes_that_drop(const DiskBytes& all, DiskUsageBySet& sets) {
+    const bool is_largest = std::ranges::all_of(
+        kBacklogKinds, [&all](BacklogKind kind) { return all.*kind <= all.inboxes; });
     std::uint64_t most = 0;
     for (const auto& [id, set] : sets) {
         most = std::max(most, set.used.inboxes);
     }
-    const auto holds_most = [most](const SetOnDisk& set) {
+    const auto holds_most = [most](const SetDiskUsage& set) {
         return set.used.inboxes >= most - most / 8;
     };
     const bool one_is_short = std::ranges::any_of(sets, [&holds_most](const auto& one) {
-        const SetOnDisk& set = one.second;
+        const SetDiskUsage& set = one.second;
         return !holds_most(set) && set.used.inboxes > set.allowed.inboxes - set.allowed.inboxes / 8;
     });
     for (auto& [id, set] : sets) {
         const std::uint64_t held = set.used.inboxes;
         set.allowed.inboxes_yield = is_largest && holds_most(set) && held > set.allowed.inboxes / 2;
-        set.allowed.inboxes_kept =
-            set.allowed.inboxes_yield && one_is_short ? held - held / 16 : kNeverReached;
+        set.allowed.inbox_bytes_protected =
+            set.allowed.inboxes_yield && one_is_short ? held - held / 16 : kUnreachableLimit;
     }
 }
 
-StateLimits limits_of_shares(const SetOnDisk& set, const StateLimits& logged) {
+StateLimits limits_of_shares(const SetDiskUsage& set, const StateLimits& logged) {
     const DiskAllowance& allowed = set.allowed;
     const DiskBytes& used = set.used;
     StateLimits limits;
-    limits.inbox.bytes_max = kNeverReached;
+    limits.inbox.bytes_max = kUnreachableLimit;
     limits.all_inboxes_bytes_max =
-        limit_without_drops(allowed.inboxes, std::min(used.inboxes, allowed.inboxes_kept),
+        limit_without_drops(allowed.inboxes, std::min(used.inboxes, allowed.inbox_bytes_protected),
                             logged.all_inboxes_bytes_max);
     limits.outbox.bytes_max = limit_per_sink_or_cover(allowed.outboxes, used.outboxes);
     limits.streams_bytes_max = round_down(allowed.streams);
-    limits.queues_bytes_max = round_down(allowed.queues + used.parked);  // Apply counts both.
+    limits.queues_bytes_max = round_down(allowed.queues + used.parked);  // It covers parking too.
     limits.cover_bytes_max = limit_per_sink_or_cover(allowed.covers, used.covers);
     limits.parked_bytes_max =
         std::max(limit_without_drops(allowed.parked, used.parked, logged.parked_bytes_max),
                  kSinkOrCoverBytesMin);
     limits.peer.bytes_max = round_down(allowed.peer_channels);
-    limits.peer.messages_max = kNeverReached;
+    limits.peer.messages_max = kUnreachableLimit;
     return limits;
 }
 
 }  // namespace
 
-std::uint64_t pool_bytes_of(const DiskPlan& plan) {
-    const std::uint64_t disk = plan.disk_bytes == 0 ? kUnknownDiskBytes : plan.disk_bytes;
+std::uint64_t pool_bytes_of(const NodeDiskBudget& plan) {
+    const std::uint64_t disk = plan.disk_bytes == 0 ? kAssumedDiskBytes : plan.disk_bytes;
     // The log seldom reaches its bound, so a hub also works on a disk that is smaller than that.
-    return std::max(subtract_or_zero(disk, plan.kept_bytes), disk / 4) / 32 * 25;
+    return std::max(subtract_or_zero(disk, plan.log_and_reserve_bytes), disk / 4) / 32 * 25;
 }
 
-DiskAllowance allowance_of_sole_set(const DiskPlan& plan) {
-    SetsOnDisk alone{{GroupId(1), {}}};
+DiskAllowance allowance_of_sole_set(const NodeDiskBudget& plan) {
+    DiskUsageBySet alone{{GroupId(1), {}}};
     divide_disk(plan, alone);
     return alone.begin()->second.allowed;
 }
 
-DiskBytes backlogs_of(const SetsOnDisk& sets) {
+DiskBytes total_backlogs_by_kind(const DiskUsageBySet& sets) {
     DiskBytes all;
     for (const auto& [id, set] : sets) {
-        const DiskBytes held = set.copied ? DiskBytes{} : backlogs_in(set);
-        for (const Kind kind : kKinds) {
+        const DiskBytes held = set.duplicates_other_set ? DiskBytes{} : backlogs_in(set);
+        for (const BacklogKind kind : kBacklogKinds) {
             all.*kind += held.*kind;
         }
-        all.spare += held.spare;
+        all.deletable_stream_bytes += held.deletable_stream_bytes;
     }
     return all;
 }
 
-std::uint64_t sum_of(const DiskBytes& backlogs) {
+std::uint64_t total_backlog_bytes(const DiskBytes& backlogs) {
     std::uint64_t sum = 0;
-    for (const Kind kind : kKinds) {
+    for (const BacklogKind kind : kBacklogKinds) {
         sum += backlogs.*kind;
     }
     return sum;
 }
 
-void divide_disk(const DiskPlan& plan, SetsOnDisk& sets) {
+void divide_disk(const NodeDiskBudget& plan, DiskUsageBySet& sets) {
     const std::uint64_t whole = pool_bytes_of(plan);
     const std::uint64_t refusing =
-        plan.scarce_bytes == 0 ? whole
-                               : std::min(whole, std::max(plan.scarce_bytes, kScarceBytesMin));
-    const DiskBytes all = backlogs_of(sets);
+        plan.backlog_bytes_max_in_shortage == 0
+            ? whole
+            : std::min(whole,
+                       std::max(plan.backlog_bytes_max_in_shortage, kShortageBacklogBytesMin));
+    const DiskBytes all = total_backlogs_by_kind(sets);
     for (auto& [id, set] : sets) {
         const DiskBytes own = backlogs_in(set);
-        const auto of_others = [copied = set.copied](std::uint64_t sum, std::uint64_t held) {
+        const auto of_others = [copied = set.duplicates_other_set](std::uint64_t sum,
+                                                                   std::uint64_t held) {
             return copied ? sum : sum - held;
         };
-        for (const Kind kind : kKinds) {
+        for (const BacklogKind kind : kBacklogKinds) {
             const bool refuses = kind == &DiskBytes::queues || kind == &DiskBytes::outboxes ||
                                  kind == &DiskBytes::streams;
             const std::uint64_t pool = refuses ? refusing : whole;
-            const std::uint64_t others = coarse_usage(pool, of_others(sum_of(all), own.*kind));
-            set.allowed.*kind = std::max(fair_room({others, pool}, 0),
+            const std::uint64_t others =
+                coarse_usage(pool, of_others(total_backlog_bytes(all), own.*kind));
+            set.allowed.*kind = std::max(fair_capacity({others, pool}, 0),
                                          pool / kGuaranteedShareDivisor / sets.size());
         }
-        if (const std::uint64_t ways = plan.ways_bytes_max; ways != kByDisk) {
+        if (const std::uint64_t ways = plan.ways_bytes_max; ways != kLimitFromDiskSize) {
             const std::uint64_t kept = ways / 4 / sets.size();
             set.allowed.peer_channels = std::max(
                 subtract_or_zero(ways, of_others(all.peer_channels, own.peer_channels)), kept);
         }
-        if (own.spare != 0) {
+        if (own.deletable_stream_bytes != 0) {
             set.allowed.streams = std::min(
                 set.allowed.streams, capacity_with_spare_records(refusing, all, own, sets.size()));
         }
@@ -183,12 +190,14 @@ void divide_disk(const DiskPlan& plan, SetsOnDisk& sets) {
     choose_inboxes_that_drop(all, sets);
 }
 
-StateLimits limits_by_disk(StateLimits wanted, const StateLimits& logged, const SetOnDisk& set) {
+StateLimits fill_in_limits_from_disk_share(StateLimits wanted, const StateLimits& logged,
+                                           const SetDiskUsage& set) {
     const StateLimits derived = limits_of_shares(set, logged);
     const auto derive = [](std::uint64_t& limit, std::uint64_t by_disk) {
-        limit = limit == kByDisk ? by_disk : limit;
+        limit = limit == kLimitFromDiskSize ? by_disk : limit;
     };
-    wanted.inboxes_yield = wanted.all_inboxes_bytes_max != kByDisk || set.allowed.inboxes_yield;
+    wanted.inboxes_yield =
+        wanted.all_inboxes_bytes_max != kLimitFromDiskSize || set.allowed.inboxes_yield;
     wanted.queues_bytes_max = std::min(wanted.queues_bytes_max, derived.queues_bytes_max);
     derive(wanted.inbox.bytes_max, derived.inbox.bytes_max);
     derive(wanted.all_inboxes_bytes_max, derived.all_inboxes_bytes_max);
@@ -201,7 +210,7 @@ StateLimits limits_by_disk(StateLimits wanted, const StateLimits& logged, const 
     return wanted;
 }
 
-void reset_later_limits(StateLimits& wanted) {
+void reset_limits_unknown_to_level(StateLimits& wanted) {
     if (wanted.level < kLevelOfOnePool) {
         wanted.inboxes_yield = StateLimits{}.inboxes_yield;
     }
@@ -210,9 +219,9 @@ void reset_later_limits(StateLimits& wanted) {
     }
 }
 
-StateLimits highest_limits(StateLimits configured, const DiskPlan& plan) {
+StateLimits limits_of_sole_set(StateLimits configured, const NodeDiskBudget& plan) {
     configured.level = kLevel;
-    return limits_by_disk(configured, {}, {.allowed = allowance_of_sole_set(plan)});
+    return fill_in_limits_from_disk_share(configured, {}, {.allowed = allowance_of_sole_set(plan)});
 }
 
 }  // namespace causeway::node

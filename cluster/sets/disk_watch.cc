@@ -6,7 +6,7 @@ namespace causeway::node {
 namespace {
 
 constexpr MonoMs kLogAgainMs = 60'000;
-constexpr std::uint64_t kCushionBytesMax = 512U << 20;
+constexpr std::uint64_t kScarceMarginBytesMax = 512U << 20;
 
 std::string mib(std::uint64_t bytes) { return std::to_string(bytes >> 20U) + " MiB"; }
 
@@ -17,21 +17,23 @@ std::optional<std::string> DiskWatch::measure(std::optional<std::uint64_t> free_
                                               bool store_waits) {
     free_bytes_ = free_bytes.value_or(free_bytes_);
     // The shortage ends only at twice the reserve, so that the state does not flap.
-    const bool little = free_bytes_ < (low_ ? reserve_bytes_ * 2 : reserve_bytes_);
+    const bool little = free_bytes_ < (disk_low_ ? reserve_bytes_ * 2 : reserve_bytes_);
     // The log can run out through a quota, or on a disk that was filled since the last measurement.
     const bool log_ends = !log.log.prepare_error.empty() &&
                           (log.stalled || log.log.free_reserve_bytes < segment_bytes_ / 4);
-    low_ = little || log_ends || store_waits;
-    const std::uint64_t cushion = std::min(2 * reserve_bytes_, kCushionBytesMax);
-    scarce_ = low_ || free_bytes_ < reserve_bytes_ + (scarce_ ? 2 * cushion : cushion);
-    if (low_ ? logged_at_ && now - *logged_at_ < kLogAgainMs : !logged_as_low_) {
+    disk_low_ = little || log_ends || store_waits;
+    const std::uint64_t cushion = std::min(2 * reserve_bytes_, kScarceMarginBytesMax);
+    space_scarce_ =
+        disk_low_ || free_bytes_ < reserve_bytes_ + (space_scarce_ ? 2 * cushion : cushion);
+    if (disk_low_ ? last_log_line_at_ && now - *last_log_line_at_ < kLogAgainMs
+                  : !last_line_said_full_) {
         return std::nullopt;
     }
-    logged_as_low_ = low_;
-    if (!low_) {
+    last_line_said_full_ = disk_low_;
+    if (!disk_low_) {
         return "there is room on the disk again, " + mib(free_bytes_) + ": publishes are taken";
     }
-    logged_at_ = now;
+    last_log_line_at_ = now;
     const std::string why =
         little ? "store.disk_reserve_bytes keeps " + mib(reserve_bytes_) +
                      " and ends this at twice as much"

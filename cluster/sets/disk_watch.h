@@ -29,12 +29,12 @@ public:
                                        const wal::WriterStatus& log, MonoMs now,
                                        bool store_waits = false);
 
-    [[nodiscard]] bool low() const { return low_; }
+    [[nodiscard]] bool is_disk_low() const { return disk_low_; }
     // Returns whether the disk is nearly full. The largest backlogs then refuse more, if they can.
-    [[nodiscard]] bool scarce() const { return scarce_; }
+    [[nodiscard]] bool is_space_scarce() const { return space_scarce_; }
     // Returns whether a snapshot may arrive. It leaves half of the reserve for the work that frees
     // space. `unwritten_bytes` are those that the store has yet to write.
-    [[nodiscard]] bool accepts_chunks(std::uint64_t unwritten_bytes) const {
+    [[nodiscard]] bool has_space_for_snapshot_chunks(std::uint64_t unwritten_bytes) const {
         return free_bytes_ > reserve_bytes_ / 2 + unwritten_bytes;
     }
     [[nodiscard]] std::uint64_t free_bytes() const { return free_bytes_; }
@@ -43,10 +43,10 @@ private:
     std::uint64_t reserve_bytes_;
     std::uint64_t segment_bytes_;
     std::uint64_t free_bytes_ = std::numeric_limits<std::uint64_t>::max();
-    bool low_ = false;
-    bool scarce_ = false;
-    bool logged_as_low_ = false;  // the last line said that the disk is full
-    std::optional<MonoMs> logged_at_;
+    bool disk_low_ = false;
+    bool space_scarce_ = false;
+    bool last_line_said_full_ = false;
+    std::optional<MonoMs> last_log_line_at_;
 };
 
 }  // namespace causeway::node

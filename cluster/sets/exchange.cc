@@ -16,7 +16,7 @@ constexpr MonoMs kStandsStillMs = 5'000;
 
 void SetReplica::take(const wire::PeerItemsAck& ack) {
     const SplitStage stage = split().stage;
-    const bool splitting = stage == SplitStage::kHalf || stage == SplitStage::kWitness;
+    const bool splitting = stage == SplitStage::kHalf || stage == SplitStage::kObserver;
     if (leadership_ && leadership_->peer_channels.take(ack, splitting)) {
         delay_.add_peer_traffic(delay_.is_batching(), [&] {
             propose_own(PeerAcked{ack.to, ack.accepted});
@@ -26,7 +26,7 @@ void SetReplica::take(const wire::PeerItemsAck& ack) {
 
 bool SetReplica::meets_cover(const wire::PeerItems& items) {
     const MonoMs now_ms = view_.clock.mono_ms();
-    const bool awaited = fence_.await_cover(items.from, items.cover, now_ms);
+    const bool awaited = fence_.await_handback_of_cover(items.from, items.cover, now_ms);
     if (items.first == 0) {
         return true;
     }
@@ -35,10 +35,10 @@ bool SetReplica::meets_cover(const wire::PeerItems& items) {
         return view_.clock.mono_ms() - std::max(acked_at, leadership_->since) < kStandsStillMs;
     };
     // What has come back from a partner may have filled what it goes into.
-    const bool waits = leadership_ && (leadership_->to_propose.size() > kForRulesMax ||
+    const bool waits = leadership_ && (leadership_->proposal_queue.size() > kForRulesMax ||
                                        std::ranges::any_of(fence_.status().crowded, moves));
     if (awaited) {
-        fence_.on_items(items.from, waits ? 0 : items.first, now_ms);
+        fence_.on_items_handed_back(items.from, waits ? 0 : items.first, now_ms);
     }
     return waits;
 }
@@ -49,12 +49,12 @@ void SetReplica::take(const Sender& from, wire::PeerItems& items) {
     }
     if (items.first == 0) {
         // Of a leader that was frozen or cut off: behind what its successor sent meanwhile.
-        const auto leader = view_.leaders.find(items.from);
-        if (leader != view_.leaders.end() && items.term < leader->second.term) {
+        const auto leader = view_.leader_by_set.find(items.from);
+        if (leader != view_.leader_by_set.end() && items.term < leader->second.term) {
             return;
         }
-        if (from_peers_bytes_ + order_.peer_bytes() + leadership_->arrivals.waiting_bytes() >=
-            view_.exchange.from_peers_bytes_max) {
+        if (from_peers_bytes_ + order_.waiting_peer_qos0_bytes() + leadership_->arrivals.waiting_bytes() >=
+            view_.peer_channel_limits.peer_qos0_bytes_max) {
             ByteReader in(items.items);
             std::string_view command;
             while (next_frame(in, command)) {
@@ -62,35 +62,35 @@ void SetReplica::take(const Sender& from, wire::PeerItems& items) {
             }
             return;
         }
-        counters_.unlogged_dropped += leadership_->arrivals.take_unlogged(items);
+        counters_.unlogged_dropped += leadership_->arrivals.take_qos0_publishes(items);
         return;
     }
-    if (CAUSEWAY_BUG(kReceiverWaitsForWay) && leadership_->peer_channels.has_backlog()) {
+    if (CAUSEWAY_BUG(kReceiverWaitsForWay) && leadership_->peer_channels.has_backlog_above_lowest_threshold()) {
         return;
     }
     // Items can make work for the rules, which wait for nothing. So the sender's window bounds it.
-    if (!leadership_->to_propose.empty()) {
-        leadership_->to_propose.emplace_back(Leadership::QueuedItems{from.node, std::move(items)});
+    if (!leadership_->proposal_queue.empty()) {
+        leadership_->proposal_queue.emplace_back(Leadership::QueuedPeerItems{from.node, std::move(items)});
     } else {
         delay_.add_peer_traffic(items.batched, [&] { propose_items(from.node, items); });
     }
 }
 
 void SetReplica::propose_items(NodeId from, const wire::PeerItems& items) {
-    if (leadership_->arrivals.defer_if_costly(from, items) ||
+    if (leadership_->arrivals.defer_if_unapplied_cost_high(from, items) ||
         !leadership_->arrivals.is_in_sequence(items)) {
         return;
     }
-    const auto number_part = [&](bool feed) {
+    const auto assign_command_number = [&](bool feed) {
         return await([this, from, set = items.from, feed](const CommandResult& result) {
             leadership_->peer_channels.acknowledge(from, set, ByteReader(result.detail).varint(),
                                                    feed);
-            for (auto& held : leadership_->arrivals.on_part_applied(set)) {
+            for (auto& held : leadership_->arrivals.on_proposed_items_applied(set)) {
                 take(Sender{held.from}, held.items);
             }
         });
     };
-    leadership_->arrivals.take_items(from, items, number_part, now());
+    leadership_->arrivals.take_items(from, items, assign_command_number, now());
 }
 
 }  // namespace causeway::node

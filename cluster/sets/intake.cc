@@ -56,11 +56,11 @@ bool is_for_rules(const Router& router, const Publish& publish) {
 
 // Of the commands besides a publish that must keep their place among their client's QoS 0. Each of
 // them begins with the client's id or the session's epoch.
-std::optional<UnloggedOrder::Key> client_of(CommandKind kind, ByteReader fields) {
+std::optional<Qos0CommandOrder::Key> client_of(CommandKind kind, ByteReader fields) {
     switch (kind) {
         case CommandKind::kOpen:
         case CommandKind::kBarrier:
-            return UnloggedOrder::key_of(fields.string());
+            return Qos0CommandOrder::key_of(fields.string());
         case CommandKind::kSubscribe:
         case CommandKind::kUnsubscribe:
         case CommandKind::kClose:
@@ -108,24 +108,24 @@ std::uint64_t route_self(Router& router, const state::SelfItem& item, SetMs now,
 // The node's view may be a ping old when that set has already taken a cover back.
 bool is_leaderless(GroupId set, const NodeView& view, const PeerChannels& peer_channels) {
     constexpr MonoMs kHeardMs = 1'000;
-    return view.leaderless.contains(set) && view.clock.mono_ms() - peer_channels.acked_at(set) >= kHeardMs;
+    return view.leaderless_sets.contains(set) && view.clock.mono_ms() - peer_channels.acked_at(set) >= kHeardMs;
 }
 
 }  // namespace
 
-Intake::Intake(const Dependencies& uses, PeerChannels& peer_channels, Declarations& declarations)
-    : set_(uses.set),
-      view_(uses.view),
+Intake::Intake(const Dependencies& uses, PeerChannels& peer_channels, ConfigurationProposer& declarations)
+    : set_replica_(uses.set),
+      node_view_(uses.view),
       replica_(uses.replica),
-      order_(uses.order),
-      fence_(uses.fence),
-      costs_(uses.costs),
-      capturing_(uses.capturing),
+      unlogged_order_(uses.order),
+      cover_fence_(uses.fence),
+      publish_costs_(uses.costs),
+      capturing_router_(uses.capturing),
       counters_(uses.counters),
-      awake_at_(uses.awake_at),
+      lane_last_ran_at_(uses.lane_last_ran_at),
       peer_channels_(peer_channels),
       declarations_(declarations),
-      prefixes_(view_.clock.mono_ms()) {}
+      prefix_sampler_(node_view_.clock.mono_ms()) {}
 
 // --- streams -----------------------------------------------------------------------------------
 
@@ -140,57 +140,57 @@ void refuse_attachment(const NodeView& view, const replica::Replica& replica, No
 }
 
 void Intake::take(const Sender& from, const wire::OpenStream& open) {
-    if (fence_.is_up()) {
-        refuse_attachment(view_, replica_, from.node, open.loop, open.attachment);
+    if (cover_fence_.is_blocking_commands()) {
+        refuse_attachment(node_view_, replica_, from.node, open.loop, open.attachment);
         return;
     }
-    const std::uint64_t seq = set_.await([this, from, open](const CommandResult& result) {
+    const std::uint64_t seq = set_replica_.await([this, from, open](const CommandResult& result) {
         if (result.code != ResultCode::kOk) {
             return;
         }
         const auto stream = static_cast<StreamId>(ByteReader(result.detail).varint());
-        Attached& attached = attached_[{from.node, open.loop}];
+        LoopAttachment& attached = attachment_by_loop_[{from.node, open.loop}];
         if (attached.newer_than(from, open.attachment)) {
             return;
         }
-        attached = Attached{from.uuid, from.boot, open.attachment, stream};
+        attached = LoopAttachment{from.uuid, from.boot, open.attachment, stream};
         // The applied side answers, so that what it sends afterwards comes afterwards.
         const replica::Route route{{from.node, open.loop}, open.attachment};
-        view_.ports.apply(set_.id(), replica::OpenRoute{route, stream});
-        loops_were_braked_ = false;
+        node_view_.ports.apply(set_replica_.id(), replica::OpenRoute{route, stream});
+        has_ever_braked_loops_ = false;
     });
     std::string command;
     encode(CommandHeader{CommandKind::kHello, 0, seq},
            Hello{from.uuid, from.boot, open.loop, open.attachment}, command);
-    set_.propose(command);
+    set_replica_.propose(command);
 }
 
 void Intake::take(const Sender& from, const wire::AttachStream& attach) {
-    Attached& attached = attached_[{from.node, attach.loop}];
+    LoopAttachment& attached = attachment_by_loop_[{from.node, attach.loop}];
     if (attached.newer_than(from, attach.attachment)) {
         return;
     }
-    attached = Attached{from.uuid, from.boot, attach.attachment, attach.stream};
+    attached = LoopAttachment{from.uuid, from.boot, attach.attachment, attach.stream};
     // The welcome waits behind all that apply has to do, and would be void if the loop tried again.
-    view_.send_to_loop(from.node,
-                      wire::StreamNews{set_.id(), attach.loop, attach.attachment, {}, {}});
+    node_view_.send_to_loop(from.node,
+                      wire::StreamNews{set_replica_.id(), attach.loop, attach.attachment, {}, {}});
     const replica::Route route{{from.node, attach.loop}, attach.attachment};
-    view_.ports.apply(set_.id(), replica::AttachRoute{route, attach.stream, attach.received});
-    loops_were_braked_ = false;
+    node_view_.ports.apply(set_replica_.id(), replica::AttachRoute{route, attach.stream, attach.received});
+    has_ever_braked_loops_ = false;
 }
 
 void Intake::propose_commands(const Sender& from, wire::Commands& commands) {
     if (spread_pause_.is_paused()) {
-        paused_commands_.emplace_back(from, std::move(commands));
+        commands_held_for_spread_.emplace_back(from, std::move(commands));
         return;
     }
     drop_attachments_if_stalled();
-    const auto attached = attached_.find({from.node, commands.loop});
-    if (attached == attached_.end() || attached->second.attachment != commands.attachment ||
+    const auto attached = attachment_by_loop_.find({from.node, commands.loop});
+    if (attached == attachment_by_loop_.end() || attached->second.attachment != commands.attachment ||
         attached->second.stream != commands.stream) {
-        ++counters_.detached_commands;
-        if (attached == attached_.end()) {
-            refuse_attachment(view_, replica_, from.node, commands.loop, commands.attachment);
+        ++counters_.stale_attachment_commands;
+        if (attached == attachment_by_loop_.end()) {
+            refuse_attachment(node_view_, replica_, from.node, commands.loop, commands.attachment);
         }
         return;
     }
@@ -198,56 +198,56 @@ void Intake::propose_commands(const Sender& from, wire::Commands& commands) {
     ByteReader in(commands.frames);
     ByteReader unlogged(commands.unlogged);
     std::string_view command;
-    const SetMs arrived = set_.now();
-    order_.begin(commands.stream);
+    const SetMs arrived = set_replica_.now();
+    unlogged_order_.begin_qos0_batch(commands.stream);
     while (next_frame(in, command) && !is_stopped_by_fence(command)) {
-        take_unlogged(unlogged, command);
+        take_qos0_publishes(unlogged, command);
         take_command(command, commands.stream, arrived);
     }
-    for (; fence_.is_up() && next_frame(unlogged, command); ++counters_.unlogged_dropped) {
-        order_.remove_from_batch(command);
+    for (; cover_fence_.is_blocking_commands() && next_frame(unlogged, command); ++counters_.unlogged_dropped) {
+        unlogged_order_.remove_from_batch(command);
     }
-    take_unlogged(unlogged, {});
-    order_.end(commands.unlogged);
+    take_qos0_publishes(unlogged, {});
+    unlogged_order_.end_qos0_batch(commands.unlogged);
 }
 
-void Intake::add_cost(std::uint64_t cost) {
+void Intake::add_unapplied_cost(std::uint64_t cost) {
     replica_.add_cost(cost);
-    unapplied_.add(cost);
+    unapplied_cost_.add(cost);
 }
 
 void Intake::adjust_brake() {
-    if (!costs_.has_wide_filters()) {
+    if (!publish_costs_.has_filters_with_many_subscribers()) {
         return;
     }
     if (replica_.waiting_bytes() == 0) {
-        unapplied_.on_proposed(replica_.raft().log().last());
+        unapplied_cost_.on_proposed(replica_.raft().log().last());
     }
-    unapplied_.on_applied(replica_.applied());
+    unapplied_cost_.on_applied(replica_.applied());
     // A loop that has met the brake starts slowly, so not even the first burst is large.
-    if (!std::exchange(loops_were_braked_, true)) {
-        peer_channels_.set_overloaded(true);
+    if (!std::exchange(has_ever_braked_loops_, true)) {
+        peer_channels_.set_apply_overloaded(true);
     }
-    peer_channels_.set_overloaded(unapplied_.is_high());
+    peer_channels_.set_apply_overloaded(unapplied_cost_.exceeds_brake_threshold());
 }
 
 void Intake::update_spread_pause(std::optional<SpreadTurn> turn) {
     if (turn) {
-        spread_pause_.set_turn(*turn);
+        spread_pause_.update_spread_turn(*turn);
     }
-    const MonoMs now_ms = view_.clock.mono_ms();
-    if (spread_pause_.is_paused() && spread_pause_.try_end(now_ms, peer_channels_.is_any_receiver_silent())) {
-        for (auto& [from, commands] : std::exchange(paused_commands_, {})) {
+    const MonoMs now_ms = node_view_.clock.mono_ms();
+    if (spread_pause_.is_paused() && spread_pause_.try_end_pause(now_ms, peer_channels_.is_any_receiver_silent())) {
+        for (auto& [from, commands] : std::exchange(commands_held_for_spread_, {})) {
             propose_commands(from, commands);
         }
     }
-    if (view_.leaderless.empty() && !fence_.is_up() && spread_pause_.try_begin(now_ms)) {
+    if (node_view_.leaderless_sets.empty() && !cover_fence_.is_blocking_commands() && spread_pause_.try_begin_pause(now_ms)) {
         // Apply reports at once on a command with a number.
-        const std::uint64_t seq = set_.await([](const CommandResult&) {});
+        const std::uint64_t seq = set_replica_.await([](const CommandResult&) {});
         std::string command;
         encode(CommandHeader{CommandKind::kSpread, 0, seq},
                SpreadOrder{SpreadOrder::Action::kClose}, command);
-        set_.propose(command);
+        set_replica_.propose(command);
     }
 }
 
@@ -257,44 +257,44 @@ bool Intake::is_stopped_by_fence(std::string_view command) {
         CommandHeader header;
         if (CoverOrder order; decode_header(in, header) && decode(in, order) &&
                               order.action == CoverOrder::Action::kReturn) {
-            fence_.await_cover(order.set, order.number, view_.clock.mono_ms());
+            cover_fence_.await_handback_of_cover(order.set, order.number, node_view_.clock.mono_ms());
         }
     }
-    return fence_.is_up();
+    return cover_fence_.is_blocking_commands();
 }
 
 // A frame from before may hold a publish that its loop has since given to the partner.
 void Intake::drop_attachments() {
     std::map<std::pair<NodeId, wire::LoopId>, wire::Attachment> in_order;
-    for (const auto& [loop, attached] : attached_) {
+    for (const auto& [loop, attached] : attachment_by_loop_) {
         in_order.emplace(loop, attached.attachment);
     }
     if (!CAUSEWAY_BUG(kWithdrawnBehindCopy)) {
-        attached_.clear();
+        attachment_by_loop_.clear();
     }
     for (const auto& [loop, attachment] : in_order) {
-        refuse_attachment(view_, replica_, loop.first, loop.second, attachment);
+        refuse_attachment(node_view_, replica_, loop.first, loop.second, attachment);
     }
 }
 
 // Its sockets may be read before that of the partner.
 void Intake::drop_attachments_if_stalled() {
     constexpr MonoMs kStallMs = 2'000;
-    const MonoMs now_ms = view_.clock.mono_ms();
-    if (now_ms - std::exchange(awake_at_, now_ms) >= kStallMs && view_.leaders.size() > 1) {
+    const MonoMs now_ms = node_view_.clock.mono_ms();
+    if (now_ms - std::exchange(lane_last_ran_at_, now_ms) >= kStallMs && node_view_.leader_by_set.size() > 1) {
         drop_attachments();
     }
 }
 
 void Intake::take(const Sender& from, wire::ReadRecords& read) {
-    const auto attached = attached_.find({from.node, read.loop});
-    if (attached == attached_.end()) {
-        refuse_attachment(view_, replica_, from.node, read.loop, read.attachment);
+    const auto attached = attachment_by_loop_.find({from.node, read.loop});
+    if (attached == attachment_by_loop_.end()) {
+        refuse_attachment(node_view_, replica_, from.node, read.loop, read.attachment);
         return;
     }
     if (attached->second.attachment == read.attachment) {
         const replica::Route route{{from.node, read.loop}, read.attachment};
-        view_.ports.apply(set_.id(),
+        node_view_.ports.apply(set_replica_.id(),
                           replica::ReadRecords{route, read.question, std::move(read.query)});
     }
 }
@@ -313,28 +313,28 @@ void Intake::take_command(std::string_view command, StreamId stream, SetMs arriv
         return;
     }
     ++counters_.commands;
-    if (view_.disk_low && takes_space(header.kind, in)) {
+    if (node_view_.disk_low && takes_space(header.kind, in)) {
         add_refusal(header, in, replica_.open_entry(arrived));
     } else if (header.kind == CommandKind::kPublish) {
         add_publish(command, in, arrived);
     } else if (CoverOrder order; header.kind == CommandKind::kCover && decode(in, order)) {
         if (order.action == CoverOrder::Action::kAsk &&
-            is_leaderless(order.set, view_, peer_channels_)) {
+            is_leaderless(order.set, node_view_, peer_channels_)) {
             order.action = CoverOrder::Action::kBegin;
         }
         frame_in_place(replica_.open_entry(arrived),
                        [&](std::string& out) { encode(header, order, out); });
     } else if (header.kind == CommandKind::kCursor) {
-        const std::string routed = route_advance(command, router(), date_of(set_));
-        declarations_.propose_streams();
+        const std::string routed = run_rules_on_cursor_advance(command, router(), date_of(set_replica_));
+        declarations_.propose_declared_streams();
         append_frame(routed, replica_.open_entry(arrived));
     } else {
-        if (prefixes_.should_sample() && takes_space(header.kind, in)) {
-            prefixes_.tally_other_command();
+        if (prefix_sampler_.should_sample() && takes_space(header.kind, in)) {
+            prefix_sampler_.tally_other_command();
         }
         const auto client = client_of(header.kind, in);
         append_frame(command,
-                     client ? order_.open_entry(*client, arrived) : replica_.open_entry(arrived));
+                     client ? unlogged_order_.open_entry(*client, arrived) : replica_.open_entry(arrived));
         for (const trace::Mark& mark : marks_of(header.kind, in)) {
             replica_.steps().add(mark);
         }
@@ -346,20 +346,20 @@ void Intake::add_publish(std::string_view command, ByteReader fields, SetMs arri
     ++counters_.publishes;
     Publish publish;
     const bool sound = decode(fields, publish);
-    prefixes_.count(publish);
-    outputs_ = publish.outputs;  // a device's request, which its gateway has read
+    prefix_sampler_.count_publish(publish);
+    rule_outputs_buffer_ = publish.outputs;  // a device's request, which its gateway has read
     std::uint64_t rule_version = 0;
     if (sound && is_for_rules(router(), publish)) {
-        rule_version = router().route(publish, date_of(set_), outputs_);
-        declarations_.propose_streams();
+        rule_version = router().route(publish, date_of(set_replica_), rule_outputs_buffer_);
+        declarations_.propose_declared_streams();
     }
-    std::string& entry = order_.open_entry(UnloggedOrder::key_of(publish.client_id), arrived);
+    std::string& entry = unlogged_order_.open_entry(Qos0CommandOrder::key_of(publish.client_id), arrived);
     frame_in_place(entry, [&](std::string& out) {
-        const bool has_more = outputs_.size() != publish.outputs.size();
-        append_routed_publish(command, has_more ? outputs_ : std::string_view(), rule_version, out,
-                              view_.keeps_for_campus, holder_to_log(publish, outputs_));
+        const bool has_more = rule_outputs_buffer_.size() != publish.outputs.size();
+        append_routed_publish(command, has_more ? rule_outputs_buffer_ : std::string_view(), rule_version, out,
+                              node_view_.logs_senders_for_campus, holder_to_log(publish, rule_outputs_buffer_));
     });
-    add_cost(costs_.cost_of(publish.topic, outputs_));
+    add_unapplied_cost(publish_costs_.cost_of(publish.topic, rule_outputs_buffer_));
     if (const auto mark = trace::mark_in(publish.body)) {
         replica_.steps().add(*mark);
     }
@@ -367,7 +367,7 @@ void Intake::add_publish(std::string_view command, ByteReader fields, SetMs arri
 
 // No message of a run is traced. On a low disk each is refused by itself.
 void Intake::add_run(const CommandHeader& header, const PublishRun& run, SetMs arrived) {
-    if (view_.disk_low) {
+    if (node_view_.disk_low) {
         std::string single;
         for (RunReader reader(header, run); reader.next(); single.clear()) {
             encode(reader.header(), reader.publish(), single);
@@ -375,18 +375,18 @@ void Intake::add_run(const CommandHeader& header, const PublishRun& run, SetMs a
         }
         return;
     }
-    RunRouter parts(router(), costs_, header, run);
+    RunRuleEvaluator parts(router(), publish_costs_, header, run);
     while (!parts.done()) {
-        const std::size_t count = parts.route_part(date_of(set_), outputs_, &prefixes_);
+        const std::size_t count = parts.evaluate_rules_for_next_part(date_of(set_replica_), rule_outputs_buffer_, &prefix_sampler_);
         if (count == 0) {
             break;
         }
-        declarations_.propose_streams();
+        declarations_.propose_declared_streams();
         counters_.commands += count;
         counters_.publishes += count;
-        frame_in_place(order_.open_entry(UnloggedOrder::key_of(run.client_id), arrived),
-                       [&](std::string& out) { parts.append_part(out, view_.keeps_for_campus); });
-        add_cost(parts.part_cost());
+        frame_in_place(unlogged_order_.open_entry(Qos0CommandOrder::key_of(run.client_id), arrived),
+                       [&](std::string& out) { parts.append_command_for_part(out, node_view_.logs_senders_for_campus); });
+        add_unapplied_cost(parts.part_apply_cost());
     }
 }
 
@@ -408,7 +408,7 @@ void Intake::add_refusal(const CommandHeader& header, ByteReader fields, std::st
 
 // Routes the QoS 0 publishes that were sent before `next`, or all, so that what they retain does
 // not undo a later publish. Those of older gateways have no place, and go behind all commands.
-void Intake::take_unlogged(ByteReader& unlogged, std::string_view next) {
+void Intake::take_qos0_publishes(ByteReader& unlogged, std::string_view next) {
     if (unlogged.at_end()) {
         return;
     }
@@ -421,14 +421,14 @@ void Intake::take_unlogged(ByteReader& unlogged, std::string_view next) {
     std::string_view command;
     while (next_frame(ahead, command) && (next.empty() || comes_before(command))) {
         ++counters_.unlogged;
-        route_unlogged(command);
+        route_qos0_publish(command);
         unlogged = ahead;
     }
 }
 
 // What is owed to a queue or sink is logged, and subscribers do not wait for that. What is retained
 // they get from the log, unless that has no room for it.
-void Intake::route_unlogged(std::string_view command) {
+void Intake::route_qos0_publish(std::string_view command) {
     CommandHeader header;
     Publish publish;
     if (!decode_without_tags(command, header, publish)) {
@@ -439,73 +439,76 @@ void Intake::route_unlogged(std::string_view command) {
                                     !(decode_header(fields, header) && decode(fields, publish))) {
         return;
     }
-    prefixes_.count(publish);
-    outputs_.clear();
+    prefix_sampler_.count_publish(publish);
+    rule_outputs_buffer_.clear();
     if (for_rules) {
-        publish.rule_version = router().route(publish, date_of(set_), outputs_);
-        declarations_.propose_streams();
+        publish.rule_version = router().route(publish, date_of(set_replica_), rule_outputs_buffer_);
+        declarations_.propose_declared_streams();
     }
-    const UnloggedOrder::Keys client{UnloggedOrder::key_of(publish.client_id), publish.epoch};
+    const Qos0CommandOrder::Keys client{Qos0CommandOrder::key_of(publish.client_id), publish.epoch};
     // The log also decides about what is rejected, which so reaches no subscriber.
-    publish.qos0.live = is_rejected(outputs_) ||
-                        (publish.retain && !view_.disk_low && !CAUSEWAY_BUG(kRetainBehindDelivery));
+    publish.qos0.live = is_rejected(rule_outputs_buffer_) ||
+                        (publish.retain && !node_view_.disk_low && !CAUSEWAY_BUG(kRetainBehindDelivery));
     if (!publish.qos0.live) {
-        order_.place_publish(client, command);
+        unlogged_order_.defer_publish_if_needed(client, command);
     }
-    if (outputs_.empty() && !publish.retain) {
+    if (rule_outputs_buffer_.empty() && !publish.retain) {
         return;
     }
     const auto mark = trace::mark_in(publish.body);
-    if (view_.disk_low) {
+    if (node_view_.disk_low || is_rejected(rule_outputs_buffer_)) {
+        node_view_.router.note_refused_qos0(publish.client_id, rule_outputs_buffer_, node_view_.clock.mono_ms());
+    }
+    if (node_view_.disk_low) {
         if (mark) {
             replica_.steps().refused(*mark, kDiskNearlyFull);
         }
         ++counters_.refused_disk;
         if (publish.qos0.live) {  // Only an entry gives its gateway the credit back.
-            frame_in_place(order_.open_entry(client[0], set_.now()), [](std::string& out) {
+            frame_in_place(unlogged_order_.open_entry(client[0], set_replica_.now()), [](std::string& out) {
                 encode(CommandHeader{}, Refused{ResultCode::kQuotaExceeded}, out);
             });
-            order_.remove_logged_publish(command);
+            unlogged_order_.remove_logged_publish(command);
         }
         return;
     }
-    const std::string holder = holder_to_log(publish, outputs_);
+    const std::string holder = holder_to_log(publish, rule_outputs_buffer_);
     if (!holder.empty()) {
         publish.holder = holder;
     }
-    publish.outputs = outputs_;
+    publish.outputs = rule_outputs_buffer_;
     publish.outputs_only = true;
     publish.epoch = publish.qos0.live ? publish.epoch : 0;
-    if (!publish.retain || !view_.keeps_for_campus) {
+    if (!publish.retain || !node_view_.logs_senders_for_campus) {
         publish.username = {};
         publish.peer_host = {};
         publish.device = {};
     }
     frame_in_place(
-        publish.qos0.live ? order_.open_entry(client[0], set_.now()) : replica_.open_entry(set_.now()),
+        publish.qos0.live ? unlogged_order_.open_entry(client[0], set_replica_.now()) : replica_.open_entry(set_replica_.now()),
         [&](std::string& out) { encode(CommandHeader{}, publish, out); });
-    add_cost(costs_.cost_of(publish.qos0.live ? publish.topic : std::string_view(), outputs_));
+    add_unapplied_cost(publish_costs_.cost_of(publish.qos0.live ? publish.topic : std::string_view(), rule_outputs_buffer_));
     if (publish.qos0.live) {
-        order_.remove_logged_publish(command);
+        unlogged_order_.remove_logged_publish(command);
     }
     if (mark) {
         replica_.steps().add(*mark);
     }
 }
 
-bool Intake::propose_self_item(const state::SelfItem& item) {
+bool Intake::propose_will_or_event(const state::SelfItem& item) {
     SelfPublish command;
     command.n = item.n;
-    outputs_.clear();
-    command.rule_version = item.event.empty() ? route_self(router(), item, date_of(set_), outputs_)
-                                              : route_event(view_.router, item, set_, outputs_);
+    rule_outputs_buffer_.clear();
+    command.rule_version = item.event.empty() ? route_self(router(), item, date_of(set_replica_), rule_outputs_buffer_)
+                                              : route_event(node_view_.router, item, set_replica_, rule_outputs_buffer_);
     if (is_original(item.event)) {
-        capturing_.append_captures_of_redrive(item.topic, outputs_);
+        capturing_router_.append_captures_of_redrive(item.topic, rule_outputs_buffer_);
     }
-    command.outputs = outputs_;
-    declarations_.propose_streams();
-    set_.propose_own(command);
-    replica_.add_cost(costs_.cost_of({}, outputs_));
+    command.outputs = rule_outputs_buffer_;
+    declarations_.propose_declared_streams();
+    set_replica_.propose_own(command);
+    replica_.add_cost(publish_costs_.cost_of({}, rule_outputs_buffer_));
     return command.rule_version != 0 || !item.event.empty();
 }
 

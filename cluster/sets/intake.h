@@ -38,10 +38,10 @@ struct SetCounters {
     std::uint64_t commands = 0;
     std::uint64_t publishes = 0;
     std::uint64_t unlogged = 0;
-    std::uint64_t unlogged_dropped = 0;  // for other sets, or from them
+    std::uint64_t unlogged_dropped = 0;  // It counts QoS 0 that was dropped between sets.
     std::uint64_t refused_disk = 0;
     std::uint64_t braked_ms = 0;
-    std::uint64_t detached_commands = 0;  // of an attachment that a newer one replaced
+    std::uint64_t stale_attachment_commands = 0;
     std::uint64_t gateways_down = 0;
 };
 
@@ -55,14 +55,15 @@ public:
         SetReplica& set;
         NodeView& view;
         replica::Replica& replica;
-        UnloggedOrder& order;
+        Qos0CommandOrder& order;
         CoverFence& fence;
         PublishCosts& costs;
         CapturingRouter& capturing;
         SetCounters& counters;
-        MonoMs& awake_at;  // when the lane was last seen to run, also before this leadership
+        MonoMs& lane_last_ran_at;  // The replica keeps it across changes of leader.
     };
-    Intake(const Dependencies& uses, PeerChannels& peer_channels, Declarations& declarations);
+    Intake(const Dependencies& uses, PeerChannels& peer_channels,
+           ConfigurationProposer& declarations);
 
     void take(const Sender& from, const wire::OpenStream& open);
     void take(const Sender& from, const wire::AttachStream& attach);
@@ -70,7 +71,7 @@ public:
     // SetReplica calls these two when their input is next in the order of proposals.
     void propose_commands(const Sender& from, wire::Commands& commands);
     // Proposes a will or an event with the outputs of its rules. Returns true if rules ran.
-    bool propose_self_item(const state::SelfItem& item);
+    bool propose_will_or_event(const state::SelfItem& item);
 
     // Makes all gateway loops attach anew and resend the commands that they still have.
     void drop_attachments();
@@ -82,10 +83,10 @@ public:
     void update_spread_pause(std::optional<SpreadTurn> turn = {});
     // Brakes the publishers while costly publishes wait for apply. Call after each drain.
     void adjust_brake();
-    PrefixSampler& prefixes() { return prefixes_; }
+    PrefixSampler& prefix_sampler() { return prefix_sampler_; }
 
 private:
-    struct Attached {
+    struct LoopAttachment {
         // `uuid` and `boot` name the process that attached, whose attachments count upwards.
         std::uint64_t uuid = 0;
         std::uint64_t boot = 0;
@@ -105,32 +106,32 @@ private:
     void add_publish(std::string_view command, ByteReader fields, SetMs arrived);
     void add_run(const CommandHeader& header, const PublishRun& run, SetMs arrived);
     void add_refusal(const CommandHeader& header, ByteReader fields, std::string& entry);
-    void add_cost(std::uint64_t cost);
-    void take_unlogged(ByteReader& unlogged, std::string_view next);
-    void route_unlogged(std::string_view command);
+    void add_unapplied_cost(std::uint64_t cost);
+    void take_qos0_publishes(ByteReader& unlogged, std::string_view next);
+    void route_qos0_publish(std::string_view command);
     // Returns the router of the rules, with the captures of streams.
-    Router& router() { return capturing_.effective_router(); }
+    Router& router() { return capturing_router_.effective_router(); }
 
-    SetReplica& set_;
-    NodeView& view_;
+    SetReplica& set_replica_;
+    NodeView& node_view_;
     replica::Replica& replica_;
-    UnloggedOrder& order_;
-    CoverFence& fence_;
-    PublishCosts& costs_;
-    CapturingRouter& capturing_;
+    Qos0CommandOrder& unlogged_order_;
+    CoverFence& cover_fence_;
+    PublishCosts& publish_costs_;
+    CapturingRouter& capturing_router_;
     SetCounters& counters_;
-    MonoMs& awake_at_;
+    MonoMs& lane_last_ran_at_;
     PeerChannels& peer_channels_;
-    Declarations& declarations_;
+    ConfigurationProposer& declarations_;
     // The newest attachment of each gateway loop, by {node, loop}.
-    absl::flat_hash_map<std::pair<NodeId, wire::LoopId>, Attached> attached_;
+    absl::flat_hash_map<std::pair<NodeId, wire::LoopId>, LoopAttachment> attachment_by_loop_;
     SpreadPause spread_pause_;
     std::vector<std::pair<Sender, wire::Commands>>
-        paused_commands_;  // bounded by the gateways' windows
-    PrefixSampler prefixes_;
-    UnappliedCost unapplied_;
-    bool loops_were_braked_ = false;  // All attached loops were braked once.
-    std::string outputs_;
+        commands_held_for_spread_;  // The gateways' send windows bound its size.
+    PrefixSampler prefix_sampler_;
+    UnappliedCost unapplied_cost_;
+    bool has_ever_braked_loops_ = false;
+    std::string rule_outputs_buffer_;
 };
 
 }  // namespace causeway::node

@@ -14,44 +14,44 @@ void add_counters(SetCounters& sum, const SetCounters& one) {
     sum.unlogged_dropped += one.unlogged_dropped;
     sum.refused_disk += one.refused_disk;
     sum.braked_ms += one.braked_ms;
-    sum.detached_commands += one.detached_commands;
+    sum.stale_attachment_commands += one.stale_attachment_commands;
     sum.gateways_down += one.gateways_down;
 }
 
 Lane::Lane(const CoreOptions& options, std::size_t index, NodeView view, LaneMail& mail)
-    : options_(options), index_(index), view_(std::move(view)), mail_(mail) {
-    view_.self = options.self;
-    view_.slots = options.slots;
+    : options_(options), lane_index_(index), node_view_(std::move(view)), mail_(mail) {
+    node_view_.self = options.self;
+    node_view_.founding_slot_map = options.slots;
     for (const GroupId set : options.sets) {
-        view_.leaders[set] = LeaderIs{set, NodeId{}, Term{}};
+        node_view_.leader_by_set[set] = LeaderIs{set, NodeId{}, Term{}};
     }
-    senders_[options.self] = Sender{options.self, options.uuid, options.boot};
+    sender_by_node_[options.self] = Sender{options.self, options.uuid, options.boot};
 }
 
 SetReplica& Lane::add_set(const replica::ReplicaOptions& options, const raft::Start& start,
                           const raft::LogReader& reader, const state::Machine& machine) {
     replica::ReplicaOptions with = options;
-    // A follower's outputs reach nobody, so it may learn of commits late, which saves messages.
+    // No client waits for a follower's apply, so it may learn of commits late, saving messages.
     with.raft.announce_commit_at_tick = true;
-    sets_[options.group] = std::make_unique<SetReplica>(with, start, reader, view_, machine);
-    divide_send_window();
+    sets_[options.group] = std::make_unique<SetReplica>(with, start, reader, node_view_, machine);
+    divide_raft_send_window();
     return *find_set(options.group);
 }
 
 // The sets share one link to each node, and a link whose queue overflows is reset.
-void Lane::divide_send_window() {
+void Lane::divide_raft_send_window() {
     constexpr std::size_t kAllWindowsBytes = 32U << 20;
     for (const auto& [id, held] : sets_) {
         held->replica().narrow_window(kAllWindowsBytes /
-                                      std::max(view_.leaders.size(), sets_.size()));
+                                      std::max(node_view_.leader_by_set.size(), sets_.size()));
     }
 }
 
 void Lane::remove_set(GroupId id) {
-    sets_.at(id)->campus().end();
-    add_counters(counters_of_removed_, sets_.at(id)->counters());
+    sets_.at(id)->campus().on_replica_removed();
+    add_counters(counters_of_removed_sets_, sets_.at(id)->counters());
     sets_.erase(id);
-    with_work_.erase(id);
+    sets_with_work_.erase(id);
 }
 
 SetReplica* Lane::find_set(GroupId id) {
@@ -59,17 +59,17 @@ SetReplica* Lane::find_set(GroupId id) {
     if (found == sets_.end()) {
         return nullptr;
     }
-    with_work_.insert(id);
+    sets_with_work_.insert(id);
     return found->second.get();
 }
 
 const Lane::Sets& Lane::sets() {
-    all_have_work_ = true;
+    all_sets_have_work_ = true;
     return sets_;
 }
 
 SetCounters Lane::counters() const {
-    SetCounters sum = counters_of_removed_;
+    SetCounters sum = counters_of_removed_sets_;
     for (const auto& [id, held] : sets_) {
         add_counters(sum, held->counters());
     }
@@ -88,11 +88,11 @@ bool Lane::has_outdated_replica_on(NodeId peer) const {
 
 void Lane::on_tick() {
     constexpr MonoMs kWatchMs = 1'000;
-    const MonoMs now = view_.clock.mono_ms();
-    const bool beats = now - heartbeat_at_ >= options_.ping_ms;
-    const bool watches = now - streams_listed_at_ >= kWatchMs;
-    heartbeat_at_ = beats ? now : heartbeat_at_;
-    streams_listed_at_ = watches ? now : streams_listed_at_;
+    const MonoMs now = node_view_.clock.mono_ms();
+    const bool beats = now - last_heartbeat_at_ >= options_.ping_ms;
+    const bool watches = now - command_channels_listed_at_ >= kWatchMs;
+    last_heartbeat_at_ = beats ? now : last_heartbeat_at_;
+    command_channels_listed_at_ = watches ? now : command_channels_listed_at_;
     for (const auto& [id, held] : sets()) {
         held->tick(now);
         if (beats) {
@@ -100,10 +100,10 @@ void Lane::on_tick() {
             broadcast_slow_entries(*held);
         }
         if (watches && held->serving()) {
-            view_.ports.list_streams(id);
+            node_view_.ports.list_streams(id);
         }
     }
-    broadcast_changes();
+    broadcast_queue_and_record_changes();
 }
 
 void Lane::broadcast_slow_entries(const SetReplica& set) {
@@ -111,31 +111,31 @@ void Lane::broadcast_slow_entries(const SetReplica& set) {
     const wire::SlowEntries slow{set.id(),
                                  set.replica().log_watch().slow_entry_ticks() * kMsPerTick};
     if (slow.delay_ms != 0) {
-        view_.ports.tell_loops(slow);
+        node_view_.ports.tell_loops(slow);
         mail_.to_core([slow](Core& core) { core.send_to_all(slow); });
     }
 }
 
 // Consumers and devices may be on any node, so all nodes get the changes, once per tick.
-void Lane::broadcast_changes() {
-    constexpr std::size_t kNames = 256;  // of a frame: 32 KiB at most
-    while (!view_.pending_broadcast.ready_queues.empty()) {
+void Lane::broadcast_queue_and_record_changes() {
+    constexpr std::size_t kNames = 256;  // So many names keep a frame within 32 KiB.
+    while (!node_view_.pending_broadcast.ready_queues.empty()) {
         wire::QueuesReady ready;
-        while (!view_.pending_broadcast.ready_queues.empty() && ready.queues.size() < kNames) {
+        while (!node_view_.pending_broadcast.ready_queues.empty() && ready.queues.size() < kNames) {
             ready.queues.push_back(
-                std::move(view_.pending_broadcast.ready_queues
-                              .extract(view_.pending_broadcast.ready_queues.begin())
+                std::move(node_view_.pending_broadcast.ready_queues
+                              .extract(node_view_.pending_broadcast.ready_queues.begin())
                               .value()));
         }
-        if (senders_.size() > 1) {
+        if (sender_by_node_.size() > 1) {
             mail_.to_core(
                 [frame = wire::Frame(std::move(ready))](Core& core) { core.send_to_all(frame); });
         }
     }
-    for (auto& [set, changed] : std::exchange(view_.pending_broadcast.changed_records, {})) {
+    for (auto& [set, changed] : std::exchange(node_view_.pending_broadcast.changed_records, {})) {
         wire::RecordsChanged told{set, changed.index, {}};
         told.keys.assign(changed.keys.begin(), changed.keys.end());
-        view_.ports.tell_loops(told);
+        node_view_.ports.tell_loops(told);
         mail_.to_core(
             [frame = wire::Frame(std::move(told))](Core& core) { core.send_to_all(frame); });
     }
@@ -153,7 +153,7 @@ void Lane::on_applied(replica::Applied& applied) {
     }
 }
 
-void Lane::on_streams(GroupId set, std::vector<state::LiveStream> streams) {
+void Lane::on_command_channels_listed(GroupId set, std::vector<state::LiveStream> streams) {
     SetReplica* led = find_set(set);
     std::erase_if(streams, [this](const state::LiveStream& stream) {
         return stream.node == options_.uuid && stream.boot == options_.boot;
@@ -165,32 +165,32 @@ void Lane::on_streams(GroupId set, std::vector<state::LiveStream> streams) {
 }
 
 void Lane::end_turn() {
-    if (view_.batching.propose_at != Batching::kNever &&
-        view_.batching.propose_at <= view_.clock.mono_ms()) {
-        view_.batching.propose_at = Batching::kNever;
-        all_have_work_ = true;
+    if (node_view_.batching.delayed_entries_due_at != EntryBatching::kNever &&
+        node_view_.batching.delayed_entries_due_at <= node_view_.clock.mono_ms()) {
+        node_view_.batching.delayed_entries_due_at = EntryBatching::kNever;
+        all_sets_have_work_ = true;
     }
-    const absl::btree_set<GroupId> with_work = std::exchange(with_work_, {});
-    if (std::exchange(all_have_work_, false)) {
+    const absl::btree_set<GroupId> with_work = std::exchange(sets_with_work_, {});
+    if (std::exchange(all_sets_have_work_, false)) {
         for (const auto& [id, held] : sets_) {
-            drain(*held);
+            drain_replica(*held);
         }
         return;
     }
     for (const GroupId id : with_work) {
-        drain(*sets_.at(id));
+        drain_replica(*sets_.at(id));
     }
 }
 
-void Lane::drain(SetReplica& set) {
+void Lane::drain_replica(SetReplica& set) {
     set.drain();
     const LeaderIs leader = set.leader();
     const Term term = leader.node ? leader.term : Term{};
-    if (std::exchange(led_terms_[set.id()], term) == term) {
+    if (std::exchange(term_by_led_set_[set.id()], term) == term) {
         return;
     }
-    with_work_.insert(set.id());  // A new leader has made proposals while it was drained.
-    if (leader.node || view_.leader_of(set.id()).node == options_.self) {
+    sets_with_work_.insert(set.id());  // A new leader has made proposals while it was drained.
+    if (leader.node || node_view_.leader_of(set.id()).node == options_.self) {
         on_leader(leader);
     }
     mail_.to_core([leader](Core& core) { core.on_led(leader); });
@@ -199,17 +199,17 @@ void Lane::drain(SetReplica& set) {
 // --- peers -------------------------------------------------------------------------------------
 
 void Lane::on_leader(const LeaderIs& leader) {
-    const LeaderIs known = view_.leader_of(leader.set);
+    const LeaderIs known = node_view_.leader_of(leader.set);
     if (leader.term < known.term) {
         return;
     }
-    if (view_.leaders.insert_or_assign(leader.set, leader).second) {
-        divide_send_window();
+    if (node_view_.leader_by_set.insert_or_assign(leader.set, leader).second) {
+        divide_raft_send_window();
     }
     if (leader.node && (leader.node != known.node || leader.term != known.term)) {
         for (const auto& [id, held] : sets()) {
             if (id != leader.set && held->serving()) {
-                held->leadership()->peer_channels.retry(leader.set);
+                held->leadership()->peer_channels.resend_to_new_leader(leader.set);
             }
         }
     }
@@ -222,8 +222,8 @@ void Lane::on_connected(NodeId peer) {
 }
 
 void Lane::on_peer_up(const Sender& peer, std::uint32_t level) {
-    view_.levels[peer.node] = level;
-    if (std::exchange(senders_[peer.node], peer).boot == peer.boot) {
+    node_view_.level_by_linked_peer[peer.node] = level;
+    if (std::exchange(sender_by_node_[peer.node], peer).boot == peer.boot) {
         return;
     }
     // The peer has restarted, so all its further messages come from a new process.
@@ -233,15 +233,15 @@ void Lane::on_peer_up(const Sender& peer, std::uint32_t level) {
 }
 
 void Lane::on_peer_down(NodeId peer) {
-    view_.levels.erase(peer);
+    node_view_.level_by_linked_peer.erase(peer);
     for (const auto& [id, held] : sets()) {
         held->replica().report_disconnected(peer);
     }
 }
 
-Sender Lane::sender(NodeId node) const {
-    const auto found = senders_.find(node);
-    return found == senders_.end() ? Sender{node, 0, 0} : found->second;
+Sender Lane::sender_identity_of(NodeId node) const {
+    const auto found = sender_by_node_.find(node);
+    return found == sender_by_node_.end() ? Sender{node, 0, 0} : found->second;
 }
 
 // --- frames ------------------------------------------------------------------------------------
@@ -259,31 +259,33 @@ void Lane::take(NodeId from, wire::RaftFrame& frame) {
 
 void Lane::take(NodeId from, wire::PeerItems& items) {
     // Items may reveal a new leader before its ping does. Frames of the old one are stale then.
-    const auto known = view_.leaders.find(items.from);
-    if (known != view_.leaders.end() && items.term > known->second.term) {
+    const auto known = node_view_.leader_by_set.find(items.from);
+    if (known != node_view_.leader_by_set.end() && items.term > known->second.term) {
         on_leader(LeaderIs{items.from, from, items.term});
     }
     if (SetReplica* to = find_set(items.to)) {
-        to->take(sender(from), items);
+        to->take(sender_identity_of(from), items);
     }
 }
 
 template <typename Message>
 void Lane::take(NodeId from, Message& message) {
     if constexpr (kIsCommandChannelFrame<Message>) {
-        const Sender who = sender(from);
+        const Sender who = sender_identity_of(from);
         if (SetReplica* to = find_set(message.set); to != nullptr && who.uuid != 0) {
             if constexpr (kIsOneOf<Message, wire::Commands>) {
                 to->take(who, message);
             } else if (Leadership* leadership = to->leadership()) {
                 leadership->intake.take(who, message);
             } else {
-                refuse_attachment(view_, to->replica(), who.node, message.loop, message.attachment);
+                refuse_attachment(node_view_, to->replica(), who.node, message.loop,
+                                  message.attachment);
             }
         }
     } else if constexpr (kIsOneOf<Message, wire::SnapshotChunk>) {
         if (SetReplica* to = find_set(message.group)) {
-            to->snapshots().take(from, message, view_.snapshot_capacity.accepts_chunks);
+            to->snapshots().take(from, message,
+                                 node_view_.disk_pressure.has_space_for_snapshot_chunks);
         }
     } else if constexpr (kIsOneOf<Message, wire::SnapshotAck>) {
         if (SetReplica* to = find_set(message.group)) {
@@ -297,7 +299,7 @@ void Lane::take(NodeId from, Message& message) {
         if (SetReplica* to = find_set(message.parent)) {
             to->take(from, message);
         } else {
-            view_.ports.send(from, wire::ParentEntries{message.child, message.after});
+            node_view_.ports.send(from, wire::ParentEntries{message.child, message.after});
         }
     } else if constexpr (kIsOneOf<Message, wire::ParentEntries>) {
         if (SetReplica* to = find_set(message.child)) {

@@ -35,12 +35,14 @@ public:
     using Sets = std::map<GroupId, std::unique_ptr<SetReplica>>;
     [[nodiscard]] const Sets& sets();
     [[nodiscard]] const Sets& sets() const { return sets_; }
-    [[nodiscard]] std::size_t index() const { return index_; }
+    [[nodiscard]] std::size_t index() const { return lane_index_; }
     // Returns whether the set runs on this lane whenever the node holds it.
-    [[nodiscard]] bool owns(GroupId set) const { return options_.lane_of(set) == index_; }
+    [[nodiscard]] bool is_lane_of(GroupId set) const {
+        return options_.lane_of(set) == lane_index_;
+    }
     // Returns the sums over all replicas, including those that were removed.
     [[nodiscard]] SetCounters counters() const;
-    [[nodiscard]] NodeView& view() { return view_; }
+    [[nodiscard]] NodeView& view() { return node_view_; }
     void to_core(LaneMail::CoreTask task) { mail_.to_core(std::move(task)); }
     // Returns whether a replica on `peer` is stalled because its program lacks the set's level.
     [[nodiscard]] bool has_outdated_replica_on(NodeId peer) const;
@@ -51,10 +53,10 @@ public:
     void on_frame(NodeId from, wire::Frame& frame);
     void on_appended(GroupId set, std::uint64_t seq);
     void on_applied(replica::Applied& applied);
-    // Takes the answer to Ports::list_streams(), which a leader asks for every second.
-    void on_streams(GroupId set, std::vector<state::LiveStream> streams);
+    // Takes the set's live command channels, which its leader asks apply for every second.
+    void on_command_channels_listed(GroupId set, std::vector<state::LiveStream> streams);
     // Does what the sets with work ask for. Call once at the end of each turn, and let there be one
-    // at Batching::propose_at.
+    // at EntryBatching::delayed_entries_due_at.
     void end_turn();
 
     // --- from Core -----------------------------------------------------------------------------
@@ -70,24 +72,24 @@ private:
     void take(NodeId from, wire::PeerItems& items);
     template <typename Message>
     void take(NodeId from, Message& message);
-    [[nodiscard]] Sender sender(NodeId node) const;
-    void divide_send_window();
-    void broadcast_changes();
+    [[nodiscard]] Sender sender_identity_of(NodeId node) const;
+    void divide_raft_send_window();
+    void broadcast_queue_and_record_changes();
     void broadcast_slow_entries(const SetReplica& set);
-    void drain(SetReplica& set);
+    void drain_replica(SetReplica& set);
 
     CoreOptions options_;
-    std::size_t index_;
-    NodeView view_;
+    std::size_t lane_index_;
+    NodeView node_view_;
     LaneMail& mail_;
     Sets sets_;
-    absl::btree_set<GroupId> with_work_;
-    bool all_have_work_ = false;
-    std::map<GroupId, Term> led_terms_;  // the sets led here, as last reported to Core
-    SetCounters counters_of_removed_;
-    std::map<NodeId, Sender> senders_;
-    MonoMs heartbeat_at_ = 0;
-    MonoMs streams_listed_at_ = 0;
+    absl::btree_set<GroupId> sets_with_work_;
+    bool all_sets_have_work_ = false;
+    std::map<GroupId, Term> term_by_led_set_;  // It is what the lane last reported to Core.
+    SetCounters counters_of_removed_sets_;
+    std::map<NodeId, Sender> sender_by_node_;
+    MonoMs last_heartbeat_at_ = 0;
+    MonoMs command_channels_listed_at_ = 0;
 };
 
 void add_counters(SetCounters& sum, const SetCounters& one);

@@ -18,15 +18,15 @@ namespace causeway::node {
 
 struct CoreOptions {
     NodeId self;
-    std::uint64_t uuid = 0;  // random, of the data directory
+    std::uint64_t uuid = 0;  // This random number identifies the data directory.
     std::uint64_t boot = 0;
-    std::vector<GroupId> sets;  // with which the cluster was founded; splits add others
-    std::size_t nodes = 1;      // of the whole cluster
+    std::vector<GroupId> sets;  // The cluster was founded with these; splits add others.
+    std::size_t nodes = 1;      // The whole cluster has this many nodes.
     std::size_t lanes = 1;
-    SlotMap slots;  // of the founding sets
+    SlotMap slots;  // It maps the slots to the founding sets.
     MonoMs ping_ms = 500;
-    MonoMs gateway_silence_ms = 8'000;  // a gateway this silent is dead (INV-dead-gateway)
-    MonoMs gateway_gone_ms = 2'000;     // a gateway is dead this long after its connection closed
+    MonoMs gateway_silence_ms = 8'000;           // a gateway this silent is dead (INV-dead-gateway)
+    MonoMs gateway_disconnect_grace_ms = 2'000;  // It counts from the close of the link.
 
     // Gives a set the same lane as long as the process lives; any thread. Empty: round robin.
     std::function<std::size_t(GroupId)> pick_lane{};
@@ -78,10 +78,10 @@ public:
     using CoreTask = absl::AnyInvocable<void(Core&)>;
 
     virtual ~LaneMail() = default;
-    // Call both on the core loop. Effect of frame_to_lane(): Lane::on_frame().
+    // Call both on the core loop. frame_to_lane() has the lane run Lane::on_frame().
     virtual void to_lane(std::size_t lane, LaneTask task) = 0;
     virtual void frame_to_lane(std::size_t lane, NodeId from, wire::Frame& frame) = 0;
-    // Any thread.
+    // Runs `task` on the core loop. Any thread may call this.
     virtual void to_core(CoreTask task) = 0;
 };
 

@@ -16,13 +16,13 @@
 namespace causeway::node {
 
 // Only SetReplica::on_role() makes and destroys a Leadership. It runs inside Replica::drain() and
-// SetReplica::on_applied(), which no member calls, so keep no pointer to one across these two.
+// SetReplica::on_applied(), so keep no pointer to a Leadership across a call of either.
 struct Leadership {
     struct QueuedCommands {
         Sender from;
         wire::Commands commands;
     };
-    struct QueuedItems {
+    struct QueuedPeerItems {
         NodeId from;
         wire::PeerItems items;
     };
@@ -32,23 +32,23 @@ struct Leadership {
                const StateLimits& applied_limits, std::uint32_t& proposed_level)
         : since(uses.view.clock.mono_ms()),
           peer_channels(uses.view, uses.replica, uses.fence, delay),
-          arrivals(uses.replica, uses.order, uses.costs, uses.view.exchange),
+          arrivals(uses.replica, uses.order, uses.costs, uses.view.peer_channel_limits),
           declarations(uses.set, uses.view, uses.capturing, applied_limits, proposed_level),
           intake(uses, peer_channels, declarations) {}
 
     MonoMs since;
     PeerChannels peer_channels;
-    PeerArrivals arrivals;
-    Declarations declarations;
+    PeerChannelReceiver arrivals;
+    ConfigurationProposer declarations;
     Intake intake;
     // The leader proposes these in order: the wills and events that wait for the rules, and what
     // gateways and other sets have sent since, which their windows bound (INV-self-stream).
-    std::deque<std::variant<state::SelfItem, QueuedCommands, QueuedItems>> to_propose;
+    std::deque<std::variant<state::SelfItem, QueuedCommands, QueuedPeerItems>> proposal_queue;
     absl::flat_hash_map<std::uint64_t, OnResult> awaited_results;  // by the command's number
-    StepPace step_pace;
-    SetMs next_step_at = 0;       // 0: no timer is set
-    MonoMs long_work_since = 0;   // 0: no long work waits for the links
-    bool has_quiet_work = false;  // Some of the long work sends nothing to gateways.
+    LongWorkPacer step_pace;
+    SetMs next_step_at = 0;                // 0: no timer is set
+    MonoMs long_work_pending_since = 0;    // It is 0 unless long work waits for links.
+    bool has_work_without_output = false;  // Some of the long work sends nothing to gateways.
 };
 
 }  // namespace causeway::node

@@ -10,18 +10,18 @@ constexpr MonoMs kLineIntervalMs = 10'000;
 }  // namespace
 
 std::optional<std::string> LossLog::take_due_line(MonoMs now) {
-    if (losses_.empty() || (logged_at_ && now < *logged_at_ + kLineIntervalMs)) {
+    if (unreported_losses_.empty() || (last_line_at_ && now < *last_line_at_ + kLineIntervalMs)) {
         return std::nullopt;
     }
-    logged_at_ = now;
+    last_line_at_ = now;
     return take_line();
 }
 
 std::optional<std::string> LossLog::take_line() {
-    if (losses_.empty()) {
+    if (unreported_losses_.empty()) {
         return std::nullopt;
     }
-    const Losses losses = std::exchange(losses_, {});
+    const Losses losses = std::exchange(unreported_losses_, {});
     return ("messages lost: " + losses.summary() + " ").append(loss_remedy(losses.largest().cause));
 }
 

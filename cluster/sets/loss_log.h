@@ -12,15 +12,15 @@ namespace causeway::node {
 
 class LossLog {
 public:
-    void add(const Losses& losses) { losses_.add(losses); }
+    void add(const Losses& losses) { unreported_losses_.add(losses); }
     // Returns the line that is due for the program's log now, if any.
     std::optional<std::string> take_due_line(MonoMs now);
     // Returns a line about the losses that were not logged yet, even if it is not due.
     std::optional<std::string> take_line();
 
 private:
-    Losses losses_;
-    std::optional<MonoMs> logged_at_;
+    Losses unreported_losses_;
+    std::optional<MonoMs> last_line_at_;
 };
 
 }  // namespace causeway::node

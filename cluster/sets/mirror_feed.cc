@@ -7,39 +7,40 @@ namespace causeway::node {
 
 void MirrorFeed::request_division() {
     constexpr MonoMs kWantedMs = 1'000;
-    division_requested_until_ = view_.clock.mono_ms() + kWantedMs;
+    division_requested_until_ = node_view_.clock.mono_ms() + kWantedMs;
 }
 
 // The child's clients will wait for as long as the mirror lags, so the lag is measured in time.
 bool MirrorFeed::is_mirror_caught_up(Index followed) {
-    const MonoMs now = view_.clock.mono_ms();
-    if (!sampled_commit_ || now - sampled_at_ > view_.follow.division_lag_ms_max) {
-        sampled_commit_ = parent_.raft().log().commit();
-        sampled_at_ = now;
+    const MonoMs now = node_view_.clock.mono_ms();
+    if (!sampled_commit_index_ ||
+        now - commit_sampled_at_ > node_view_.mirror_limits.division_lag_ms_max) {
+        sampled_commit_index_ = parent_replica_.raft().log().commit();
+        commit_sampled_at_ = now;
     }
-    return followed >= sampled_commit_;
+    return followed >= sampled_commit_index_;
 }
 
 std::optional<Split> MirrorFeed::take(NodeId from, const wire::FetchEntries& fetch) {
     constexpr MonoMs kReleaseMs = 1'000;
-    // Releasing the log takes an entry too, which must not be the reason for the next release.
+    // Allowing compaction takes a log entry itself, which must not trigger the next such entry.
     constexpr std::uint64_t kReleasedMin = 8;
-    const MonoMs now = view_.clock.mono_ms();
-    if (fetch.child < split_.child) {
-        return std::nullopt;  // An abandoned child must not displace its successor's fetch.
+    const MonoMs now = node_view_.clock.mono_ms();
+    if (fetch.child < split_status_.child) {
+        return std::nullopt;  // The mirror of an abandoned split must not displace a newer one.
     }
     pending_fetches_[from] = PendingFetch{fetch, now};
-    if (!parent_.serving() || split_.stage != SplitStage::kPrepared ||
-        split_.child != fetch.child) {
+    if (!parent_replica_.serving() || split_status_.stage != SplitStage::kPrepared ||
+        split_status_.child != fetch.child) {
         return std::nullopt;
     }
     if (now < division_requested_until_ && is_mirror_caught_up(fetch.followed)) {
         cancel_division();
         return Split{Split::Action::kDivide, fetch.parent, fetch.child, fetch.followed};
     }
-    if (fetch.followed >= raft::after(split_.kept_from, kReleasedMin) &&
-        now - log_released_at_ >= kReleaseMs) {
-        log_released_at_ = now;
+    if (fetch.followed >= raft::after(split_status_.kept_from, kReleasedMin) &&
+        now - compaction_allowed_at_ >= kReleaseMs) {
+        compaction_allowed_at_ = now;
         return Split{Split::Action::kPrepare, fetch.parent, fetch.child, fetch.followed};
     }
     return std::nullopt;
@@ -48,32 +49,34 @@ std::optional<Split> MirrorFeed::take(NodeId from, const wire::FetchEntries& fet
 void MirrorFeed::answer_fetches() {
     for (auto at = pending_fetches_.begin(); at != pending_fetches_.end();) {
         const auto& [node, pending] = *at;
-        const bool room = view_.ports.link_has_room(node);
-        const bool waits =
-            parent_.raft().leads() && parent_.raft().log().commit() <= pending.fetch.after;
-        if ((waits || !room) && view_.clock.mono_ms() - pending.at < view_.follow.poll_ms) {
+        const bool room = node_view_.ports.link_has_room(node);
+        const bool waits = parent_replica_.raft().leads() &&
+                           parent_replica_.raft().log().commit() <= pending.fetch.after;
+        if ((waits || !room) &&
+            node_view_.clock.mono_ms() - pending.at < node_view_.mirror_limits.fetch_long_poll_ms) {
             ++at;
             continue;
         }
         if (room) {
-            view_.ports.send(node, read(pending.fetch));
+            node_view_.ports.send(node, read_entries_for(pending.fetch));
         }
         at = pending_fetches_.erase(at);
     }
 }
 
 // Returns as many entries as one append of Raft holds. A larger entry goes alone.
-wire::ParentEntries MirrorFeed::read(const wire::FetchEntries& fetch) const {
+wire::ParentEntries MirrorFeed::read_entries_for(const wire::FetchEntries& fetch) const {
     using Source = wire::ParentEntries::Source;
-    const raft::Log& log = parent_.raft().log();
+    const raft::Log& log = parent_replica_.raft().log();
     if (fetch.after < log.compacted()) {
         return {fetch.child, fetch.after, Source::kCompacted};
     }
     wire::ParentEntries given{fetch.child, fetch.after,
-                              parent_.raft().leads() ? Source::kLeader : Source::kFollower};
+                              parent_replica_.raft().leads() ? Source::kLeader : Source::kFollower};
     std::vector<raft::Entry> entries;
     if (fetch.after < log.commit()) {
-        log.read(fetch.after.next(), parent_.options().raft.message_bytes_max, true, entries);
+        log.read(fetch.after.next(), parent_replica_.options().raft.message_bytes_max, true,
+                 entries);
         given.source = entries.empty() ? Source::kNotHeld : given.source;
     }
     for (raft::Entry& entry : entries) {

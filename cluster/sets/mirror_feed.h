@@ -18,13 +18,13 @@ class MirrorFeed {
 public:
     // `split` must always be the status that the parent has applied.
     MirrorFeed(const replica::Replica& parent, const SplitStatus& split, const NodeView& view)
-        : parent_(parent), split_(split), view_(view) {}
+        : parent_replica_(parent), split_status_(split), node_view_(view) {}
 
     // Keeps the fetch for answer_fetches(). Returns what the leader must propose because of it.
     [[nodiscard]] std::optional<Split> take(NodeId from, const wire::FetchEntries& fetch);
     // Answers the fetches that need not wait any longer. Call after each Replica::drain().
     void answer_fetches();
-    // For the next second, take() orders the division once a fetch shows the mirror caught up.
+    // For the next second, take() asks to divide the set once the mirror has caught up.
     void request_division();
     // Call when the replica's role has changed, or the split is given up.
     void cancel_division() { division_requested_until_ = 0; }
@@ -35,17 +35,17 @@ private:
         MonoMs at = 0;
     };
 
-    [[nodiscard]] wire::ParentEntries read(const wire::FetchEntries& fetch) const;
+    [[nodiscard]] wire::ParentEntries read_entries_for(const wire::FetchEntries& fetch) const;
     [[nodiscard]] bool is_mirror_caught_up(Index followed);
 
-    const replica::Replica& parent_;
-    const SplitStatus& split_;
-    const NodeView& view_;
+    const replica::Replica& parent_replica_;
+    const SplitStatus& split_status_;
+    const NodeView& node_view_;
     std::map<NodeId, PendingFetch> pending_fetches_;  // the last fetch of each node
     MonoMs division_requested_until_ = 0;
-    Index sampled_commit_;  // the commit index at sampled_at_
-    MonoMs sampled_at_ = 0;
-    MonoMs log_released_at_ = 0;
+    Index sampled_commit_index_;
+    MonoMs commit_sampled_at_ = 0;
+    MonoMs compaction_allowed_at_ = 0;
 };
 
 }  // namespace causeway::node

@@ -20,30 +20,33 @@ class MirrorFollower {
 public:
     // `split` must always be the status that the child has applied.
     MirrorFollower(replica::Replica& child, const SplitStatus& split, const NodeView& view)
-        : child_(child), split_(split), view_(view), proposed_(split.followed) {}
+        : child_replica_(child),
+          split_status_(split),
+          node_view_(view),
+          last_proposed_parent_index_(split.followed) {}
 
     void take(NodeId from, const wire::ParentEntries& given);
     // Proposes the fetched entries, and asks for more. Call before each Replica::drain().
     void propose_and_fetch();
     // Returns whether the next entry has long been compacted on every replica that has answered.
-    [[nodiscard]] bool stranded() const;
+    [[nodiscard]] bool needs_compacted_entries() const;
 
 private:
     [[nodiscard]] bool is_connected(NodeId node) const;
-    void begin_round();
+    void restart_from_parent_leader();
     void try_next_node();
 
-    replica::Replica& child_;
-    const SplitStatus& split_;
-    const NodeView& view_;
-    Index proposed_;                   // the last proposed entry, as an index of the parent's log
-    std::deque<SharedBytes> waiting_;  // the entries after `proposed_`, from one answer
-    NodeId leader_;                    // of the parent, when the round began
-    std::deque<NodeId> nodes_to_ask_;  // the nodes to ask, in order
-    MonoMs round_at_ = 0;
-    std::optional<MonoMs> asked_at_;
-    MonoMs next_round_at_ = 0;  // after a round in which nobody had anything
-    std::optional<MonoMs> compacted_since_;
+    replica::Replica& child_replica_;
+    const SplitStatus& split_status_;
+    const NodeView& node_view_;
+    Index last_proposed_parent_index_;
+    std::deque<SharedBytes> fetched_entries_;  // They are not proposed yet.
+    NodeId parent_leader_;                     // It led the parent when the asking began.
+    std::deque<NodeId> nodes_to_ask_;
+    MonoMs asking_round_started_at_ = 0;
+    std::optional<MonoMs> fetch_sent_at_;
+    MonoMs next_asking_round_at_ = 0;  // It is set when no node had entries.
+    std::optional<MonoMs> entries_compacted_since_;
 };
 
 }  // namespace causeway::node

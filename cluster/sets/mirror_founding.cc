@@ -5,98 +5,102 @@
 
 namespace causeway::node {
 
-bool MirrorFounding::begin(Index prepared) {
-    if (in_progress() || child_.term() || child_.applied()) {
+bool MirrorFounding::begin_copying_parent(Index prepared) {
+    if (in_progress() || child_replica_.term() || child_replica_.applied()) {
         return false;
     }
-    stage_ = Stage::kOpening;
-    index_ = prepared;
-    next_ = {};
+    copy_stage_ = CopyStage::kOpening;
+    parent_applied_index_ = prepared;
+    next_read_position_ = {};
     return true;
 }
 
 void MirrorFounding::begin_with_chunk(std::string chunk) {
-    if (begin(Index(1))) {
-        stage_ = Stage::kAllRead;
-        store_.take_snapshot(child_.group(), true);
-        add(0, SharedBytes::take(std::move(chunk)));
+    if (begin_copying_parent(Index(1))) {
+        copy_stage_ = CopyStage::kAllRead;
+        snapshot_store_.take_snapshot(child_replica_.group(), true);
+        add_chunk_to_child(0, SharedBytes::take(std::move(chunk)));
     }
 }
 
-void MirrorFounding::on_opened(Index applied) {
-    if (applied < index_) {
-        give_up();  // the parent was moved away meanwhile
+void MirrorFounding::on_parent_table_opened(Index applied) {
+    if (applied < parent_applied_index_) {
+        abort_founding();  // The parent's replica has left this node meanwhile.
         return;
     }
-    index_ = applied;
-    stage_ = Stage::kCopying;
-    store_.take_snapshot(child_.group(), true);
-    read_next();
+    parent_applied_index_ = applied;
+    copy_stage_ = CopyStage::kCopying;
+    snapshot_store_.take_snapshot(child_replica_.group(), true);
+    read_next_chunk();
 }
 
 // Reads one chunk at a time, since the entries of the lane's other sets wait behind the read.
-void MirrorFounding::read_next() {
-    if (stage_ != Stage::kCopying || pending_store_calls_ != 0 || pace_.allowed_bytes() == 0) {
+void MirrorFounding::read_next_chunk() {
+    if (copy_stage_ != CopyStage::kCopying || pending_store_calls_ != 0 ||
+        rate_limiter_.allowed_bytes() == 0) {
         return;
     }
-    const replica::SnapshotSenderOptions& limits = child_.options().snapshots;
-    const auto bytes = std::min<std::uint64_t>(state::kChunkBytesMax, pace_.allowed_bytes());
+    const replica::SnapshotSenderOptions& limits = child_replica_.options().snapshots;
+    const auto bytes =
+        std::min<std::uint64_t>(state::kChunkBytesMax, rate_limiter_.allowed_bytes());
     ++pending_store_calls_;
-    store_.read_snapshot(child_.group(), child_.raft().id(), 0,
-                         {next_, limits.window_chunks, bytes, limits.piece_bytes_max});
+    snapshot_store_.read_snapshot(
+        child_replica_.group(), child_replica_.raft().id(), 0,
+        {next_read_position_, limits.window_chunks, bytes, limits.piece_bytes_max});
 }
 
-void MirrorFounding::on_pieces(const replica::SnapshotPieces& pieces) {
+void MirrorFounding::on_chunks_read(const replica::SnapshotPieces& pieces) {
     --pending_store_calls_;
     for (const replica::SnapshotPiece& piece : pieces) {
-        add(piece.at.number, piece.bytes);
-        next_ = piece.next;
+        add_chunk_to_child(piece.at.number, piece.bytes);
+        next_read_position_ = piece.next;
         if (piece.last) {
             const std::uint64_t number = piece.at.number + 1;
-            add(number, SharedBytes::take(state::mirror_chunk(number, child_.group(), index_)));
-            stage_ = Stage::kAllRead;
+            add_chunk_to_child(number, SharedBytes::take(state::mirror_chunk(
+                                           number, child_replica_.group(), parent_applied_index_)));
+            copy_stage_ = CopyStage::kAllRead;
         }
     }
 }
 
-void MirrorFounding::add(std::uint64_t number, const SharedBytes& chunk) {
+void MirrorFounding::add_chunk_to_child(std::uint64_t number, const SharedBytes& chunk) {
     ++pending_store_calls_;
-    pace_.spend(chunk.size());
-    store_.add_snapshot(child_.group(), 0, number, chunk);
+    rate_limiter_.spend_bytes(chunk.size());
+    snapshot_store_.add_snapshot(child_replica_.group(), 0, number, chunk);
 }
 
-void MirrorFounding::on_added(bool added) {
-    stage_ = added ? stage_ : Stage::kFailed;
+void MirrorFounding::on_chunk_added(bool added) {
+    copy_stage_ = added ? copy_stage_ : CopyStage::kFailed;
     if (--pending_store_calls_ != 0) {
         return;
     }
-    if (stage_ == Stage::kFailed) {
-        give_up();
-    } else if (stage_ == Stage::kAllRead) {
-        install();
+    if (copy_stage_ == CopyStage::kFailed) {
+        abort_founding();
+    } else if (copy_stage_ == CopyStage::kAllRead) {
+        install_copied_table();
     } else {
-        read_next();
+        read_next_chunk();
     }
 }
 
 // The child's log goes on from the parent's index, so no index that a gateway has seen of the
 // parent is higher than those of the child.
-void MirrorFounding::install() {
-    stage_ = Stage::kInstalling;
-    store_.close_snapshot(child_.group());
-    const NodeId self = child_.raft().id();
-    raft::InstallSnapshot snapshot{{index_, Term(1), {}}};
+void MirrorFounding::install_copied_table() {
+    copy_stage_ = CopyStage::kInstalling;
+    snapshot_store_.close_snapshot(child_replica_.group());
+    const NodeId self = child_replica_.raft().id();
+    raft::InstallSnapshot snapshot{{parent_applied_index_, Term(1), {}}};
     snapshot.meta.configuration.voters.push_back(self);
-    child_.step(raft::Message{kPlaceholderLeader, self, Term(1), std::move(snapshot)});
-    child_.report_disconnected(kPlaceholderLeader);  // so it stands for election soon
+    child_replica_.step(raft::Message{kPlaceholderLeader, self, Term(1), std::move(snapshot)});
+    child_replica_.report_disconnected(kPlaceholderLeader);  // It then campaigns soon.
 }
 
-void MirrorFounding::on_installed() { stage_ = Stage::kIdle; }
+void MirrorFounding::on_installed() { copy_stage_ = CopyStage::kIdle; }
 
-void MirrorFounding::give_up() {
-    stage_ = Stage::kIdle;
-    store_.take_snapshot(child_.group(), false);
-    store_.close_snapshot(child_.group());
+void MirrorFounding::abort_founding() {
+    copy_stage_ = CopyStage::kIdle;
+    snapshot_store_.take_snapshot(child_replica_.group(), false);
+    snapshot_store_.close_snapshot(child_replica_.group());
 }
 
 }  // namespace causeway::node

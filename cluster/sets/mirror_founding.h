@@ -21,37 +21,44 @@ public:
     // Raft takes a snapshot only from a leader, so this id stands in for one. No node has it.
     static constexpr NodeId kPlaceholderLeader{~std::uint64_t{0}};
 
-    MirrorFounding(replica::Replica& child, SnapshotStore& store, CopyPace& pace)
-        : child_(child), store_(store), pace_(pace) {}
+    MirrorFounding(replica::Replica& child, SnapshotStore& store, CopyRateLimiter& pace)
+        : child_replica_(child), snapshot_store_(store), rate_limiter_(pace) {}
 
     // Returns true if the founding has begun. The caller then opens the parent's table, which must
     // have applied the entry `prepared`.
-    [[nodiscard]] bool begin(Index prepared);
+    [[nodiscard]] bool begin_copying_parent(Index prepared);
     // Founds a set that a second campus lacks, with this one chunk as its table.
     void begin_with_chunk(std::string chunk);
     // While this is true, the store answers this object, and the replica takes no Raft messages.
-    [[nodiscard]] bool in_progress() const { return stage_ != Stage::kIdle; }
-    void tick() { read_next(); }
+    [[nodiscard]] bool in_progress() const { return copy_stage_ != CopyStage::kIdle; }
+    void tick() { read_next_chunk(); }
 
-    void on_opened(Index applied);
-    void on_pieces(const replica::SnapshotPieces& pieces);
-    void on_added(bool added);
+    void on_parent_table_opened(Index applied);
+    void on_chunks_read(const replica::SnapshotPieces& pieces);
+    void on_chunk_added(bool added);
     void on_installed();
 
 private:
-    enum class Stage : std::uint8_t { kIdle, kOpening, kCopying, kAllRead, kFailed, kInstalling };
+    enum class CopyStage : std::uint8_t {
+        kIdle,
+        kOpening,
+        kCopying,
+        kAllRead,
+        kFailed,
+        kInstalling
+    };
 
-    void read_next();
-    void add(std::uint64_t number, const SharedBytes& chunk);
-    void install();
-    void give_up();
+    void read_next_chunk();
+    void add_chunk_to_child(std::uint64_t number, const SharedBytes& chunk);
+    void install_copied_table();
+    void abort_founding();
 
-    replica::Replica& child_;
-    SnapshotStore& store_;
-    CopyPace& pace_;
-    Stage stage_ = Stage::kIdle;
-    Index index_;  // of the parent's table; until that is open, the least that will do
-    state::SnapshotPosition next_;
+    replica::Replica& child_replica_;
+    SnapshotStore& snapshot_store_;
+    CopyRateLimiter& rate_limiter_;
+    CopyStage copy_stage_ = CopyStage::kIdle;
+    Index parent_applied_index_;  // Until the table is open, this is the lowest acceptable index.
+    state::SnapshotPosition next_read_position_;
     std::uint64_t pending_store_calls_ = 0;  // one read, or the adds of its chunks
 };
 

@@ -18,19 +18,19 @@
 namespace causeway::node {
 
 // The timing of a mirror that follows its parent.
-struct FollowLimits {
-    MonoMs poll_ms = 50;               // the parent's leader holds a fetch for this long
-    MonoMs silence_ms = 300;           // after this long without an answer another node is asked
+struct MirrorLimits {
+    MonoMs fetch_long_poll_ms = 50;    // The parent's leader waits this long for new entries.
+    MonoMs fetch_timeout_ms = 300;     // After this long, the mirror asks another node.
     MonoMs division_lag_ms_max = 250;  // the parent divides only if the mirror lags by no more
-    MonoMs stranded_ms = 10'000;       // if no node has the entries for this long, that is reported
-    std::uint64_t copy_bytes_per_s = 0;  // of a mirror's table; 0: no limit
+    MonoMs report_compacted_after_ms = 10'000;  // It applies if no node has the entries.
+    std::uint64_t copy_bytes_per_s = 0;         // It limits the copy of the table; 0: no limit.
 };
 
 // The limits of the peer channels between sets.
-struct ExchangeLimits {
-    std::uint64_t batch_bytes = 256U << 10;  // of one frame; a single item may exceed it
+struct PeerChannelLimits {
+    std::uint64_t batch_bytes = 256U << 10;  // It bounds a frame, unless one item is larger.
     // Bounds the QoS 0 from other sets that apply has not delivered: they get no backpressure.
-    std::size_t from_peers_bytes_max = 16U << 20;
+    std::size_t peer_qos0_bytes_max = 16U << 20;
     // The window of a peer channel: how much may be sent and not yet acknowledged.
     std::size_t window_frames = 32;
     std::uint64_t window_bytes = 4U << 20;
@@ -41,29 +41,28 @@ struct ExchangeLimits {
     // one, plus one for each expected copy (publish_costs.h), so a window of plain items fits.
     std::uint64_t unapplied_cost_max = 32'768;
     MonoMs receiver_silence_ms =
-        2'000;  // a receiver that acknowledges nothing for so long brakes nobody
+        2'000;  // A set that acknowledges nothing for this long brakes no publishers.
 };
 
 // The sets of a lane share this deadline for their delayed entries (ProposalDelay).
-struct Batching {
+struct EntryBatching {
     static constexpr MonoMs kNever = ~MonoMs{0};
-    MonoMs beat_ms = 0;          // 0: no entry is kept back
-    MonoMs propose_at = kNever;  // when the entries that are kept back are due
+    MonoMs beat_ms = 0;  // With 0, no entry is delayed.
+    MonoMs delayed_entries_due_at = kNever;
 };
 
-// Says what the disks allow while snapshots are being sent (docs/decisions/0086).
-struct SnapshotCapacity {
-    bool accepts_chunks = true;  // as DiskWatch has it
-    std::set<NodeId>
-        filling_nodes{};  // The sets with a replica on these nodes brake their publishers.
+// Says how publishers and snapshots are slowed down so that no disk fills (docs/decisions/0086).
+struct DiskPressure {
+    bool has_space_for_snapshot_chunks = true;
+    std::set<NodeId> nodes_with_filling_disk{};  // Their sets brake the publishers.
 };
 
 // The wall clock on which most nodes agree.
 struct AgreedWallClock {
     // The median of the nodes' wall clocks, minus this node's boot clock. 0: for a day, no majority
     // of the clocks was within 10 s of the median.
-    std::uint64_t at_boot_ms = 0;
-    std::uint64_t error_ms = 0;  // how far the clocks that agree are from it
+    std::uint64_t date_at_boot_ms = 0;
+    std::uint64_t error_ms = 0;  // The agreeing clocks differ from the median by up to this.
 
     friend bool operator==(const AgreedWallClock&, const AgreedWallClock&) = default;
 };
@@ -75,37 +74,40 @@ struct NodeView {
     Ports& ports;
     NodeId self{};
     bool disk_low = false;
-    AgreedWallClock wall{};
+    AgreedWallClock agreed_wall_clock{};
     [[nodiscard]] ClockReading read_clocks() const {
         const MonoMs now = clock.mono_ms();
-        return {now, wall.at_boot_ms == 0 ? 0 : wall.at_boot_ms + now, wall.error_ms};
+        return {
+            now,
+            agreed_wall_clock.date_at_boot_ms == 0 ? 0 : agreed_wall_clock.date_at_boot_ms + now,
+            agreed_wall_clock.error_ms};
     }
-    StateLimits limits{};  // as configured, so some may be kByDisk
-    DiskPlan disk{};
-    std::vector<QueueDeclaration> queues{};
-    SlotMap slots{};                        // as the cluster was founded
-    std::map<GroupId, LeaderIs> leaders{};  // of every set, as far as known
-    // Records changed in a set that is led here.
-    struct Changed {
+    StateLimits limits{};  // as configured, so some may be kLimitFromDiskSize
+    NodeDiskBudget disk{};
+    std::vector<QueueDeclaration> declared_queues{};
+    SlotMap founding_slot_map{};                  // The cluster was founded with this map.
+    std::map<GroupId, LeaderIs> leader_by_set{};  // It has the last known leader of each set.
+    // Lists the records that have changed in a set which this node leads.
+    struct ChangedRecordKeys {
         Index index;
         absl::btree_set<std::string> keys;
-        bool all = false;  // too many to name
+        bool all = false;  // Too many records have changed to list their keys.
     };
     // The lane sends these changes to the other nodes at its next tick.
     struct PendingBroadcast {
         absl::btree_set<std::string> ready_queues{};
-        std::map<GroupId, Changed> changed_records{};
+        std::map<GroupId, ChangedRecordKeys> changed_records{};
     } pending_broadcast{};
-    std::map<NodeId, std::uint32_t> levels{};  // the highest level that each linked peer knows
-    std::uint32_t level = kLevel;              // in force in the cluster: sets rise to it
-    Batching batching{};
-    ExchangeLimits exchange{};
-    FollowLimits follow{};
-    SnapshotCapacity snapshot_capacity{};
+    std::map<NodeId, std::uint32_t> level_by_linked_peer{};  // It is the highest that each knows.
+    std::uint32_t level = kLevel;  // Sets rise to this format level of the cluster.
+    EntryBatching batching{};
+    PeerChannelLimits peer_channel_limits{};
+    MirrorLimits mirror_limits{};
+    DiskPressure disk_pressure{};
     // Another campus follows this one, or has until lately. Publishes are then logged with their
     // senders, so that an export can give rules the same input again.
-    bool keeps_for_campus = false;
-    std::set<GroupId> leaderless{};  // These sets have had no live leader for a while.
+    bool logs_senders_for_campus = false;
+    std::set<GroupId> leaderless_sets{};  // They have had no live leader for a while.
 
     // Sends the frame to the gateway loop that it names, on this node or another.
     void send_to_loop(NodeId node, const auto& frame) const {
@@ -116,8 +118,8 @@ struct NodeView {
         }
     }
     [[nodiscard]] LeaderIs leader_of(GroupId set) const {
-        const auto found = leaders.find(set);
-        return found == leaders.end() ? LeaderIs{set, {}, {}} : found->second;
+        const auto found = leader_by_set.find(set);
+        return found == leader_by_set.end() ? LeaderIs{set, {}, {}} : found->second;
     }
 };
 

@@ -20,112 +20,116 @@ void for_each_publish(std::string_view frames, auto visit) {
         ByteReader fields(command);
         CommandHeader header;
         if (Publish publish; decode_header(fields, header) && decode(fields, publish)) {
-            const UnloggedOrder::Key key = UnloggedOrder::key_of(publish.client_id);
-            visit(command, header.seq, UnloggedOrder::Keys{key, key});
+            const Qos0CommandOrder::Key key = Qos0CommandOrder::key_of(publish.client_id);
+            visit(command, header.seq, Qos0CommandOrder::Keys{key, key});
         }
     }
 }
 
 }  // namespace
 
-void PeerArrivals::begin(const std::map<GroupId, std::uint64_t>& accepted) {
-    knows_accepted_ = true;
-    for (const auto& [set, n] : accepted) {
-        release_unlogged(senders_[set], n);
+void PeerChannelReceiver::set_applied_item_numbers(
+    const std::map<GroupId, std::uint64_t>& accepted) {
+    knows_applied_item_numbers_ = true;
+    for (const auto& [set, item_number] : accepted) {
+        release_waiting_qos0(sending_sets_[set], item_number);
     }
 }
 
-std::uint64_t PeerArrivals::take_unlogged(wire::PeerItems& publishes) {
+std::uint64_t PeerChannelReceiver::take_qos0_publishes(wire::PeerItems& publishes) {
     std::uint64_t dropped = 0;
-    Sender& sender = senders_[publishes.from];
-    if (publishes.term != sender.term) {  // the next leader may name earlier items
+    SendingSet& sender = sending_sets_[publishes.from];
+    if (publishes.term != sender.term) {  // A new leader may refer to earlier items.
         sender.term = publishes.term;
-        for (const auto& [n, frames] : std::exchange(sender.waiting, {})) {
-            waiting_bytes_ -= frames.size();
+        for (const auto& [item_number, frames] : std::exchange(sender.waiting_qos0_frames, {})) {
+            waiting_qos0_bytes_ -= frames.size();
             for_each_publish(frames, [&](auto&&...) { ++dropped; });
         }
     }
-    order_.begin(0);
+    unlogged_order_.begin_qos0_batch(0);
     for_each_publish(publishes.items, [&](std::string_view command, std::uint64_t behind,
-                                          const UnloggedOrder::Keys& client) {
-        if (behind <= sender.proposed) {
-            order_.place_publish(client, command);
+                                          const Qos0CommandOrder::Keys& client) {
+        if (behind <= sender.last_proposed_item) {
+            unlogged_order_.defer_publish_if_needed(client, command);
             return;
         }
-        const std::string_view frame = order_.remove_from_batch(command);
-        if (knows_accepted_) {
-            sender.waiting[behind].append(frame);
-            waiting_bytes_ += frame.size();
+        const std::string_view frame = unlogged_order_.remove_from_batch(command);
+        if (knows_applied_item_numbers_) {
+            sender.waiting_qos0_frames[behind].append(frame);
+            waiting_qos0_bytes_ += frame.size();
         } else {
             ++dropped;
         }
     });
-    order_.end(publishes.items);
+    unlogged_order_.end_qos0_batch(publishes.items);
     return dropped;
 }
 
-void PeerArrivals::release_unlogged(Sender& sender, std::uint64_t n) {
-    sender.proposed = std::max(sender.proposed, n);
-    while (!sender.waiting.empty() && sender.waiting.begin()->first <= n) {
-        std::string frames = std::move(sender.waiting.extract(sender.waiting.begin()).mapped());
-        waiting_bytes_ -= frames.size();
-        order_.begin(0);
+void PeerChannelReceiver::release_waiting_qos0(SendingSet& sender, std::uint64_t item_number) {
+    sender.last_proposed_item = std::max(sender.last_proposed_item, item_number);
+    while (!sender.waiting_qos0_frames.empty() &&
+           sender.waiting_qos0_frames.begin()->first <= item_number) {
+        std::string frames = std::move(
+            sender.waiting_qos0_frames.extract(sender.waiting_qos0_frames.begin()).mapped());
+        waiting_qos0_bytes_ -= frames.size();
+        unlogged_order_.begin_qos0_batch(0);
         for_each_publish(frames, [this](std::string_view command, std::uint64_t,
-                                        const UnloggedOrder::Keys& client) {
-            order_.place_publish(client, command);
+                                        const Qos0CommandOrder::Keys& client) {
+            unlogged_order_.defer_publish_if_needed(client, command);
         });
-        order_.end(frames);
+        unlogged_order_.end_qos0_batch(frames);
     }
 }
 
-bool PeerArrivals::is_in_sequence(const wire::PeerItems& items) {
+bool PeerChannelReceiver::is_in_sequence(const wire::PeerItems& items) {
     if (!items.ahead || CAUSEWAY_BUG(kQos0PassesLostFrame)) {
         return true;
     }
-    const std::uint64_t proposed = senders_[items.from].proposed;
+    const std::uint64_t proposed = sending_sets_[items.from].last_proposed_item;
     ByteReader in(items.items);
-    std::uint64_t n = 0;
-    for (std::string_view item; n <= proposed && next_peer_item(in, n, item);) {
+    std::uint64_t item_number = 0;
+    for (std::string_view item; item_number <= proposed && next_peer_item(in, item_number, item);) {
     }
-    return items.first <= proposed + 1 && n > proposed;
+    return items.first <= proposed + 1 && item_number > proposed;
 }
 
-bool PeerArrivals::defer_if_costly(NodeId from, const wire::PeerItems& items) {
-    Sender& sender = senders_[items.from];
+bool PeerChannelReceiver::defer_if_unapplied_cost_high(NodeId from, const wire::PeerItems& items) {
+    SendingSet& sender = sending_sets_[items.from];
     if (!items.ahead) {
-        sender.deferred.clear();  // The sender has timed out, and resends these frames.
+        sender.deferred_frames.clear();  // The sender has timed out, and resends these frames.
     }
-    if (sender.cost < limits_.unapplied_cost_max) {
+    if (sender.unapplied_cost < limits_.unapplied_cost_max) {
         return false;
     }
-    if (sender.deferred.size() < kDeferredFramesMax) {
-        sender.deferred.push_back({from, items});
+    if (sender.deferred_frames.size() < kDeferredFramesMax) {
+        sender.deferred_frames.push_back({from, items});
     }
     return true;
 }
 
-void PeerArrivals::update_item_costs(const state::ItemCosts& measured) {
+void PeerChannelReceiver::update_item_costs(const state::PeerItemCostBySet& measured) {
     for (const auto& [set, cost] : measured) {
-        if (const auto sender = senders_.find(set); sender != senders_.end()) {
-            sender->second.item_cost = cost;
+        if (const auto sender = sending_sets_.find(set); sender != sending_sets_.end()) {
+            sender->second.expected_item_cost = cost;
         }
     }
 }
 
-std::vector<PeerArrivals::DeferredFrame> PeerArrivals::on_part_applied(GroupId sender) {
-    Sender& known = senders_[sender];
-    if (!known.parts.empty()) {
-        known.cost -= known.parts.front();
-        known.parts.pop_front();
+std::vector<PeerChannelReceiver::DeferredFrame> PeerChannelReceiver::on_proposed_items_applied(
+    GroupId sender) {
+    SendingSet& known = sending_sets_[sender];
+    if (!known.unapplied_proposal_costs.empty()) {
+        known.unapplied_cost -= known.unapplied_proposal_costs.front();
+        known.unapplied_proposal_costs.pop_front();
     }
-    return std::exchange(known.deferred, {});
+    return std::exchange(known.deferred_frames, {});
 }
 
 // Nothing else is put into the entry meanwhile, so a part can be added to it after its items were
 // noted.
-void PeerArrivals::take_items(NodeId from, const wire::PeerItems& items, NumberPart number_part,
-                              SetMs now) {
-    Sender& sender = senders_[items.from];
+void PeerChannelReceiver::take_items(NodeId from, const wire::PeerItems& items,
+                                     AssignCommandNumber assign_command_number, SetMs now) {
+    SendingSet& sender = sending_sets_[items.from];
     std::string* entry = &replica_.open_entry(now);
     PeerItems part{items.from, items.first, items.items};
     std::uint64_t part_cost = 0;
@@ -136,46 +140,46 @@ void PeerArrivals::take_items(NodeId from, const wire::PeerItems& items, NumberP
         });
         part.items.remove_prefix(bytes);
         if (answer_seq != 0) {
-            sender.parts.push_back(std::exchange(part_cost, 0));
+            sender.unapplied_proposal_costs.push_back(std::exchange(part_cost, 0));
         }
     };
     ByteReader in(items.items);
-    std::uint64_t n = 0;
+    std::uint64_t item_number = 0;
     std::uint64_t next = items.first;
     bool feed = false;
     std::string_view bytes;
-    for (std::size_t left = in.rest().size(); next_peer_item(in, n, bytes);
+    for (std::size_t left = in.rest().size(); next_peer_item(in, item_number, bytes);
          left = in.rest().size()) {
-        if (sender.cost >= limits_.unapplied_cost_max) {
-            add_part(part.items.size() - left, number_part(feed));
-            sender.deferred.push_back(
+        if (sender.unapplied_cost >= limits_.unapplied_cost_max) {
+            add_part(part.items.size() - left, assign_command_number(feed));
+            sender.deferred_frames.push_back(
                 {from, wire::PeerItems{items.from, items.to, next, std::string(part.items),
                                        items.term, items.cover, true}});
             return;
         }
-        release_unlogged(sender, n - 1);  // A gap in the numbers means evicted items.
-        if (PeerItem item; n > sender.proposed && decode(bytes, item)) {
-            const UnloggedOrder::Key client = UnloggedOrder::key_of(item.client_id);
-            if (order_.waits_for_last_entry(client) || replica_.entry_is_costly()) {
+        release_waiting_qos0(sender, item_number - 1);  // A gap in the numbers means evicted items.
+        if (PeerItem item; item_number > sender.last_proposed_item && decode(bytes, item)) {
+            const Qos0CommandOrder::Key client = Qos0CommandOrder::key_of(item.client_id);
+            if (unlogged_order_.qos0_waits_for_last_entry(client) || replica_.entry_is_costly()) {
                 add_part(part.items.size() - left,
-                         part.items.size() == left ? 0 : number_part(feed));
+                         part.items.size() == left ? 0 : assign_command_number(feed));
                 part.first = next;
                 replica_.close_entry();
                 entry = &replica_.open_entry(now);
             }
-            order_.note_logged(client);
+            unlogged_order_.note_logged_command(client);
             feed = feed || item.kind == PeerItemKind::kPublish ||
                    item.kind == PeerItemKind::kObservation || item.kind == PeerItemKind::kShadow;
-            const std::uint64_t cost = costs_.cost_of(item.topic);
+            const std::uint64_t cost = publish_costs_.cost_of(item.topic);
             replica_.add_cost(cost);
-            const std::uint64_t expected = std::max(1 + cost, sender.item_cost);
-            sender.cost += expected;
+            const std::uint64_t expected = std::max(1 + cost, sender.expected_item_cost);
+            sender.unapplied_cost += expected;
             part_cost += expected;
         }
-        release_unlogged(sender, n);
-        next = n + 1;
+        release_waiting_qos0(sender, item_number);
+        next = item_number + 1;
     }
-    add_part(part.items.size(), number_part(feed));
+    add_part(part.items.size(), assign_command_number(feed));
 }
 
 }  // namespace causeway::node

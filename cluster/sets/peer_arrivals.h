@@ -21,65 +21,67 @@
 
 namespace causeway::node {
 
-class PeerArrivals {
+class PeerChannelReceiver {
 public:
-    PeerArrivals(replica::Replica& replica, UnloggedOrder& order, const PublishCosts& costs,
-                 const ExchangeLimits& limits)
-        : replica_(replica), order_(order), costs_(costs), limits_(limits) {}
+    PeerChannelReceiver(replica::Replica& replica, Qos0CommandOrder& order,
+                        const PublishCosts& costs, const PeerChannelLimits& limits)
+        : replica_(replica), unlogged_order_(order), publish_costs_(costs), limits_(limits) {}
 
     // Notes how far each peer channel was applied when the leadership began. Before this call, a
     // QoS 0 publish that would have to wait is dropped.
-    void begin(const std::map<GroupId, std::uint64_t>& accepted);
+    void set_applied_item_numbers(const std::map<GroupId, std::uint64_t>& accepted);
 
-    // Returns how many publishes were dropped.
-    std::uint64_t take_unlogged(wire::PeerItems& publishes);
+    // Passes another set's QoS 0 publishes on, or keeps them waiting. Returns how many it dropped.
+    std::uint64_t take_qos0_publishes(wire::PeerItems& publishes);
     // Returns false if a pipelined frame follows a lost one or has nothing new. It needs no answer,
     // since a sender without an acknowledgement falls back to a single frame.
     [[nodiscard]] bool is_in_sequence(const wire::PeerItems& items);
     // Proposes as many items as their cost allows, and defers the rest. Each part is acknowledged,
-    // so that a slow set does not seem offline. `number_part` returns the number for a part's
-    // result. Its argument says whether an item so far may lead to items for further sets.
-    using NumberPart = absl::FunctionRef<std::uint64_t(bool feed)>;
-    void take_items(NodeId from, const wire::PeerItems& items, NumberPart number_part, SetMs now);
+    // so that a slow set does not seem offline. `assign_command_number` returns the number for a
+    // part's result. Its argument says whether an item so far may lead to items for further sets.
+    using AssignCommandNumber = absl::FunctionRef<std::uint64_t(bool feed)>;
+    void take_items(NodeId from, const wire::PeerItems& items,
+                    AssignCommandNumber assign_command_number, SetMs now);
 
     // All commands and reads of the set wait behind the items in its log. So a sender's frames are
-    // deferred while its unapplied items cost ExchangeLimits::unapplied_cost_max.
+    // deferred while its unapplied items cost PeerChannelLimits::unapplied_cost_max.
     struct DeferredFrame {
         NodeId from;
         wire::PeerItems items;
     };
-    [[nodiscard]] bool defer_if_costly(NodeId from, const wire::PeerItems& items);
+    [[nodiscard]] bool defer_if_unapplied_cost_high(NodeId from, const wire::PeerItems& items);
     // Effect: a sender's next items are expected to cost at least as much as its last ones.
-    // PublishCosts does not see narrow filters, of which many can match one topic.
-    void update_item_costs(const state::ItemCosts& measured);
-    // Call with the result of each part. Returns the frames that are to be taken again.
-    [[nodiscard]] std::vector<DeferredFrame> on_part_applied(GroupId sender);
+    // PublishCosts ignores filters with few subscribers, of which many can match one topic.
+    void update_item_costs(const state::PeerItemCostBySet& measured);
+    // Call when a proposal of take_items() is applied. Returns the deferred frames to retry.
+    [[nodiscard]] std::vector<DeferredFrame> on_proposed_items_applied(GroupId sender);
 
-    [[nodiscard]] std::size_t waiting_bytes() const { return waiting_bytes_; }
+    [[nodiscard]] std::size_t waiting_bytes() const { return waiting_qos0_bytes_; }
 
 private:
-    // A first burst is then no longer than the window of a gateway loop.
-    static constexpr std::uint64_t kFirstItemCost = 8;
+    // At this assumed cost, a sender's first burst is no longer than a gateway loop's window.
+    static constexpr std::uint64_t kAssumedItemApplyCost = 8;
 
-    struct Sender {
-        std::uint64_t proposed = 0;                    // the last item that this leader knows of
-        Term term;                                     // of the leader that sent what waits
-        std::map<std::uint64_t, std::string> waiting;  // frames, by the item they come after
-        std::deque<std::uint64_t> parts;               // the cost of each unapplied part
-        std::uint64_t cost = 0;                        // the sum of `parts`
-        std::uint64_t item_cost = kFirstItemCost;
-        std::vector<DeferredFrame> deferred;
+    struct SendingSet {
+        std::uint64_t last_proposed_item = 0;
+        Term term;  // The waiting frames were sent in this Raft term of the sender.
+        std::map<std::uint64_t, std::string>
+            waiting_qos0_frames;  // The key is the item that they follow.
+        std::deque<std::uint64_t> unapplied_proposal_costs;
+        std::uint64_t unapplied_cost = 0;  // It sums `unapplied_proposal_costs`.
+        std::uint64_t expected_item_cost = kAssumedItemApplyCost;
+        std::vector<DeferredFrame> deferred_frames;
     };
-    // Passes on the QoS 0 publishes that wait for items up to `n`.
-    void release_unlogged(Sender& sender, std::uint64_t n);
+    // Passes on the QoS 0 publishes that wait for items up to `item_number`.
+    void release_waiting_qos0(SendingSet& sender, std::uint64_t item_number);
 
     replica::Replica& replica_;
-    UnloggedOrder& order_;
-    const PublishCosts& costs_;
-    const ExchangeLimits& limits_;
-    std::map<GroupId, Sender> senders_;
-    std::size_t waiting_bytes_ = 0;
-    bool knows_accepted_ = false;
+    Qos0CommandOrder& unlogged_order_;
+    const PublishCosts& publish_costs_;
+    const PeerChannelLimits& limits_;
+    std::map<GroupId, SendingSet> sending_sets_;
+    std::size_t waiting_qos0_bytes_ = 0;
+    bool knows_applied_item_numbers_ = false;
 };
 
 }  // namespace causeway::node

@@ -13,69 +13,73 @@ constexpr MonoMs kResendSoonMs = 30;
 
 }  // namespace
 
-std::uint64_t PeerChannel::items_after(std::uint64_t n) const {
-    return status_.made - std::min(status_.made, std::max(n, status_.acked));
+std::uint64_t PeerChannel::items_after(std::uint64_t item_number) const {
+    return durable_queue_status_.made -
+           std::min(durable_queue_status_.made, std::max(item_number, durable_queue_status_.acked));
 }
 
-std::uint64_t PeerChannel::item_bytes() const {
-    return 1 + status_.bytes / std::max<std::uint64_t>(status_.messages, 1);
+std::uint64_t PeerChannel::mean_item_bytes() const {
+    return 1 +
+           durable_queue_status_.bytes / std::max<std::uint64_t>(durable_queue_status_.messages, 1);
 }
 
-std::uint64_t PeerChannel::threshold_min() const {
-    return std::min(limits_.brake_backlog_items, 1 + limits_.brake_backlog_bytes / item_bytes());
+std::uint64_t PeerChannel::brake_threshold_items_min() const {
+    return std::min(limits_.brake_backlog_items,
+                    1 + limits_.brake_backlog_bytes / mean_item_bytes());
 }
 
 void PeerChannel::on_appended(const state::PeerStatus& status) {
-    const bool first = status_.made == 0;
-    status_ = status;
-    raised_threshold_ = first ? backlog_items() : raised_threshold_;
-    has_unread_ = true;
+    const bool first = durable_queue_status_.made == 0;
+    durable_queue_status_ = status;
+    raised_brake_threshold_items_ = first ? backlog_items() : raised_brake_threshold_items_;
+    may_have_unread_items_ = true;
 }
 
-std::optional<replica::ReadPeer> PeerChannel::next_read(bool pipelined) {
-    if (reading_ || !has_unread_) {
+std::optional<replica::ReadPeer> PeerChannel::next_items_to_read(bool pipelined) {
+    if (read_in_progress_ || !may_have_unread_items_) {
         return std::nullopt;
     }
     std::uint64_t frames = 0;
     std::uint64_t capacity = limits_.window_bytes;
-    for (const Frame& frame : in_flight_) {
+    for (const InFlightFrame& frame : frames_in_flight_) {
         capacity -= std::min(capacity, frame.bytes);
     }
-    if (pipelined && has_acknowledged_ && capacity != 0) {
-        // Only full frames go ahead, or a light load would cost both sets an entry for each item.
-        const std::uint64_t unsent = items_after(sent_);
-        const std::uint64_t full =
-            std::max(unsent / state::kBatchItemsMax, unsent * item_bytes() / limits_.batch_bytes);
-        frames =
-            std::min(full + (in_flight_.empty() ? 1 : 0),
-                     limits_.window_frames - std::min(limits_.window_frames, in_flight_.size()));
-    } else if (in_flight_.empty()) {
+    if (pipelined && acked_since_last_resend_ && capacity != 0) {
+        // Only full frames are pipelined, or a light load would cost an entry for each item.
+        const std::uint64_t unsent = items_after(last_sent_item_);
+        const std::uint64_t full = std::max(unsent / state::kBatchItemsMax,
+                                            unsent * mean_item_bytes() / limits_.batch_bytes);
+        frames = std::min(
+            full + (frames_in_flight_.empty() ? 1 : 0),
+            limits_.window_frames - std::min(limits_.window_frames, frames_in_flight_.size()));
+    } else if (frames_in_flight_.empty()) {
         frames = 1;
     }
     if (frames == 0) {
         return std::nullopt;
     }
-    reading_ = true;
-    has_unread_ = false;
-    return replica::ReadPeer{to_, sent_, limits_.batch_bytes, frames, capacity};
+    read_in_progress_ = true;
+    may_have_unread_items_ = false;
+    return replica::ReadPeer{receiving_set_, last_sent_item_, limits_.batch_bytes, frames,
+                             capacity};
 }
 
-bool PeerChannel::on_read(replica::PeerRead& read, MonoMs now) {
-    reading_ = false;
-    has_unread_ = has_unread_ || !read.batches.empty();
+bool PeerChannel::on_items_read(replica::PeerRead& read, MonoMs now) {
+    read_in_progress_ = false;
+    may_have_unread_items_ = may_have_unread_items_ || !read.batches.empty();
     // A resend may have begun during the read, or more items may have been acknowledged.
     std::erase_if(read.batches, [&](const state::PeerBatch& batch) {
-        return read.after > sent_ || batch.last <= sent_;
+        return read.after > last_sent_item_ || batch.last <= last_sent_item_;
     });
-    const bool ahead = !in_flight_.empty();
+    const bool ahead = !frames_in_flight_.empty();
     for (const state::PeerBatch& batch : read.batches) {
-        in_flight_.push_back({batch.last, batch.items.size()});
-        sent_ = batch.last;
+        frames_in_flight_.push_back({batch.last, batch.items.size()});
+        last_sent_item_ = batch.last;
     }
-    if (in_flight_.empty() && !has_unread_) {
+    if (frames_in_flight_.empty() && !may_have_unread_items_) {
         unanswered_since_.reset();
-    } else if (!ahead && !in_flight_.empty()) {
-        retry_at_ = now + (timed_out_ ? 2 : 1) * kResendMs;
+    } else if (!ahead && !frames_in_flight_.empty()) {
+        resend_at_ = now + (timed_out_since_last_ack_ ? 2 : 1) * kResendMs;
         unanswered_since_ = unanswered_since_.value_or(now);
     }
     return ahead;
@@ -83,55 +87,61 @@ bool PeerChannel::on_read(replica::PeerRead& read, MonoMs now) {
 
 bool PeerChannel::on_ack(const wire::PeerItemsAck& ack, MonoMs now) {
     receiver_backlogged_until_ = ack.behind ? now + limits_.receiver_silence_ms : 0;
-    if (ack.accepted <= acked_) {
+    if (ack.accepted <= last_acked_item_) {
         return false;
     }
     const std::uint64_t before = backlog_items();
-    acked_ = ack.accepted;
-    sent_ = std::max(sent_, acked_);
-    // Publishers get half of the speed while a backlog shrinks, and cannot save their half up.
-    const std::uint64_t fall = acked_ / 2 - (acked_ - (before - backlog_items())) / 2;
-    raised_threshold_ = std::min(raised_threshold_ - std::min(raised_threshold_, fall),
-                                 backlog_items() + threshold_min());
-    for (; !in_flight_.empty() && in_flight_.front().last <= acked_; in_flight_.pop_front()) {
-        has_acknowledged_ = true;
+    last_acked_item_ = ack.accepted;
+    last_sent_item_ = std::max(last_sent_item_, last_acked_item_);
+    // While a backlog shrinks, publishers may refill half of what drains, but cannot save that up.
+    const std::uint64_t fall =
+        last_acked_item_ / 2 - (last_acked_item_ - (before - backlog_items())) / 2;
+    raised_brake_threshold_items_ =
+        std::min(raised_brake_threshold_items_ - std::min(raised_brake_threshold_items_, fall),
+                 backlog_items() + brake_threshold_items_min());
+    for (; !frames_in_flight_.empty() && frames_in_flight_.front().last <= last_acked_item_;
+         frames_in_flight_.pop_front()) {
+        acked_since_last_resend_ = true;
     }
-    timed_out_ = false;
-    acked_at_ = now;
-    retry_at_ = now + kResendMs;
-    unanswered_since_ = in_flight_.empty() ? std::nullopt : std::optional(now);
+    timed_out_since_last_ack_ = false;
+    last_ack_at_ = now;
+    resend_at_ = now + kResendMs;
+    unanswered_since_ = frames_in_flight_.empty() ? std::nullopt : std::optional(now);
     return true;
 }
 
 void PeerChannel::tick(MonoMs now) {
     if (is_receiver_silent(now)) {
-        raised_threshold_ = backlog_items();
+        raised_brake_threshold_items_ = backlog_items();
     }
-    if (!in_flight_.empty() && now >= retry_at_) {
+    if (!frames_in_flight_.empty() && now >= resend_at_) {
         resend_unacknowledged();
-        timed_out_ = true;
+        timed_out_since_last_ack_ = true;
     }
 }
 
 void PeerChannel::resend_unacknowledged() {
-    has_unread_ = has_unread_ || !in_flight_.empty();
-    in_flight_.clear();
-    sent_ = acked_;
-    has_acknowledged_ = false;
-    timed_out_ = false;
+    may_have_unread_items_ = may_have_unread_items_ || !frames_in_flight_.empty();
+    frames_in_flight_.clear();
+    last_sent_item_ = last_acked_item_;
+    acked_since_last_resend_ = false;
+    timed_out_since_last_ack_ = false;
 }
 
-void PeerChannel::retry_soon(MonoMs now) { retry_at_ = std::min(retry_at_, now + kResendSoonMs); }
+void PeerChannel::resend_soon(MonoMs now) {
+    resend_at_ = std::min(resend_at_, now + kResendSoonMs);
+}
 
 bool PeerChannel::is_receiver_silent(MonoMs now) const {
     return unanswered_since_ && now - *unanswered_since_ >= limits_.receiver_silence_ms &&
            !CAUSEWAY_BUG(kBrakeShutForDeadTarget);
 }
 
-// The numbers of items that an older level has evicted count as length, but are never sent.
-bool PeerChannel::is_above_threshold(MonoMs now) const {
-    const bool sending = has_unread_ || reading_ || !in_flight_.empty();
-    return sending && backlog_items() > std::max(threshold_min(), raised_threshold_) &&
+// Items that an older format level has evicted still count in the backlog, but are never sent.
+bool PeerChannel::is_above_brake_threshold(MonoMs now) const {
+    const bool sending = may_have_unread_items_ || read_in_progress_ || !frames_in_flight_.empty();
+    return sending &&
+           backlog_items() > std::max(brake_threshold_items_min(), raised_brake_threshold_items_) &&
            !is_receiver_silent(now);
 }
 

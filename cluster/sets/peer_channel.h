@@ -13,7 +13,8 @@ namespace causeway::node {
 
 class PeerChannel {
 public:
-    PeerChannel(GroupId to, const ExchangeLimits& limits) : to_(to), limits_(limits) {}
+    PeerChannel(GroupId to, const PeerChannelLimits& limits)
+        : receiving_set_(to), limits_(limits) {}
 
     // Notes that apply has appended items. The first status raises the threshold, so that a backlog
     // which a new leader finds does not stop publishers until it is gone.
@@ -21,57 +22,59 @@ public:
 
     // Returns what to read from the state now, if anything. Without `pipelined`, and until the
     // receiver has acknowledged a frame, one frame is in flight at a time.
-    std::optional<replica::ReadPeer> next_read(bool pipelined);
+    std::optional<replica::ReadPeer> next_items_to_read(bool pipelined);
     // Effect: the batches that are to be sent count as in flight, and the others are removed.
     // Returns whether earlier frames are still in flight.
-    bool on_read(replica::PeerRead& read, MonoMs now);
+    bool on_items_read(replica::PeerRead& read, MonoMs now);
     // Returns true if more items are acknowledged than before.
     bool on_ack(const wire::PeerItemsAck& ack, MonoMs now);
 
     // Resends if nothing was acknowledged for a while, and raises the threshold to the backlog
     // while the receiver is silent.
     void tick(MonoMs now);
-    // Makes next_read() start again at the first unacknowledged item.
+    // Makes next_items_to_read() start again at the first unacknowledged item.
     void resend_unacknowledged();
     // Makes tick() resend the unacknowledged items within a moment.
-    void retry_soon(MonoMs now);
+    void resend_soon(MonoMs now);
 
-    [[nodiscard]] bool has_backlog() const { return backlog_items() > threshold_min(); }
+    [[nodiscard]] bool has_backlog_above_lowest_threshold() const {
+        return backlog_items() > brake_threshold_items_min();
+    }
     // Returns whether the backlog is above the threshold, and the receiver is alive.
-    [[nodiscard]] bool is_above_threshold(MonoMs now) const;
+    [[nodiscard]] bool is_above_brake_threshold(MonoMs now) const;
     // Returns whether the receiver has reported that these items add to its own long backlogs.
     [[nodiscard]] bool is_receiver_backlogged(MonoMs now) const {
         return now < receiver_backlogged_until_;
     }
-    // Returns whether a frame has been unacknowledged for ExchangeLimits::receiver_silence_ms.
+    // Returns whether a frame has been unacknowledged for PeerChannelLimits::receiver_silence_ms.
     [[nodiscard]] bool is_receiver_silent(MonoMs now) const;
-    [[nodiscard]] MonoMs acked_at() const { return acked_at_; }
+    [[nodiscard]] MonoMs acked_at() const { return last_ack_at_; }
 
 private:
-    struct Frame {
+    struct InFlightFrame {
         std::uint64_t last = 0;
         std::uint64_t bytes = 0;
     };
-    [[nodiscard]] std::uint64_t items_after(std::uint64_t n) const;
-    [[nodiscard]] std::uint64_t backlog_items() const { return items_after(acked_); }
-    [[nodiscard]] std::uint64_t item_bytes() const;
-    [[nodiscard]] std::uint64_t threshold_min() const;
+    [[nodiscard]] std::uint64_t items_after(std::uint64_t item_number) const;
+    [[nodiscard]] std::uint64_t backlog_items() const { return items_after(last_acked_item_); }
+    [[nodiscard]] std::uint64_t mean_item_bytes() const;
+    [[nodiscard]] std::uint64_t brake_threshold_items_min() const;
 
-    GroupId to_;
-    const ExchangeLimits& limits_;
-    state::PeerStatus status_;
-    std::deque<Frame> in_flight_;
-    std::uint64_t acked_ = 0;
-    std::uint64_t sent_ = 0;
-    std::uint64_t raised_threshold_ = 0;  // in items; it counts only above threshold_min()
-    MonoMs acked_at_ = 0;
-    MonoMs retry_at_ = 0;
+    GroupId receiving_set_;
+    const PeerChannelLimits& limits_;
+    state::PeerStatus durable_queue_status_;
+    std::deque<InFlightFrame> frames_in_flight_;
+    std::uint64_t last_acked_item_ = 0;
+    std::uint64_t last_sent_item_ = 0;
+    std::uint64_t raised_brake_threshold_items_ = 0;  // It applies only above the minimum.
+    MonoMs last_ack_at_ = 0;
+    MonoMs resend_at_ = 0;
     MonoMs receiver_backlogged_until_ = 0;
     std::optional<MonoMs> unanswered_since_;
-    bool timed_out_ = false;         // since the last progress
-    bool has_acknowledged_ = false;  // a frame was acknowledged since the last resend
-    bool reading_ = false;
-    bool has_unread_ = false;  // there may be items after `sent_`
+    bool timed_out_since_last_ack_ = false;
+    bool acked_since_last_resend_ = false;
+    bool read_in_progress_ = false;
+    bool may_have_unread_items_ = false;
 };
 
 }  // namespace causeway::node

@@ -19,15 +19,15 @@ namespace causeway::node {
 class SnapshotStore {
 public:
     virtual ~SnapshotStore() = default;
-    // Effect: a reader of the state as it is then; SnapshotExchange::on_opened.
+    // Effect: a reader of the state as it is then; SnapshotExchange::on_snapshot_reader_opened.
     virtual void open_snapshot(GroupId group) = 0;
     virtual void close_snapshot(GroupId group) = 0;
-    // Effect: reads chunks; SnapshotExchange::on_pieces. Between open and close.
+    // Effect: reads chunks; SnapshotExchange::on_snapshot_chunks_read. Between open and close.
     virtual void read_snapshot(GroupId group, NodeId to, replica::TransferId transfer,
                                const replica::SnapshotRead& read) = 0;
     // Effect: what was taken so far is dropped; `begin`: another one is taken from now on.
     virtual void take_snapshot(GroupId group, bool begin) = 0;
-    // Effect: adds one chunk; SnapshotExchange::on_added.
+    // Effect: adds one chunk; SnapshotExchange::on_received_chunk_stored.
     virtual void add_snapshot(GroupId group, replica::TransferId transfer, std::uint64_t number,
                               const SharedBytes& bytes) = 0;
 };
@@ -58,7 +58,7 @@ public:
     virtual SnapshotStore& snapshots() = 0;
     // Effect: hands work to the set's state, in order per set; Lane::on_applied after each batch.
     virtual void apply(GroupId group, replica::Work work) = 0;
-    // Effect: Lane::on_streams with the living streams of the set.
+    // Effect: Lane::on_command_channels_listed with the living streams of the set.
     virtual void list_streams(GroupId group) = 0;
     // Effect: what was taken becomes the state; SnapshotExchange::on_installed when it is durable.
     virtual void install_snapshot(GroupId group, const raft::SnapshotMeta& meta) = 0;

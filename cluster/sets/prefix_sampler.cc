@@ -19,27 +19,27 @@ bool is_direct_publish(const Publish& publish) {
 
 }  // namespace
 
-// The gaps grow within a window, so that a slow set still shows its clients. They are random, or
+// Samples get rarer within a window, so an idle set still shows its clients. Gaps are random, or
 // publishers that take turns could hide between the samples.
-bool PrefixSampler::draw_next_gap() {
+bool PrefixSampler::schedule_next_sample() {
     constexpr std::uint64_t kCommandsPerStep = 256;
     constexpr std::uint64_t kMeanGapMax = 16;
-    weight_ = gap_;
-    commands_ += weight_;
-    const std::uint64_t mean = std::min(1 + commands_ / kCommandsPerStep, kMeanGapMax);
-    until_sample_ = gap_ = random_.between(1, 2 * mean);
+    last_sample_weight_ = next_sample_gap_;
+    commands_in_window_ += last_sample_weight_;
+    const std::uint64_t mean = std::min(1 + commands_in_window_ / kCommandsPerStep, kMeanGapMax);
+    commands_until_sample_ = next_sample_gap_ = random_.between(1, 2 * mean);
     return true;
 }
 
 void PrefixSampler::tally_publish(const Publish& publish) {
-    messages_ += weight_;
+    messages_in_window_ += last_sample_weight_;
     const std::string_view prefix = device_key(publish.topic);
     if (!is_direct_publish(publish) || prefix.size() > kSpreadPrefixBytesMax) {
         return;
     }
-    Tally& tally = tally_of(prefix);
-    tally.messages += weight_;
-    if (tally.clients.size() < PrefixLoad::kBusyClients) {
+    PrefixTally& tally = tally_of(prefix);
+    tally.messages += last_sample_weight_;
+    if (tally.clients.size() < PrefixLoad::kBusyClientsMin) {
         const std::size_t client = std::hash<std::string_view>{}(device_key(publish.client_id));
         if (std::ranges::find(tally.clients, client) == tally.clients.end()) {
             tally.clients.push_back(client);
@@ -48,39 +48,40 @@ void PrefixSampler::tally_publish(const Publish& publish) {
 }
 
 // A new prefix takes the place of the rarest, as in «Space-Saving» by Metwally and others.
-PrefixSampler::Tally& PrefixSampler::tally_of(std::string_view prefix) {
-    if (const auto known = std::ranges::find(tallies_, prefix, &Tally::prefix);
-        known != tallies_.end()) {
+PrefixSampler::PrefixTally& PrefixSampler::tally_of(std::string_view prefix) {
+    if (const auto known = std::ranges::find(prefix_tallies_, prefix, &PrefixTally::prefix);
+        known != prefix_tallies_.end()) {
         return *known;
     }
-    Tally& tally = tallies_.size() < kPrefixesMax
-                       ? tallies_.emplace_back()
-                       : *std::ranges::min_element(tallies_, {}, &Tally::messages);
+    PrefixTally& tally =
+        prefix_tallies_.size() < kTalliedPrefixesMax
+            ? prefix_tallies_.emplace_back()
+            : *std::ranges::min_element(prefix_tallies_, {}, &PrefixTally::messages);
     tally.prefix = prefix;
-    tally.inherited = tally.messages;
+    tally.messages_of_replaced_prefix = tally.messages;
     tally.clients.clear();
     return tally;
 }
 
 void PrefixSampler::tick(MonoMs now) {
-    if (now < begun_at_ + kWindowMs) {
+    if (now < window_started_at_ + kWindowMs) {
         return;
     }
     hot_prefixes_.clear();
-    for (Tally& tally : tallies_) {
-        const std::uint64_t certain = tally.messages - tally.inherited;
+    for (PrefixTally& tally : prefix_tallies_) {
+        const std::uint64_t certain = tally.messages - tally.messages_of_replaced_prefix;
         PrefixLoad load{std::move(tally.prefix),
-                        static_cast<std::uint32_t>(certain * 1'000 / (now - begun_at_)),
-                        static_cast<std::uint32_t>(certain * 100 / messages_),
+                        static_cast<std::uint32_t>(certain * 1'000 / (now - window_started_at_)),
+                        static_cast<std::uint32_t>(certain * 100 / messages_in_window_),
                         static_cast<std::uint32_t>(tally.clients.size())};
-        if ((load.is_busy() || load.is_dominant()) && why_not_a_prefix(load.prefix).empty()) {
+        if ((load.is_busy() || load.dominates_its_set()) && why_not_a_prefix(load.prefix).empty()) {
             hot_prefixes_.push_back(std::move(load));
         }
     }
     std::ranges::sort(hot_prefixes_, {}, &PrefixLoad::prefix);
-    tallies_.clear();
-    commands_ = messages_ = 0;
-    begun_at_ = now;
+    prefix_tallies_.clear();
+    commands_in_window_ = messages_in_window_ = 0;
+    window_started_at_ = now;
 }
 
 }  // namespace causeway::node

@@ -16,28 +16,29 @@ namespace causeway::node {
 class ProposalDelay {
 public:
     ProposalDelay(const replica::Replica& replica, NodeView& view)
-        : replica_(replica), view_(view) {}
+        : replica_(replica), node_view_(view) {}
 
     // Both run `add`, which adds to the open entry. A gateway's batch waits for the other loops'
     // batches of the same beat. Items and acknowledgements of other sets wait for the next beat.
-    using Add = absl::FunctionRef<void()>;
-    void add_commands(bool batched, Add add);
-    void add_peer_traffic(bool batched, Add add) {
-        add_within(batched ? view_.batching.beat_ms : 0, add);
+    using AppendToEntry = absl::FunctionRef<void()>;
+    void add_commands(bool batched, AppendToEntry add);
+    void add_peer_traffic(bool batched, AppendToEntry add) {
+        add_with_deadline(batched ? node_view_.batching.beat_ms : 0, add);
     }
 
     // Returns whether the last frame of a gateway was a batch, so that its effects may wait too.
-    [[nodiscard]] bool is_batching() const { return is_batching_; }
+    [[nodiscard]] bool is_batching() const { return last_frame_was_batch_; }
     // Returns whether the open entry is kept back now.
-    [[nodiscard]] bool is_delaying();
+    [[nodiscard]] bool is_delaying_open_entry();
 
 private:
-    void add_within(MonoMs delay_ms, Add add);
+    void add_with_deadline(MonoMs delay_ms, AppendToEntry add);
 
     const replica::Replica& replica_;
-    NodeView& view_;
-    std::size_t delayed_bytes_ = 0;  // of the open entry when all of it could wait
-    bool is_batching_ = false;
+    NodeView& node_view_;
+    std::size_t delayable_entry_bytes_ =
+        0;  // The open entry had this size when all of it could wait.
+    bool last_frame_was_batch_ = false;
 };
 
 }  // namespace causeway::node

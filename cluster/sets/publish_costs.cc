@@ -4,8 +4,9 @@
 
 namespace causeway::node {
 
-void PublishCosts::update(const state::WidthChanges& changes, bool anew) {
-    if (anew) {
+void PublishCosts::update_subscription_counts(const state::SubscriberCountChanges& changes,
+                                              bool replace_all) {
+    if (replace_all) {
         subscription_counts_.reset();
     }
     const auto any = [](std::int64_t) { return true; };
@@ -26,10 +27,11 @@ void PublishCosts::set_wanted_events(EventMask events) {
     constexpr std::uint64_t kCostWithEvent = 8;
     constexpr EventMask kOfCopies =
         mask_of(EventKind::kMessageDelivered) | mask_of(EventKind::kMessageDropped);
-    copy_cost_ = (events & kOfCopies) == 0 ? 1 : kCostWithEvent;
+    cost_per_delivery_ = (events & kOfCopies) == 0 ? 1 : kCostWithEvent;
 }
 
-std::uint64_t PublishCosts::sum_matches(std::string_view topic, std::string_view outputs) const {
+std::uint64_t PublishCosts::cost_of_matching_subscriptions(std::string_view topic,
+                                                           std::string_view outputs) const {
     std::uint64_t cost = 0;
     const auto add = [&cost](std::int64_t width) { cost += static_cast<std::uint64_t>(width); };
     if (!topic.empty()) {
@@ -41,7 +43,7 @@ std::uint64_t PublishCosts::sum_matches(std::string_view topic, std::string_view
             subscription_counts_->match(output.target, add);
         }
     }
-    return cost * copy_cost_;
+    return cost * cost_per_delivery_;
 }
 
 }  // namespace causeway::node

@@ -14,24 +14,27 @@ namespace causeway::node {
 
 class PublishCosts {
 public:
-    // With `anew`, the known subscription counts are dropped before `changes` are added.
-    void update(const state::WidthChanges& changes, bool anew);
+    // With `replace_all`, the known subscription counts are dropped before `changes` are added.
+    void update_subscription_counts(const state::SubscriberCountChanges& changes, bool replace_all);
     // Makes each copy cost more if rules want an event of its delivery or drop.
     void set_wanted_events(EventMask events);
     // Returns whether some filter has had many subscriptions since this leader began.
-    [[nodiscard]] bool has_wide_filters() const { return subscription_counts_ != nullptr; }
+    [[nodiscard]] bool has_filters_with_many_subscribers() const {
+        return subscription_counts_ != nullptr;
+    }
 
     // Returns the cost of a publish, including the republishes among the rules' `outputs`.
     [[nodiscard]] std::uint64_t cost_of(std::string_view topic,
                                         std::string_view outputs = {}) const {
-        return subscription_counts_ == nullptr ? 0 : sum_matches(topic, outputs);
+        return subscription_counts_ == nullptr ? 0 : cost_of_matching_subscriptions(topic, outputs);
     }
 
 private:
-    [[nodiscard]] std::uint64_t sum_matches(std::string_view topic, std::string_view outputs) const;
+    [[nodiscard]] std::uint64_t cost_of_matching_subscriptions(std::string_view topic,
+                                                               std::string_view outputs) const;
 
-    std::unique_ptr<TopicTrie<std::int64_t>> subscription_counts_;  // null without wide filters
-    std::uint64_t copy_cost_ = 1;
+    std::unique_ptr<TopicTrie<std::int64_t>> subscription_counts_;  // It is null while empty.
+    std::uint64_t cost_per_delivery_ = 1;
 };
 
 }  // namespace causeway::node

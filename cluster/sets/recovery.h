@@ -14,11 +14,11 @@
 namespace causeway::node {
 
 // Groups of the log that have this bit are no sets, but records about them (Departures).
-inline constexpr std::uint32_t kRecordGroupBit = 1U << 31U;
+inline constexpr std::uint32_t kDepartureRecordBit = 1U << 31U;
 
 enum class RecoveryFault : std::uint8_t {
-    kNotWritten,  // the log took no append
-    kTooNew,      // a later version wrote the control state
+    kLogAppendFailed,        // the log took no append
+    kWrittenByNewerVersion,  // a later version wrote the control state
     kDamage,
 };
 struct RecoveryError : Error {
@@ -40,9 +40,9 @@ public:
     Recovery(const wal::Log& log, raft::Configuration founders, std::uint32_t founding_sets,
              Append append)
         : log_(log),
-          founders_(std::move(founders)),
-          founding_sets_(founding_sets),
-          append_(std::move(append)) {}
+          founding_voters_(std::move(founders)),
+          founding_set_count_(founding_sets),
+          append_durably_(std::move(append)) {}
 
     // Returns whether this node founds the group or has it in its log. Others are opened later.
     [[nodiscard]] bool has_replica(GroupId group) const;
@@ -59,9 +59,9 @@ private:
     [[nodiscard]] bool is_founder_of(GroupId group) const;
 
     const wal::Log& log_;
-    raft::Configuration founders_;
-    std::uint32_t founding_sets_;
-    Append append_;
+    raft::Configuration founding_voters_;
+    std::uint32_t founding_set_count_;
+    Append append_durably_;
 };
 
 }  // namespace causeway::node

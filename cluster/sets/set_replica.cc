@@ -24,7 +24,7 @@ void note_changed(NodeView& view, GroupId set, Index applied, std::vector<std::s
         return;
     }
     constexpr std::size_t kNamed = 1'024;
-    NodeView::Changed& changed = view.pending_broadcast.changed_records[set];
+    NodeView::ChangedRecordKeys& changed = view.pending_broadcast.changed_records[set];
     changed.index = applied;
     changed.all = changed.all || changed.keys.size() + keys.size() > kNamed;
     if (changed.all) {
@@ -36,7 +36,7 @@ void note_changed(NodeView& view, GroupId set, Index applied, std::vector<std::s
     }
 }
 
-// In frames of about ExchangeLimits::batch_bytes. What a link has no room for is dropped: a full
+// In frames of about PeerChannelLimits::batch_bytes. What a link has no room for is dropped: a full
 // one is reset, with everything on it. Returns how many publishes were dropped.
 std::uint64_t send_unlogged(NodeView& view, GroupId from, Term term,
                             std::vector<state::UnloggedPeers>& all) {
@@ -47,8 +47,8 @@ std::uint64_t send_unlogged(NodeView& view, GroupId from, Term term,
     std::uint64_t dropped = 0;
     std::map<GroupId, Batch> batches;
     const auto send_to = [&](GroupId set, Batch& batch) {
-        const auto leader = view.leaders.find(set);
-        const NodeId node = leader == view.leaders.end() ? NodeId{} : leader->second.node;
+        const auto leader = view.leader_by_set.find(set);
+        const NodeId node = leader == view.leader_by_set.end() ? NodeId{} : leader->second.node;
         if (!node || !view.ports.link_has_room(node)) {
             dropped += batch.publishes;
         } else {
@@ -65,7 +65,7 @@ std::uint64_t send_unlogged(NodeView& view, GroupId from, Term term,
             Batch& batch = batches[set];
             append_frame(one.frame, batch.frames);
             ++batch.publishes;
-            if (batch.frames.size() >= view.exchange.batch_bytes) {
+            if (batch.frames.size() >= view.peer_channel_limits.batch_bytes) {
                 send_to(set, batch);
             }
         }
@@ -76,6 +76,12 @@ std::uint64_t send_unlogged(NodeView& view, GroupId from, Term term,
         }
     }
     return dropped;
+}
+
+void note_refused_qos0(NodeView& view, const std::vector<std::string>& client_ids) {
+    for (const std::string& client_id : client_ids) {
+        view.router.note_refused_qos0(client_id, {}, view.clock.mono_ms());
+    }
 }
 
 }  // namespace
@@ -92,7 +98,7 @@ SetReplica::SetReplica(const replica::ReplicaOptions& options, const raft::Start
       applied_limits_(machine.limits()),
       on_disk_{.used = machine.disk_use(), .allowed = allowance_of_sole_set(view.disk)} {
     replica_.observe_time(machine.time(), view_.clock.mono_ms());
-    time_.observe(machine.time(), machine.calendar(), level(), view_.read_clocks());
+    time_.observe_applied_state(machine.time(), machine.calendar(), level(), view_.read_clocks());
     had_time_at_ = view_.clock.mono_ms();
 }
 
@@ -105,7 +111,7 @@ LeaderIs SetReplica::leader() const {
 
 SetMs SetReplica::now() {
     const ClockReading clock = view_.read_clocks();
-    return replica_.stamp(clock.mono_ms, time_.estimate(clock));
+    return replica_.stamp(clock.mono_ms, time_.estimate_set_time(clock));
 }
 
 void SetReplica::tick(MonoMs now_ms) {
@@ -124,11 +130,10 @@ void SetReplica::tick(MonoMs now_ms) {
         handed_over_at_ = now_ms;
         replica_.hand_over();
     }
-    const bool braked =
-        leadership_ ? leadership_->peer_channels.tick(now_ms) : has_filling_node(view_, replica_);
+    const bool braked = leadership_ && leadership_->peer_channels.tick(now_ms);
     counters_.braked_ms += braked ? now_ms - ticked_at_ : 0;
     ticked_at_ = now_ms;
-    snapshots_.tick(now_ms, is_mirror() ? std::optional(view_.follow.copy_bytes_per_s) : std::nullopt);
+    snapshots_.tick(now_ms, is_mirror() ? std::optional(view_.mirror_limits.copy_bytes_per_s) : std::nullopt);
     if (!leadership_) {
         return;
     }
@@ -136,20 +141,20 @@ void SetReplica::tick(MonoMs now_ms) {
     if (lead.next_step_at != 0 && lead.next_step_at <= now()) {
         propose_step();
     }
-    if (lead.long_work_since != 0 && (lead.has_quiet_work || !sending_waits()) &&
-        !lead.step_pace.is_resting(now_ms)) {
+    if (lead.long_work_pending_since != 0 && (lead.has_work_without_output || !sending_waits()) &&
+        !lead.step_pace.must_delay_long_work(now_ms)) {
         propose_step();
     }
     if (const auto command = time_.tick(now(), view_.read_clocks())) {
         propose_own(*command);
     }
     lead.declarations.propose_limits();  // the rules may ask for other events than before
-    lead.declarations.propose_streams();
-    for (const CoverOrder& order : fence_.take_overdue_orders(now_ms)) {
+    lead.declarations.propose_declared_streams();
+    for (const CoverOrder& order : fence_.take_partner_timeout_orders(now_ms)) {
         propose_own(order);
     }
     lead.intake.update_spread_pause();
-    lead.intake.prefixes().tick(now_ms);
+    lead.intake.prefix_sampler().tick(now_ms);
 }
 
 void SetReplica::step(raft::Message message) {
@@ -165,7 +170,7 @@ void SetReplica::drain() {
     if (follower_) {
         follower_->propose_and_fetch();
     }
-    replica_.drain(delay_.is_delaying());
+    replica_.drain(delay_.is_delaying_open_entry());
     if (leadership_) {
         leadership_->intake.adjust_brake();
     }
@@ -189,8 +194,8 @@ Index SetReplica::compaction_limit() const {
 // What follows from an entry is proposed behind what the entry left for the rules: apply tells of
 // that first. So a device's "online" comes behind what rules make of its last connection's will.
 void SetReplica::take(const Sender& from, wire::Commands& commands) {
-    if (leadership_ && !leadership_->to_propose.empty()) {
-        leadership_->to_propose.emplace_back(Leadership::QueuedCommands{from, std::move(commands)});
+    if (leadership_ && !leadership_->proposal_queue.empty()) {
+        leadership_->proposal_queue.emplace_back(Leadership::QueuedCommands{from, std::move(commands)});
         return;
     }
     delay_.add_commands(commands.batched, [&] {
@@ -222,7 +227,7 @@ void SetReplica::propose_step() {
     const bool quiet = sending_waits();
     leadership_->step_pace.on_proposed(view_.clock.mono_ms());
     leadership_->next_step_at = 0;
-    leadership_->long_work_since = quiet ? leadership_->long_work_since : 0;
+    leadership_->long_work_pending_since = quiet ? leadership_->long_work_pending_since : 0;
     scratch_.clear();
     const auto answered = [this](const CommandResult& result) {
         leadership_->step_pace.on_answered(!result.detail.empty(), view_.clock.mono_ms());
@@ -238,22 +243,22 @@ void SetReplica::propose_in_order() {
     constexpr std::size_t kTurn = 8'192;
     constexpr std::size_t kEvaluated = 32;  // counts for so many
     std::size_t items = 0;
-    while (leadership_ && items < kTurn && !leadership_->to_propose.empty()) {
-        auto& next = leadership_->to_propose.front();
+    while (leadership_ && items < kTurn && !leadership_->proposal_queue.empty()) {
+        auto& next = leadership_->proposal_queue.front();
         if (auto* behind = std::get_if<Leadership::QueuedCommands>(&next)) {
             leadership_->intake.propose_commands(behind->from, behind->commands);
-        } else if (const auto* sent = std::get_if<Leadership::QueuedItems>(&next)) {
+        } else if (const auto* sent = std::get_if<Leadership::QueuedPeerItems>(&next)) {
             propose_items(sent->from, sent->items);
         } else {
             const auto& item = std::get<state::SelfItem>(next);
-            items += leadership_->intake.propose_self_item(item) ? kEvaluated : 1;
+            items += leadership_->intake.propose_will_or_event(item) ? kEvaluated : 1;
         }
-        leadership_->to_propose.pop_front();
+        leadership_->proposal_queue.pop_front();
     }
 }
 
 void SetReplica::declare_dead(StreamId stream) {
-    if (!leadership_ || fence_.is_up()) {  // A will comes behind what its client has published.
+    if (!leadership_ || fence_.is_blocking_commands()) {  // A will comes behind what its client has published.
         return;
     }
     ++counters_.gateways_down;
@@ -266,19 +271,19 @@ bool SetReplica::performs_alike(NodeId node) const {
     if (applied_limits_.level == 0 || node == view_.self) {
         return true;
     }
-    const auto known = view_.levels.find(node);
-    return known != view_.levels.end() && known->second >= applied_limits_.level;
+    const auto known = view_.level_by_linked_peer.find(node);
+    return known != view_.level_by_linked_peer.end() && known->second >= applied_limits_.level;
 }
 
 // --- splits ------------------------------------------------------------------------------------
 
 bool SetReplica::is_mirror() const {
     return split_.stage == SplitStage::kMirror ||
-           (!replica_.applied() && view_.slots.count(id()) == 0);
+           (!replica_.applied() && view_.founding_slot_map.count(id()) == 0);
 }
 
 MirrorProgress SetReplica::mirror() const {
-    return {snapshots_.is_founding(), snapshots_.copied_bytes(), follower_ && follower_->stranded()};
+    return {snapshots_.is_founding_mirror(), snapshots_.copied_bytes(), follower_ && follower_->needs_compacted_entries()};
 }
 
 bool SetReplica::order(const Split& command) {
@@ -298,14 +303,14 @@ void SetReplica::propose_split(const Split& command) {
     scratch_.clear();
     encode(CommandHeader{}, command, scratch_);
     if (command.action == Split::Action::kDivide) {
-        order_.propose_behind_all(scratch_, now());
+        order_.propose_after_all_qos0(scratch_, now());
     } else {
         propose(scratch_);
     }
 }
 
 void SetReplica::found(GroupId parent, Index prepared) {
-    if (snapshots_.begin_founding(prepared)) {
+    if (snapshots_.begin_founding_mirror(prepared)) {
         view_.ports.open_parent_snapshot(id(), parent);
     }
 }
@@ -329,7 +334,7 @@ void SetReplica::append(GroupId group, std::uint64_t seq, wal::Batch batch) {
 }
 
 void SetReplica::apply(GroupId, std::vector<raft::Entry> entries) {
-    campus_.committed(std::move(entries));
+    campus_.on_entries_committed(std::move(entries));
 }
 
 void SetReplica::give_to_apply(replica::Work work) {
@@ -346,20 +351,20 @@ void SetReplica::send(GroupId group, const raft::Message& message) {
 }
 
 void SetReplica::send_snapshot(GroupId, raft::Message message) {
-    snapshots_.send(std::move(message));
+    snapshots_.begin_sending(std::move(message));
 }
 
 void SetReplica::install(GroupId group, const raft::SnapshotMeta& meta) {
-    campus_.release();
+    campus_.release_held_entries();
     view_.ports.install_snapshot(group, meta);
 }
 
 void SetReplica::on_role(GroupId group, bool leads) {
     follower_.reset();
     feed_.cancel_division();
-    campus_.release();
+    campus_.release_held_entries();
     if (leads) {
-        snapshots_.abandon();  // of a leader before
+        snapshots_.discard_received_snapshot();  // of a leader before
     }
     const bool serving = leads && (!campus_.status().standby || CAUSEWAY_BUG(kStandbyServes));
     if (split_.stage == SplitStage::kMirror) {
@@ -385,13 +390,13 @@ void SetReplica::on_role(GroupId group, bool leads) {
     view_.ports.role_changed(group, serving);
     if (leadership_) {
         next_seq_ = std::max(next_seq_, first);
-        if (const auto command = time_.begin_to_lead(now(), view_.read_clocks())) {
+        if (const auto command = time_.correction_for_new_leader(now(), view_.read_clocks())) {
             propose_own(*command);
         }
         leadership_->declarations.propose_layout();
         leadership_->declarations.propose_limits();
-        leadership_->declarations.propose_queues();
-        leadership_->declarations.propose_streams();
+        leadership_->declarations.propose_declared_queues();
+        leadership_->declarations.propose_declared_streams();
     }
 }
 
@@ -402,7 +407,7 @@ void SetReplica::on_applied(replica::Applied& applied) {
     on_disk_.used = applied.disk_use;
     const bool other_captures = capturing_.set_captures(applied.captures);
     replica_.observe_time(applied.time, view_.clock.mono_ms());
-    time_.observe(applied.time, applied.calendar, level(), view_.read_clocks());
+    time_.observe_applied_state(applied.time, applied.calendar, level(), view_.read_clocks());
     replica_.on_applied(applied.index);
     split_ = applied.split;
     if (fence_.on_applied(std::move(applied.covers)) && leadership_) {
@@ -430,12 +435,12 @@ void SetReplica::on_applied(replica::Applied& applied) {
         lead.declarations.propose_for_new_rules();
     }
     if (applied.reign == reign_) {
-        costs_.update(applied.exchange.widths, applied.exchange.accepted.has_value());
+        costs_.update_subscription_counts(applied.exchange.widths, applied.exchange.accepted.has_value());
         costs_.set_wanted_events(applied.limits.events);
         std::move(applied.self_items.begin(), applied.self_items.end(),
-                  std::back_inserter(lead.to_propose));
+                  std::back_inserter(lead.proposal_queue));
         if (applied.exchange.accepted) {
-            lead.arrivals.begin(*applied.exchange.accepted);
+            lead.arrivals.set_applied_item_numbers(*applied.exchange.accepted);
         }
     }
     if (!applied.ready.queues.empty()) {
@@ -451,15 +456,16 @@ void SetReplica::on_applied(replica::Applied& applied) {
     lead.peer_channels.on_applied(applied);
     lead.intake.update_spread_pause(applied.exchange.spread_turn);
     note_changed(view_, id(), replica_.applied(), applied.changed_records);
+    note_refused_qos0(view_, applied.exchange.refused_qos0);
     lead.next_step_at = applied.next_timer;
     if (!applied.work.any) {
-        lead.long_work_since = 0;
+        lead.long_work_pending_since = 0;
         return;
     }
-    lead.long_work_since = lead.long_work_since == 0 ? view_.clock.mono_ms() : lead.long_work_since;
-    lead.has_quiet_work = applied.work.quiet;
-    if ((lead.has_quiet_work || !sending_waits()) &&
-        !lead.step_pace.is_resting(view_.clock.mono_ms())) {
+    lead.long_work_pending_since = lead.long_work_pending_since == 0 ? view_.clock.mono_ms() : lead.long_work_pending_since;
+    lead.has_work_without_output = applied.work.quiet;
+    if ((lead.has_work_without_output || !sending_waits()) &&
+        !lead.step_pace.must_delay_long_work(view_.clock.mono_ms())) {
         propose_step();
     }
 }
@@ -467,10 +473,10 @@ void SetReplica::on_applied(replica::Applied& applied) {
 // What waits for clients comes out of it faster than a slow link takes it, and one that is full is
 // reset: all behind it would come back, and ask for the same again.
 bool SetReplica::sending_waits() const {
-    const MonoMs since = leadership_->long_work_since;
+    const MonoMs since = leadership_->long_work_pending_since;
     return since != 0 && view_.clock.mono_ms() - since < kCrowdedMs &&
-           (view_.ports.links_crowded() || leadership_->to_propose.size() > kForRulesMax ||
-            view_.ports.loops_backlog(id()) > NotificationBacklog::kTurnBytes);
+           (view_.ports.links_crowded() || leadership_->proposal_queue.size() > kForRulesMax ||
+            view_.ports.loops_backlog(id()) > NotificationBacklog::kBytesPerLoopTurn);
 }
 
 void SetReplica::hold(bool held) {
@@ -486,7 +492,7 @@ void SetReplica::hold(bool held) {
 bool SetReplica::idle() const {
     const raft::Status status = replica_.status();
     return !leadership_ ||
-           (leadership_->to_propose.empty() && replica_.waiting_bytes() == 0 &&
+           (leadership_->proposal_queue.empty() && replica_.waiting_bytes() == 0 &&
             status.applied == status.last);
 }
 
@@ -495,12 +501,12 @@ void SetReplica::beat() {
         return;
     }
     view_.ports.apply(id(), replica::Beat{});
-    leadership_->peer_channels.beat();
+    leadership_->peer_channels.renew_brake_requests();
     // Whichever replica of a covered set leads next must know before a gateway reaches it.
     for (const auto& [set, cover] : fence_.status().held) {
         const wire::Frame frame = wire::PeerItems{id(), set, 0, {}, replica_.term(), cover};
         view_.ports.send(view_.self, frame);
-        for (const auto& [node, level] : view_.levels) {
+        for (const auto& [node, level] : view_.level_by_linked_peer) {
             view_.ports.send(node, frame);
         }
     }

@@ -1,5 +1,5 @@
 // One set on this node: its replica, and, while it leads, the one order in which everything goes
-// into its entries. Intake takes the commands of gateways, Declarations proposes the configuration,
+// into its entries. Intake takes the commands of gateways, ConfigurationProposer proposes settings,
 // and exchange.cc has the items of other sets. What only a leader has is in its Leadership.
 // Deterministic; its lane's loop only.
 #pragma once
@@ -31,7 +31,7 @@ namespace causeway::node {
 struct MirrorProgress {
     bool founding = false;
     std::uint64_t copied_bytes = 0;  // by this process: to found it, and to other replicas
-    bool stranded = false;           // MirrorFollower::stranded()
+    bool stranded = false;           // MirrorFollower::needs_compacted_entries()
 };
 
 // Large because it is the one owner of the order in which commands, items of other sets and the
@@ -53,7 +53,7 @@ public:
     [[nodiscard]] LeaderIs leader() const;
     [[nodiscard]] std::uint32_t level() const { return applied_limits_.level; }
     // The set keeps its use of the disk true, and the node tells it what it is allowed.
-    SetOnDisk& on_disk() { return on_disk_; }
+    SetDiskUsage& on_disk() { return on_disk_; }
     // The set's time at this moment, which may be long after its last entry. Leader only.
     [[nodiscard]] SetMs now();
     [[nodiscard]] const Timekeeper& time() const { return time_; }
@@ -96,11 +96,11 @@ public:
     void take(NodeId from, const wire::ParentEntries& given);
 
     // A second campus (docs/decisions/0052-second-campus.md).
-    CampusSide& campus() { return campus_; }
-    [[nodiscard]] const CampusSide& campus() const { return campus_; }
+    ReplicaCampusControl& campus() { return campus_; }
+    [[nodiscard]] const ReplicaCampusControl& campus() const { return campus_; }
     // Its log is kept behind this entry for the other campus, while there is room; 0: it is not.
     [[nodiscard]] Index kept_for_campus() const {
-        return view_.keeps_for_campus ? campus_.status().kept : Index{};
+        return view_.logs_senders_for_campus ? campus_.status().kept : Index{};
     }
 
     // Effect: proposes a command of the node's own; dropped when this node does not lead.
@@ -154,10 +154,10 @@ private:
     replica::Replica replica_;
     ProposalDelay delay_{replica_, view_};
     SnapshotExchange snapshots_;
-    UnloggedOrder order_{replica_, [this](replica::Work work) { give_to_apply(std::move(work)); }};
+    Qos0CommandOrder order_{replica_, [this](replica::Work work) { give_to_apply(std::move(work)); }};
     PublishCosts costs_;
     SplitStatus split_;
-    CampusSide campus_;
+    ReplicaCampusControl campus_;
     CoverFence fence_;
     MirrorFeed feed_{replica_, split_, view_};
     std::optional<MirrorFollower> follower_;  // while it leads a mirror
@@ -169,7 +169,7 @@ private:
     MonoMs had_time_at_ = 0;            // see Replica::lacks_time()
     Timekeeper time_{view_.clock.mono_ms()};
     StateLimits applied_limits_;
-    SetOnDisk on_disk_;
+    SetDiskUsage on_disk_;
     SetCounters counters_;
     MonoMs ticked_at_ = 0;
     std::string scratch_;

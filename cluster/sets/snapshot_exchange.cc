@@ -8,182 +8,189 @@ namespace causeway::node {
 namespace {
 
 // A snapshot that no follower needs is closed, because it keeps the log from being compacted.
-constexpr MonoMs kOfferIdleMs = 3'000;
+constexpr MonoMs kSnapshotIdleTimeoutMs = 3'000;
 
 }  // namespace
 
 SnapshotExchange::SnapshotExchange(replica::Replica& replica, SnapshotStore& store,
-                                   NodePorts& network, CanRead can_read)
-    : replica_(replica), store_(store), network_(network), can_read_(std::move(can_read)) {}
+                                   NodePorts& network, CanPeerReadState can_read)
+    : replica_(replica),
+      store_(store),
+      network_(network),
+      peer_can_read_state_(std::move(can_read)) {}
 
 // --- the leader --------------------------------------------------------------------------------
 
-void SnapshotExchange::send(raft::Message install) {
-    const replica::TransferId transfer = replica::transfer_id(install.term, ++transfers_);
+void SnapshotExchange::begin_sending(raft::Message install) {
+    const replica::TransferId transfer = replica::transfer_id(install.term, ++transfers_begun_);
     const NodeId to = install.to;
-    senders_.erase(to);
+    sender_by_follower_.erase(to);
     first_unsent_chunk_.erase(to);
-    senders_.emplace(
+    sender_by_follower_.emplace(
         to, replica::SnapshotSender(replica_.options().snapshots, transfer, std::move(install)));
 }
 
 // Returns whether all transfers go to learners beside healthy voters, and so need not hurry.
 bool SnapshotExchange::sends_only_to_learners() const {
     const auto& voters = replica_.raft().configuration().voters;
-    return !senders_.empty() && std::ranges::all_of(voters, [this](NodeId voter) {
-        return !senders_.contains(voter) && can_read_(voter);
+    return !sender_by_follower_.empty() && std::ranges::all_of(voters, [this](NodeId voter) {
+        return !sender_by_follower_.contains(voter) && peer_can_read_state_(voter);
     });
 }
 
 void SnapshotExchange::tick(MonoMs now, std::optional<std::uint64_t> bytes_per_s) {
-    pace_.refill(now, bytes_per_s.value_or(sends_only_to_learners() ? kMoveBytesPerS : 0));
-    founding_.tick();
-    if (!install_pending_) {  // else the replica is about to install what a tick might give up
+    rate_limiter_.refill_credit(
+        now, bytes_per_s.value_or(sends_only_to_learners() ? kReplicaMoveBytesPerS : 0));
+    mirror_founding_.tick();
+    if (!install_pending_) {  // A tick must not drop a snapshot that is about to be installed.
         replica::SnapshotReceiver::Actions actions;
         receiver_.tick(actions);
-        execute_actions(actions);
+        execute_receiver_actions(actions);
     }
     if (!replica_.raft().leads()) {
-        if (offer_.state != Offer::State::kNone) {
-            close_offer();
+        if (outgoing_snapshot_.state != OutgoingSnapshot::State::kNone) {
+            close_outgoing_snapshot();
         }
-        catch_ups_.clear();
+        followers_catching_up_.clear();
         return;
     }
-    advance_offer(now);
-    if (!catch_ups_.empty()) {
-        catch_ups_.update_progress(replica_.raft().status().peers, replica_.applied(), now);
+    advance_outgoing_snapshot(now);
+    if (!followers_catching_up_.empty()) {
+        followers_catching_up_.update_progress(replica_.raft().status().peers, replica_.applied(),
+                                               now);
     }
     bool failed = false;
-    for (auto at = senders_.begin(); at != senders_.end();) {
+    for (auto at = sender_by_follower_.begin(); at != sender_by_follower_.end();) {
         replica::SnapshotSender& sender = at->second;
-        if (pace_.allowed_bytes() != 0) {
+        if (rate_limiter_.allowed_bytes() != 0) {
             sender.tick();  // A paused sender must not time out its receiver.
         }
         if (sender.state() == replica::TransferState::kSending) {
-            read_next(sender);
+            read_next_chunks(sender);
             ++at;
             continue;
         }
         const bool delivered = sender.state() == replica::TransferState::kDelivered;
         if (delivered) {
             network_.send(at->first, wire::RaftFrame{replica_.group(), sender.install()});
-            catch_ups_.begin(at->first, offer_.applied, now);
+            followers_catching_up_.add_follower(at->first, outgoing_snapshot_.applied, now);
         }
         // The follower may have erased its log to make room for the snapshot.
         replica_.report_restarted(at->first);
         replica_.report_snapshot(at->first, delivered);
-        at = senders_.erase(at);
-        offer_.used_at = now;
+        at = sender_by_follower_.erase(at);
+        outgoing_snapshot_.used_at = now;
         failed = failed || !delivered;
     }
     // Reusing the snapshot for every retry would keep the log and all deleted rows for ever.
-    if (failed && senders_.empty()) {
-        close_offer();
+    if (failed && sender_by_follower_.empty()) {
+        close_outgoing_snapshot();
     }
 }
 
-void SnapshotExchange::advance_offer(MonoMs now) {
+void SnapshotExchange::advance_outgoing_snapshot(MonoMs now) {
     const raft::Raft& raft = replica_.raft();
-    switch (offer_.state) {
-        case Offer::State::kNone:
+    switch (outgoing_snapshot_.state) {
+        case OutgoingSnapshot::State::kNone:
             if (replica_.take_snapshot_wish()) {
-                offer_.state = Offer::State::kOpening;
-                ++pending_opens_;
+                outgoing_snapshot_.state = OutgoingSnapshot::State::kOpening;
+                ++pending_snapshot_opens_;
                 store_.open_snapshot(replica_.group());
             }
             break;
-        case Offer::State::kOpening:
+        case OutgoingSnapshot::State::kOpening:
             break;
-        case Offer::State::kOpen:
-            if (raft.configuration_index() > offer_.applied) {
-                close_offer();  // the configuration there is not known any more: read it again
-            } else if (const auto term = raft.log().term_at(offer_.applied);
-                       term && replica_.applied() >= offer_.applied) {
-                offer_.state = Offer::State::kOffered;
-                offer_.used_at = now;
+        case OutgoingSnapshot::State::kOpen:
+            if (raft.configuration_index() > outgoing_snapshot_.applied) {
+                close_outgoing_snapshot();  // The voters have changed since it was opened.
+            } else if (const auto term = raft.log().term_at(outgoing_snapshot_.applied);
+                       term && replica_.applied() >= outgoing_snapshot_.applied) {
+                outgoing_snapshot_.state = OutgoingSnapshot::State::kOffered;
+                outgoing_snapshot_.used_at = now;
                 replica_.offer_snapshot(
-                    raft::SnapshotMeta{offer_.applied, *term, raft.configuration()});
+                    raft::SnapshotMeta{outgoing_snapshot_.applied, *term, raft.configuration()});
             }
             break;
-        case Offer::State::kOffered:
-            if (senders_.empty() && now - offer_.used_at >= kOfferIdleMs) {
-                close_offer();
+        case OutgoingSnapshot::State::kOffered:
+            if (sender_by_follower_.empty() &&
+                now - outgoing_snapshot_.used_at >= kSnapshotIdleTimeoutMs) {
+                close_outgoing_snapshot();
             }
             break;
     }
 }
 
-void SnapshotExchange::close_offer() {
+void SnapshotExchange::close_outgoing_snapshot() {
     replica_.offer_snapshot(std::nullopt);
-    senders_.clear();
-    offer_ = Offer{};
+    sender_by_follower_.clear();
+    outgoing_snapshot_ = OutgoingSnapshot{};
     store_.close_snapshot(replica_.group());
 }
 
-void SnapshotExchange::on_opened(Index applied) {
-    if (is_founding()) {
-        founding_.on_opened(applied);
-    } else if (--pending_opens_ == 0 && offer_.state == Offer::State::kOpening) {
-        offer_.state = Offer::State::kOpen;
-        offer_.applied = applied;
+void SnapshotExchange::on_snapshot_reader_opened(Index applied) {
+    if (is_founding_mirror()) {
+        mirror_founding_.on_parent_table_opened(applied);
+    } else if (--pending_snapshot_opens_ == 0 &&
+               outgoing_snapshot_.state == OutgoingSnapshot::State::kOpening) {
+        outgoing_snapshot_.state = OutgoingSnapshot::State::kOpen;
+        outgoing_snapshot_.applied = applied;
     }
 }
 
 Index SnapshotExchange::compaction_limit() const {
-    switch (offer_.state) {
-        case Offer::State::kNone:
-            return catch_ups_.compaction_limit(replica_.applied());
-        case Offer::State::kOpening:
+    switch (outgoing_snapshot_.state) {
+        case OutgoingSnapshot::State::kNone:
+            return followers_catching_up_.compaction_limit(replica_.applied());
+        case OutgoingSnapshot::State::kOpening:
             return Index{};
         default:
-            return catch_ups_.compaction_limit(offer_.applied);
+            return followers_catching_up_.compaction_limit(outgoing_snapshot_.applied);
     }
 }
 
-void SnapshotExchange::read_next(replica::SnapshotSender& sender) {
+void SnapshotExchange::read_next_chunks(replica::SnapshotSender& sender) {
     if (!network_.link_has_room(sender.to())) {
         return;  // The transfers of many sets together would overflow the link.
     }
-    if (auto read = pace_.allowed_bytes() != 0 ? sender.next_read() : std::nullopt) {
-        read->bytes = std::min(read->bytes, pace_.allowed_bytes());
+    if (auto read = rate_limiter_.allowed_bytes() != 0 ? sender.next_read() : std::nullopt) {
+        read->bytes = std::min(read->bytes, rate_limiter_.allowed_bytes());
         store_.read_snapshot(replica_.group(), sender.to(), sender.transfer(), *read);
     }
 }
 
-void SnapshotExchange::on_pieces(NodeId to, replica::TransferId transfer,
-                                 const replica::SnapshotPieces& pieces) {
-    if (is_founding()) {
-        founding_.on_pieces(pieces);
+void SnapshotExchange::on_snapshot_chunks_read(NodeId to, replica::TransferId transfer,
+                                               const replica::SnapshotPieces& pieces) {
+    if (is_founding_mirror()) {
+        mirror_founding_.on_chunks_read(pieces);
         return;
     }
-    const auto found = senders_.find(to);
-    if (found == senders_.end() || found->second.transfer() != transfer) {
+    const auto found = sender_by_follower_.find(to);
+    if (found == sender_by_follower_.end() || found->second.transfer() != transfer) {
         return;
     }
     for (const replica::SnapshotChunk& chunk : found->second.on_pieces(pieces)) {
-        if (can_read_(to) && network_.link_has_room(to)) {
-            pace_.spend(chunk.bytes.size());
+        if (peer_can_read_state_(to) && network_.link_has_room(to)) {
+            rate_limiter_.spend_bytes(chunk.bytes.size());
             std::uint64_t& unsent = first_unsent_chunk_[to];
-            repeated_bytes_ += chunk.number < unsent ? chunk.bytes.size() : 0;
+            resent_chunk_bytes_ += chunk.number < unsent ? chunk.bytes.size() : 0;
             unsent = std::max(unsent, chunk.number + 1);
             network_.send(to, wire::SnapshotChunk{replica_.group(), chunk.meta, chunk.transfer,
                                                   chunk.number, chunk.last, chunk.bytes});
         }
     }
-    read_next(found->second);
+    read_next_chunks(found->second);
 }
 
 void SnapshotExchange::take(NodeId from, const wire::SnapshotAck& ack) {
-    const auto found = senders_.find(from);
-    if (found != senders_.end()) {
+    const auto found = sender_by_follower_.find(from);
+    if (found != sender_by_follower_.end()) {
         found->second.on_ack(replica::SnapshotAck{ack.transfer, ack.next, ack.refused});
-        read_next(found->second);
+        read_next_chunks(found->second);
     }
 }
 
 void SnapshotExchange::on_peer_reset(NodeId peer) {
-    if (const auto found = senders_.find(peer); found != senders_.end()) {
+    if (const auto found = sender_by_follower_.find(peer); found != sender_by_follower_.end()) {
         found->second.on_reset();
     }
 }
@@ -191,7 +198,7 @@ void SnapshotExchange::on_peer_reset(NodeId peer) {
 // --- the follower ------------------------------------------------------------------------------
 
 void SnapshotExchange::take(NodeId from, wire::SnapshotChunk& chunk, bool has_capacity) {
-    if (install_pending_ || is_founding()) {
+    if (install_pending_ || is_founding_mirror()) {
         return;  // The chunk might replace what is about to be installed. It is sent again.
     }
     if (!has_capacity && receiver_.busy() && chunk.number != 0) {
@@ -202,24 +209,25 @@ void SnapshotExchange::take(NodeId from, wire::SnapshotChunk& chunk, bool has_ca
     receiver_.on_chunk(replica::SnapshotChunk{std::move(chunk.meta), chunk.transfer, chunk.number,
                                               chunk.last, std::move(chunk.bytes)},
                        actions);
-    execute_actions(actions);
+    execute_receiver_actions(actions);
 }
 
-void SnapshotExchange::on_added(replica::TransferId transfer, std::uint64_t number, bool added) {
-    if (is_founding()) {
-        founding_.on_added(added);
+void SnapshotExchange::on_received_chunk_stored(replica::TransferId transfer, std::uint64_t number,
+                                                bool added) {
+    if (is_founding_mirror()) {
+        mirror_founding_.on_chunk_added(added);
         return;
     }
     replica::SnapshotReceiver::Actions actions;
     receiver_.on_added(transfer, number, added, actions);
-    execute_actions(actions);
+    execute_receiver_actions(actions);
 }
 
-void SnapshotExchange::execute_actions(const replica::SnapshotReceiver::Actions& actions) {
+void SnapshotExchange::execute_receiver_actions(const replica::SnapshotReceiver::Actions& actions) {
     using Receiving = replica::SnapshotReceiver;
     for (const Receiving::Action& action : actions) {
         if (const auto* begin = std::get_if<Receiving::Begin>(&action)) {
-            arriving_ = begin->meta.index;
+            arriving_index_ = begin->meta.index;
             store_.take_snapshot(replica_.group(), true);
         } else if (std::holds_alternative<Receiving::Abandon>(action)) {
             store_.take_snapshot(replica_.group(), false);
@@ -235,7 +243,7 @@ void SnapshotExchange::execute_actions(const replica::SnapshotReceiver::Actions&
 }
 
 void SnapshotExchange::step(raft::Message message) {
-    if (is_founding()) {
+    if (is_founding_mirror()) {
         return;
     }
     if (const auto* install = std::get_if<raft::InstallSnapshot>(&message.body)) {
@@ -250,14 +258,14 @@ void SnapshotExchange::step(raft::Message message) {
 
 void SnapshotExchange::after_drain() {
     if (std::exchange(install_pending_, false) && !replica_.installing()) {
-        abandon();
+        discard_received_snapshot();
     }
 }
 
-void SnapshotExchange::abandon() {
+void SnapshotExchange::discard_received_snapshot() {
     replica::SnapshotReceiver::Actions actions;
     receiver_.abandon(actions);
-    execute_actions(actions);
+    execute_receiver_actions(actions);
 }
 
 void SnapshotExchange::hold_elections(bool held) {
@@ -266,7 +274,7 @@ void SnapshotExchange::hold_elections(bool held) {
 }
 
 void SnapshotExchange::on_installed() {
-    founding_.on_installed();
+    mirror_founding_.on_installed();
     receiver_.installed();
     replica_.hold_elections(receiver_.coming() || elections_held_);
     replica_.on_installed();

@@ -22,40 +22,40 @@ namespace causeway::node {
 
 class SnapshotExchange {
 public:
-    // Says whether the program of a node can read this state. One that cannot is sent no chunk.
-    using CanRead = std::function<bool(NodeId)>;
+    // Returns whether a node's program can read this state. If it cannot, it is sent no chunk.
+    using CanPeerReadState = std::function<bool(NodeId)>;
 
     // Only send() and link_has_room() of `network` are used.
     SnapshotExchange(replica::Replica& replica, SnapshotStore& store, NodePorts& network,
-                     CanRead can_read);
+                     CanPeerReadState can_read);
 
     // `bytes_per_s`: the limit on all reads of the table together; 0: no limit. Without it, only
-    // the copy for a replica that is moved has one, which is kMoveBytesPerS.
+    // the copy for a replica that is moved has one, which is kReplicaMoveBytesPerS.
     void tick(MonoMs now, std::optional<std::uint64_t> bytes_per_s = std::nullopt);
-    static constexpr std::uint64_t kMoveBytesPerS = 50U << 20U;
-    // Founds a mirror from this node's table of its parent. See MirrorFounding::begin().
-    [[nodiscard]] bool begin_founding(Index prepared) {
-        return !is_receiving() && founding_.begin(prepared);
+    static constexpr std::uint64_t kReplicaMoveBytesPerS = 50U << 20U;
+    // Founds a mirror from this node's table of its parent. Returns true if that has begun.
+    [[nodiscard]] bool begin_founding_mirror(Index prepared) {
+        return !is_receiving() && mirror_founding_.begin_copying_parent(prepared);
     }
     // Founds a set that a second campus lacks, with this one chunk as its table.
-    void found_with_chunk(std::string chunk) {
+    void found_set_from_single_chunk(std::string chunk) {
         if (!is_receiving()) {
-            founding_.begin_with_chunk(std::move(chunk));
+            mirror_founding_.begin_with_chunk(std::move(chunk));
         }
     }
-    [[nodiscard]] bool is_founding() const { return founding_.in_progress(); }
+    [[nodiscard]] bool is_founding_mirror() const { return mirror_founding_.in_progress(); }
     // Returns the bytes copied so far. A chunk that is repeated counts once.
     [[nodiscard]] std::uint64_t copied_bytes() const {
-        return pace_.spent_bytes() - repeated_bytes_;
+        return rate_limiter_.spent_bytes() - resent_chunk_bytes_;
     }
     // Gives the message to the replica, unless it names a snapshot that has not arrived.
     void step(raft::Message message);
     // Call after Replica::drain(). Drops a snapshot that the replica did not want.
     void after_drain();
     // Begins the transfer that ReplicaPorts::send_snapshot asks for.
-    void send(raft::Message install);
+    void begin_sending(raft::Message install);
     // Drops what has been received, as when this replica begins to lead.
-    void abandon();
+    void discard_received_snapshot();
     // Keeps the replica from standing for election, as arriving chunks do too.
     void hold_elections(bool held);
 
@@ -65,10 +65,11 @@ public:
     void take(NodeId from, const wire::SnapshotAck& ack);
     void on_peer_reset(NodeId peer);
 
-    // These take the answers of the SnapshotStore.
-    void on_opened(Index applied);
-    void on_pieces(NodeId to, replica::TransferId transfer, const replica::SnapshotPieces& pieces);
-    void on_added(replica::TransferId transfer, std::uint64_t number, bool added);
+    // The next three functions receive the answers of the SnapshotStore.
+    void on_snapshot_reader_opened(Index applied);
+    void on_snapshot_chunks_read(NodeId to, replica::TransferId transfer,
+                                 const replica::SnapshotPieces& pieces);
+    void on_received_chunk_stored(replica::TransferId transfer, std::uint64_t number, bool added);
     // Call when the snapshot that ReplicaPorts::install asked for is durably installed.
     void on_installed();
 
@@ -76,46 +77,46 @@ public:
     [[nodiscard]] Index compaction_limit() const;
     // Returns whether a snapshot is arriving or being installed.
     [[nodiscard]] bool is_receiving() const {
-        return receiver_.busy() || is_founding() || replica_.installing();
+        return receiver_.busy() || is_founding_mirror() || replica_.installing();
     }
     // Returns the index of the snapshot that is arriving, or 0.
-    [[nodiscard]] Index arriving_index() const { return receiver_.busy() ? arriving_ : Index{}; }
+    [[nodiscard]] Index arriving_index() const {
+        return receiver_.busy() ? arriving_index_ : Index{};
+    }
 
 private:
     // The snapshot this leader can send: one reader, for all followers that need it.
-    struct Offer {
+    struct OutgoingSnapshot {
         enum class State : std::uint8_t { kNone, kOpening, kOpen, kOffered };
         State state = State::kNone;
         Index applied;
         MonoMs used_at = 0;
     };
     [[nodiscard]] bool sends_only_to_learners() const;
-    void advance_offer(MonoMs now);
-    void close_offer();
-    void read_next(replica::SnapshotSender& sender);
-    void execute_actions(const replica::SnapshotReceiver::Actions& actions);
+    void advance_outgoing_snapshot(MonoMs now);
+    void close_outgoing_snapshot();
+    void read_next_chunks(replica::SnapshotSender& sender);
+    void execute_receiver_actions(const replica::SnapshotReceiver::Actions& actions);
 
     replica::Replica& replica_;
     SnapshotStore& store_;
     NodePorts& network_;
-    CanRead can_read_;
+    CanPeerReadState peer_can_read_state_;
     bool elections_held_ = false;
-    CopyPace pace_;
-    MirrorFounding founding_{replica_, store_, pace_};
+    CopyRateLimiter rate_limiter_;
+    MirrorFounding mirror_founding_{replica_, store_, rate_limiter_};
 
-    Offer offer_;
-    std::uint32_t pending_opens_ =
-        0;  // readers asked for and not yet answered; the last one counts
-    std::map<NodeId, replica::SnapshotSender> senders_;
-    std::map<NodeId, std::uint64_t>
-        first_unsent_chunk_;  // the first chunk that each sender has never sent
-    std::uint64_t repeated_bytes_ = 0;
-    std::uint32_t transfers_ = 0;
-    CatchUps catch_ups_;
+    OutgoingSnapshot outgoing_snapshot_;
+    std::uint32_t pending_snapshot_opens_ = 0;  // Only the newest reader is used.
+    std::map<NodeId, replica::SnapshotSender> sender_by_follower_;
+    std::map<NodeId, std::uint64_t> first_unsent_chunk_;  // The key is the follower.
+    std::uint64_t resent_chunk_bytes_ = 0;
+    std::uint32_t transfers_begun_ = 0;
+    SnapshotCatchUps followers_catching_up_;
 
     replica::SnapshotReceiver receiver_{replica::SnapshotReceiverOptions{}};
     NodeId receiving_from_;
-    Index arriving_;
+    Index arriving_index_;
     bool install_pending_ = false;  // Raft has learnt of the received snapshot in this turn.
 };
 

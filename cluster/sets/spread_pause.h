@@ -21,37 +21,39 @@ public:
     static constexpr MonoMs kRetryMsMax = 16'000;
 
     [[nodiscard]] bool is_paused() const { return paused_; }
-    void set_turn(SpreadTurn turn) { turn_ = turn; }
+    void update_spread_turn(SpreadTurn turn) { spread_turn_ = turn; }
 
     // Returns true if a pause has begun. The caller then proposes SpreadOrder::Action::kClose.
-    bool try_begin(MonoMs now) {
-        if (paused_ || turn_ == SpreadTurn::kNone || now < since_ + wait_ms_) {
+    bool try_begin_pause(MonoMs now) {
+        if (paused_ || spread_turn_ == SpreadTurn::kNone ||
+            now < pause_began_or_ended_at_ + retry_delay_ms_) {
             return false;
         }
         paused_ = true;
-        since_ = now;
+        pause_began_or_ended_at_ = now;
         return true;
     }
     // Returns true if the pause has ended, and its commands may be proposed. `is_stuck` means that
     // another set takes no items, so a long pause would not help.
-    bool try_end(MonoMs now, bool is_stuck) {
-        const bool is_spread = turn_ == SpreadTurn::kNone;
-        if (!paused_ || (!is_spread && now < since_ + (is_stuck ? kPauseMsMin : pause_ms_))) {
+    bool try_end_pause(MonoMs now, bool is_stuck) {
+        const bool is_spread = spread_turn_ == SpreadTurn::kNone;
+        if (!paused_ || (!is_spread && now < pause_began_or_ended_at_ +
+                                                 (is_stuck ? kPauseMsMin : pause_limit_ms_))) {
             return false;
         }
         paused_ = false;
-        since_ = now;
-        wait_ms_ = is_spread ? 0 : std::clamp(2 * wait_ms_, kRetryMsMin, kRetryMsMax);
-        pause_ms_ = is_spread ? kPauseMsMin : std::min(2 * pause_ms_, kPauseMsMax);
+        pause_began_or_ended_at_ = now;
+        retry_delay_ms_ = is_spread ? 0 : std::clamp(2 * retry_delay_ms_, kRetryMsMin, kRetryMsMax);
+        pause_limit_ms_ = is_spread ? kPauseMsMin : std::min(2 * pause_limit_ms_, kPauseMsMax);
         return true;
     }
 
 private:
-    SpreadTurn turn_ = SpreadTurn::kNone;
+    SpreadTurn spread_turn_ = SpreadTurn::kNone;
     bool paused_ = false;
-    MonoMs since_ = 0;  // the start of the pause, or of the wait for the next
-    MonoMs pause_ms_ = kPauseMsMin;
-    MonoMs wait_ms_ = 0;
+    MonoMs pause_began_or_ended_at_ = 0;  // the start of the pause, or of the wait for the next
+    MonoMs pause_limit_ms_ = kPauseMsMin;
+    MonoMs retry_delay_ms_ = 0;
 };
 
 }  // namespace causeway::node

@@ -9,30 +9,34 @@
 
 namespace causeway::node {
 
-class StepPace {
+class LongWorkPacer {
 public:
-    static constexpr MonoMs kSlowMs = 50;
-    static constexpr MonoMs kRestMaxMs = 2'000;
+    static constexpr MonoMs kSlowStepMs = 50;
+    static constexpr MonoMs kPauseAfterSlowStepMsMax = 2'000;
 
     void on_proposed(MonoMs now) {
-        in_flight_ = true;
-        proposed_at_ = now;
+        step_in_flight_ = true;
+        step_proposed_at_ = now;
     }
     // `can_wait` means that apply has reported the remaining work as not urgent.
     void on_answered(bool can_wait, MonoMs now) {
-        const MonoMs took_ms = now - proposed_at_;
-        in_flight_ = false;
-        rests_until_ = can_wait && took_ms >= kSlowMs ? now + std::min(3 * took_ms, kRestMaxMs) : 0;
+        const MonoMs took_ms = now - step_proposed_at_;
+        step_in_flight_ = false;
+        next_step_allowed_at_ = can_wait && took_ms >= kSlowStepMs
+                                    ? now + std::min(3 * took_ms, kPauseAfterSlowStepMsMax)
+                                    : 0;
     }
 
-    [[nodiscard]] bool in_flight() const { return in_flight_; }
+    [[nodiscard]] bool in_flight() const { return step_in_flight_; }
     // Returns whether long work must wait. A timer that is due never waits.
-    [[nodiscard]] bool is_resting(MonoMs now) const { return now < rests_until_; }
+    [[nodiscard]] bool must_delay_long_work(MonoMs now) const {
+        return now < next_step_allowed_at_;
+    }
 
 private:
-    bool in_flight_ = false;
-    MonoMs proposed_at_ = 0;
-    MonoMs rests_until_ = 0;
+    bool step_in_flight_ = false;
+    MonoMs step_proposed_at_ = 0;
+    MonoMs next_step_allowed_at_ = 0;
 };
 
 }  // namespace causeway::node

@@ -16,54 +16,55 @@ namespace causeway::node {
 // Holds what a node's clocks show at one moment.
 struct ClockReading {
     MonoMs mono_ms = 0;
-    DateMs agreed = 0;           // 0: no majority agrees
-    std::uint64_t error_ms = 0;  // how far the clocks that agree are from it
+    DateMs agreed_date = 0;      // 0: no majority agrees
+    std::uint64_t error_ms = 0;  // The agreeing clocks differ from that date by up to this.
 };
 
 // Holds the warnings for operators about a set's time. All are 0 if the time is right.
 struct TimeWarnings {
-    std::int64_t ahead_ms = 0;  // of the agreed clock, where the date could not follow it
-    std::uint64_t unconfirmed_gap_ms = 0;  // a gap for which deletions still wait
-    std::int64_t stepped_ms = 0;           // the date was corrected by so much a short while ago
+    std::int64_t date_ahead_of_clock_ms = 0;  // The set cannot correct this difference.
+    std::uint64_t unconfirmed_gap_ms = 0;     // Deletions by age wait after this jump in time.
+    std::int64_t recent_date_correction_ms = 0;
 };
 
 class Timekeeper {
 public:
     // The date is corrected when it is off by this much beyond the clocks' error, for this long.
-    static constexpr std::uint64_t kDriftMinMs = 2'000;
-    static constexpr MonoMs kDriftLastsMs = 3'000;
+    static constexpr std::uint64_t kDriftToCorrectMsMin = 2'000;
+    static constexpr MonoMs kCorrectDriftAfterMs = 3'000;
 
     explicit Timekeeper(MonoMs started_at) : started_at_(started_at) {}
 
     // Returns whether a leader has a time to stamp entries with.
     [[nodiscard]] bool knows_time(const ClockReading& clock) const;
     // Notes the set's state as apply has left it.
-    void observe(SetMs time, const Calendar& calendar, std::uint32_t level,
-                 const ClockReading& clock);
+    void observe_applied_state(SetMs time, const Calendar& calendar, std::uint32_t level,
+                               const ClockReading& clock);
     [[nodiscard]] const Calendar& calendar() const { return calendar_; }
 
     // Returns the set time by this node's clocks, for a leader's first stamp, or 0 if unknown.
-    [[nodiscard]] SetMs estimate(const ClockReading& clock) const;
-    // These take the leader's stamp, and return what it must propose before anything else.
-    [[nodiscard]] std::optional<SetClock> begin_to_lead(SetMs now, const ClockReading& clock);
+    [[nodiscard]] SetMs estimate_set_time(const ClockReading& clock) const;
+    // Both return the clock correction that the leader must propose first. `now` is its time stamp.
+    [[nodiscard]] std::optional<SetClock> correction_for_new_leader(SetMs now,
+                                                                    const ClockReading& clock);
     [[nodiscard]] std::optional<SetClock> tick(SetMs now, const ClockReading& clock);
     // Returns the date at the leader's stamp, with the corrections that it has proposed.
-    [[nodiscard]] DateMs date(SetMs now) const { return now + offset_; }
+    [[nodiscard]] DateMs date(SetMs now) const { return now + date_offset_ms_; }
     [[nodiscard]] TimeWarnings warnings(SetMs now, const ClockReading& clock) const;
 
 private:
-    [[nodiscard]] bool keeps_calendar() const { return level_ >= kLevelOfTwoTimes; }
-    SetClock propose(SetMs now, SetMs stopped_at);
+    [[nodiscard]] bool level_has_calendar() const { return format_level_ >= kLevelOfTwoTimes; }
+    SetClock make_clock_correction(SetMs now, SetMs stopped_at);
 
     MonoMs started_at_;
     Calendar calendar_;
-    std::uint32_t level_ = 0;
-    SetMs time_ = 0;
-    SetMs proposed_at_ = 0;
-    std::uint64_t offset_ = 0;
+    std::uint32_t format_level_ = 0;
+    SetMs applied_set_time_ = 0;
+    SetMs correction_proposed_at_ = 0;
+    std::uint64_t date_offset_ms_ = 0;
     // Set time minus the boot clock, as of the last entry that was seen when it was new.
-    std::optional<std::uint64_t> time_at_boot_;
-    std::optional<MonoMs> differs_since_;
+    std::optional<std::uint64_t> set_time_at_boot_;
+    std::optional<MonoMs> date_drifts_since_;
 };
 
 }  // namespace causeway::node

@@ -14,26 +14,30 @@ namespace causeway::node {
 class UnappliedCost {
 public:
     void add(std::uint64_t cost) {
-        total_ += cost;
-        unproposed_ += cost;
+        total_cost_ += cost;
+        unproposed_cost_ += cost;
     }
     // Call when all that was added is in the log up to `last`.
     void on_proposed(Index last) {
-        if (unproposed_ != 0) {
-            proposed_.emplace_back(last, std::exchange(unproposed_, 0));
+        if (unproposed_cost_ != 0) {
+            cost_by_proposed_entry_.emplace_back(last, std::exchange(unproposed_cost_, 0));
         }
     }
     void on_applied(Index index) {
-        for (; !proposed_.empty() && proposed_.front().first <= index; proposed_.pop_front()) {
-            total_ -= proposed_.front().second;
+        for (; !cost_by_proposed_entry_.empty() && cost_by_proposed_entry_.front().first <= index;
+             cost_by_proposed_entry_.pop_front()) {
+            total_cost_ -= cost_by_proposed_entry_.front().second;
         }
     }
-    [[nodiscard]] bool is_high() const { return total_ >= state::kSliceCost / 4; }
+    [[nodiscard]] bool exceeds_brake_threshold() const {
+        return total_cost_ >= state::kApplyCostPerSlice / 4;
+    }
 
 private:
-    std::deque<std::pair<Index, std::uint64_t>> proposed_;  // at most one for each unapplied entry
-    std::uint64_t unproposed_ = 0;
-    std::uint64_t total_ = 0;
+    std::deque<std::pair<Index, std::uint64_t>>
+        cost_by_proposed_entry_;  // at most one for each unapplied entry
+    std::uint64_t unproposed_cost_ = 0;
+    std::uint64_t total_cost_ = 0;
 };
 
 }  // namespace causeway::node

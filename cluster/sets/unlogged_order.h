@@ -24,7 +24,7 @@
 
 namespace causeway::node {
 
-class UnloggedOrder {
+class Qos0CommandOrder {
 public:
     // A command names its client by the id or by the epoch of its session, and QoS 0 by both.
     using Key = std::uint64_t;
@@ -33,70 +33,71 @@ public:
 
     // `apply` hands work to the set's apply thread.
     using Apply = absl::AnyInvocable<void(replica::Work)>;
-    UnloggedOrder(replica::Replica& replica, Apply apply)
-        : replica_(replica), apply_(std::move(apply)) {}
+    Qos0CommandOrder(replica::Replica& replica, Apply apply)
+        : replica_(replica), submit_to_apply_(std::move(apply)) {}
 
     // Drops the QoS 0 that waits, because the replica has begun or ceased to lead.
     void reset();
 
     // Returns whether the client's QoS 0 waits for the last entry, which its commands must avoid.
-    [[nodiscard]] bool waits_for_last_entry(Key client) const;
+    [[nodiscard]] bool qos0_waits_for_last_entry(Key client) const;
     // Returns the entry for a command of this client, which comes after the client's QoS 0.
     std::string& open_entry(Key client, SetMs now);
     // Proposes the command in an entry of its own, before which apply delivers all earlier QoS 0.
-    void propose_behind_all(std::string_view command, SetMs now);
+    void propose_after_all_qos0(std::string_view command, SetMs now);
     // Notes that the last entry has a command of this client. Precondition: no QoS 0 of the client
     // waits for that entry.
-    void note_logged(Key client);
+    void note_logged_command(Key client);
 
     // Begins a batch of framed QoS 0 publishes from a command channel or, with 0, from another set.
-    // Between begin() and end() each `command` is a view into those frames, in their order.
-    void begin(StreamId stream);
+    // Until the batch ends, each `command` is a view into those frames, in their order.
+    void begin_qos0_batch(StreamId stream);
     // Removes the publish from the batch if it must wait for an entry of its client.
-    void place_publish(const Keys& client, std::string_view command);
+    void defer_publish_if_needed(const Keys& client, std::string_view command);
     // Removes a logged publish from the batch. Its gateway is credited when the entry is applied.
     void remove_logged_publish(std::string_view command);
     // Removes the publish from the batch, and returns its frame.
     std::string_view remove_from_batch(std::string_view command);
     // Gives the rest of the batch to apply. `frames` may be moved from.
-    void end(std::string& frames);
+    void end_qos0_batch(std::string& frames);
 
     // Gives the entries to apply, and between them the QoS 0 that waited for each.
-    void committed(std::vector<raft::Entry> entries);
+    void on_entries_committed(std::vector<raft::Entry> entries);
 
     // Returns the bytes of QoS 0 from other sets that wait here.
-    [[nodiscard]] std::size_t peer_bytes() const { return peer_bytes_; }
+    [[nodiscard]] std::size_t waiting_peer_qos0_bytes() const { return waiting_peer_qos0_bytes_; }
 
 private:
-    struct ClientPosition {
-        std::uint64_t entry = 0;  // has the client's last command, or its last QoS 0 waits for it
-        std::uint64_t batch = 0;  // has the client's last QoS 0; 0: a command came after that
+    struct ClientLastSeen {
+        std::uint64_t entry = 0;  // The client's last command is in it, or its QoS 0 waits for it.
+        std::uint64_t batch = 0;  // The client's last QoS 0 is in it; 0: a command followed.
     };
-    struct Batch {
+    struct Qos0Batch {
         StreamId stream = 0;
         std::uint64_t number = 0;
         std::string frames;
         std::size_t logged_bytes = 0;
     };
-    struct BatchesAtEntry {
+    struct Qos0BatchesAroundEntry {
         std::uint64_t first = 0;  // the batch that goes in front of the entry; 0: none
-        std::vector<Batch> behind;
+        std::vector<Qos0Batch> batches_after;
     };
-    [[nodiscard]] ClientPosition& position_of(Key client) {
-        return positions_[client % positions_.size()];
+    [[nodiscard]] ClientLastSeen& position_of(Key client) {
+        return position_by_client_hash_[client % position_by_client_hash_.size()];
     }
-    Batch& batch_behind(std::uint64_t entry);
-    void give_to_apply(Batch batch);
+    Qos0Batch& batch_after_entry(std::uint64_t entry);
+    void give_to_apply(Qos0Batch batch);
 
     replica::Replica& replica_;
-    Apply apply_;
-    std::vector<ClientPosition> positions_;  // by hash; empty while the replica does not lead
-    std::map<std::uint64_t, BatchesAtEntry> batches_at_entry_;  // by the number of the entry
-    std::uint64_t committed_ = 0;  // the number of the last entry given to apply
-    std::uint64_t batches_ = 0;
-    Batch open_;  // between begin() and end(), without its frames
-    std::vector<std::string_view> removed_frames_;
-    std::size_t peer_bytes_ = 0;
+    Apply submit_to_apply_;
+    std::vector<ClientLastSeen> position_by_client_hash_;  // It is empty on a follower.
+    std::map<std::uint64_t, Qos0BatchesAroundEntry>
+        batches_at_entry_;  // by the number of the entry
+    std::uint64_t last_committed_entry_ = 0;
+    std::uint64_t last_batch_number_ = 0;
+    Qos0Batch open_batch_;  // The caller keeps this batch's frames until it ends.
+    std::vector<std::string_view> frames_removed_from_batch_;
+    std::size_t waiting_peer_qos0_bytes_ = 0;
 };
 
 }  // namespace causeway::node

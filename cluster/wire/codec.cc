@@ -12,7 +12,7 @@ namespace causeway::wire {
 namespace {
 
 void write_frame(const auto& frame, std::string& out) {
-    const OpenFrame open(static_cast<FrameType>(kFrameKinds.number_of(frame)), out);
+    const ScopedFrameWriter open(static_cast<FrameType>(kFrameKinds.number_of(frame)), out);
     flat::write(frame, out);
 }
 
@@ -54,7 +54,7 @@ bool append(const StreamNews& head, const StreamOutputs& outputs, std::string& o
     }
     // A string that grows step by step would copy the bodies again at each step.
     out.reserve(out.size() + kFrameHeadBytes + count.size);
-    const OpenFrame open(FrameType::kStreamNews, out);
+    const ScopedFrameWriter open(FrameType::kStreamNews, out);
     flat::Append sink(out);
     flat::Writer writer(sink);
     fields(writer, head, outputs);

@@ -11,7 +11,7 @@
 
 namespace causeway::raft {
 
-void meta_in_frame(auto& a, flat::Is<SnapshotMeta> auto& v) {
+void snapshot_meta_fields(auto& a, flat::Is<SnapshotMeta> auto& v) {
     a.varint("index", v.index);
     a.varint("term", v.term);
     const auto write = [](const Configuration& configuration) { return encode(configuration); };
@@ -61,7 +61,7 @@ void fields(auto&, flat::Is<Heartbeat> auto&) {}
 
 void fields(auto& a, flat::Is<HeartbeatResponse> auto& v) { a.varint("commit", v.commit); }
 
-void fields(auto& a, flat::Is<InstallSnapshot> auto& v) { meta_in_frame(a, v.meta); }
+void fields(auto& a, flat::Is<InstallSnapshot> auto& v) { snapshot_meta_fields(a, v.meta); }
 
 void fields(auto&, flat::Is<TimeoutNow> auto&) {}
 
@@ -174,7 +174,7 @@ void fields(auto& a, flat::Is<RaftFrame> auto& v) {
 
 void fields(auto& a, flat::Is<SnapshotChunk> auto& v) {
     a.varint("group", v.group);
-    raft::meta_in_frame(a, v.meta);
+    raft::snapshot_meta_fields(a, v.meta);
     a.varint("transfer", v.transfer);
     a.varint("number", v.number);
     a.boolean("last", v.last);
@@ -189,22 +189,22 @@ void fields(auto& a, flat::Is<SnapshotAck> auto& v) {
 }
 
 // The fields with which every frame of a command channel begins.
-void stream_head(auto& a, auto& v) {
+void command_channel_frame_head(auto& a, auto& v) {
     a.varint("set", v.set);
     a.varint("loop", v.loop);
     a.varint("attachment", v.attachment);
 }
 
-void fields(auto& a, flat::Is<OpenStream> auto& v) { stream_head(a, v); }
+void fields(auto& a, flat::Is<OpenStream> auto& v) { command_channel_frame_head(a, v); }
 
 void fields(auto& a, flat::Is<AttachStream> auto& v) {
-    stream_head(a, v);
+    command_channel_frame_head(a, v);
     a.varint("stream", v.stream);
     a.varint("received", v.received);
 }
 
 void fields(auto& a, flat::Is<Commands> auto& v) {
-    stream_head(a, v);
+    command_channel_frame_head(a, v);
     a.varint("stream", v.stream);
     a.string("framed commands", v.frames);
     a.string("framed QoS 0 publishes", v.unlogged);
@@ -213,7 +213,7 @@ void fields(auto& a, flat::Is<Commands> auto& v) {
 }
 
 void fields(auto& a, flat::Is<StreamOpened> auto& v) {
-    stream_head(a, v);
+    command_channel_frame_head(a, v);
     a.varint("stream", v.stream);
     a.varint("index", v.index);
     a.trailing("the set knows of a split or a spread prefix, from level 9", !v.layout.empty(), [&] {
@@ -226,12 +226,12 @@ void fields(auto& a, flat::Is<StreamOpened> auto& v) {
 }
 
 void fields(auto& a, flat::Is<Welcome> auto& v) {
-    stream_head(a, v);
+    command_channel_frame_head(a, v);
     a.varint("applied", v.applied);
 }
 
 void fields(auto& a, flat::Is<StreamRefused> auto& v) {
-    stream_head(a, v);
+    command_channel_frame_head(a, v);
     a.fixed("reason (0 not leader, 1 gap, 2 dead)", v.reason);
     a.check("one of these", v.reason <= StreamRefused::Reason::kDead);
     a.varint("leader", v.leader);
@@ -239,7 +239,7 @@ void fields(auto& a, flat::Is<StreamRefused> auto& v) {
 
 // The outputs may lie apart from the frame: they are shared, and not copied to be sent.
 void fields(auto& a, flat::Is<StreamNews> auto& v, flat::Is<StreamOutputs> auto& outputs) {
-    stream_head(a, v);
+    command_channel_frame_head(a, v);
     a.varint("upto", v.upto);
     a.varint("QoS 0 publishes dropped", v.unlogged_dropped);
     fields(a, outputs);
@@ -298,7 +298,7 @@ void fields(auto& a, flat::Is<Reply> auto& v) {
 void fields(auto& a, flat::Is<QueuesReady> auto& v) { a.list("queues", v.queues, flat::kAnyCount); }
 
 void fields(auto& a, flat::Is<ReadRecords> auto& v) {
-    stream_head(a, v);
+    command_channel_frame_head(a, v);
     a.varint("question", v.question);
     a.string("key", v.query.key);
     a.boolean("prefix", v.query.prefix);
@@ -307,7 +307,7 @@ void fields(auto& a, flat::Is<ReadRecords> auto& v) {
 }
 
 void fields(auto& a, flat::Is<RecordsRead> auto& v) {
-    stream_head(a, v);
+    command_channel_frame_head(a, v);
     a.varint("question", v.question);
     a.varint("index applied", v.found.index);
     a.boolean("more", v.found.more);

@@ -24,13 +24,13 @@ void append(const Hello& hello, std::string& out) {
     // Concatenated encodings of a message are the encoding of both («Protocol Buffers, Encoding»).
     const std::string body = message.SerializeAsString() + hello.unknown_fields;
     CW_CHECK(body.size() <= kHelloBytesMax);
-    const OpenFrame frame(FrameType::kHello, out);
+    const ScopedFrameWriter frame(FrameType::kHello, out);
     out += body;
 }
 
 std::string alive_frame() {
     std::string out;
-    { const OpenFrame frame(FrameType::kAlive, out); }
+    { const ScopedFrameWriter frame(FrameType::kAlive, out); }
     return out;
 }
 

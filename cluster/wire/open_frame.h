@@ -11,24 +11,24 @@
 namespace causeway::wire {
 
 // The constructor appends a frame's head, and the destructor fills in the size.
-class OpenFrame {
+class ScopedFrameWriter {
 public:
-    OpenFrame(FrameType type, std::string& out) : out_(out), start_(out.size()) {
+    ScopedFrameWriter(FrameType type, std::string& out) : buffer_(out), frame_offset_(out.size()) {
         ByteWriter writer(out);
         writer.u32(0);
         writer.u8(static_cast<std::uint8_t>(type));
     }
-    ~OpenFrame() {
-        const std::size_t size = out_.size() - start_ - sizeof(std::uint32_t);
+    ~ScopedFrameWriter() {
+        const std::size_t size = buffer_.size() - frame_offset_ - sizeof(std::uint32_t);
         const auto size32 = static_cast<std::uint32_t>(size);
-        std::memcpy(out_.data() + start_, &size32, sizeof(size32));
+        std::memcpy(buffer_.data() + frame_offset_, &size32, sizeof(size32));
     }
-    OpenFrame(const OpenFrame&) = delete;
-    OpenFrame& operator=(const OpenFrame&) = delete;
+    ScopedFrameWriter(const ScopedFrameWriter&) = delete;
+    ScopedFrameWriter& operator=(const ScopedFrameWriter&) = delete;
 
 private:
-    std::string& out_;
-    std::size_t start_;
+    std::string& buffer_;
+    std::size_t frame_offset_;
 };
 
 }  // namespace causeway::wire

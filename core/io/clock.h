@@ -9,6 +9,9 @@ namespace causeway::io {
 [[nodiscard]] MonoMs boot_ms();
 // The same in microseconds.
 [[nodiscard]] std::uint64_t boot_us();
+// The date at which the boot clock was 0, by the wall clock as it is now. Added to a time of the
+// boot clock, it gives a date that follows every correction of the wall clock. Any thread.
+[[nodiscard]] std::uint64_t boot_date_ms();
 
 class SystemClock final : public Clock {
 public:

@@ -4,7 +4,7 @@
 
 namespace causeway::keyed {
 
-std::string encode_catalog(const std::map<std::uint64_t, std::string>& entries) {
+std::string encode_id_map(const std::map<std::uint64_t, std::string>& entries) {
     std::string bytes;
     if (entries.empty()) {
         return bytes;
@@ -22,16 +22,16 @@ std::string encode_catalog(const std::map<std::uint64_t, std::string>& entries) 
     return bytes;
 }
 
-std::string_view find_in_catalog(std::string_view catalog, std::uint64_t id) {
+std::string_view find_in_id_map(std::string_view catalog, std::uint64_t id) {
     ByteReader in(catalog);
-    const std::string_view index = in.raw(in.u32() * kCatalogEntryBytes);
+    const std::string_view index = in.raw(in.u32() * kIdMapIndexEntryBytes);
     const auto id_at = [&](std::size_t i) {
-        return ByteReader(index.substr(i * kCatalogEntryBytes)).u64();
+        return ByteReader(index.substr(i * kIdMapIndexEntryBytes)).u64();
     };
     const auto end_at = [&](std::size_t i) -> std::size_t {
-        return ByteReader(index.substr(i * kCatalogEntryBytes + sizeof(id))).u32();
+        return ByteReader(index.substr(i * kIdMapIndexEntryBytes + sizeof(id))).u32();
     };
-    for (std::size_t low = 0, high = index.size() / kCatalogEntryBytes; low < high;) {
+    for (std::size_t low = 0, high = index.size() / kIdMapIndexEntryBytes; low < high;) {
         const std::size_t middle = (low + high) / 2;
         if (id_at(middle) == id) {
             const std::size_t begin = middle == 0 ? 0 : end_at(middle - 1);
@@ -47,15 +47,15 @@ std::string_view find_in_catalog(std::string_view catalog, std::uint64_t id) {
     return {};
 }
 
-std::string catalog_excerpt(std::string_view catalog, std::string_view ids) {
+std::string id_map_with_only_ids(std::string_view catalog, std::string_view ids) {
     std::map<std::uint64_t, std::string> found;
     for (ByteReader in(ids); !in.at_end();) {
         const std::uint64_t id = in.u64();
-        if (const std::string_view value = find_in_catalog(catalog, id); !value.empty()) {
+        if (const std::string_view value = find_in_id_map(catalog, id); !value.empty()) {
             found.try_emplace(id, value);
         }
     }
-    return encode_catalog(found);
+    return encode_id_map(found);
 }
 
 }  // namespace causeway::keyed

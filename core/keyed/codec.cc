@@ -22,8 +22,8 @@ bool decode_record(std::string_view bytes, Record& out) {
 
 Totals& Totals::operator+=(const Totals& other) {
     for (const auto member :
-         {&Totals::keys, &Totals::bytes, &Totals::timers, &Totals::held_back, &Totals::late,
-          &Totals::repeated, &Totals::refused, &Totals::expired, &Totals::dropped}) {
+         {&Totals::keys, &Totals::bytes, &Totals::fired_timers, &Totals::suppressed_by_once_per,
+          &Totals::late, &Totals::repeated, &Totals::refused, &Totals::expired, &Totals::dropped}) {
         this->*member += other.*member;
     }
     return *this;

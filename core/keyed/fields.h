@@ -21,7 +21,7 @@ void function_field(auto& a, auto& function) {
 }
 
 void fields(auto& a, flat::Is<Bucket> auto& v) {
-    a.varint("place", v.place);
+    a.varint("place", v.sort_key);
     a.varint("count", v.count);
 }
 
@@ -36,9 +36,9 @@ void fields(auto& a, flat::Is<Summary> auto& v) {
              flat::bits<0x20>("has buckets", has_buckets));
     a.varint("count", v.count);
     a.when("has numbers", v.has_numbers, [&] {
-        a.varint("sum", v.sum.bits);
-        a.varint("least", v.min.bits);
-        a.varint("greatest", v.max.bits);
+        a.varint("sum", v.sum.value_bits);
+        a.varint("least", v.min.value_bits);
+        a.varint("greatest", v.max.value_bits);
     });
     a.when("has values", has_values, [&] {
         a.string("first", v.first);
@@ -47,18 +47,18 @@ void fields(auto& a, flat::Is<Summary> auto& v) {
         a.varint("last at", v.last_at);
     });
     a.when("has buckets", has_buckets, [&] {
-        a.fixed("shift", v.shift);
-        a.check("< 64", v.shift < 64);
-        a.list("buckets", v.buckets, kBucketsMax);
+        a.fixed("shift", v.bucket_low_bits_dropped);
+        a.check("< 64", v.bucket_low_bits_dropped < 64);
+        a.list("buckets", v.buckets, kPercentileBucketsMax);
     });
 }
 
 void fields(auto& a, flat::Is<Name> auto& v) {
     a.string("rule", v.rule);
-    a.fixed("grouping", v.grouping);
+    a.fixed("grouping", v.key_expression_hash);
 }
 
-void fields(auto& a, flat::Is<Shift> auto& v) {
+void fields(auto& a, flat::Is<ZoneShift> auto& v) {
     time_field(a, "from", v.from);
     time_field(a, "offset", v.offset);
 }
@@ -77,16 +77,16 @@ void fields(auto& a, flat::Is<Window> auto& v) {
 void fields(auto& a, flat::Is<Message> auto& v) {
     a.string("topic", v.topic);
     a.string("client id", v.client_id);
-    a.string("kept message", v.rest);
+    a.string("kept message", v.encoded_for_rules);
 }
 
 void fields(auto& a, flat::Is<Input> auto& v) {
     a.fixed("cell", v.cell);
     function_field(a, v.function);
     time_field(a, "period", v.period);
-    a.packed(flat::bits<0x01>("given", v.given), flat::bits<0x02>("flag", v.flag),
+    a.packed(flat::bits<0x01>("given", v.has_argument), flat::bits<0x02>("flag", v.flag),
              flat::bits<0x04>("number is a decimal", v.number.is_decimal));
-    a.varint("number", v.number.bits);
+    a.varint("number", v.number.value_bits);
     a.string("value", v.value);
 }
 
@@ -99,18 +99,18 @@ void fields(auto& a, flat::Is<Result> auto& v) {
 void fields(auto& a, flat::Is<DeferredRun> auto& v) {
     bool has_start = v.window_start.has_value();
     bool has_payload = v.payload.has_value();
-    a.constant("mark", kDeferredRunMark);
+    a.constant("mark", kDeferredRunFirstByte);
     fields(a, v.name);
     a.string("key", v.key);
     a.packed(flat::bits<0x03>("occasion (0 late, 1 message, 2 timer, 3 no room)", v.occasion),
              flat::bits<0x04>("let through", v.let_through),
              flat::bits<0x08>("has start", has_start),
-             flat::bits<0x10>("has all cells, from level 22", v.has_all_cells),
+             flat::bits<0x10>("has all cells, from level 22", v.covers_all_rule_functions),
              flat::bits<0x20>("has payload, from level 22", has_payload));
     time_field(a, "at", v.at);
     a.varint("cell of the timer, or own time", v.cause);
     time_field(a, "end of the window", v.window_end);
-    a.list("results", v.results, kCellsMax);
+    a.list("results", v.results, kStatefulFunctionsPerRuleMax);
     fields(a, v.message);
     a.optional("has start", has_start, v.window_start);
     a.optional("has payload", has_payload, v.payload);
@@ -118,8 +118,8 @@ void fields(auto& a, flat::Is<DeferredRun> auto& v) {
 
 void fields(auto& a, flat::Is<Observation> auto& v) {
     bool has_identity = v.identity.has_value();
-    bool has_time = v.own_time.has_value();
-    bool waits = v.waiting.has_value();
+    bool has_time = v.event_time.has_value();
+    bool waits = v.run_awaiting_once_per.has_value();
     bool has_shifts = !v.window.shifts.empty();
     bool has_payload = v.payload.has_value();
     fields(a, v.name);
@@ -127,22 +127,23 @@ void fields(auto& a, flat::Is<Observation> auto& v) {
     a.check("≤ 256 bytes", v.key.size() <= kKeyBytesMax);
     a.varint("keys max", v.budget.keys_max);
     a.varint("bytes max", v.budget.bytes_max);
-    time_field(a, "expire", v.budget.expire);
+    time_field(a, "expire", v.budget.key_expiry_ms);
     time_field(a, "at", v.at);
-    a.packed(flat::bits<0x01>("always", v.always), flat::bits<0x02>("has identity", has_identity),
+    a.packed(flat::bits<0x01>("always", v.runs_rule_for_every_message),
+             flat::bits<0x02>("has identity", has_identity),
              flat::bits<0x04>("has own time", has_time), flat::bits<0x08>("waits", waits),
              flat::bits<0x10>("recalls late", v.runs_rule_if_late),
              flat::bits<0x20>("has shifts", has_shifts),
-             flat::bits<0x40>("cuts windows, from level 22", v.cuts_windows),
+             flat::bits<0x40>("cuts windows, from level 22", v.rule_edit_closes_windows),
              flat::bits<0x80>("has payload, from level 22", has_payload));
     a.optional("has identity", has_identity, v.identity);
-    a.optional("has own time", has_time, v.own_time);
+    a.optional("has own time", has_time, v.event_time);
     fields(a, v.window);
-    a.list("inputs", v.inputs, kCellsMax);
+    a.list("inputs", v.inputs, kStatefulFunctionsPerRuleMax);
     fields(a, v.message);
     time_field(a, "once per", v.once_per);
-    a.optional("waits", waits, v.waiting);
-    a.when("has shifts", has_shifts, [&] { a.list("shifts", v.window.shifts, kShiftsMax); });
+    a.optional("waits", waits, v.run_awaiting_once_per);
+    a.when("has shifts", has_shifts, [&] { a.list("shifts", v.window.shifts, kZoneShiftsMax); });
     a.when("has own time and no window", has_time && v.window.size == 0,
            [&] { time_field(a, "late", v.window.late); });
     a.optional("has payload", has_payload, v.payload);
@@ -156,50 +157,51 @@ void fields(auto& a, flat::Is<Pane> auto& v) {
 }
 
 void fields(auto& a, flat::Is<Cell> auto& v) {
-    bool has_since = v.since.has_value();
+    bool has_since = v.condition_or_silence_since.has_value();
     a.fixed("id", v.id);
     function_field(a, v.function);
     a.varint("period", v.period);
-    a.packed(flat::bits<0x01>("has since", has_since), flat::bits<0x02>("fired", v.fired));
-    a.optional("has since", has_since, v.since);
-    fields(a, v.held);
+    a.packed(flat::bits<0x01>("has since", has_since), flat::bits<0x02>("fired", v.has_fired));
+    a.optional("has since", has_since, v.condition_or_silence_since);
+    fields(a, v.kept_value);
     a.list("panes", v.panes, flat::kAnyCount);
 }
 
 void fields(auto& a, flat::Is<Row> auto& v) {
-    a.varint("last message at", v.at);
-    a.varint("expire", v.expire);
-    a.list("cells", v.cells, kCellsMax);
-    a.list("recent identities", v.recent, kRecentMax);
+    a.varint("last message at", v.last_message_at);
+    a.varint("expire", v.key_expiry_ms);
+    a.list("cells", v.cells, kStatefulFunctionsPerRuleMax);
+    a.list("recent identities", v.recent_ids_for_deduplication, kRecentMessageIdsMax);
     fields(a, v.window);
-    a.varint("open from", v.open_from);
+    a.varint("open from", v.first_open_window_end);
     fields(a, v.message);
     a.varint("once per", v.once_per);
-    a.varint("let through at", v.let_through_at);
+    a.varint("let through at", v.once_per_passed_at);
     bool has_shifts = !v.window.shifts.empty();
-    bool has_time = v.own_time.has_value();
-    bool is_cut = v.cut_at != 0;
+    bool has_time = v.event_time.has_value();
+    bool is_cut = v.rule_edited_at != 0;
     const bool any = v.once_per_kept_until != 0 || v.from_event || has_shifts || has_time ||
-                     v.has_all_cells || is_cut;
+                     v.covers_all_rule_functions || is_cut;
     a.trailing("one is not 0", any, [&] {
         a.varint("once per is kept until", v.once_per_kept_until);
         a.packed(flat::bits<0x01>("an event has led to the message", v.from_event),
                  flat::bits<0x02>("has shifts", has_shifts),
                  flat::bits<0x04>("has own time", has_time),
-                 flat::bits<0x08>("has all cells, from level 22", v.has_all_cells),
+                 flat::bits<0x08>("has all cells, from level 22", v.covers_all_rule_functions),
                  flat::bits<0x10>("is cut, from level 22", is_cut));
-        a.when("has shifts", has_shifts, [&] { a.list("shifts", v.window.shifts, kShiftsMax); });
-        a.optional("has own time", has_time, v.own_time);
+        a.when("has shifts", has_shifts,
+               [&] { a.list("shifts", v.window.shifts, kZoneShiftsMax); });
+        a.optional("has own time", has_time, v.event_time);
         a.when("has own time", has_time, [&] { a.varint("late", v.window.late); });
-        a.when("is cut", is_cut, [&] { a.varint("cut at", v.cut_at); });
+        a.when("is cut", is_cut, [&] { a.varint("cut at", v.rule_edited_at); });
     });
 }
 
 void fields(auto& a, flat::Is<Totals> auto& v) {
     a.varint("keys", v.keys);
     a.varint("bytes", v.bytes);
-    a.varint("timers", v.timers);
-    a.varint("held back", v.held_back);
+    a.varint("timers", v.fired_timers);
+    a.varint("held back", v.suppressed_by_once_per);
     a.varint("late", v.late);
     a.varint("repeated", v.repeated);
     a.varint("refused", v.refused);
@@ -216,7 +218,7 @@ void fields(auto& a, flat::Is<Query> auto& v) {
     a.varint("max", v.max);
 }
 
-void fields(auto& a, flat::Is<View::Kept> auto& v) {
+void fields(auto& a, flat::Is<View::RuleTotals> auto& v) {
     fields(a, v.name);
     fields(a, v.totals);
 }
@@ -227,9 +229,9 @@ void fields(auto& a, flat::Is<View::Key> auto& v) {
 }
 
 void fields(auto& a, flat::Is<View> auto& v) {
-    a.list("rules", v.kept, flat::kAnyCount);
+    a.list("rules", v.rule_totals, flat::kAnyCount);
     a.list("keys", v.keys, flat::kAnyCount);
-    a.boolean("more", v.more);
+    a.boolean("more", v.has_more_keys);
 }
 
 }  // namespace causeway::keyed

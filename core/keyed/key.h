@@ -1,4 +1,4 @@
-// How the state of one key changes, by a message and by time: the meaning of every function in
+// Changes the state of one key by a message or by time. This defines every function in
 // docs/rules/rules.md, "Rules with memory". A set's state machine and the offline tools both call
 // this, and differ only in where they keep the rows. What comes out does not depend on when
 // advance() is called, because observe() first does what was due before its message. Pure; any
@@ -37,7 +37,7 @@ struct Change {
 // Returns the end of the row's first open window that has a message. A sliding one has none.
 [[nodiscard]] std::optional<SetMs> next_window_end(const Row& row);
 // Returns the date at which the clocks of the window's zone show `local`, such as a window's end.
-[[nodiscard]] SetMs date_of_local(const Window& window, SetMs local);
+[[nodiscard]] SetMs date_of_zone_local_time(const Window& window, SetMs local);
 // Returns the summary of the cell's values in the window that ends at `end`.
 [[nodiscard]] Summary window_summary(const Cell& cell, const Window& window, SetMs end);
 

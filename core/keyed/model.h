@@ -1,4 +1,4 @@
-// The state that rules keep by key, and what goes in and out of it. The leader evaluates the
+// Declares the state that rules keep by key, with its inputs and outputs. The leader evaluates the
 // arguments of a rule's functions and logs them as an Observation. Apply changes the key's Row by
 // that and by time (key.h), and asks for the rest of the rule with a DeferredRun. So no SQL runs in
 // apply: docs/decisions/0034-rules-with-memory.md. Plain values; any thread.
@@ -17,14 +17,14 @@
 namespace causeway::keyed {
 
 inline constexpr std::size_t kKeyBytesMax = 256;
-inline constexpr std::size_t kCellsMax = 32;
+inline constexpr std::size_t kStatefulFunctionsPerRuleMax = 32;
 inline constexpr std::size_t kRowBytesMax = 1U << 20;
 // How many recent messages of a key are remembered, to recognize repeats.
-inline constexpr std::size_t kRecentMax = 32;
+inline constexpr std::size_t kRecentMessageIdsMax = 32;
 // The most moments that a sliding window tells apart. Beyond that, it groups messages into this
 // many panes.
-inline constexpr std::uint64_t kSlidingPanes = 128;
-inline constexpr std::size_t kShiftsMax = 64;
+inline constexpr std::uint64_t kSlidingPanesMax = 128;
+inline constexpr std::size_t kZoneShiftsMax = 64;
 
 // Stored: never renumber.
 enum class Function : std::uint8_t {
@@ -37,28 +37,28 @@ enum class Function : std::uint8_t {
     kBackAfter,
     // The functions over a window.
     kCount,
-    kNumbers,  // sum, average, least and greatest
-    kEnds,     // first and last
-    kSpread,   // percentiles
+    kNumericAggregates,  // sum, average, least and greatest
+    kFirstAndLast,       // first and last
+    kPercentiles,        // percentiles
     // A catalog (catalog.h), the only input of its observation. With `flag`, the input's value is
     // the key's new catalog. Without, the value lists ids, and their excerpt is returned.
     kCatalog,
 };
 
-// Names the keys of one rule. A rule that computes its key differently gets a new Name.
+// Identifies the state of one rule. A rule that computes its key differently gets a new Name.
 struct Name {
     std::string rule;
-    std::uint64_t grouping = 0;  // a hash of the key's expressions
+    std::uint64_t key_expression_hash = 0;
 
     auto operator<=>(const Name&) const = default;  // NOLINT(modernize-use-nullptr): no pointer
 };
 
 // From this moment on, the clocks of a zone show the time plus `offset`.
-struct Shift {
+struct ZoneShift {
     SetMs from = 0;
     SetMs offset = 0;
 
-    friend bool operator==(const Shift&, const Shift&) = default;
+    friend bool operator==(const ZoneShift&, const ZoneShift&) = default;
 };
 
 // A tumbling window has hop = size. A sliding one has no hop, and ends with each message.
@@ -68,24 +68,24 @@ struct Window {
     SetMs offset = 0;  // a window ends where time + offset is a multiple of hop
     SetMs late = 0;    // grace after a window's end; without a window, the delay of timers
     // The shifts ascend, the first from 0. With shifts, panes end in the zone's local time.
-    std::vector<Shift> shifts{};
+    std::vector<ZoneShift> shifts{};
 
     friend bool operator==(const Window&, const Window&) = default;
 };
 
-// A message as it waits for a later run of its rule.
+// Holds a message while it waits for a later run of its rule.
 struct Message {
     std::string topic;
     std::string client_id;
-    std::string rest;  // only the rules read it
+    std::string encoded_for_rules;
 };
 
-// The arguments of one function for one message.
+// Holds the arguments of one function for one message.
 struct Input {
     std::uint64_t cell = 0;  // a hash of the function and its expressions
     Function function = Function::kChanged;
-    SetMs period = 0;    // 0: the cell keeps its period
-    bool given = false;  // false: the message has no input for this function
+    SetMs period = 0;  // 0: the cell keeps its period
+    bool has_argument = false;
     // Holds the condition. For a counter it means "reset"; for kChanged, the first value's result.
     bool flag = false;
     Number number;
@@ -95,12 +95,12 @@ struct Input {
 struct Budget {
     std::uint64_t keys_max = 0;
     std::uint64_t bytes_max = 0;
-    SetMs expire = 0;  // a key is forgotten this long after its last message
+    SetMs key_expiry_ms = 0;  // A key is erased this long after its last message.
 };
 
 // The state that holds Sparkplug's births. No rule can have this id.
-inline constexpr std::string_view kBirthsId = "$sparkplug";
-inline constexpr Budget kBirthsBudget{1'000'000, 1U << 30U, SetMs{366} * 86'400'000};
+inline constexpr std::string_view kSparkplugBirthsRuleId = "$sparkplug";
+inline constexpr Budget kSparkplugBirthsBudget{1'000'000, 1U << 30U, SetMs{366} * 86'400'000};
 
 // Holds the result of one stateful function for one run of its rule.
 struct Result {
@@ -117,12 +117,13 @@ enum class Occasion : std::uint8_t {
     kOverBudget,  // the budget has refused the message
 };
 
-// A request from apply to run the rest of a rule.
+// Asks the leader to run a rule's condition and actions with the results of its stateful functions.
+// Apply makes it.
 struct DeferredRun {
     Name name;
     std::string key;
     Occasion occasion = Occasion::kMessage;
-    bool let_through = false;  // once_per() agrees; kLate: open windows have taken the message
+    bool let_through = false;  // once_per() lets it pass; kLate: open windows took the message
     SetMs at = 0;
     std::uint64_t cause = 0;  // the cell whose timer it is; kLate: the message's own time
     // For kLate: the end of the last window that the message missed, or else the key's own time. It
@@ -131,8 +132,9 @@ struct DeferredRun {
     std::vector<Result> results;
     Message message;
     bool from_event = false;              // an event led to the run; stored beside these bytes
-    std::optional<SetMs> window_start{};  // of a window with shifts, or one that an edit has cut
-    bool has_all_cells = false;  // `results` has each function of the rule that filled the window
+    std::optional<SetMs> window_start{};  // It is set if a zone shift or a rule edit may move it.
+    // `results` then has each function of the rule that filled the window.
+    bool covers_all_rule_functions = false;
     std::optional<std::string> payload{};  // Observation::payload, if late or refused
 
     // Returns whether the message was late, or the budget has refused it.
@@ -147,68 +149,70 @@ struct Observation {
     Budget budget;
     SetMs at = 0;
     // If true, the rest of the rule always runs; otherwise only if a function's flag is true.
-    bool always = false;
+    bool runs_rule_for_every_message = false;
     std::optional<std::uint64_t> identity;  // equal in a message and its repeats
     Window window;
-    std::optional<SetMs> own_time;  // if set, windows and periods go by it, not by arrival
+    // The message's own time. If set, it replaces the arrival time.
+    std::optional<SetMs> event_time;
     std::vector<Input> inputs;
     Message message;
-    // The period of once_per(). Nothing else is observed, and `waiting` runs unless another run was
-    // let through within the period.
+    // With a period of once_per(), nothing else is observed. `run_awaiting_once_per` then runs
+    // unless another run was let through within the period.
     SetMs once_per = 0;
-    std::optional<DeferredRun> waiting;
+    std::optional<DeferredRun> run_awaiting_once_per;
     bool from_event = false;         // an event led to the observation
     bool runs_rule_if_late = false;  // else a late message is only counted
-    std::string device_key{};        // of a birth: the key of its device
-    // From level 22 on: a rule with other functions ends the key's open windows, and begins anew.
-    bool cuts_windows = false;
+    std::string device_key{};        // For a Sparkplug birth, it names the device that sent it.
+    // From level 22 on, a rule with other functions ends the key's open windows, and begins anew.
+    bool rule_edit_closes_windows = false;
     // Holds the payload (from level 22 on), so that a late or refused message can be parked. It is
     // empty if `message` has it, and points into the message or the decoded bytes.
     std::optional<std::string_view> payload{};
 };
 
-// The values of a window that came in one hop, or of a sliding one at one moment.
+// Summarizes a window's values that came in one hop, or a sliding window's at one moment.
 struct Pane {
     SetMs end = 0;
     Summary summary;
 };
 
-// The state of one function.
+// Holds the state of one function for one key.
 struct Cell {
     std::uint64_t id = 0;
     Function function = Function::kChanged;
     SetMs period = 0;
-    std::optional<SetMs> since;  // start of the condition, or of the silence
-    bool fired = false;          // the timer has fired; without a timer: the period has passed
-    Summary held;
+    std::optional<SetMs> condition_or_silence_since;
+    bool has_fired = false;  // For a function without a timer, it says that the period has passed.
+    Summary kept_value;
     std::vector<Pane> panes;  // ascending
 };
 
-// The state of one key.
+// Holds the state of one key.
 struct Row {
-    SetMs at = 0;  // time of the key's last message
-    SetMs expire = 0;
+    SetMs last_message_at = 0;
+    SetMs key_expiry_ms = 0;
     std::vector<Cell> cells;
-    std::vector<std::uint64_t> recent;  // identities, the newest last
+    std::vector<std::uint64_t> recent_ids_for_deduplication;  // The newest is last.
     Window window;
-    SetMs open_from = 0;  // windows that end before it are closed
-    Message message;      // the last one, while a timer runs
-    SetMs once_per = 0;   // 0: nothing was let through lately
-    SetMs let_through_at = 0;
-    SetMs once_per_kept_until = 0;    // for the runs of timers that have fired late
-    bool from_event = false;          // an event led to `message`
-    std::optional<SetMs> own_time{};  // of its last message, if periods go by that
-    bool has_all_cells = false;       // while a window is open, its blank cells are kept too
-    SetMs cut_at = 0;                 // the date of the edit before which no window begins
+    SetMs first_open_window_end = 0;  // Windows that end before it are closed.
+    Message message;                  // It is the key's last one, kept while a timer runs.
+    SetMs once_per = 0;               // the period of once_per(); 0: no run passed it lately
+    SetMs once_per_passed_at = 0;
+    SetMs once_per_kept_until = 0;  // Timers that fire late still find the last pass until then.
+    bool from_event = false;        // an event led to `message`
+    std::optional<SetMs> event_time{};  // The last message's own time, if the rule uses that.
+    // While a window is open, its empty cells are kept too.
+    bool covers_all_rule_functions = false;
+    SetMs rule_edited_at = 0;  // No window begins before this date.
 };
 
-// The totals over the keys of one Name in one set.
+// Sums up the keys of one Name in one set.
 struct Totals {
     std::uint64_t keys = 0;
     std::uint64_t bytes = 0;
-    std::uint64_t timers = 0;     // timers that have fired, and windows that have closed
-    std::uint64_t held_back = 0;  // runs that once_per() has suppressed
-    std::uint64_t late = 0;       // messages whose own time lay in no open window
+    std::uint64_t fired_timers = 0;  // It includes windows that have closed.
+    std::uint64_t suppressed_by_once_per = 0;
+    std::uint64_t late = 0;  // messages whose own time lay in no open window
     std::uint64_t repeated = 0;
     std::uint64_t refused = 0;  // messages that the budget has refused
     std::uint64_t expired = 0;  // keys that have expired
@@ -217,7 +221,7 @@ struct Totals {
     Totals& operator+=(const Totals& other);
 };
 
-// What an operator asks a set: the totals of all rules, and some keys of `name`.
+// Asks a set for the totals of all rules, and for some keys of `name`.
 struct Query {
     Name name;
     std::string prefix;
@@ -226,7 +230,7 @@ struct Query {
 };
 
 struct View {
-    struct Kept {
+    struct RuleTotals {
         Name name;
         Totals totals;
     };
@@ -234,12 +238,12 @@ struct View {
         std::string key;
         std::string row;
     };
-    std::vector<Kept> kept;  // only those of the query's rule, if it names one
-    std::vector<Key> keys;   // ascending
-    bool more = false;
+    std::vector<RuleTotals> rule_totals;  // If the query names a rule, it has only that rule's.
+    std::vector<Key> keys;                // ascending
+    bool has_more_keys = false;
 };
 
-// encode() appends. decode() returns false for invalid bytes. docs/formats/rule-state.md.
+// encode() appends to `out`. decode() returns false for invalid bytes.
 void encode(const Observation& observation, std::string& out);
 void encode(const DeferredRun& run, std::string& out);
 void encode(const Row& row, std::string& out);
@@ -250,12 +254,13 @@ bool decode(std::string_view in, Row& out);
 bool decode(std::string_view in, View& out);
 
 // A deferred run is queued among its set's events, and no event begins with this byte.
-inline constexpr std::uint8_t kDeferredRunMark = 0x80;
+inline constexpr std::uint8_t kDeferredRunFirstByte = 0x80;
 [[nodiscard]] inline bool is_deferred_run(std::string_view event) {
-    return event.starts_with(static_cast<char>(kDeferredRunMark));
+    return event.starts_with(static_cast<char>(kDeferredRunFirstByte));
 }
 
-// A query travels as the key of a record that no device can have.
+// Returns the query encoded as a record key that no device can have, so that it is sent like the
+// read of a record.
 [[nodiscard]] std::string record_key_of(const Query& query);
 [[nodiscard]] std::optional<Query> query_of(std::string_view record_key);
 

@@ -1,5 +1,5 @@
-// The keys of rules where there is no set: in memory, with a clock that its user moves. For
-// `causeway rules test`, `run` and their like. Pure; one thread.
+// Keeps the keys of rules in memory, without a set, and with a clock that the caller moves.
+// `causeway rules test` and the other offline tools use it. Pure; one thread.
 #pragma once
 
 #include <map>
@@ -34,7 +34,7 @@ private:
 
     SetMs now_ = 0;
     std::map<Id, StoredRow> rows_;
-    std::set<std::pair<SetMs, Id>> due_;
+    std::set<std::pair<SetMs, Id>> keys_by_due_time_;
     std::map<Name, Totals> totals_;
 };
 

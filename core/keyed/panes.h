@@ -1,4 +1,4 @@
-// How the cells of a row hold the values of its windows. Internal to core/keyed. Pure; any thread.
+// Keeps the values of a row's windows in panes. Internal to core/keyed. Pure; any thread.
 #pragma once
 
 #include "core/keyed/model.h"
@@ -6,15 +6,17 @@
 namespace causeway::keyed {
 
 // Returns whether any cell has a pane. The first cell counts all messages, so it has them all.
-[[nodiscard]] inline bool has_panes(const Row& row) {
+[[nodiscard]] inline bool has_window_values(const Row& row) {
     return !row.cells.empty() && !row.cells[0].panes.empty();
 }
 
+// Returns the end of the hop in which `time` lies, on the window's clocks.
+[[nodiscard]] SetMs end_of_hop(const Window& window, SetMs time);
 void add_to_pane(Cell& cell, SetMs end, const Summary& one);
 // Forgets the panes that are in no window which ends at `end` or later.
-void drop_panes(Row& row, SetMs end);
-// Forgets the cells that hold nothing, unless Row::has_all_cells keeps them.
-void drop_blank_cells(Row& row);
+void drop_panes_before(Row& row, SetMs end);
+// Forgets the cells that hold nothing, unless Row::covers_all_rule_functions keeps them.
+void drop_empty_cells(Row& row);
 
 // Returns whether the observation has no window, or a function that the open windows lack.
 [[nodiscard]] bool is_from_edited_rule(const Row& row, const Observation& observation);

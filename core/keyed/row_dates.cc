@@ -15,12 +15,12 @@ void move_time(SetMs& time, std::uint64_t by) {
 }
 
 void move_times(Row& row, std::uint64_t by, std::uint64_t once_per_by) {
-    move_time(row.at, by);
-    move_time(row.let_through_at, once_per_by);
+    move_time(row.last_message_at, by);
+    move_time(row.once_per_passed_at, once_per_by);
     move_time(row.once_per_kept_until, once_per_by);
     for (Cell& cell : row.cells) {
-        if (cell.since && !row.own_time) {
-            move_time(*cell.since, by);
+        if (cell.condition_or_silence_since && !row.event_time) {
+            move_time(*cell.condition_or_silence_since, by);
         }
         for (Pane& pane : cell.panes) {
             if (row.window.hop == 0) {
@@ -36,7 +36,8 @@ void move_times(Row& row, std::uint64_t by, std::uint64_t once_per_by) {
 
 void to_dates(Row& row, const Calendar& calendar) {
     if (!calendar.changes.empty()) {
-        move_times(row, calendar.offset() + calendar.void_since(row.at), calendar.offset());
+        move_times(row, calendar.offset() + calendar.void_since(row.last_message_at),
+                   calendar.offset());
     }
 }
 

@@ -20,18 +20,18 @@ std::uint64_t sort_key_of(double value) {
 
 // Returns the middle of the bucket, clamped to the summary's minimum and maximum.
 double value_of(const Summary& summary, const Bucket& bucket) {
-    const std::uint64_t half = (std::uint64_t{1} << summary.shift) / 2;
-    const std::uint64_t place = bucket.place << summary.shift | half;
+    const std::uint64_t half = (std::uint64_t{1} << summary.bucket_low_bits_dropped) / 2;
+    const std::uint64_t place = bucket.sort_key << summary.bucket_low_bits_dropped | half;
     const auto value = std::bit_cast<double>((place & kSign) != 0 ? place & ~kSign : ~place);
     return std::fmin(std::fmax(value, summary.min.decimal()), summary.max.decimal());
 }
 
-// Drops `bits` more low bits of each bucket's place, and merges buckets that become equal.
+// Drops `bits` more low bits of each bucket's sort key, and merges buckets that become equal.
 void coarsen(std::vector<Bucket>& buckets, unsigned bits) {
     std::size_t kept = 0;
     for (Bucket bucket : buckets) {
-        bucket.place >>= bits;
-        if (kept != 0 && buckets[kept - 1].place == bucket.place) {
+        bucket.sort_key >>= bits;
+        if (kept != 0 && buckets[kept - 1].sort_key == bucket.sort_key) {
             buckets[kept - 1].count += bucket.count;
         } else {
             buckets[kept++] = bucket;
@@ -41,18 +41,21 @@ void coarsen(std::vector<Bucket>& buckets, unsigned bits) {
 }
 
 void merge_buckets(Summary& into, const Summary& other) {
-    if (other.shift > into.shift) {
-        coarsen(into.buckets, other.shift - into.shift);
-        into.shift = other.shift;
+    if (other.bucket_low_bits_dropped > into.bucket_low_bits_dropped) {
+        coarsen(into.buckets, other.bucket_low_bits_dropped - into.bucket_low_bits_dropped);
+        into.bucket_low_bits_dropped = other.bucket_low_bits_dropped;
     }
     const auto own = static_cast<std::ptrdiff_t>(into.buckets.size());
     for (const Bucket& bucket : other.buckets) {
-        into.buckets.push_back({bucket.place >> (into.shift - other.shift), bucket.count});
+        into.buckets.push_back(
+            {bucket.sort_key >> (into.bucket_low_bits_dropped - other.bucket_low_bits_dropped),
+             bucket.count});
     }
     std::inplace_merge(into.buckets.begin(), into.buckets.begin() + own, into.buckets.end(),
-                       [](const Bucket& a, const Bucket& b) { return a.place < b.place; });
+                       [](const Bucket& a, const Bucket& b) { return a.sort_key < b.sort_key; });
     coarsen(into.buckets, 0);
-    for (; into.buckets.size() > kBucketsMax && into.shift < 63; ++into.shift) {
+    for (; into.buckets.size() > kPercentileBucketsMax && into.bucket_low_bits_dropped < 63;
+         ++into.bucket_low_bits_dropped) {
         coarsen(into.buckets, 1);
     }
 }
@@ -82,12 +85,12 @@ Number operator+(Number a, Number b) {
     return Number::of(std::isfinite(sum) ? sum : std::numeric_limits<double>::infinity());
 }
 
-Summary summary_of(Number number, bool spread) {
+Summary summary_of(Number number, bool with_bucket) {
     Summary one;
     one.count = 1;
     one.has_numbers = true;
     one.sum = one.min = one.max = number;
-    if (spread) {
+    if (with_bucket) {
         one.buckets.push_back({sort_key_of(number.decimal()), 1});
     }
     return one;

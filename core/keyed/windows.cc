@@ -5,9 +5,28 @@
 #include "core/keyed/panes.h"
 
 namespace causeway::keyed {
+namespace {
 
-SetMs date_of_local(const Window& window, SetMs local) {
-    const std::vector<Shift>& shifts = window.shifts;
+// Returns the highest local time reached by `time`. It stands still during a repeated hour.
+SetMs local_time(const Window& window, SetMs time) {
+    const std::vector<ZoneShift>& shifts = window.shifts;
+    SetMs local = shifts.empty() ? time : 0;
+    for (std::size_t i = 0; i < shifts.size() && shifts[i].from <= time; ++i) {
+        const SetMs last = i + 1 == shifts.size() ? time : std::min(time, shifts[i + 1].from - 1);
+        local = std::max(local, last + shifts[i].offset);
+    }
+    return local;
+}
+
+}  // namespace
+
+SetMs end_of_hop(const Window& window, SetMs time) {
+    const SetMs local = local_time(window, time);
+    return local - (local + window.offset) % window.hop + window.hop;
+}
+
+SetMs date_of_zone_local_time(const Window& window, SetMs local) {
+    const std::vector<ZoneShift>& shifts = window.shifts;
     for (std::size_t i = 0; i < shifts.size(); ++i) {
         const SetMs time = std::max(shifts[i].from, local - std::min(local, shifts[i].offset));
         if (i + 1 == shifts.size() || time < shifts[i + 1].from) {
@@ -18,10 +37,10 @@ SetMs date_of_local(const Window& window, SetMs local) {
 }
 
 std::optional<SetMs> next_window_end(const Row& row) {
-    if (row.window.hop == 0 || !has_panes(row)) {
+    if (row.window.hop == 0 || !has_window_values(row)) {
         return std::nullopt;
     }
-    return std::max(row.open_from, row.cells[0].panes.front().end);
+    return std::max(row.first_open_window_end, row.cells[0].panes.front().end);
 }
 
 Summary window_summary(const Cell& cell, const Window& window, SetMs end) {
@@ -43,17 +62,18 @@ void add_to_pane(Cell& cell, SetMs end, const Summary& one) {
     merge(pane->summary, one);
 }
 
-void drop_panes(Row& row, SetMs end) {
+void drop_panes_before(Row& row, SetMs end) {
     for (Cell& cell : row.cells) {
         std::erase_if(cell.panes,
                       [&](const Pane& pane) { return pane.end + row.window.size <= end; });
     }
 }
 
-void drop_blank_cells(Row& row) {
-    if (!row.has_all_cells || !has_panes(row)) {
+void drop_empty_cells(Row& row) {
+    if (!row.covers_all_rule_functions || !has_window_values(row)) {
         std::erase_if(row.cells, [](const Cell& cell) {
-            return !cell.since && cell.held.count == 0 && cell.panes.empty();
+            return !cell.condition_or_silence_since && cell.kept_value.count == 0 &&
+                   cell.panes.empty();
         });
     }
 }
@@ -62,7 +82,7 @@ bool is_from_edited_rule(const Row& row, const Observation& observation) {
     const auto is_new = [&](const Input& input) {
         return std::ranges::find(row.cells, input.cell, &Cell::id) == row.cells.end();
     };
-    return row.has_all_cells && has_panes(row) &&
+    return row.covers_all_rule_functions && has_window_values(row) &&
            (observation.window.size == 0 || std::ranges::any_of(observation.inputs, is_new));
 }
 

@@ -13,10 +13,10 @@
 
 namespace causeway {
 
-// A place in the history of a set. An *era* is the time for which one campus served without a
-// break. It has a random number, and its indexes are those of that campus's log.
+// A place in the history of a set. A *serving period* is the time for which one campus served
+// without a break. It has a random id, and its indexes are those of that campus's log.
 struct Position {
-    std::uint64_t era = 0;
+    std::uint64_t serving_period = 0;
     Index index{};
     friend bool operator==(const Position&, const Position&) = default;
 };
@@ -35,14 +35,14 @@ struct CampusOrder {
         kLook = 1,
         // For a set that serves.
         kKeep,  // keep the log after `at`, or from here on if none is kept yet
-        kSeal,  // stand by after this entry, in the era of `at`
+        kSeal,  // stand by after this entry, in the serving period of `at`
         // For a set that stands by. kAttach and kCopy discard what is staged.
-        kAttach,     // the set's table is the one at `at`, and the next entry begins that era
+        kAttach,     // the set's table is the one at `at`, and the next entry begins its period
         kCopy,       // the table at `at` follows in chunks, from the other campus's node `value`
         kChunk,      // the table's chunk number `value`
         kLastChunk,  // the table's last chunk, number `value`
         kEntries,    // the `value` entries after `at`, each as a string
-        kPromote,    // serve in the era of `at`; wills wait for `value` ms
+        kPromote,    // serve in the period of `at`; wills wait for `value` ms
         kForce,      // as kPromote, and skip numbers that the other campus may have given out
     };
     Action action = Action::kLook;
@@ -57,13 +57,13 @@ struct CampusStatus {
     bool standby = false;  // the set applies no command of its own log but orders
     OrderNumber last{};
     // For a set that stands by.
-    Position performed{};      // where its table is; empty while the table is being replaced
-    Position staged{};         // the end of what it holds of the other campus
-    Index staged_from{};       // where the staged entries began
-    std::uint64_t holder = 0;  // the node that sends its table, until that table is in place
-    std::uint64_t chunks = 0;  // how many chunks have arrived
+    Position applied{};                   // It is empty while the table is being replaced.
+    Position staged{};                    // the end of what it holds of the other campus
+    Index staged_from{};                  // where the staged entries began
+    std::uint64_t table_sender_node = 0;  // It is 0 once the table is in place.
+    std::uint64_t chunks = 0;             // how many chunks have arrived
     bool awaits_chunks = false;
-    // About the last era in which the set served.
+    // About the last period in which the set served.
     Index base{};         // the entry that promoted the set; 0: there was none
     Index sealed_last{};  // the entry that had sealed the set before that promotion
     Index kept{};         // the log is kept after this entry; 0: it is not kept

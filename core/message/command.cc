@@ -94,7 +94,7 @@ void encode(const CommandHeader& header, const PublishRun& command, std::string&
 }
 bool decode(ByteReader& in, PublishRun& out) {
     out.cover = 0;
-    out.holder = {};
+    out.tenant_and_member = {};
     return read_command(in, out);
 }
 

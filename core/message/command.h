@@ -56,7 +56,7 @@ enum class CommandKind : std::uint8_t {
     kRecordPut,
     kRecordDelete,
     kQueue,     // queues and their topics (core/queue/command.h)
-    kSteer,     // an operator changes a session or retained messages (steer.h)
+    kSteer,     // an operator changes a session or retained messages (session_admin.h)
     kAnnounce,  // an alarm was raised or cleared
     kForget,    // an operator clears the state of a rule
     kNextPage,  // a client has taken a page of retained messages

@@ -261,13 +261,13 @@ void fields(auto& a, flat::Is<PublishRun> auto& v) {
     a.varint("epoch", v.epoch);
     a.string("client id", v.client_id);
     bool covered = v.cover != 0;
-    bool has_holder = !v.holder.empty();
+    bool has_holder = !v.tenant_and_member.empty();
     a.packed(flat::bits<0x01>("it is a 5.0 client", v.of_version_5),
              flat::bits<0x02>("covered, from level 10", covered),
              flat::bits<0x04>("its prefixes are spread, from level 16", v.at_home),
              flat::bits<0x08>("has holder, from level 17", has_holder));
     a.when("covered", covered, [&] { a.varint("cover", v.cover); });
-    a.when("has holder", has_holder, [&] { a.string("holder", v.holder); });
+    a.when("has holder", has_holder, [&] { a.string("holder", v.tenant_and_member); });
     a.string("topic", v.topic);
     a.string("username", v.username);
     a.string("peer host", v.peer_host);
@@ -451,10 +451,10 @@ void fields(auto& a, flat::Is<CampusOrder> auto& v) {
     a.check("1 to 10", v.action >= Action::kLook && v.action <= Action::kForce);
     a.varint("coordinator", v.number.coordinator);
     a.varint("its count", v.number.count);
-    a.varint("era", v.at.era);
+    a.varint("era", v.at.serving_period);
     a.varint("index", v.at.index);
     a.varint("value", v.value);
-    a.varint("era of the cut", v.cut.era);
+    a.varint("era of the cut", v.cut.serving_period);
     a.varint("index of the cut", v.cut.index);
     a.string("bytes", v.bytes);
 }

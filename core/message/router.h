@@ -39,6 +39,11 @@ public:
         return 0;
     }
 
+    // The set has refused a QoS 0 publish of this client, which gets no answer. A rule did that if
+    // `outputs` are a rejection, and else there was no room for what had to be stored.
+    virtual void note_refused_qos0(std::string_view /*client_id*/, std::string_view /*outputs*/,
+                                   MonoMs /*now*/) {}
+
     // Effect: outputs hold nothing of a level above this one, which is in force in the cluster.
     virtual void keep_to_level(std::uint32_t /*level*/) {}
 

@@ -34,7 +34,7 @@ RunReader::RunReader(const CommandHeader& header, const PublishRun& run)
     publish_.device = run.device;
     publish_.cover = run.cover;
     publish_.at_home = run.at_home;
-    publish_.holder = run.holder;
+    publish_.holder = run.tenant_and_member;
 }
 
 bool RunReader::next() {

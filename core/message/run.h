@@ -31,7 +31,7 @@ struct PublishRun {
     std::string_view messages;  // { RunMessage }; last, so that more can be appended to the command
     std::uint64_t cover = 0;
     bool at_home = false;
-    std::string_view holder{};  // as in Publish; only the leader sets it
+    std::string_view tenant_and_member{};  // It becomes Publish::holder. Only the leader sets it.
 
     [[nodiscard]] std::string_view key() const { return at_home ? client_id : topic; }
 };

@@ -44,7 +44,7 @@ enum class SplitStage : std::uint8_t {
     kPrepared,  // the parent, before it divides
     kMirror,    // the child, before the parent divides
     kHalf,      // parent or child, until the rows of the other half are erased
-    kWitness,   // another set, until it treats the halves as any two sets
+    kObserver,  // another set, until it treats the halves as any two sets
 };
 
 struct SplitStatus {

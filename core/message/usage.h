@@ -2,8 +2,8 @@
 // (docs/decisions/0072-owners.md). Pure; any thread.
 //
 // An *owner* is a product, by its name, or a caller of the API, as "@" and its name in the audit
-// log. The empty owner stands for all that has none. A *holder* is an owner, or "OWNER/MEMBER" for
-// a device, queue or stream within it. So the key of a device is its holder.
+// log. The empty owner stands for all that has none. A *tenant and member* is an owner, or
+// "OWNER/MEMBER" for a device, queue or stream within it, such as the key of a device.
 #pragma once
 
 #include <algorithm>
@@ -52,12 +52,13 @@ constexpr bool is_hub_wide(Budget budget) {
     return budget >= Budget::kQueues && budget <= Budget::kPartitions;
 }
 
-constexpr std::string_view owner_in(std::string_view holder) {
-    return holder.substr(0, holder.find('/'));
+constexpr std::string_view owner_in(std::string_view tenant_and_member) {
+    return tenant_and_member.substr(0, tenant_and_member.find('/'));
 }
-// Empty: the holder is a whole owner.
-constexpr std::string_view member_in(std::string_view holder) {
-    return holder.substr(std::min(owner_in(holder).size() + 1, holder.size()));
+// Returns the member; empty if only an owner is named.
+constexpr std::string_view member_in(std::string_view tenant_and_member) {
+    return tenant_and_member.substr(
+        std::min(owner_in(tenant_and_member).size() + 1, tenant_and_member.size()));
 }
 // The owner for a caller of the API, such as "@token:ID" for "token:ID".
 [[nodiscard]] std::string owner_for_caller(std::string_view caller);
@@ -75,8 +76,8 @@ inline constexpr std::uint64_t kReserveParts = 8;
 // How much more a user may have that holds `own` of the total. What it holds itself counts in full,
 // and what others hold at 8/9. So a user that is alone gets exactly the limit, the largest is
 // refused first, and all together stay within the limit and its reserve.
-constexpr std::uint64_t fair_room(Gauge gauge, std::uint64_t own,
-                                  std::uint64_t reserve_parts = kReserveParts) {
+constexpr std::uint64_t fair_capacity(Gauge gauge, std::uint64_t own,
+                                      std::uint64_t reserve_parts = kReserveParts) {
     const std::uint64_t others = gauge.total - std::min(gauge.total, own);
     const std::uint64_t counted = gauge.total - others / (reserve_parts + 1);
     return gauge.limit - std::min(gauge.limit, counted);
@@ -104,7 +105,7 @@ struct Holding {
     // The member that held most when it last changed, and what it holds. Empty: none is known.
     std::string largest{};
     std::uint64_t largest_held = 0;
-    std::uint64_t room = 0;  // how much more that member, or else the owner, may have
+    std::uint64_t capacity_left = 0;  // That member, or else the owner, may have this much more.
 
     friend bool operator==(const Holding&, const Holding&) = default;
 };
@@ -122,7 +123,8 @@ struct UsageView {
 
     std::vector<Gauge> gauges;       // by budget
     std::vector<OwnerUsage> owners;  // ascending by name
-    bool divided = false;            // It still counts rows that a split has given to another set.
+    bool counts_orphaned_rows =
+        false;  // It still counts rows that a split has given to another set.
 };
 inline constexpr std::string_view kUsageQuery{"\0U", 2};
 

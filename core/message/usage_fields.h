@@ -13,8 +13,8 @@ void budget_field(auto& a, flat::Is<Budget> auto& budget) {
 }
 
 // Only for the end of a record.
-void holder_field(auto& a, auto& holder) {
-    a.trailing("it has one, from level 17", !holder.empty(), [&] { a.string("owner", holder); });
+void tenant_field(auto& a, auto& tenant) {
+    a.trailing("it has one, from level 17", !tenant.empty(), [&] { a.string("owner", tenant); });
 }
 
 void fields(auto& a, flat::Is<Allowance> auto& v) {
@@ -40,11 +40,11 @@ void fields(auto& a, flat::Is<UsageView> auto& v) {
             a.varint("held", holding.held);
             a.string("largest member", holding.largest);
             a.varint("held by it", holding.largest_held);
-            a.varint("room", holding.room);
+            a.varint("room", holding.capacity_left);
         });
         a.list("allowances", one.allowances, kBudgets);
     });
-    a.boolean("it counts ghosts", v.divided);
+    a.boolean("it counts ghosts", v.counts_orphaned_rows);
 }
 
 }  // namespace causeway

@@ -225,7 +225,7 @@ void fields(auto& a, flat::Is<Send> auto& v) {
     a.trailing("it is covered or more follows, from level 10", v.cover != 0 || !v.holder.empty(),
                [&] {
                    a.varint("cover", v.cover);
-                   holder_field(a, v.holder);
+                   tenant_field(a, v.holder);
                });
 }
 
@@ -261,13 +261,13 @@ void fields(auto& a, flat::Is<Settle> auto& v) {
 void fields(auto& a, flat::Is<Prepare> auto& v) {
     short_string(a, "transaction", v.transaction, kIdBytesMax);
     a.list("messages", v.messages, kBatchMax);
-    holder_field(a, v.holder);
+    tenant_field(a, v.holder);
 }
 
 void fields(auto& a, flat::Is<Decide> auto& v) {
     short_string(a, "transaction", v.transaction, kIdBytesMax);
     a.boolean("commit", v.commit);
-    holder_field(a, v.holder);
+    tenant_field(a, v.holder);
 }
 
 void fields(auto& a, flat::Is<TakeChecks> auto& v) { a.varint("max", v.max); }
@@ -279,7 +279,7 @@ void fields(auto& a, flat::Is<CancelJob> auto& v) { a.fixed("id", v.id); }
 void fields(auto& a, flat::Is<DefineTopic> auto& v) {
     a.fixed("expected", v.expected);
     fields(a, v.settings);
-    holder_field(a, v.holder);
+    tenant_field(a, v.holder);
 }
 
 void fields(auto&, flat::Is<DeleteTopic> auto&) {}

@@ -104,7 +104,7 @@ public:
     // Effect: the open entry is expected to cost apply so much more (core/state/table/cost.h).
     void add_cost(std::uint64_t cost) { entry_cost_ += cost; }
     // The open entry is full by its cost.
-    [[nodiscard]] bool entry_is_costly() const { return entry_cost_ >= state::kSliceCost; }
+    [[nodiscard]] bool entry_is_costly() const { return entry_cost_ >= state::kApplyCostPerSlice; }
     EntrySteps& steps() { return steps_; }
     // The entries of open_entry() are numbered from 1 as they are begun. This is the newest.
     [[nodiscard]] std::uint64_t last_entry() const { return last_entry_; }

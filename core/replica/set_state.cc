@@ -100,7 +100,7 @@ void SetState::apply(const raft::Entry& entry) {
     hand_out_steps(entry.index);
     hand_out_outputs(entry.index, entry.payload.view());
     // The entries of a burst all have the same time, so by time their rows would pile up in memory.
-    if (meter_.spent - stored_at_cost_ >= state::kSliceCost &&
+    if (meter_.total_cost - stored_at_cost_ >= state::kApplyCostPerSlice &&
         machine_->batch() == state::Kv::Batch::kLarge) {
         store();
     }
@@ -130,6 +130,9 @@ void SetState::hand_out_outputs(Index index, std::string_view entry) {
     move_to_end(outputs_.ready_queues, news_.ready.queues);
     move_to_end(outputs_.ready_sinks, news_.ready.sinks);
     move_to_end(outputs_.changed_records, news_.changed_records);
+    if (!outputs_.refused_qos0.empty()) {
+        move_to_end(outputs_.refused_qos0, news_.exchange.refused_qos0);
+    }
     if (!outputs_.losses.empty()) {
         news_.losses.add(std::exchange(outputs_.losses, {}));
     }
@@ -252,12 +255,12 @@ void SetState::end_first_unlogged() {
 void SetState::perform_unlogged_slice() {
     std::size_t publishes = 0;
     std::size_t bytes = 0;
-    const auto full = [this, &publishes, &bytes, began = meter_.spent] {
+    const auto full = [this, &publishes, &bytes, began = meter_.total_cost] {
         std::size_t cost = bytes < kUnloggedSliceBytes ? publishes : unlogged_slice_;
         for (const StreamOutputs& stream : outputs_.streams) {
             cost += stream.deliveries.size();
         }
-        return cost >= unlogged_slice_ || meter_.spent - began >= state::kSliceCost;
+        return cost >= unlogged_slice_ || meter_.total_cost - began >= state::kApplyCostPerSlice;
     };
     while (!unlogged_.empty() && !full()) {
         Unlogged& next = unlogged_.front();
@@ -358,9 +361,9 @@ void SetState::perform(ReadRecords& work) {
     if (!serving_) {
         return;
     }
-    state::ReadPlan plan = sink_.reads_batches()
+    state::RecordReadPlan plan = sink_.reads_batches()
                                ? machine_->plan_read(work.query)
-                               : state::ReadPlan{machine_->read_records(work.query), {}};
+                               : state::RecordReadPlan{machine_->read_records(work.query), {}};
     if (plan.rows.empty()) {
         sink_.on_records(group_, work.route, work.question, std::move(plan.found));
     } else {
@@ -402,7 +405,7 @@ void SetState::perform(OpenRoute& work) {
     }
     routes_[work.stream] = work.route;
     OpenedStream opened{work.stream, machine_->applied()};
-    opened.spread = machine_->spread().spread.all();
+    opened.spread = machine_->spread().spread_prefixes.all();
     const SetLayout* layout = machine_->layout();
     if ((layout != nullptr && machine_->split().child) || !opened.spread.empty()) {
         opened.applied = machine_->stream_position(work.stream).value_or(0);
@@ -476,7 +479,7 @@ bool SetState::finish() {
         store();
     }
     report();
-    finished_at_cost_ = meter_.spent;
+    finished_at_cost_ = meter_.total_cost;
     return slice && !unlogged_.empty();
 }
 
@@ -495,18 +498,18 @@ void SetState::store() {
     if (machine_ == nullptr) {
         return;
     }
-    if (meter_.on_slice && meter_.spent - stored_at_cost_ >= 4 * state::kSliceCost) {
+    if (meter_.on_cost_slice_end && meter_.total_cost - stored_at_cost_ >= 4 * state::kApplyCostPerSlice) {
         // As in the middle of an entry, a beat then touches nothing that the commit does.
-        std::function<void()> beat = std::exchange(meter_.on_slice, nullptr);
+        std::function<void()> beat = std::exchange(meter_.on_cost_slice_end, nullptr);
         before_entry_ = machine_->applied();
         call_with_beats([this] { machine_->commit(); }, beat);
         before_entry_.reset();
-        meter_.on_slice = std::move(beat);
+        meter_.on_cost_slice_end = std::move(beat);
     } else {
         machine_->commit();
     }
     stored_at_ = machine_->time();
-    stored_at_cost_ = meter_.spent;
+    stored_at_cost_ = meter_.total_cost;
 }
 
 void SetState::report() {

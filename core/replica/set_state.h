@@ -70,11 +70,12 @@ struct Applied {
     StateLimits limits;
     state::DiskBytes disk_use;
     struct {
-        state::WidthChanges widths;  // They count from nothing if `accepted` is set.
-        state::ItemCosts item_costs;
+        state::SubscriberCountChanges widths;  // They count from nothing if `accepted` is set.
+        state::PeerItemCostBySet item_costs;
         std::vector<state::UnloggedPeers> unlogged_peers;
         std::uint64_t unlogged_dropped =
             0;                            // QoS 0 without room for other sets, or late for a split
+        std::vector<std::string> refused_qos0;  // the ids of clients whose publish had no room
         std::size_t from_peers_done = 0;  // bytes of UnloggedFromPeer, handed out or dropped
         std::vector<PeerRead> peer_reads;
         // Once when it begins to lead: how far it has applied the stream of each other set.
@@ -143,7 +144,7 @@ public:
     // True: the sink reads the batches of a fetch itself, and gets on_read_plan() for it.
     [[nodiscard]] virtual bool reads_batches() const { return false; }
     // The rows of the plan are committed. Both may be moved from.
-    virtual void on_read_plan(GroupId, ReadRecords&, state::ReadPlan&) {}
+    virtual void on_read_plan(GroupId, ReadRecords&, state::RecordReadPlan&) {}
 };
 
 // What a SetState is asked to do, in order.
@@ -245,10 +246,10 @@ public:
 
     // Effect: `call` runs now and then within costly entries. It may give any set a Beat, and
     // nothing else.
-    void on_long_work(std::function<void()> call) { meter_.on_slice = std::move(call); }
+    void on_long_work(std::function<void()> call) { meter_.on_cost_slice_end = std::move(call); }
     // The set has had its turn on the thread, and try_take() applies nothing until finish().
     [[nodiscard]] bool has_had_its_turn() const {
-        return meter_.spent - finished_at_cost_ >= state::kSliceCost;
+        return meter_.total_cost - finished_at_cost_ >= state::kApplyCostPerSlice;
     }
 
     void take(Work& work);

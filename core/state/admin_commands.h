@@ -1,5 +1,5 @@
-// Applies operators' admin commands to sessions and retained messages (core/message/steer.h). It
-// has no state of its own. Apply thread only.
+// Applies operators' admin commands to sessions and retained messages
+// (core/message/session_admin.h). It has no state of its own. Apply thread only.
 //
 // Invariants:
 // - A read changes nothing that is replicated.
@@ -9,7 +9,7 @@
 
 #include <string>
 
-#include "core/message/steer.h"
+#include "core/message/session_admin.h"
 #include "core/state/session/retained.h"
 #include "core/state/session/session_parts.h"
 
@@ -20,33 +20,33 @@ public:
     AdminCommands(Context& context, const Items& items, const Streams& streams,
                   SessionParts& sessions, Retained& retained)
         : context_(context),
-          items_(items),
-          streams_(streams),
-          sessions_(sessions),
-          retained_(retained) {}
+          item_store_(items),
+          command_channels_(streams),
+          session_parts_(sessions),
+          retained_messages_(retained) {}
 
     // Applies an admin command, whose answer goes to `detail`. Returns kInvalid below level 5.
-    ResultCode apply(const steer::Command& command, std::string& detail);
-    [[nodiscard]] steer::View read(steer::Query query) const;
+    ResultCode apply(const session_admin::Command& command, std::string& detail);
+    [[nodiscard]] session_admin::View read(session_admin::Query query) const;
 
 private:
-    ResultCode change_session(Session& session, const steer::Command& command,
-                              steer::Answer& answer);
-    steer::Answer clear_inbox(Session& session, const steer::Command& command);
+    ResultCode apply_to_session(Session& session, const session_admin::Command& command,
+                                session_admin::Answer& answer);
+    session_admin::Answer clear_inbox(Session& session, const session_admin::Command& command);
 
     // The following functions are defined in admin_reads.cc.
-    [[nodiscard]] steer::SessionView summary_view(const Session& session) const;
-    [[nodiscard]] steer::SessionView detailed_view(const Session& session,
-                                                   std::uint32_t messages) const;
-    [[nodiscard]] steer::View list_sessions(const steer::Query& query) const;
-    [[nodiscard]] steer::View list_subscribers(const steer::Query& query) const;
-    [[nodiscard]] steer::View list_retained(const steer::Query& query) const;
+    [[nodiscard]] session_admin::SessionView session_summary_view(const Session& session) const;
+    [[nodiscard]] session_admin::SessionView session_detail_view(const Session& session,
+                                                                 std::uint32_t messages) const;
+    [[nodiscard]] session_admin::View list_sessions(const session_admin::Query& query) const;
+    [[nodiscard]] session_admin::View list_subscribers(const session_admin::Query& query) const;
+    [[nodiscard]] session_admin::View list_retained(const session_admin::Query& query) const;
 
     Context& context_;
-    const Items& items_;
-    const Streams& streams_;
-    SessionParts& sessions_;
-    Retained& retained_;
+    const Items& item_store_;
+    const Streams& command_channels_;
+    SessionParts& session_parts_;
+    Retained& retained_messages_;
 };
 
 }  // namespace causeway::state

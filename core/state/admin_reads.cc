@@ -8,6 +8,7 @@
 #include "core/message/topic.h"
 #include "core/state/admin_commands.h"
 #include "core/state/session/users.h"
+#include "core/state/shadow/calls.h"
 #include "core/state/table/rows.h"
 
 namespace causeway::state {
@@ -19,31 +20,33 @@ constexpr std::size_t kScannedBytesMax = 1U << 20;
 
 class PageBudget {
 public:
-    explicit PageBudget(std::uint32_t rows_max) : rows_max_(rows_max) {}
-    void look(std::size_t bytes) {
-        ++looked_at_;
-        looked_at_bytes_ += bytes;
+    explicit PageBudget(std::uint32_t rows_max) : returned_rows_max_(rows_max) {}
+    void count_scanned_row(std::size_t bytes) {
+        ++scanned_rows_;
+        scanned_bytes_ += bytes;
     }
-    void show(std::size_t bytes) {
-        ++rows_;
-        bytes_ += bytes;
+    void count_returned_row(std::size_t bytes) {
+        ++returned_rows_;
+        returned_bytes_ += bytes;
     }
-    [[nodiscard]] bool spent() const {
-        return rows_ >= rows_max_ || bytes_ >= kRecordScanBytes || looked_at_ >= kScannedRowsMax ||
-               looked_at_bytes_ >= kScannedBytesMax;
+    // A full page goes on past rows that it would not return, so that no empty page follows it.
+    [[nodiscard]] bool is_exhausted(bool would_return_row = true) const {
+        return (returned_rows_ >= returned_rows_max_ && would_return_row) ||
+               returned_bytes_ >= kRecordScanBytes || scanned_rows_ >= kScannedRowsMax ||
+               scanned_bytes_ >= kScannedBytesMax;
     }
 
 private:
-    std::size_t rows_max_;
-    std::size_t rows_ = 0;
-    std::size_t bytes_ = 0;
-    std::size_t looked_at_ = 0;
-    std::size_t looked_at_bytes_ = 0;
+    std::size_t returned_rows_max_;
+    std::size_t returned_rows_ = 0;
+    std::size_t returned_bytes_ = 0;
+    std::size_t scanned_rows_ = 0;
+    std::size_t scanned_bytes_ = 0;
 };
 
-steer::MessageView message_view_of(const Calendar& calendar, const ItemMessage& message,
-                                   std::uint8_t qos, bool retain,
-                                   std::size_t payload_max = steer::kPreviewBytes) {
+session_admin::MessageView message_view_of(const Calendar& calendar, const ItemMessage& message,
+                                           std::uint8_t qos, bool retain,
+                                           std::size_t payload_max = session_admin::kPreviewBytes) {
     const std::string_view payload = parse_body(message.body).payload;
     return {.topic = std::string(message.topic),
             .publisher = std::string(message.client_id),
@@ -55,8 +58,8 @@ steer::MessageView message_view_of(const Calendar& calendar, const ItemMessage& 
 }
 
 // Adds the subscriptions that match `topic`, or all if it is empty, and returns their bytes.
-std::size_t show_subscriptions(const Session& session, std::string_view topic,
-                               steer::SessionView& view) {
+std::size_t add_matching_subscriptions(const Session& session, std::string_view topic,
+                                       session_admin::SessionView& view) {
     std::size_t bytes = 0;
     for (const Subscription& held : session.subscriptions) {
         const auto shared = parse_shared_filter(held.filter);
@@ -74,10 +77,10 @@ std::size_t show_subscriptions(const Session& session, std::string_view topic,
 
 }  // namespace
 
-steer::View AdminCommands::read(steer::Query query) const {
-    using Kind = steer::Query::Kind;
-    query.max = std::clamp<std::uint32_t>(query.max, 1, steer::kPageMax);
-    steer::View view;
+session_admin::View AdminCommands::read(session_admin::Query query) const {
+    using Kind = session_admin::Query::Kind;
+    query.max = std::clamp<std::uint32_t>(query.max, 1, session_admin::kPageMax);
+    session_admin::View view;
     switch (query.kind) {
         case Kind::kSessions:
             return list_sessions(query);
@@ -92,32 +95,32 @@ steer::View AdminCommands::read(steer::Query query) const {
             break;
         case Kind::kNamed:
             for (const std::string& name : query.names) {
-                if (const Session* session = sessions_.table.of_client(name)) {
-                    view.sessions.push_back(summary_view(*session));
+                if (const Session* session = session_parts_.table.find_by_client_id(name)) {
+                    view.sessions.push_back(session_summary_view(*session));
                 }
             }
             break;
         case Kind::kSession:
-            if (const Session* session = sessions_.table.of_client(query.text)) {
-                view.sessions.push_back(detailed_view(*session, query.max));
+            if (const Session* session = session_parts_.table.find_by_client_id(query.text)) {
+                view.sessions.push_back(session_detail_view(*session, query.max));
             }
             break;
     }
     if (view.sessions.size() == 1 && query.names.size() <= 1) {
-        const Session& session = *sessions_.table.find(view.sessions.front().id);
-        view.user = sessions_.users.user_of(session);
+        const Session& session = *session_parts_.table.find(view.sessions.front().id);
+        view.user = session_parts_.users.user_of(session);
         view.filtered = session.rows.filtered;
     }
     return view;
 }
 
-steer::SessionView AdminCommands::summary_view(const Session& session) const {
-    steer::SessionView view{
+session_admin::SessionView AdminCommands::session_summary_view(const Session& session) const {
+    session_admin::SessionView view{
         .client_id = session.client_id,
         .id = session.id,
-        .connected = session.connection.attached && streams_.alive(session.stream),
-        .expiry_s = expiry_of(context_, session),
-        .expires_at = context_.calendar().date(session_end_of(context_, session)),
+        .connected = session.connection.attached && command_channels_.alive(session.stream),
+        .expiry_s = effective_expiry_s(context_, session),
+        .expires_at = context_.calendar().date(session_end_time(context_, session)),
         .receive_maximum = session.connection.receive_maximum,
         .subscription_count = session.subscriptions.size(),
         .incoming = session.incoming.size()};
@@ -131,10 +134,10 @@ steer::SessionView AdminCommands::summary_view(const Session& session) const {
     return view;
 }
 
-steer::SessionView AdminCommands::detailed_view(const Session& session,
-                                                std::uint32_t messages) const {
-    steer::SessionView view = summary_view(session);
-    show_subscriptions(session, {}, view);
+session_admin::SessionView AdminCommands::session_detail_view(const Session& session,
+                                                              std::uint32_t messages) const {
+    session_admin::SessionView view = session_summary_view(session);
+    add_matching_subscriptions(session, {}, view);
     if (const Will* will = session.will.get()) {
         view.will = message_view_of(context_.calendar(), {will->topic, {}, will->body, 0},
                                     will->qos, will->retain);
@@ -150,7 +153,7 @@ steer::SessionView AdminCommands::detailed_view(const Session& session,
         ItemMessage message;
         std::string body;
         if (decode(record, item) && !item.received) {
-            items_.message_of(item, body, message);
+            item_store_.message_of(item, body, message);
         }
         auto& shown = view.inbox.emplace_back(
             message_view_of(context_.calendar(), message, item.qos, item.retain));
@@ -158,40 +161,43 @@ steer::SessionView AdminCommands::detailed_view(const Session& session,
         shown.in_flight =
             item.received || (n <= session.inbox->cursor && view.inbox.size() <= view.in_flight);
         shown.received = item.received;
-        budget.look(message.bytes());
-        budget.show(message.topic.size() + message.client_id.size());
-        return !budget.spent();
+        budget.count_scanned_row(message.bytes());
+        budget.count_returned_row(message.topic.size() + message.client_id.size());
+        return !budget.is_exhausted();
     };
-    sessions_.store.scan(session, sessions_.store.before_first(*session.inbox), show);
+    session_parts_.inbox_store.scan_items(
+        session, session_parts_.inbox_store.number_before_first_item(*session.inbox), show);
     return view;
 }
 
-steer::View AdminCommands::list_sessions(const steer::Query& query) const {
-    const SessionLists& lists = sessions_.table.lists();
-    const SessionList& list = query.dropped   ? lists.dropped
-                              : query.backlog ? lists.backlog
+session_admin::View AdminCommands::list_sessions(const session_admin::Query& query) const {
+    const SessionLists& lists = session_parts_.table.sorted_lists();
+    const SessionList& list = query.dropped   ? lists.with_dropped_messages
+                              : query.backlog ? lists.with_backlog
                                               : lists.all;
-    steer::View view;
+    session_admin::View view;
     PageBudget budget(query.max);
     auto at =
         query.after < query.text ? list.lower_bound(query.text) : list.upper_bound(query.after);
     for (; at != list.end() && (*at)->client_id.starts_with(query.text); ++at) {
-        if (budget.spent()) {
+        const bool listed =
+            (!query.backlog || (*at)->rows.in_backlog) && !context_.is_ghost((*at)->client_id);
+        if (budget.is_exhausted(listed)) {
             view.stopped_at = (*std::prev(at))->client_id;
             break;
         }
-        budget.look(query.text.size());
-        if ((!query.backlog || (*at)->rows.in_backlog) && !context_.is_ghost((*at)->client_id)) {
-            view.sessions.push_back(summary_view(**at));
-            budget.show((*at)->client_id.size());
+        budget.count_scanned_row(query.text.size());
+        if (listed) {
+            view.sessions.push_back(session_summary_view(**at));
+            budget.count_returned_row((*at)->client_id.size());
         }
     }
     return view;
 }
 
 // The trie has no order, so each match is looked at, as it is for a publish to the topic.
-steer::View AdminCommands::list_subscribers(const steer::Query& query) const {
-    SessionList first;  // one more than a page
+session_admin::View AdminCommands::list_subscribers(const session_admin::Query& query) const {
+    SessionList first;  // It holds one session more than a page.
     const auto offer = [&](const Session* session) {
         if (session == nullptr || session->client_id <= query.after ||
             context_.is_ghost(session->client_id)) {
@@ -203,53 +209,57 @@ steer::View AdminCommands::list_subscribers(const steer::Query& query) const {
             first.erase(std::prev(first.end()));
         }
     };
-    const auto offer_all = [&](const Target& target) {
+    const auto offer_all = [&](const MatchTarget& target) {
         offer(target.session);
-        if (target.shared) {
-            for (const Member& member : sessions_.groups.at(target.identifier).members) {
+        if (target.is_shared_subscription) {
+            for (const Member& member :
+                 session_parts_.subscription_groups.at(target.identifier).members) {
                 offer(member.session);
             }
         }
     };
-    sessions_.index.match(query.text, offer_all, true);
-    steer::View view;
+    session_parts_.subscription_index.match(query.text, offer_all, true);
+    session_admin::View view;
     PageBudget budget(query.max);
     for (const Session* session : first) {
-        if (budget.spent()) {
+        if (budget.is_exhausted()) {
             view.stopped_at = view.sessions.back().client_id;
             break;
         }
-        steer::SessionView& shown = view.sessions.emplace_back(summary_view(*session));
-        budget.show(session->client_id.size() + show_subscriptions(*session, query.text, shown));
+        session_admin::SessionView& shown =
+            view.sessions.emplace_back(session_summary_view(*session));
+        budget.count_returned_row(session->client_id.size() +
+                                  add_matching_subscriptions(*session, query.text, shown));
     }
     return view;
 }
 
-steer::View AdminCommands::list_retained(const steer::Query& query) const {
-    const std::size_t payload_max = query.kind == steer::Query::Kind::kRetainedOne
+session_admin::View AdminCommands::list_retained(const session_admin::Query& query) const {
+    const std::size_t payload_max = query.kind == session_admin::Query::Kind::kRetainedOne
                                         ? std::string_view::npos
-                                        : steer::kPreviewBytes;
-    steer::View view;
+                                        : session_admin::kPreviewBytes;
+    session_admin::View view;
     PageBudget budget(query.max);
     std::string last;
     const auto show = [&](std::string_view topic, std::string_view record) {
-        if (budget.spent()) {
+        if (budget.is_exhausted(query.text.empty() || topic_matches(query.text, topic))) {
             view.stopped_at = last;
             return false;
         }
         last = topic;
-        budget.look(topic.size() + record.size());
+        budget.count_scanned_row(topic.size() + record.size());
         RetainedRow row;
         if ((query.text.empty() || topic_matches(query.text, topic)) && !context_.is_ghost(topic) &&
-            decode(record, row) && !context_.has_expired(row.expires_at)) {
+            decode(record, row) && !context_.has_expired(row.expires_at) &&
+            !is_topic_of_unfinished_command(context_.kv, topic)) {
             view.retained.push_back(message_view_of(
                 context_.calendar(), {topic, row.client_id, row.body, row.expires_at}, row.qos,
                 true, payload_max));
-            budget.show(topic.size() + row.client_id.size());
+            budget.count_returned_row(topic.size() + row.client_id.size());
         }
         return true;
     };
-    retained_.scan(query.text.empty() ? "#" : query.text, query.after, show);
+    retained_messages_.scan(query.text.empty() ? "#" : query.text, query.after, show);
     return view;
 }
 

@@ -20,21 +20,22 @@ bool has_capacity_for_birth(const Context& context, std::string_view tenant_memb
     if (after.bytes <= before.bytes) {
         return true;
     }
-    const Account& account = context.ledger.find(tenant_member);
+    const TenantAccount& account = context.ledger.find_account(tenant_member);
     const DeviceUsageRow own = birth_usage_of(context, tenant_member);
-    const Claim bytes{Budget::kBirthBytes, before.bytes, account, own.bytes};
+    const BudgetClaim bytes{Budget::kBirthBytes, before.bytes, account, own.bytes};
     const std::uint64_t need = after.bytes - before.bytes;
     if (after.keys > before.keys) {
-        return admits(context, {Budget::kBirths, before.keys, account, own.messages}, 1) &&
-               admits(context, bytes, need);
+        return is_within_share_and_quota(
+                   context, {Budget::kBirths, before.keys, account, own.messages}, 1) &&
+               is_within_share_and_quota(context, bytes, need);
     }
     // Known births may grow to twice the limit, like the keys of any rule.
-    return admits(context, bytes, need) ||
+    return is_within_share_and_quota(context, bytes, need) ||
            (after.bytes / 2 <= limit_of(context, Budget::kBirthBytes) &&
             headroom_in_quota(bytes) >= static_cast<std::int64_t>(need));
 }
 
-void charge_birth(Context& context, std::string_view tenant_member, Change bytes) {
+void charge_birth(Context& context, std::string_view tenant_member, UsageChange bytes) {
     if (tenant_member.empty() || bytes.before == bytes.after) {
         return;
     }
@@ -42,10 +43,10 @@ void charge_birth(Context& context, std::string_view tenant_member, Change bytes
     const DeviceUsageRow own{
         old.messages + (bytes.after != 0 ? 1 : 0) - (bytes.before != 0 ? 1 : 0),
         old.bytes + bytes.after - bytes.before};
-    Account& account = context.ledger.open(tenant_member);
+    TenantAccount& account = context.ledger.open_account(tenant_member);
     const std::string_view member = member_in(tenant_member);
-    context.ledger.enter(account, Budget::kBirths, member, {old.messages, own.messages});
-    context.ledger.enter(account, Budget::kBirthBytes, member, {old.bytes, own.bytes});
+    context.ledger.record_change(account, Budget::kBirths, member, {old.messages, own.messages});
+    context.ledger.record_change(account, Budget::kBirthBytes, member, {old.bytes, own.bytes});
     if (own.messages == 0) {
         context.kv.erase(key_of(Table::kBirthsHeld, tenant_member));
     } else {
@@ -57,8 +58,8 @@ void charge_birth(Context& context, std::string_view tenant_member, Change bytes
 
 // The size of a birth is known only once it is built. If it does not fit, it is applied again with
 // a budget of 0, which refuses it.
-keyed::Change observe_birth(const Context& context, std::string_view row, keyed::Observation& birth,
-                            keyed::Totals& totals) {
+keyed::Change store_sparkplug_birth_within_quota(const Context& context, std::string_view row,
+                                                 keyed::Observation& birth, keyed::Totals& totals) {
     birth.budget.keys_max = birth.budget.bytes_max = kNoLimit;
     keyed::Totals after = totals;
     keyed::Change change = keyed::observe(row, birth, context.now(), after, context.calendar());
@@ -70,11 +71,11 @@ keyed::Change observe_birth(const Context& context, std::string_view row, keyed:
     return keyed::observe(row, birth, context.now(), totals, context.calendar());
 }
 
-void update_birth_usage(Context& context, std::string_view row_key, Change bytes,
-                        std::optional<std::string_view> tenant_member) {
+void update_sparkplug_birth_usage(Context& context, std::string_view row_key, UsageChange bytes,
+                                  std::optional<std::string_view> tenant_member) {
     const std::string key = key_of(Table::kBirthHolder, row_key.substr(1));
     std::string former;
-    if (bytes.before != 0 && context.ledger.entered(Budget::kBirths) != 0 &&
+    if (bytes.before != 0 && context.ledger.total_usage(Budget::kBirths) != 0 &&
         !context.kv.get(key, former)) {
         former.clear();
     }

@@ -11,19 +11,19 @@ namespace causeway::state {
 class BrokenSplit {
 public:
     BrokenSplit(const std::map<GroupId, Machine*>& sets, const SlotMap& layout)
-        : sets_(sets), layout_(layout), child_(layout.sets().back()) {}
+        : sets_(sets), new_layout_(layout), child_set_(layout.sets().back()) {}
 
-    LostItems end() {
+    LostPeerItemCounts finish_split() {
         for (const auto& [id, machine] : sets_) {
-            parent_ = std::max(parent_, parent_known_to(*machine));
+            parent_set_ = std::max(parent_set_, parent_known_to(*machine));
         }
-        if (!parent_) {
+        if (!parent_set_) {
             return {};
         }
         for_each_set(&BrokenSplit::begin_and_divide);
         for_each_set(&BrokenSplit::settle_observer);
         for_each_set(&BrokenSplit::finish_entry);
-        return std::move(lost_);
+        return std::move(lost_items_);
     }
 
 private:
@@ -37,7 +37,7 @@ private:
 
     [[nodiscard]] bool lacks_layout(const Parts& set) const {
         const SetLayout* held = set.context.layout.held();
-        return held == nullptr || held->slots != layout_;
+        return held == nullptr || held->slots != new_layout_;
     }
 
     // Returns the parent of the split as this set knows it, or 0 if the split is over for it.
@@ -47,49 +47,52 @@ private:
             return split.divided && split.stage != SplitStage::kSettled ? split.parent : GroupId();
         }
         if (machine.layout() == nullptr) {
-            return layout_.sets().front();
+            return new_layout_.sets().front();
         }
         std::uint16_t slot = 0;
-        while (layout_.owner(Slot(slot)) != child_) {
+        while (new_layout_.owner(Slot(slot)) != child_set_) {
             ++slot;
         }
         return machine.layout()->slots.owner(Slot(slot));
     }
 
     void begin_and_divide(GroupId id, Parts& set) {
-        set.applied = set.applied.next();
-        set.context.begin_entry(no_entry_, outputs_);
-        if (lacks_layout(set) && (id == parent_ || id == child_)) {
-            set.splitting.divide_now(parent_, child_, set.applied);
+        set.applied_index = set.applied_index.next();
+        set.context.begin_entry(empty_entry_, discarded_outputs_);
+        if (lacks_layout(set) && (id == parent_set_ || id == child_set_)) {
+            set.splitting.divide_now(parent_set_, child_set_, set.applied_index);
         }
     }
 
     void settle_observer(GroupId id, Parts& set) {
         if (lacks_layout(set)) {
-            const std::uint64_t before = set.peers.open(parent_)->accepted;
-            apply_pending_items(parent_, id);
-            // If the mark is lost, the parent's channel is past the point where the child's began.
+            const std::uint64_t before = set.peer_channels.open(parent_set_)->accepted;
+            apply_pending_items(parent_set_, id);
+            // If the item that announces the split is lost, the parent's peer channel has gone past
+            // the number at which the child's began.
             if (lacks_layout(set)) {
-                set.split_observer.receive_split_mark(parent_, child_);
-                set.peers.open(child_)->accepted = before;
+                set.split_observer.receive_split_mark(parent_set_, child_set_);
+                set.peer_channels.open(child_set_)->accepted = before;
             }
         }
-        if (SplitRow& row = set.context.split; row.stage == SplitStage::kWitness) {
-            apply_pending_items(id, child_);
-            apply_pending_items(id, parent_);
-            while (row.phase == SplitPhase::kTell && !set.interests.fit_slice(row.cursor)) {
+        if (SplitRow& row = set.context.split; row.stage == SplitStage::kObserver) {
+            apply_pending_items(id, child_set_);
+            apply_pending_items(id, parent_set_);
+            while (row.phase == SplitPhase::kSendInterests &&
+                   !set.interests.fit_slice(row.phase_cursor)) {
             }
-            row.begin(SplitStage::kSettled, parent_, child_, true);
+            row.reset_for_split(SplitStage::kSettled, parent_set_, child_set_, true);
         }
-        // The child sends nothing up to its mark, which may be another one than the parent's.
-        const auto child = sets_.find(child_);
-        const SplitPeerChannel* channel =
+        // The child's peer channel starts after the item that announces the split, whose number may
+        // differ in the parent.
+        const auto child = sets_.find(child_set_);
+        const SplitObserverProgress* channel =
             child == sets_.end() ? nullptr
-                                 : child->second->parts_->context.split.peer_channel_to(id);
+                                 : child->second->parts_->context.split.progress_of_observer(id);
         if (channel != nullptr) {
-            Peer& peer = *set.peers.open(child_);
-            peer.accepted = std::max(peer.accepted, channel->mark);
-            set.peers.mark(peer);
+            Peer& peer = *set.peer_channels.open(child_set_);
+            peer.accepted = std::max(peer.accepted, channel->split_mark_item_number);
+            set.peer_channels.mark(peer);
         }
     }
 
@@ -100,29 +103,29 @@ private:
             return;
         }
         Parts& receiver = *sets_.at(to)->parts_;
-        Peer& peer = *receiver.peers.open(from);
+        Peer& peer = *receiver.peer_channels.open(from);
         for (std::string answer;; answer.clear()) {
             const PeerBatch batch = sets_.at(from)->read_peer(to, peer.accepted, kBatchBytes);
             if (batch.first > peer.accepted + 1) {
-                lost_[{from, to}] += batch.first - 1 - peer.accepted;
+                lost_items_[{from, to}] += batch.first - 1 - peer.accepted;
                 peer.accepted = batch.first - 1;
-                receiver.peers.mark(peer);
+                receiver.peer_channels.mark(peer);
             }
             if (batch.last == 0) {
                 return;
             }
             receiver.exchange.accept({from, batch.first, batch.items}, answer);
-            outputs_.clear();
+            discarded_outputs_.clear();
         }
     }
 
     void finish_entry(GroupId id, Parts& set) {
-        set.splitting.stop_waiting();
+        set.splitting.skip_waiting_phases();
         set.queue_service.end_entry();
-        set.keys.end_entry();
+        set.keyed_state.end_entry();
         set.shadows.end_entry();
         set.stream_service.end_entry();
-        set.sessions.sharing.end_entry();
+        set.sessions.shared_subscriptions.end_entry();
         set.context.out = nullptr;
         set.context.entry = nullptr;
         set.context.logged = false;
@@ -130,25 +133,26 @@ private:
     }
 
     const std::map<GroupId, Machine*>& sets_;
-    const SlotMap& layout_;
-    GroupId parent_;
-    GroupId child_;
-    SharedBytes no_entry_;
-    Outputs outputs_;  // Nobody is there to take them.
-    LostItems lost_;
+    const SlotMap& new_layout_;
+    GroupId parent_set_;
+    GroupId child_set_;
+    SharedBytes empty_entry_;
+    Outputs discarded_outputs_;
+    LostPeerItemCounts lost_items_;
 };
 
-bool can_reach_layout(const Machine& set, const SlotMap& layout) {
+bool can_finish_split_to_layout(const Machine& set, const SlotMap& layout) {
     constexpr std::uint32_t kFirstLevelWithSplits = 12;
     const SplitStatus split = set.split();
     const std::size_t sets = layout.sets().size();
     return split.sets == sets ||
            (split.sets + 1 == sets && set.limits().level >= kFirstLevelWithSplits &&
-            split.stage != SplitStage::kHalf && split.stage != SplitStage::kWitness);
+            split.stage != SplitStage::kHalf && split.stage != SplitStage::kObserver);
 }
 
-LostItems end_broken_split(const std::map<GroupId, Machine*>& sets, const SlotMap& layout) {
-    return BrokenSplit(sets, layout).end();
+LostPeerItemCounts finish_interrupted_split(const std::map<GroupId, Machine*>& sets,
+                                            const SlotMap& layout) {
+    return BrokenSplit(sets, layout).finish_split();
 }
 
 }  // namespace causeway::state

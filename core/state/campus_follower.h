@@ -21,38 +21,41 @@ namespace causeway::state {
 class CampusFollower {
 public:
     // The follower puts new parts into `parts` when it replaces the table.
-    CampusFollower(Kv& kv, std::unique_ptr<Machine::Parts>& parts) : kv_(kv), parts_(parts) {}
+    CampusFollower(Kv& kv, std::unique_ptr<Machine::Parts>& parts)
+        : kv_(kv), machine_parts_(parts) {}
 
     // Returns false if the row is damaged.
     bool load();
     void flush();
-    [[nodiscard]] const CampusStatus& status() const { return row_.status; }
+    [[nodiscard]] const CampusStatus& status() const { return campus_row_.status; }
     // Returns whether the table is being replaced. The other parts are empty meanwhile.
-    [[nodiscard]] bool replaces_table() const { return row_.swap != CampusRow::Swap::kNotBegun; }
+    [[nodiscard]] bool is_replacing_table() const {
+        return campus_row_.table_replacement_phase != CampusRow::TableReplacementPhase::kNotBegun;
+    }
 
     void apply(Index index, const SharedBytes& entry, Outputs& out);
-    [[nodiscard]] std::vector<UnappliedCommand> undone_in(Index index) const;
+    [[nodiscard]] std::vector<UnappliedCommand> unapplied_commands_in(Index index) const;
 
 private:
-    void apply_to_parts(Index index, const SharedBytes& entry, Outputs& out);
+    void apply_entry_to_own_table(Index index, const SharedBytes& entry, Outputs& out);
     void apply_order_as_primary(const CampusOrder& order, Index index);
     void apply_order_as_standby(const CampusOrder& order);
     void promote(const CampusOrder& order, Index index, const SharedBytes& entry);
-    void begin_staging(const CampusOrder& order);
-    void discard_staged();
-    void erase_notes_upto(Index upto);
+    void begin_staging_from_primary(const CampusOrder& order);
+    void discard_staged_rows();
+    void erase_refusal_notes_through(Index last_index);
 
     // Does a bounded slice of the work that brings the table to `cut`.
-    void advance_to_cut(Position cut);
-    void erase_table_slice();
-    void unpack_staged_chunks();
-    void apply_staged_entries(Index upto);
-    [[nodiscard]] SharedBytes first_staged_row() const;
+    void advance_to_recovery_point(Position cut);
+    void erase_slice_of_replaced_table();
+    void unpack_staged_snapshot_chunks();
+    void apply_staged_entries(Index last_index);
+    [[nodiscard]] SharedBytes read_first_staged_row() const;
 
     Kv& kv_;
-    std::unique_ptr<Machine::Parts>& parts_;
-    CampusRow row_;
-    CampusRow stored_;
+    std::unique_ptr<Machine::Parts>& machine_parts_;
+    CampusRow campus_row_;
+    CampusRow flushed_campus_row_;
 };
 
 }  // namespace causeway::state

@@ -5,7 +5,7 @@
 
 #include "core/base/seeded_bug.h"
 #include "core/message/client_id_record.h"
-#include "core/state/table/covering.h"
+#include "core/state/table/hinted_handoff_holder.h"
 #include "core/state/table/steps.h"
 
 namespace causeway::state {
@@ -36,11 +36,11 @@ void Exchange::fit() {
 
 // A deletion is never refused, so it leaves out a set whose channel has no room even for this.
 void Exchange::on_device_deleted(std::string_view device) {
-    shadows_.forget_device(device);
+    shadows_.erase_device_rows(device);
     if (context_.below_level_22() || device.empty() || is_client_id_record(device)) {
         return;
     }
-    sessions_.wills.forget_device(device);
+    sessions_.wills.cancel_wills_of_device(device);
     PeerItem item;
     item.kind = PeerItemKind::kDeviceDeleted;
     item.body = device;
@@ -65,7 +65,7 @@ ResultCode Exchange::accept(const PeerItems& command, std::string& answer) {
         std::uint64_t n = 0;
         std::string_view item;
         CostMeter* meter = context_.out->meter;
-        const std::uint64_t spent_before = meter == nullptr ? 0 : meter->spent;
+        const std::uint64_t spent_before = meter == nullptr ? 0 : meter->total_cost;
         std::uint64_t count = 0;
         while (next_peer_item(in, n, item)) {
             if (n > peer->accepted) {
@@ -76,12 +76,12 @@ ResultCode Exchange::accept(const PeerItems& command, std::string& answer) {
             }
         }
         if (meter != nullptr && count != 0) {
-            meter->item_costs[command.from] = (meter->spent - spent_before) / count;
+            meter->item_costs[command.from] = (meter->total_cost - spent_before) / count;
         }
         code = in.failed() ? ResultCode::kInvalid : code;
         peers_.mark(*peer);
     }
-    ByteWriter(answer).varint(splitting_.confirmed_upto(*peer));
+    ByteWriter(answer).varint(splitting_.last_peer_item_to_acknowledge(*peer));
     return code;
 }
 
@@ -96,7 +96,8 @@ void Exchange::apply(GroupId from, std::string_view bytes) {
     if (context_.has_expired(context_.calendar().time_of(item.expires_at))) {
         ++counters.peer.expired;
         context_.note_expiry(Expiry::kMessage, item.topic, item.qos == 0 ? 0 : 1);
-        steps::note(context_, item.body, steps::Kind::kExpired, {}, "on the way between two sets");
+        steps::trace_step(context_, item.body, steps::Kind::kExpired, {},
+                          "on the way between two sets");
         // Even one that is over replaces the retained message before it.
         if (item.served.groups && item.retain && context_.layout.owns(item.topic)) {
             publisher_.peer_publish(outgoing_of(item, context_.calendar(), context_.now()), true);
@@ -110,7 +111,7 @@ void Exchange::apply(GroupId from, std::string_view bytes) {
     } else if (item.kind == PeerItemKind::kSpread) {
         spreading_.receive_notice(from, item.body);
     } else if (!is_for_other_half(item)) {
-        steps::arrived(context_, item.body, from);
+        steps::trace_arrived(context_, item.body, from);
         perform(from, item);
     }
     context_.half.for_both = false;
@@ -137,10 +138,10 @@ void Exchange::perform(GroupId from, const PeerItem& item) {
             publisher_.peer_publish(message, item.served.all);
             break;
         case PeerItemKind::kInterestAdd:
-            sessions_.index.add_interest(from, item.filter, item.qos0_only);
+            sessions_.subscription_index.add_interest(from, item.filter, item.qos0_only);
             break;
         case PeerItemKind::kInterestDrop:
-            sessions_.index.drop_interest(from, item.filter);
+            sessions_.subscription_index.drop_interest(from, item.filter);
             break;
         case PeerItemKind::kRetainedAsk:
         case PeerItemKind::kPageAsk:
@@ -150,14 +151,15 @@ void Exchange::perform(GroupId from, const PeerItem& item) {
             replays_.receive_page(from, item);
             break;
         case PeerItemKind::kMark:
-            sessions_.deferred_replies.receive_mark(from, item);
+            sessions_.deferred_replies.receive_barrier_mark(from, item);
             break;
         case PeerItemKind::kMarkPassed:
-            sessions_.deferred_replies.receive_mark_passed(from, item);
+            sessions_.deferred_replies.receive_barrier_mark_reply(from, item);
             break;
         case PeerItemKind::kPresence:
-            if (sessions_.index.set_presence(from, item.filter, item.presence)) {
-                sessions_.sharing.wake_group(item.filter, nullptr);
+            if (sessions_.subscription_index.set_presence(from, item.filter, item.presence)) {
+                sessions_.shared_subscriptions.reassign_messages_of_offline_members(item.filter,
+                                                                                    nullptr);
             }
             break;
         case PeerItemKind::kQueue:
@@ -173,21 +175,22 @@ void Exchange::perform(GroupId from, const PeerItem& item) {
             shadows_.receive_from_peer(item.body, item.from_event);
             break;
         case PeerItemKind::kDeviceDeleted:
-            sessions_.wills.forget_device(item.body);
+            sessions_.wills.cancel_wills_of_device(item.body);
             break;
         case PeerItemKind::kGroup:
-            sessions_.sharing.deliver_to_group(item.filter, message, item.passed);
+            sessions_.shared_subscriptions.deliver_to_group(item.filter, message, item.passed);
             break;
         case PeerItemKind::kRetained:
             sessions_.inboxes.deliver_retained_from_peer(item.session, item.filter, message);
             break;
         case PeerItemKind::kSplit:
-            shortages_.copy_to_child(from, GroupId(static_cast<std::uint32_t>(item.session)));
+            shortages_.copy_shortage_to_child(from,
+                                              GroupId(static_cast<std::uint32_t>(item.session)));
             split_observer_.receive_split_mark(from,
                                                GroupId(static_cast<std::uint32_t>(item.session)));
             break;
         case PeerItemKind::kSplitReady:
-            split_observer_.receive_split_ready(from);
+            split_observer_.receive_split_interests_complete(from);
             break;
         case PeerItemKind::kOutboxClear:
             outboxes_.take_clear(from, item.body);
@@ -211,8 +214,9 @@ ResultCode Exchange::acknowledged(const PeerAcked& command, std::string& answer)
     if (command.upto > peer.tail) {
         return ResultCode::kInvalid;
     }
-    if (split_observer_.is_observed_half(command.set)) {
-        advance(*peers_.open(context_.split.parent), split_observer_.acknowledged(command));
+    if (split_observer_.is_half_of_observed_split(command.set)) {
+        advance(*peers_.open(context_.split.parent),
+                split_observer_.on_split_half_acknowledged(command));
     }
     if (!context_.split.observes_split_of(command.set)) {
         advance(peer, command.upto);
@@ -241,9 +245,9 @@ void Exchange::advance(Peer& peer, std::uint64_t upto) {
         work_.add(std::move(trim));
     }
     sessions_.deferred_replies.on_peer_applied(peer.set, upto);
-    if (Covering::on_acknowledged(peer)) {
-        spreading_.hand_over_newest_refusals(peer.set);
-        Covering(context_, peers_).end(peer);
+    if (HintedHandoffHolder::should_end_cover(peer)) {
+        spreading_.send_newest_refusals(peer.set);
+        HintedHandoffHolder(context_, peers_).end_cover(peer);
     }
     wake(peer.set);
 }

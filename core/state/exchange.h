@@ -7,7 +7,7 @@
 #include <cstdint>
 #include <string>
 
-#include "core/state/hand_back.h"
+#include "core/state/hinted_handoff_receiver.h"
 #include "core/state/keyed_state.h"
 #include "core/state/publish.h"
 #include "core/state/queue/service.h"
@@ -32,15 +32,15 @@ public:
         SessionParts& sessions;
         QueueService& queues;
         KeyedState& keys;
-        Replays& replays;
+        RetainedReplays& replays;
         StreamService& streams;
         Queues& outboxes;
         Splitting& splitting;
         SplitObserver& split_observer;
-        HandBack& hand_back;
+        HintedHandoffReceiver& hand_back;
         ShadowService& shadows;
         Shortages& shortages;
-        Spreading& spreading;
+        PrefixSpreading& spreading;
     };
     Exchange(Context& context, const Uses& uses)
         : context_(context),
@@ -87,15 +87,15 @@ private:
     SessionParts& sessions_;
     QueueService& queues_;
     KeyedState& keys_;
-    Replays& replays_;
+    RetainedReplays& replays_;
     StreamService& streams_;
     Queues& outboxes_;
     Splitting& splitting_;
     SplitObserver& split_observer_;
-    HandBack& hand_back_;
+    HintedHandoffReceiver& hand_back_;
     ShadowService& shadows_;
     Shortages& shortages_;
-    Spreading& spreading_;
+    PrefixSpreading& spreading_;
 };
 
 }  // namespace causeway::state

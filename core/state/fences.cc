@@ -26,15 +26,15 @@ bool Fences::load() {
     context_.kv.scan(prefix, after_prefix(prefix),
                      [&](std::string_view key, std::string_view value) {
                          if (key.size() == 1) {
-                             FenceLeaderRow leader;
+                             PublisherFenceAgeRow leader;
                              ok = decode(value, leader);
-                             led_since_ = leader.led_since;
-                             forgotten_at_ = leader.forgotten_at;
+                             led_since_ = leader.leader_since;
+                             forgotten_at_ = leader.newest_forgotten_fence_at;
                              return ok;
                          }
                          Fence fence;
                          ok = decode(value, fence);
-                         by_time_.emplace(fence.at, key.substr(1));
+                         by_time_.emplace(fence.published_at, key.substr(1));
                          by_client_.emplace(key.substr(1), fence);
                          return ok;
                      });
@@ -65,7 +65,7 @@ bool Fences::admit_held(std::string_view client_id, std::uint64_t epoch) {
         return false;
     }
     const bool known = found != by_client_.end() && epoch == found->second.epoch;
-    if (!known || found->second.at + kRefreshMs <= context_.now()) {
+    if (!known || found->second.published_at + kRefreshMs <= context_.now()) {
         note(client_id, epoch);
     }
     return true;
@@ -78,14 +78,14 @@ void Fences::new_leader() {
 
 void Fences::keep_leader() {
     std::string value;
-    encode(FenceLeaderRow{led_since_, forgotten_at_}, value);
+    encode(PublisherFenceAgeRow{led_since_, forgotten_at_}, value);
     context_.kv.put(key_of(Table::kFence), value);
 }
 
 void Fences::note(std::string_view client_id, std::uint64_t epoch) {
     const auto found = by_client_.find(client_id);
     if (found != by_client_.end()) {
-        by_time_.erase(std::pair(found->second.at, std::string(client_id)));
+        by_time_.erase(std::pair(found->second.published_at, std::string(client_id)));
         by_client_.erase(found);
     }
     const std::uint64_t max = std::max<std::uint64_t>(context_.meta.limits.fences_max, 1);

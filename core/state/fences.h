@@ -33,7 +33,7 @@ public:
     [[nodiscard]] std::size_t size() const { return by_client_.size(); }
 
 private:
-    using Fence = FenceRow;
+    using Fence = PublisherFenceRow;
     void note(std::string_view client_id, std::uint64_t epoch);
     void forget_oldest();
     void keep_leader();

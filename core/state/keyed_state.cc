@@ -13,7 +13,7 @@
 namespace causeway::state {
 namespace {
 
-constexpr SetMs kSetDateSkewMs = 30'000;  // The dates of two sets differ by less.
+constexpr SetMs kSetDateSkewMs = 30'000;  // The dates of two sets differ by less than this.
 constexpr std::uint32_t kRowsPerStepMax = 256;
 // These limit the backlog of deferred rule runs. Timers pause far below the limit of events.
 // Publishes are refused at the second pair of limits, and older levels drop at twice that.
@@ -44,32 +44,32 @@ bool KeyedState::load() {
     context_.kv.scan(prefix, after_prefix(prefix), [&](std::string_view, std::string_view value) {
         RuleStateRow rule;
         ok = decode(value, rule);
-        storages_[rule.name] = rule.storage;
-        rules_[rule.storage] = rule;
+        storage_id_by_rule_[rule.name] = rule.storage_id;
+        rule_states_by_storage_id_[rule.storage_id] = rule;
         return ok;
     });
     prefix = key_of(Table::kForgotten);
     context_.kv.scan(prefix, after_prefix(prefix), [&](std::string_view key, std::string_view at) {
-        forgotten_[ByteReader(key.substr(1)).key_u64()] = at;
+        erase_cursor_by_forgotten_storage_id_[ByteReader(key.substr(1)).key_u64()] = at;
         return true;
     });
-    timers_changed_ = true;
+    is_next_timer_stale_ = true;
     end_entry();
     return ok;
 }
 
 void KeyedState::flush() {
-    for (const std::uint64_t storage : dirty_) {
-        scratch_.clear();
-        encode(rules_.at(storage), scratch_);
-        context_.kv.put(key_of(Table::kKeptRule, storage), scratch_);
+    for (const std::uint64_t storage : dirty_storage_ids_) {
+        encode_buffer_.clear();
+        encode(rule_states_by_storage_id_.at(storage), encode_buffer_);
+        context_.kv.put(key_of(Table::kKeptRule, storage), encode_buffer_);
     }
-    dirty_.clear();
+    dirty_storage_ids_.clear();
 }
 
-bool KeyedState::has_backlog_capacity() const {
+bool KeyedState::can_defer_rule_run() const {
     return is_rule_backlog_below(queues_, kDeferredRunsMax, kDeferredRunBytesMax) ||
-           peers_.reserves().is_open(PeerChannelReserves::kDeferredRuns);
+           peer_channels_.reserves().is_lending(PeerChannelReserves::kDeferredRuns);
 }
 
 void KeyedState::route_observation(std::string_view key, std::string_view observation) {
@@ -85,7 +85,7 @@ void KeyedState::send_observation(std::string_view key, std::string_view observa
     item.kind = PeerItemKind::kObservation;
     item.body = observation;
     item.from_event = from_event;
-    peers_.append(context_.layout.owner(key), item);
+    peer_channels_.append(context_.layout.owner(key), item);
 }
 
 void KeyedState::apply_observation(std::string_view observation, bool from_event) {
@@ -108,83 +108,85 @@ void KeyedState::apply_observation(std::string_view observation, bool from_event
     if (!context_.below_level_22() && observation_.at > context_.date() + kSetDateSkewMs) {
         observation_.at = context_.date();
     }
-    const RuleKeyRow before = read_key(*rule, observation_.key);
-    if (is_birth(observation_) && !context_.below_level_21()) {
-        store_key(*rule, observation_.key, before,
-                  observe_birth(context_, before.row, observation_, rule->totals),
-                  observation_.device_key);
+    const RuleKeyRow before = read_key_row(*rule, observation_.key);
+    if (is_sparkplug_birth(observation_) && !context_.below_level_21()) {
+        store_key_row(*rule, observation_.key, before,
+                      store_sparkplug_birth_within_quota(context_, before.encoded_state,
+                                                         observation_, rule->totals),
+                      observation_.device_key);
         return;
     }
-    store_key(*rule, observation_.key, before,
-              keyed::observe(before.row, observation_, context_.now(), rule->totals,
-                             context_.calendar()));
+    store_key_row(*rule, observation_.key, before,
+                  keyed::observe(before.encoded_state, observation_, context_.now(), rule->totals,
+                                 context_.calendar()));
 }
 
 RuleStateRow* KeyedState::find_or_add_rule(const keyed::Name& name) {
-    if (const auto found = storages_.find(name); found != storages_.end()) {
-        return &rules_.at(found->second);
+    if (const auto found = storage_id_by_rule_.find(name); found != storage_id_by_rule_.end()) {
+        return &rule_states_by_storage_id_.at(found->second);
     }
-    if (rules_.size() >= kRulesMax) {
-        const auto idle = std::find_if(rules_.begin(), rules_.end(),
-                                       [](const auto& one) { return one.second.totals.keys == 0; });
-        if (idle == rules_.end()) {
+    if (rule_states_by_storage_id_.size() >= kRulesMax) {
+        const auto idle =
+            std::find_if(rule_states_by_storage_id_.begin(), rule_states_by_storage_id_.end(),
+                         [](const auto& one) { return one.second.totals.keys == 0; });
+        if (idle == rule_states_by_storage_id_.end()) {
             return nullptr;
         }
         drop_rule(keyed::Name(idle->second.name));
     }
     const std::uint64_t storage = context_.meta.next_id++;
-    storages_[name] = storage;
-    return &(rules_[storage] = RuleStateRow{storage, name, {}});
+    storage_id_by_rule_[name] = storage;
+    return &(rule_states_by_storage_id_[storage] = RuleStateRow{storage, name, {}});
 }
 
 void KeyedState::drop_rule(const keyed::Name& name) {
-    const std::uint64_t storage = storages_.extract(name).mapped();
-    if (rules_.extract(storage).mapped().totals.keys != 0) {
-        forgotten_[storage] = {};
+    const std::uint64_t storage = storage_id_by_rule_.extract(name).mapped();
+    if (rule_states_by_storage_id_.extract(storage).mapped().totals.keys != 0) {
+        erase_cursor_by_forgotten_storage_id_[storage] = {};
         context_.kv.put(key_of(Table::kForgotten, storage), {});
     }
-    dirty_.erase(storage);
+    dirty_storage_ids_.erase(storage);
     context_.kv.erase(key_of(Table::kKeptRule, storage));
 }
 
-RuleKeyRow KeyedState::read_key(const RuleStateRow& rule, std::string_view key) {
+RuleKeyRow KeyedState::read_key_row(const RuleStateRow& rule, std::string_view key) {
     RuleKeyRow row;
-    const bool found = context_.kv.get(key_of(Table::kKeptKey, rule.storage, key), stored_);
-    return found && decode(stored_, row) ? row : RuleKeyRow{};
+    const bool found = context_.kv.get(key_of(Table::kKeptKey, rule.storage_id, key), read_buffer_);
+    return found && decode(read_buffer_, row) ? row : RuleKeyRow{};
 }
 
-void KeyedState::store_key(RuleStateRow& rule, std::string_view key, RuleKeyRow before,
-                           const keyed::Change& change,
-                           std::optional<std::string_view> tenant_member) {
-    dirty_.insert(rule.storage);
-    const std::string row_key = key_of(Table::kKeptKey, rule.storage, key);
-    if ((tenant_member || change.row.size() != before.row.size()) &&
-        rule.name.rule == keyed::kBirthsId) {
-        update_birth_usage(
+void KeyedState::store_key_row(RuleStateRow& rule, std::string_view key, RuleKeyRow before,
+                               const keyed::Change& change,
+                               std::optional<std::string_view> tenant_member) {
+    dirty_storage_ids_.insert(rule.storage_id);
+    const std::string row_key = key_of(Table::kKeptKey, rule.storage_id, key);
+    if ((tenant_member || change.row.size() != before.encoded_state.size()) &&
+        rule.name.rule == keyed::kSparkplugBirthsRuleId) {
+        update_sparkplug_birth_usage(
             context_, row_key,
-            {bytes_of_key(key.size(), before.row), bytes_of_key(key.size(), change.row)},
+            {bytes_of_key(key.size(), before.encoded_state), bytes_of_key(key.size(), change.row)},
             tenant_member);
     }
-    RuleKeyRow after{before.timer_at, before.timer, change.row};
+    RuleKeyRow after{before.timer_at, before.timer_id, change.row};
     if (after.timer_at != 0 && (change.row.empty() || change.due < after.timer_at)) {
-        timers_.erase(context_.kv, timer_prefix(), after.timer_at, after.timer);
-        timers_changed_ = true;
+        key_timers_.erase(context_.kv, timer_prefix(), after.timer_at, after.timer_id);
+        is_next_timer_stale_ = true;
         after.timer_at = 0;
     }
     if (!change.row.empty()) {
         if (after.timer_at == 0) {
             after.timer_at = change.due;
-            after.timer = context_.meta.next_id++;
-            timers_.put(context_.kv, timer_prefix(), after.timer_at, after.timer, row_key);
-            timers_changed_ = true;
+            after.timer_id = context_.meta.next_id++;
+            key_timers_.put(context_.kv, timer_prefix(), after.timer_at, after.timer_id, row_key);
+            is_next_timer_stale_ = true;
         }
         // An unchanged row is not written: a large Sparkplug catalog is read for every message.
-        if (after.timer != before.timer || after.row != before.row) {
-            scratch_.clear();
-            encode(after, scratch_);
-            context_.kv.put(row_key, scratch_);
+        if (after.timer_id != before.timer_id || after.encoded_state != before.encoded_state) {
+            encode_buffer_.clear();
+            encode(after, encode_buffer_);
+            context_.kv.put(row_key, encode_buffer_);
         }
-    } else if (!before.row.empty()) {
+    } else if (!before.encoded_state.empty()) {
         context_.kv.erase(row_key);
     }
     for (const keyed::DeferredRun& one : change.deferred_runs) {
@@ -216,13 +218,13 @@ void KeyedState::enqueue_deferred_run(RuleStateRow& rule, const keyed::DeferredR
 }
 
 bool KeyedState::forget_key(RuleStateRow& rule, std::string_view key) {
-    const RuleKeyRow before = read_key(rule, key);
-    if (before.row.empty()) {
+    const RuleKeyRow before = read_key_row(rule, key);
+    if (before.encoded_state.empty()) {
         return false;
     }
     --rule.totals.keys;
-    rule.totals.bytes -= key.size() + before.row.size();
-    store_key(rule, key, before, {});
+    rule.totals.bytes -= key.size() + before.encoded_state.size();
+    store_key_row(rule, key, before, {});
     return true;
 }
 
@@ -231,9 +233,9 @@ ResultCode KeyedState::forget_rule_state(const Forget& command, std::string& det
         return ResultCode::kMoved;
     }
     std::uint64_t keys = 0;
-    auto at = storages_.lower_bound({std::string(command.rule), 0});
-    while (at != storages_.end() && at->first.rule == command.rule) {
-        RuleStateRow& rule = rules_.at(at++->second);
+    auto at = storage_id_by_rule_.lower_bound({std::string(command.rule), 0});
+    while (at != storage_id_by_rule_.end() && at->first.rule == command.rule) {
+        RuleStateRow& rule = rule_states_by_storage_id_.at(at++->second);
         if (command.key) {
             keys += forget_key(rule, *command.key) ? 1 : 0;
         } else {
@@ -247,24 +249,24 @@ ResultCode KeyedState::forget_rule_state(const Forget& command, std::string& det
 
 void KeyedState::step() {
     for (std::uint32_t done = 0; done < kRowsPerStepMax; ++done) {
-        const DueRows::Row timer = timers_.next(context_.kv, timer_prefix());
+        const DueTimeIndex::Row timer = key_timers_.earliest_row(context_.kv, timer_prefix());
         if (timer.at == 0 || timer.at > context_.now() || context_.meta.limits.disk_low ||
             !is_rule_backlog_below(queues_, kTimersPauseItems, kTimersPauseBytes)) {
             break;
         }
         fire_timer(timer);
     }
-    erase_forgotten();
+    erase_forgotten_rules_slice();
 }
 
-void KeyedState::fire_timer(const DueRows::Row& timer) {
-    const std::string row_key = timers_.take(context_.kv, timer_prefix(), timer);
-    timers_changed_ = true;
+void KeyedState::fire_timer(const DueTimeIndex::Row& timer) {
+    const std::string row_key = key_timers_.take_value(context_.kv, timer_prefix(), timer);
+    is_next_timer_stale_ = true;
     ByteReader in(row_key);
     in.u8();
-    const auto rule = rules_.find(in.key_u64());
-    if (rule == rules_.end()) {
-        return;  // forgotten
+    const auto rule = rule_states_by_storage_id_.find(in.key_u64());
+    if (rule == rule_states_by_storage_id_.end()) {
+        return;  // The rule's state was forgotten.
     }
     RuleStateRow& kept = rule->second;
     const std::string_view key = in.rest();
@@ -272,21 +274,21 @@ void KeyedState::fire_timer(const DueRows::Row& timer) {
         forget_key(kept, key);
         return;
     }
-    RuleKeyRow before = read_key(kept, key);
+    RuleKeyRow before = read_key_row(kept, key);
     before.timer_at = 0;
-    keyed::Change change = keyed::advance(before.row, kept.name, key, context_.now(), kept.totals,
-                                          context_.calendar());
+    keyed::Change change = keyed::advance(before.encoded_state, kept.name, key, context_.now(),
+                                          kept.totals, context_.calendar());
     if (CAUSEWAY_BUG(kTimerNotSetAgain) && !change.row.empty()) {
         change.due += 3'600'000;
     }
-    store_key(kept, key, before, change);
+    store_key_row(kept, key, before, change);
 }
 
-void KeyedState::erase_forgotten() {
-    if (forgotten_.empty()) {
+void KeyedState::erase_forgotten_rules_slice() {
+    if (erase_cursor_by_forgotten_storage_id_.empty()) {
         return;
     }
-    auto& [storage, from] = *forgotten_.begin();
+    auto& [storage, from] = *erase_cursor_by_forgotten_storage_id_.begin();
     const std::string prefix = key_of(Table::kKeptKey, storage);
     std::vector<std::pair<std::string, RuleKeyRow>> rows;
     context_.kv.scan(prefix + from, after_prefix(prefix), [&](auto key, std::string_view value) {
@@ -294,92 +296,96 @@ void KeyedState::erase_forgotten() {
         return rows.size() < kRowsPerStepMax;
     });
     for (const auto& [key, row] : rows) {
-        timers_.erase(context_.kv, timer_prefix(), row.timer_at, row.timer);
+        key_timers_.erase(context_.kv, timer_prefix(), row.timer_at, row.timer_id);
         context_.kv.erase(key);
         from = key.substr(prefix.size());
         // The forgotten rule may have been the one that keeps Sparkplug's births.
-        update_birth_usage(context_, key, {bytes_of_key(from.size(), row.row), 0}, {});
+        update_sparkplug_birth_usage(context_, key,
+                                     {bytes_of_key(from.size(), row.encoded_state), 0}, {});
     }
-    timers_changed_ = true;
+    is_next_timer_stale_ = true;
     if (rows.size() == kRowsPerStepMax) {
         context_.kv.put(key_of(Table::kForgotten, storage), from);
     } else {
         context_.kv.erase(key_of(Table::kForgotten, storage));
-        forgotten_.erase(forgotten_.begin());
+        erase_cursor_by_forgotten_storage_id_.erase(erase_cursor_by_forgotten_storage_id_.begin());
     }
 }
 
-void KeyedState::divide() {
+void KeyedState::apply_split() {
     if (!context_.half.child) {
         return;
     }
-    for (auto& [storage, rule] : rules_) {
+    for (auto& [storage, rule] : rule_states_by_storage_id_) {
         rule.totals = {.keys = rule.totals.keys, .bytes = rule.totals.bytes};
-        dirty_.insert(storage);
+        dirty_storage_ids_.insert(storage);
     }
 }
 
-// The keys of forgotten rules are left to erase_forgotten().
-bool KeyedState::erase_orphaned_keys(std::string& cursor) {
-    static constexpr std::size_t kKeyAt = 9;  // behind the table and the storage
-    return erase_orphans_of(
+// The keys of forgotten rules are left to erase_forgotten_rules_slice().
+bool KeyedState::erase_keys_moved_by_split(std::string& cursor) {
+    static constexpr std::size_t kKeyAt = 9;  // The key follows the table and the storage id.
+    return erase_rows_moved_by_split(
         context_, Table::kKeptKey, kKeyAt, cursor, [this](std::string_view key) {
-            if (const auto rule = rules_.find(ByteReader(key.substr(1)).key_u64());
-                rule != rules_.end()) {
+            if (const auto rule =
+                    rule_states_by_storage_id_.find(ByteReader(key.substr(1)).key_u64());
+                rule != rule_states_by_storage_id_.end()) {
                 forget_key(rule->second, key.substr(kKeyAt));
             }
         });
 }
 
 void KeyedState::end_entry() {
-    if (std::exchange(timers_changed_, false)) {
-        next_timer_ = timers_.next(context_.kv, timer_prefix()).at;
+    if (std::exchange(is_next_timer_stale_, false)) {
+        next_timer_at_ = key_timers_.earliest_row(context_.kv, timer_prefix()).at;
     }
 }
 
 SetMs KeyedState::next_timer() const {
-    if (context_.meta.limits.disk_low) {  // an output that found its target full would be dropped
+    if (context_.meta.limits.disk_low) {  // A timer's output could find its target full.
         return 0;
     }
-    return next_timer_ != 0 && is_rule_backlog_below(queues_, kTimersPauseItems, kTimersPauseBytes)
-               ? next_timer_
+    return next_timer_at_ != 0 &&
+                   is_rule_backlog_below(queues_, kTimersPauseItems, kTimersPauseBytes)
+               ? next_timer_at_
                : 0;
 }
 
 bool KeyedState::has_work() const {
     const SetMs next = next_timer();
-    return !forgotten_.empty() || (next != 0 && next <= context_.now());
+    return !erase_cursor_by_forgotten_storage_id_.empty() || (next != 0 && next <= context_.now());
 }
 
-keyed::Totals KeyedState::birth_totals() const {
-    const auto found = storages_.find({std::string(keyed::kBirthsId), 0});
-    return found == storages_.end() ? keyed::Totals{} : rules_.at(found->second).totals;
+keyed::Totals KeyedState::sparkplug_birth_totals() const {
+    const auto found = storage_id_by_rule_.find({std::string(keyed::kSparkplugBirthsRuleId), 0});
+    return found == storage_id_by_rule_.end() ? keyed::Totals{}
+                                              : rule_states_by_storage_id_.at(found->second).totals;
 }
 
 keyed::View KeyedState::read(const keyed::Query& query) const {
     keyed::View view;
-    for (const auto& [name, storage] : storages_) {
+    for (const auto& [name, storage] : storage_id_by_rule_) {
         if (query.name.rule.empty() || name.rule == query.name.rule) {
-            view.kept.push_back({name, rules_.at(storage).totals});
+            view.rule_totals.push_back({name, rule_states_by_storage_id_.at(storage).totals});
         }
     }
-    const auto found = storages_.find(query.name);
-    if (found == storages_.end() || query.max == 0) {
+    const auto found = storage_id_by_rule_.find(query.name);
+    if (found == storage_id_by_rule_.end() || query.max == 0) {
         return view;
     }
     const std::string all = key_of(Table::kKeptKey, found->second);
     const std::string first = all + query.prefix;
     std::size_t bytes = 0;
     const auto visit = [&](std::string_view key, std::string_view value) {
-        view.more =
+        view.has_more_keys =
             view.keys.size() >= std::min(query.max, kRecordScanMax) || bytes >= kRecordScanBytes;
-        if (RuleKeyRow row;
-            !view.more && !context_.is_ghost(key.substr(all.size())) && decode(value, row)) {
+        if (RuleKeyRow row; !view.has_more_keys && !context_.is_ghost(key.substr(all.size())) &&
+                            decode(value, row)) {
             view.keys.push_back({std::string(key.substr(all.size())),
-                                 keyed::with_dates(row.row, context_.calendar())});
+                                 keyed::with_dates(row.encoded_state, context_.calendar())});
             bytes += key.size() + value.size();
         }
-        return !view.more;
+        return !view.has_more_keys;
     };
     context_.kv.scan(query.after ? std::max(first, all + *query.after + '\0') : first,
                      after_prefix(first), visit);

@@ -25,13 +25,13 @@ public:
     static constexpr std::size_t kRulesMax = 4'096;
 
     KeyedState(Context& context, Queues& queues, Peers& peers)
-        : context_(context), queues_(queues), peers_(peers) {}
+        : context_(context), queues_(queues), peer_channels_(peers) {}
     // Returns false if a row is damaged.
     bool load();
     void flush();
 
     // Returns false if the rules' backlog is so long that an observation should be refused.
-    [[nodiscard]] bool has_backlog_capacity() const;
+    [[nodiscard]] bool can_defer_rule_run() const;
     // Applies an encoded keyed::Observation, or sends it to the set of its key.
     void route_observation(std::string_view key, std::string_view observation);
     void apply_observation(std::string_view observation, bool from_event);
@@ -46,40 +46,41 @@ public:
     [[nodiscard]] bool has_work() const;
 
     // Applies a split. The child resets its counters, so past counts stay with the parent.
-    void divide();
+    void apply_split();
     // Erases a slice of what a split has given to the other half. Returns true if nothing is left.
-    bool erase_orphaned_keys(std::string& cursor);
+    bool erase_keys_moved_by_split(std::string& cursor);
 
     [[nodiscard]] keyed::View read(const keyed::Query& query) const;
-    [[nodiscard]] keyed::Totals birth_totals() const;
+    [[nodiscard]] keyed::Totals sparkplug_birth_totals() const;
 
 private:
     void send_observation(std::string_view key, std::string_view observation, bool from_event);
     RuleStateRow* find_or_add_rule(const keyed::Name& name);
     void drop_rule(const keyed::Name& name);
-    // Returns the key's row. Its views point into stored_, and are valid until the next call.
-    RuleKeyRow read_key(const RuleStateRow& rule, std::string_view key);
+    // Returns the key's row. Its views point into read_buffer_, and are valid until the next call.
+    RuleKeyRow read_key_row(const RuleStateRow& rule, std::string_view key);
     // Writes the key's row and timer. `tenant_member` is the sender of a new Sparkplug birth.
-    void store_key(RuleStateRow& rule, std::string_view key, RuleKeyRow before,
-                   const keyed::Change& change, std::optional<std::string_view> tenant_member = {});
+    void store_key_row(RuleStateRow& rule, std::string_view key, RuleKeyRow before,
+                       const keyed::Change& change,
+                       std::optional<std::string_view> tenant_member = {});
     bool forget_key(RuleStateRow& rule, std::string_view key);
     void enqueue_deferred_run(RuleStateRow& rule, const keyed::DeferredRun& recall);
-    void fire_timer(const DueRows::Row& timer);
-    void erase_forgotten();
+    void fire_timer(const DueTimeIndex::Row& timer);
+    void erase_forgotten_rules_slice();
 
     Context& context_;
     Queues& queues_;
-    Peers& peers_;
-    std::map<std::uint64_t, RuleStateRow> rules_;  // by storage
-    std::map<keyed::Name, std::uint64_t> storages_;
-    std::set<std::uint64_t> dirty_;
-    std::map<std::uint64_t, std::string> forgotten_;  // storage: the key that erasing goes on from
-    DueRows timers_;
-    SetMs next_timer_ = 0;
-    bool timers_changed_ = false;
+    Peers& peer_channels_;
+    std::map<std::uint64_t, RuleStateRow> rule_states_by_storage_id_;
+    std::map<keyed::Name, std::uint64_t> storage_id_by_rule_;
+    std::set<std::uint64_t> dirty_storage_ids_;
+    std::map<std::uint64_t, std::string> erase_cursor_by_forgotten_storage_id_;
+    DueTimeIndex key_timers_;
+    SetMs next_timer_at_ = 0;
+    bool is_next_timer_stale_ = false;
     keyed::Observation observation_;
-    std::string stored_;
-    std::string scratch_;
+    std::string read_buffer_;
+    std::string encode_buffer_;
 };
 
 }  // namespace causeway::state

@@ -27,8 +27,8 @@ Machine::Machine(Kv& kv)
 Machine::~Machine() = default;
 
 Result<> Machine::load() {
-    parts_->applied = parts_->context.kv.applied();
-    if (!standby_->load() || !(standby_->replaces_table() || parts_->load())) {
+    parts_->applied_index = parts_->context.kv.applied();
+    if (!standby_->load() || !(standby_->is_replacing_table() || parts_->load())) {
         return fail(
             "a record of the state is damaged: refill this node from its peers or a backup");
     }
@@ -40,12 +40,13 @@ bool Machine::Parts::load() {
     if (context.kv.get(key_of(Table::kMeta), record) && !decode(record, context.meta)) {
         return false;
     }
-    const bool placed = context.layout.load(context.kv) && splitting.load() && spreading.load() && load_grace();
+    const bool placed = context.layout.load(context.kv) && splitting.load() && spreading.load() &&
+                        load_session_grace_after_promotion();
     retained.load();
-    return placed && context.ledger.load() && streams.load() && queues.load() && work.load() && peers.load() &&
-           interests.load() && fences.load() && sessions.load() && records.load() &&
-           refusals.load() && queue_service.load() && keys.load() && stream_service.load() &&
-           shadows.load() && shortages.load();
+    return placed && context.ledger.load() && command_channels.load() && queues.load() &&
+           work_list.load() && peer_channels.load() && interests.load() && fences.load() &&
+           sessions.load() && records.load() && refused_publishes.load() && queue_service.load() &&
+           keyed_state.load() && stream_service.load() && shadows.load() && shortages.load();
 }
 
 // A table that is replaced has rows where earlier ones were dropped, and appends where they were
@@ -57,7 +58,7 @@ void Machine::apply(Index index, const SharedBytes& entry, Outputs& out) {
     standby_->apply(index, entry, out);
 }
 
-void Machine::Parts::apply_mirror_entry(const SharedBytes& entry, Outputs& out) {
+void Machine::Parts::apply_parent_entry_in_mirror(const SharedBytes& entry, Outputs& out) {
     ByteReader frames(entry.view());
     EntryHead head;
     const bool sound = decode(frames, head);
@@ -65,7 +66,7 @@ void Machine::Parts::apply_mirror_entry(const SharedBytes& entry, Outputs& out) 
         ByteReader in(command);
         CommandHeader header;
         if (Follow next; decode_header(in, header) && header.kind == CommandKind::kFollow &&
-                         decode(in, next) && splitting.advance_mirror(next.index)) {
+                         decode(in, next) && splitting.try_advance_mirror_to(next.index)) {
             Outputs of_parent;
             of_parent.meter = out.meter;
             apply(next.entry.empty() ? SharedBytes{} : entry.slice_of(next.entry), of_parent);
@@ -96,13 +97,13 @@ void Machine::Parts::apply(const SharedBytes& entry, Outputs& out) {
         sessions.lifecycle.end_entry();
         do {
             queue_service.end_entry();
-            keys.end_entry();
+            keyed_state.end_entry();
             shadows.end_entry();
             stream_service.end_entry();
-            sessions.sharing.end_entry();
-            sessions.overflow.end_entry();
+            sessions.shared_subscriptions.end_entry();
+            sessions.inbox_overflow.end_entry();
             shortages.end_entry();
-        } while (splitting.end_entry(applied));
+        } while (splitting.end_entry(applied_index));
         spreading.end_entry();
     }
     for (StreamOutputs& stream : out.streams) {
@@ -128,21 +129,23 @@ void Machine::Parts::apply_command(std::string_view command) {
         }
         return;
     }
-    if (header.kind == CommandKind::kRun && !context.below_level_12() && apply_run(header, in)) {
+    if (header.kind == CommandKind::kRun && !context.below_level_12() &&
+        apply_publish_batch(header, in)) {
         return;
     }
-    Stream* stream = streams.find(header.stream);
+    Stream* stream = command_channels.find(header.stream);
     const ResultCode admitted =
-        stream == nullptr ? ResultCode::kDead : streams.admit(*stream, header.seq);
+        stream == nullptr ? ResultCode::kDead : command_channels.admit(*stream, header.seq);
     CommandResult result;
     if (admitted == ResultCode::kOk) {
-        std::uint64_t refused_of = 0;
-        result = apply_in_order(header, in, *stream, refused_of);
+        std::uint64_t refused_publisher = 0;
+        result = apply_keeping_refusal_order(header, in, *stream, refused_publisher);
         // The command itself may have moved or removed the records of streams.
-        stream = streams.find(header.stream);
+        stream = command_channels.find(header.stream);
         if (stream != nullptr) {
-            streams.applied(*stream, header.seq,
-                            stored_result_code(context, header.kind, result.code), refused_of);
+            command_channels.applied(
+                *stream, header.seq,
+                result_code_kept_for_retries(context, header.kind, result.code), refused_publisher);
         }
     } else if (admitted == ResultCode::kDuplicate) {
         result.code = Streams::earlier_result(*stream, header.seq);
@@ -152,8 +155,8 @@ void Machine::Parts::apply_command(std::string_view command) {
     } else {
         result.code = admitted;
     }
-    if (unapplied_notes) {
-        note_if_unapplied(header, admitted == ResultCode::kOk, result.code, result.detail);
+    if (encoded_refusals_of_entry) {
+        note_if_command_refused(header, admitted == ResultCode::kOk, result.code, result.detail);
     }
     result.seq = header.seq;
     std::vector<CommandResult>& results = context.out->stream(header.stream).results;
@@ -167,48 +170,48 @@ CommandResult Machine::Parts::dispatch_command(const CommandHeader& header, Byte
     CommandResult result;
     switch (header.kind) {
         case CommandKind::kHello:
-            result.code = decoded<Hello>(in, [&](const Hello& command) {
+            result.code = decode_and_apply<Hello>(in, [&](const Hello& command) {
                 return open_command_channel(command, result.detail);
             });
             break;
         case CommandKind::kGatewayDown: {
             GatewayDown down;
-            if (decode(in, down) && streams.declare_dead(down.stream)) {
-                gateway_down(down.stream);
+            if (decode(in, down) && command_channels.declare_dead(down.stream)) {
+                on_gateway_down(down.stream);
             }
             break;
         }
         case CommandKind::kPublish:
-            result.code = decoded<Publish>(in, [&](const Publish& command) {
-                return publish_unnumbered(command, header.stream);
+            result.code = decode_and_apply<Publish>(in, [&](const Publish& command) {
+                return apply_logged_part_of_qos0_publish(command, header.stream);
             });
             break;
         case CommandKind::kSelfPublish:
-            result.code = decoded<SelfPublish>(
+            result.code = decode_and_apply<SelfPublish>(
                 in, [&](const SelfPublish& command) { return publisher.self_publish(command); });
             break;
         case CommandKind::kAnnounce:
-            result.code = decoded<Announce>(
+            result.code = decode_and_apply<Announce>(
                 in, [&](const Announce& command) { return publisher.announce(command); });
             break;
         case CommandKind::kStep: {
             LeaderStep asked;
             step(decode(in, asked) && asked.quiet);
             // A detail tells the leader that it need not hurry with the next step.
-            const bool can_wait = work.has_quiet() && work.sending().empty() &&
-                                  work.front_quiet().kind == WorkItem::Kind::kLeave &&
-                                  !queue_service.has_work() && !keys.has_work() &&
+            const bool can_wait = work_list.has_quiet() && work_list.sending().empty() &&
+                                  work_list.front_quiet().kind == WorkItem::Kind::kLeave &&
+                                  !queue_service.has_due_work() && !keyed_state.has_work() &&
  !splitting.has_work() && !split_observer.has_work() && !spreading.has_work();
             result.detail.assign(can_wait ? 1 : 0, '\1');
             break;
         }
         case CommandKind::kRefused:
-            result.code = decoded<Refused>(in, [&](const Refused& command) {
+            result.code = decode_and_apply<Refused>(in, [&](const Refused& command) {
                 return publisher.refuse(command, header.stream);
             });
             break;
         case CommandKind::kSetLimits:
-            result.code = decoded<StateLimits>(
+            result.code = decode_and_apply<StateLimits>(
                 in, [&](const StateLimits& limits) { return set_limits(limits); });
             break;
         case CommandKind::kClock:
@@ -220,7 +223,7 @@ CommandResult Machine::Parts::dispatch_command(const CommandHeader& header, Byte
         case CommandKind::kQuota:
         case CommandKind::kSeen:
         case CommandKind::kShadow:
-            result.code = apply_keyed_command(header, in, result.detail);
+            result.code = apply_rule_state_command(header, in, result.detail);
             break;
         case CommandKind::kQueue:
         case CommandKind::kQueueDeclare:
@@ -268,11 +271,12 @@ ResultCode Machine::Parts::set_limits(const StateLimits& limits) {
     } else if (context.meta.first_owned_epoch == 0) {
         context.meta.first_owned_epoch = context.meta.next_epoch;
     }
-    if (was_below_12 && !context.below_level_12() && sessions.groups.after({}) != nullptr) {
+    if (was_below_12 && !context.below_level_12() &&
+        sessions.subscription_groups.after({}) != nullptr) {
         exchange.fit();  // shared subscriptions reach all sets from now on, and know what waits
     }
     if (!was_below_3 || !context.below_level_3()) {
-        queue_service.upgrade_queues();
+        queue_service.upgrade_legacy_queues();
     }
     sessions.offline_sessions.on_limits_changed();
     return ResultCode::kOk;
@@ -280,10 +284,10 @@ ResultCode Machine::Parts::set_limits(const StateLimits& limits) {
 
 // With the command that ended the connection: whoever is told of its end comes behind the will.
 void Machine::Parts::publish_wills() {
-    if (!sessions.wills.has_fired()) {
+    if (!sessions.wills.has_fired_wills()) {
         return;
     }
-    for (std::string& will : sessions.wills.take_fired()) {
+    for (std::string& will : sessions.wills.take_fired_wills()) {
         publisher.publish_will(std::move(will));
     }
 }
@@ -293,67 +297,71 @@ ResultCode Machine::Parts::apply_session_command(const CommandHeader& header, By
     const StreamId stream = header.stream;
     switch (header.kind) {
         case CommandKind::kOpen:
-            return decoded<Open>(in, [&](const Open& c) { return open(c, header, detail); });
+            return decode_and_apply<Open>(
+                in, [&](const Open& c) { return apply_open(c, header, detail); });
         case CommandKind::kClose:
-            return decoded<Close>(
+            return decode_and_apply<Close>(
                 in, [&](const Close& c) { return sessions.lifecycle.close(c, stream); });
         case CommandKind::kSubscribe:
-            return decoded<Subscribe>(
-                in, [&](const Subscribe& c) { return subscribe(c, header, detail); });
+            return decode_and_apply<Subscribe>(
+                in, [&](const Subscribe& c) { return apply_subscribe(c, header, detail); });
         case CommandKind::kNextPage:
         case CommandKind::kReread:
-            return apply_pacing_command(header, in, detail);
+            return apply_delivery_pacing_command(header, in, detail);
         case CommandKind::kBarrier:
-            return decoded<Barrier>(
-                in, [&](const Barrier& c) { return sessions.deferred_replies.barrier(c, header); });
+            return decode_and_apply<Barrier>(in, [&](const Barrier& c) {
+                return sessions.deferred_replies.apply_barrier(c, header);
+            });
         case CommandKind::kUnsubscribe:
-            return decoded<Unsubscribe>(in, [&](const Unsubscribe& c) {
+            return decode_and_apply<Unsubscribe>(in, [&](const Unsubscribe& c) {
                 return sessions.subscriptions.unsubscribe(c, stream, detail);
             });
         case CommandKind::kAck:
-            return decoded<Ack>(in, [&](const Ack& c) {
-                sessions.sharing.reassign_unreadable(c, stream);
+            return decode_and_apply<Ack>(in, [&](const Ack& c) {
+                sessions.shared_subscriptions.reassign_messages_denied_to_client(c, stream);
                 return sessions.inboxes.acknowledge(c, stream);
             });
         case CommandKind::kReadable:
-            return decoded<Readable>(
+            return decode_and_apply<Readable>(
                 in, [&](const Readable& c) { return sessions.lifecycle.set_readable(c, stream); });
         case CommandKind::kReceived:
-            return decoded<Received>(
+            return decode_and_apply<Received>(
                 in, [&](const Received& c) { return sessions.inboxes.apply_pubrec(c, stream); });
         case CommandKind::kRelease:
-            return decoded<Release>(
-                in, [&](const Release& c) { return sessions.incoming.release(c, stream); });
+            return decode_and_apply<Release>(in, [&](const Release& c) {
+                return sessions.incoming_qos2_ids.apply_pubrel(c, stream);
+            });
         case CommandKind::kSteer:
-            return decoded<steer::Command>(
-                in, [&](const steer::Command& c) { return admin_commands.apply(c, detail); });
+            return decode_and_apply<session_admin::Command>(
+                in,
+                [&](const session_admin::Command& c) { return admin_commands.apply(c, detail); });
         default:
             return ResultCode::kInvalid;
     }
 }
 
-ResultCode Machine::Parts::open(const Open& command, const CommandHeader& header,
+ResultCode Machine::Parts::apply_open(const Open& command, const CommandHeader& header,
                                 std::string& detail) {
     const ResultCode code = sessions.lifecycle.open(command, header.stream, detail);
     publish_wills();
     if (code != ResultCode::kOk) {
         return code;
     }
-    replays.start_next_page(*sessions.table.of_client(command.client_id));
-    return sessions.deferred_replies.await_wills(command, header, detail);
+    retained_replays.start_next_page(*sessions.table.find_by_client_id(command.client_id));
+    return sessions.deferred_replies.defer_until_wills_applied(command, header, detail);
 }
 
 // Retained messages of the usual subscription come with its own entry.
-ResultCode Machine::Parts::subscribe(const Subscribe& command, const CommandHeader& header,
+ResultCode Machine::Parts::apply_subscribe(const Subscribe& command, const CommandHeader& header,
                                      std::string& detail) {
-    const bool idle = work.empty();
+    const bool idle = work_list.empty();
     const ResultCode code = sessions.subscriptions.subscribe(command, header, detail);
     std::uint32_t left = kStepBudget;
-    for (WorkItem& replay : sessions.subscriptions.take_replays()) {
-        left -= std::min(left, replays.continue_replay(std::move(replay), left));
+    for (WorkItem& replay : sessions.subscriptions.take_requested_retained_replays()) {
+        left -= std::min(left, retained_replays.continue_replay(std::move(replay), left));
     }
-    while (idle && left != 0 && !work.empty() && context.replay_left != 0) {
-        left -= std::min(left, work_slice(work.front(), left));
+    while (idle && left != 0 && !work_list.empty() && context.replay_left != 0) {
+        left -= std::min(left, run_work_slice(work_list.front(), left));
     }
     return code;
 }
@@ -365,12 +373,12 @@ ResultCode Machine::Parts::apply_queue_command(const CommandHeader& header, Byte
     }
     switch (header.kind) {
         case CommandKind::kQueueDeclare:
-            return decoded<QueueDeclare>(in, [&](const QueueDeclare& c) {
+            return decode_and_apply<QueueDeclare>(in, [&](const QueueDeclare& c) {
                 queues.declare(c);
                 return ResultCode::kOk;
             });
         case CommandKind::kQueueSend:
-            return decoded<QueueSend>(in, [&](const QueueSend& c) {
+            return decode_and_apply<QueueSend>(in, [&](const QueueSend& c) {
                 Item item;
                 item.message.body = c.body;
                 item.key = c.key;
@@ -382,27 +390,27 @@ ResultCode Machine::Parts::apply_queue_command(const CommandHeader& header, Byte
                 return ResultCode::kOk;
             });
         case CommandKind::kQueueReceive:
-            return decoded<QueueReceive>(
+            return decode_and_apply<QueueReceive>(
                 in, [&](const QueueReceive& c) { return queues.receive(c, detail); });
         case CommandKind::kQueueAck:
-            return decoded<QueueAck>(in,
+            return decode_and_apply<QueueAck>(in,
                                   [&](const QueueAck& c) { return queues.acknowledge(c, detail); });
         case CommandKind::kOutboxDone:
-            return decoded<OutboxDone>(
-                in, [&](const auto& c) { return Outboxes(queues).apply_done(c); });
+            return decode_and_apply<OutboxDone>(
+                in, [&](const auto& c) { return Outboxes(queues).apply_delivery_outcome(c); });
         default:
             return ResultCode::kInvalid;
     }
 }
 
-ResultCode Machine::Parts::apply_keyed_command(const CommandHeader& header, ByteReader& in,
+ResultCode Machine::Parts::apply_rule_state_command(const CommandHeader& header, ByteReader& in,
                                           std::string& detail) {
     switch (header.kind) {
         case CommandKind::kRecordPut:
-            return decoded<RecordPut>(in,
+            return decode_and_apply<RecordPut>(in,
                                       [&](const RecordPut& c) { return records.put(c, detail); });
         case CommandKind::kRecordDelete:
-            return decoded<RecordDelete>(in, [&](const RecordDelete& c) {
+            return decode_and_apply<RecordDelete>(in, [&](const RecordDelete& c) {
                 const ResultCode code = records.erase(c);
                 exchange.on_device_deleted(code == ResultCode::kOk ? c.key : std::string_view());
                 return code;
@@ -410,12 +418,14 @@ ResultCode Machine::Parts::apply_keyed_command(const CommandHeader& header, Byte
         case CommandKind::kShadow:
             return shadows.apply(in, detail);
         case CommandKind::kQuota:
-            return decoded<SetQuota>(in, [&](const SetQuota& c) { return set_quota(context, c); });
+            return decode_and_apply<SetQuota>(
+                in, [&](const SetQuota& c) { return set_quota(context, c); });
         case CommandKind::kSeen:
-            return decoded<DevicesSeen>(in, [&](const auto& c) { return records.note_seen(c); });
+            return decode_and_apply<DevicesSeen>(
+                in, [&](const auto& c) { return records.note_seen(c); });
         default:
-            return decoded<Forget>(
-                in, [&](const Forget& c) { return keys.forget_rule_state(c, detail); });
+            return decode_and_apply<Forget>(
+                in, [&](const Forget& c) { return keyed_state.forget_rule_state(c, detail); });
     }
 }
 
@@ -423,31 +433,34 @@ ResultCode Machine::Parts::apply_peer_command(const CommandHeader& header, ByteR
                                         std::string& detail) {
     switch (header.kind) {
         case CommandKind::kSplit:
-            return decoded<Split>(in, [&](const Split& c) { return splitting.apply(c, applied); });
+            return decode_and_apply<Split>(
+                in, [&](const Split& c) { return splitting.apply(c, applied_index); });
         case CommandKind::kSpread:
-            return decoded<SpreadOrder>(in, [&](const auto& c) { return spreading.apply(c); });
+            return decode_and_apply<SpreadOrder>(in,
+                                                 [&](const auto& c) { return spreading.apply(c); });
         case CommandKind::kCrossed:
-            return splitting.on_channel_crossed(header.stream);
+            return splitting.on_gateway_switched_layout(header.stream);
         case CommandKind::kCover:
-            return decoded<CoverOrder>(in, [&](const CoverOrder& c) {
-                return c.action == CoverOrder::Action::kReturn ? hand_back.stop_awaiting_cover(c)
-                                                               : covering.apply_order(c, detail);
+            return decode_and_apply<CoverOrder>(in, [&](const CoverOrder& c) {
+                return c.action == CoverOrder::Action::kReturn
+                           ? handoff_receiver.stop_awaiting_cover(c)
+                           : handoff_holder.apply_order(c, detail);
             });
         case CommandKind::kSetLayout:
-            return decoded<SetLayout>(in,
+            return decode_and_apply<SetLayout>(in,
                                       [&](const SetLayout& c) { return exchange.set_layout(c); });
         case CommandKind::kPeerItems:
-            return decoded<PeerItems>(in,
+            return decode_and_apply<PeerItems>(in,
                                    [&](const PeerItems& c) { return exchange.accept(c, detail); });
         case CommandKind::kPeerAcked:
-            return decoded<PeerAcked>(
+            return decode_and_apply<PeerAcked>(
                 in, [&](const PeerAcked& c) { return exchange.acknowledged(c, detail); });
         default:
             return ResultCode::kInvalid;
     }
 }
 
-std::uint32_t Machine::Parts::work_slice(WorkItem item, std::uint32_t budget) {
+std::uint32_t Machine::Parts::run_work_slice(WorkItem item, std::uint32_t budget) {
     bool more = false;
     std::uint32_t done = 0;
     switch (item.kind) {
@@ -458,17 +471,17 @@ std::uint32_t Machine::Parts::work_slice(WorkItem item, std::uint32_t budget) {
             done = sessions.lifecycle.leave_slice(item, budget, more);
             break;
         case WorkItem::Kind::kPump:
-            done = sessions.inboxes.pump_slice(item, budget, more);
+            done = sessions.inboxes.push_waiting_slice(item, budget, more);
             break;
         case WorkItem::Kind::kReplay:
         case WorkItem::Kind::kPeerReplay:
-            work.pop(item);
-            return replays.continue_replay(std::move(item), budget);
+            work_list.pop(item);
+            return retained_replays.continue_replay(std::move(item), budget);
         case WorkItem::Kind::kPurge:
-            done = sessions.sharing.purge_slice(item, budget, more);
+            done = sessions.shared_subscriptions.purge_slice(item, budget, more);
             break;
         case WorkItem::Kind::kRetell:
-            done = sessions.presences.resend_slice(item, budget, more);
+            done = sessions.shared_subscriber_counts.resend_slice(item, budget, more);
             break;
         case WorkItem::Kind::kTrim:
             done = exchange.trim_slice(item, budget, more);
@@ -477,14 +490,14 @@ std::uint32_t Machine::Parts::work_slice(WorkItem item, std::uint32_t budget) {
             done = sessions.subscriptions.refresh_interests_slice(item, budget, more);
             break;
         case WorkItem::Kind::kRegroup:
-            done = sessions.sharing.regroup_slice(item, budget, more);
+            done = sessions.shared_subscriptions.redistribute_slice(item, budget, more);
             break;
     }
-    work.pop(item);
+    work_list.pop(item);
     if (more && item.kind == WorkItem::Kind::kRegroup && item.set.value() != 0) {
-        work.park(std::move(item));
+        work_list.park(std::move(item));
     } else if (more) {
-        work.add(std::move(item));
+        work_list.add(std::move(item));
     }
     return std::max<std::uint32_t>(done, 1);
 }
@@ -502,7 +515,7 @@ void Machine::Parts::step(bool quiet) {
     std::uint32_t kept = 0;
     std::vector<Timer> expiring;  // a million may expire together: other timers and work go first
     context.replay_left = kReplayStepBytes;
-    end_grace();
+    end_session_grace_if_due();
     while (left != 0 && !context.timers.empty() && context.timers.begin()->at <= context.now()) {
         const Timer timer = *context.timers.begin();
         context.timers.erase(context.timers.begin());
@@ -510,7 +523,7 @@ void Machine::Parts::step(bool quiet) {
         if (timer.kind == Timer::Kind::kSession) {
             sessions.lifecycle.on_timer(timer.id);
         } else if (timer.kind == Timer::Kind::kSubscribe) {
-            done = sessions.deferred_replies.on_timer(timer.id);
+            done = sessions.deferred_replies.on_wait_timeout(timer.id);
         } else if (timer.kind == Timer::Kind::kFormerOwner) {
             sessions.lifecycle.on_last_word(timer.id);
         } else {
@@ -521,23 +534,25 @@ void Machine::Parts::step(bool quiet) {
         }
         left -= done;
     }
-    while (!quiet && left > kStepBudget / 2 && context.replay_left != 0 && work.waits_for_leave()) {
-        left -= std::min(left, work_slice(work.sending().front(), left - kStepBudget / 2));
+    while (!quiet && left > kStepBudget / 2 && context.replay_left != 0 &&
+           work_list.waits_for_leave()) {
+        left -= std::min(left, run_work_slice(work_list.sending().front(), left - kStepBudget / 2));
     }
     const auto more = [&] {
-        return quiet ? work.has_quiet() : !work.empty() && context.replay_left != 0;
+        return quiet ? work_list.has_quiet() : !work_list.empty() && context.replay_left != 0;
     };
     while (left != 0 && more()) {
-        left -= std::min(left, work_slice(quiet ? work.front_quiet() : work.front(), left));
+        left -= std::min(left,
+                         run_work_slice(quiet ? work_list.front_quiet() : work_list.front(), left));
     }
     for (const Timer& timer : expiring) {
         const std::size_t share = (left + kept) / expiring.size();
         fire_timer(timer, static_cast<std::uint32_t>(std::max<std::size_t>(share, 1)));
     }
-    queue_service.step();
-    keys.step();
-    shadows.step(quiet);
-    stream_service.step();
+    queue_service.run_due_work();
+    keyed_state.step();
+    shadows.run_due_work(quiet);
+    stream_service.run_due_work();
     splitting.step();
     split_observer.step();
     spreading.step();
@@ -548,10 +563,10 @@ void Machine::Parts::flush() {
     sessions.flush();
     queues.flush();
     queue_service.flush();
-    streams.flush();
-    peers.flush();
+    command_channels.flush();
+    peer_channels.flush();
     records.flush();
-    keys.flush();
+    keyed_state.flush();
     shadows.flush();
     stream_service.flush();
     context.ledger.flush();
@@ -562,14 +577,14 @@ void Machine::Parts::flush() {
 
 void Machine::commit() {
     Kv& kv = parts_->context.kv;
-    if (parts_->applied <= kv.applied()) {
+    if (parts_->applied_index <= kv.applied()) {
         return;
     }
     standby_->flush();
-    if (!standby_->replaces_table()) {
+    if (!standby_->is_replacing_table()) {
         parts_->flush();
     }
-    kv.commit(parts_->applied);
+    kv.commit(parts_->applied_index);
 }
 
 }  // namespace causeway::state

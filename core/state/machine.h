@@ -170,13 +170,13 @@ public:
     // At most kRecordScanMax records and about kRecordScanBytes.
     [[nodiscard]] RecordsFound read_records(const RecordQuery& query) const;
     // The same without the batches of a fetch, which the plan only names.
-    [[nodiscard]] ReadPlan plan_read(const RecordQuery& query) const;
+    [[nodiscard]] RecordReadPlan plan_read(const RecordQuery& query) const;
     // The pointer is another one whenever they have changed.
     [[nodiscard]] const streaming::Captures& captures() const;
     [[nodiscard]] Statistics statistics() const;
     [[nodiscard]] DiskBytes disk_use() const;
     // Returns how the wide filters have changed since the last call, or with `all` from nothing.
-    [[nodiscard]] WidthChanges take_width_changes(bool all);
+    [[nodiscard]] SubscriberCountChanges take_width_changes(bool all);
     // Effect: takes the survey one slice further.
     void survey_queues(QueueSurvey& survey) const;
 

@@ -12,22 +12,22 @@
 namespace causeway::state {
 namespace {
 
-void skip_offsets(const Context& context, StreamService& streams, std::uint64_t count,
-                  const LostTime& lost) {
+void advance_all_end_offsets(const Context& context, StreamService& streams, std::uint64_t count,
+                             const PeriodLostByRestore& lost) {
     if (context.below_level_21()) {
-        streams.skip_offsets(lost.offsets.value_or(count));
+        streams.advance_all_end_offsets(lost.operator_chosen_offset_leap.value_or(count));
     } else {
-        streams.plan_leaps(lost);
+        streams.plan_offset_leaps(lost);
     }
 }
 
 }  // namespace
 
 void Machine::skip_numbers(Index index, std::uint64_t count, std::optional<std::uint64_t> offsets) {
-    parts_->applied = index;
+    parts_->applied_index = index;
     parts_->skip_numbers(count);
-    skip_offsets(parts_->context, parts_->stream_service, count,
-                 {parts_->context.now(), std::nullopt, offsets});
+    advance_all_end_offsets(parts_->context, parts_->stream_service, count,
+                            {parts_->context.now(), std::nullopt, offsets});
 }
 
 void Machine::Parts::skip_numbers(std::uint64_t count) {
@@ -38,8 +38,8 @@ void Machine::Parts::skip_numbers(std::uint64_t count) {
 
 // The old command channels end now, but their sessions are detached only after a grace period.
 void Machine::Parts::finish_promotion(const CampusOrder& promotion) {
-    for (const LiveStream& stream : streams.live()) {
-        streams.declare_dead(stream.stream);
+    for (const LiveStream& stream : command_channels.live()) {
+        command_channels.declare_dead(stream.stream);
     }
     context.grace = {context.meta.next_stream, context.now() + promotion.value + 1};
     std::string row;
@@ -48,30 +48,32 @@ void Machine::Parts::finish_promotion(const CampusOrder& promotion) {
     context.kv.erase(key_of(Table::kAnnounced));  // Each campus numbers its own alarms.
     if (promotion.action == CampusOrder::Action::kForce) {
         skip_numbers(kSkippedNumbers);
-        // The other campus may go on serving, so no time bounds the offsets that it assigns.
-        skip_offsets(context, stream_service, kSkippedNumbers, {0, context.now(), kSkippedNumbers});
+        // The other campus may go on serving, so nothing limits how many stream offsets it may
+        // still assign.
+        advance_all_end_offsets(context, stream_service, kSkippedNumbers,
+                                {0, context.now(), kSkippedNumbers});
         context.meta.next_epoch += CAUSEWAY_BUG(kPromoteSkipsNoEpochs) ? 0 : kSkippedNumbers;
     }
 }
 
-bool Machine::Parts::load_grace() {
+bool Machine::Parts::load_session_grace_after_promotion() {
     std::string row;
     return !context.kv.get(key_of(Table::kGrace), row) || flat::read_exactly(row, context.grace);
 }
 
-void Machine::Parts::end_grace() {
-    if (context.grace.until == 0 || context.grace.until > context.now()) {
+void Machine::Parts::end_session_grace_if_due() {
+    if (context.grace.ends_at == 0 || context.grace.ends_at > context.now()) {
         return;
     }
     context.grace = {};
     context.kv.erase(key_of(Table::kGrace));
     WorkItem detach;
     detach.kind = WorkItem::Kind::kDetach;
-    work.add(std::move(detach));
+    work_list.add(std::move(detach));
 }
 
-void Machine::Parts::note_if_unapplied(const CommandHeader& header, bool performed, ResultCode code,
-                                       std::string_view detail) {
+void Machine::Parts::note_if_command_refused(const CommandHeader& header, bool performed,
+                                             ResultCode code, std::string_view detail) {
     UnappliedCommand one{header.stream, header.seq};
     const bool repeated = std::exchange(context.repeated, false);
     bool failed = !performed || repeated ||
@@ -84,7 +86,7 @@ void Machine::Parts::note_if_unapplied(const CommandHeader& header, bool perform
                 for (std::size_t i = 0; !failed && i < answer.outcomes.size(); ++i) {
                     const mq::Outcome& outcome = answer.outcomes[i];
                     if (outcome.fault != mq::Fault::kNone || outcome.duplicate) {
-                        one.places.push_back(i);
+                        one.failed_outcome_indexes.push_back(i);
                     }
                 }
             }
@@ -107,14 +109,14 @@ void Machine::Parts::note_if_unapplied(const CommandHeader& header, bool perform
         default:
             return;
     }
-    if (failed || !one.places.empty()) {
-        flat::write(one, *unapplied_notes);
+    if (failed || !one.failed_outcome_indexes.empty()) {
+        flat::write(one, *encoded_refusals_of_entry);
     }
 }
 
 const CampusStatus& Machine::campus() const { return standby_->status(); }
 std::vector<UnappliedCommand> Machine::undone_in(Index index) const {
-    return standby_->undone_in(index);
+    return standby_->unapplied_commands_in(index);
 }
 
 std::string Machine::stream_name(streaming::Id id) const {

@@ -30,7 +30,7 @@ void reread_retained(const Retained& retained, const Reread& command, std::strin
 void reread_items(const Items& items, const Calendar& calendar, const Session& session,
                   const Reread& command, std::string& detail) {
     RereadAnswer answer{command.last};
-    std::deque<std::string> records;  // The answer points into them.
+    std::deque<std::string> records;  // The answer points into these records.
     std::uint64_t bytes = 0;
     const auto take = [&](std::uint64_t n, std::string_view record) {
         Item item;
@@ -61,19 +61,19 @@ void reread_items(const Items& items, const Calendar& calendar, const Session& s
 
 }  // namespace
 
-ResultCode Machine::Parts::apply_pacing_command(const CommandHeader& header, ByteReader& in,
-                                                std::string& detail) {
+ResultCode Machine::Parts::apply_delivery_pacing_command(const CommandHeader& header,
+                                                         ByteReader& in, std::string& detail) {
     if (header.kind == CommandKind::kNextPage) {
         NextPage command;
         if (!decode(in, command) || context.below_level_12()) {
             return ResultCode::kInvalid;
         }
-        Session* session = sessions.table.owner(command.epoch, header.stream);
+        Session* session = sessions.table.find_by_connection(command.epoch, header.stream);
         if (session == nullptr) {
             return ResultCode::kStale;
         }
-        replays.start_next_page(*session);
-        sessions.sharing.on_attached(*session);
+        retained_replays.start_next_page(*session);
+        sessions.shared_subscriptions.on_attached(*session);
         return ResultCode::kOk;
     }
     Reread command;
@@ -87,7 +87,7 @@ ResultCode Machine::Parts::apply_pacing_command(const CommandHeader& header, Byt
         reread_retained(retained, command, detail);
         return ResultCode::kOk;
     }
-    const Session* session = sessions.table.owner(command.epoch, header.stream);
+    const Session* session = sessions.table.find_by_connection(command.epoch, header.stream);
     if (session == nullptr) {
         return ResultCode::kStale;
     }

@@ -26,8 +26,8 @@
 namespace causeway::state {
 
 // Returns the result code that a command channel stores for a command, to answer a repeat.
-[[nodiscard]] ResultCode stored_result_code(const Context& context, CommandKind kind,
-                                            ResultCode code);
+[[nodiscard]] ResultCode result_code_kept_for_retries(const Context& context, CommandKind kind,
+                                                      ResultCode code);
 
 // Large because it is the one place where all parts of the state are wired together.
 struct Machine::Parts {
@@ -35,110 +35,118 @@ struct Machine::Parts {
         : context{kv, {}, nullptr, nullptr, false, false, {}, {}},
           items(context),
           queues(context, items),
-          streams(context),
-          work(context),
-          peers(context, items),
-          queue_service(context, items, queues, peers),
-          interests(context, peers),
+          command_channels(context),
+          work_list(context),
+          peer_channels(context, items),
+          queue_service(context, items, queues, peer_channels),
+          interests(context, peer_channels),
           fences(context),
-          refusals(context),
-          sessions(context, {items, queues, streams, work, peers, interests}),
+          refused_publishes(context),
+          sessions(context, {items, queues, command_channels, work_list, peer_channels, interests}),
           retained(context),
-          replays(context,
-                  {sessions.table, work, peers, retained, sessions.store, sessions.inboxes}),
+          retained_replays(context, {sessions.table, work_list, peer_channels, retained,
+                                     sessions.inbox_store, sessions.inboxes}),
           records(context),
-          keys(context, queues, peers),
-          publisher(context, {queues, peers, fences, retained, sessions.table, sessions.incoming,
-                              sessions.sharing, sessions.fanout, keys, stream_service, covering,
-                              shadows, shortages}),
-          exchange(context,
-                   {peers, work, publisher, sessions, queue_service, keys, replays, stream_service,
-                    queues, splitting, split_observer, hand_back, shadows, shortages, spreading}) {}
+          keyed_state(context, queues, peer_channels),
+          publisher(context,
+                    {queues, peer_channels, fences, retained, sessions.table,
+                     sessions.incoming_qos2_ids, sessions.shared_subscriptions, sessions.fanout,
+                     keyed_state, stream_service, handoff_holder, shadows, shortages}),
+          exchange(context, {peer_channels, work_list, publisher, sessions, queue_service,
+                             keyed_state, retained_replays, stream_service, queues, splitting,
+                             split_observer, handoff_receiver, shadows, shortages, spreading}) {}
 
     Context context;
     Items items;
     Queues queues;
-    Streams streams;
-    WorkList work;
-    Peers peers;
+    Streams command_channels;
+    WorkList work_list;
+    Peers peer_channels;
     QueueService queue_service;
     Interests interests;
     Fences fences;
-    RefusedPublishes refusals;
+    RefusedPublishes refused_publishes;
     SessionParts sessions;
     Retained retained;
-    Replays replays;
+    RetainedReplays retained_replays;
     Records records;
-    KeyedState keys;
-    StreamService stream_service{context, peers};
-    Covering covering{context, peers};
-    ShadowService shadows{context, {items, queues, peers, retained, sessions}};
-    Shortages shortages{
-        context,
-        {peers, queues, stream_service, sessions.table, sessions.store, sessions.overflow,
-         sessions.users, sessions.groups, sessions.fanout, retained}};
+    KeyedState keyed_state;
+    StreamService stream_service{context, peer_channels};
+    HintedHandoffHolder handoff_holder{context, peer_channels};
+    ShadowService shadows{context, {items, queues, peer_channels, retained, sessions}};
+    Shortages shortages{context,
+                        {peer_channels, queues, stream_service, sessions.table,
+                         sessions.inbox_store, sessions.inbox_overflow, sessions.users,
+                         sessions.subscription_groups, sessions.fanout, retained}};
     Publisher publisher;
-    Spreading spreading{context, {streams, peers, queues, sessions, refusals, stream_service}};
-    HandBack hand_back{context,
-                       {peers, covering, publisher, queue_service, sessions.table, fences, retained,
-                        spreading, refusals}};
+    PrefixSpreading spreading{
+        context,
+        {command_channels, peer_channels, queues, sessions, refused_publishes, stream_service}};
+    HintedHandoffReceiver handoff_receiver{
+        context,
+        {peer_channels, handoff_holder, publisher, queue_service, sessions.table, fences, retained,
+         spreading, refused_publishes}};
     Splitting splitting{context,
-                        {streams, work, peers, interests, sessions, queues, queue_service, keys,
-                         stream_service, retained, records, shadows}};
-    SplitObserver split_observer{context, {work, peers, interests, sessions, stream_service}};
+                        {command_channels, work_list, peer_channels, interests, sessions, queues,
+                         queue_service, keyed_state, stream_service, retained, records, shadows}};
+    SplitObserver split_observer{context,
+                                 {work_list, peer_channels, interests, sessions, stream_service}};
     Exchange exchange;
-    AdminCommands admin_commands{context, items, streams, sessions, retained};
-    Index applied;
-    std::optional<std::string>
-        unapplied_notes;  // { UnappliedCommand }, of the entry at hand; nothing: none are noted
+    AdminCommands admin_commands{context, items, command_channels, sessions, retained};
+    Index applied_index;
+    // This lists the commands that the current entry refused, so that an export to another campus
+    // can leave them out. It is nullopt while no such list is kept.
+    std::optional<std::string> encoded_refusals_of_entry;
 
     // Returns false if a row is damaged.
     bool load();
     void flush();
     void skip_numbers(std::uint64_t count);
     void apply(const SharedBytes& entry, Outputs& out);
-    void apply_mirror_entry(const SharedBytes& entry, Outputs& out);
+    void apply_parent_entry_in_mirror(const SharedBytes& entry, Outputs& out);
     void apply_command(std::string_view command);
     // Applies a batch of publishes. Returns false, and does nothing, if the bytes are not one.
-    bool apply_run(const CommandHeader& header, ByteReader in);
-    CommandResult apply_in_order(const CommandHeader& header, ByteReader& in, const Stream& stream,
-                                 std::uint64_t& refused_of);
-    ResultCode publish_in_order(const CommandHeader& header, const Publish& publish,
-                                const Stream& stream, Publisher::Known& known,
-                                std::uint64_t& refused_of);
+    bool apply_publish_batch(const CommandHeader& header, ByteReader in);
+    CommandResult apply_keeping_refusal_order(const CommandHeader& header, ByteReader& in,
+                                              const Stream& stream,
+                                              std::uint64_t& refused_publisher);
+    ResultCode publish_keeping_refusal_order(const CommandHeader& header, const Publish& publish,
+                                             const Stream& stream, Publisher::Known& known,
+                                             std::uint64_t& refused_publisher);
     CommandResult dispatch_command(const CommandHeader& header, ByteReader& in);
     ResultCode apply_session_command(const CommandHeader& header, ByteReader& in,
                                      std::string& detail);
-    ResultCode open(const Open& command, const CommandHeader& header, std::string& detail);
-    ResultCode subscribe(const Subscribe& command, const CommandHeader& header,
-                         std::string& detail);
+    ResultCode apply_open(const Open& command, const CommandHeader& header, std::string& detail);
+    ResultCode apply_subscribe(const Subscribe& command, const CommandHeader& header,
+                               std::string& detail);
     ResultCode apply_queue_command(const CommandHeader& header, ByteReader& in,
                                    std::string& detail);
-    ResultCode apply_keyed_command(const CommandHeader& header, ByteReader& in,
-                                   std::string& detail);
+    ResultCode apply_rule_state_command(const CommandHeader& header, ByteReader& in,
+                                        std::string& detail);
     ResultCode apply_peer_command(const CommandHeader& header, ByteReader& in, std::string& detail);
     ResultCode open_command_channel(const Hello& command, std::string& detail);
     void publish_wills();
     ResultCode set_limits(const StateLimits& limits);
     // Applies a publish without a sequence number, which is the logged part of a QoS 0 publish.
-    ResultCode publish_unnumbered(const Publish& publish, StreamId stream);
-    void gateway_down(StreamId stream);
-    // Does a slice of `item`, which is first in the work list or first among its quiet items.
-    std::uint32_t work_slice(WorkItem item, std::uint32_t budget);
+    ResultCode apply_logged_part_of_qos0_publish(const Publish& publish, StreamId stream);
+    void on_gateway_down(StreamId stream);
+    // Does a slice of `item`, the oldest in the work list, or the oldest of those that send
+    // gateways nothing.
+    std::uint32_t run_work_slice(WorkItem item, std::uint32_t budget);
     void fire_timer(const Timer& timer, std::uint32_t budget);
     void step(bool quiet);
     // The next function is defined in machine_pacing.cc.
-    ResultCode apply_pacing_command(const CommandHeader& header, ByteReader& in,
-                                    std::string& detail);
+    ResultCode apply_delivery_pacing_command(const CommandHeader& header, ByteReader& in,
+                                             std::string& detail);
     // The next four functions are defined in machine_campus.cc.
     void finish_promotion(const CampusOrder& promotion);
-    bool load_grace();
-    void end_grace();
-    void note_if_unapplied(const CommandHeader& header, bool performed, ResultCode code,
-                           std::string_view detail);
+    bool load_session_grace_after_promotion();
+    void end_session_grace_if_due();
+    void note_if_command_refused(const CommandHeader& header, bool performed, ResultCode code,
+                                 std::string_view detail);
 
     template <typename Command, typename Apply>
-    static ResultCode decoded(ByteReader& in, Apply apply_decoded) {
+    static ResultCode decode_and_apply(ByteReader& in, Apply apply_decoded) {
         Command command;
         return decode(in, command) ? apply_decoded(command) : ResultCode::kInvalid;
     }

@@ -7,9 +7,9 @@
 namespace causeway::state {
 namespace {
 
-SetFigures set_figures(const Context& context, const Peers& peers) {
+SetAlarmFigures set_figures(const Context& context, const Peers& peers) {
     const StateLimits& limits = context.meta.limits;
-    SetFigures figures{.losses = context.meta.losses};
+    SetAlarmFigures figures{.losses = context.meta.losses};
     std::uint64_t bytes = 0;
     std::uint64_t fullest = 0;
     for (const auto& [set, peer] : peers.all()) {
@@ -29,12 +29,12 @@ SetFigures set_figures(const Context& context, const Peers& peers) {
 }  // namespace
 
 Kv::Batch Machine::batch() const { return parts_->context.kv.batch(); }
-Index Machine::applied() const { return parts_->applied; }
+Index Machine::applied() const { return parts_->applied_index; }
 SetMs Machine::time() const { return parts_->context.now(); }
 const Calendar& Machine::calendar() const { return parts_->context.calendar(); }
 const StateLimits& Machine::limits() const { return parts_->context.meta.limits; }
 SplitStatus Machine::split() const { return parts_->splitting.status(); }
-CoverStatus Machine::covers() const { return parts_->covering.status(); }
+CoverStatus Machine::covers() const { return parts_->handoff_holder.status(); }
 const SpreadRow& Machine::spread() const { return parts_->context.spread; }
 const SetLayout* Machine::layout() const { return parts_->context.layout.held(); }
 
@@ -42,9 +42,10 @@ const SetLayout* Machine::layout() const { return parts_->context.layout.held();
 SetMs Machine::next_timer() const {
     const Parts& p = *parts_;
     SetMs first = p.context.timers.empty() ? 0 : p.context.timers.begin()->at;
-    for (const SetMs at : {p.stream_service.next_timer(), p.queue_service.next_timer(),
-                           p.keys.next_timer(), p.shadows.next_timer(), p.splitting.next_timer(),
-                           p.context.grace.until, p.sessions.overflow.next_timer()}) {
+    for (const SetMs at :
+         {p.stream_service.next_timer(), p.queue_service.next_timer(), p.keyed_state.next_timer(),
+          p.shadows.next_timer(), p.splitting.next_timer(), p.context.grace.ends_at,
+          p.sessions.inbox_overflow.next_timer()}) {
         first = earlier(first, at);
     }
     return p.splitting.is_mirror() ? 0 : first;
@@ -52,7 +53,7 @@ SetMs Machine::next_timer() const {
 
 bool Machine::has_work() const {
     const SetMs of_shadows = parts_->shadows.next_timer();
-    const bool sends = !parts_->work.empty() || (of_shadows != 0 && of_shadows <= time());
+    const bool sends = !parts_->work_list.empty() || (of_shadows != 0 && of_shadows <= time());
     return (sends && !parts_->splitting.is_mirror()) || has_quiet_work();
 }
 
@@ -60,19 +61,19 @@ bool Machine::has_quiet_work() const {
     const Parts& p = *parts_;
     const SetMs of_streams = p.stream_service.next_timer();
     return !p.splitting.is_mirror() &&
-           (p.work.has_quiet() || p.queue_service.has_work() || p.keys.has_work() ||
+           (p.work_list.has_quiet() || p.queue_service.has_due_work() || p.keyed_state.has_work() ||
             (of_streams != 0 && of_streams <= time()) || p.splitting.has_work() ||
             p.split_observer.has_work() || p.spreading.has_work() ||
-            p.sessions.overflow.has_work());
+            p.sessions.inbox_overflow.has_work());
 }
 
 std::optional<std::uint64_t> Machine::stream_position(StreamId id) const {
-    const Stream* stream = parts_->streams.find(id);
+    const Stream* stream = parts_->command_channels.find(id);
     return stream == nullptr || stream->died_at != 0 ? std::nullopt
                                                      : std::optional(stream->applied);
 }
 
-std::vector<LiveStream> Machine::live_streams() const { return parts_->streams.live(); }
+std::vector<LiveStream> Machine::live_streams() const { return parts_->command_channels.live(); }
 
 std::vector<OutboxItem> Machine::read_outbox(std::string_view sink, std::uint64_t after,
                                              std::uint64_t bytes_max) {
@@ -113,14 +114,14 @@ std::vector<SelfItem> Machine::read_self(std::uint64_t after, std::uint64_t byte
 }
 
 PeerBatch Machine::read_peer(GroupId set, std::uint64_t after, std::uint64_t bytes_max) const {
-    const Peer* peer = parts_->peers.find(set);
-    return peer == nullptr ? PeerBatch{} : parts_->peers.read(*peer, after, bytes_max);
+    const Peer* peer = parts_->peer_channels.find(set);
+    return peer == nullptr ? PeerBatch{} : parts_->peer_channels.read(*peer, after, bytes_max);
 }
 
 RecordsFound Machine::read_records(const RecordQuery& query) const {
-    ReadPlan plan = plan_read(query);
+    RecordReadPlan plan = plan_read(query);
     std::string batch;
-    for (const ReadPlan::Row& row : plan.rows) {
+    for (const RecordReadPlan::Row& row : plan.rows) {
         CW_CHECK(parts_->context.kv.get(row.key, batch));
         plan.found.records[row.record].value += batch;
     }
@@ -129,19 +130,20 @@ RecordsFound Machine::read_records(const RecordQuery& query) const {
 
 const streaming::Captures& Machine::captures() const { return parts_->stream_service.captures(); }
 
-ReadPlan Machine::plan_read(const RecordQuery& query) const {
-    ReadPlan plan;
+RecordReadPlan Machine::plan_read(const RecordQuery& query) const {
+    RecordReadPlan plan;
     RecordsFound& found = plan.found;
-    if (auto of_streams = parts_->stream_service.read(query.key)) {
+    if (auto of_streams = parts_->stream_service.plan_query_read(query.key)) {
         plan = std::move(*of_streams);
-    } else if (auto view = parts_->queue_service.read(query.key)) {
+    } else if (auto view = parts_->queue_service.answer_query(query.key)) {
         found.records.push_back(Record{{}, 0, std::move(*view)});
-    } else if (auto asked = steer::query_of(query.key); asked && !parts_->context.below_level_5()) {
+    } else if (auto asked = session_admin::query_of(query.key);
+               asked && !parts_->context.below_level_5()) {
         encode(parts_->admin_commands.read(std::move(*asked)), found.records.emplace_back().value);
     } else if (const auto kept = keyed::query_of(query.key)) {
-        encode(parts_->keys.read(*kept), found.records.emplace_back().value);
+        encode(parts_->keyed_state.read(*kept), found.records.emplace_back().value);
     } else if (const auto of_shadows = shadow::query_of(query.key)) {
-        encode(parts_->shadows.read(*of_shadows), found.records.emplace_back().value);
+        encode(parts_->shadows.answer_query(*of_shadows), found.records.emplace_back().value);
     } else if (const auto search = shadow::search_of(query.key)) {
         const std::uint32_t max =
             search->conditions.empty() ? kRecordScanMax : shadow::kSliceDevicesMax;
@@ -158,22 +160,24 @@ ReadPlan Machine::plan_read(const RecordQuery& query) const {
                                                    p.records.bytes(),
                                                    p.shadows.totals().bytes,
                                                    p.sessions.table.size(),
-                                                   p.sessions.store.total_bytes(),
+                                                   p.sessions.inbox_store.total_bytes(),
                                                    p.stream_service.totals().records.bytes};
-        totals[static_cast<std::size_t>(Budget::kBirths)] = p.keys.birth_totals().keys;
-        totals[static_cast<std::size_t>(Budget::kBirthBytes)] = p.keys.birth_totals().bytes;
+        totals[static_cast<std::size_t>(Budget::kBirths)] =
+            p.keyed_state.sparkplug_birth_totals().keys;
+        totals[static_cast<std::size_t>(Budget::kBirthBytes)] =
+            p.keyed_state.sparkplug_birth_totals().bytes;
         encode(usage_of(p.context, totals), found.records.emplace_back().value);
     } else if (query.key == kSpreadQuery && !parts_->context.below_level_21()) {
         encode(parts_->spreading.view(), found.records.emplace_back().value);
     } else {
         found = parts_->records.read(query);
     }
-    found.index = parts_->applied;
+    found.index = parts_->applied_index;
     return plan;
 }
 
 PeerStatus Machine::peer(GroupId set) const {
-    const Peer* peer = parts_->peers.find(set);
+    const Peer* peer = parts_->peer_channels.find(set);
     if (peer == nullptr) {
         return {set};
     }
@@ -183,7 +187,7 @@ PeerStatus Machine::peer(GroupId set) const {
 
 std::vector<PeerStatus> Machine::peers() const {
     std::vector<PeerStatus> all;
-    for (const auto& known : parts_->peers.all()) {
+    for (const auto& known : parts_->peer_channels.all()) {
         all.push_back(peer(known.first));
     }
     return all;
@@ -198,55 +202,58 @@ Memory& Memory::operator+=(const Memory& other) {
 }
 
 void Machine::survey_queues(QueueSurvey& survey) const {
-    if (survey.after.empty()) {
+    if (survey.queue_cursor.empty()) {
         const SessionParts& sessions = parts_->sessions;
-        survey_inboxes(parts_->context, sessions.table, sessions.store, sessions.overflow, survey);
-        if (!survey.after_client.empty()) {
+        survey_inboxes(parts_->context, sessions.table, sessions.inbox_store,
+                       sessions.inbox_overflow, survey);
+        if (!survey.inbox_cursor.empty()) {
             return;
         }
-        SetFigures& figures = survey.sets[survey.set] = set_figures(parts_->context, parts_->peers);
+        SetAlarmFigures& figures = survey.sets[survey.current_set] =
+            set_figures(parts_->context, parts_->peer_channels);
         figures.now = std::max(survey.now, time());
         figures.expiries = parts_->context.meta.expiries;
-        figures.abandoned = parts_->sessions.offline_sessions.survey(figures.now);
-        parts_->shadows.survey(survey.stopped_jobs);
+        figures.abandoned =
+            parts_->sessions.offline_sessions.survey_abandoned_sessions(figures.now);
+        parts_->shadows.collect_stopped_jobs(survey.stopped_jobs);
         for (const QueueStatus& outbox : parts_->queues.status(QueueKind::kOutbox)) {
             std::uint64_t& full = survey.outboxes_full_percent[outbox.name];
             full = std::max({full, percent_full(outbox.messages, limits().outbox.messages_max),
                              percent_full(outbox.bytes, limits().outbox.bytes_max)});
         }
     }
-    parts_->queue_service.survey(survey);
+    parts_->queue_service.continue_survey(survey);
 }
 
 DiskBytes Machine::disk_use() const {
     DiskBytes used;
-    used.inboxes = parts_->sessions.store.total_bytes();
+    used.inboxes = parts_->sessions.inbox_store.total_bytes();
     for (const QueueStatus& outbox : parts_->queues.status(QueueKind::kOutbox)) {
         used.outboxes += outbox.bytes;
     }
-    used.queues = parts_->context.ledger.entered(Budget::kQueueBytes);
+    used.queues = parts_->context.ledger.total_usage(Budget::kQueueBytes);
     used.parked = parts_->queue_service.parked_bytes();
     used.streams = parts_->stream_service.totals().records.bytes;
-    used.spare = parts_->stream_service.spare_bytes();
-    for (const auto& [set, peer] : parts_->peers.all()) {
+    used.deletable_stream_bytes = parts_->stream_service.evictable_bytes();
+    for (const auto& [set, peer] : parts_->peer_channels.all()) {
         used.covers += peer.cover.bytes;
         used.peer_channels += peer.own_bytes();
     }
     return used;
 }
 
-WidthChanges Machine::take_width_changes(bool all) {
-    return parts_->sessions.index.take_width_changes(all);
+SubscriberCountChanges Machine::take_width_changes(bool all) {
+    return parts_->sessions.subscription_index.take_width_changes(all);
 }
 
 Statistics Machine::statistics() const {
     const Parts& p = *parts_;
     Statistics all;
     all.sessions = p.sessions.table.size();
-    all.attached = p.sessions.table.attached();
-    all.subscriptions = p.sessions.index.subscriptions();
-    all.inbox_messages = p.sessions.store.total_messages();
-    all.inbox_bytes = p.sessions.store.total_bytes();
+    all.attached = p.sessions.table.attached_count();
+    all.subscriptions = p.sessions.subscription_index.subscription_count();
+    all.inbox_messages = p.sessions.inbox_store.total_messages();
+    all.inbox_bytes = p.sessions.inbox_store.total_bytes();
     all.retained_messages = p.context.meta.retained_messages;
     all.retained_bytes = p.context.meta.retained_bytes;
     all.bodies = p.items.bodies();
@@ -255,20 +262,20 @@ Statistics Machine::statistics() const {
     all.counters = p.context.meta.counters;
     all.losses = p.context.meta.losses;
     all.queues = p.context.below_level_3() ? p.queues.status(QueueKind::kOperator)
-                                           : p.queue_service.status();
+                                           : p.queue_service.queue_statuses();
     all.outboxes = p.queues.status(QueueKind::kOutbox);
-    all.exchange.held_interests = p.sessions.index.held_interests();
+    all.exchange.held_interests = p.sessions.subscription_index.remote_interest_count();
     all.exchange.asked_interests = p.interests.asked();
     all.exchange.waiting_subscribes = p.interests.waiting();
     all.exchange.fences = p.fences.size();
-    all.parked_work = p.work.parked().size();
+    all.parked_work = p.work_list.parked().size();
     all.streams = p.stream_service.totals();
     all.shadows = p.shadows.totals();
     all.peers = peers();
-    all.memory.sessions = p.sessions.table.sessions_bytes();
-    all.memory.indexes = p.sessions.table.indexes_bytes();
-    all.memory.subscriptions = p.sessions.index.subscriptions_bytes();
-    all.memory.trie = p.sessions.index.trie_bytes();
+    all.memory.sessions = p.sessions.table.session_memory_bytes();
+    all.memory.indexes = p.sessions.table.index_memory_bytes();
+    all.memory.subscriptions = p.sessions.subscription_index.subscription_memory_bytes();
+    all.memory.trie = p.sessions.subscription_index.trie_memory_bytes();
     return all;
 }
 

@@ -22,8 +22,8 @@ bool is_for_stream(const RouteOutput& output) {
 }
 
 trace::Copy copy_for(const RouteOutput& output) {
-    return output.kind == RouteKind::kSink ? steps::sink(output.target)
-                                           : steps::queue(output.target);
+    return output.kind == RouteKind::kSink ? steps::sink_copy(output.target)
+                                           : steps::queue_copy(output.target);
 }
 
 // Most publishes name no holder. The client id of a device begins with its product.
@@ -70,19 +70,19 @@ std::string Publisher::shortage_for(const Publish& command) const {
 }
 
 std::optional<std::string> Publisher::lack(const Publish& command, const Origin& origin) const {
-    if (context_.shortages.any()) {
+    if (context_.shortages.has_any_shortage()) {
         if (const std::string full = shortage_for(command); !full.empty()) {
             return full + " is full";
         }
     }
-    CapacityNeeds needs(context_, retained_);
+    PublishCapacityNeeds needs(context_, retained_);
     if (!context_.layout.owns(command.topic)) {
         if (command.cover == 0 &&
-            (!command.at_home || command.retain || fanout_.is_wanted_by_owner(command.topic))) {
-            needs.add_forwarded(command.topic, command.body, command.client_id);
+            (!command.at_home || command.retain || fanout_.is_wanted_by_prefix_owner(command.topic))) {
+            needs.add_forwarded_publish(command.topic, command.body, command.client_id);
         }
     } else if (command.retain) {
-        retained_.add_need(command.topic, command.body, needs.retained);
+        retained_.add_need(command.topic, command.body, needs.retained_need);
     }
     ByteReader in(command.outputs);
     RouteOutput output;
@@ -96,15 +96,15 @@ std::optional<std::string> Publisher::lack(const Publish& command, const Origin&
         } else if (output.kind == RouteKind::kObservation || output.kind == RouteKind::kShadow) {
             const bool observes = output.kind == RouteKind::kObservation;
             if (!context_.layout.owns(output.target)) {
-                needs.add_forwarded(output.target, output.body, {});
-            } else if (observes ? !keys_.has_backlog_capacity() : !shadows_.has_capacity()) {
+                needs.add_forwarded_publish(output.target, output.body, {});
+            } else if (observes ? !keys_.can_defer_rule_run() : !shadows_.has_output_capacity()) {
                 return observes ? "too much waits for the rules" : "too many ask at once";
             }
         } else if (output.kind < RouteKind::kParked) {
             const std::uint64_t bytes = item_of(output, origin).bytes();
-            needs.add_item(output, bytes);
+            needs.add_queue_or_sink_output(output, bytes);
             if (queues_.forwards(queue_kind(output.kind), output.target)) {
-                needs.add_for_peer(output.target, peer_item_bytes_max(output.target.size(), bytes,
+                needs.add_peer_item(output.target, peer_item_bytes_max(output.target.size(), bytes,
                                                                       origin.client_id.size()));
             }
         }
@@ -123,16 +123,16 @@ ResultCode Publisher::check(const Publish& command, const Origin& origin) const 
     }
     const auto fits = [&] { return lack(command, origin) == ""; };
     const auto fits_by_ways = [&] {
-        return peers_.reserves().lend(claim_of(command, PeerChannelReserves::kPeerChannels), fits);
+        return peers_.reserves().try_lend(claim_of(command, PeerChannelReserves::kPeerChannels), fits);
     };
     // A publish may need either reserve, or both.
     if (cause->empty() || fits_by_ways() ||
-        (!keys_.has_backlog_capacity() &&
-         peers_.reserves().lend(claim_of(command, PeerChannelReserves::kDeferredRuns),
+        (!keys_.can_defer_rule_run() &&
+         peers_.reserves().try_lend(claim_of(command, PeerChannelReserves::kDeferredRuns),
                                 [&] { return fits() || fits_by_ways(); }))) {
         return ResultCode::kOk;
     }
-    steps::refused(context_, command.body, *cause);
+    steps::trace_refused(context_, command.body, *cause);
     return ResultCode::kQuotaExceeded;
 }
 
@@ -155,7 +155,7 @@ void Publisher::keep(const Outgoing& message, bool is_sent) {
     } else {
         ++context_.counters().retained_evicted;
         context_.lose(Loss::kRetainedFull, message.topic, message.qos == 0 ? 0 : 1);
-        steps::dropped(context_, message.body, {}, "not retained: the table is full");
+        steps::trace_dropped(context_, message.body, {}, "not retained: the table is full");
     }
 }
 
@@ -182,11 +182,11 @@ void Publisher::perform_outputs(std::string_view outputs, const Origin& origin) 
             message.first_at = origin.first_at;
             message.replayed = origin.first_at != 0;
             message.holder = origin.holder;
-            steps::note(context_, message.body, steps::Kind::kRepublished, {{}, message.topic});
+            steps::trace_step(context_, message.body, steps::Kind::kRepublished, {{}, message.topic});
             if (context_.layout.owns(message.topic)) {
                 peer_publish(message, false);
             } else {
-                fanout_.forward(message, false);
+                fanout_.forward_to_topic_owner(message, false);
             }
             continue;
         }
@@ -199,7 +199,7 @@ void Publisher::perform_outputs(std::string_view outputs, const Origin& origin) 
             continue;
         }
         if (is_for_stream(output)) {
-            streams_.add_output(output, record_of(output, origin),
+            streams_.add_rule_output(output, record_of(output, origin),
                           origin.checked || context_.may_exceed_limits());
             continue;
         }
@@ -216,7 +216,7 @@ void Publisher::perform_outputs(std::string_view outputs, const Origin& origin) 
             ++(kind == QueueKind::kOutbox ? counters.sink_evicted : counters.queue.evicted);
             context_.lose(kind == QueueKind::kOutbox ? Loss::kOutboxFull : Loss::kQueueFull,
                           output.target);
-            steps::dropped(context_, output.body, copy_for(output), "it is full");
+            steps::trace_dropped(context_, output.body, copy_for(output), "it is full");
             continue;
         }
         // Only queues know a delay: an outbox is read in order.
@@ -238,8 +238,8 @@ void Publisher::peer_publish(const Outgoing& message, bool retain_only) {
 }
 
 ResultCode Publisher::refuse(const Refused& command, StreamId stream) {
-    const Session* session = command.packet_id == 0 ? nullptr : table_.owner(command.epoch, stream);
-    if (session != nullptr && Incoming::holds(*session, command.packet_id)) {
+    const Session* session = command.packet_id == 0 ? nullptr : table_.find_by_connection(command.epoch, stream);
+    if (session != nullptr && IncomingQos2Ids::has_packet_id(*session, command.packet_id)) {
         return ResultCode::kOk;
     }
     // kStale: a gateway withdrew what it had sent.
@@ -261,14 +261,14 @@ ResultCode Publisher::publish(const Publish& command, StreamId stream, Known& kn
     Outgoing message = qos0_message_of(command, context_.now());
     message.from_event = true;  // like all QoS 0 of a client, it makes no event
     if (!deliver(message, command.at_home, code == ResultCode::kOk) && command.outputs.empty()) {
-        steps::unwanted(context_, message.body);
+        steps::trace_no_subscribers(context_, message.body);
     }
     return code;
 }
 
 bool Publisher::deliver(const Outgoing& message, bool at_home, bool may_retain) {
     return at_home && !context_.layout.owns(message.topic)
-               ? fanout_.deliver_at_home(message, message.retain && may_retain)
+               ? fanout_.deliver_spread_topic_in_home_set(message, message.retain && may_retain)
                : fanout_.deliver(message) != 0;
 }
 
@@ -277,7 +277,7 @@ void Publisher::hold_sinks(const Publish& command) {
     ByteReader in(command.outputs);
     for (RouteOutput output; next_route_output(in, output);) {
         if (output.kind == RouteKind::kSink && !CAUSEWAY_BUG(kHomeCallsSinkEarly)) {
-            Outboxes(queues_).await(output.target, context_.layout.owner(command.topic));
+            Outboxes(queues_).make_sink_await_owner(output.target, context_.layout.owner(command.topic));
         }
     }
 }
@@ -285,7 +285,7 @@ void Publisher::hold_sinks(const Publish& command) {
 // A connection that lost its session before a split has met no fence, since it was at home here.
 bool Publisher::admits_foreign(const Publish& command) {
     const bool lost = command.epoch < context_.half.first_epoch &&
-                      context_.split.phase < SplitPhase::kSessions &&
+                      context_.split.phase < SplitPhase::kEraseSessions &&
                       context_.is_ghost(command.client_id) && !table_.has_epoch(command.epoch);
     return (!lost || CAUSEWAY_BUG(kGhostFencesNothing)) &&
            fences_.admit(command.client_id, command.epoch);
@@ -295,15 +295,15 @@ ResultCode Publisher::publish_logged(const Publish& command, StreamId stream, Kn
     Session* session = nullptr;
     if (command.epoch != 0 && !known.admitted) {
         const bool at_home = context_.layout.owns(command.client_id);
-        session = at_home ? table_.owner(command.epoch, stream) : nullptr;
+        session = at_home ? table_.find_by_connection(command.epoch, stream) : nullptr;
         if (at_home ? session == nullptr : !admits_foreign(command)) {
-            steps::refused(context_, command.body, "its connection has lost the session");
+            steps::trace_refused(context_, command.body, "its connection has lost the session");
             return ResultCode::kStale;
         }
         known.admitted = true;
     }
-    if (command.qos == 2 && session != nullptr && Incoming::holds(*session, command.packet_id)) {
-        steps::repeated(context_, command.body);
+    if (command.qos == 2 && session != nullptr && IncomingQos2Ids::has_packet_id(*session, command.packet_id)) {
+        steps::trace_duplicate(context_, command.body);
         context_.repeated = true;
         ByteReader in(CAUSEWAY_BUG(kObserveWhatIsRepeated) ? command.outputs : "");
         for (RouteOutput output; next_route_output(in, output);) {
@@ -328,7 +328,7 @@ ResultCode Publisher::publish_logged(const Publish& command, StreamId stream, Kn
         return publish_covered(command, origin);
     }
     const bool takes_room =
-        !ours || command.retain || !command.outputs.empty() || context_.shortages.any();
+        !ours || command.retain || !command.outputs.empty() || context_.shortages.has_any_shortage();
     const ResultCode checked = takes_room ? check(command, origin) : ResultCode::kOk;
     if (checked != ResultCode::kOk) {
         ++context_.counters().publishes_refused;
@@ -339,7 +339,7 @@ ResultCode Publisher::publish_logged(const Publish& command, StreamId stream, Kn
         incoming_.add_packet_id(*session, command.packet_id);
     }
     ++context_.counters().publishes;
-    steps::note(context_, command.body, steps::Kind::kApplied);
+    steps::trace_step(context_, command.body, steps::Kind::kApplied);
     Outgoing message;
     message.topic = command.topic;
     message.body = command.body;
@@ -354,10 +354,10 @@ ResultCode Publisher::publish_logged(const Publish& command, StreamId stream, Kn
     if (ours && command.retain) {  // [MQTT-3.3.1-8]
         retained_.put(message, (!command.outputs_only || command.qos0.live) && reaches_all());
     } else if (!ours && !command.at_home && (command.retain || !command.outputs_only)) {
-        fanout_.forward(message, command.outputs_only);
+        fanout_.forward_to_topic_owner(message, command.outputs_only);
     }
     if (!command.outputs.empty()) {
-        if (!ours && command.at_home && !context_.spread.spread.covers(command.topic)) {
+        if (!ours && command.at_home && !context_.spread.spread_prefixes.covers(command.topic)) {
             hold_sinks(command);
         }
         perform_outputs(command.outputs, origin);
@@ -379,7 +379,7 @@ ResultCode Publisher::reject(Publish command, const Origin& origin) {
     if (const ResultCode room = check(command, origin); room != ResultCode::kOk) {
         return room;
     }
-    steps::refused(context_, command.body, "a rule has rejected it");
+    steps::trace_refused(context_, command.body, "a rule has rejected it");
     perform_outputs(command.outputs, origin);
     return ResultCode::kRejected;
 }
@@ -415,8 +415,8 @@ ResultCode Publisher::publish_covered(const Publish& command, const Origin& orig
     encode(CommandHeader{}, part, held);
     const GroupId owner = context_.layout.owner(command.key());
     if (code == ResultCode::kOk && !covering_.has_capacity(owner, held.size()) &&
-        !peers_.reserves().lend(claim_of(part, PeerChannelReserves::kCovers), [] { return true; })) {
-        steps::refused(context_, command.body, "its set has no leader, and the partner is full");
+        !peers_.reserves().try_lend(claim_of(part, PeerChannelReserves::kCovers), [] { return true; })) {
+        steps::trace_refused(context_, command.body, "its set has no leader, and the partner is full");
         code = ResultCode::kQuotaExceeded;
     }
     if (code != ResultCode::kOk) {
@@ -424,9 +424,9 @@ ResultCode Publisher::publish_covered(const Publish& command, const Origin& orig
         return code;
     }
     ++context_.counters().publishes;
-    steps::note(context_, command.body, steps::Kind::kApplied, {}, "by the partner of its set");
-    covering_.hold(command.cover, owner, held);
-    steps::forwarded(context_, command.body, owner);
+    steps::trace_step(context_, command.body, steps::Kind::kApplied, {}, "by the partner of its set");
+    covering_.hold_command(command.cover, owner, held);
+    steps::trace_forwarded(context_, command.body, owner);
     perform_outputs(served, origin);
     return ResultCode::kOk;
 }
@@ -443,7 +443,7 @@ void Publisher::publish_held(const Publish& command) {
         keep(message, !expired);  // Even one that is over has replaced the one before.
     } else if (message.retain && expired) {
         message.groups_served = true;
-        fanout_.forward(message, true);
+        fanout_.forward_to_topic_owner(message, true);
     }
     perform_outputs(command.outputs,
                     {command.topic, command.client_id, message.expires_at, true, command.body, 0, command.holder});
@@ -451,14 +451,14 @@ void Publisher::publish_held(const Publish& command) {
         --context_.counters().peer.done;
         ++context_.counters().peer.expired;
         context_.note_expiry(Expiry::kMessage, command.topic);
-        steps::note(context_, command.body, steps::Kind::kExpired, {}, "while its set was away");
+        steps::trace_step(context_, command.body, steps::Kind::kExpired, {}, "while its set was away");
     } else if (!deliver(message, !ours) && command.outputs.empty()) {
-        steps::unwanted(context_, message.body);
+        steps::trace_no_subscribers(context_, message.body);
     }
 }
 
 void Publisher::tell_unwanted(const Outgoing& message) {
-    steps::unwanted(context_, message.body);
+    steps::trace_no_subscribers(context_, message.body);
     if (context_.wants(EventKind::kMessageDropped)) {
         Event event;
         event.kind = EventKind::kMessageDropped;
@@ -509,11 +509,11 @@ void Publisher::publish_will(std::string record) {
     const SharedBytes* entry = std::exchange(context_.entry, &shared);
     if (context_.layout.owns(message.topic)) {
         peer_publish(message, false);
-    } else if (context_.spread.spread.covers(message.topic)) {
-        fanout_.deliver_at_home(message, message.retain);
+    } else if (context_.spread.spread_prefixes.covers(message.topic)) {
+        fanout_.deliver_spread_topic_in_home_set(message, message.retain);
     } else {
         message.will = true;
-        fanout_.forward(message, false);
+        fanout_.forward_to_topic_owner(message, false);
     }
     context_.entry = entry;
 }
@@ -526,7 +526,7 @@ void Publisher::replay_will_of_level_0(const SharedBytes& record, std::string_vi
     const bool ours = context_.layout.owns(message.topic);
     const SharedBytes* entry = std::exchange(context_.entry, &record);
     if (!ours) {
-        fanout_.forward(message, false);
+        fanout_.forward_to_topic_owner(message, false);
     } else if (message.retain) {
         keep(message);
     }
@@ -546,12 +546,12 @@ ResultCode Publisher::announce(const Announce& command) {
     }
     const std::string key = key_of(Table::kAnnounced);
     std::string row;
-    if (AnnouncedRow last;
-        context_.kv.get(key, row) && decode(row, last) && command.number <= last.number) {
+    if (LastAlarmAnnouncementRow last;
+        context_.kv.get(key, row) && decode(row, last) && command.number <= last.announcement_number) {
         return ResultCode::kStale;
     }
     row.clear();
-    encode(AnnouncedRow{command.number}, row);
+    encode(LastAlarmAnnouncementRow{command.number}, row);
     context_.kv.put(key, row);
     Event event;
     event.kind = command.cleared ? EventKind::kAlarmCleared : EventKind::kAlarmRaised;
@@ -573,7 +573,7 @@ ResultCode Publisher::self_publish(const SelfPublish& command) {
     }
     queues_.remove(*queue, command.n, item);
     context_.spend(item.bytes() / 256);
-    peers_.reserves().repay(item.bytes());
+    peers_.reserves().repay_for_item_seen_by_rules(item.bytes());
     ++context_.counters().self_done;
     if (!item.event.empty()) {
         const auto perform = [&] { perform_event_outputs(command.outputs, item); };
@@ -584,7 +584,7 @@ ResultCode Publisher::self_publish(const SelfPublish& command) {
         }
         if (is_original(item.event) ||
             (!context_.below_level_21() && keyed::is_deferred_run(item.event))) {
-            shortages_.note_outputs(item.event, command);
+            shortages_.note_full_rule_targets(item.event, command);
         }
         return ResultCode::kOk;
     }

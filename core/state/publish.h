@@ -18,7 +18,7 @@
 #include "core/state/shadow/service.h"
 #include "core/state/shortages.h"
 #include "core/state/table/context.h"
-#include "core/state/table/covering.h"
+#include "core/state/table/hinted_handoff_holder.h"
 #include "core/state/table/peers.h"
 #include "core/state/table/queues.h"
 
@@ -33,12 +33,12 @@ public:
         Fences& fences;
         Retained& retained;
         SessionTable& table;
-        Incoming& incoming;
-        Sharing& sharing;
+        IncomingQos2Ids& incoming;
+        SharedSubscriptions& sharing;
         Fanout& fanout;
         KeyedState& keys;
         StreamService& streams;
-        Covering& covering;
+        HintedHandoffHolder& covering;
         ShadowService& shadows;
         Shortages& shortages;
     };
@@ -133,12 +133,12 @@ private:
     Fences& fences_;
     Retained& retained_;
     SessionTable& table_;
-    Incoming& incoming_;
-    Sharing& sharing_;
+    IncomingQos2Ids& incoming_;
+    SharedSubscriptions& sharing_;
     Fanout& fanout_;
     KeyedState& keys_;
     StreamService& streams_;
-    Covering& covering_;
+    HintedHandoffHolder& covering_;
     ShadowService& shadows_;
     Shortages& shortages_;
 };

@@ -58,13 +58,16 @@ void Records::enter(std::string_view key, const Held& held, std::uint64_t bytes)
     if (context_.below_level_21()) {
         return;
     }
-    totals_.first_owned = totals_.first_owned != 0 ? totals_.first_owned : totals_.next_revision;
-    const bool was_entered = held.revision >= totals_.first_owned;
+    totals_.first_revision_in_ledger = totals_.first_revision_in_ledger != 0
+                                           ? totals_.first_revision_in_ledger
+                                           : totals_.next_revision;
+    const bool was_entered = held.revision >= totals_.first_revision_in_ledger;
     if (!product_in(key).empty() && (was_entered || bytes != 0)) {
-        Ledger& ledger = context_.ledger;
-        Account& account = ledger.open(key);
-        ledger.enter(account, Budget::kDevices, {was_entered ? 1U : 0U, bytes != 0 ? 1U : 0U});
-        ledger.enter(account, Budget::kDeviceBytes,
+        UsageLedger& ledger = context_.ledger;
+        TenantAccount& account = ledger.open_account(key);
+        ledger.record_change(account, Budget::kDevices,
+                             {was_entered ? 1U : 0U, bytes != 0 ? 1U : 0U});
+        ledger.record_change(account, Budget::kDeviceBytes,
                      {was_entered ? record_bytes(key, held.value) : 0, bytes});
     }
 }
@@ -90,11 +93,13 @@ ResultCode Records::put(const RecordPut& command, std::string& detail) {
     const bool fresh = held.revision == 0;
     const std::uint64_t freed = fresh ? 0 : record_bytes(command.key, held.value);
     const std::uint64_t bytes = totals_.bytes - freed + record_bytes(command.key, command.value);
-    const Account& account = context_.ledger.find(product_in(command.key));
+    const TenantAccount& account = context_.ledger.find_account(product_in(command.key));
     const bool new_device = fresh && !is_client_id_record(command.key);
-    if ((new_device && !admits(context_, {Budget::kDevices, totals_.count, account}, 1)) ||
-        (bytes > totals_.bytes && !admits(context_, {Budget::kDeviceBytes, totals_.bytes, account},
-                                          bytes - totals_.bytes))) {
+    if ((new_device &&
+         !is_within_share_and_quota(context_, {Budget::kDevices, totals_.count, account}, 1)) ||
+        (bytes > totals_.bytes &&
+         !is_within_share_and_quota(context_, {Budget::kDeviceBytes, totals_.bytes, account},
+                                    bytes - totals_.bytes))) {
         return ResultCode::kQuotaExceeded;
     }
     enter(command.key, held, record_bytes(command.key, command.value));
@@ -132,7 +137,7 @@ void Records::remove(std::string_view key, const Held& held) {
     dirty_ = true;
     context_.kv.erase(key_of(Table::kRecord, key));
     const std::string seen_key = key_of(Table::kLastSeen, key);
-    if (LastSeenRow seen; get_row(context_.kv, seen_key, seen)) {
+    if (DeviceLastSeenRow seen; get_row(context_.kv, seen_key, seen)) {
         context_.kv.erase(seen_key);
     }
 }
@@ -151,21 +156,21 @@ ResultCode Records::note_seen(const DevicesSeen& command) {
             (context_.date() - std::min(context_.date(), device.age_ms)) / 1000;
         const std::string key = key_of(Table::kLastSeen, device.key);
         // A row proves that the record is there, which then need not be read.
-        LastSeenRow seen;
+        DeviceLastSeenRow seen;
         const bool exists = get_row(context_.kv, key, seen) || find(device.key).revision != 0;
         // A date that lies ahead is that of a clock which was put back since.
         const bool lies_ahead = !context_.below_level_22() && seen.at_s > context_.date() / 1000;
         if (exists && (at_s > seen.at_s || lies_ahead)) {
-            put_row(context_.kv, key, LastSeenRow{at_s});
+            put_row(context_.kv, key, DeviceLastSeenRow{at_s});
         }
     }
     return code;
 }
 
 bool Records::erase_ghosts(std::string& cursor) {
-    return erase_orphans_of(context_, Table::kRecord, 1, cursor, [this](std::string_view key) {
-        remove(key.substr(1), find(key.substr(1)));
-    });
+    return erase_rows_moved_by_split(
+        context_, Table::kRecord, 1, cursor,
+        [this](std::string_view key) { remove(key.substr(1), find(key.substr(1))); });
 }
 
 void Records::skip_revisions(std::uint64_t count) {
@@ -219,7 +224,7 @@ void Records::read_last_seen(shadow::SearchSlice& slice) const {
         while (device->record.key < key.substr(1)) {
             ++device;
         }
-        if (LastSeenRow seen; device->record.key == key.substr(1) && read_row(value, seen)) {
+        if (DeviceLastSeenRow seen; device->record.key == key.substr(1) && read_row(value, seen)) {
             device->last_seen_s = seen.at_s;
         }
         return true;

@@ -9,8 +9,8 @@ namespace causeway::state {
 namespace {
 
 // Row keys are reused in a ring, because these rows are written when the disk is nearly full.
-std::string key_of_refusal(std::uint64_t n) {
-    return key_of(Table::kRefused, n % RefusedPublishes::kRememberedMax);
+std::string key_of_refusal(std::uint64_t refusal_number) {
+    return key_of(Table::kRefused, refusal_number % RefusedPublishes::kRememberedMax);
 }
 
 }  // namespace
@@ -19,134 +19,151 @@ bool RefusedPublishes::load() {
     bool ok = true;
     const std::string prefix = key_of(Table::kRefused);
     context_.kv.scan(prefix, after_prefix(prefix), [&](std::string_view, std::string_view value) {
-        RefusedRow row;
-        ok = decode(value, row) && !rows_.contains(row.n) &&
-             !by_identity_.contains(identity_of(row));
+        RefusedPublishRow row;
+        ok = decode(value, row) && !rows_by_refusal_number_.contains(row.refusal_number) &&
+             !refusal_number_by_publish_.contains(identity_of(row));
         add_to_indexes(row);
         return ok;
     });
     return ok;
 }
 
-bool RefusedPublishes::is_overtaken(const PublishMark& mark) const {
-    const auto is_passed = [this](const Identities::value_type& refusal) {
+bool RefusedPublishes::is_retry_after_later_publish(const PublishMark& mark) const {
+    const auto is_passed = [this](const RefusalNumberByPublish::value_type& refusal) {
         const std::uint64_t flow = std::get<2>(refusal.first);
-        const auto passed = overtaken_.lower_bound(Place{flow, refusal.second});
-        return passed != overtaken_.end() && passed->first == flow;
+        const auto passed = refusals_followed_by_acceptance_.lower_bound(
+            FlowHashAndRefusalNumber{flow, refusal.second});
+        return passed != refusals_followed_by_acceptance_.end() && passed->first == flow;
     };
     return mark.resent &&
-           std::any_of(by_identity_.lower_bound({mark.packet, mark.content, 0}),
-                       by_identity_.upper_bound({mark.packet, mark.content, ~std::uint64_t{0}}),
+           std::any_of(refusal_number_by_publish_.lower_bound({mark.packet, mark.content, 0}),
+                       refusal_number_by_publish_.upper_bound(
+                           {mark.packet, mark.content, ~std::uint64_t{0}}),
                        is_passed);
 }
 
-auto RefusedPublishes::first_of(std::uint64_t packet) const -> Identities::const_iterator {
-    const auto at = by_identity_.lower_bound({packet, 0, 0});
-    return at != by_identity_.end() && std::get<0>(at->first) == packet ? at : by_identity_.end();
+auto RefusedPublishes::find_by_client_and_packet_id(std::uint64_t client_and_packet_id_hash) const
+    -> RefusalNumberByPublish::const_iterator {
+    const auto at = refusal_number_by_publish_.lower_bound({client_and_packet_id_hash, 0, 0});
+    return at != refusal_number_by_publish_.end() &&
+                   std::get<0>(at->first) == client_and_packet_id_hash
+               ? at
+               : refusal_number_by_publish_.end();
 }
 
 void RefusedPublishes::on_refused(const PublishMark& mark) {
-    if (mark.packet == 0 || context_.below_level_3() || is_overtaken(mark)) {
+    if (mark.packet == 0 || context_.below_level_3() || is_retry_after_later_publish(mark)) {
         return;
     }
-    forget_packet(mark.packet);
-    append({mark.packet, mark.flow, mark.content, false});
+    forget_by_client_and_packet_id(mark.packet);
+    append_refusal({mark.packet, mark.flow, mark.content, false});
 }
 
-void RefusedPublishes::append(const RefusalMark& mark) {
-    const std::uint64_t n = rows_.empty() ? 0 : rows_.rbegin()->first + 1;
-    if (!rows_.empty() && rows_.begin()->first + kRememberedMax <= n) {
-        forget(rows_.begin()->first);
+void RefusedPublishes::append_refusal(const RefusalMark& mark) {
+    const std::uint64_t refusal_number =
+        rows_by_refusal_number_.empty() ? 0 : rows_by_refusal_number_.rbegin()->first + 1;
+    if (!rows_by_refusal_number_.empty() &&
+        rows_by_refusal_number_.begin()->first + kRememberedMax <= refusal_number) {
+        forget_refusal(rows_by_refusal_number_.begin()->first);
     }
-    write(RefusedRow{n, mark.packet, mark.flow, mark.content, mark.overtaken});
+    store_row(
+        RefusedPublishRow{refusal_number, mark.packet, mark.flow, mark.content, mark.overtaken});
 }
 
-std::vector<RefusalMark> RefusedPublishes::newest(std::size_t count) const {
+std::vector<RefusalMark> RefusedPublishes::newest_refusals(std::size_t count) const {
     std::vector<RefusalMark> marks;
-    for (auto at = rows_.rbegin(); at != rows_.rend() && marks.size() < count; ++at) {
-        const RefusedRow& row = at->second;
-        marks.push_back({row.packet, row.flow, row.content, row.overtaken});
+    for (auto at = rows_by_refusal_number_.rbegin();
+         at != rows_by_refusal_number_.rend() && marks.size() < count; ++at) {
+        const RefusedPublishRow& row = at->second;
+        marks.push_back({row.client_and_packet_id_hash, row.connection_topic_qos_hash,
+                         row.content_hash, row.overtaken});
     }
     std::ranges::reverse(marks);
     return marks;
 }
 
-std::vector<RefusalMark> RefusedPublishes::overtaken_by(const Publish& publish,
-                                                        std::size_t count) const {
+std::vector<RefusalMark> RefusedPublishes::earlier_refusals_in_flow_of(const Publish& publish,
+                                                                       std::size_t count) const {
     const PublishMark own = mark_of(publish);
     std::vector<RefusalMark> marks;
-    auto at = by_flow_.lower_bound({own.flow, ~std::uint64_t{0}});
-    while (marks.size() < count && at != by_flow_.begin() && (--at)->first == own.flow &&
-           !overtaken_.contains(*at)) {
-        if (const RefusedRow& row = rows_.at(at->second); row.packet != own.packet) {
-            marks.push_back({row.packet, row.flow, row.content, true});
+    auto at = refusals_in_flow_order_.lower_bound({own.flow, ~std::uint64_t{0}});
+    while (marks.size() < count && at != refusals_in_flow_order_.begin() &&
+           (--at)->first == own.flow && !refusals_followed_by_acceptance_.contains(*at)) {
+        if (const RefusedPublishRow& row = rows_by_refusal_number_.at(at->second);
+            row.client_and_packet_id_hash != own.packet) {
+            marks.push_back({row.client_and_packet_id_hash, row.connection_topic_qos_hash,
+                             row.content_hash, true});
         }
     }
     std::ranges::reverse(marks);
     return marks;
 }
 
-void RefusedPublishes::adopt(const RefusalMark& mark) {
+void RefusedPublishes::add_refusal_from_other_set(const RefusalMark& mark) {
     const auto known = context_.below_level_21()
-                           ? first_of(mark.packet)
-                           : std::as_const(by_identity_).find(identity_of(mark));
-    if (known == by_identity_.cend()) {
-        append(mark);
-    } else if (RefusedRow row = rows_.at(known->second);
-               row.flow == mark.flow && mark.overtaken && !std::exchange(row.overtaken, true)) {
-        write(row);  // It came with an earlier try of the owner.
+                           ? find_by_client_and_packet_id(mark.packet)
+                           : std::as_const(refusal_number_by_publish_)
+                                 .find(PublishIdentity{mark.packet, mark.content, mark.flow});
+    if (known == refusal_number_by_publish_.cend()) {
+        append_refusal(mark);
+    } else if (RefusedPublishRow row = rows_by_refusal_number_.at(known->second);
+               row.connection_topic_qos_hash == mark.flow && mark.overtaken &&
+               !std::exchange(row.overtaken, true)) {
+        store_row(row);  // The owner had sent this refusal before.
     }
 }
 
 void RefusedPublishes::on_accepted(const Publish& publish) {
     if (publish.packet_id != 0) {
-        forget_packet(packet_of(publish));
-        overtake_before({flow_of(publish), ~std::uint64_t{0}});
+        forget_by_client_and_packet_id(packet_of(publish));
+        mark_last_refusal_as_overtaken({flow_of(publish), ~std::uint64_t{0}});
     }
 }
 
-void RefusedPublishes::overtake_before(const Place& place) {
-    auto before = by_flow_.lower_bound(place);
-    if (before == by_flow_.begin() || (--before)->first != place.first) {
+void RefusedPublishes::mark_last_refusal_as_overtaken(const FlowHashAndRefusalNumber& position) {
+    auto before = refusals_in_flow_order_.lower_bound(position);
+    if (before == refusals_in_flow_order_.begin() || (--before)->first != position.first) {
         return;
     }
-    RefusedRow row = rows_.at(before->second);
+    RefusedPublishRow row = rows_by_refusal_number_.at(before->second);
     if (!std::exchange(row.overtaken, true)) {
-        write(row);
+        store_row(row);
     }
 }
 
-void RefusedPublishes::add_to_indexes(const RefusedRow& row) {
-    rows_[row.n] = row;
-    by_identity_[identity_of(row)] = row.n;
-    by_flow_.emplace(row.flow, row.n);
+void RefusedPublishes::add_to_indexes(const RefusedPublishRow& row) {
+    rows_by_refusal_number_[row.refusal_number] = row;
+    refusal_number_by_publish_[identity_of(row)] = row.refusal_number;
+    refusals_in_flow_order_.emplace(row.connection_topic_qos_hash, row.refusal_number);
     if (row.overtaken) {
-        overtaken_.emplace(row.flow, row.n);
+        refusals_followed_by_acceptance_.emplace(row.connection_topic_qos_hash, row.refusal_number);
     }
 }
 
-void RefusedPublishes::write(const RefusedRow& row) {
+void RefusedPublishes::store_row(const RefusedPublishRow& row) {
     add_to_indexes(row);
     std::string value;
     encode(row, value);
-    context_.kv.put(key_of_refusal(row.n), value);
+    context_.kv.put(key_of_refusal(row.refusal_number), value);
 }
 
-void RefusedPublishes::forget_packet(std::uint64_t packet) {
-    for (auto at = first_of(packet); at != by_identity_.cend(); at = first_of(packet)) {
-        forget(at->second);
+void RefusedPublishes::forget_by_client_and_packet_id(std::uint64_t client_and_packet_id_hash) {
+    for (auto at = find_by_client_and_packet_id(client_and_packet_id_hash);
+         at != refusal_number_by_publish_.cend();
+         at = find_by_client_and_packet_id(client_and_packet_id_hash)) {
+        forget_refusal(at->second);
     }
 }
 
-void RefusedPublishes::forget(std::uint64_t n) {
-    const RefusedRow& row = rows_.at(n);
-    const Place place{row.flow, n};
-    by_identity_.erase(identity_of(row));
-    rows_.erase(n);
-    by_flow_.erase(place);
-    context_.kv.erase(key_of_refusal(n));
-    if (overtaken_.erase(place) != 0) {
-        overtake_before(place);
+void RefusedPublishes::forget_refusal(std::uint64_t refusal_number) {
+    const RefusedPublishRow& row = rows_by_refusal_number_.at(refusal_number);
+    const FlowHashAndRefusalNumber position{row.connection_topic_qos_hash, refusal_number};
+    refusal_number_by_publish_.erase(identity_of(row));
+    rows_by_refusal_number_.erase(refusal_number);
+    refusals_in_flow_order_.erase(position);
+    context_.kv.erase(key_of_refusal(refusal_number));
+    if (refusals_followed_by_acceptance_.erase(position) != 0) {
+        mark_last_refusal_as_overtaken(position);
     }
 }
 

@@ -3,9 +3,10 @@
 // QoS was accepted meanwhile, the repeat is taken. Otherwise it has been overtaken, and gets the
 // refusal that was lost (docs/decisions/0005).
 //
-// A refusal is overtaken when it, or a later one of its flow, has `overtaken` set, so that every
-// step writes few rows. It is forgotten when its packet id is used again, or after kRememberedMax
-// others. In memory and in the table. Apply thread only.
+// A flow is the publishes of one connection, topic and QoS. An accepted publish sets `overtaken`
+// only in its flow's last refusal, and the earlier ones count as overtaken too, so few rows are
+// written. It is forgotten when its packet id is used again, or after kRememberedMax others. In
+// memory and in the table. Apply thread only.
 #pragma once
 
 #include <cstdint>
@@ -28,43 +29,48 @@ public:
     explicit RefusedPublishes(Context& context) : context_(context) {}
     bool load();
 
-    [[nodiscard]] bool empty() const { return rows_.empty(); }
+    [[nodiscard]] bool empty() const { return rows_by_refusal_number_.empty(); }
     // Returns whether the publish repeats a refused one, and a later one was accepted meanwhile.
-    [[nodiscard]] bool is_overtaken(const PublishMark& mark) const;
+    [[nodiscard]] bool is_retry_after_later_publish(const PublishMark& mark) const;
     void on_refused(const PublishMark& mark);
     void on_accepted(const Publish& publish);
 
     // Returns the newest `count` refusals, the oldest of them first.
-    [[nodiscard]] std::vector<RefusalMark> newest(std::size_t count) const;
-    // Returns the newest refusals that on_accepted() will newly overtake, marked as overtaken.
-    [[nodiscard]] std::vector<RefusalMark> overtaken_by(const Publish& publish,
-                                                        std::size_t count) const;
+    [[nodiscard]] std::vector<RefusalMark> newest_refusals(std::size_t count) const;
+    // Returns the newest refusals of the publish's connection, topic and QoS that no accepted
+    // publish has followed yet, each with `overtaken` set.
+    [[nodiscard]] std::vector<RefusalMark> earlier_refusals_in_flow_of(const Publish& publish,
+                                                                       std::size_t count) const;
     // Remembers another set's refusal. One with the same packet id stays beside it, since nothing
     // tells which of the two the client sent last.
-    void adopt(const RefusalMark& mark);
+    void add_refusal_from_other_set(const RefusalMark& mark);
 
 private:
-    using Place = std::pair<std::uint64_t, std::uint64_t>;  // flow, n
+    // This pair sorts the refusals by connection, topic and QoS, and then from oldest to newest.
+    using FlowHashAndRefusalNumber = std::pair<std::uint64_t, std::uint64_t>;
     // A refused publish is identified by the hashes of its packet id, content and flow.
-    using Identity = std::tuple<std::uint64_t, std::uint64_t, std::uint64_t>;
-    using Identities = absl::btree_map<Identity, std::uint64_t>;
+    using PublishIdentity = std::tuple<std::uint64_t, std::uint64_t, std::uint64_t>;
+    using RefusalNumberByPublish = absl::btree_map<PublishIdentity, std::uint64_t>;
 
-    static Identity identity_of(const auto& row) { return {row.packet, row.content, row.flow}; }
+    static PublishIdentity identity_of(const RefusedPublishRow& row) {
+        return {row.client_and_packet_id_hash, row.content_hash, row.connection_topic_qos_hash};
+    }
     // Returns the first refusal with this packet id, or the end.
-    [[nodiscard]] Identities::const_iterator first_of(std::uint64_t packet) const;
+    [[nodiscard]] RefusalNumberByPublish::const_iterator find_by_client_and_packet_id(
+        std::uint64_t client_and_packet_id_hash) const;
 
-    void append(const RefusalMark& mark);
-    void add_to_indexes(const RefusedRow& row);
-    void write(const RefusedRow& row);
-    void forget_packet(std::uint64_t packet);
-    void forget(std::uint64_t n);
-    void overtake_before(const Place& place);
+    void append_refusal(const RefusalMark& mark);
+    void add_to_indexes(const RefusedPublishRow& row);
+    void store_row(const RefusedPublishRow& row);
+    void forget_by_client_and_packet_id(std::uint64_t client_and_packet_id_hash);
+    void forget_refusal(std::uint64_t refusal_number);
+    void mark_last_refusal_as_overtaken(const FlowHashAndRefusalNumber& position);
 
     Context& context_;
-    absl::btree_map<std::uint64_t, RefusedRow> rows_;  // by n
-    Identities by_identity_;                           // n
-    absl::btree_set<Place> by_flow_;
-    absl::btree_set<Place> overtaken_;
+    absl::btree_map<std::uint64_t, RefusedPublishRow> rows_by_refusal_number_;
+    RefusalNumberByPublish refusal_number_by_publish_;
+    absl::btree_set<FlowHashAndRefusalNumber> refusals_in_flow_order_;
+    absl::btree_set<FlowHashAndRefusalNumber> refusals_followed_by_acceptance_;
 };
 
 }  // namespace causeway::state

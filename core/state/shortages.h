@@ -24,29 +24,29 @@ namespace causeway::state {
 class Shortages {
 public:
     struct Uses {
-        Peers& peers;
+        Peers& peer_channels;
         const Queues& queues;
         const StreamService& streams;
-        SessionTable& table;
-        const InboxStore& inboxes;
-        const Overflow& overflow;
-        const Users& users;
-        Groups& groups;
+        SessionTable& session_table;
+        const InboxStore& inbox_store;
+        const InboxOverflow& inbox_overflow;
+        const SessionUsers& session_users;
+        Groups& subscription_groups;
         Fanout& fanout;
-        const Retained& retained;
+        const Retained& retained_messages;
     };
     Shortages(Context& context, const Uses& uses)
-        : context_(context), row_(context.shortages), uses_(uses) {}
+        : context_(context), shortage_row_(context.shortages), uses_(uses) {}
 
     // Returns false if the row is damaged.
     bool load();
     void receive_shortage(GroupId set, std::string_view bytes);
-    // Call before another set's split mark is applied. The tenants and members that the parent
-    // refuses then count as refused by the child too, until the child sends its own notice.
-    void copy_to_child(GroupId parent, GroupId child);
+    // Call before another set's split mark is applied. The tenants, devices and streams that the
+    // parent refuses then count as refused by the child too, until the child sends its own notice.
+    void copy_shortage_to_child(GroupId parent, GroupId child);
     // Notes which outputs of this deferred rule run have full targets. The targets of a parked
     // original (core/queue/parking.h) are noted without a rule, and hold up redrives.
-    void note_outputs(std::string_view recall, const SelfPublish& command);
+    void note_full_rule_targets(std::string_view deferred_run, const SelfPublish& command);
     // Finds out what is full now, and tells the other sets if that has changed.
     void end_entry();
     // Forgets the notices that this set received and sent. A recovery may have lost some.
@@ -59,19 +59,19 @@ public:
                                                std::uint64_t rule_version) const;
 
 private:
-    [[nodiscard]] const Shortage& shortage_of_owner(std::string_view key) const;
-    [[nodiscard]] bool has_capacity(RouteKind kind, std::string_view name) const;
-    [[nodiscard]] FullInbox describe_inbox(const Session& session) const;
+    [[nodiscard]] const Shortage& shortage_of_set_owning(std::string_view key) const;
+    [[nodiscard]] bool target_has_capacity(RouteKind kind, std::string_view name) const;
+    [[nodiscard]] FullInbox describe_full_inbox(const Session& session) const;
     void update_full_inboxes();
     void list_slow_readers();
-    void update_full_shares();
-    void refill_reserves();
-    void store();
+    void update_exhausted_tenant_shares();
+    void refill_peer_channel_reserves();
+    void store_row();
 
     Context& context_;
-    ShortageRow& row_;
+    ShortageRow& shortage_row_;
     Uses uses_;
-    bool changed_ = false;  // in the current entry
+    bool own_shortage_changed_ = false;
 };
 
 }  // namespace causeway::state

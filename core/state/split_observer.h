@@ -19,8 +19,8 @@ namespace causeway::state {
 class SplitObserver {
 public:
     struct Uses {
-        WorkList& work;
-        Peers& peers;
+        WorkList& work_list;
+        Peers& peer_channels;
         Interests& interests;
         SessionParts& sessions;
         StreamService& stream_service;
@@ -29,12 +29,13 @@ public:
 
     // These two functions apply the peer items kSplit and kSplitReady.
     void receive_split_mark(GroupId parent, GroupId child);
-    void receive_split_ready(GroupId from);
+    void receive_split_interests_complete(GroupId from);
     // Notes what a half has applied. Returns how far the peer channel to the parent is then
-    // acknowledged. Precondition: is_observed_half() is true of that half.
-    [[nodiscard]] std::uint64_t acknowledged(const PeerAcked& command);
-    [[nodiscard]] bool is_observed_half(GroupId set) const {
-        return row_.stage == SplitStage::kWitness && (set == row_.parent || set == row_.child);
+    // acknowledged. Precondition: is_half_of_observed_split() is true of that half.
+    [[nodiscard]] std::uint64_t on_split_half_acknowledged(const PeerAcked& command);
+    [[nodiscard]] bool is_half_of_observed_split(GroupId set) const {
+        return split_row_.stage == SplitStage::kObserver &&
+               (set == split_row_.parent || set == split_row_.child);
     }
 
     [[nodiscard]] bool has_work() const;
@@ -42,7 +43,7 @@ public:
 
 private:
     Context& context_;
-    SplitRow& row_ = context_.split;
+    SplitRow& split_row_ = context_.split;
     Uses uses_;
 };
 

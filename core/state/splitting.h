@@ -27,16 +27,16 @@ namespace causeway::state {
 class Splitting {
 public:
     struct Uses {
-        Streams& streams;
-        WorkList& work;
-        Peers& peers;
+        Streams& command_channels;
+        WorkList& work_list;
+        Peers& peer_channels;
         Interests& interests;
         SessionParts& sessions;
         Queues& queues;
         QueueService& queue_service;
-        KeyedState& keys;
+        KeyedState& keyed_state;
         StreamService& stream_service;
-        Retained& retained;
+        Retained& retained_messages;
         Records& records;
         ShadowService& shadows;
     };
@@ -47,20 +47,20 @@ public:
     void flush();
     [[nodiscard]] SplitStatus status() const;
 
-    [[nodiscard]] bool is_mirror() const { return mirror_.child.value() != 0; }
+    [[nodiscard]] bool is_mirror() const { return mirror_row_.child.value() != 0; }
     // Returns true if `index` is the parent's next entry, which this mirror must then apply.
-    [[nodiscard]] bool advance_mirror(Index index);
+    [[nodiscard]] bool try_advance_mirror_to(Index index);
 
     // Applies a Split command. `index` is that of the current entry, in this set's own log.
     ResultCode apply(const Split& command, Index index);
     // Returns true if the set has divided, and the parts must end the entry once more.
     bool end_entry(Index index);
 
-    ResultCode on_channel_crossed(StreamId stream);
+    ResultCode on_gateway_switched_layout(StreamId stream);
     // Call before each item from another set. Sets Half::for_both.
     void before_peer_item(GroupId from, PeerItemKind kind);
     // Returns the number up to which this set confirms the peer's items as applied.
-    [[nodiscard]] std::uint64_t confirmed_upto(const Peer& peer) const;
+    [[nodiscard]] std::uint64_t last_peer_item_to_acknowledge(const Peer& peer) const;
 
     [[nodiscard]] bool has_work() const;
     [[nodiscard]] SetMs next_timer() const;
@@ -69,24 +69,24 @@ public:
     // Divides the parent or its mirror at once, in its current state. broken_split.h uses it.
     void divide_now(GroupId parent, GroupId child, Index index);
     // Makes a half send its interests at once, and go on to erase its orphaned rows.
-    void stop_waiting();
+    void skip_waiting_phases();
 
 private:
-    void set_half();
-    void divide(Index index);
-    void reset_counters();
-    void divide_groups();
+    void update_half_in_context();
+    void divide_set(Index index);
+    void reset_child_counters();
+    void divide_shared_subscriptions();
     // Does one slice of the current SplitPhase, and returns true if that phase is over.
     bool run_phase_slice();
-    bool walk_sessions(bool orphans);
+    bool erase_or_announce_sessions_slice(bool orphans);
     void end_phase();
 
     Context& context_;
-    SplitRow& row_ = context_.split;
+    SplitRow& split_row_ = context_.split;
     Uses uses_;
-    SplitRow stored_;
-    MirrorRow mirror_;
-    bool divides_ = false;  // the set divides at the end of the current entry
+    SplitRow flushed_split_row_;
+    MirrorRow mirror_row_;
+    bool divides_at_entry_end_ = false;
 };
 
 }  // namespace causeway::state

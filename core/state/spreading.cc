@@ -13,7 +13,7 @@ namespace causeway::state {
 namespace {
 
 // One step gives hints to at most this many sessions and subscriptions.
-constexpr std::uint64_t kHintSlice = 1'024;
+constexpr std::uint64_t kHintSliceItems = 1'024;
 // The prefix's owner sends at most this many of its refused publishes to another set.
 constexpr std::size_t kSentRefusalsMax = 8'192;
 
@@ -21,56 +21,56 @@ std::string set_text(GroupId set) { return "set " + std::to_string(set.value());
 
 }  // namespace
 
-bool Spreading::load() {
+bool PrefixSpreading::load() {
     std::string bytes;
-    if (context_.kv.get(key_of(Table::kSpread), bytes) && !flat::read_exactly(bytes, row_)) {
+    if (context_.kv.get(key_of(Table::kSpread), bytes) && !flat::read_exactly(bytes, spread_row_)) {
         return false;
     }
     update_derived_fields();
     return true;
 }
 
-void Spreading::store() {
+void PrefixSpreading::store_row() {
     std::string bytes;
-    flat::write(row_, bytes);
+    flat::write(spread_row_, bytes);
     context_.kv.put(key_of(Table::kSpread), bytes);
     update_derived_fields();
 }
 
-void Spreading::update_derived_fields() {
-    for (std::size_t place = 0; place < row_.prefixes.size(); ++place) {
-        row_.listed.add(row_.prefixes[place]);
-        if (place < row_.done) {
-            row_.spread.add(row_.prefixes[place]);
+void PrefixSpreading::update_derived_fields() {
+    for (std::size_t place = 0; place < spread_row_.prefixes.size(); ++place) {
+        spread_row_.spread_or_pending_prefixes.add(spread_row_.prefixes[place]);
+        if (place < spread_row_.spread_prefix_count) {
+            spread_row_.spread_prefixes.add(spread_row_.prefixes[place]);
         }
     }
-    const bool is_due = row_.phase == SpreadPhase::kReady &&
-                        context_.layout.owns(pending_prefix()) && !first_unready_set();
-    row_.turn = row_.phase == SpreadPhase::kClosing ? SpreadTurn::kClosing
-                : is_due                            ? SpreadTurn::kDue
-                                                    : SpreadTurn::kNone;
+    const bool is_due = spread_row_.phase == SpreadPhase::kReady &&
+                        context_.layout.owns(prefix_being_spread()) && !first_unready_set();
+    spread_row_.turn = spread_row_.phase == SpreadPhase::kClosing ? SpreadTurn::kClosing
+                       : is_due                                   ? SpreadTurn::kDue
+                                                                  : SpreadTurn::kNone;
 }
 
-ResultCode Spreading::apply(const SpreadOrder& command) {
+ResultCode PrefixSpreading::apply(const SpreadOrder& command) {
     if (context_.below_level_21()) {
         return ResultCode::kInvalid;
     }
     if (command.action == SpreadOrder::Action::kClose) {
-        closes_ = row_.turn != SpreadTurn::kNone;
+        begins_draining_at_entry_end_ = spread_row_.turn != SpreadTurn::kNone;
         return ResultCode::kOk;
     }
     if (!why_not_a_prefix(command.prefix).empty() ||
         context_.layout.owner(kSpreadListSlot) != context_.layout.self()) {
         return ResultCode::kInvalid;
     }
-    if (row_.listed.covers(command.prefix)) {
+    if (spread_row_.spread_or_pending_prefixes.covers(command.prefix)) {
         return ResultCode::kOk;
     }
-    if (row_.prefixes.size() == kSpreadPrefixesMax) {
+    if (spread_row_.prefixes.size() == kSpreadPrefixesMax) {
         return ResultCode::kQuotaExceeded;
     }
     std::string notice;
-    encode(SpreadNotice{SpreadNotice::Kind::kListed, row_.prefixes.size(),
+    encode(SpreadNotice{SpreadNotice::Kind::kListed, spread_row_.prefixes.size(),
                         std::string(command.prefix)},
            notice);
     for (const GroupId set : context_.layout.others()) {
@@ -80,39 +80,41 @@ ResultCode Spreading::apply(const SpreadOrder& command) {
     return ResultCode::kOk;
 }
 
-void Spreading::add_prefix(std::string prefix) {
-    row_.prefixes.push_back(std::move(prefix));
-    store();
+void PrefixSpreading::add_prefix(std::string prefix) {
+    spread_row_.prefixes.push_back(std::move(prefix));
+    store_row();
 }
 
 // After a recovery a notice may be a repeat, or be for a prefix that this set lacks.
-void Spreading::receive_notice(GroupId from, std::string_view bytes) {
+void PrefixSpreading::receive_notice(GroupId from, std::string_view bytes) {
     SpreadNotice notice;
     if (!decode(bytes, notice)) {
         return;
     }
     switch (notice.kind) {
         case SpreadNotice::Kind::kListed:
-            if (notice.place == row_.prefixes.size() && notice.place < kSpreadPrefixesMax) {
+            if (notice.place == spread_row_.prefixes.size() && notice.place < kSpreadPrefixesMax) {
                 add_prefix(std::move(notice.prefix));
             }
             break;
         case SpreadNotice::Kind::kReady:
-            std::erase_if(row_.ready, [from](const auto& one) { return one.set == from; });
-            row_.ready.push_back({from, notice.place + 1});
-            store();
+            std::erase_if(spread_row_.ready_prefix_count_by_set,
+                          [from](const auto& one) { return one.set == from; });
+            spread_row_.ready_prefix_count_by_set.push_back({from, notice.place + 1});
+            store_row();
             break;
         case SpreadNotice::Kind::kClosing:
             for (const RefusalMark& mark : notice.refusals) {
-                uses_.refusals.adopt(mark);
+                uses_.refused_publishes.add_refusal_from_other_set(mark);
             }
             break;
         case SpreadNotice::Kind::kSpread:
             if (!CAUSEWAY_BUG(kHomeCallsSinkEarly)) {
-                Outboxes(uses_.queues).await_only(notice.sinks, from);
+                Outboxes(uses_.queues).pause_only_these_sinks(notice.sinks, from);
             }
-            if (row_.is_pending() && notice.place == row_.done) {
-                end_prefix();
+            if (spread_row_.has_prefix_being_spread() &&
+                notice.place == spread_row_.spread_prefix_count) {
+                finish_spreading_prefix();
             }
             break;
     }
@@ -120,29 +122,31 @@ void Spreading::receive_notice(GroupId from, std::string_view bytes) {
 
 // --- hints ---------------------------------------------------------------------------------------
 
-void Spreading::step() {
+void PrefixSpreading::step() {
     if (!has_work()) {
         return;
     }
-    if (send_hints(kHintSlice)) {
-        row_.phase = SpreadPhase::kConfirm;
+    if (send_hints(kHintSliceItems)) {
+        spread_row_.phase = SpreadPhase::kAwaitHintsApplied;
         for (const GroupId set : context_.layout.others()) {
-            row_.awaited.push_back({set, uses_.peers.signal(set, PeerItemKind::kMark)});
+            spread_row_.awaited_items.push_back(
+                {set, uses_.peer_channels.signal(set, PeerItemKind::kMark)});
         }
     }
-    store();
+    store_row();
 }
 
-bool Spreading::send_hints(std::uint64_t count) {
+bool PrefixSpreading::send_hints(std::uint64_t count) {
     SessionParts& sessions = uses_.sessions;
-    auto next = sessions.table.all().upper_bound(row_.cursor);
+    auto next = sessions.table.all().upper_bound(spread_row_.last_hinted_session_id);
     for (std::uint64_t done = 0; next != sessions.table.all().end() && done < count; ++next) {
-        row_.cursor = next->first;
+        spread_row_.last_hinted_session_id = next->first;
         const Session& session = *next->second;
         done += 1 + session.subscriptions.size();
         for (const Subscription& held : session.subscriptions) {
-            if (sessions.hints.needs_hint(held.filter) && !context_.is_ghost(session.client_id)) {
-                sessions.hints.add(held.filter, held.qos);
+            if (sessions.routing_hints.needs_hint(held.filter) &&
+                !context_.is_ghost(session.client_id)) {
+                sessions.routing_hints.add_filter(held.filter, held.qos);
             }
         }
     }
@@ -151,19 +155,21 @@ bool Spreading::send_hints(std::uint64_t count) {
 
 // --- the switch ----------------------------------------------------------------------------------
 
-GroupId Spreading::first_lagging_set() const {
-    for (const auto& [set, n] : row_.awaited) {
-        if (!uses_.peers.acknowledged(set, n)) {
+GroupId PrefixSpreading::first_set_lacking_awaited_item() const {
+    for (const auto& [set, n] : spread_row_.awaited_items) {
+        if (!uses_.peer_channels.acknowledged(set, n)) {
             return set;
         }
     }
     return {};
 }
 
-GroupId Spreading::first_unready_set() const {
+GroupId PrefixSpreading::first_unready_set() const {
     for (const GroupId set : context_.layout.others()) {
-        const auto told = std::ranges::find(row_.ready, set, &SpreadRow::SetNumber::set);
-        if (told == row_.ready.end() || told->n <= row_.done) {
+        const auto told = std::ranges::find(spread_row_.ready_prefix_count_by_set, set,
+                                            &SpreadRow::SetAndNumber::set);
+        if (told == spread_row_.ready_prefix_count_by_set.end() ||
+            told->number <= spread_row_.spread_prefix_count) {
             return set;
         }
     }
@@ -171,132 +177,147 @@ GroupId Spreading::first_unready_set() const {
 }
 
 // A set is not ready while one of its sinks waits, or two sets could come to wait for each other.
-void Spreading::advance_phase() {
-    if (row_.phase == SpreadPhase::kConfirm && !first_lagging_set() && !is_splitting() &&
-        Outboxes(uses_.queues).first_awaiting_sink().empty()) {
-        if (!context_.layout.owns(pending_prefix())) {
+void PrefixSpreading::advance_phase() {
+    if (spread_row_.phase == SpreadPhase::kAwaitHintsApplied && !first_set_lacking_awaited_item() &&
+        !is_splitting() && Outboxes(uses_.queues).first_sink_paused_for_other_set().empty()) {
+        if (!context_.layout.owns(prefix_being_spread())) {
             std::string notice;
-            encode(SpreadNotice{SpreadNotice::Kind::kReady, row_.done}, notice);
-            send_notice(context_.layout.owner(pending_prefix()), notice);
+            encode(SpreadNotice{SpreadNotice::Kind::kReady, spread_row_.spread_prefix_count},
+                   notice);
+            send_notice(context_.layout.owner(prefix_being_spread()), notice);
         }
-        row_.phase = SpreadPhase::kReady;
-        row_.awaited.clear();
-        store();
+        spread_row_.phase = SpreadPhase::kReady;
+        spread_row_.awaited_items.clear();
+        store_row();
     }
-    // Closing waits until no record waits for its stream, as that would reach its partition later.
-    if (std::exchange(closes_, false) && uses_.stream_service.totals().waiting == 0) {
-        begin_closing();
+    // The owner does not begin to drain while a record waits for its stream, as that record would
+    // reach its partition after newer ones.
+    if (std::exchange(begins_draining_at_entry_end_, false) &&
+        uses_.stream_service.totals().waiting == 0) {
+        begin_draining_prefix();
     }
-    if (row_.phase == SpreadPhase::kClosing &&
-        (!first_lagging_set() || CAUSEWAY_BUG(kSpreadUndrained))) {
+    if (spread_row_.phase == SpreadPhase::kClosing &&
+        (!first_set_lacking_awaited_item() || CAUSEWAY_BUG(kSpreadUndrained))) {
         spread_prefix();
     }
 }
 
-void Spreading::begin_closing() {
-    row_.phase = SpreadPhase::kClosing;
-    send_to_all_sets(
-        {SpreadNotice::Kind::kClosing, row_.done, {}, uses_.refusals.newest(kSentRefusalsMax)});
-    store();
+void PrefixSpreading::begin_draining_prefix() {
+    spread_row_.phase = SpreadPhase::kClosing;
+    send_to_all_sets({SpreadNotice::Kind::kClosing,
+                      spread_row_.spread_prefix_count,
+                      {},
+                      uses_.refused_publishes.newest_refusals(kSentRefusalsMax)});
+    store_row();
 }
 
-void Spreading::hand_over_refusals(const Publish& publish, GroupId set) {
+void PrefixSpreading::send_earlier_refusals_of_flow(const Publish& publish, GroupId set) {
     if (set && !context_.below_level_21()) {
-        send_refusals(set, uses_.refusals.overtaken_by(publish, kSentRefusalsMax));
+        send_refusals(
+            set, uses_.refused_publishes.earlier_refusals_in_flow_of(publish, kSentRefusalsMax));
     }
 }
 
-void Spreading::hand_over_newest_refusals(GroupId set) {
+void PrefixSpreading::send_newest_refusals(GroupId set) {
     if (!context_.below_level_21()) {
-        send_refusals(set, uses_.refusals.newest(kSentRefusalsMax));
+        send_refusals(set, uses_.refused_publishes.newest_refusals(kSentRefusalsMax));
     }
 }
 
-void Spreading::send_refusals(GroupId set, std::vector<RefusalMark> marks) {
-    if (!marks.empty() && uses_.peers.has_room_for_control(set)) {
+void PrefixSpreading::send_refusals(GroupId set, std::vector<RefusalMark> marks) {
+    if (!marks.empty() && uses_.peer_channels.has_room_for_control(set)) {
         std::string bytes;
-        encode(SpreadNotice{SpreadNotice::Kind::kClosing, row_.done, {}, std::move(marks)}, bytes);
+        encode(SpreadNotice{SpreadNotice::Kind::kClosing,
+                            spread_row_.spread_prefix_count,
+                            {},
+                            std::move(marks)},
+               bytes);
         send_notice(set, bytes);
     }
 }
 
-void Spreading::cancel_closing() {
-    if (row_.phase == SpreadPhase::kClosing) {
-        row_.phase = SpreadPhase::kReady;
-        row_.awaited.clear();
-        store();
+void PrefixSpreading::cancel_draining_of_prefix() {
+    if (spread_row_.phase == SpreadPhase::kClosing) {
+        spread_row_.phase = SpreadPhase::kReady;
+        spread_row_.awaited_items.clear();
+        store_row();
     }
 }
 
-void Spreading::spread_prefix() {
+void PrefixSpreading::spread_prefix() {
     Outboxes outboxes(uses_.queues);
-    send_to_all_sets(
-        {SpreadNotice::Kind::kSpread, row_.done, {}, {}, outboxes.sinks_with_backlog()});
-    outboxes.make_sets_await(context_.layout.others());
-    for (const StreamId stream : uses_.streams.leap()) {
-        context_.out->stream(stream).spread = pending_prefix();
+    send_to_all_sets({SpreadNotice::Kind::kSpread,
+                      spread_row_.spread_prefix_count,
+                      {},
+                      {},
+                      outboxes.sinks_with_backlog()});
+    outboxes.make_sets_await_outbox_backlog(context_.layout.others());
+    for (const StreamId stream : uses_.command_channels.leap()) {
+        context_.out->stream(stream).spread = prefix_being_spread();
     }
-    end_prefix();
+    finish_spreading_prefix();
 }
 
-void Spreading::end_prefix() {
-    ++row_.done;
-    row_.phase = SpreadPhase::kTell;
-    row_.cursor = 0;
-    row_.awaited.clear();
-    store();
+void PrefixSpreading::finish_spreading_prefix() {
+    ++spread_row_.spread_prefix_count;
+    spread_row_.phase = SpreadPhase::kSendHints;
+    spread_row_.last_hinted_session_id = 0;
+    spread_row_.awaited_items.clear();
+    store_row();
 }
 
-void Spreading::send_to_all_sets(const SpreadNotice& notice) {
+void PrefixSpreading::send_to_all_sets(const SpreadNotice& notice) {
     std::string bytes;
     encode(notice, bytes);
-    row_.awaited.clear();
+    spread_row_.awaited_items.clear();
     for (const GroupId set : context_.layout.others()) {
-        row_.awaited.push_back({set, send_notice(set, bytes)});
+        spread_row_.awaited_items.push_back({set, send_notice(set, bytes)});
     }
 }
 
-std::uint64_t Spreading::send_notice(GroupId set, std::string_view notice) {
+std::uint64_t PrefixSpreading::send_notice(GroupId set, std::string_view notice) {
     PeerItem item;
     item.kind = PeerItemKind::kSpread;
     item.body = notice;
-    return uses_.peers.append(set, item);
+    return uses_.peer_channels.append(set, item);
 }
 
 // --- operators and recovery ----------------------------------------------------------------------
 
-std::string Spreading::waits_for() const {
-    if (is_splitting() && row_.phase < SpreadPhase::kReady) {
+std::string PrefixSpreading::describe_what_spreading_awaits() const {
+    if (is_splitting() && spread_row_.phase < SpreadPhase::kReady) {
         return "the end of a split";
     }
-    if (row_.phase == SpreadPhase::kTell) {
+    if (spread_row_.phase == SpreadPhase::kSendHints) {
         return "the hints for its subscriptions";
     }
-    if (const GroupId set = first_lagging_set()) {
+    if (const GroupId set = first_set_lacking_awaited_item()) {
         return set_text(set) + " to take what it was sent";
     }
-    if (row_.phase == SpreadPhase::kConfirm) {
+    if (spread_row_.phase == SpreadPhase::kAwaitHintsApplied) {
         return "another set to end its deliveries to the sink " +
-               std::string(Outboxes(uses_.queues).first_awaiting_sink());
+               std::string(Outboxes(uses_.queues).first_sink_paused_for_other_set());
     }
-    if (!context_.layout.owns(pending_prefix())) {
+    if (!context_.layout.owns(prefix_being_spread())) {
         return {};
     }
     const GroupId set = first_unready_set();
     return set ? set_text(set) + " to get ready" : "a moment in which its ways are empty";
 }
 
-SpreadView Spreading::view() const {
-    return {row_.prefixes, row_.done, row_.is_pending() ? waits_for() : "",
-            uses_.sessions.hints.view()};
+SpreadView PrefixSpreading::view() const {
+    return {spread_row_.prefixes, spread_row_.spread_prefix_count,
+            spread_row_.has_prefix_being_spread() ? describe_what_spreading_awaits() : "",
+            uses_.sessions.routing_hints.view()};
 }
 
-void Spreading::catch_up(std::vector<std::string> listed, std::uint64_t done) {
-    row_ = {std::move(listed), done};
+void PrefixSpreading::catch_up_after_recovery(std::vector<std::string> listed,
+                                              std::uint64_t spread_prefix_count) {
+    spread_row_ = {std::move(listed), spread_prefix_count};
     update_derived_fields();
     send_hints(UINT64_MAX);
-    row_.cursor = 0;
-    store();
+    spread_row_.last_hinted_session_id = 0;
+    store_row();
 }
 
 }  // namespace causeway::state

@@ -26,83 +26,90 @@
 
 namespace causeway::state {
 
-class Spreading {
+class PrefixSpreading {
 public:
     struct Uses {
-        Streams& streams;
-        Peers& peers;
+        Streams& command_channels;
+        Peers& peer_channels;
         Queues& queues;
         SessionParts& sessions;
-        RefusedPublishes& refusals;
+        RefusedPublishes& refused_publishes;
         const StreamService& stream_service;
     };
-    Spreading(Context& context, const Uses& uses)
-        : context_(context), row_(context.spread), uses_(uses) {}
+    PrefixSpreading(Context& context, const Uses& uses)
+        : context_(context), spread_row_(context.spread), uses_(uses) {}
     // Call after the layout and the split are loaded. Returns false if the row is damaged.
     bool load();
 
     ResultCode apply(const SpreadOrder& command);
     void receive_notice(GroupId from, std::string_view notice);
     void on_publish(const Publish& publish) {
-        if (row_.phase == SpreadPhase::kClosing && !publish.at_home && publish.qos != 2 &&
-            device_key(publish.topic) == pending_prefix()) {
-            cancel_closing();
+        if (spread_row_.phase == SpreadPhase::kClosing && !publish.at_home && publish.qos != 2 &&
+            device_key(publish.topic) == prefix_being_spread()) {
+            cancel_draining_of_prefix();
         }
     }
-    // Undoes kClose. Call when the leader has refused a publish, as the log lacks its topic.
-    void cancel_closing();
-    // Sends `set` the refusals that a publish held for it overtakes, since that set will get their
-    // repeats. Call before the publish counts as accepted.
-    void hand_over_refusals(const Publish& publish, GroupId set);
-    // Sends `set` this set's newest refusals, since it will get the publishes that overtake them,
-    // and then their repeats. Call before a cover of `set` ends.
-    void hand_over_newest_refusals(GroupId set);
+    // Undoes kClose, with which the owner began to drain its peer channels. Call when the leader
+    // has refused a publish, as the log lacks its topic.
+    void cancel_draining_of_prefix();
+    // Sends `set` the earlier refusals of the same connection, topic and QoS as a publish that is
+    // held for it, since that set will get their retries. Call before the publish counts as
+    // accepted.
+    void send_earlier_refusals_of_flow(const Publish& publish, GroupId set);
+    // Sends `set` this set's newest refusals, since it will get those clients' later publishes, and
+    // must refuse retries that come out of order. Call before a cover of `set` ends.
+    void send_newest_refusals(GroupId set);
     // Call after all parts have appended what they had gathered for other sets.
     void end_entry() {
-        if (row_.is_pending()) {
+        if (spread_row_.has_prefix_being_spread()) {
             advance_phase();
         }
     }
 
     [[nodiscard]] bool has_work() const {
-        return row_.is_pending() && row_.phase == SpreadPhase::kTell && !is_splitting();
+        return spread_row_.has_prefix_being_spread() &&
+               spread_row_.phase == SpreadPhase::kSendHints && !is_splitting();
     }
     void step();
 
     [[nodiscard]] SpreadView view() const;
     // Adopts the furthest progress that any set had made, during a recovery. This set then has all
     // those prefixes and its hints for them, and begins the pending prefix anew.
-    void catch_up(std::vector<std::string> listed, std::uint64_t done);
+    void catch_up_after_recovery(std::vector<std::string> listed,
+                                 std::uint64_t spread_prefix_count);
 
 private:
-    [[nodiscard]] std::string_view pending_prefix() const { return row_.prefixes[row_.done]; }
+    [[nodiscard]] std::string_view prefix_being_spread() const {
+        return spread_row_.prefixes[spread_row_.spread_prefix_count];
+    }
     [[nodiscard]] bool is_splitting() const {
         return context_.split.stage == SplitStage::kHalf ||
-               context_.split.stage == SplitStage::kWitness;
+               context_.split.stage == SplitStage::kObserver;
     }
-    // These return a set that has not applied its awaited item, or is not ready. 0 means none.
-    [[nodiscard]] GroupId first_lagging_set() const;
+    // These return a set that has not applied its item in SpreadRow::awaited_items, or has not
+    // reported that it is ready to spread the prefix. 0 means none.
+    [[nodiscard]] GroupId first_set_lacking_awaited_item() const;
     [[nodiscard]] GroupId first_unready_set() const;
-    [[nodiscard]] std::string waits_for() const;
+    [[nodiscard]] std::string describe_what_spreading_awaits() const;
 
     void add_prefix(std::string prefix);
     // Gives hints to the next `count` sessions and subscriptions. Returns true at the end.
     bool send_hints(std::uint64_t count);
     void advance_phase();
-    void begin_closing();
+    void begin_draining_prefix();
     void spread_prefix();
-    void end_prefix();
-    // Sends the notice to all other sets, and records those items in SpreadRow::awaited.
+    void finish_spreading_prefix();
+    // Sends the notice to all other sets, and records the items in SpreadRow::awaited_items.
     void send_to_all_sets(const SpreadNotice& notice);
     void send_refusals(GroupId set, std::vector<RefusalMark> marks);
     std::uint64_t send_notice(GroupId set, std::string_view notice);
-    void store();
+    void store_row();
     void update_derived_fields();
 
     Context& context_;
-    SpreadRow& row_;
+    SpreadRow& spread_row_;
     Uses uses_;
-    bool closes_ = false;  // at the end of this entry
+    bool begins_draining_at_entry_end_ = false;
 };
 
 }  // namespace causeway::state

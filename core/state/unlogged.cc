@@ -11,9 +11,10 @@ namespace causeway::state {
 // Between sets, `at_home` says that the receiver owns a spread prefix and must pass the publish on.
 void UnloggedPublisher::publish(const Publish& command, bool from_peer) {
     Outgoing message = qos0_message_of(command, context_.now());
-    steps::note(context_, command.body, steps::Kind::kApplied, {}, "at QoS 0, without the log");
+    steps::trace_step(context_, command.body, steps::Kind::kApplied, {},
+                      "at QoS 0, without the log");
     if (from_peer && !command.qos0.groups.empty()) {
-        deliver_to_groups(command, message);
+        deliver_to_shared_subscriptions(command, message);
         return;
     }
     if (from_peer && !command.at_home) {
@@ -27,26 +28,27 @@ void UnloggedPublisher::publish(const Publish& command, bool from_peer) {
     }
     message.groups_served = from_peer;
     const bool at_home = command.at_home && !context_.layout.owns(command.topic);
-    const Fanout::RemoteTargets elsewhere = fanout_.deliver_unlogged(message, at_home);
+    const Fanout::InterestedRemoteSets elsewhere = fanout_.deliver_unlogged(message, at_home);
     if (elsewhere.sets.empty() && elsewhere.groups.empty()) {
         return;
     }
-    Publish bare = command;
-    bare.outputs = {};
-    bare.rule_version = 0;
-    bare.username = {};
-    bare.peer_host = {};
-    bare.device = {};
-    bare.at_home = at_home;
-    forward_to_sets(bare, elsewhere.sets);
-    bare.at_home = false;
+    Publish stripped_publish = command;
+    stripped_publish.outputs = {};
+    stripped_publish.rule_version = 0;
+    stripped_publish.username = {};
+    stripped_publish.peer_host = {};
+    stripped_publish.device = {};
+    stripped_publish.at_home = at_home;
+    forward_to_sets(stripped_publish, elsewhere.sets);
+    stripped_publish.at_home = false;
     for (const auto& [set, filters] : elsewhere.groups) {
-        bare.qos0.groups = filters;
-        forward_to_sets(bare, {set});
+        stripped_publish.qos0.groups = filters;
+        forward_to_sets(stripped_publish, {set});
     }
 }
 
-void UnloggedPublisher::deliver_to_groups(const Publish& command, const Outgoing& message) {
+void UnloggedPublisher::deliver_to_shared_subscriptions(const Publish& command,
+                                                        const Outgoing& message) {
     for (ByteReader in(command.qos0.groups); !in.at_end();) {
         std::string_view filter = in.string();
         std::string passed;
@@ -54,7 +56,8 @@ void UnloggedPublisher::deliver_to_groups(const Publish& command, const Outgoing
             passed = filter.substr(1);
             filter = in.string();
         }
-        if (const auto next = sharing_.deliver_unlogged_to_group(filter, message, passed)) {
+        if (const auto next =
+                shared_subscriptions_.deliver_unlogged_to_group(filter, message, passed)) {
             std::string groups;
             ByteWriter(groups).string('\0' + passed);
             ByteWriter(groups).string(filter);
@@ -66,20 +69,23 @@ void UnloggedPublisher::deliver_to_groups(const Publish& command, const Outgoing
 }
 
 // Sets for which the publish need not wait behind a peer item share one frame.
-void UnloggedPublisher::forward_to_sets(const Publish& bare, const std::vector<GroupId>& sets) {
+void UnloggedPublisher::forward_to_sets(const Publish& stripped_publish,
+                                        const std::vector<GroupId>& sets) {
     std::vector<UnloggedPeers>& all = context_.out->unlogged_peers;
     std::optional<std::size_t> unplaced;
     for (const GroupId set : sets) {
-        steps::forwarded(context_, bare.body, set);
+        steps::trace_forwarded(context_, stripped_publish.body, set);
         CommandHeader place;
-        place.seq = CAUSEWAY_BUG(kCopyPassesStream) ? 0 : peers_.under_way(set, bare.client_id);
+        place.seq = CAUSEWAY_BUG(kCopyPassesStream)
+                        ? 0
+                        : peer_channels_.under_way(set, stripped_publish.client_id);
         if (place.seq == 0 && unplaced) {
             all[*unplaced].sets.push_back(set);
             continue;
         }
         unplaced = place.seq == 0 ? std::optional(all.size()) : unplaced;
         all.emplace_back().sets.push_back(set);
-        encode(place, bare, all.back().frame);
+        encode(place, stripped_publish, all.back().frame);
     }
 }
 

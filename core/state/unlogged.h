@@ -14,21 +14,24 @@ namespace causeway::state {
 class UnloggedPublisher {
 public:
     UnloggedPublisher(Context& context, const Peers& peers, SessionParts& sessions)
-        : context_(context), peers_(peers), fanout_(sessions.fanout), sharing_(sessions.sharing) {}
+        : context_(context),
+          peer_channels_(peers),
+          fanout_(sessions.fanout),
+          shared_subscriptions_(sessions.shared_subscriptions) {}
 
     // Delivers the publish. `from_peer` says that another set has forwarded it.
     void publish(const Publish& command, bool from_peer);
 
 private:
     // Delivers a publish that another set has forwarded for shared subscriptions.
-    void deliver_to_groups(const Publish& command, const Outgoing& message);
+    void deliver_to_shared_subscriptions(const Publish& command, const Outgoing& message);
     // Forwards the publish to `sets`, each time with the peer item that it must not overtake.
-    void forward_to_sets(const Publish& bare, const std::vector<GroupId>& sets);
+    void forward_to_sets(const Publish& stripped_publish, const std::vector<GroupId>& sets);
 
     Context& context_;
-    const Peers& peers_;
+    const Peers& peer_channels_;
     Fanout& fanout_;
-    Sharing& sharing_;
+    SharedSubscriptions& shared_subscriptions_;
 };
 
 }  // namespace causeway::state

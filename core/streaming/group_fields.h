@@ -94,7 +94,7 @@ inline constexpr flat::Kinds kActionKinds{
 void fields(auto& a, flat::Is<Command> auto& v) {
     a.string("group", v.group);
     a.choice("action", v.what, kActionKinds);
-    holder_field(a, v.holder);
+    tenant_field(a, v.holder);
 }
 
 void fields(auto& a, flat::Is<MemberView> auto& v) {

@@ -87,6 +87,11 @@ enum class Branch : std::uint8_t { kNone, kSubscriber, kQueue, kSink, kStream };
 // kSkipped is no fault: a rule did not fire, or nobody has subscribed.
 enum class Outcome : std::uint8_t { kOk, kSkipped, kFailed };
 
+// The detail of a dead letter's step begins like this, followed by "QUEUE: ".
+inline constexpr std::string_view kToTheQueue = "to the queue ";
+// The detail of the step in which a redrive takes a message out of a queue.
+inline constexpr std::string_view kMovedOnByRedrive = "moved on by a redrive";
+
 // The texts of a step are truncated to this size.
 inline constexpr std::size_t kStepTextBytesMax = 256;
 // The most steps of one message, kind and outcome that one replica or loop records. One more step,

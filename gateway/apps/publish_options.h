@@ -6,7 +6,8 @@
 #include <string>
 
 #include "core/base/time.h"
-#include "gateway/http/json_fields.h"
+#include "gateway/http/fast_json.h"
+#include "gateway/json/json_fields.h"
 
 namespace causeway::api {
 

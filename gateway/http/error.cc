@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "gateway/access/auth/device.h"
 #include "gateway/http/fast_json.h"
 
 namespace causeway::api {
@@ -23,6 +24,11 @@ Error Error::of(CallError error) {
 
 Error Error::conflict(std::string_view name) {
     return {409, "conflict", sentence({name, " has another revision by now: read it again"})};
+}
+
+Error Error::exists(std::string_view name) {
+    return {409, "conflict",
+            sentence({name, " exists already: choose another name, or send its revision"})};
 }
 
 // The command line and the console show the text before the last semicolon.
@@ -60,6 +66,11 @@ io::HttpResponse Error::response() const {
         answer.headers.emplace_back("Retry-After", "1");
     }
     return answer;
+}
+
+std::string outer_blank_problem(std::string_view text) {
+    const std::string blank = auth::outer_blank(text);
+    return blank.empty() ? "" : sentence({"has \"", text, "\", which ", blank, ": remove that"});
 }
 
 io::HttpResponse json_answer(std::string body, int status) {

@@ -18,6 +18,8 @@ struct Error {
     [[nodiscard]] static Error of(CallError error);
     // `name` has another revision than the request expects.
     [[nodiscard]] static Error conflict(std::string_view name);
+    // The request expects revision 0, which asks for something new, and `name` is taken.
+    [[nodiscard]] static Error exists(std::string_view name);
     // The request would delete `what` at once, and lacks ?confirm=true.
     [[nodiscard]] static Error would_delete(std::string_view what);
     // The caller is above a rate of its quota.
@@ -32,6 +34,10 @@ struct Error {
 
 // The end of the text of an error that either a limit or an owner's share or quota has caused.
 inline constexpr std::string_view kSeeUsage = "; `causeway usage` shows which it is";
+
+// Returns the end of an error for a topic, filter or tag that begins or ends with a blank, or else
+// nothing. Such a blank is legal, but it comes from pasting, and the text then matches nothing.
+[[nodiscard]] std::string outer_blank_problem(std::string_view text);
 
 // A response for a body that is JSON already.
 [[nodiscard]] io::HttpResponse json_answer(std::string body, int status = 200);

@@ -9,6 +9,7 @@
 #include <simdjson.h>
 
 #include "core/base/digits.h"
+#include "core/io/http_message.h"
 #include "gateway/http/json_body.h"
 
 namespace causeway::api {
@@ -116,13 +117,29 @@ char* write_escaped(char c, char* to) {
 
 }  // namespace
 
-const JsonView* JsonView::find(std::string_view name) const {
-    for (const JsonView& item : items) {
-        if (item.key == name) {
-            return &item;
+JsonView view_query(std::string_view query, std::forward_list<std::string>& texts) {
+    JsonView object;
+    object.kind = JsonView::Kind::kObject;
+    while (!query.empty()) {
+        const std::string_view part = query.substr(0, query.find('&'));
+        query.remove_prefix(std::min(query.size(), part.size() + 1));
+        if (part.empty()) {
+            continue;
+        }
+        JsonView& item = object.items.emplace_back();
+        item.key = texts.emplace_front(part.substr(0, part.find('=')));
+        const auto value =
+            io::percent_decode(part.substr(std::min(part.size(), item.key.size() + 1)), true);
+        item.kind = value ? JsonView::Kind::kText : JsonView::Kind::kNumber;
+        item.text = texts.emplace_front(value.value_or(""));
+        std::uint64_t whole = 0;
+        const char* end = item.text.data() + item.text.size();
+        if (const auto read = std::from_chars(item.text.data(), end, whole);
+            read.ec == std::errc{} && read.ptr == end) {
+            item.number = whole;
         }
     }
-    return nullptr;
+    return object;
 }
 
 tl::expected<JsonView, std::string> view_json(std::string_view text, std::size_t values_max) {

@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <forward_list>
 #include <initializer_list>
 #include <optional>
 #include <string>
@@ -11,20 +12,9 @@
 
 #include <tl/expected.hpp>
 
+#include "gateway/json/json_fields.h"
+
 namespace causeway::api {
-
-struct JsonView {
-    enum class Kind : std::uint8_t { kNull, kFalse, kTrue, kNumber, kText, kList, kObject };
-    Kind kind{};
-    std::string_view key;  // in the object around it
-    std::string_view text;
-    std::optional<std::uint64_t> number;  // if it is whole and not negative
-    std::vector<JsonView> items;
-    double real = 0;  // any number of a body
-
-    // The first member of that name; null: none.
-    [[nodiscard]] const JsonView* find(std::string_view name) const;
-};
 
 inline constexpr std::size_t kJsonValuesMax = 200'000;
 
@@ -32,6 +22,10 @@ inline constexpr std::size_t kJsonValuesMax = 200'000;
 // An empty text reads as {}. Errors: a sentence about "the body".
 [[nodiscard]] tl::expected<JsonView, std::string> view_json(
     std::string_view text, std::size_t values_max = kJsonValuesMax);
+
+// The query as an object of texts, which point into `texts`. Digits are also a number. A value that
+// is wrongly encoded is neither.
+[[nodiscard]] JsonView view_query(std::string_view query, std::forward_list<std::string>& texts);
 
 // Each put_ function appends `before` as it is, and then the value. Invalid UTF-8 becomes U+FFFD.
 void put_text(std::string_view before, std::string_view text, std::string& out);

@@ -14,7 +14,8 @@
 
 #include "core/io/http_message.h"
 #include "core/message/output.h"
-#include "gateway/http/json_fields.h"
+#include "gateway/http/fast_json.h"
+#include "gateway/json/json_fields.h"
 #include "gateway/http/routes.h"
 
 namespace causeway::api {

@@ -9,7 +9,8 @@
 
 #include "gateway/http/authorizer.h"
 #include "gateway/http/error.h"
-#include "gateway/http/json_fields.h"
+#include "gateway/http/fast_json.h"
+#include "gateway/json/json_fields.h"
 
 namespace causeway::api {
 

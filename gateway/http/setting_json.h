@@ -5,8 +5,9 @@
 #include <string>
 
 #include "core/base/setting.h"
+#include "gateway/http/fast_json.h"
 #include "gateway/http/json_body.h"
-#include "gateway/http/json_fields.h"
+#include "gateway/json/json_fields.h"
 
 namespace causeway::api {
 

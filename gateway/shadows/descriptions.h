@@ -15,10 +15,11 @@ oldest of those.
 # PUT /v1/jobs/{job}
 Starts a job (a rollout, such as an OTA update), which sends one command to every enabled device of
 a product that has some tags. It answers when the devices are chosen. The same request again is the
-same job. See docs/devices/commands.md.
+same job, unless that was cancelled. See docs/devices/commands.md.
 
 Request:
-- `product`, `tags`: Which devices take part.
+- `product`, `tags`: Which devices take part. A device needs all the tags. If a tag has a list,
+  as in `{"site": ["south", "east"]}`, it needs one of those values.
 - `command`, `payload`: What the devices are to do. Give either a command or `firmware`.
 - `firmware`: The payload of the command `firmware`. It needs `url`, `sha256` and `signature`, and
   may have `version` and `size`.
@@ -34,8 +35,18 @@ Request:
 
 Statuses:
 - 404: There is no such product, or no enabled device has these tags (`no_devices`).
-- 409: Another job has this name, or the product has no commands (`turned_off`).
+- 409: Another job or a cancelled one has this name, or the product has no commands (`turned_off`).
 - 503: The devices of a set could not be read. Send the request again.
+
+# POST /v1/jobs/{job}/preview
+Checks the body of a job and counts the devices that it would take now, without starting it.
+
+Request:
+- `product`, `tags`, `command`, `payload`, `firmware`, `expiry_s`, `rate`, `stages`, `stage_wait_s`,
+  `failures_percent_max`, `answers_min`: As for `PUT /v1/jobs/{job}`.
+
+Answer:
+- `devices`: How many devices the job would take.
 
 # GET /v1/jobs/{job}
 Shows how far a job has come.

@@ -4,6 +4,7 @@
 
 #include <absl/strings/str_join.h>
 
+#include "gateway/access/auth/device.h"
 #include "gateway/shadows/descriptions.h"
 #include "gateway/shadows/fleet_request.h"
 
@@ -51,7 +52,9 @@ void admit_to_job(const FleetRequestPtr& request, FleetOperation operation) {
     if (names.empty() || shadow::is_name(name)) {
         operation(request);
     } else {
-        request->refuse(Error::invalid(sentence({"a job's name ", kNameForm})));
+        const std::string blank = auth::outer_blank(name);
+        request->refuse(Error::invalid(
+            sentence({"a job's name ", kNameForm, blank.empty() ? "" : ", and this one ", blank})));
     }
 }
 
@@ -63,6 +66,10 @@ void add_job_routes(FleetApi& api, Routes& routes) {
         };
     };
     constexpr Right kSteer = changes(Area::kDevices);
+    constexpr const char* kPlan =
+        "{product! tags:{...} command payload:any firmware:{url! sha256! signature! version "
+        "size:int} expiry_s:1..2592000 rate:1..100000 stages:[1..100] stage_wait_s:0..2592000 "
+        "failures_percent_max:0..100 answers_min:1..1000000}";
     // clang-format off
     routes.define("FleetJob", "{name! state! reason product! command! stage!:int devices!:{}}");
     routes.describe(kFleetDescriptions);
@@ -70,9 +77,9 @@ void add_job_routes(FleetApi& api, Routes& routes) {
         {"GET /v1/jobs?limit", kReader, with(does::list_jobs), "List jobs for devices",
          "{jobs!:[FleetJob] missing_sets!:[int]}"},
         {"PUT /v1/jobs/{job}", kSteer, with(does::start_job), "Start a job for devices", "FleetJob",
-         "{product! tags:{...} command payload:any firmware:{url! sha256! signature! version "
-         "size:int} expiry_s:1..2592000 rate:1..100000 stages:[1..100] stage_wait_s:0..2592000 "
-         "failures_percent_max:0..100 answers_min:1..1000000}"},
+         kPlan},
+        {"POST /v1/jobs/{job}/preview", {access::Need::kOperate, Area::kDevices},
+         with(does::preview_job), "Preview a job for devices", "{devices!:int}", kPlan},
         {"GET /v1/jobs/{job}", kReader, with(does::show_job), "Show a job for devices", "FleetJob"},
         {"GET /v1/jobs/{job}/devices?state after max:1..1000", kReader, with(does::list_job_devices),
          "List the devices of a job", "{devices!:[{device! state! result:any}] next}"},

@@ -52,9 +52,33 @@ std::vector<std::uint8_t> stages_in(JsonFields& body) {
     return stages;
 }
 
-shadow::Plan plan_in(FleetRequest& request) {
+// Each tag has one value, or a list of which a device needs one.
+Json job_tags_in(JsonFields& body) {
     constexpr std::size_t kTagsMax = 64;
     constexpr std::size_t kTagBytesMax = 256;
+    constexpr std::size_t kValuesMax = 64;  // in all lists
+    Json tags = Json::object();
+    std::size_t values = 0;
+    for (const JsonView& tag : body.members("tags", kTagsMax)) {
+        const std::string name(tag.key);
+        if (tag.kind == JsonView::Kind::kList) {
+            const auto some = body.inner("tags").texts(tag.key, kValuesMax, kTagBytesMax);
+            tags[name] = some;
+            values += some.size();
+            if (some.empty() || values > kValuesMax) {
+                body.refuse("tags", "must have no empty list, and at most 64 values in all lists");
+            }
+        } else if (tag.kind == JsonView::Kind::kText && tag.text.size() <= kTagBytesMax) {
+            tags[name] = tag.text;
+        } else {
+            body.refuse("tags",
+                        "must have strings of at most 256 bytes as values, or lists of them");
+        }
+    }
+    return tags;
+}
+
+shadow::Plan plan_in(FleetRequest& request) {
     JsonFields body = request.body();
     shadow::Plan plan;
     body.require("product");
@@ -68,14 +92,7 @@ shadow::Plan plan_in(FleetRequest& request) {
         plan.order.name = "firmware";
         check_firmware(body.inner("firmware"));
     }
-    Json tags = Json::object();
-    for (const JsonView& tag : body.members("tags", kTagsMax)) {
-        tags[std::string(tag.key)] = tag.text;
-        if (tag.kind != JsonView::Kind::kText || tag.text.size() > kTagBytesMax) {
-            body.refuse("tags", "must have strings of at most 256 bytes as values");
-        }
-    }
-    plan.tags = compact_json(tags);
+    plan.tags = compact_json(job_tags_in(body));
     plan.rate = body.number("rate", 1, 100'000).value_or(100);
     plan.stages = stages_in(body);
     plan.stage_wait_s = body.number("stage_wait_s", 0, shadow::kCommandExpiryMaxS).value_or(300);
@@ -87,6 +104,7 @@ shadow::Plan plan_in(FleetRequest& request) {
 
 // Pages through the product's devices in each set, enrolls those that fit, and starts the job. To
 // enroll a device twice does no harm, so a repeated request takes over from one that was cut off.
+// For a job without a `command_id`, it only counts the devices.
 class DeviceChoice : public std::enable_shared_from_this<DeviceChoice> {
 public:
     DeviceChoice(FleetRequestPtr request, const Json& job, std::uint16_t status)
@@ -95,7 +113,7 @@ public:
           tags_(job.value("tags", Json::object())),
           page_{job.value("product", "") + "/", true, {}, kRecordScanMax},
           status_(status),
-          has_devices_(job.at("devices").at("all") != 0) {}
+          has_devices_(job.contains("devices") && job.at("devices").at("all") != 0) {}
 
     void go_on() {
         const FleetApi& api = request_->api;
@@ -103,8 +121,13 @@ public:
             sets_ = api.sets.all();
             passed_ = 0;
             page_.after.clear();
+            counted_ = 0;
         }
         const auto self = shared_from_this();
+        if (passed_ == sets_.size() && id_.empty()) {
+            request_->respond(ok(Json{{"devices", counted_}}));
+            return;
+        }
         if (passed_ == sets_.size() && !has_devices_) {
             give_up();
             return;
@@ -119,9 +142,13 @@ public:
 
 private:
     [[nodiscard]] bool fits(const auth::Device& device) const {
-        return device.enabled && std::ranges::count_if(device.tags, [this](const auto& tag) {
-                                     return tags_.value(tag.first, Json()) == tag.second;
-                                 }) == std::ssize(tags_);
+        const auto is_wanted = [this](const auto& tag) {
+            // A text is a range of one value, itself.
+            const auto values = tags_.find(tag.first);
+            return values != tags_.end() &&
+                   std::find(values->begin(), values->end(), Json(tag.second)) != values->end();
+        };
+        return device.enabled && std::ranges::count_if(device.tags, is_wanted) == std::ssize(tags_);
     }
 
     // A job that is past choosing stays as it is, and is shown.
@@ -166,7 +193,8 @@ private:
         const bool more = found->more && !found->records.empty();
         page_.after = more ? found->records.back().key : std::string();
         passed_ += more ? 0 : 1;
-        if (chosen.devices.empty()) {
+        counted_ += chosen.devices.size();
+        if (chosen.devices.empty() || id_.empty()) {
             go_on();
         } else {
             has_devices_ = true;
@@ -187,6 +215,7 @@ private:
     bool has_devices_;
     std::vector<GroupId> sets_;
     std::size_t passed_ = 0;
+    std::size_t counted_ = 0;
 };
 
 // Effect: answers with the job once the sets of its devices have all confirmed its stop.
@@ -214,6 +243,12 @@ void await_stop(const FleetRequestPtr& request, shadow::Answer job, MonoMs until
                 std::move(take));
         });
     }
+}
+
+// A job that is stopping has a reason unless it was cancelled.
+bool is_cancelled(const Json& job) {
+    const std::string state = job.value("state", "");
+    return state == "cancelled" || (state == "stopping" && !job.contains("reason"));
 }
 
 }  // namespace
@@ -246,10 +281,25 @@ void start_job(const FleetRequestPtr& request) {
                      [request](shadow::Answer made) {
                          if (const Json job = Json::parse(made.json); job["state"] == "choosing") {
                              std::make_shared<DeviceChoice>(request, job, made.status)->go_on();
+                         } else if (is_cancelled(job)) {
+                             request->refuse({409, "conflict",
+                                              "the job of this name was cancelled, and does not "
+                                              "start again: choose another name, or delete it"});
                          } else {
                              request->answer(std::move(made));
                          }
                      });
+}
+
+void preview_job(const FleetRequestPtr& request) {
+    request->query();
+    const shadow::Plan plan = plan_in(*request);
+    if (request->refuse_problem() ||
+        request->refuse_product(plan.product, shadow::Area::kCommands)) {
+        return;
+    }
+    const Json job{{"product", plan.product}, {"tags", parse_json(plan.tags)}};
+    std::make_shared<DeviceChoice>(request, job, std::uint16_t{200})->go_on();
 }
 
 void show_job(const FleetRequestPtr& request) {

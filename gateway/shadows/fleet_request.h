@@ -73,6 +73,7 @@ void cancel_command(const FleetRequestPtr& request);
 // fleet_jobs.cc
 void list_jobs(const FleetRequestPtr& request);
 void start_job(const FleetRequestPtr& request);
+void preview_job(const FleetRequestPtr& request);
 void show_job(const FleetRequestPtr& request);
 void list_job_devices(const FleetRequestPtr& request);
 void steer_job(const FleetRequestPtr& request);

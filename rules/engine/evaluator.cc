@@ -131,7 +131,7 @@ void Evaluator::run_again(const RuleSet& rules, const RunAgain& again, const Eva
 
 void Evaluator::Impl::resume(const RuleRun& run) {
     MessageView message = run.message;
-    if (run.recall != nullptr && run.recall->name.rule == kBirthsId) {
+    if (run.recall != nullptr && run.recall->name.rule == kSparkplugBirthsRuleId) {
         message.birth = run.recall->results.at(0).summary.last;
     }
     parker.begin(false);
@@ -396,7 +396,7 @@ void Evaluator::Impl::rule(const RuleRun& run) {
     const std::uint64_t passed = count.passed;
     // One that has asked for its birth was chosen to be tried then.
     const bool tried = (count.matched + count.recalled) % kTriedOneIn == 0 || owed != nullptr ||
-                       (recall != nullptr && recall->name.rule == kBirthsId);
+                       (recall != nullptr && recall->name.rule == kSparkplugBirthsRuleId);
     // A suspended check would let a few clients have the messages of all others rejected.
     const bool checks = set->rules[index].rejects && context->level >= kLevelOfValidation;
     if (limits.suspend_after != 0 && count.over_budget_in_row >= limits.suspend_after && !tried &&
@@ -433,7 +433,7 @@ void Evaluator::Impl::run_rule(const RuleRun& run) {
         ++count.remembered;
         return;
     }
-    const bool first_run = recall == nullptr || recall->name.rule == kBirthsId;
+    const bool first_run = recall == nullptr || recall->name.rule == kSparkplugBirthsRuleId;
     const bool remembered = run_sql(run, first_run ? nullptr : recall);
     count.not_json += machine.saw_no_json() && first_run ? 1 : 0;
     count.unborn += machine.saw_unborn_metric() && first_run ? 1 : 0;

@@ -20,7 +20,7 @@ void fields(auto& a, flat::Is<Original> auto& v) {
     a.fixed("XXH3 of the JSON of the array of FOREACH (0: none)", v.owed.array);
     a.string("topic", v.message.topic);
     a.string("client id", v.message.client_id);
-    a.string("kept message", v.message.rest);
+    a.string("kept message", v.message.encoded_for_rules);
     a.boolean("that has the payload", v.has_payload);
     a.string("recall without its message", v.recall);
     a.trailing("it was rejected", v.rejected, [&] { a.boolean("rejected", v.rejected); });

@@ -40,7 +40,7 @@ std::string cause_of(const Failure* why) {
 }  // namespace
 
 bool is_of_sources(const RuleSetImpl& set, const RuleRun& run) {
-    if (run.recall != nullptr && run.recall->name.rule != keyed::kBirthsId) {
+    if (run.recall != nullptr && run.recall->name.rule != keyed::kSparkplugBirthsRuleId) {
         return true;  // The rule's state has taken it already.
     }
     if (const EventView* event = run.message.event) {

@@ -192,6 +192,19 @@ LineDifference Comparison::pass_time(std::uint64_t until_ms) {
     return difference(lines_of_timers(before_, until_ms), lines_of_timers(after_, until_ms));
 }
 
+std::set<std::string> Comparison::fired_rules() const {
+    std::set<std::string> ids;
+    for (const Replay* replay : {&before_, &after_}) {
+        const std::vector<RuleCounters>& counters = replay->counters();
+        for (std::size_t i = 0; i < counters.size(); ++i) {
+            if (counters[i].passed + counters[i].failed != 0) {
+                ids.insert(replay->set().rules()[i].id);
+            }
+        }
+    }
+    return ids;
+}
+
 tl::expected<std::string, std::string> decoded_payload(const RuleSet& set, std::string_view product,
                                                        std::string_view payload) {
     Program program;

@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -72,6 +73,8 @@ public:
     // Of those that are due by then.
     LineDifference pass_time(std::uint64_t until_ms);
     [[nodiscard]] std::uint64_t now_ms() const { return after_.keys().now(); }
+    // Returns the ids of the rules that have fired or failed so far, in either set.
+    [[nodiscard]] std::set<std::string> fired_rules() const;
 
 private:
     Replay before_;

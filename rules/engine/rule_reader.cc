@@ -183,7 +183,7 @@ void read_state(const FileReader& file, const JsonNode& object, Rule& rule) {
     const bool lasts = kept.window.size == 0 || kept.distinct;
     const SetMs expire_s = file.integer(
         state, "expire_s", {1, std::int64_t{3'660} * 86'400, lasts ? kKeptDefaultS : 0});
-    kept.budget.expire = kept.longest() + expire_s * 1000;
+    kept.budget.key_expiry_ms = kept.longest() + expire_s * 1000;
     kept.needs_payload = kept.needs_payload || !rule.error_actions.empty() ||
                          std::any_of(rule.actions.begin(), rule.actions.end(), shows_payload);
 }

@@ -526,7 +526,7 @@ bool RuleSet::has_memory() const {
 }
 
 std::optional<std::uint32_t> RuleSet::rule_for(const keyed::DeferredRun& recall) const {
-    if (recall.name.rule == kBirthsId) {
+    if (recall.name.rule == kSparkplugBirthsRuleId) {
         const auto& askers = impl_->with_births;
         const auto asker =
             recall.results.empty() ? askers.end() : askers.find(recall.results[0].cell);
@@ -542,9 +542,9 @@ std::optional<std::uint32_t> RuleSet::rule_for(const keyed::DeferredRun& recall)
     };
     const bool fits = recall.occasion == keyed::Occasion::kTimer
                           ? std::ranges::count(kept.cells, recall.cause, &KeptCell::id) != 0 &&
-                                (!recall.has_all_cells || std::ranges::all_of(kept.cells, answered))
+                                (!recall.covers_all_rule_functions || std::ranges::all_of(kept.cells, answered))
                           : recall.is_late_or_refused() || std::ranges::all_of(kept.cells, answered);
-    return fits && kept.grouping == recall.name.grouping ? std::optional(found->second)
+    return fits && kept.grouping == recall.name.key_expression_hash ? std::optional(found->second)
                                                          : std::nullopt;
 }
 

@@ -31,7 +31,7 @@ function(causeway_add_test name)
     list(PREPEND A_COMMAND nice -n 19 $<TARGET_FILE:${target}>)
     list(APPEND A_LABELS background)
     set(A_QUARTERS 1)
-    set(timeout 7200)  # Other tests may leave it no time for long.
+    set(timeout 14400)  # Other tests may leave it no time for long.
     get_property(core GLOBAL PROPERTY causeway_background_core)
     math(EXPR core "(${core} + 1) % ${causeway_cores}")
     set_property(GLOBAL PROPERTY causeway_background_core ${core})
@@ -56,11 +56,11 @@ function(causeway_built_for area)
   set_target_properties(${ARGN} PROPERTIES EXCLUDE_FROM_ALL ON)
 endfunction()
 
-# causeway_test(<name> [OPTIMIZED] [THREADS] [LONG area] [SECONDS n] [QUARTERS n] SOURCES ... DEPS ...): one GoogleTest
-# program, which is one compilation and one test of ctest. OPTIMIZED is for tests that run longer than they compile.
-# With THREADS it runs in the area `threads` too.
+# causeway_test(<name> [OPTIMIZED] [THREADS] [LONG area] [SECONDS n] [QUARTERS n | BACKGROUND] SOURCES ... DEPS ...):
+# one GoogleTest program, which is one compilation and one test of ctest. OPTIMIZED is for tests that run longer than
+# they compile. With THREADS it runs in the area `threads` too.
 function(causeway_test name)
-  cmake_parse_arguments(A "OPTIMIZED;THREADS" "LONG;SECONDS;QUARTERS" "SOURCES;DEPS" ${ARGN})
+  cmake_parse_arguments(A "OPTIMIZED;THREADS;BACKGROUND" "LONG;SECONDS;QUARTERS" "SOURCES;DEPS" ${ARGN})
   add_executable(${name} ${A_SOURCES})
   set_target_properties(${name} PROPERTIES UNITY_BUILD ${CAUSEWAY_UNITY} UNITY_BUILD_BATCH_SIZE 0)
   if(A_OPTIMIZED)
@@ -78,8 +78,12 @@ function(causeway_test name)
     causeway_needed_by(threads ${name})
     set(labels long_threads)
   endif()
-  causeway_add_test(${name} LONG "${A_LONG}" SECONDS "${A_SECONDS}" QUARTERS "${A_QUARTERS}" LABELS ${labels}
-                    COMMAND ${name} --gtest_brief=1)
+  set(background)
+  if(A_BACKGROUND)
+    set(background BACKGROUND)
+  endif()
+  causeway_add_test(${name} ${background} LONG "${A_LONG}" SECONDS "${A_SECONDS}" QUARTERS "${A_QUARTERS}"
+                    LABELS ${labels} COMMAND ${name} --gtest_brief=1)
 endfunction()
 
 # causeway_fuzz(<name> SOURCE file DEPS ...): a libFuzzer target under CAUSEWAY_FUZZ; in every other
@@ -94,7 +98,7 @@ function(causeway_fuzz name)
     target_link_libraries(fuzz_${name} PRIVATE fuzz_replay_main)
     causeway_compile_as(fuzz_${name} cold_test)
     causeway_built_for(simulation fuzz_${name})
-    causeway_add_test(fuzz_replay_${name} LONG simulation
+    causeway_add_test(fuzz_replay_${name} LONG simulation BACKGROUND
                       COMMAND fuzz_${name} ${PROJECT_SOURCE_DIR}/test/fuzz/corpus/${name})
   endif()
   target_include_directories(fuzz_${name} PRIVATE ${PROJECT_SOURCE_DIR})

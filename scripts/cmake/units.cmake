@@ -25,8 +25,8 @@ causeway_unit(unit_members cold cluster_members cluster_backup cluster_campus)
 if(NOT CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   set(protocol gateway_mqtt gateway_session)
 endif()
-causeway_unit(unit_clients hot ${protocol} gateway_translation gateway_device_http gateway_coap gateway_auth gateway_history gateway_identity
-              gateway_transport gateway_server)
+causeway_unit(unit_clients hot ${protocol} gateway_translation gateway_device_http gateway_coap gateway_json gateway_auth gateway_history
+              gateway_identity gateway_transport gateway_server)
 causeway_unit(unit_language cold rules_sql rules_kinds)
 causeway_unit(unit_routing hot rules_sink rules_destination rules_runner gateway_router)
 causeway_unit(unit_destinations hot rules_destination_kafka rules_destination_sql rules_destination_web gateway_bridge)

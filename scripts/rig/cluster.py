@@ -123,7 +123,7 @@ class Node(Api):
 
     def health(self) -> Json | None:
         try:
-            with open_url(f"{self.api}/healthz", timeout=2) as answer:
+            with open_url(f"{self.api}/healthz", timeout=2, context=self.context) as answer:
                 return dict(json.load(answer))
         except urllib.error.HTTPError as error:
             with contextlib.suppress(ValueError):

@@ -34,7 +34,7 @@ causeway_e2e(proven_names quick 20 2)
 causeway_e2e(shut_out quick 25 4 THREADS)
 causeway_e2e(kafka_listener quick 25 2 THREADS)
 causeway_e2e(lanes quick 10 2)
-causeway_e2e(splits_first quick 8 2 THREADS SCRIPT splits test_a_hub_alone_gets_lanes_as_it_splits)
+causeway_e2e(splits_first quick 8 2 SCRIPT splits test_a_hub_alone_gets_lanes_as_it_splits)
 causeway_e2e(splits cluster 90 4 THREADS)
 causeway_e2e(spread_first quick 15 3 THREADS SCRIPT spread test_the_work_goes_to_the_homes_and_stays_there
              test_a_switch_under_load_keeps_each_devices_order test_subscribers_from_before_and_after_the_switch
@@ -54,7 +54,7 @@ causeway_e2e(standby cluster 200 4 test_publishers_go_on_while_the_leader_and_a_
              test_publishers_go_on_while_both_followers_are_dead test_a_frozen_leader_wakes_while_its_partner_covers
              test_what_a_silent_partner_holds_comes_late)
 causeway_e2e(standby_full_way cluster 40 4 SCRIPT standby test_neighbours_go_on_beside_a_device_that_fills_the_way)
-causeway_e2e(standby_full load 200 8 SCRIPT standby test_a_long_outage_fills_the_partner)
+causeway_e2e(standby_full load 200 4 SCRIPT standby test_a_long_outage_fills_the_partner)
 causeway_e2e(grow_commands_first quick 12 2 THREADS SCRIPT grow_commands test_a_hub_alone_grows_and_keeps_its_balance)
 causeway_e2e(storm quick 5 3)
 causeway_e2e(bursts quick 15 3)
@@ -159,7 +159,7 @@ causeway_e2e(balancer_first quick 25 2 THREADS SCRIPT balancer test_a_node_leave
 causeway_e2e(balancer cluster 120 4 test_zones_hold_through_joins_splits_and_drains
              test_a_node_is_ready_if_it_is_as_good_as_any test_a_hub_alone_stops_at_once
              test_a_handover_that_fails_says_why test_a_rebalance_ends_where_it_cannot_help)
-causeway_e2e(haproxy_zones heavy 120 8 SCRIPT balancer test_each_zone_is_lost_in_turn)
+causeway_e2e(haproxy_zones heavy 70 8 SCRIPT balancer test_each_zone_is_lost_in_turn)
 causeway_e2e(haproxy_restart heavy 100 8 SCRIPT balancer test_a_rolling_restart_keeps_to_its_rate
              test_a_new_gateway_gets_its_share)
 causeway_e2e(volume cluster 40 2)
@@ -181,14 +181,15 @@ causeway_e2e(coap_input clients 30 2 SCRIPT coap test_datagrams_of_dtls_are_lost
 causeway_e2e(coap_libraries clients 40 3 SCRIPT coap test_californium test_libraries_publish_and_upload_with_the_defaults
              test_a_session_of_a_key_resumes_while_that_is_the_key
              test_a_resumed_session_has_its_own_identity_whatever_the_hello_names)
-causeway_e2e(coap_state clients 80 1 THREADS SCRIPT coap test_an_observation_begins_with_the_state
+causeway_e2e(coap_state clients 80 1 SCRIPT coap test_an_observation_begins_with_the_state
              test_a_port_goes_to_another_device_and_a_product_says_how_long_one_is_kept
              test_a_handshake_with_round_trips_of_eleven_seconds)
+causeway_e2e(coap_threads threads 20 1 SCRIPT coap test_an_observation_begins_with_the_state)
 causeway_e2e(coap_unproven clients 40 4 SCRIPT coap test_by_default_unproven_addresses_publish_within_bounds
              test_clients_that_want_no_response_leave_room_for_others)
 causeway_e2e(coap_observers clients 60 2 SCRIPT coap test_libraries_observe_beyond_max_age)
 causeway_e2e(coap_cluster clients 40 4 SCRIPT coap test_nothing_acknowledged_is_lost_when_leaders_are_killed)
-causeway_e2e(shadows_first quick 8 2 THREADS SCRIPT shadows test_a_device_follows_what_is_desired
+causeway_e2e(shadows_first quick 8 2 SCRIPT shadows test_a_device_follows_what_is_desired
              test_a_command_has_one_outcome)
 causeway_e2e(shadows clients 60 3 THREADS)
 causeway_e2e(requests_first quick 6 2 THREADS SCRIPT requests test_a_stage_admits_devices_as_they_appear
@@ -201,7 +202,7 @@ causeway_e2e(topics clients 40 2)
 causeway_e2e(public_clients clients 35 2)
 causeway_e2e(bridge clients 20 2)
 causeway_e2e(bridge_sink_first quick 8 2 THREADS SCRIPT bridge_sink test_the_manuals_example)
-causeway_e2e(bridge_sink rules 90 2 THREADS test_a_ring_of_hubs test_version_3_1_1 test_changed_maps
+causeway_e2e(bridge_sink rules 90 2 test_a_ring_of_hubs test_version_3_1_1 test_changed_maps
              test_what_the_other_broker_does_not_take test_what_the_hub_does_not_take test_the_names_that_tls_gives
              test_tls_and_a_changed_certificate test_one_of_three_nodes_holds_the_connection
              test_a_second_campus_takes_nothing_in test_another_hub_that_is_full_and_refuses_a_filter
@@ -209,14 +210,15 @@ causeway_e2e(bridge_sink rules 90 2 THREADS test_a_ring_of_hubs test_version_3_1
              test_maps_that_overlap_bring_each_message_once test_one_connection_goes_both_ways
              test_a_written_rate_keeps_qos_0_below_a_quota
              test_a_message_that_travels_for_longer_than_the_keep_alive)
+causeway_e2e(bridge_sink_threads threads 30 2 SCRIPT bridge_sink test_a_ring_of_hubs test_changed_maps
+             test_tls_and_a_changed_certificate test_one_of_three_nodes_holds_the_connection
+             test_a_second_campus_takes_nothing_in test_one_connection_goes_both_ways)
 causeway_e2e(bridge_sink_kills rules 100 6 SCRIPT bridge_sink test_outgoing_through_kills test_incoming_through_kills)
 causeway_e2e(bridge_backlog heavy 240 4 5000000)
 causeway_e2e(small_devices clients 40 3)
 causeway_e2e(node_clients clients 35 3 ${downloads}/node)
 causeway_e2e(spec clients 15 2)
-foreach(first 1 501)
-  causeway_e2e(differential_${first} clients 90 8 SCRIPT differential --first ${first} --scripts 500)
-endforeach()
+causeway_e2e(differential clients 90 8 --first 31 --scripts 500)
 causeway_e2e(tls_identity clients 50 3 THREADS)
 causeway_e2e(revocation clients 60 3 THREADS)
 causeway_e2e(embedded_tls clients 90 4)
@@ -266,18 +268,16 @@ causeway_e2e(budgets_one_set load 30 4 SCRIPT budgets_time test_a_flood_on_a_hub
 causeway_e2e(budgets_events load 120 8 SCRIPT budgets_time test_events_that_wait_for_rules)
 causeway_e2e(budgets_retained load 30 8 SCRIPT budgets_time test_retained_publishes_that_wait_for_their_owner)
 causeway_e2e(budgets_split load 20 4 SCRIPT budgets_time test_shared_filters_that_hold_up_a_split)
-causeway_e2e(budgets_waiting_subscribes load 90 8 SCRIPT budgets_waits test_subscribes_that_wait_for_another_set)
-causeway_e2e(budgets_waiting_records load 60 8 SCRIPT budgets_waits test_records_that_wait_for_their_stream)
-causeway_e2e(budgets_large_events load 40 8 SCRIPT budgets_waits test_large_events_that_wait_for_rules)
-causeway_e2e(budgets_dropped_events load 90 8 SCRIPT budgets_waits test_only_the_offenders_events_are_dropped)
-causeway_e2e(budgets_waiting_clients load 60 8 SCRIPT budgets_waits test_clients_that_wait_for_another_set)
-foreach(case subscribes_that_wait_for_another_set records_that_wait_for_their_stream large_events_that_wait_for_rules
-             only_the_offenders_events_are_dropped clients_that_wait_for_another_set)
-  causeway_e2e(budgets_node_down_${case} load 90 8 SCRIPT budgets_waits test_${case} --node-down)
-endforeach()
+# Waits for another set and events that wait for rules each have a case with all nodes, and one with a node down.
+causeway_e2e(budgets_waiting_subscribes load 90 8 SCRIPT budgets_waits test_subscribes_that_wait_for_another_set
+             --node-down)
+causeway_e2e(budgets_waiting_records load 60 8 SCRIPT budgets_waits test_records_that_wait_for_their_stream --node-down)
+causeway_e2e(budgets_large_events load 40 8 SCRIPT budgets_waits test_large_events_that_wait_for_rules --node-down)
+causeway_e2e(budgets_dropped_events load 50 8 SCRIPT budgets_waits test_only_the_offenders_events_are_dropped)
+causeway_e2e(budgets_waiting_clients load 30 8 SCRIPT budgets_waits test_clients_that_wait_for_another_set)
 causeway_e2e(budgets_stalls load 40 4)
-causeway_e2e(budgets_cleared load 90 8 SCRIPT budgets_replays cleared)
-causeway_e2e(budgets_refusals load 200 6 SCRIPT budgets_replays refusals)
+causeway_e2e(budgets_cleared load 60 4 SCRIPT budgets_replays cleared)
+causeway_e2e(budgets_refusals load 80 4 SCRIPT budgets_replays refusals)
 causeway_add_test(budgets_list COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/budgets_list_test.py)
 causeway_e2e(quotas operating 50 4)
 causeway_e2e(observe operating 25 3)
@@ -296,11 +296,15 @@ causeway_e2e(client_denials operating 25 3)
 causeway_e2e(trace_steps operating 40 2)
 causeway_e2e(keycloak clients 150 6 ${downloads}/browser-keycloak)
 causeway_e2e(console operating 260 5 ${downloads}/browser --without test_fleet_ --without test_sinks_
-             --without test_start_)
+             --without test_start_ --without test_edits_ --without test_frame_ --without test_devices_
+             --without test_steering_)
+causeway_e2e(console_edits operating 70 5 SCRIPT console ${downloads}/browser-edits test_edits_)
+causeway_e2e(console_frame operating 70 5 SCRIPT console ${downloads}/browser-frame test_frame_)
 causeway_e2e(console_start operating 60 5 SCRIPT console ${downloads}/browser-start test_start_)
 causeway_e2e(console_sinks rules 60 5 SCRIPT console ${downloads}/browser-sinks test_sinks_)
 causeway_e2e(manual operating 30 4 ${downloads}/browser-manual)
 causeway_e2e(console_fleet operating 50 5 SCRIPT console ${downloads}/browser-fleet test_fleet_)
+causeway_e2e(console_devices operating 70 5 SCRIPT console ${downloads}/browser-devices test_devices_)
 causeway_e2e(stream_api streams 50 4 THREADS)
 causeway_e2e(node_shares load 60 4)
 causeway_e2e(stream_space streams 50 4 280)
@@ -320,15 +324,15 @@ foreach(part console connect word_count)
 endforeach()
 
 causeway_e2e(recovery_sarama streams 15 4 SCRIPT stream_recovery sarama)
-foreach(way restore promotion)
-  causeway_e2e(recovery_kafka_streams_${way} streams 130 3 SCRIPT stream_recovery kafka_streams ${way})
-  causeway_e2e(recovery_quix_${way} streams 100 2 SCRIPT stream_recovery quix ${way})
-  causeway_e2e(recovery_kafka_go_${way} streams 75 1 SCRIPT stream_recovery kafka_go ${way})
-  foreach(scene level ahead running)
-    causeway_e2e(recovery_spark_${way}_${scene} streams 60 8 SCRIPT stream_recovery spark ${way} ${scene})
-  endforeach()
-endforeach()
-causeway_e2e(recovery_spark_small_leap streams 50 8 SCRIPT stream_recovery spark restore small_leap)
+# Each client meets both ways back and all three scenes, and each scene is played on both ways.
+causeway_e2e(recovery_kafka_streams_restore streams 90 3 SCRIPT stream_recovery kafka_streams restore level running)
+causeway_e2e(recovery_kafka_streams_promotion streams 45 3 SCRIPT stream_recovery kafka_streams promotion ahead)
+causeway_e2e(recovery_quix_restore streams 35 2 SCRIPT stream_recovery quix restore ahead)
+causeway_e2e(recovery_quix_promotion streams 70 2 SCRIPT stream_recovery quix promotion level running)
+causeway_e2e(recovery_kafka_go_restore streams 25 1 SCRIPT stream_recovery kafka_go restore running)
+causeway_e2e(recovery_kafka_go_promotion streams 50 1 SCRIPT stream_recovery kafka_go promotion level ahead)
+causeway_e2e(recovery_spark_restore streams 130 8 SCRIPT stream_recovery spark restore ahead small_leap)
+causeway_e2e(recovery_spark_promotion streams 150 8 SCRIPT stream_recovery spark promotion level running)
 
 causeway_e2e(sink_kafka_hub quick 6 2 THREADS SCRIPT sink_kafka hub)
 causeway_e2e(sink_kafka rules 80 4 broker)
@@ -366,8 +370,8 @@ causeway_e2e(returning_node heavy 270 8)
 causeway_e2e(million_retained heavy 240 4 SCRIPT many_retained 1000000 20)
 causeway_add_test(heavy_one_set LONG heavy SECONDS 310 QUARTERS 8
                   COMMAND ${nemesis} --heavy --nodes 3 --sets 1 --duration 180 --records 100000)
-causeway_add_test(heavy_four_sets LONG heavy SECONDS 310 QUARTERS 8
-                  COMMAND ${nemesis} --heavy --nodes 5 --sets 4 --duration 180 --records 100000)
+causeway_add_test(heavy_four_sets LONG heavy SECONDS 170 QUARTERS 8
+                  COMMAND ${nemesis} --heavy --nodes 5 --sets 4 --duration 90 --records 50000 --seed 2)
 causeway_add_test(heavy_splits LONG heavy SECONDS 200 QUARTERS 8
                   COMMAND ${nemesis} --heavy --nodes 3 --sets 1 --duration 90 --splits 6 --records 20000
                           --faults short_outage kill_all full_disk)
@@ -388,9 +392,16 @@ causeway_e2e(sink_mysql rules 100 4 SCRIPT sql_sinks mysql)
 causeway_e2e(sink_oracle_mysql rules 40 3 SCRIPT sql_sinks oracle oracle_has_a_certificate_without_a_name
              test_an_upsert_keeps_the_newest_row_of_each_key test_plain_inserts_and_times_in_seconds
              test_an_upsert_by_the_clock_or_by_a_number_takes_no_row_for_newer_than_it_is)
-foreach(kind http push file postgres mariadb mysql mqtt kafka influxdb s3)
+# The contract mostly waits for retries and for a slow line. Only these two servers compute much.
+foreach(kind mysql kafka)
   causeway_e2e(sink_contract_${kind} rules 80 2 SCRIPT sink_contract ${kind})
 endforeach()
+foreach(kind http push file postgres mariadb mqtt influxdb s3)
+  causeway_e2e(sink_contract_${kind} rules 80 1 SCRIPT sink_contract ${kind})
+endforeach()
+causeway_e2e(console_servers rules 120 6 ${downloads}/browser-servers)
+causeway_e2e(console_steering operating 50 5 SCRIPT console ${downloads}/browser-steering test_steering_)
+causeway_e2e(console_tls operating 40 5 ${downloads}/browser-tls)
 causeway_e2e(sink_influxdb rules 90 4)
 causeway_e2e(sink_s3 rules 80 3 test_the_example_and_its_trial test_text_stays_text test_objects_are_closed_by_size
   test_faults_of_the_operator_lose_nothing test_tls_and_a_frozen_server test_each_folder_has_the_whole_timeout

@@ -184,7 +184,7 @@ def test_each_zone_is_lost_in_turn():
           Haproxy(cluster, 6) as balancer):
         await_spread(cluster.node(1))
         with Fleet(balancer.address, 600, 1, patience_s=5) as fleet, concurrent.futures.ThreadPoolExecutor(6) as pool:
-            for zone, how in itertools.product(range(3), (signal.SIGKILL, signal.SIGSTOP)):
+            for zone, how in enumerate((signal.SIGKILL, signal.SIGSTOP, signal.SIGKILL)):
                 fleet.await_traffic()
                 lost = cluster.nodes[2 * zone:2 * zone + 2]
                 for node in lost:

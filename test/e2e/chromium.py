@@ -20,13 +20,13 @@ def install(folder):
 
 
 class Browser:
-    def __init__(self, folder, limit_s, screenshots=None):
-        self.limit_s, self.screenshots = limit_s, screenshots
+    def __init__(self, folder, limit_s, screenshots=None, flags=()):
+        self.limit_s, self.screenshots, self.flags = limit_s, screenshots, flags
         self.process = subprocess.Popen(["node", HERE / "driver.cjs"], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
                                         encoding="utf-8", env={**os.environ, "NODE_PATH": f"{folder}/node_modules"})
 
     def __enter__(self):
-        self.do("launch", shutil.which("chromium"))
+        self.do("launch", shutil.which("chromium"), self.flags)
         return self
 
     def __exit__(self, *_):

@@ -6,6 +6,7 @@ import contextlib
 import json
 import os
 import pathlib
+import re
 import struct
 import sys
 import tempfile
@@ -137,6 +138,25 @@ def test_a_late_clock_is_corrected():
         expect_all_kept(hub)
         expect_dates(hub, clock)
         assert any(clock.shows(one["timestamp_ms"]) for one in records(hub))
+
+
+def test_client_why_tells_true_ages_after_a_correction():
+    def age_s(client, pattern):
+        why = hub.read(f"/v1/clients/{client}/why")["why"]
+        assert (found := re.search(pattern, why)), why
+        return int(found[1])
+    with hub_and_clock() as (hub, clock):
+        staying = Wire(hub, "staying", clean=True, expiry=0).accepted()
+        Wire(hub, "gone", clean=True, expiry=0).accepted().close()
+        wait_until("its end", lambda: not hub.read("/v1/clients/gone/why")["connected"], PATIENCE_S)
+        time.sleep(1.1)
+        for ahead_s in 30 * DAY_S, -30 * DAY_S:
+            clock.set(ahead_s)
+            assert age_s("staying", r" for (\d+) s") >= 1
+            assert age_s("gone", r" (\d+) s ago") >= 1
+            assert age_s("never", r" started (\d+) s ago") >= 1
+            assert all(clock.shows(one["time_ms"]) for one in hub.read("/v1/clients/gone/history")["events"])
+        staying.close()
 
 
 def test_one_start_with_a_clock_a_year_ahead():

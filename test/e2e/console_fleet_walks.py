@@ -102,11 +102,13 @@ def test_fleet_jobs_are_started_and_steered(walk, page):
     first = listening(walk, "valve/v0")
     walk.open("jobs")
     page.ask("Update firmware")
-    page.submit("Start", {"Name": "fw-2.1", "Product": "valve", "Only with these tags, one on each line": "site: Lyon",
-                          "Address of the file": "https://files.invalid/?secret", "SHA-256": "short",
-                          "Signature": "c2ln", "Stages, in % of the devices": "25, 100"})
+    page.submit("Continue", {"Name": "fw-2.1", "Product": "valve", "Only with these tags": "site: Lyon",
+                             "Address of the file": "https://files.invalid/?secret", "SHA-256": "short",
+                             "Signature": "c2ln", "Stages, in % of the devices": "25, 100"})
     page.inspect("job-new", "must be 64 hexadecimal digits")
-    page.answer("Start", {"SHA-256": "ab" * 32})
+    page.submit("Continue", {"SHA-256": "ab" * 32})
+    page.see("for 4 devices?")
+    page.answer("Start")
     walk.shows(".tiles dd", ["3", "1", "0", "0", "0", "0", "0", "0"])
     assert answer(walk, first, "failed", MARKUP)["payload"]["sha256"] == "ab" * 32
     page.inspect("job", "1 of 1 devices have failed", "valve/v0", MARKUP, "1 of 2 (25 %, 100 %)", "?secret")
@@ -118,7 +120,10 @@ def test_fleet_jobs_are_started_and_steered(walk, page):
     page.see("it was paused")
 
     walk.open("jobs")
-    page.act("New job", "Start", {"Name": "shut", "Product": "valve", "Command": "close", "Payload, as JSON": "[1]"})
+    page.ask("New job")
+    page.submit("Continue", {"Name": "shut", "Product": "valve", "Command": "close", "Payload, as JSON": "[1]"})
+    page.see("for 5 devices?")
+    page.answer("Start")
     assert answer(walk, first, "succeeded", None)["payload"] == [1]
     page.see("1 of 5 ended")
 

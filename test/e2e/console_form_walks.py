@@ -82,14 +82,14 @@ def test_forms_make_a_device_that_logs_in(walk, page):
     assert [one["effect"] for one in permissions] == ["deny", "allow", "allow"]
 
     page.ask("New device")
-    page.fill({"Name": "b1", "Tags, one on each line": "site: Lyon\nfloor=-1"})
+    page.fill({"Name": "b1", "Tags": "site: Lyon\nfloor=-1"})
     page.inspect("form-device")
     page.click("Create")
     first = take_secret(page)
     page.click("Copy")
     page.inspect("form-password", "boiler/b1", "Copied")
     page.answer("Close")
-    page.see("offline", "1 password", "floor: -1")
+    page.see("offline", "1 password", "floor=-1")
     app = walk.client("boiler-app")
     app.subscribe("boiler/#")
     device = log_in(walk, "boiler/b1", first)
@@ -278,9 +278,8 @@ def test_forms_make_a_rule_and_a_sink(walk, page):
 
         page.click("Sinks")
         page.ask("Delete")
-        page.click("Delete")
-        page.do("wait", "dialog [role=alert]", "visible")  # the rule uses it
-        page.answer("Cancel")
+        page.see("Rules still send to pager")
+        page.answer("Close")
         walk.open("rules/rule/ovens")
         activated(walk, page, lambda: page.act("Delete"))
         page.click("Sinks")

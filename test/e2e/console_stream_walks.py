@@ -27,6 +27,7 @@ def test_streams_are_seen_and_steered(walk, page):
     page.ask("Edit")
     page.submit("Save", {"Size of a partition in bytes": "0"})
     page.inspect("stream-would-delete", "This would delete 31 records")
+    page.click("Cancel")
     page.answer("Cancel")
     page.click("Records")
     page.inspect("stream-records", "tombstone", "(base64) /w==")

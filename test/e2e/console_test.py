@@ -15,11 +15,15 @@ import traceback
 import types
 
 import chromium
+import console_device_walks
+import console_edit_walks
 import console_fleet_walks
 import console_form_walks
+import console_frame_walks
 import console_rule_walks
 import console_sink_walks
 import console_start_walks
+import console_steering_walks
 import console_stream_walks
 import node_clients
 from client import Client
@@ -242,7 +246,7 @@ def test_a_refused_device_and_why(walk, page):
     page.click("New secret")
     page.see("never shown again")
     page.answer("Close")
-    page.inspect("device", "site: Lyon", "1 password")
+    page.inspect("device", "site=Lyon", "1 password")
     walk.api("PUT", "/v1/devices/thermo/dev6", {"enabled": True})
     walk.open("devices?product=thermo&search=dev7")
     page.inspect("devices", "thermo/dev7")
@@ -388,7 +392,7 @@ def test_dead_letters_go_back(walk, page):
     walk.open("queues")
     page.ask("New queue")
     page.submit("Create", {"Name": "jobs", "Retry schedule in seconds": "1, soon", "Dead letters go to": "jobs-dead"})
-    page.inspect("queue-new", "retry_s")
+    page.inspect("queue-new", "Item 2 of “Retry schedule in seconds”")
     page.answer("Create", {"Retry schedule in seconds": "1, 10, 60"})
     page.click("Settings")
     page.act("Edit storage", "Save", {"Keep for a rewind in seconds": "3600"})
@@ -626,8 +630,10 @@ def test_it_goes_on_at_another_node(walk, page):
     page.ask("Send")  # what is being typed holds the page here
     walk.node.kill()
     page.see("Node n1 does not answer")
+    page.click("Send")
+    page.see("may have been done or not")
     page.do("press", "Escape")
-    page.see("the console failed over to node", "Sign out")
+    page.see("the console failed over to node", "Your last change got no answer", "Sign out")
     assert page.do("evaluate", "location.href") in [f"{n.api}/#/queues/mail-failed" for n in walk.cluster.nodes[1:]]
     page.click("Cluster")
     page.inspect("cluster-failover", "silent")
@@ -684,7 +690,9 @@ def main():
     # The last two change the sets and kill a node.
     *first, grows, fatal = [test for name, test in globals().items() if name.startswith("test_")]
     walks = (*first, *console_stream_walks.TESTS, *console_rule_walks.TESTS, *console_start_walks.TESTS,
-             *console_form_walks.TESTS, *console_sink_walks.TESTS, *console_fleet_walks.TESTS, grows, fatal)
+             *console_edit_walks.TESTS, *console_steering_walks.TESTS,
+             *console_form_walks.TESTS, *console_sink_walks.TESTS, *console_fleet_walks.TESTS,
+             *console_frame_walks.TESTS, *console_device_walks.TESTS, grows, fatal)
     tests = [test for test in walks if any(part in test.__name__ for part in options.tests or [""])]
     tests = [test for test in tests if not any(part in test.__name__ for part in options.without)]
     assert tests, "no test has such a name"

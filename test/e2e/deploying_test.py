@@ -6,6 +6,7 @@ import json
 import shutil
 import subprocess
 import sys
+from concurrent.futures import ThreadPoolExecutor
 
 import backups
 from client import Client
@@ -160,6 +161,50 @@ def test_a_folder_that_counts_no_more():
         hub.await_logged(": a, b, c")
         hub.kill()
         assert routes(hub.start(), "d") and not problems(hub)
+
+
+def test_a_folder_that_is_refused_is_not_called_active():
+    with Hub(PROGRAM, [rule("a")]) as hub:
+        (hub.rules / "rules.json").write_text("[{")
+        assert "faulty files" in run(hub, "rules", "use-folder", code=1) and running(hub) == ["a"]
+        write(hub.rules, rule("b"))
+        assert "rules_dir is active" in run(hub, "rules", "use-folder") and running(hub) == ["b"]
+
+
+def test_a_change_undoes_nothing_that_came_after_its_base():
+    def activate(number, **basis):
+        status, answer = hub.post("/v1/rules/activate", {"version": number, **basis})
+        return status, answer.get("error", "")
+
+    with Hub(PROGRAM) as hub:
+        for queue in "one", "two", "three":
+            apply(hub, [rule("r", queue)])
+        assert "--base 3" in run(hub, "rules", "pull", hub.folder / "pulled")
+        assert "version 3 has become active" in apply(hub, [rule("r", "late")], "--base", 2, code=1)
+        for words in (["activate", 1], ["rollback"], ["use-folder", "--yes"]):
+            assert "version 3 has become active" in run(hub, "rules", *words, "--base", 2, code=1)
+        assert "unchanged" in apply(hub, [rule("r", "three")], "--base", 2) and routes(hub, "r", "three")
+        for _ in range(2):
+            assert "version 2 is active" in run(hub, "rules", "rollback", "--base", 3)
+
+        apply(hub, [rule("r", "tried")], "--canary", "5%", "--manual")
+        brief = hub.read("/v1/rules?brief=true")
+        assert (brief["active"], brief["canary"], brief["versions"]) == (2, 4, []) and "evaluated" not in brief, brief
+        assert "a canary of version 4 has begun" in activate(1, base=2, base_canary=0)[1]
+        assert hub.send("PUT", "/v1/rules", version(rule("r"), base=2, base_canary=0))[0] == 409
+        for flag in "--promote", "--withdraw":
+            assert "version 4 is being tried" in run(hub, "rules", "canary", flag, 3, code=2)
+        run(hub, "rules", "canary", "--withdraw", 4)
+        assert "was withdrawn already" in run(hub, "rules", "canary", "--withdraw", 4, code=2)
+        assert "was withdrawn" in activate(4, base=2, base_canary=4)[1] and routes(hub, "r", "two")
+
+
+def test_of_simultaneous_changes_to_one_base_only_one_is_made():
+    with Hub(PROGRAM) as hub, ThreadPoolExecutor(8) as pool:
+        for number in range(9):
+            apply(hub, [rule("r", f"q{number}")])
+        answers = pool.map(lambda number: hub.post("/v1/rules/activate", {"version": number, "base": 9}), range(1, 9))
+        assert [answer["active"] for status, answer in answers if status == 200] == [hub.read("/v1/rules")["active"]]
 
 
 def test_a_hub_without_its_files_runs_the_last_good_rules():

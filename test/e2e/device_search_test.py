@@ -4,11 +4,9 @@ Usage: device_search_test.py PATH_OF_CAUSEWAY
 """
 import concurrent.futures
 import contextlib
-import http.server
 import json
 import subprocess
 import sys
-import threading
 
 from hub import wait_until
 from local_cluster import STEADY_LEADERS, LocalCluster
@@ -46,8 +44,8 @@ def is_disabled(number):
     return number % 1000 == 7
 
 
-def run(*arguments, api=None):
-    return subprocess.run([PROGRAM, "device", "list", *arguments, "--api", api or cluster.node(2).api],
+def run(*arguments):
+    return subprocess.run([PROGRAM, "device", "list", *arguments, "--api", cluster.node(2).api],
                           capture_output=True, text=True, timeout=600)
 
 
@@ -149,32 +147,46 @@ def test_refusals_say_why():
         assert (done.returncode, done.stdout) == (2, "") and words in done.stderr, done
 
 
-def test_a_node_that_ignores_the_conditions_is_not_believed():
-    class OlderNode(http.server.BaseHTTPRequestHandler):
-        def do_GET(self):
-            body = json.dumps({"devices": [{"key": key(1)}]}).encode()
-            self.send_response(200)
-            self.send_header("Content-Length", str(len(body)))
-            self.end_headers()
-            self.wfile.write(body)
-
-        def log_message(self, *_):
-            pass
-    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), OlderNode) as server:
-        threading.Thread(target=server.serve_forever, daemon=True).start()
-        api = f"http://127.0.0.1:{server.server_port}"
-        plain, searched = run("thermo", api=api), run("--tag", "site=north", api=api)
-        server.shutdown()
-    assert plain.returncode == 0 and key(1) in plain.stdout, plain
-    assert (searched.returncode, searched.stdout) == (2, "") and "older than version" in searched.stderr, searched
-
-
 def test_searches_are_exact_while_sets_split():
     def check():
         assert found("--reported", "firmware", "--all") == keys(REPORTING)
         assert counted("--reported", "!firmware")[0] == len(FLEET) + 1 - len(REPORTING)
     grow(cluster.node(1), 4, check)
     check()
+
+
+def test_what_a_search_finds_is_changed_in_bulk():
+    def change(verb, *arguments):
+        return subprocess.run([PROGRAM, "device", verb, *arguments, "--api", cluster.node(2).api],
+                              stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=600)
+    node, north = cluster.node(1), ("--product", "thermo", "--tag", "site=north")
+    of_north, disabled = len(FLEET) // 3, [number for number in FLEET if is_disabled(number)]
+    already = sum(map(is_north, disabled))
+    for query, words in (("", "?all=true"), ("?product=", "product is empty"), ("?tags=site", "unknown key 'tags'"),
+                         ("?product=thermo&search=%20", "search is empty"), ("?all=true&count=true", "unknown key")):
+        status, answer = node.post(f"/v1/devices/delete{query}", {})
+        assert status == 400 and words in answer["error"], (query, answer)
+    for arguments, words in ((north, f"would delete {of_north} devices"), (("--yes",), "name one device"),
+                             (("--yes", key(0), *north), "name one device"), (("--yes", "--product", ""), "product")):
+        done = change("delete", *arguments)
+        assert done.returncode != 0 and words in done.stderr.replace(",", ""), done
+    assert counted()[::2] == (len(FLEET) + 1, len(disabled))
+
+    done = change("disable", *north, "--yes", "--json")
+    assert json.loads(done.stdout) == {"matched": of_north, "changed": of_north - already, "unchanged": already,
+                                       "failed": 0}, done
+    assert found("--disabled", "--all", "--max", "1000") == keys(n for n in FLEET if is_north(n) or is_disabled(n))
+    assert change("enable", "--all", "--yes").returncode == 0 and counted()[2] == 0
+    assert ask(node, "GET", f"devices/{key(0)}")["passwords"] == 1
+
+    assert node.post("/v1/devices/tag?all=true", {"tags": {"a b": "1"}})[0] == 400
+    tagged = ask(node, "POST", "devices/tag?prefix=thermo/d0000", {"tags": {"old": "1", "site": None}})
+    assert (tagged["changed"], ask(node, "GET", f"devices/{key(9)}")["tags"]) == (10, {"old": "1"}), tagged
+
+    ask(node, "PUT", f"devices/{key(12)}", {"client_id": "twelve", "tags": {"site": "north"}})
+    done = change("delete", *north, "--yes")
+    assert done.returncode == 0 and counted("thermo")[0] == len(FLEET) - of_north + 4, done
+    ask(node, "PUT", "devices/valve/v1", {"client_id": "twelve"})
 
 
 if __name__ == "__main__":

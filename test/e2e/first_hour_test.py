@@ -97,6 +97,8 @@ def test_status_and_listeners_of_one_hub():
             "protocol": "mqtt", "type": "tls", "bind": f"127.0.0.1:{hub.tls}", "host": "127.0.0.1", "port": hub.tls,
             "auth": ["password"], "anonymous": False, "product": "users", "client_certificate": "none",
             "proxy_protocol": False}, node
+        [node] = hub.read("/v1/listeners/authorities")["nodes"]
+        assert node["authorities"] == ["", pathlib.Path(hub.certificates.ca).read_text()], node
         assert hub.read("/v1/overview")["nodes"][0]["has_links"] is False
         assert "127.0.0.1:0" not in run(None, "cluster", "status", "--api", hub.api)
         status = ("status", "--api", hub.api)

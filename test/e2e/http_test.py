@@ -24,10 +24,10 @@ RESOURCES = {
              "/v1/rules/test",
              "/v1/devices/import", "/v1/devices/p/d/rotate"],
     "GET PUT": ["/v1/rules"],
-    "GET POST": ["/v1/tokens", "/v1/queues/q/messages"],
+    "GET POST": ["/v1/tokens"],
     "GET PUT PATCH DELETE": ["/v1/queues/q"],
     "GET PUT DELETE": ["/v1/products/p", "/v1/devices/p/d"],
-    "GET POST DELETE": ["/v1/bans"],
+    "GET POST DELETE": ["/v1/bans", "/v1/queues/q/messages"],
     "DELETE": ["/v1/tokens/t"],
 }
 

@@ -223,7 +223,7 @@ def test_tries_are_counted_before_comparing():
         assert hub.login("d", "horse", **more) == 0
         return hub.metrics()["causeway_passwords_recognized_total"] > before
 
-    with PasswordHub(identity_failures_max=0, address_failures_max=0, password_queue_max=2) as hub:
+    with PasswordHub(identity_failures_max=0, address_failures_max=0, password_queue_max=2, password_threads=1) as hub:
         hub.load({"d": {"password": "horse"}, "long": {"passwords": ["$2b$13$" + "." * 53]}}, "--cost", "light")
         assert hub.login("d", "horse") == 0
         assert [hub.login("d", "guess", source=ELSEWHERE) for _ in range(TRIES + 1)] == [BAD] * (TRIES + 1)
@@ -231,6 +231,13 @@ def test_tries_are_counted_before_comparing():
         wait_until("ten misses that find the queue full", unpaid_misses, 120)
         assert at_once(), "strangers have not used up the tries of its address"
         assert not at_once(source="127.0.0.4"), "another stranger has none left, and waits in the queue"
+
+
+def test_an_import_says_what_a_return_takes():
+    slow = {"passwords": ["$2b$13$" + "." * 53]}
+    with PasswordHub() as hub:
+        assert "After a restart" not in hub.load({"d": slow}).stderr
+        assert "needs about 2m to let these 300 devices" in hub.load({f"d{i}": slow for i in range(300)}).stderr
 
 
 def test_devices_that_share_a_password_need_one_hash():

@@ -107,6 +107,30 @@ def test_messages_come_back_as_they_were_sent():
     assert len(api.receive("content")) == 1, "the queue's wait_s outlasts its delay_s"
 
 
+def test_one_message_is_deleted():
+    api = Caller()
+    api("PUT", "one", ordered=True)
+    api("POST", "one/messages", messages=[{"payload": text, "key": "k"} for text in "abc"])
+    [held] = api("POST", "one/receive", **LONG)["messages"]
+    path = f"one/messages?id={held['set']}.{held['id']}"
+    api.refused("invalid", "id", "DELETE", "one/messages", {})
+    Caller(role="app", queues=["one"]).refused("forbidden", "manage", "DELETE", path, {})
+    job = api("DELETE", path)
+    assert (job["kind"], job["state"], job["done"]) == ("drop", "done", 1), job
+    api.refused("not_found", "no message with this id", "DELETE", path, {})
+    assert api("POST", "one/ack", receipts=[held["receipt"]])["acknowledged"] == 0
+    assert each("payload", api("POST", "one/receive")["messages"]) == ["b"]
+
+
+def test_creating_and_deleting_name_a_revision():
+    api = Caller()
+    first = api("PUT", "revised?revision=0", delay_s=1)["revision"]
+    api.refused("conflict", "revised exists already", "PUT", "revised?revision=0", {})
+    second = api("PATCH", "revised", delay_s=2)["revision"]
+    api.refused("conflict", "another revision", "DELETE", f"revised?revision={first}", {})
+    assert api("DELETE", f"revised?revision={second}") == {"deleted": "revised"}
+
+
 def test_settings():
     api = Caller()
     check = {"url": "http://127.0.0.1:1/a?key=hush", "secret": "hush", "headers": {"X-Key": "hush"}}

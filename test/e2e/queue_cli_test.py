@@ -101,6 +101,9 @@ def test_pages_a_cancelled_job_and_a_purge():
     job = run("queue redrive many --all --to elsewhere --rate 1 --detach").strip()
     assert "cancelled" in run(f"queue jobs many --cancel {job}") and job in run("queue jobs many")
     left = counts("many")["messages"]
+    [oldest] = values("queue browse many --max 1")
+    assert "deleted 1 message" in run(f"queue drop many {oldest['set']}.{oldest['id']}")
+    left -= 1
     assert f"{left} messages" in run("queue purge many", 2)
     at_terminal("queue purge many", b"\n", 1)
     assert f"purged {left} messages" in at_terminal("queue purge many", b"y\n")

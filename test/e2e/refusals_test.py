@@ -6,7 +6,8 @@ import struct
 import sys
 
 from auth_clients import Wire
-from hub import Hub
+from hub import Hub, wait_until
+from local_cluster import LocalCluster
 from raw_client import packet, text
 from runner import chosen_tests, run_tests
 from speaker import PING, PONG, Speaker
@@ -42,6 +43,9 @@ def test_every_limit_shows_in_client_why():
         with Speaker(hub, "queues") as client:
             assert client.subscribe(*(f"$queue/q{n}" for n in range(65)), qos=1)[-2:] == [1, 0x97]
             assert "64 queues" in why(hub, "queues")
+        with Speaker(hub, "wildcard") as client:
+            assert client.subscribe("$queue/jobs/#", qos=1) == [0x8F]
+            assert "no queue's name ($queue/jobs/#)" in hub.read("/v1/clients/wildcard/why")["why"]
         with Speaker(hub, "small", properties=struct.pack(">BI", 0x27, 100)) as client:
             client.subscribe("t")
             client.send(client.publishing("t", "x" * 200, 0) + client.publishing("t", "end", 0))
@@ -51,6 +55,35 @@ def test_every_limit_shows_in_client_why():
             client.send(packet(0x82, b"\0\1" + (text("t") + b"\0") * 4097))
             assert client.receive() is None
             assert "4,096 filters" in why(hub, "many")
+
+
+def await_why(hub, client, words):
+    wait_until(f"`client why {client}` says '{words}'", lambda: words in why(hub, client), 30)
+
+
+def test_a_qos_0_publish_that_its_set_refuses_shows_on_every_node():
+    limits = {"limits": {"retained_messages_max": 10}}
+    with LocalCluster.fresh(PROGRAM, sets=1, overrides=limits) as cluster:
+        for node in cluster.nodes:
+            with Speaker(node, f"full{node.number}") as client:
+                client.send(b"".join(client.publishing(f"{node.number}/{n}", "x", 0, retain=True) for n in range(50)))
+                await_why(cluster.node(1), f"full{node.number}", "the hub was too full for")
+        assert all(f"full{number}" in str(cluster.node(2).read("/v1/denials")) for number in (1, 2, 3))
+
+
+def test_a_qos_0_publish_that_a_rule_rejects_shows():
+    rules = [{"id": "no", "sql": "SELECT * FROM 'hot'", "actions": [{"reject": {"reason": "too hot"}}]}]
+    with Hub(PROGRAM, rules) as hub, Speaker(hub, "oven") as client:
+        client.send(client.publishing("hot", "{}", 0))
+        await_why(hub, "oven", "a rule rejected its publish (too hot)")
+
+
+def test_a_qos_0_publish_that_a_full_disk_refuses_shows():
+    with Hub(PROGRAM, config={"store": {"disk_reserve_bytes": 1 << 40}}) as hub, Speaker(hub, "meter") as client:
+        def is_told():
+            client.send(client.publishing("kept", "x", 0, retain=True))
+            return "too full" in why(hub, "meter")
+        wait_until("`client why` tells of it", is_told, 30)
 
 
 def test_mqtt_3_1_may_set_its_spare_flags():

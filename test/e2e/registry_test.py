@@ -324,6 +324,36 @@ def test_two_who_change_a_device_at_once():
     assert good(node(2), "GET", "/v1/devices/fan/f")["enabled"] is True, "whatever was there"
 
 
+def test_changes_say_what_stands_in_their_way():
+    def refused(method, path, body, status, words):
+        got, answer = ask(node(1), method, path, body)
+        assert got == status and words in answer["error"], (path, got, answer)
+    add_product("kiln")
+    good(node(1), "PUT", "/v1/devices/kiln/k?revision=0", {})
+    for path, body in ("/v1/products/kiln", PRODUCT), ("/v1/devices/kiln/k", {}):
+        refused("PUT", f"{path}?revision=0", body, 409, "exists already")
+        refused("PUT", f"{path}%20", body, 400, "ends with a blank")
+        read = good(node(1), "GET", path)["revision"]
+        for _ in "first", "repeated":
+            good(node(1), "POST", f"{path}/disable?revision={read}", {})
+            wait_until("it is disabled", lambda: not good(node(1), "GET", path)["enabled"])
+        for verb in "enable", "rotate":
+            refused("POST", f"{path}/{verb}?revision={read}", {}, 409, "another revision")
+    refused("PUT", "/v1/jobs/%20j", {}, 400, "begins with a blank")
+    for value in "kiln/k ", "kiln/k\u00a0":
+        ban = {"kind": "device", "value": value}
+        refused("POST", "/v1/bans", ban, 400, "ends with a blank")
+        assert abs(good(node(1), "POST", "/v1/bans?exact=true", {**ban, "for_s": 9000})["until_s"]
+                   - time.time() - 9000) < 600
+        wait_until("it is lifted", lambda: ask(node(1), "DELETE", "/v1/bans", ban)[0] == 200)
+    closing = {"effect": "deny", "action": "both", "topics": ["#"]}
+    late = {**PRODUCT, "permissions": [closing, *PRODUCT["permissions"]]}
+    assert "permission 2 never allows" in good(node(1), "PUT", "/v1/products/kiln", late)["warning"]
+    for permissions in ([*PRODUCT["permissions"], closing], [{**closing, "qos": [2]}, *PRODUCT["permissions"]],
+                        [closing, {"effect": "allow", "action": "subscribe", "topics": ["$queue/a"]}]):
+        assert "warning" not in good(node(1), "PUT", "/v1/products/kiln", {**PRODUCT, "permissions": permissions})
+
+
 # --- who may ----------------------------------------------------------------------------------------------
 
 

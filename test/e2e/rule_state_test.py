@@ -188,6 +188,8 @@ def test_a_replay_has_a_memory_of_its_own():
     messages = [{"topic": "again", "payload": {"t": t}} for t in (1, 1, 2)]
     status, answer = hub.post("/v1/rules/replay", {"files": draft, "messages": messages})
     assert status == 200 and answer["messages"] == 3, answer
+    assert answer["fired_rules"] == ["again"], answer
+    assert hub.post("/v1/rules/replay", {"files": draft, "messages": [{"topic": "other"}]})[1]["fired_rules"] == []
     change, = answer["changed"]
     assert (change["message"], change["added"], json.loads(change["removed"][0])["body"]) == (2, [], {"t": 1}), change
     assert hub.get("/v1/rules/state?rule=again")[0] == 404

@@ -192,6 +192,7 @@ def test_who_deleted_that_rule():
     change(with_role("operator", "Ann"), "PUT", "/v1/rules?confirm=true",
            {"files": [{"name": "../up", "text": json.dumps(RATIO)}]})
     shows("audit search --rule post --since 1h", "n1", "(Ann)", "rules_removed=post sink:web")
+    shows("audit search --rule post --who aNN", "(Ann)")
     for other in ("rule=pos", "rule=post&node=n2", "rule=post&who=cert:", "rule=post&until_ms=1", "text=prev"):
         assert whole("/v1/audit/search?" + other)["records"] == [], other
     whole("/v1/sinks/web", lambda one: (one["state"], one["backlog"]) == ("not_configured", 1) and one["oldest_age_s"])

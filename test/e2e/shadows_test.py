@@ -223,6 +223,7 @@ def test_a_paused_job_is_kept_from_devices_that_return():
         assert hub.send("PUT", "/v1/jobs/j", {"product": "thermo", "command": "update"})[0] == 201
         device = Device(hub, "d2", "$commands/get/accepted")
         wait_until("it is sent", lambda: waiting(device) == ["update"])
+        assert hub.read("/v1/retained?filter=thermo/%23")["retained"] == []
         assert causeway(hub, "topic", "retained", "thermo/#", "--clear", "--yes")[0] == 0
         assert waiting(device) == ["update"]
         for verb, names in (("pause", []), ("resume", ["update"]), ("cancel", [])):
@@ -241,6 +242,46 @@ def test_a_job_that_is_started_twice_at_once_is_one_job():
             assert sorted(status for status, _ in answers) == [200] * 7 + [201], answers
             assert {(job["state"], job["devices"]["all"]) for _, job in answers} == {("running", 2)}, answers
             assert hub.post(f"{path}/cancel", {})[0] == 200
+
+
+def test_a_job_takes_each_value_of_a_tag_and_does_not_start_again():
+    with fleet(devices=[]) as hub:
+        for name, site in enumerate(("south", "east", "north")):
+            put_device(hub, f"d{name}", tags={"site": site})
+        start = ("job", "start", "j", "--product", "thermo", "--command", "c", "--tag", "site=south", "--tag",
+                 "site=east")
+        assert causeway(hub, *start, "--dry-run") == (0, "the job would take 2 devices\n")
+        assert hub.read("/v1/jobs")["jobs"] == [] and causeway(hub, *start)[0] == 0
+        assert [one["device"] for one in hub.read("/v1/jobs/j/devices")["devices"]] == ["thermo/d0", "thermo/d1"]
+        assert causeway(hub, "job", "cancel", "j")[0] == 0
+        code, said = causeway(hub, *start)
+        assert code == 2 and "was cancelled" in said, said
+        for name in "ab":
+            hub.post("/v1/devices/thermo/d2/commands", {"id": name, "name": "c"})
+        hub.send("DELETE", "/v1/devices/thermo/d2/commands/b", b"")
+        page = hub.read("/v1/devices/thermo/d2/commands?state=pending&max=1")
+        assert len(page["commands"]) == 1 and "next" not in page, page
+
+
+def test_a_client_without_an_id_is_banned_as_its_device():
+    def without_id():
+        client = Client("", V5)
+        client.mqtt.username_pw_set("thermo/d1", "a password")
+        return client.connect(hub, expect=None)
+    with fleet(devices=[], auth=["password"]) as hub:
+        hub.send("PUT", "/v1/devices/thermo/d1", {"password": "a password"})
+        client = without_id()
+        assert causeway(hub, "device", "kick", "thermo/d1")[0] == 0
+        wait_until("it is closed", lambda: client.disconnected is not None)
+        client.drop()
+        client = without_id()
+        assigned, = hub.read("/v1/devices/thermo/d1?presence=true")["client_ids"]
+        assert "banned the device thermo/d1" in causeway(hub, "client", "ban", assigned)[1]
+        wait_until("it is closed", lambda: client.disconnected is not None)
+        client.drop()
+        again = without_id()
+        again.drop()
+        assert again.connack[0] == 0x8A
 
 
 def test_who_waits_for_an_outcome_hears_of_a_stop():

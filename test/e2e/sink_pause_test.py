@@ -63,6 +63,9 @@ with LocalCluster.fresh(PROGRAM, 3, SETS, overrides=CONFIG) as cluster:
     assert "held is paused" in sink(first, "pause", "held")
     pause = expect_held(second, 1)
     assert pause["by"] == "local" and change(second, "POST", "/v1/sinks/held/pause")["paused"]
+    assert "held is paused already" in sink(second, "pause", "held")
+    assert "free was not paused" in sink(second, "resume", "free")
+    assert second.post("/v1/sinks/held/retry", {})[0] == 409
     assert "by local" in sink(third, "list") and "by local" in sink(third, "show", "held")
     assert third.metrics()['causeway_sink_paused{sink="held"}'] == 1
     assert "POST /v1/sinks/held/pause" in json.dumps(first.read("/v1/audit"))

@@ -138,12 +138,15 @@ def test_settings():
     changed = done(second.send("PATCH", path, {"compact": True, "revision": made["revision"]}), 200)
     assert changed == made | {"compact": True, "revision": changed["revision"]}
     refused(third.send("PATCH", f"{path}?revision={made['revision']}", {}), 409, "conflict")
+    refused(third.send("DELETE", f"{path}?revision={made['revision']}", {}), 409, "conflict")
+    refused(third.send("PUT", f"{path}?revision=0", {}), 409, "conflict", "tuned exists already")
     refused(second.post(f"{path}/records", {"records": [{"value": "x"}]}), 400, "invalid", "records[0].key")
     assert done(third.send("PUT", path, third.read(path)))["captures"] == ["t/#"]
     replaced = create(first, "tuned")
     assert (replaced["partitions"], replaced["captures"], replaced["retention_ms"]) == (6, ["t/#"], None)
     for body, words in (({"partitions": 5}, "lowered"), ({"partitions": 1025}, "partitions"), ({"keep": 1}, "keep"),
                         ({"captures": ["a/#/b"]}, "capture"), (b"[]", "object"),
+                        ({"captures": ["a/+/up "]}, "ends with a blank"), ({"publish_topic": " a"}, "begins with a"),
                         (b'{"compact":true,"compact":false}', "twice")):
         refused(first.send("PUT", path, body), 400, "invalid", words)
     audited = [one for one in second.read("/v1/audit")["records"] if path in one["action"] and "status" in one]

@@ -132,6 +132,8 @@ def test_bad_requests_and_the_list():
             ("PUT", "list0/subscriptions/a.b", {"queue": "q"}, 400, "name"),
             ("PUT", "list0/subscriptions/s", {"queue": "q", "url": url}, 400, "not both"),
             ("PUT", "list0/subscriptions/s", {"queue": "q", "binding_keys": ["eu*"]}, 400, "whole words"),
+            ("PUT", "list0/subscriptions/s", {"queue": "q", "tags": ["eu "]}, 400, "which ends with a blank"),
+            ("PUT", "list0?revision=0", {}, 409, "list0 exists already"),
             ("PUT", "list0/subscriptions/s", {"url": "nowhere"}, 400, "http://"),
             ("PUT", "list0/subscriptions/" + "s" * 128, {"url": url}, 400, "shorter"),
             ("PUT", "list0/subscriptions/taken", {"url": url}, 409, "push.list0.taken")]:

@@ -54,6 +54,7 @@ def test_nobody_but_the_operator_gets_a_rejected_message_in_a_cluster():
                     if version == 4:
                         device.send(packet(0x62, b"\0\7"))
                         assert device.answer()[0] == 0x70
+                    assert TOO_HOT in str(hub.read(f"/v1/clients/d{version}/why"))
                     device.send(device.publishing(topic, reading(105), 0))
                     device.send(device.publishing(topic, '{"t": 1', 0, retain=True))
                     device.send(device.publishing(topic, reading(4), 2, 7))
@@ -61,7 +62,6 @@ def test_nobody_but_the_operator_gets_a_rejected_message_in_a_cluster():
                     rejected += 6
                     for app in apps:
                         assert app.payloads_until(reading(4)) == [reading(t) for t in (1, 2, 3)]
-                    assert TOO_HOT in str(hub.read(f"/v1/clients/d{version}/why"))
         wait_until("the parking", lambda: (held(hub, PARKED), held(hub, "q")) == (rejected, 24))
         wait_until("the captures", lambda: len(read_all(hub, "seen")) == 24)
 

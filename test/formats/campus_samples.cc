@@ -56,13 +56,14 @@ void add_campus_samples(std::vector<Sample>& all) {
         CampusOrder{CampusOrder::Action::kEntries, {1, 2}, at, 3, {4, Index(5)}, "bytes"}));
     all.push_back(flat_sample(
         "campus/row",
-        state::CampusRow{status, 12, 13, 14, true, state::CampusRow::Swap::kErasing, "key", 15}));
-    all.push_back(flat_sample("campus/grace", state::PromotionGraceRow{1, 300}));
+        state::CampusRow{status, 12, 13, 14, true,
+                         state::CampusRow::TableReplacementPhase::kErasing, "key", 15}));
+    all.push_back(flat_sample("campus/grace", state::SessionGraceAfterPromotionRow{1, 300}));
     all.push_back(flat_sample("campus/undone", state::UnappliedCommand{1, 300, {2, 3}}));
     all.push_back(
         campus_word("request", campus::Request{campus::Step::kChunk, NodeId(1), GroupId(2), 3,
                                                Index(4), Index(300), 5, true, true, "bytes"}));
-    all.push_back(campus_word("request_hold", campus::Request{.hold_ms = 300}));
+    all.push_back(campus_word("request_hold", campus::Request{.apply_hold_ms_max = 300}));
     all.push_back(campus_word("word", word));
     all.push_back(campus_word("word_with_sets", campus::Heartbeat{.sets = {1, cut}}));
     all.push_back(campus_word(
@@ -70,7 +71,7 @@ void add_campus_samples(std::vector<Sample>& all) {
     all.push_back(campus_word("piece", campus::Piece{true, true, 300, "bytes"}));
     all.push_back(campus_word(
         "replicas",
-        campus::Replicas{
+        campus::HoldOrOrderReply{
             {{GroupId(1), NodeId(2), Term(3), {NodeId(4)}, true, Index(300), 5, 10, 6, status}}}));
     all.push_back(campus_word(
         "tail",

@@ -48,7 +48,7 @@ void add_cover_samples(std::vector<Sample>& all) {
     peer.cover = {1, 2, 3, 4, 5, 6, 7, 8, 300};
     all.push_back(record_sample("cover/row_peer", peer));
     all.push_back(record_sample("cover/row_retained", state::RetainedRow{"body", "c", 1, 1, 300}));
-    all.push_back(record_sample("cover/row_fence_leader", state::FenceLeaderRow{1, 300}));
+    all.push_back(record_sample("cover/row_fence_leader", state::PublisherFenceAgeRow{1, 300}));
 }
 
 }  // namespace causeway::formats

@@ -175,6 +175,11 @@ public:
         field(tag, name, value);
         parts_.back() += ", left out if 0";
     }
+    template <typename Optional>
+    void maybe(std::uint64_t tag, const char* name, const Optional&) {
+        add(tag, form<typename Optional::value_type>(), name);
+        parts_.back() += ", may be left out";
+    }
     void embedded(std::uint64_t tag, const char* name, const auto&, auto, auto) {
         add(tag, "bytes", name);
     }

@@ -11,8 +11,8 @@
 #include "cluster/wire/frame_fields.h"
 #include "core/message/command_fields.h"
 #include "core/message/content_fields.h"
+#include "core/message/session_admin_fields.h"
 #include "core/message/spread_fields.h"
-#include "core/message/steer_fields.h"
 #include "core/raft/stored_fields.h"
 #include "core/shadow/fields.h"
 #include "core/state/partition/fields.h"
@@ -87,24 +87,24 @@ std::string state_rows() {
         row<Event>("event, in an item"),
         row<state::ItemMessage>("body"),
         row<state::RetainedRow>("retained"),
-        row<state::RetainedTimerRow>("retained due, without time and topic"),
+        row<state::RetainedExpiryTimerRow>("retained due, without time and topic"),
         row<state::Queue>("queue"),
         row<state::WorkItem>("work", false),
         row<state::Peer>("peer"),
-        row<state::RefusedRow>("refused publish"),
-        row<state::FenceRow>("fence"),
-        row<state::FenceLeaderRow>("fence, without a client id"),
+        row<state::RefusedPublishRow>("refused publish"),
+        row<state::PublisherFenceRow>("fence"),
+        row<state::PublisherFenceAgeRow>("fence, without a client id"),
         row<state::PeerItemRefs>("asked"),
         row<state::WaitingSubscribe>("waiting"),
-        row<state::GroupRow>("group"),
+        row<state::SharedSubscriptionTurnRow>("group"),
         row<state::FormerOwnerRow>("former owner"),
-        row<state::LoginRow>("login"),
-        row<state::UserRow>("user"),
-        row<state::OwnerRow>("owner"),
+        row<state::SessionLoginRow>("login"),
+        row<state::SessionUserRow>("user"),
+        row<state::SessionDeviceRow>("owner"),
         row<state::RecordRow>("record"),
-        row<state::LastSeenRow>("last seen"),
+        row<state::DeviceLastSeenRow>("last seen"),
         row<state::RecordTotalsRow>("record totals"),
-        row<state::AnnouncedRow>("announced"),
+        row<state::LastAlarmAnnouncementRow>("announced"),
         row<state::SplitRow>("split"),
         row<state::MirrorRow>("mirror"),
         row<state::Shortage>("shortage, in an item for another set"),
@@ -142,8 +142,8 @@ std::string campus_words() {
         tagged<campus::Heartbeat>("word"),
         tagged<campus::Status>("status"),
         tagged<campus::Piece>("piece"),
-        tagged<campus::Replicas>("replicas"),
-        tagged<campus::ReplicaReport>("replica"),
+        tagged<campus::HoldOrOrderReply>("replicas"),
+        tagged<campus::ReplicaProgress>("replica"),
         tagged<campus::Tail>("tail"),
         tagged<campus::Tail::Entry>("entry of a tail"),
         tagged<campus::Tail::Stream>("stream of a tail"),
@@ -151,11 +151,12 @@ std::string campus_words() {
 }
 
 std::string queue_rows() {
-    return records({row<state::PartRow>("part"), row<state::JobsRow>("jobs"),
-                    row<state::Stored>("stored message"), row<state::MarksRow>("marks"),
-                    row<state::KeyRow>("key line"), row<state::TransactionRow>("transaction"),
-                    row<state::DedupEntry>("recollection"), row<state::DedupUsage>("tally"),
-                    row<state::DedupRange>("range"), row<state::TopicRow>("topic"),
+    return records({row<state::QueuePartRow>("part"), row<state::QueueJobsRow>("jobs"),
+                    row<state::StoredMessage>("stored message"),
+                    row<state::DeliveryStatesRow>("marks"), row<state::OrderingKeyRow>("key line"),
+                    row<state::TransactionRow>("transaction"),
+                    row<state::DedupEntry>("recollection"), row<state::DedupScopeBytes>("tally"),
+                    row<state::DedupArrivalNumbers>("range"), row<state::TopicRow>("topic"),
                     row<state::TopicCounts>("topic counts")});
 }
 
@@ -166,9 +167,10 @@ std::string consumer_group_records() {
 }
 
 std::string consumer_group_rows() {
-    return records({row<state::ConsumerGroupRow>("group"), row<state::ServedClockRow>("clock"),
-                    row<state::MemberStatusRow>("attendance"), row<state::MemberRow>("member"),
-                    row<streaming::group::Position>("position")});
+    return records({row<state::ConsumerGroupRow>("group"),
+                    row<state::AvailableTimeClockRow>("clock"),
+                    row<state::MemberJoinAndHeartbeatRow>("attendance"),
+                    row<state::MemberRow>("member"), row<streaming::group::Position>("position")});
 }
 
 struct Table {
@@ -221,8 +223,8 @@ std::vector<Table> tables() {
          records({row<OpenAnswer>("open answer"), row<SessionQueues>("session queues"),
                   row<QueueMessage>("queue message"), row<RereadAnswer>("reread answer")})},
         {"commands.md", "steering",
-         records({row<steer::Command>("command"), row<steer::Answer>("answer"),
-                  row<steer::Query>("query"), row<steer::View>("view")})},
+         records({row<session_admin::Command>("command"), row<session_admin::Answer>("answer"),
+                  row<session_admin::Query>("query"), row<session_admin::View>("view")})},
         {"commands.md", "peer items", peer_items()},
         {"commands.md", "spreading", spread_records()},
         {"state.md", "rows", state_rows()},
@@ -246,9 +248,9 @@ std::vector<Table> tables() {
         {"streams.md", "answers",
          records({row<streaming::Answer>("answer to a command"), row<streaming::View>("view")})},
         {"streams.md", "rows",
-         records({row<state::StreamTotalsRow>("totals"), row<state::UnreadRow>("unread"),
+         records({row<state::StreamTotalsRow>("totals"), row<state::UnreadOffsetsRow>("unread"),
                   row<state::Partition>("partition"), row<state::ProducerRow>("producer"),
-                  row<state::PendingRecordRow>("unplaced record"),
+                  row<state::UndefinedStreamRecordRow>("unplaced record"),
                   row<state::BatchRow>("batch index")})},
         {"consumer-groups.md", "records", consumer_group_records()},
         {"consumer-groups.md", "actions", kinds("action", streaming::group::kActionKinds)},
@@ -271,7 +273,8 @@ std::vector<Table> tables() {
         {"control.md", "records", control_records()},
         {"control.md", "snapshot", records({tagged<control::Model>("snapshot")})},
         {"campus.md", "rows",
-         records({row<state::CampusRow>("campus"), row<state::PromotionGraceRow>("grace"),
+         records({row<state::CampusRow>("campus"),
+                  row<state::SessionGraceAfterPromotionRow>("grace"),
                   row<state::UnappliedCommand>("undone")})},
         {"campus.md", "words", campus_words()},
     };

@@ -29,7 +29,7 @@ void add_keyed_samples(std::vector<Sample>& all) {
                                     2,        3,   {{4, true, summary}},    message};
     const keyed::Input input{4,    keyed::Function::kHeldFor,           300, true,
                              true, keyed::Number::of(std::int64_t{-1}), "v"};
-    const keyed::Cell cell{4, keyed::Function::kSpread, 300, 7, true, {}, {{900, summary}}};
+    const keyed::Cell cell{4, keyed::Function::kPercentiles, 300, 7, true, {}, {{900, summary}}};
     const keyed::Totals totals{1, 2, 3, 4, 5, 6, 7, 8, 300};
     PeerItem item;
     item.kind = PeerItemKind::kObservation;
@@ -47,16 +47,17 @@ void add_keyed_samples(std::vector<Sample>& all) {
     later.runs_rule_if_late = true;
     all.push_back(keyed_sample("observation_by_own_time", later));
     later.window = {600, 300, 0, 6, {{0, 5}, {300, 7}}};
-    later.waiting.emplace(recall).window_start = 2;
+    later.run_awaiting_once_per.emplace(recall).window_start = 2;
     all.push_back(keyed_sample("observation_in_a_zone", later));
     all.push_back(
         keyed_sample("row_of_level_12",
                      keyed::Row{300, 1, {}, {}, later.window, 4, message, 0, 0, 0, false, 9}));
     keyed::Observation parkable{{"r", 1}, "k", {1, 2, 3}, 300,     false, {},
                                 {},       {},  {},        message, 0,     recall};
-    parkable.cuts_windows = parkable.waiting->has_all_cells = true;
+    parkable.rule_edit_closes_windows = parkable.run_awaiting_once_per->covers_all_rule_functions =
+        true;
     parkable.payload = "payload";
-    parkable.waiting->payload = "payload";
+    parkable.run_awaiting_once_per->payload = "payload";
     all.push_back(keyed_sample("observation_of_level_22", parkable));
     all.push_back(
         keyed_sample("row_of_level_22",

@@ -35,7 +35,8 @@ void add_one_broker_samples(std::vector<Sample>& all) {
         all.push_back(record_sample("broker/item_" + std::to_string(static_cast<int>(kind)), item));
     }
     all.push_back(record_sample("broker/presence", item.presence));
-    all.push_back(record_sample("broker/group", state::GroupRow{300, 1, 2, item.presence, true}));
+    all.push_back(record_sample("broker/group",
+                                state::SharedSubscriptionTurnRow{300, 1, 2, item.presence, true}));
 }
 
 }  // namespace causeway::formats

@@ -30,7 +30,7 @@ void add_samples_of_apps(std::vector<Sample>& all) {
     mq::Send send;
     send.holder = "@token:a";
     all.push_back(flat_sample("owners/send", send));
-    all.push_back(flat_sample("owners/tally", state::DedupUsage{"@token:a/q", 300}));
+    all.push_back(flat_sample("owners/tally", state::DedupScopeBytes{"@token:a/q", 300}));
     all.push_back(flat_sample("owners/prepare", mq::Prepare{"t", {}, "@token:a"}));
     all.push_back(flat_sample("owners/decide", mq::Decide{"t", false, "@token:a"}));
     mq::DefineTopic topic;
@@ -71,7 +71,7 @@ void add_owner_samples(std::vector<Sample>& all) {
     PublishRun run;
     run.topic = "a/b";
     run.messages = messages;
-    run.holder = "red/d1";
+    run.tenant_and_member = "red/d1";
     all.push_back(command_sample("owners/run", run));
     PeerItem item;
     item.kind = PeerItemKind::kPublish;
@@ -98,7 +98,7 @@ void add_owner_samples(std::vector<Sample>& all) {
     all.push_back(record_sample("owners/waiting_holder",
                                 state::WaitingSubscribe{0, 1, 2, 3, 4, 300, "a", {}, 7, "red/d1"}));
     state::Shortage shortage;
-    shortage.shares = {{Budget::kStreamBytes, "@token:a/s"}};
+    shortage.exhausted_tenant_shares = {{Budget::kStreamBytes, "@token:a/s"}};
     all.push_back(flat_sample("owners/shortage", shortage));
     state::Meta meta;
     meta.limits.level = 21;

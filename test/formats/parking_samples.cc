@@ -19,10 +19,10 @@ void add_parking_samples(std::vector<Sample>& all) {
         rules::Original{"r", {{7, 300}, {{1, 2, 3}}, 4}, {"t", "c", "rest"}, true, "recall"}));
     all.push_back(flat_sample("parking/rejected",
                               rules::Original{"r", {}, {"t", "c", "rest"}, false, "", true}));
-    state::PartRow part;
-    part.parking = true;
+    state::QueuePartRow part;
+    part.is_parking_queue = true;
     all.push_back(flat_sample("parking/part", part));
-    state::JobsRow work;
+    state::QueueJobsRow work;
     mq::Job& job = work.jobs.emplace_back();
     job.order.discards_filtered = true;
     job.reruns = {1, 2, 3, 300};

@@ -8,8 +8,8 @@
 #include "cluster/wire/codec.h"
 #include "core/message/command_parts.h"
 #include "core/message/reread.h"
+#include "core/message/session_admin.h"
 #include "core/message/session_queues.h"
-#include "core/message/steer.h"
 #include "core/replica/replica.h"
 #include "core/replica/snapshot_install.h"
 #include "core/state/queue/model.h"
@@ -300,7 +300,7 @@ void add_sessions(Samples& all) {
     owned.identity = 0x0102030405060708;
     owned.login.by_own_name = true;
     plain(all, "row/session_identity", std::move(owned));
-    plain(all, "row/login", state::LoginRow{"user", "127.0.0.1"});
+    plain(all, "row/login", state::SessionLoginRow{"user", "127.0.0.1"});
     plain(all, "row/subscription", state::Subscription{"", 300, 1, true, false, 0});
     plain(all, "row/subscription_waiting", state::Subscription{"", 0, 2, false, true, 300});
 }
@@ -391,20 +391,20 @@ void add_rows(Samples& all) {
     plain(all, "row/asked", asked);
     plain(all, "row/waiting",
           state::WaitingSubscribe{0, 1, kNonce, 3, 4, kTime, "ab", {{1, "a/+", asked}}});
-    plain(all, "row/refused", state::RefusedRow{300, 1, 2, kNonce, true});
-    plain(all, "row/fence", state::FenceRow{300, kTime});
-    plain(all, "row/fence_leader", state::FenceLeaderRow{kTime});
+    plain(all, "row/refused", state::RefusedPublishRow{300, 1, 2, kNonce, true});
+    plain(all, "row/fence", state::PublisherFenceRow{300, kTime});
+    plain(all, "row/fence_leader", state::PublisherFenceAgeRow{kTime});
     plain(all, "row/former_owner", state::FormerOwnerRow{300, 2, kTime});
-    plain(all, "row/group", state::GroupRow{1ULL << 63 | 2});
+    plain(all, "row/group", state::SharedSubscriptionTurnRow{1ULL << 63 | 2});
     plain(all, "row/record", state::RecordRow{300, "value"});
     plain(all, "row/record_totals", state::RecordTotalsRow{300, 2, 70'000});
     plain(all, "row/retained", state::RetainedRow{kBody, "c", kTime, 1});
-    plain(all, "row/retained_timer", state::RetainedTimerRow{kTime});
-    plain(all, "row/announced", state::AnnouncedRow{kTime});
+    plain(all, "row/retained_timer", state::RetainedExpiryTimerRow{kTime});
+    plain(all, "row/announced", state::LastAlarmAnnouncementRow{kTime});
     state::SplitRow split;
-    split.begin(SplitStage::kHalf, GroupId(2), GroupId(300), true);
-    split.cursor = "c";
-    split.uncrossed = {1, 300};
+    split.reset_for_split(SplitStage::kHalf, GroupId(2), GroupId(300), true);
+    split.phase_cursor = "c";
+    split.command_channels_on_old_layout = {1, 300};
     split.peer_channels = {{GroupId(1), 2, 3, 300, true}};
     plain(all, "row/split", split);
     plain(all, "row/mirror", state::MirrorRow{GroupId(2), Index(300)});
@@ -627,6 +627,7 @@ void add_control(Samples& all) {
     apply("control/raise_level_21", control::RaiseLevel{21, true});
     apply("control/set_zone", control::SetZone{NodeId(1), "a"});
     snapshot("control/snapshot_level_21");
+    apply("control/activate_rules_base", control::ActivateRules{2, 1});
 }
 
 template <typename Row>
@@ -637,11 +638,11 @@ void queue_row(Samples& all, const char* name, Row row) {
 void add_divided_queue(Samples& all, const mq::Counts& counts) {
     queue_row(
         all, "queue/row_part_divided",
-        state::PartRow{1, 2, 3, kTime, 5, 6, true, counts, true, GroupId(7), GroupId(300), 9});
-    state::PartRow covered;
-    covered.sent_at = kTime;
-    covered.sent_by = GroupId(2);
-    covered.other_set_sent_at = 300;
+        state::QueuePartRow{1, 2, 3, kTime, 5, 6, true, counts, true, GroupId(7), GroupId(300), 9});
+    state::QueuePartRow covered;
+    covered.last_send_at = kTime;
+    covered.last_send_accepting_set = GroupId(2);
+    covered.last_send_via_other_set_at = 300;
     queue_row(all, "queue/row_part_covered", covered);
     mq::View divided;
     divided.queues.emplace_back().settings.spread = true;
@@ -704,38 +705,42 @@ void add_queues(Samples& all) {
                    {transaction},
                    "held"});
     plain(all, "queue/of_session", SessionQueues{{{"q", 300, 1}}, 2, 70'000});
-    queue_row(all, "queue/row_part", state::PartRow{1, 2, 3, kTime, 5, 6, true, counts});
+    queue_row(all, "queue/row_part", state::QueuePartRow{1, 2, 3, kTime, 5, 6, true, counts});
     add_divided_queue(all, counts);
-    queue_row(all, "queue/row_jobs", state::JobsRow{{job}, {1, 2}, 3, 4});
-    queue_row(all, "queue/row_stored", state::Stored{message, 1, 300});
+    queue_row(all, "queue/row_jobs", state::QueueJobsRow{{job}, {1, 2}, 3, 4});
+    queue_row(all, "queue/row_stored", state::StoredMessage{message, 1, 300});
     queue_row(all, "queue/row_marks",
-              state::MarksRow{
+              state::DeliveryStatesRow{
                   {{mq::Standing::kKept, true, false, true, false, 1, 2, 3, kTime, 5, "me"}, {}}});
-    queue_row(all, "queue/row_key", state::KeyRow{1, 2, 300});
-    queue_row(all, "queue/row_key_run", state::KeyRow{3, 2, 300, {298, 299}, 297});
+    queue_row(all, "queue/row_key", state::OrderingKeyRow{1, 2, 300});
+    queue_row(all, "queue/row_key_run", state::OrderingKeyRow{3, 2, 300, {298, 299}, 297});
     queue_row(all, "queue/row_transaction", state::TransactionRow{transaction, kNonce});
     queue_row(all, "queue/row_recollection", state::DedupEntry{kTime, 2, kNonce});
-    queue_row(all, "queue/row_range", state::DedupRange{1, 2, kTime});
+    queue_row(all, "queue/row_range", state::DedupArrivalNumbers{1, 2, kTime});
     queue_row(all, "queue/row_topic", state::TopicRow{{1, 2, kTime}, topic});
     queue_row(all, "queue/row_topic_counts", state::TopicCounts{1, 2, 3, 300});
 }
 
 void add_steering(Samples& all) {
-    const steer::MessageView message{"t", "c", "pay", 300, kTime, 2, 1, true, false, true};
-    steer::SessionView session{"c", 1, true, 2, kTime, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, message};
+    const session_admin::MessageView message{"t", "c", "pay", 300, kTime, 2, 1, true, false, true};
+    session_admin::SessionView session{"c", 1, true, 2, kTime, 3,  4,  5,
+                                       6,   7, 8,    9, 10,    11, 12, message};
     session.subscriptions = {{"f", 300, 2, true, false}};
     session.inbox = {message};
     command(all, "steer/command",
-            steer::Command{steer::Command::Action::kClearInbox, 300, 2, 3, {"f"}});
-    plain(all, "steer/answer", steer::Answer{1, 2, 300});
+            session_admin::Command{session_admin::Command::Action::kClearInbox, 300, 2, 3, {"f"}});
+    plain(all, "steer/answer", session_admin::Answer{1, 2, 300});
     add(
         all, "steer/query",
-        steer::Query{steer::Query::Kind::kRetainedOne, "t", "after", 300, true, false, {"c"}},
-        [](const steer::Query& query, std::string& out) { out += steer::record_key_of(query); },
-        unwrapped(steer::query_of));
-    plain(all, "steer/view", steer::View{"last", {session}, {message}});
+        session_admin::Query{
+            session_admin::Query::Kind::kRetainedOne, "t", "after", 300, true, false, {"c"}},
+        [](const session_admin::Query& query, std::string& out) {
+            out += session_admin::record_key_of(query);
+        },
+        unwrapped(session_admin::query_of));
+    plain(all, "steer/view", session_admin::View{"last", {session}, {message}});
     plain(all, "steer/losses",
-          steer::View{.losses = {{{Loss::kQueueFull, "q", 300, kTime, kTime + 1}}}});
+          session_admin::View{.losses = {{{Loss::kQueueFull, "q", 300, kTime, kTime + 1}}}});
 }
 
 }  // namespace

@@ -11,7 +11,7 @@ namespace causeway::formats {
 void add_seen_samples(std::vector<Sample>& all) {
     const std::vector<SeenDevice> devices{{"red/d1", 300}, {"red/d2", 0}};
     all.push_back(command_sample("seen/command", DevicesSeen{devices}));
-    all.push_back(flat_sample("seen/row", state::LastSeenRow{1'800'000'000}));
+    all.push_back(flat_sample("seen/row", state::DeviceLastSeenRow{1'800'000'000}));
     shadow::SearchSlice slice;
     slice.devices.push_back({{"red/d1", 2, "v"}, true, {"1"}, 1'800'000'000});
     all.push_back(record_sample("seen/slice", slice));

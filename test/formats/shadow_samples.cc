@@ -90,8 +90,8 @@ void add_carriers(std::vector<Sample>& all) {
             record_sample("shadows/event_" + std::to_string(static_cast<int>(kind)), event));
     }
     state::SplitRow split;
-    split.begin(SplitStage::kHalf, GroupId(2), GroupId(300), true);
-    split.phase = state::SplitPhase::kShadows;
+    split.reset_for_split(SplitStage::kHalf, GroupId(2), GroupId(300), true);
+    split.phase = state::SplitPhase::kEraseShadows;
     all.push_back(record_sample("shadows/row_split", split));
 }
 

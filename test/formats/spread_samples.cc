@@ -46,11 +46,11 @@ void add_spread_samples(std::vector<Sample>& all) {
 
     state::SpreadRow row;
     row.prefixes = {"a/b", "c"};
-    row.done = 1;
+    row.spread_prefix_count = 1;
     row.phase = state::SpreadPhase::kClosing;
-    row.cursor = 300;
-    row.awaited = {{GroupId(4), 301}};
-    row.ready = {{GroupId(5), 2}};
+    row.last_hinted_session_id = 300;
+    row.awaited_items = {{GroupId(4), 301}};
+    row.ready_prefix_count_by_set = {{GroupId(5), 2}};
     all.push_back(flat_sample("spread/row", row));
 
     static const std::string fold = fold_of("a/b/d7/#", "b/d7");

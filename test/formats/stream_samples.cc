@@ -53,7 +53,8 @@ void add_consumer_group_samples(std::vector<Sample>& all) {
     const g::Answer answer{full, true, 300, "m", "l", "p", {member}, "share", {full}, {position}};
     const g::Page page{{{"g", g::Phase::kStable, 300, "t", "p", 1, {member}, {position}}}, "h"};
     const state::ConsumerGroupRow row{300, {{g::Phase::kStable, 1, "t", "p", "l", 2, 3}}, 4, 5, 6};
-    const state::MemberStatusRow attendance{state::MemberStatusRow::Step::kSynced, 300};
+    const state::MemberJoinAndHeartbeatRow attendance{
+        state::MemberJoinAndHeartbeatRow::JoinStep::kSynced, 300};
     command("join", g::Join{who, "t", profile, true});
     command("await-join", g::AwaitJoin{who});
     command("sync", g::Sync{who, 300, {{"m", "share"}}});
@@ -67,7 +68,7 @@ void add_consumer_group_samples(std::vector<Sample>& all) {
     all.push_back(stream_row_sample("group-row", row));
     all.push_back(stream_row_sample("group-attendance", attendance));
     all.push_back(stream_row_sample("group-member", state::MemberRow{"i", profile, "share"}));
-    all.push_back(stream_row_sample("group-clock", state::ServedClockRow{300, 1, 2}));
+    all.push_back(stream_row_sample("group-clock", state::AvailableTimeClockRow{300, 1, 2}));
 }
 
 }  // namespace
@@ -106,8 +107,8 @@ void add_stream_samples(std::vector<Sample>& all) {
     all.push_back(
         stream_row_sample("partition", state::Partition{status, 14, 15, 16, 17, 18, true}));
     all.push_back(stream_row_sample("producer", state::ProducerRow{300, 1, {{2, 3, 4}}}));
-    all.push_back(
-        stream_row_sample("unplaced", state::PendingRecordRow{"s", {"k", "t", "c", "b", 300}}));
+    all.push_back(stream_row_sample(
+        "unplaced", state::UndefinedStreamRecordRow{"s", {"k", "t", "c", "b", 300}}));
     all.push_back(stream_row_sample(
         "totals", state::StreamTotalsRow{{status.counts, 1, 2, 3, 4, 5, 6}, {300}}));
     all.push_back(stream_row_sample("partition.moved",
@@ -128,7 +129,7 @@ void add_stream_samples(std::vector<Sample>& all) {
     command("declare.left-out",
             s::Declare{"s", {.retention_kind = s::RetentionKind::kWritten}, 300, true});
     notice("awaited", s::Awaited{300, {{1, 2}, true}});
-    all.push_back(stream_row_sample("unread", state::UnreadRow{{{1, 2}, true}, 300}));
+    all.push_back(stream_row_sample("unread", state::UnreadOffsetsRow{{{1, 2}, true}, 300}));
     all.push_back(
         stream_row_sample("batch-row.so-far", state::BatchRow{300, 1, 2, true, 3, 4, 5, 6}));
     all.push_back(stream_row_sample(

@@ -22,15 +22,16 @@ void add_user_samples(std::vector<Sample>& all) {
     item.topic = "t";
     item.passed = "\2\3";
     all.push_back(record_sample("users/passed_item", item));
-    all.push_back(record_sample("users/row", state::UserRow{"p/ann", "filter", 300}));
+    all.push_back(record_sample("users/row", state::SessionUserRow{"p/ann", "filter", 300}));
     open.opener.incarnation = 300;
     open.opener.takes_commands = true;
     all.push_back(command_sample("users/open.incarnation", open));
-    all.push_back(record_sample("users/owner", state::OwnerRow{"p/ann", 300, true}));
+    all.push_back(record_sample("users/owner", state::SessionDeviceRow{"p/ann", 300, true}));
     open.opener.identity = 0x0102030405060708;
     open.opener.named_id = true;
     all.push_back(command_sample("users/open.identity", open));
-    all.push_back(record_sample("users/login.device", state::LoginRow{"ann", "::1", "p/ann"}));
+    all.push_back(
+        record_sample("users/login.device", state::SessionLoginRow{"ann", "::1", "p/ann"}));
     Event event;
     event.device = "p/ann";
     all.push_back(record_sample("users/event.device", event));

@@ -11,14 +11,14 @@
 namespace causeway::state {
 
 template struct RowCodec<ConsumerGroupRow>;
-template struct RowCodec<ServedClockRow>;
-template struct RowCodec<MemberStatusRow>;
+template struct RowCodec<AvailableTimeClockRow>;
+template struct RowCodec<MemberJoinAndHeartbeatRow>;
 template struct RowCodec<MemberRow>;
 
 namespace {
 
-// While there are members, the clock is read at least this often. So a much longer gap means that
-// the set could not serve, whatever the cause was.
+// While any consumer group has members, the clock is read at least this often. So a much longer gap
+// means that the set could not serve, whatever the cause was.
 constexpr SetMs kClockReadMs = 1'000;
 constexpr SetMs kCountedGapMsMax = 1'500;
 constexpr SetMs kOutageMs = 2'000;
@@ -64,7 +64,7 @@ bool load_member(std::string_view key, std::string_view row, Membership& group) 
     }
     ConsumerMember& member = group.members[std::string(key.substr(kGroupKeyBytes + 1))];
     return key[kGroupKeyBytes] == kMemberRow ? read_row<MemberRow>(row, member)
-                                             : read_row<MemberStatusRow>(row, member);
+                                             : read_row<MemberJoinAndHeartbeatRow>(row, member);
 }
 
 std::vector<cg::Position> positions_in(const std::map<streaming::PartitionId, cg::Position>& all,
@@ -109,7 +109,7 @@ std::optional<cg::Answer> answer_without_group(const cg::Command& command, bool 
 bool ConsumerGroups::load() {
     Kv& kv = context_.kv;
     std::string clock;
-    bool ok = !kv.get(key_of(Table::kGroupMember), clock) || read_row(clock, clock_);
+    bool ok = !kv.get(key_of(Table::kGroupMember), clock) || read_row(clock, available_time_clock_);
     ok = ok && load_group_rows(kv, key_of(Table::kConsumerGroup), [this](auto key, auto row) {
              return read_row<ConsumerGroupRow>(row, groups_[std::string(key.substr(1))]);
          });
@@ -121,21 +121,21 @@ bool ConsumerGroups::load() {
         const auto offset = [&](std::string_view, std::string_view row) {
             cg::Position position;
             const bool is_valid = read_row(row, position);
-            group.position_bytes += position_bytes_of(position);
-            group.positions[position.partition] = position;
-            by_stream_.emplace(position.partition.stream, named.first);
+            group.committed_offset_bytes += position_bytes_of(position);
+            group.committed_offsets[position.partition] = position;
+            groups_by_stream_.emplace(position.partition.stream, named.first);
             return is_valid;
         };
         ok = ok && load_group_rows(kv, key_of(Table::kGroupMember, group.id), member) &&
              load_group_rows(kv, key_of(Table::kGroupOffset, group.id), offset);
         group.name = named.first;
-        group.member_bytes = group.membership.bytes();
+        group.membership_bytes = group.membership.memory_bytes();
         update_ledger(group, Budget::kGroups, {0, 1});
-        update_ledger(group, Budget::kGroupMemberBytes, {0, group.member_bytes});
-        update_ledger(group, Budget::kOffsetBytes, {0, group.position_bytes});
-        reviews_.emplace(group.review_at, group.name);
-        if (group.due != 0) {
-            deadlines_.emplace(group.due, group.name);
+        update_ledger(group, Budget::kGroupMemberBytes, {0, group.membership_bytes});
+        update_ledger(group, Budget::kOffsetBytes, {0, group.committed_offset_bytes});
+        offset_expiry_checks_.emplace(group.offset_expiry_check_at, group.name);
+        if (group.member_timeout_check_at != 0) {
+            membership_deadlines_.emplace(group.member_timeout_check_at, group.name);
         }
     }
     apply_split();
@@ -144,21 +144,22 @@ bool ConsumerGroups::load() {
 
 std::size_t ConsumerGroups::available_bytes(const Group& group, Budget budget,
                                             std::size_t held) const {
-    return std::min<std::size_t>(cg::kGroupBytesMax - std::min(held, cg::kGroupBytesMax),
-                                 room_for(context_, claim_of(context_, budget, group.tenant)));
+    return std::min<std::size_t>(
+        cg::kGroupBytesMax - std::min(held, cg::kGroupBytesMax),
+        capacity_left_for(context_, claim_of(context_, budget, group.tenant)));
 }
 
-void ConsumerGroups::update_ledger(const Group& group, Budget budget, Change change) {
+void ConsumerGroups::update_ledger(const Group& group, Budget budget, UsageChange change) {
     if (change.before != change.after) {
-        context_.ledger.enter(context_.ledger.open(group.tenant), budget, change);
+        context_.ledger.record_change(context_.ledger.open_account(group.tenant), budget, change);
     }
 }
 
 void ConsumerGroups::apply_split() {
     const auto is_of_orphan = [this](const auto& timer) { return context_.is_ghost(timer.second); };
-    std::erase_if(deadlines_, is_of_orphan);
-    std::erase_if(reviews_, is_of_orphan);
-    std::erase_if(by_stream_, is_of_orphan);
+    std::erase_if(membership_deadlines_, is_of_orphan);
+    std::erase_if(offset_expiry_checks_, is_of_orphan);
+    std::erase_if(groups_by_stream_, is_of_orphan);
 }
 
 bool ConsumerGroups::erase_orphaned_rows(std::string& cursor) {
@@ -170,27 +171,28 @@ bool ConsumerGroups::erase_orphaned_rows(std::string& cursor) {
             return false;
         }
         if (context_.is_ghost(group.name)) {
-            rows += group.positions.size() + 2 * group.membership.members.size();
-            erase(group);
+            rows += group.committed_offsets.size() + 2 * group.membership.members.size();
+            erase_group(group);
         }
     }
     return true;
 }
 
-void ConsumerGroups::advance_clock() {
-    const SetMs gap = context_.now() - std::min(clock_.read_at, context_.now());
+void ConsumerGroups::advance_available_time_clock() {
+    const SetMs gap = context_.now() - std::min(available_time_clock_.read_at, context_.now());
     if (gap == 0) {
         return;
     }
-    clock_.read_at = context_.now();
-    clock_.served += std::min(gap, kCountedGapMsMax);
-    if (deadlines_.empty()) {
-        clock_.grace_until = 0;
+    available_time_clock_.read_at = context_.now();
+    available_time_clock_.available_time_ms += std::min(gap, kCountedGapMsMax);
+    if (membership_deadlines_.empty()) {
+        available_time_clock_.reconnect_grace_until = 0;
     } else if (gap > kOutageMs) {
-        clock_.grace_until =
-            std::max(clock_.grace_until, clock_.served + std::min(gap, kGraceMsMax));
+        available_time_clock_.reconnect_grace_until =
+            std::max(available_time_clock_.reconnect_grace_until,
+                     available_time_clock_.available_time_ms + std::min(gap, kGraceMsMax));
     }
-    put_row(context_.kv, key_of(Table::kGroupMember), clock_);
+    put_row(context_.kv, key_of(Table::kGroupMember), available_time_clock_);
 }
 
 ResultCode ConsumerGroups::apply(ByteReader& in, std::string& detail) {
@@ -216,9 +218,10 @@ cg::Answer ConsumerGroups::apply(const cg::Command& command) {
     }
     const std::string_view tenant = context_.holder_of(command.holder);
     if (!answer_without_group(command, true)) {
-        evict_unused_group(tenant);
+        evict_unused_group_if_tenant_full(tenant);
     }
-    const bool has_capacity = admits(context_, claim_of(context_, Budget::kGroups, tenant), 1);
+    const bool has_capacity =
+        is_within_share_and_quota(context_, claim_of(context_, Budget::kGroups, tenant), 1);
     if (auto answer = answer_without_group(command, has_capacity)) {
         return std::move(*answer);
     }
@@ -227,12 +230,12 @@ cg::Answer ConsumerGroups::apply(const cg::Command& command) {
     group.tenant = tenant;
     update_ledger(group, Budget::kGroups, {0, 1});
     group.id = context_.meta.next_id++;
-    group.review_at = context_.now() + kGroupReviewMs;
-    reviews_.emplace(group.review_at, group.name);
-    store(group);
+    group.offset_expiry_check_at = context_.now() + kGroupReviewMs;
+    offset_expiry_checks_.emplace(group.offset_expiry_check_at, group.name);
+    store_group(group);
     cg::Answer answer = apply(command, group);
-    if (group.membership.members.empty() && group.positions.empty()) {
-        erase(group);
+    if (group.membership.members.empty() && group.committed_offsets.empty()) {
+        erase_group(group);
     }
     return answer;
 }
@@ -240,28 +243,28 @@ cg::Answer ConsumerGroups::apply(const cg::Command& command) {
 cg::Answer ConsumerGroups::apply(const cg::Command& command, Group& group) {
     const auto* what = &command.what;
     if (const auto* offsets = std::get_if<cg::ReadOffsets>(what)) {
-        return {.positions = positions_in(group.positions, *offsets)};
+        return {.positions = positions_in(group.committed_offsets, *offsets)};
     }
     if (const auto* some = std::get_if<cg::Erase>(what)) {
         if (group.membership.generation.phase != cg::Phase::kEmpty) {
             return {cg::Refusal::kNotEmpty};
         }
         const std::set named(some->partitions.begin(), some->partitions.end());
-        drop_positions(group, [&](const auto& one) { return named.contains(one.partition); });
+        drop_offsets(group, [&](const auto& one) { return named.contains(one.partition); });
         if (some->all) {
-            erase(group);
+            erase_group(group);
         }
         return {};
     }
-    advance_clock();
-    Rebalancer members(group.membership, clock_.served,
-                       available_bytes(group, Budget::kGroupMemberBytes, group.member_bytes));
+    advance_available_time_clock();
+    Rebalancer members(group.membership, available_time_clock_.available_time_ms,
+                       available_bytes(group, Budget::kGroupMemberBytes, group.membership_bytes));
     cg::Answer answer;
     if (const auto* heartbeat = std::get_if<cg::Heartbeat>(what)) {
         answer.refusal = members.heartbeat(*heartbeat);
     } else if (const auto* offsets = std::get_if<cg::Commit>(what)) {
-        const cg::Refusal refusal = members.check_commit(*offsets);
-        answer.refusal = refusal == cg::Refusal::kNone ? commit(*offsets, group) : refusal;
+        const cg::Refusal refusal = members.check_offset_commit(*offsets);
+        answer.refusal = refusal == cg::Refusal::kNone ? commit_offsets(*offsets, group) : refusal;
     } else {
         if (const auto* join = std::get_if<cg::Join>(what)) {
             answer = members.join(*join, context_.meta.next_id++);
@@ -272,13 +275,13 @@ cg::Answer ConsumerGroups::apply(const cg::Command& command, Group& group) {
         } else {
             answer = members.leave(std::get<cg::Leave>(*what));
         }
-        store(group);
+        store_group(group);
     }
     store_members(group, members.changes());
     return answer;
 }
 
-cg::Refusal ConsumerGroups::commit(const cg::Commit& command, Group& group) {
+cg::Refusal ConsumerGroups::commit_offsets(const cg::Commit& command, Group& group) {
     std::map<streaming::PartitionId, const cg::Position*> newest;
     for (const cg::Position& position : command.positions) {
         newest[position.partition] = &position;
@@ -286,22 +289,23 @@ cg::Refusal ConsumerGroups::commit(const cg::Commit& command, Group& group) {
     std::size_t before = 0;
     std::size_t after = 0;
     for (const auto& [partition, position] : newest) {
-        const auto found = group.positions.find(partition);
-        before += found == group.positions.end() ? 0 : position_bytes_of(found->second);
+        const auto found = group.committed_offsets.find(partition);
+        before += found == group.committed_offsets.end() ? 0 : position_bytes_of(found->second);
         after += position_bytes_of(*position);
     }
-    if (after > before + available_bytes(group, Budget::kOffsetBytes, group.position_bytes)) {
+    if (after >
+        before + available_bytes(group, Budget::kOffsetBytes, group.committed_offset_bytes)) {
         return cg::Refusal::kOffsetsFull;
     }
-    group.position_bytes = group.position_bytes - before + after;
+    group.committed_offset_bytes = group.committed_offset_bytes - before + after;
     update_ledger(group, Budget::kOffsetBytes, {before, after});
     for (const auto& [partition, position] : newest) {
-        cg::Position& kept = group.positions[partition];
-        if (by_stream_.emplace(partition.stream, group.name).second ||
+        cg::Position& kept = group.committed_offsets[partition];
+        if (groups_by_stream_.emplace(partition.stream, group.name).second ||
             first_unread(*position) < first_unread(kept)) {
-            readers_.note_change(partition.stream);
+            readers_.on_readers_changed(partition.stream);
         } else if (position->offset != kept.offset) {
-            readers_.note_progress(partition.stream);
+            readers_.on_reader_advanced(partition.stream);
         }
         kept = *position;
         kept.note.shrink_to_fit();
@@ -314,10 +318,11 @@ cg::Refusal ConsumerGroups::commit(const cg::Commit& command, Group& group) {
 void ConsumerGroups::store_members(const Group& group, const Rebalancer::Changes& changes) {
     Kv& kv = context_.kv;
     const auto& members = group.membership.members;
-    for (const std::string& id : changes.statuses) {
-        put_row<MemberStatusRow>(kv, member_key(group.id, kMemberStatusRow, id), members.at(id));
+    for (const std::string& id : changes.members_with_changed_heartbeat_row) {
+        put_row<MemberJoinAndHeartbeatRow>(kv, member_key(group.id, kMemberStatusRow, id),
+                                           members.at(id));
     }
-    for (const std::string& id : changes.members) {
+    for (const std::string& id : changes.changed_or_removed_member_ids) {
         if (const auto found = members.find(id); found != members.end()) {
             put_row<MemberRow>(kv, member_key(group.id, kMemberRow, id), found->second);
         } else {
@@ -325,55 +330,56 @@ void ConsumerGroups::store_members(const Group& group, const Rebalancer::Changes
             kv.erase(member_key(group.id, kMemberStatusRow, id));
         }
     }
-    if (changes.notify_waiters) {
+    if (changes.wakes_pending_joins_and_syncs) {
         context_.out->ready_queues.push_back(cg::news_of(group.name));
     }
 }
 
-void ConsumerGroups::store(Group& group) {
-    if (group.due != 0) {
-        group.used_at = context_.now();
-        deadlines_.erase({group.due, group.name});
+void ConsumerGroups::store_group(Group& group) {
+    if (group.member_timeout_check_at != 0) {
+        group.last_had_members_at = context_.now();
+        membership_deadlines_.erase({group.member_timeout_check_at, group.name});
     }
-    group.due = group.membership.due();
-    if (group.due != 0) {
-        deadlines_.emplace(group.due, group.name);
+    group.member_timeout_check_at = group.membership.next_deadline();
+    if (group.member_timeout_check_at != 0) {
+        membership_deadlines_.emplace(group.member_timeout_check_at, group.name);
     }
-    const std::size_t before = std::exchange(group.member_bytes, group.membership.bytes());
-    update_ledger(group, Budget::kGroupMemberBytes, {before, group.member_bytes});
+    const std::size_t before =
+        std::exchange(group.membership_bytes, group.membership.memory_bytes());
+    update_ledger(group, Budget::kGroupMemberBytes, {before, group.membership_bytes});
     put_row<ConsumerGroupRow>(context_.kv, key_of(Table::kConsumerGroup, group.name), group);
 }
 
-void ConsumerGroups::drop_positions(Group& group,
-                                    absl::FunctionRef<bool(const cg::Position&)> should_drop) {
-    for (auto one = group.positions.begin(); one != group.positions.end();) {
+void ConsumerGroups::drop_offsets(Group& group,
+                                  absl::FunctionRef<bool(const cg::Position&)> should_drop) {
+    for (auto one = group.committed_offsets.begin(); one != group.committed_offsets.end();) {
         if (!should_drop(one->second)) {
             ++one;
             continue;
         }
-        group.position_bytes -= position_bytes_of(one->second);
+        group.committed_offset_bytes -= position_bytes_of(one->second);
         update_ledger(group, Budget::kOffsetBytes, {position_bytes_of(one->second), 0});
         context_.kv.erase(position_key(group.id, one->first));
         const streaming::Id stream = one->first.stream;
-        one = group.positions.erase(one);
-        const auto other = group.positions.lower_bound({stream, 0});
-        if (other == group.positions.end() || other->first.stream != stream) {
-            by_stream_.erase({stream, group.name});
+        one = group.committed_offsets.erase(one);
+        const auto other = group.committed_offsets.lower_bound({stream, 0});
+        if (other == group.committed_offsets.end() || other->first.stream != stream) {
+            groups_by_stream_.erase({stream, group.name});
         }
-        readers_.note_change(stream);
+        readers_.on_readers_changed(stream);
     }
 }
 
-void ConsumerGroups::erase(Group& group) {
-    drop_positions(group, [](const cg::Position&) { return true; });
+void ConsumerGroups::erase_group(Group& group) {
+    drop_offsets(group, [](const cg::Position&) { return true; });
     for (const auto& [id, invited] : group.membership.members) {
         context_.kv.erase(member_key(group.id, kMemberRow, id));
         context_.kv.erase(member_key(group.id, kMemberStatusRow, id));
     }
-    update_ledger(group, Budget::kGroupMemberBytes, {group.member_bytes, 0});
+    update_ledger(group, Budget::kGroupMemberBytes, {group.membership_bytes, 0});
     update_ledger(group, Budget::kGroups, {1, 0});
-    deadlines_.erase({group.due, group.name});
-    reviews_.erase({group.review_at, group.name});
+    membership_deadlines_.erase({group.member_timeout_check_at, group.name});
+    offset_expiry_checks_.erase({group.offset_expiry_check_at, group.name});
     context_.kv.erase(key_of(Table::kConsumerGroup, group.name));
     groups_.erase(groups_.find(group.name));
 }
@@ -382,38 +388,40 @@ void ConsumerGroups::expire_offsets(Group& group) {
     const SetMs now = context_.now();
     const bool unused = group.membership.members.empty();
     const bool expires = unused && context_.below_level_22();
-    drop_positions(group, [&](const cg::Position& position) {
+    drop_offsets(group, [&](const cg::Position& position) {
         const SetMs at = position.committed_at;
-        return (expires && now >= std::max(at, group.used_at) + cg::kOffsetRetentionMs) ||
+        return (expires &&
+                now >= std::max(at, group.last_had_members_at) + cg::kOffsetRetentionMs) ||
                (now >= at + kUnknownStreamMs && !has_stream_(position.partition.stream));
     });
-    if (unused && group.positions.empty()) {
-        erase(group);
+    if (unused && group.committed_offsets.empty()) {
+        erase_group(group);
         return;
     }
-    reviews_.erase({group.review_at, group.name});
-    group.review_at = now + kGroupReviewMs;
-    reviews_.emplace(group.review_at, group.name);
-    store(group);
+    offset_expiry_checks_.erase({group.offset_expiry_check_at, group.name});
+    group.offset_expiry_check_at = now + kGroupReviewMs;
+    offset_expiry_checks_.emplace(group.offset_expiry_check_at, group.name);
+    store_group(group);
 }
 
-void ConsumerGroups::evict_unused_group(std::string_view tenant) {
-    constexpr std::size_t kOffsetBytesOfGroup = 128U << 10;  // enough for the largest stream
+void ConsumerGroups::evict_unused_group_if_tenant_full(std::string_view tenant) {
+    constexpr std::size_t kOffsetBytesPerGroupMax = 128U << 10;  // enough for the largest stream
     if (context_.below_level_22() ||
-        (admits(context_, claim_of(context_, Budget::kGroups, tenant), 1) &&
-         admits(context_, claim_of(context_, Budget::kOffsetBytes, tenant), kOffsetBytesOfGroup))) {
+        (is_within_share_and_quota(context_, claim_of(context_, Budget::kGroups, tenant), 1) &&
+         is_within_share_and_quota(context_, claim_of(context_, Budget::kOffsetBytes, tenant),
+                                   kOffsetBytesPerGroupMax))) {
         return;
     }
     Group* longest = nullptr;
     SetMs since = context_.now();
     for (auto& [name, group] : groups_) {
-        if (group.tenant != tenant || !group.membership.members.empty() || group.used_at >= since ||
-            context_.is_ghost(name)) {
+        if (group.tenant != tenant || !group.membership.members.empty() ||
+            group.last_had_members_at >= since || context_.is_ghost(name)) {
             continue;
         }
-        SetMs used_at = group.used_at;
-        for (auto at = group.positions.begin(); at != group.positions.end() && used_at < since;
-             ++at) {
+        SetMs used_at = group.last_had_members_at;
+        for (auto at = group.committed_offsets.begin();
+             at != group.committed_offsets.end() && used_at < since; ++at) {
             used_at = std::max(used_at, at->second.committed_at);
         }
         if (used_at < since) {
@@ -423,16 +431,16 @@ void ConsumerGroups::evict_unused_group(std::string_view tenant) {
     }
     if (longest != nullptr &&
         context_.now() >= since + context_.downtime_since(since) + cg::kOffsetRetentionMs) {
-        context_.lose(Loss::kGroupsFull, longest->name, longest->positions.size());
-        erase(*longest);
+        context_.lose(Loss::kGroupsFull, longest->name, longest->committed_offsets.size());
+        erase_group(*longest);
     }
 }
 
-streaming::Unread ConsumerGroups::unread(streaming::Id stream) const {
+streaming::Unread ConsumerGroups::unread_offsets(streaming::Id stream) const {
     streaming::Unread all;
-    for (auto named = by_stream_.lower_bound({stream, ""});
-         named != by_stream_.end() && named->first == stream; ++named) {
-        const auto& positions = groups_.at(named->second).positions;
+    for (auto named = groups_by_stream_.lower_bound({stream, ""});
+         named != groups_by_stream_.end() && named->first == stream; ++named) {
+        const auto& positions = groups_.at(named->second).committed_offsets;
         const auto end = positions.lower_bound({stream, streaming::kPartitionsMax});
         streaming::Unread one{.rest = true};
         for (auto at = positions.lower_bound({stream, 0}); at != end; ++at) {
@@ -444,39 +452,46 @@ streaming::Unread ConsumerGroups::unread(streaming::Id stream) const {
     return all;
 }
 
-void ConsumerGroups::step() {
-    constexpr std::size_t kRowsOfGroup = 16;  // the cost of visiting a group, in rows
-    if (!deadlines_.empty()) {
-        advance_clock();
+void ConsumerGroups::run_due_timers() {
+    constexpr std::size_t kGroupVisitCostInRows = 16;
+    if (!membership_deadlines_.empty()) {
+        advance_available_time_clock();
     }
     std::size_t rows = 0;
-    while (rows < kGroupStepRows && !deadlines_.empty() &&
-           std::max(deadlines_.begin()->first, clock_.grace_until) <= clock_.served) {
-        Group& group = groups_.at(deadlines_.begin()->second);
-        rows += kRowsOfGroup + group.membership.members.size();
-        Rebalancer members(group.membership, clock_.served, 0);
-        members.expire();
+    while (rows < kGroupStepRows && !membership_deadlines_.empty() &&
+           std::max(membership_deadlines_.begin()->first,
+                    available_time_clock_.reconnect_grace_until) <=
+               available_time_clock_.available_time_ms) {
+        Group& group = groups_.at(membership_deadlines_.begin()->second);
+        rows += kGroupVisitCostInRows + group.membership.members.size();
+        Rebalancer members(group.membership, available_time_clock_.available_time_ms, 0);
+        members.expire_members();
         store_members(group, members.changes());
-        store(group);
+        store_group(group);
     }
-    while (rows < kGroupStepRows && !reviews_.empty() &&
-           reviews_.begin()->first <= context_.now()) {
-        Group& group = groups_.at(reviews_.begin()->second);
-        rows += kRowsOfGroup + group.positions.size();
+    while (rows < kGroupStepRows && !offset_expiry_checks_.empty() &&
+           offset_expiry_checks_.begin()->first <= context_.now()) {
+        Group& group = groups_.at(offset_expiry_checks_.begin()->second);
+        rows += kGroupVisitCostInRows + group.committed_offsets.size();
         expire_offsets(group);
     }
 }
 
 SetMs ConsumerGroups::next_timer() const {
-    const SetMs review_at = reviews_.empty() ? 0 : reviews_.begin()->first;
-    if (deadlines_.empty()) {
-        return review_at;
+    const SetMs offset_expiry_check_at =
+        offset_expiry_checks_.empty() ? 0 : offset_expiry_checks_.begin()->first;
+    if (membership_deadlines_.empty()) {
+        return offset_expiry_check_at;
     }
-    const ServedMs due = std::max({deadlines_.begin()->first, clock_.grace_until, clock_.served});
-    return earlier(review_at, clock_.read_at + std::min(due - clock_.served, kClockReadMs));
+    const AvailableTimeMs due =
+        std::max({membership_deadlines_.begin()->first, available_time_clock_.reconnect_grace_until,
+                  available_time_clock_.available_time_ms});
+    return earlier(offset_expiry_check_at,
+                   available_time_clock_.read_at +
+                       std::min(due - available_time_clock_.available_time_ms, kClockReadMs));
 }
 
-std::optional<std::string> ConsumerGroups::read(std::string_view record_key) const {
+std::optional<std::string> ConsumerGroups::answer_query(std::string_view record_key) const {
     const std::optional<cg::Query> query = cg::query_of(record_key);
     if (!query) {
         return std::nullopt;
@@ -496,7 +511,7 @@ std::optional<std::string> ConsumerGroups::read(std::string_view record_key) con
         auto& view = page.groups.emplace_back(group.membership.describe(query->with_members));
         view.name = group.name;
         if (query->with_positions) {
-            view.positions = positions_in(group.positions, {});
+            view.positions = positions_in(group.committed_offsets, {});
             for (cg::Position& position : view.positions) {
                 position.committed_at = context_.calendar().date(position.committed_at);
             }

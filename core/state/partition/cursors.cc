@@ -64,8 +64,8 @@ bool is_backfill_done(Kv& kv, const cursor::JobId& backfill) {
 
 }  // namespace
 
-void Cursors::update_jobs(const streaming::Definition& stream,
-                          const std::vector<cursor::Cursor>& ends) {
+void Cursors::start_or_end_jobs_by_definition(const streaming::Definition& stream,
+                                              const std::vector<cursor::Cursor>& ends) {
     const bool publishes = !stream.settings.publish_topic.empty();
     for (const auto& [kind, wanted] :
          {std::pair(cursor::Kind::kPublishing, publishes),
@@ -77,9 +77,9 @@ void Cursors::update_jobs(const streaming::Definition& stream,
         const bool exists = get_job_row(context_.kv, job_key(job.id), job);
         if (wanted && !ends.empty()) {
             job.version = stream.revision;
-            store_and_notify(job);
+            store_and_wake_leader(job);
         } else if (exists) {
-            end(job, cursor::State::kCancelled);
+            end_job(job, cursor::State::kCancelled);
         }
     }
     for (const cursor::Cursor& at : ends) {
@@ -91,10 +91,10 @@ void Cursors::update_jobs(const streaming::Definition& stream,
 }
 
 void Cursors::end_jobs(streaming::Id stream) {
-    readers_.note_change(stream);
+    readers_.on_readers_changed(stream);
     for (Job& job : job_rows<Job>(context_.kv, job_prefix("j", stream))) {
         if (job.state == cursor::State::kRunning) {
-            end(job, cursor::State::kStreamDeleted);
+            end_job(job, cursor::State::kStreamDeleted);
         }
     }
 }
@@ -116,7 +116,7 @@ void Cursors::apply_split(Job& job) {
     };
     const bool stays = works_in(context_.layout.self());
     for (const auto& one : job_rows<cursor::Cursor>(context_.kv, job_key(job.id, "c"))) {
-        if (!stays || definitions_.remote_set_of({job.id.stream, one.partition})) {
+        if (!stays || definitions_.other_set_owning_partition({job.id.stream, one.partition})) {
             context_.kv.erase(cursor_key(job.id, one.partition));
         }
     }
@@ -131,51 +131,51 @@ void Cursors::apply_split(Job& job) {
     put_job_row(context_.kv, job_key(job.id), job);
 }
 
-void Cursors::store_and_notify(const Job& job) {
-    readers_.note_change(job.id.stream);
+void Cursors::store_and_wake_leader(const Job& job) {
+    readers_.on_readers_changed(job.id.stream);
     put_job_row(context_.kv, job_key(job.id), job);
     context_.out->changed_records.push_back(std::string(streaming::kStreamChanged) + job.stream);
 }
 
-void Cursors::end(Job& job, cursor::State state) {
+void Cursors::end_job(Job& job, cursor::State state) {
     for (const auto& one : job_rows<cursor::Cursor>(context_.kv, job_key(job.id, "c"))) {
         context_.kv.erase(cursor_key(job.id, one.partition));
     }
     job.state = state;
     job.waits = false;
     job.ended_at = context_.date();
-    store_and_notify(job);
+    store_and_wake_leader(job);
     if (job.id.kind != cursor::Kind::kBackfill) {
         context_.kv.erase(job_key(job.id));
     }
 }
 
-ResultCode Cursors::apply(ByteReader& in, PublishEffect publish, std::string& detail) {
+ResultCode Cursors::apply(ByteReader& in, RecordPublisher publish, std::string& detail) {
     cursor::Command command;
     if (!cursor::decode(in, command)) {
         return ResultCode::kInvalid;
     }
     Answer answer{streaming::Fault::kNone, context_.now()};
     if (const auto* advanced = std::get_if<cursor::Advance>(&command)) {
-        answer = advance(*advanced, publish);
+        answer = advance_cursor(*advanced, publish);
     } else if (auto* started = std::get_if<cursor::Start>(&command)) {
         if (context_.has_moved(started->job.stream)) {
             return ResultCode::kMoved;
         }
-        answer = start(std::move(started->job));
+        answer = start_backfill(std::move(started->job));
     } else if (const auto* admin = std::get_if<cursor::Steer>(&command)) {
         answer = apply_admin_command(*admin);
     } else if (const auto* marked = std::get_if<cursor::Mark>(&command)) {
-        if (definitions_.remote_set_of(marked->partition)) {
+        if (definitions_.other_set_owning_partition(marked->partition)) {
             return ResultCode::kMoved;
         }
-        answer = mark_compacted(*marked);
+        answer = record_compaction_progress(*marked);
     }
     cursor::encode(answer, detail);
     return ResultCode::kOk;
 }
 
-cursor::Answer Cursors::advance(const cursor::Advance& command, PublishEffect publish) {
+cursor::Answer Cursors::advance_cursor(const cursor::Advance& command, RecordPublisher publish) {
     const std::string key = cursor_key(command.job, command.partition);
     Job job;
     cursor::Cursor at;
@@ -186,25 +186,26 @@ cursor::Answer Cursors::advance(const cursor::Advance& command, PublishEffect pu
     if (at.next != command.from) {
         return {streaming::Fault::kConflict, at.next};
     }
-    at.next = apply_effects(command, publish, job.counts);
+    at.next = publish_records_to_mqtt(command, publish, job.counts);
     const std::uint64_t passed = cursor::offsets_between(command.from, at.next);
     job.counts.passed += passed;
     job.counts.missed += command.missed ? passed : 0;
     job.waits = at.next != command.to;
     put_job_row(context_.kv, key, at);
-    readers_.note_progress(job.id.stream);
+    readers_.on_reader_advanced(job.id.stream);
     if (job.id.kind == cursor::Kind::kBackfill && job.counts.passed >= job.backfill.offsets &&
         is_backfill_done(context_.kv, job.id)) {
-        end(job, cursor::State::kDone);
+        end_job(job, cursor::State::kDone);
     } else {
         put_job_row(context_.kv, job_key(job.id), job);
     }
     return {job.waits ? streaming::Fault::kFull : streaming::Fault::kNone, at.next};
 }
 
-// A record can wait in its partition, so it leaves a busy peer channel to other messages.
-streaming::Offset Cursors::apply_effects(const cursor::Advance& command, PublishEffect publish,
-                                         cursor::Counts& counts) {
+// A record can wait in its partition, so it is not published while the peer channel is busy.
+streaming::Offset Cursors::publish_records_to_mqtt(const cursor::Advance& command,
+                                                   RecordPublisher publish,
+                                                   cursor::Counts& counts) {
     using cursor::Outcome;
     const auto applies = [&](const cursor::Effect& effect) {
         return std::none_of(peers_.all().begin(), peers_.all().end(),
@@ -223,7 +224,7 @@ streaming::Offset Cursors::apply_effects(const cursor::Advance& command, Publish
     return command.to;
 }
 
-cursor::Answer Cursors::start(Job job) {
+cursor::Answer Cursors::start_backfill(Job job) {
     if (definitions_.find(job.id.stream) == nullptr) {
         return {streaming::Fault::kNotFound};
     }
@@ -251,9 +252,9 @@ cursor::Answer Cursors::start(Job job) {
         put_job_row(context_.kv, cursor_key(job.id, range.partition), range);
     }
     if (is_backfill_done(context_.kv, job.id)) {
-        end(job, cursor::State::kDone);
+        end_job(job, cursor::State::kDone);
     } else {
-        store_and_notify(job);
+        store_and_wake_leader(job);
     }
     return {streaming::Fault::kNone, job.id.number};
 }
@@ -269,14 +270,14 @@ cursor::Answer Cursors::apply_admin_command(const cursor::Steer& command) {
     }
     if (command.state == cursor::State::kRunning) {
         job.version = command.version;
-        store_and_notify(job);
+        store_and_wake_leader(job);
     } else {
-        end(job, command.state);
+        end_job(job, command.state);
     }
     return {streaming::Fault::kNone, job.id.number};
 }
 
-cursor::Answer Cursors::mark_compacted(const cursor::Mark& command) {
+cursor::Answer Cursors::record_compaction_progress(const cursor::Mark& command) {
     const cursor::JobId id{command.partition.stream, cursor::Kind::kCompaction, 0};
     if (Job job; !get_job_row(context_.kv, job_key(id), job)) {
         return {streaming::Fault::kNotFound};
@@ -286,7 +287,7 @@ cursor::Answer Cursors::mark_compacted(const cursor::Mark& command) {
     return {};
 }
 
-streaming::Unread Cursors::unread(streaming::Id stream) const {
+streaming::Unread Cursors::unread_offsets(streaming::Id stream) const {
     streaming::Unread all;
     for (const Job& job : job_rows<Job>(context_.kv, job_prefix("j", stream))) {
         if (job.id.kind == cursor::Kind::kCompaction) {
@@ -304,7 +305,7 @@ streaming::Unread Cursors::unread(streaming::Id stream) const {
     return all;
 }
 
-std::optional<std::string> Cursors::read(std::string_view record_key) const {
+std::optional<std::string> Cursors::answer_query(std::string_view record_key) const {
     const auto query = cursor::query_of(record_key);
     if (!query) {
         return std::nullopt;

@@ -1,5 +1,5 @@
-// A set's background jobs on streams, and their cursors (core/streaming/cursor.h). They are only
-// rows, and nothing of them is kept in memory. Apply thread only.
+// Keeps a set's background jobs on streams, and their cursors (core/streaming/cursor.h). They are
+// only rows, and nothing of them is kept in memory. Apply thread only.
 #pragma once
 
 #include <optional>
@@ -19,7 +19,7 @@ class Readers;
 class StreamDefinitions;
 
 // Applies a publish that a record of a stream leads to.
-using PublishEffect = absl::FunctionRef<ResultCode(const Publish& command)>;
+using RecordPublisher = absl::FunctionRef<ResultCode(const Publish& command)>;
 
 class Cursors {
 public:
@@ -29,36 +29,37 @@ public:
 
     // Starts and ends the stream's jobs as its definition asks. `ends` has each partition of this
     // set with its end offset, where publishing begins.
-    void update_jobs(const streaming::Definition& stream,
-                     const std::vector<streaming::cursor::Cursor>& ends);
+    void start_or_end_jobs_by_definition(const streaming::Definition& stream,
+                                         const std::vector<streaming::cursor::Cursor>& ends);
     // Ends the running jobs of a deleted stream.
     void end_jobs(streaming::Id stream);
     // At a split, moves the cursors with their partitions. Backfills stay in the parent set.
     void apply_split();
 
     // Applies a kCursor command, whose fields are in `in`.
-    ResultCode apply(ByteReader& in, PublishEffect publish, std::string& detail);
+    ResultCode apply(ByteReader& in, RecordPublisher publish, std::string& detail);
     // Answers a query for jobs; nullopt if the key is no such query.
-    [[nodiscard]] std::optional<std::string> read(std::string_view record_key) const;
+    [[nodiscard]] std::optional<std::string> answer_query(std::string_view record_key) const;
     // Returns the first offsets that this set's publishing and backfills have not read.
-    [[nodiscard]] streaming::Unread unread(streaming::Id stream) const;
+    [[nodiscard]] streaming::Unread unread_offsets(streaming::Id stream) const;
 
 private:
     using Answer = streaming::cursor::Answer;
     using Job = streaming::cursor::Job;
 
-    Answer advance(const streaming::cursor::Advance& command, PublishEffect publish);
+    Answer advance_cursor(const streaming::cursor::Advance& command, RecordPublisher publish);
     // Publishes the command's effects in order until one is refused. Returns the new offset.
-    streaming::Offset apply_effects(const streaming::cursor::Advance& command,
-                                    PublishEffect publish, streaming::cursor::Counts& counts);
+    streaming::Offset publish_records_to_mqtt(const streaming::cursor::Advance& command,
+                                              RecordPublisher publish,
+                                              streaming::cursor::Counts& counts);
     void apply_split(Job& job);
-    Answer start(Job job);
+    Answer start_backfill(Job job);
     Answer apply_admin_command(const streaming::cursor::Steer& command);
-    Answer mark_compacted(const streaming::cursor::Mark& command);
+    Answer record_compaction_progress(const streaming::cursor::Mark& command);
     // Ends the job and erases its cursors. Only a backfill is remembered.
-    void end(Job& job, streaming::cursor::State state);
+    void end_job(Job& job, streaming::cursor::State state);
     // Stores the job, and has the leader look at its jobs again.
-    void store_and_notify(const Job& job);
+    void store_and_wake_leader(const Job& job);
 
     Context& context_;
     const Peers& peers_;

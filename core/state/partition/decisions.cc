@@ -39,12 +39,12 @@ streaming::Settings with_defaults(const Context& context, streaming::Settings wa
 
 }  // namespace
 
-bool StreamDecisions::can_broadcast() const {
+bool StreamLifecycle::can_send_to_other_sets() const {
     return std::ranges::all_of(context_.layout.others(),
                                [this](GroupId set) { return peers_.has_room_for_control(set); });
 }
 
-streaming::Answer StreamDecisions::define(const streaming::Define& command, bool declared) {
+streaming::Answer StreamLifecycle::define_stream(const streaming::Define& command, bool declared) {
     using streaming::Fault;
     const streaming::Definition* known = definitions_.find(command.name);
     streaming::Settings settings = with_defaults(context_, command.settings, known);
@@ -67,40 +67,40 @@ streaming::Answer StreamDecisions::define(const streaming::Define& command, bool
     if (settings.partitions < before) {
         return {Fault::kInvalid};
     }
-    if (!definitions_.has_capacity(known == nullptr ? 1 : 0, settings.partitions - before,
-                                   settings.holder)) {
+    if (!definitions_.may_add_streams(known == nullptr ? 1 : 0, settings.partitions - before,
+                                      settings.holder)) {
         return {Fault::kTooMany};
     }
-    if (!declared && !can_broadcast()) {
+    if (!declared && !can_send_to_other_sets()) {
         return {Fault::kFull};
     }
-    return {Fault::kNone, issue_definition(command.name, settings)};
+    return {Fault::kNone, broadcast_new_revision(command.name, settings)};
 }
 
-streaming::Answer StreamDecisions::erase(std::string_view name) {
+streaming::Answer StreamLifecycle::erase_stream(std::string_view name) {
     using streaming::Fault;
     if (!context_.layout.owns(name) || definitions_.find(name) == nullptr) {
         return {Fault::kNotFound};
     }
-    if (!can_broadcast()) {
+    if (!can_send_to_other_sets()) {
         return {Fault::kFull};
     }
     const streaming::Erased erased{name, context_.meta.next_id++};
-    apply_decision(erased);
-    intake_.broadcast(erased);
+    apply_home_set_decision(erased);
+    intake_.send_to_other_sets(erased);
     return {Fault::kNone, erased.revision};
 }
 
-streaming::Answer StreamDecisions::declare(const streaming::Declare& command) {
+streaming::Answer StreamLifecycle::apply_rule_declaration(const streaming::Declare& command) {
     const streaming::Definition* known = definitions_.find(command.name);
     if (!context_.layout.owns(command.name)) {
         if (known == nullptr) {
-            // An older program would not pass on what it does not know.
+            // A node of an older release would drop the settings that it does not know.
             streaming::Declare passed{command.name, command.settings};
             if (context_.below_level_22()) {
                 passed.settings.retention_kind = {};
             }
-            intake_.send_to(context_.layout.owner(command.name), passed);
+            intake_.send_to_set(context_.layout.owner(command.name), passed);
         }
         return {};
     }
@@ -116,105 +116,109 @@ streaming::Answer StreamDecisions::declare(const streaming::Declare& command) {
         wanted.settings.partitions =
             std::max(wanted.settings.partitions, known->settings.partitions);
     }
-    const streaming::Answer answer = define(wanted, true);
+    const streaming::Answer answer = define_stream(wanted, true);
     if (answer.fault != streaming::Fault::kTooMany) {
         return answer;
     }
     // The stream's retention matters more than its partitions: the default would delete records.
     wanted.settings.partitions = known == nullptr ? 1 : known->settings.partitions;
-    return define(wanted, true);
+    return define_stream(wanted, true);
 }
 
-void StreamDecisions::request_definition(std::string_view name) {
+void StreamLifecycle::create_stream_with_defaults(std::string_view name) {
     if (!context_.layout.owns(name)) {
-        intake_.send_to(context_.layout.owner(name), streaming::Wanted{name});
+        intake_.send_to_set(context_.layout.owner(name), streaming::Wanted{name});
     } else if (definitions_.find(name) == nullptr) {
-        issue_definition(name, with_defaults(context_, {}, nullptr));
+        broadcast_new_revision(name, with_defaults(context_, {}, nullptr));
     }
 }
 
-std::uint64_t StreamDecisions::issue_definition(std::string_view name,
-                                                const streaming::Settings& settings) {
-    const streaming::Definition definition = definitions_.next_revision(name, settings);
-    intake_.broadcast(definition);
-    apply_decision(definition);
+std::uint64_t StreamLifecycle::broadcast_new_revision(std::string_view name,
+                                                      const streaming::Settings& settings) {
+    const streaming::Definition definition = definitions_.revised_definition(name, settings);
+    intake_.send_to_other_sets(definition);
+    apply_home_set_decision(definition);
     return definition.revision;
 }
 
-void StreamDecisions::apply_decision(const streaming::Definition& definition) {
-    if (definitions_.record_revision(slot_of(definition.name), definition.revision)) {
-        put(definition);
+void StreamLifecycle::apply_home_set_decision(const streaming::Definition& definition) {
+    if (definitions_.record_slot_revision_if_newer(slot_of(definition.name), definition.revision)) {
+        install_definition(definition);
     }
 }
 
-void StreamDecisions::apply_decision(const streaming::Erased& erased) {
+void StreamLifecycle::apply_home_set_decision(const streaming::Erased& erased) {
     const streaming::Definition* known = definitions_.find(erased.name);
-    if (definitions_.record_revision(slot_of(erased.name), erased.revision) && known != nullptr) {
-        remove(*known);
+    if (definitions_.record_slot_revision_if_newer(slot_of(erased.name), erased.revision) &&
+        known != nullptr) {
+        remove_stream(*known);
     }
 }
 
-void StreamDecisions::put(const streaming::Definition& definition) {
+void StreamLifecycle::install_definition(const streaming::Definition& definition) {
     intake_.flush_batches();
     if (const streaming::Definition* known = definitions_.find(definition.name);
         known != nullptr && known->id != definition.id) {
-        remove(*known);
+        remove_stream(*known);
     }
-    definitions_.put(definition);
-    partitions_.hand_over(definition.id);
+    definitions_.store_definition(definition);
+    partitions_.mark_moved_to_other_set(definition.id);
     std::vector<streaming::cursor::Cursor> ends;
     for (std::uint32_t index = 0; index < definition.slots.size(); ++index) {
         if (context_.layout.owner(definition.slots[index]) == context_.layout.self()) {
-            ends.push_back({index, partitions_.open({definition.id, index}).end});
+            ends.push_back(
+                {index, partitions_.find_or_create_partition({definition.id, index}).end});
         }
     }
-    cursors_.update_jobs(definition, ends);
-    intake_.release_pending(*definitions_.find(definition.name));
+    cursors_.start_or_end_jobs_by_definition(definition, ends);
+    intake_.release_held_records(*definitions_.find(definition.name));
 }
 
-void StreamDecisions::remove(const streaming::Definition& definition) {
+void StreamLifecycle::remove_stream(const streaming::Definition& definition) {
     intake_.flush_batches();
     cursors_.end_jobs(definition.id);
     partitions_.mark_deleted(definition.id);
-    definitions_.erase(definition);
+    definitions_.erase_definition(definition);
 }
 
-void StreamDecisions::copy_newer_definitions(const StreamDefinitions& other) {
+void StreamLifecycle::copy_newer_definitions(const StreamDefinitions& other) {
     const auto is_behind = [&](std::string_view name) {
-        return definitions_.latest_revision(slot_of(name)) < other.latest_revision(slot_of(name));
+        return definitions_.latest_revision_of_slot(slot_of(name)) <
+               other.latest_revision_of_slot(slot_of(name));
     };
-    for (auto at = definitions_.all().begin(); at != definitions_.all().end();) {
+    for (auto at = definitions_.by_name().begin(); at != definitions_.by_name().end();) {
         const streaming::Definition& own = at++->second;
         if (is_behind(own.name) && other.find(own.name) == nullptr) {
-            remove(own);
+            remove_stream(own);
         }
     }
-    for (const auto& [name, definition] : other.all()) {
+    for (const auto& [name, definition] : other.by_name()) {
         if (is_behind(name)) {
-            put(definition);
+            install_definition(definition);
         }
     }
     for (std::uint16_t slot = 0; slot < kSlots; ++slot) {
-        definitions_.record_revision(Slot(slot), other.latest_revision(Slot(slot)));
+        definitions_.record_slot_revision_if_newer(Slot(slot),
+                                                   other.latest_revision_of_slot(Slot(slot)));
     }
 }
 
-void StreamDecisions::repeat_lost_requests() {
-    for (const auto& [id, partition] : partitions_.all()) {
+void StreamLifecycle::resend_notices_after_recovery() {
+    for (const auto& [id, partition] : partitions_.by_id()) {
         if (!partition.is_deleted && definitions_.find(id.stream) == nullptr) {
             partitions_.mark_deleted(id.stream);
         }
     }
-    for (const std::string& name : intake_.awaited_streams()) {
-        request_definition(name);
+    for (const std::string& name : intake_.undefined_stream_names()) {
+        create_stream_with_defaults(name);
     }
     // A set that is still full announces that again at the end of the entry.
-    if (!definitions_.all().empty()) {
-        intake_.broadcast(streaming::Crowded{false});
+    if (!definitions_.by_name().empty()) {
+        intake_.send_to_other_sets(streaming::Crowded{false});
     }
-    intake_.set_full(context_.layout.self(), false);
+    intake_.mark_set_full(context_.layout.self(), false);
     for (const GroupId set : context_.layout.others()) {
-        intake_.set_full(set, false);
+        intake_.mark_set_full(set, false);
     }
 }
 

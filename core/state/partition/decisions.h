@@ -1,5 +1,5 @@
-// How streams are made, changed and deleted: the home decides, and every set follows. Apply thread
-// only.
+// Creates, changes and deletes streams. A stream's home set decides, and every set follows. Apply
+// thread only.
 #pragma once
 
 #include <cstdint>
@@ -10,9 +10,9 @@
 
 namespace causeway::state {
 
-class StreamDecisions {
+class StreamLifecycle {
 public:
-    StreamDecisions(Context& context, const Peers& peers, StreamDefinitions& definitions,
+    StreamLifecycle(Context& context, const Peers& peers, StreamDefinitions& definitions,
                     Partitions& partitions, Intake& intake, Cursors& cursors)
         : context_(context),
           peers_(peers),
@@ -22,27 +22,28 @@ public:
           cursors_(cursors) {}
 
     // Creates or changes a stream. A `declared` one is never retried, so full channels are ignored.
-    streaming::Answer define(const streaming::Define& command, bool declared = false);
-    streaming::Answer erase(std::string_view name);
-    streaming::Answer declare(const streaming::Declare& command);
+    streaming::Answer define_stream(const streaming::Define& command, bool declared = false);
+    streaming::Answer erase_stream(std::string_view name);
+    streaming::Answer apply_rule_declaration(const streaming::Declare& command);
     // Creates the stream with defaults, here or in its home set. No limit refuses that, since
     // acknowledged records wait for it.
-    void request_definition(std::string_view name);
+    void create_stream_with_defaults(std::string_view name);
 
-    // Both overloads apply what a stream's home set has decided.
-    void apply_decision(const streaming::Definition& definition);
-    void apply_decision(const streaming::Erased& erased);
+    // Both overloads apply a definition or deletion that the stream's home set has sent.
+    void apply_home_set_decision(const streaming::Definition& definition);
+    void apply_home_set_decision(const streaming::Erased& erased);
 
     // Adopts the definitions and deletions of which `other` has a newer revision (reconcile.h).
     void copy_newer_definitions(const StreamDefinitions& other);
     // Repeats the notices that a recovery may have lost. Call it after copy_newer_definitions().
-    void repeat_lost_requests();
+    void resend_notices_after_recovery();
 
 private:
-    [[nodiscard]] bool can_broadcast() const;
-    std::uint64_t issue_definition(std::string_view name, const streaming::Settings& settings);
-    void put(const streaming::Definition& definition);
-    void remove(const streaming::Definition& definition);
+    [[nodiscard]] bool can_send_to_other_sets() const;
+    std::uint64_t broadcast_new_revision(std::string_view name,
+                                         const streaming::Settings& settings);
+    void install_definition(const streaming::Definition& definition);
+    void remove_stream(const streaming::Definition& definition);
 
     Context& context_;
     const Peers& peers_;

@@ -6,12 +6,13 @@
 namespace causeway::state {
 
 bool StreamDefinitions::load() {
-    return load_table<streaming::Definition>(
+    return load_table_rows<streaming::Definition>(
                context_.kv, Table::kStreamDefinition,
                [this](ByteReader, const auto& row) { add_to_memory(row); }) &&
-           load_table<std::uint64_t>(
-               context_.kv, Table::kStreamHeard,
-               [this](ByteReader key, std::uint64_t row) { revisions_[key.key_u64()] = row; });
+           load_table_rows<std::uint64_t>(context_.kv, Table::kStreamHeard,
+                                          [this](ByteReader key, std::uint64_t row) {
+                                              latest_revision_by_slot_[key.key_u64()] = row;
+                                          });
 }
 
 const streaming::Definition* StreamDefinitions::find(std::string_view name) const {
@@ -26,10 +27,10 @@ const streaming::Definition* StreamDefinitions::find(streaming::Id id) const {
 
 bool StreamDefinitions::was_deleted(streaming::Id id) const {
     return find(id) == nullptr &&
-           id / kSlots <= latest_revision(Slot(static_cast<std::uint16_t>(id % kSlots)));
+           id / kSlots <= latest_revision_of_slot(Slot(static_cast<std::uint16_t>(id % kSlots)));
 }
 
-GroupId StreamDefinitions::remote_set_of(streaming::PartitionId id) const {
+GroupId StreamDefinitions::other_set_owning_partition(streaming::PartitionId id) const {
     const streaming::Definition* stream = find(id.stream);
     if (context_.below_level_12() || stream == nullptr || id.index >= stream->slots.size()) {
         return {};
@@ -38,35 +39,36 @@ GroupId StreamDefinitions::remote_set_of(streaming::PartitionId id) const {
     return set == context_.layout.self() ? GroupId() : set;
 }
 
-std::uint64_t StreamDefinitions::latest_revision(Slot slot) const {
-    const auto found = revisions_.find(slot.value());
-    return found == revisions_.end() ? 0 : found->second;
+std::uint64_t StreamDefinitions::latest_revision_of_slot(Slot slot) const {
+    const auto found = latest_revision_by_slot_.find(slot.value());
+    return found == latest_revision_by_slot_.end() ? 0 : found->second;
 }
 
-bool StreamDefinitions::record_revision(Slot slot, std::uint64_t revision) {
-    if (revision <= latest_revision(slot)) {
+bool StreamDefinitions::record_slot_revision_if_newer(Slot slot, std::uint64_t revision) {
+    if (revision <= latest_revision_of_slot(slot)) {
         return false;
     }
-    revisions_[slot.value()] = revision;
+    latest_revision_by_slot_[slot.value()] = revision;
     put_row(context_.kv, key_of(Table::kStreamHeard, slot.value()), revision);
     return true;
 }
 
-bool StreamDefinitions::has_capacity(std::size_t streams, std::size_t partitions,
-                                     std::string_view tenant) const {
+bool StreamDefinitions::may_add_streams(std::size_t streams, std::size_t partitions,
+                                        std::string_view tenant) const {
     const auto fits = [&](Budget budget, std::size_t need) {
-        return need == 0 || admits(context_, claim_of(context_, budget, tenant), need);
+        return need == 0 ||
+               is_within_share_and_quota(context_, claim_of(context_, budget, tenant), need);
     };
     return fits(Budget::kStreams, streams) && fits(Budget::kPartitions, partitions);
 }
 
 void StreamDefinitions::update_ledger(const streaming::Definition& definition, bool added) {
-    Account& account = context_.ledger.open(definition.settings.holder);
+    TenantAccount& account = context_.ledger.open_account(definition.settings.holder);
     const auto change = [added](std::size_t count) {
-        return added ? Change{0, count} : Change{count, 0};
+        return added ? UsageChange{0, count} : UsageChange{count, 0};
     };
-    context_.ledger.enter(account, Budget::kStreams, change(1));
-    context_.ledger.enter(account, Budget::kPartitions, change(definition.slots.size()));
+    context_.ledger.record_change(account, Budget::kStreams, change(1));
+    context_.ledger.record_change(account, Budget::kPartitions, change(definition.slots.size()));
 }
 
 const streaming::Captures& StreamDefinitions::captures() const {
@@ -82,8 +84,8 @@ const streaming::Captures& StreamDefinitions::captures() const {
     return captures_;
 }
 
-streaming::Definition StreamDefinitions::next_revision(std::string_view name,
-                                                       const streaming::Settings& settings) {
+streaming::Definition StreamDefinitions::revised_definition(std::string_view name,
+                                                            const streaming::Settings& settings) {
     const streaming::Definition* known = find(name);
     streaming::Definition next = known == nullptr ? streaming::Definition{} : *known;
     next.revision = context_.meta.next_id++;
@@ -110,13 +112,13 @@ void StreamDefinitions::add_to_memory(const streaming::Definition& definition) {
     by_id_[kept.id] = &kept;
 }
 
-void StreamDefinitions::put(const streaming::Definition& definition) {
+void StreamDefinitions::store_definition(const streaming::Definition& definition) {
     add_to_memory(definition);
     put_row(context_.kv, key_of(Table::kStreamDefinition, definition.name), definition);
     notify_changed(definition.name);
 }
 
-void StreamDefinitions::erase(const streaming::Definition& definition) {
+void StreamDefinitions::erase_definition(const streaming::Definition& definition) {
     context_.kv.erase(key_of(Table::kStreamDefinition, definition.name));
     notify_changed(definition.name);
     update_ledger(definition, false);

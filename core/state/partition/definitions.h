@@ -1,4 +1,4 @@
-// The definitions of all streams, as this set knows them. Apply thread only.
+// Holds the definitions of all streams, as this set knows them. Apply thread only.
 //
 // A home gives each decision a revision, which rises, and the sets receive its decisions in order.
 // A stream's id is made of its first revision and its name's slot. So the newest revision received
@@ -27,23 +27,23 @@ public:
 
     [[nodiscard]] const streaming::Definition* find(std::string_view name) const;
     [[nodiscard]] const streaming::Definition* find(streaming::Id id) const;
-    [[nodiscard]] const ByName& all() const { return by_name_; }
+    [[nodiscard]] const ByName& by_name() const { return by_name_; }
     [[nodiscard]] bool was_deleted(streaming::Id id) const;
     // Returns the other set that has the partition; 0 if it is here, unknown, or below level 12.
-    [[nodiscard]] GroupId remote_set_of(streaming::PartitionId id) const;
-    [[nodiscard]] std::uint64_t latest_revision(Slot slot) const;
-    [[nodiscard]] bool has_capacity(std::size_t streams, std::size_t partitions,
-                                    std::string_view tenant) const;
+    [[nodiscard]] GroupId other_set_owning_partition(streaming::PartitionId id) const;
+    [[nodiscard]] std::uint64_t latest_revision_of_slot(Slot slot) const;
+    [[nodiscard]] bool may_add_streams(std::size_t streams, std::size_t partitions,
+                                       std::string_view tenant) const;
     [[nodiscard]] const streaming::Captures& captures() const;
 
     // Returns the stream's definition under a new revision. The partitions must not become fewer.
-    [[nodiscard]] streaming::Definition next_revision(std::string_view name,
-                                                      const streaming::Settings& settings);
+    [[nodiscard]] streaming::Definition revised_definition(std::string_view name,
+                                                           const streaming::Settings& settings);
     // Precondition: no other stream has its name.
-    void put(const streaming::Definition& definition);
-    void erase(const streaming::Definition& definition);
+    void store_definition(const streaming::Definition& definition);
+    void erase_definition(const streaming::Definition& definition);
     // Records the slot's newest revision. Returns false if it or a later one was known already.
-    bool record_revision(Slot slot, std::uint64_t revision);
+    bool record_slot_revision_if_newer(Slot slot, std::uint64_t revision);
 
 private:
     void add_to_memory(const streaming::Definition& definition);
@@ -54,7 +54,7 @@ private:
     Context& context_;
     ByName by_name_;
     std::map<streaming::Id, const streaming::Definition*> by_id_;
-    std::map<std::uint64_t, std::uint64_t> revisions_;  // by slot
+    std::map<std::uint64_t, std::uint64_t> latest_revision_by_slot_;
     // captures() rebuilds this cache from the definitions when it is stale.
     mutable streaming::Captures captures_;
     mutable bool captures_stale_ = false;

@@ -10,59 +10,60 @@ namespace causeway::state {
 
 void fields(auto& a, flat::Is<BatchRow> auto& v) {
     a.varint("bytes", v.bytes);
-    a.varint("records", v.count);
-    a.varint("last offset minus base offset", v.last_delta);
-    a.boolean("of a producer", v.produced);
-    a.varint("appended at", v.at);
-    a.varint("highest timestamp", v.timestamp);
-    a.varint("highest timestamp so far", v.timestamp_so_far);
-    a.trailing("it was appended at level 22 or later", v.bytes_so_far != 0,
-               [&] { a.varint("bytes so far", v.bytes_so_far); });
+    a.varint("records", v.record_count);
+    a.varint("last offset minus base offset", v.last_offset_delta);
+    a.boolean("of a producer", v.is_from_producer);
+    a.varint("appended at", v.appended_at);
+    a.varint("highest timestamp", v.max_timestamp);
+    a.varint("highest timestamp so far", v.max_timestamp_so_far);
+    a.trailing("it was appended at level 22 or later", v.cumulative_bytes != 0,
+               [&] { a.varint("bytes so far", v.cumulative_bytes); });
 }
 
 template <flat::Is<Partition> Row>
 void fields(auto& a, Row& v) {
     using Status = streaming::PartitionStatus;
     fields(a, static_cast<std::conditional_t<std::is_const_v<Row>, const Status&, Status&>>(v));
-    a.varint("storage", v.storage);
-    a.varint("highest timestamp so far", v.timestamp_so_far);
-    a.varint("last offset of the oldest batch", v.oldest_last);
-    a.varint("its bytes", v.oldest_bytes);
-    a.varint("swept at", v.swept_at);
+    a.varint("storage", v.storage_id);
+    a.varint("highest timestamp so far", v.max_timestamp_so_far);
+    a.varint("last offset of the oldest batch", v.oldest_batch_last_offset);
+    a.varint("its bytes", v.oldest_batch_bytes);
+    a.varint("swept at", v.retention_checked_at);
     a.boolean("its stream was deleted", v.is_deleted);
-    const bool more = v.paid != 0 || !v.leaps.empty() || v.bytes_so_far != 0;
-    a.trailing("it has moved, or more follows", v.moved || more, [&] {
-        a.boolean("a split gave it to another set", v.moved);
+    const bool more =
+        v.offset_rate_limit_paid_until != 0 || !v.leaps.empty() || v.cumulative_bytes != 0;
+    a.trailing("it has moved, or more follows", v.is_moved_to_other_set || more, [&] {
+        a.boolean("a split gave it to another set", v.is_moved_to_other_set);
         a.trailing("either is set, from level 15", more, [&] {
             a.varint(
                 "its offsets are paid until, in 0.5 µs of set time; or 2⁶³ and the set time from "
                 "which it owes a leap",
-                v.paid);
+                v.offset_rate_limit_paid_until);
             a.list("leaps", v.leaps, streaming::kLeapsMax);
-            a.trailing("it has grown at level 22 or later", v.bytes_so_far != 0,
-                       [&] { a.varint("bytes so far", v.bytes_so_far); });
+            a.trailing("it has grown at level 22 or later", v.cumulative_bytes != 0,
+                       [&] { a.varint("bytes so far", v.cumulative_bytes); });
         });
     });
 }
 
 void fields(auto& a, flat::Is<ProducerRow::Batch> auto& v) {
-    a.varint("first sequence", v.sequence);
+    a.varint("first sequence", v.base_sequence);
     a.varint("records", v.count);
-    a.varint("base offset", v.base);
+    a.varint("base offset", v.base_offset);
 }
 
 void fields(auto& a, flat::Is<ProducerRow> auto& v) {
     a.varint("epoch", v.epoch);
-    a.varint("last append at", v.at);
+    a.varint("last append at", v.last_append_at);
     a.list("batches", v.batches, ProducerRow::kBatchesMax);
     a.check("at least one", !v.batches.empty());
     a.trailing("it is known, from level 17", v.stream != 0, [&] {
         a.varint("stream id", v.stream);
-        a.fixed("XXH3 of the stream's owner (0: none)", v.tenant);
+        a.fixed("XXH3 of the stream's owner (0: none)", v.tenant_hash);
     });
 }
 
-void fields(auto& a, flat::Is<PendingRecordRow> auto& v) {
+void fields(auto& a, flat::Is<UndefinedStreamRecordRow> auto& v) {
     a.string("stream", v.stream);
     a.string("key", v.record.key);
     a.string("topic", v.record.topic);
@@ -79,20 +80,20 @@ void fields(auto& a, flat::Is<StreamTotalsRow> auto& v) {
     a.varint("forwarded", v.forwarded);
     a.varint("waiting", v.waiting);
     a.varint("dropped", v.dropped);
-    a.list("sets that are full", v.full_sets, flat::kAnyCount);
-    const bool more = v.last_producer != 0 || v.evicted_at != 0;
+    a.list("sets that are full", v.sets_refusing_records, flat::kAnyCount);
+    const bool more = v.last_producer_id_number != 0 || v.low_disk_eviction_at != 0;
     a.trailing("some have moved, or more follows", v.moved != 0 || more, [&] {
         a.varint("moved", v.moved);
         a.trailing("either is set, from level 22", more, [&] {
-            a.varint("newest producer id ÷ 4,096", v.last_producer);
-            a.varint("records last gave way on a low disk at", v.evicted_at);
+            a.varint("newest producer id ÷ 4,096", v.last_producer_id_number);
+            a.varint("records last gave way on a low disk at", v.low_disk_eviction_at);
         });
     });
 }
 
-void fields(auto& a, flat::Is<UnreadRow> auto& v) {
+void fields(auto& a, flat::Is<UnreadOffsetsRow> auto& v) {
     fields(a, v.unread);
-    a.varint("due (0: never)", v.due);
+    a.varint("due (0: never)", v.send_reader_progress_at);
 }
 
 }  // namespace causeway::state

@@ -22,7 +22,7 @@ class Intake {
 public:
     // Limits the records that wait for a stream's definition, since one entry places them all. From
     // level 21 on it has a reserve, which the awaited streams share in equal parts.
-    static constexpr std::uint64_t kPendingBytesMax = 16U << 20;
+    static constexpr std::uint64_t kUndefinedStreamRecordBytesMax = 16U << 20;
 
     Intake(Context& context, Peers& peers, const StreamDefinitions& definitions,
            Partitions& partitions, const StreamBytes& bytes, StreamTotalsRow& totals)
@@ -30,7 +30,7 @@ public:
           peers_(peers),
           definitions_(definitions),
           partitions_(partitions),
-          bytes_(bytes),
+          stream_bytes_(bytes),
           totals_(totals) {}
     bool load();
 
@@ -39,60 +39,61 @@ public:
                                                const streaming::MqttRecord& record) const;
     // Returns whether a record would fit into any partition of the stream.
     [[nodiscard]] bool has_capacity(std::string_view stream) const;
-    [[nodiscard]] bool is_full(GroupId set, const streaming::Definition& stream) const;
-    void add(const streaming::Definition& stream, const streaming::MqttRecord& record);
-    // Stores the record until release_pending(). Returns true if it is the stream's first one.
-    bool hold_pending(std::string_view stream, const streaming::MqttRecord& record);
-    void release_pending(const streaming::Definition& stream);
-    [[nodiscard]] std::vector<std::string> awaited_streams() const;
-    // Appends the batches that add() has gathered, or sends them to their sets.
+    [[nodiscard]] bool is_set_full_for_stream(GroupId set,
+                                              const streaming::Definition& stream) const;
+    void add_record(const streaming::Definition& stream, const streaming::MqttRecord& record);
+    // Stores the record until release_held_records(). Returns true if it is the stream's first one.
+    bool hold_until_defined(std::string_view stream, const streaming::MqttRecord& record);
+    void release_held_records(const streaming::Definition& stream);
+    [[nodiscard]] std::vector<std::string> undefined_stream_names() const;
+    // Appends the batches that add_record() has gathered, or sends them to their sets.
     void flush_batches();
     // Calls flush_batches(), and tells the other sets if this one became full or ceased to be.
     void end_entry();
 
     // Appends batches that another set has forwarded. They are never refused.
     void receive_forwarded(const streaming::Forwarded& forwarded);
-    void set_full(GroupId set, bool full);
-    // Keeps the pending records of this half's topics, so that later ones cannot overtake them, and
-    // announces if the half is full. Call it after Partitions::apply_split().
+    void mark_set_full(GroupId set, bool full);
+    // At a split, keeps the waiting records of this half's topics, so that they stay ahead of later
+    // ones, and announces if the half is full. Call it after Partitions::apply_split().
     void apply_split();
 
-    void send_to(GroupId set, const streaming::Notice& notice);
-    void broadcast(const streaming::Notice& notice);
+    void send_to_set(GroupId set, const streaming::Notice& notice);
+    void send_to_other_sets(const streaming::Notice& notice);
 
 private:
-    [[nodiscard]] bool is_full_for_all(std::uint64_t margin) const;
-    [[nodiscard]] bool has_pending_capacity(std::string_view stream) const;
-    struct PendingRecords {
-        std::vector<std::uint64_t> rows;
+    [[nodiscard]] bool is_set_full_for_all_streams(std::uint64_t margin) const;
+    [[nodiscard]] bool has_capacity_for_undefined_stream(std::string_view stream) const;
+    struct UndefinedStreamRecords {
+        std::vector<std::uint64_t> row_numbers;
         std::uint64_t bytes = 0;
     };
-    struct OpenBatch {
-        std::string_view name;  // Definitions change only after flush_batches().
+    struct UnflushedBatch {
+        std::string_view stream_name;  // Definitions change only after flush_batches().
         streaming::BatchBuilder batch;
-        std::vector<streaming::Forwarded::Traced> traced;
+        std::vector<streaming::Forwarded::Traced> traced_records;
     };
-    struct SetBatches {
-        std::map<streaming::PartitionId, OpenBatch> partitions;
+    struct UnflushedBatchesForSet {
+        std::map<streaming::PartitionId, UnflushedBatch> partitions;
         std::size_t bytes = 0;
     };
 
-    void flush_batches(GroupId set, SetBatches& gathered);
+    void flush_batches(GroupId set, UnflushedBatchesForSet& gathered);
     // Returns false if the batch's stream was deleted.
-    bool append(const streaming::Forwarded::Batch& batch, const streaming::BatchHead& head);
+    bool append_batch(const streaming::Forwarded::Batch& batch, const streaming::BatchHead& head);
     void receive_forwarded(const streaming::Forwarded::Batch& batch,
                            const streaming::BatchHead& head);
     // Erases a pending record if the other half of a split owns it. Returns whether it did.
-    bool hand_over(std::uint64_t number, PendingRecords& of_stream);
+    bool erase_record_if_moved_by_split(std::uint64_t number, UndefinedStreamRecords& of_stream);
 
     Context& context_;
     Peers& peers_;
     const StreamDefinitions& definitions_;
     Partitions& partitions_;
-    const StreamBytes& bytes_;
+    const StreamBytes& stream_bytes_;
     StreamTotalsRow& totals_;
-    std::map<GroupId, SetBatches> open_;
-    std::map<std::string, PendingRecords, std::less<>> pending_;  // by stream
+    std::map<GroupId, UnflushedBatchesForSet> unflushed_batches_by_set_;
+    std::map<std::string, UndefinedStreamRecords, std::less<>> records_by_undefined_stream_;
     std::uint64_t pending_bytes_ = 0;
 };
 

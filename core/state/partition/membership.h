@@ -1,4 +1,4 @@
-// The members of one consumer group, and how they agree on a generation: Kafka's classic protocol.
+// Runs Kafka's classic protocol, by which the members of one consumer group agree on a generation.
 //
 // No request waits here. A Join or Sync that needs other members is answered as pending, and is
 // sent again. So nothing depends on the connection, the gateway or the leader that it came by.
@@ -17,44 +17,45 @@ namespace causeway::state {
 namespace cg = streaming::group;
 
 // Counts set time, less the outages in which members could not reach the set.
-using ServedMs = std::uint64_t;
+using AvailableTimeMs = std::uint64_t;
 
 struct GenerationRow {
     cg::Phase phase{};
-    std::uint32_t number = 0;
+    std::uint32_t generation_id = 0;
     std::string protocol_type{};
     std::string protocol{};
     std::string leader{};
-    ServedMs began_at = 0;    // start of the joining phase, and then of the syncing phase
-    ServedMs not_before = 0;  // the first members of an empty group wait for more
+    AvailableTimeMs phase_began_at = 0;  // The joining or syncing phase began then.
+    // The first consumers of an empty group wait for others until then.
+    AvailableTimeMs initial_rebalance_delay_ends_at = 0;
 };
 
-// A member has two rows, so that a heartbeat writes only the small one.
-struct MemberStatusRow {
-    enum class Step : std::uint8_t {
-        kInvited,  // has been given a member id, and is no member until it joins with that id
-        kJoined,   // has joined the next generation
-        kElected,  // is in the generation, and has not asked for its assignment
+// A consumer group's member has two rows, so that a heartbeat writes only this small one.
+struct MemberJoinAndHeartbeatRow {
+    enum class JoinStep : std::uint8_t {
+        kHasMemberId,  // It is no member until it joins with that id.
+        kJoined,       // It has joined the next generation.
+        kAwaitsSync,   // It is in the generation, and has not asked for its assignment.
         kSynced,
     };
-    Step step{};
-    ServedMs last_seen_at = 0;
+    JoinStep join_step{};
+    AvailableTimeMs last_seen_at = 0;
 };
 struct MemberRow {
-    std::string instance{};
+    std::string group_instance_id{};
     cg::Profile profile{};
     std::string assignment{};
 };
-struct ConsumerMember : MemberRow, MemberStatusRow {};
+struct ConsumerMember : MemberRow, MemberJoinAndHeartbeatRow {};
 
 struct Membership {
     GenerationRow generation{};
     std::map<std::string, ConsumerMember> members{};  // by id
 
     // Returns an estimate of the membership's memory.
-    [[nodiscard]] std::size_t bytes() const;
-    // Returns when Rebalancer::expire() must next be called; 0: there are no members.
-    [[nodiscard]] ServedMs due() const;
+    [[nodiscard]] std::size_t memory_bytes() const;
+    // Returns when Rebalancer::expire_members() must next be called; 0: there are no members.
+    [[nodiscard]] AvailableTimeMs next_deadline() const;
     [[nodiscard]] cg::Description describe(bool with_members) const;
 };
 
@@ -62,15 +63,16 @@ struct Membership {
 class Rebalancer {
 public:
     struct Changes {
-        std::set<std::string> statuses{};  // ids of members whose MemberStatusRow changed
-        std::set<std::string> members{};   // ids of members whose MemberRow changed or is gone
-        bool notify_waiters = false;       // notify the members whose answer was pending
+        std::set<std::string> members_with_changed_heartbeat_row{};
+        std::set<std::string> changed_or_removed_member_ids{};
+        // Members with a pending answer should ask again.
+        bool wakes_pending_joins_and_syncs = false;
     };
 
     // The membership grows by at most `growth_bytes_max` bytes.
-    Rebalancer(Membership& group, ServedMs now, std::size_t growth_bytes_max)
+    Rebalancer(Membership& group, AvailableTimeMs now, std::size_t growth_bytes_max)
         : generation_(group.generation),
-          group_(group),
+          membership_(group),
           now_(now),
           growth_bytes_max_(growth_bytes_max) {}
 
@@ -79,38 +81,39 @@ public:
     cg::Answer await_join(const cg::Identity& who);
     cg::Answer sync(const cg::Sync& command);
     cg::Answer leave(const cg::Leave& command);
-    // Removes the members that have timed out.
-    void expire();
-    // heartbeat() and check_commit() change only a MemberStatusRow, so due() does not come earlier.
+    // Removes the consumers whose session or rebalance timeout has passed.
+    void expire_members();
+    // These two change only a MemberJoinAndHeartbeatRow, so next_deadline() does not come earlier.
     cg::Refusal heartbeat(const cg::Heartbeat& command);
-    cg::Refusal check_commit(const cg::Commit& command);
+    cg::Refusal check_offset_commit(const cg::Commit& command);
 
     [[nodiscard]] const Changes& changes() const { return changes_; }
 
 private:
-    using Step = MemberStatusRow::Step;
+    using JoinStep = MemberJoinAndHeartbeatRow::JoinStep;
 
     // Returns the id of the member with this instance id; empty if there is none.
-    [[nodiscard]] std::string member_of_instance(const std::string& instance) const;
+    [[nodiscard]] std::string static_member_id_of_instance(const std::string& instance) const;
     [[nodiscard]] cg::Refusal check_identity(const cg::Identity& who) const;
     // Renews the session of `who` if it is a member of that generation. Else returns the refusal.
-    cg::Refusal touch_in_generation(std::uint32_t generation, const cg::Identity& who);
-    ConsumerMember& touch_member(const std::string& id);
-    void remove(const std::string& id);
+    cg::Refusal renew_session_in_generation(std::uint32_t generation, const cg::Identity& who);
+    ConsumerMember& renew_member_session(const std::string& id);
+    void remove_member(const std::string& id);
 
     [[nodiscard]] cg::Refusal check_join(const cg::Join& command, const std::string& former) const;
-    [[nodiscard]] bool all_support(const std::string& protocol, const std::string& except) const;
+    [[nodiscard]] bool all_members_support_protocol(const std::string& protocol,
+                                                    const std::string& except) const;
     [[nodiscard]] std::string elect_protocol() const;
     cg::Answer replace_static_member(const std::string& former, const std::string& id,
                                      const cg::Join& command);
     cg::Answer complete_join(const std::string& id);
     [[nodiscard]] bool store_assignments(const cg::Sync& command);
-    void begin_joining();
-    void end_joining(bool overdue);
+    void begin_join_phase();
+    void end_join_phase(bool overdue);
 
     GenerationRow& generation_;
-    Membership& group_;
-    ServedMs now_;
+    Membership& membership_;
+    AvailableTimeMs now_;
     std::size_t growth_bytes_max_;
     Changes changes_;
 };

@@ -7,8 +7,8 @@ template struct RowCodec<streaming::Definition>;
 template struct RowCodec<BatchRow>;
 template struct RowCodec<Partition>;
 template struct RowCodec<ProducerRow>;
-template struct RowCodec<PendingRecordRow>;
+template struct RowCodec<UndefinedStreamRecordRow>;
 template struct RowCodec<StreamTotalsRow>;
-template struct RowCodec<UnreadRow>;
+template struct RowCodec<UnreadOffsetsRow>;
 
 }  // namespace causeway::state

@@ -8,36 +8,37 @@
 
 namespace causeway::state {
 
-void Producers::Ranking::count(std::uint64_t group, std::uint64_t member, bool added) {
-    std::int64_t& pairs = counts_[{group, member}];
-    by_count_.erase({group, -pairs, member});
+void Producers::ProducerCountRanking::count_row(std::uint64_t parent, std::uint64_t child,
+                                                bool added) {
+    std::int64_t& pairs = row_counts_[{parent, child}];
+    children_by_row_count_.erase({parent, -pairs, child});
     pairs += added ? 1 : -1;
     if (pairs == 0) {
-        counts_.erase({group, member});
+        row_counts_.erase({parent, child});
     } else {
-        by_count_.emplace(group, -pairs, member);
+        children_by_row_count_.emplace(parent, -pairs, child);
     }
 }
 
-std::uint64_t Producers::Ranking::largest(std::uint64_t group) const {
+std::uint64_t Producers::ProducerCountRanking::child_with_most_rows(std::uint64_t parent) const {
     return std::get<2>(
-        *by_count_.lower_bound({group, std::numeric_limits<std::int64_t>::min(), 0}));
+        *children_by_row_count_.lower_bound({parent, std::numeric_limits<std::int64_t>::min(), 0}));
 }
 
 bool Producers::load() {
     return CAUSEWAY_BUG(kProducersNotLoaded) ||
-           load_table<ProducerRow>(context_.kv, Table::kProducer,
-                                   [this](ByteReader in, const ProducerRow& row) {
-                                       const Key key{in.key_u64(), in.key_u64()};
-                                       rows_.emplace(key, row);
-                                       index_age(key, row, true);
-                                       index_tenant(row, true);
-                                   });
+           load_table_rows<ProducerRow>(context_.kv, Table::kProducer,
+                                        [this](ByteReader in, const ProducerRow& row) {
+                                            const Key key{in.key_u64(), in.key_u64()};
+                                            producer_rows_.emplace(key, row);
+                                            update_last_append_indexes(key, row, true);
+                                            update_tenant_rankings(row, true);
+                                        });
 }
 
-Producers::Verdict Producers::check_sequence(const Partition& partition,
-                                             const streaming::BatchHead& head,
-                                             bool is_first) const {
+Producers::SequenceCheck Producers::check_sequence(const Partition& partition,
+                                                   const streaming::BatchHead& head,
+                                                   bool is_first) const {
     using streaming::Fault;
     if (head.producer < 0) {
         return {};
@@ -46,17 +47,17 @@ Producers::Verdict Producers::check_sequence(const Partition& partition,
         return {Fault::kInvalid};
     }
     const auto sequence = static_cast<std::uint32_t>(head.sequence);
-    const auto found = rows_.find(Key(partition.storage, head.producer));
+    const auto found = producer_rows_.find(Key(partition.storage_id, head.producer));
     const bool may_resume = is_first && !context_.below_level_21();
-    if (found == rows_.end()) {
+    if (found == producer_rows_.end()) {
         return {sequence == 0 || may_resume ? Fault::kNone : Fault::kUnknownProducer};
     }
     const ProducerRow& row = found->second;
     // The producer's batches after its last known one may have been lost in a restore.
-    const streaming::Offset last = row.batches.back().base;
+    const streaming::Offset last = row.batches.back().base_offset;
     const bool resumes =
         may_resume && ((!partition.leaps.empty() && last < partition.leaps.back().from) ||
-                       partition.end - last >= kFixedLeap);
+                       partition.end - last >= kRestoreOffsetLeapBelowLevel21);
     if (head.epoch < row.epoch) {
         return {Fault::kOldProducerEpoch};
     }
@@ -64,14 +65,15 @@ Producers::Verdict Producers::check_sequence(const Partition& partition,
         return {sequence == 0 || resumes ? Fault::kNone : Fault::kOutOfSequence};
     }
     for (const ProducerRow::Batch& batch : row.batches) {
-        if (batch.sequence == sequence && batch.count == head.count) {
-            return CAUSEWAY_BUG(kRepeatAppendedAgain) ? Verdict{}
-                                                      : Verdict{Fault::kNone, batch.base};
+        if (batch.base_sequence == sequence && batch.count == head.count) {
+            return CAUSEWAY_BUG(kRepeatAppendedAgain)
+                       ? SequenceCheck{}
+                       : SequenceCheck{Fault::kNone, batch.base_offset};
         }
     }
     // Sequences have 31 bits, and wrap around.
     const std::uint32_t next =
-        (row.batches.back().sequence + row.batches.back().count) & 0x7FFFFFFFU;
+        (row.batches.back().base_sequence + row.batches.back().count) & 0x7FFFFFFFU;
     const bool follows = sequence == next || (CAUSEWAY_BUG(kBatchBehindRefused) && sequence > next);
     return {follows || resumes ? Fault::kNone : Fault::kOutOfSequence};
 }
@@ -81,25 +83,25 @@ void Producers::record_batch(const Partition& partition, const streaming::BatchH
     if (head.producer < 0) {
         return;
     }
-    const Key key(partition.storage, head.producer);
-    if (rows_.size() >= kRowsMax && !rows_.contains(key)) {
-        erase(next_to_forget());
+    const Key key(partition.storage_id, head.producer);
+    if (producer_rows_.size() >= kProducerRowsMax && !producer_rows_.contains(key)) {
+        erase_producer_row(next_row_to_evict());
     }
-    const auto [found, is_new] = rows_.try_emplace(key);
+    const auto [found, is_new] = producer_rows_.try_emplace(key);
     ProducerRow& row = found->second;
     if (is_new) {
-        index_tenant(row, true);
+        update_tenant_rankings(row, true);
     } else {
-        index_age(key, row, false);
+        update_last_append_indexes(key, row, false);
     }
     if (row.stream == 0 && !context_.below_level_21()) {
-        index_tenant(row, false);
+        update_tenant_rankings(row, false);
         row.stream = partition.id.stream;
-        row.tenant = tenant.empty() ? 0 : hash64(tenant);
-        index_tenant(row, true);
+        row.tenant_hash = tenant.empty() ? 0 : hash64(tenant);
+        update_tenant_rankings(row, true);
     }
-    row.at = context_.now();
-    index_age(key, row, true);
+    row.last_append_at = context_.now();
+    update_last_append_indexes(key, row, true);
     if (row.epoch != head.epoch) {
         row.epoch = static_cast<std::uint16_t>(head.epoch);
         row.batches.clear();
@@ -110,45 +112,48 @@ void Producers::record_batch(const Partition& partition, const streaming::BatchH
     put_row(context_.kv, key_of(Table::kProducer, key.first, key.second), row);
 }
 
-void Producers::forget(const Partition& partition, std::uint32_t& budget) {
+void Producers::erase_producers_of_partition(const Partition& partition, std::uint32_t& budget) {
     for (; budget != 0; --budget) {
-        const auto first = rows_.lower_bound(Key(partition.storage, 0));
-        if (first == rows_.end() || first->first.first != partition.storage) {
+        const auto first = producer_rows_.lower_bound(Key(partition.storage_id, 0));
+        if (first == producer_rows_.end() || first->first.first != partition.storage_id) {
             return;
         }
-        erase(first->first);
+        erase_producer_row(first->first);
     }
 }
 
-// Below level 21, all pairs count for tenant 0 and stream 0.
-Producers::Key Producers::next_to_forget() const {
-    if (const auto& [at, oldest] = *by_age_.begin(); at + kEndedAfterMs <= context_.now()) {
+// Below level 21, all producer rows count for tenant 0 and stream 0.
+Producers::Key Producers::next_row_to_evict() const {
+    if (const auto& [at, oldest] = *rows_by_last_append_.begin();
+        at + kIdleProducerExpiryMs <= context_.now()) {
         return oldest;
     }
-    const std::uint64_t tenant = tenants_.largest(0);
-    return std::get<Key>(
-        *by_tenant_and_age_.lower_bound({tenant, streams_.largest(tenant), 0, Key{}}));
+    const std::uint64_t tenant = tenants_by_producer_count_.child_with_most_rows(0);
+    return std::get<Key>(*rows_by_tenant_and_last_append_.lower_bound(
+        {tenant, streams_by_producer_count_.child_with_most_rows(tenant), 0, Key{}}));
 }
 
-void Producers::index_age(Key key, const ProducerRow& row, bool added) {
+void Producers::update_last_append_indexes(Key key, const ProducerRow& row, bool added) {
     if (added) {
-        by_age_.emplace(row.at, key);
-        by_tenant_and_age_.emplace(row.tenant, row.stream, row.at, key);
+        rows_by_last_append_.emplace(row.last_append_at, key);
+        rows_by_tenant_and_last_append_.emplace(row.tenant_hash, row.stream, row.last_append_at,
+                                                key);
     } else {
-        by_age_.erase({row.at, key});
-        by_tenant_and_age_.erase({row.tenant, row.stream, row.at, key});
+        rows_by_last_append_.erase({row.last_append_at, key});
+        rows_by_tenant_and_last_append_.erase(
+            {row.tenant_hash, row.stream, row.last_append_at, key});
     }
 }
 
-void Producers::index_tenant(const ProducerRow& row, bool added) {
-    tenants_.count(0, row.tenant, added);
-    streams_.count(row.tenant, row.stream, added);
+void Producers::update_tenant_rankings(const ProducerRow& row, bool added) {
+    tenants_by_producer_count_.count_row(0, row.tenant_hash, added);
+    streams_by_producer_count_.count_row(row.tenant_hash, row.stream, added);
 }
 
-void Producers::erase(Key key) {
-    index_age(key, rows_.at(key), false);
-    index_tenant(rows_.at(key), false);
-    rows_.erase(key);
+void Producers::erase_producer_row(Key key) {
+    update_last_append_indexes(key, producer_rows_.at(key), false);
+    update_tenant_rankings(producer_rows_.at(key), false);
+    producer_rows_.erase(key);
     context_.kv.erase(key_of(Table::kProducer, key.first, key.second));
 }
 

@@ -29,111 +29,115 @@ bool Readers::load() {
     context_.kv.scan(prefix, after_prefix(prefix), [&](std::string_view key, std::string_view row) {
         ByteReader in(key.substr(prefix.size()));
         const streaming::Id stream = in.key_u64();
-        UnreadRow& kept = rows_[{stream, GroupId(static_cast<std::uint32_t>(in.key_u64()))}];
+        UnreadOffsetsRow& kept =
+            unread_rows_[{stream, GroupId(static_cast<std::uint32_t>(in.key_u64()))}];
         ok = read_row(row, kept);
-        if (kept.due != 0) {
-            due_.emplace(kept.due, stream);
+        if (kept.send_reader_progress_at != 0) {
+            send_reader_progress_timers_.emplace(kept.send_reader_progress_at, stream);
         }
         return ok;
     });
     return ok;
 }
 
-void Readers::put(Key key, UnreadRow row) {
+void Readers::store_unread_row(Key key, UnreadOffsetsRow row) {
     std::string stored = unread_prefix();
     ByteWriter(stored).key_u64(key.first);
     ByteWriter(stored).key_u64(key.second.value());
-    const auto before = rows_.extract(key);
+    const auto before = unread_rows_.extract(key);
     if (before) {
-        due_.erase({before.mapped().due, key.first});
+        send_reader_progress_timers_.erase({before.mapped().send_reader_progress_at, key.first});
     }
-    if (row.due != 0) {
-        due_.emplace(row.due, key.first);
+    if (row.send_reader_progress_at != 0) {
+        send_reader_progress_timers_.emplace(row.send_reader_progress_at, key.first);
     }
-    if (row.due != 0 || !row.unread.empty()) {
+    if (row.send_reader_progress_at != 0 || !row.unread.empty()) {
         put_row(context_.kv, stored, row);
-        rows_.emplace(key, std::move(row));
+        unread_rows_.emplace(key, std::move(row));
     } else if (before) {
         context_.kv.erase(stored);
     }
 }
 
-UnreadRow Readers::own_row(streaming::Id stream) const {
-    const auto found = rows_.find({stream, GroupId()});
-    return found == rows_.end() ? UnreadRow{} : found->second;
+UnreadOffsetsRow Readers::unread_row_of_local_readers(streaming::Id stream) const {
+    const auto found = unread_rows_.find({stream, GroupId()});
+    return found == unread_rows_.end() ? UnreadOffsetsRow{} : found->second;
 }
 
-streaming::Offset Readers::unread_from(streaming::PartitionId partition) const {
+streaming::Offset Readers::first_unread_offset(streaming::PartitionId partition) const {
     streaming::Offset from = streaming::Unread::kNothing;
-    for (auto at = rows_.lower_bound({partition.stream, GroupId()});
-         at != rows_.end() && at->first.first == partition.stream; ++at) {
+    for (auto at = unread_rows_.lower_bound({partition.stream, GroupId()});
+         at != unread_rows_.end() && at->first.first == partition.stream; ++at) {
         from = std::min(from, at->second.unread.in(partition.index));
     }
     return from;
 }
 
 // A stream without a row has nothing unread, so no progress can change what other sets were sent.
-void Readers::note_progress(streaming::Id stream) {
-    const auto found = rows_.find({stream, GroupId()});
-    if (found != rows_.end() && found->second.due == 0) {
+void Readers::on_reader_advanced(streaming::Id stream) {
+    const auto found = unread_rows_.find({stream, GroupId()});
+    if (found != unread_rows_.end() && found->second.send_reader_progress_at == 0) {
         // The timer is rounded to whole seconds, so that one step serves many streams.
         const SetMs due = (context_.now() / kSendProgressMs + 1) * kSendProgressMs;
-        put(found->first, {found->second.unread, due});
+        store_unread_row(found->first, {found->second.unread, due});
     }
 }
 
-void Readers::note_change(streaming::Id stream) {
+void Readers::on_readers_changed(streaming::Id stream) {
     // A set below level 22 may have received offsets from a set that reached it earlier.
-    if (!context_.below_level_22() || !rows_.empty()) {
-        changed_.insert(stream);
+    if (!context_.below_level_22() || !unread_rows_.empty()) {
+        streams_with_changed_readers_.insert(stream);
     }
 }
 
-bool Readers::can_broadcast() const {
+bool Readers::can_send_to_other_sets() const {
     return std::ranges::all_of(context_.layout.others(),
                                [this](GroupId set) { return peers_.has_room_for_control(set); });
 }
 
 void Readers::end_entry() {
-    for (const streaming::Id stream : std::exchange(changed_, {})) {
+    for (const streaming::Id stream : std::exchange(streams_with_changed_readers_, {})) {
         if (definitions_.was_deleted(stream)) {
-            for (auto at = rows_.lower_bound({stream, GroupId()});
-                 at != rows_.end() && at->first.first == stream;) {
-                put(at++->first, {});
+            for (auto at = unread_rows_.lower_bound({stream, GroupId()});
+                 at != unread_rows_.end() && at->first.first == stream;) {
+                store_unread_row(at++->first, {});
             }
         } else if (!context_.below_level_22()) {
-            const streaming::Unread now = ports_.collect(stream);
-            streaming::Unread announced = own_row(stream).unread;
+            const streaming::Unread now = ports_.collect_unread_offsets(stream);
+            streaming::Unread announced = unread_row_of_local_readers(stream).unread;
             if (has_more_unread(now, announced)) {
                 announced.add(now);
                 // A full peer channel gets one last notice, "all is unread", which stays safe.
-                send_unread(stream, can_broadcast() ? announced : streaming::Unread{.rest = true});
+                send_unread_offsets(
+                    stream, can_send_to_other_sets() ? announced : streaming::Unread{.rest = true});
             }
-            if (own_row(stream).unread != now) {
-                note_progress(stream);
+            if (unread_row_of_local_readers(stream).unread != now) {
+                on_reader_advanced(stream);
             }
         }
     }
 }
 
-void Readers::step() {
+void Readers::send_due_reader_progress() {
     for (std::size_t count = 0;
-         count < kStreamsSentInStep && !due_.empty() && due_.begin()->first <= context_.now();
+         count < kStreamsSentInStep && !send_reader_progress_timers_.empty() &&
+         send_reader_progress_timers_.begin()->first <= context_.now();
          ++count) {
-        const streaming::Id stream = due_.begin()->second;
-        put({stream, GroupId()}, {own_row(stream).unread, 0});
-        if (!can_broadcast()) {
-            note_progress(stream);
-        } else if (const auto now = ports_.collect(stream); now != own_row(stream).unread) {
-            send_unread(stream, now);
+        const streaming::Id stream = send_reader_progress_timers_.begin()->second;
+        store_unread_row({stream, GroupId()}, {unread_row_of_local_readers(stream).unread, 0});
+        if (!can_send_to_other_sets()) {
+            on_reader_advanced(stream);
+        } else if (const auto now = ports_.collect_unread_offsets(stream);
+                   now != unread_row_of_local_readers(stream).unread) {
+            send_unread_offsets(stream, now);
         }
     }
 }
 
 // A set without a partition may get one when the stream grows. So it must know whether there are
 // readers, but not how far they are.
-void Readers::send_unread(streaming::Id stream, const streaming::Unread& unread) {
-    const UnreadRow before = own_row(stream);
+void Readers::send_unread_offsets(streaming::Id stream, const streaming::Unread& unread) {
+    const UnreadOffsetsRow before = unread_row_of_local_readers(stream);
     const streaming::Definition* known = definitions_.find(stream);
     const bool to_all = known == nullptr || unread.from.size() > known->slots.size() ||
                         unread.empty() || unread.rest != before.unread.rest ||
@@ -144,48 +148,48 @@ void Readers::send_unread(streaming::Id stream, const streaming::Unread& unread)
             ports_.send_to(set, {stream, unread});
         }
     }
-    put({stream, GroupId()}, {unread, before.due});
-    ports_.changed(stream);
+    store_unread_row({stream, GroupId()}, {unread, before.send_reader_progress_at});
+    ports_.on_unread_changed(stream);
 }
 
-void Readers::receive_unread(GroupId from, const streaming::Awaited& notice) {
+void Readers::receive_unread_offsets(GroupId from, const streaming::Awaited& notice) {
     if (!definitions_.was_deleted(notice.stream)) {
-        put({notice.stream, from}, {notice.unread});
-        ports_.changed(notice.stream);
+        store_unread_row({notice.stream, from}, {notice.unread});
+        ports_.on_unread_changed(notice.stream);
     }
 }
 
 void Readers::apply_split() {
-    observe_split(GroupId(), context_.half.other);
+    on_other_set_split(GroupId(), context_.half.other);
     std::vector<streaming::Id> streams;
-    for (const auto& [key, row] : rows_) {
+    for (const auto& [key, row] : unread_rows_) {
         if (!key.second) {
             streams.push_back(key.first);
         }
     }
     for (const streaming::Id stream : streams) {
-        note_progress(stream);
+        on_reader_advanced(stream);
     }
 }
 
-void Readers::observe_split(GroupId parent, GroupId child) {
-    for (const auto& [key, row] : std::map(rows_)) {
+void Readers::on_other_set_split(GroupId parent, GroupId child) {
+    for (const auto& [key, row] : std::map(unread_rows_)) {
         if (key.second == parent) {
-            put({key.first, child}, {row.unread});
+            store_unread_row({key.first, child}, {row.unread});
         }
     }
 }
 
 void Readers::copy_unread_offsets(GroupId set, const Readers& other) {
-    for (auto at = rows_.begin(); at != rows_.end();) {
+    for (auto at = unread_rows_.begin(); at != unread_rows_.end();) {
         if (const Key key = at++->first; key.second == set) {
-            put(key, {});
-            ports_.changed(key.first);
+            store_unread_row(key, {});
+            ports_.on_unread_changed(key.first);
         }
     }
-    for (const auto& [key, row] : other.rows_) {
+    for (const auto& [key, row] : other.unread_rows_) {
         if (!key.second) {
-            receive_unread(set, {key.first, row.unread});
+            receive_unread_offsets(set, {key.first, row.unread});
         }
     }
 }

@@ -27,15 +27,16 @@ public:
     }
 
     void operator()(const streaming::ListStreams& query) {
-        auto at = definitions_.all().upper_bound(query.after);
-        for (; at != definitions_.all().end() && view_.definitions.size() < kStreamsInPage; ++at) {
+        auto at = definitions_.by_name().upper_bound(query.after);
+        for (; at != definitions_.by_name().end() && view_.definitions.size() < kStreamsInPage;
+             ++at) {
             view_.definitions.push_back(at->second);
         }
-        view_.more = at != definitions_.all().end();
+        view_.more = at != definitions_.by_name().end();
     }
 
     void operator()(const streaming::ListPartitions& query) {
-        const auto& all = partitions_.all();
+        const auto& all = partitions_.by_id();
         for (auto at = all.lower_bound({query.stream, 0});
              at != all.end() && (query.stream == 0 || at->first.stream == query.stream); ++at) {
             if (!at->second.is_deleted) {
@@ -54,7 +55,7 @@ public:
             fetched.next = from.offset;
             const Partition* partition = partitions_.find(from.partition);
             if (partition == nullptr) {
-                fetched.fault = definitions_.remote_set_of(from.partition)
+                fetched.fault = definitions_.other_set_owning_partition(from.partition)
                                     ? streaming::Fault::kUnavailable
                                     : streaming::Fault::kNotFound;
                 continue;
@@ -79,13 +80,13 @@ public:
             if (const Partition* partition = partitions_.find({stream->id, index})) {
                 streaming::PartitionStatus& status = view_.partitions.emplace_back();
                 status.id = partition->id;
-                status.counts = deleted_by(context_, partitions_, *partition,
-                                           {stream->settings, query.settings}, budget);
+                status.counts = records_deleted_by_settings_change(
+                    context_, partitions_, *partition, {stream->settings, query.settings}, budget);
             }
         }
     }
 
-    ReadPlan finish() {
+    RecordReadPlan finish() {
         view_.now = context_.date();
         for (streaming::Definition& stream : view_.definitions) {
             stream.created_at = context_.calendar().date(stream.created_at);
@@ -104,26 +105,28 @@ private:
         const std::uint64_t all_max = std::min(query.bytes_max, streaming::kFetchBytesMax);
         const std::uint64_t before = bytes_;
         bool cut = false;
-        partitions_.scan(partition, from.offset, [&](streaming::Offset last, const BatchRow& row) {
-            const bool wanted = row.produced || !query.produced_only;
-            const bool bounded = wanted && bytes_ != 0;
-            exhausted_ = ++batches_ > streaming::kFetchBatchesMax ||
-                         (bounded && bytes_ + row.bytes > all_max);
-            cut = exhausted_ || (bounded && bytes_ - before + row.bytes > from.bytes_max);
-            if (cut) {
-                return false;
-            }
-            fetched.next = last + 1;
-            if (wanted) {
-                bytes_ += row.bytes;
-                plan_.rows.push_back({view_.fetched.size(),
-                                      key_of(Table::kBatch, partition.storage, last), row.bytes});
-                if (query.with_times) {
-                    fetched.appended_at.push_back(row.at);
+        partitions_.scan_batches(
+            partition, from.offset, [&](streaming::Offset last, const BatchRow& row) {
+                const bool wanted = row.is_from_producer || !query.produced_only;
+                const bool bounded = wanted && bytes_ != 0;
+                exhausted_ = ++batches_ > streaming::kFetchBatchesMax ||
+                             (bounded && bytes_ + row.bytes > all_max);
+                cut = exhausted_ || (bounded && bytes_ - before + row.bytes > from.bytes_max);
+                if (cut) {
+                    return false;
                 }
-            }
-            return true;
-        });
+                fetched.next = last + 1;
+                if (wanted) {
+                    bytes_ += row.bytes;
+                    plan_.rows.push_back({view_.fetched.size(),
+                                          key_of(Table::kBatch, partition.storage_id, last),
+                                          row.bytes});
+                    if (query.with_times) {
+                        fetched.appended_at.push_back(row.appended_at);
+                    }
+                }
+                return true;
+            });
         if (!cut) {
             fetched.next = partition.end;
             if (bytes_ == before && !query.produced_only) {
@@ -136,7 +139,7 @@ private:
     const StreamDefinitions& definitions_;
     const Partitions& partitions_;
     streaming::View view_;
-    ReadPlan plan_;
+    RecordReadPlan plan_;
     std::uint64_t bytes_ = 0;
     std::uint32_t batches_ = 0;
     bool exhausted_ = false;
@@ -144,8 +147,8 @@ private:
 
 }  // namespace
 
-ReadPlan plan_stream_read(const streaming::Query& query, const StreamDefinitions& definitions,
-                          const Partitions& partitions, const Context& context) {
+RecordReadPlan plan_stream_read(const streaming::Query& query, const StreamDefinitions& definitions,
+                                const Partitions& partitions, const Context& context) {
     StreamRead read(context, definitions, partitions);
     std::visit(read, query);
     return read.finish();
@@ -157,20 +160,21 @@ streaming::Offset offset_by_time(const Partitions& partitions, const Partition& 
     streaming::Offset low = partition.start;
     for (streaming::Offset high = partition.end; low < high;) {
         const streaming::Offset middle = low + (high - low) / 2;
-        partitions.scan(partition, middle, [&](streaming::Offset last, const BatchRow& row) {
-            low = row.timestamp_so_far < timestamp ? last + 1 : low;
-            return false;
-        });
+        partitions.scan_batches(partition, middle,
+                                [&](streaming::Offset last, const BatchRow& row) {
+                                    low = row.max_timestamp_so_far < timestamp ? last + 1 : low;
+                                    return false;
+                                });
         high = low > middle ? high : middle;
     }
     // The record with that timestamp may have been erased, so the search goes on linearly.
     std::uint32_t left = streaming::kFetchBatchesMax;
     streaming::Offset found = partition.end;
-    partitions.scan(partition, low, [&](streaming::Offset last, const BatchRow& row) {
-        if (row.timestamp < timestamp && --left != 0) {
+    partitions.scan_batches(partition, low, [&](streaming::Offset last, const BatchRow& row) {
+        if (row.max_timestamp < timestamp && --left != 0) {
             return true;
         }
-        found = std::max(last - row.last_delta, partition.start);
+        found = std::max(last - row.last_offset_delta, partition.start);
         return false;
     });
     return found;

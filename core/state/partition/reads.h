@@ -9,9 +9,9 @@
 
 namespace causeway::state {
 
-[[nodiscard]] ReadPlan plan_stream_read(const streaming::Query& query,
-                                        const StreamDefinitions& definitions,
-                                        const Partitions& partitions, const Context& context);
+[[nodiscard]] RecordReadPlan plan_stream_read(const streaming::Query& query,
+                                              const StreamDefinitions& definitions,
+                                              const Partitions& partitions, const Context& context);
 
 // Returns an offset before which no record has this timestamp or a later one.
 [[nodiscard]] streaming::Offset offset_by_time(const Partitions& partitions,

@@ -17,7 +17,7 @@ constexpr std::uint64_t kLowDiskBytes = 16U << 20;
 // What retention needs to know of a batch.
 struct AgingBatch {
     SetMs at = 0;
-    std::uint64_t bytes_behind = 0;  // the size of all later batches
+    std::uint64_t bytes_of_later_batches = 0;
     bool unread = false;
 };
 
@@ -28,7 +28,7 @@ SetMs expiry_of_batch(const Context& context, const streaming::Settings& setting
     if (!settings.deletes) {
         return 0;
     }
-    if (settings.retention_bytes && batch.bytes_behind >= *settings.retention_bytes) {
+    if (settings.retention_bytes && batch.bytes_of_later_batches >= *settings.retention_bytes) {
         return kDueNow;
     }
     const SetMs retention_ms = settings.retention_ms.value_or(kRetentionMsMax);
@@ -47,20 +47,21 @@ SetMs expiry_of_oldest(const Context& context, const streaming::Definition* stre
     if (partition.counts.bytes == 0 || stream == nullptr) {
         return 0;
     }
-    return expiry_of_batch(context, stream->settings,
-                           {partition.oldest_at, partition.counts.bytes - partition.oldest_bytes,
-                            partition.oldest_last >= partition.unread_from});
+    return expiry_of_batch(
+        context, stream->settings,
+        {partition.oldest_at, partition.counts.bytes - partition.oldest_batch_bytes,
+         partition.oldest_batch_last_offset >= partition.first_unread_offset});
 }
 
 bool is_past(const Context& context, SetMs at) { return at != 0 && at <= context.now(); }
 
 // Returns the total size of the partition's batches after this one.
-std::uint64_t bytes_behind(const Partition& partition, streaming::Offset last,
-                           const BatchRow& row) {
+std::uint64_t bytes_of_later_batches(const Partition& partition, streaming::Offset last,
+                                     const BatchRow& row) {
     const streaming::RecordCounts& held = partition.counts;
     const std::uint64_t bytes =
-        row.bytes_so_far != 0
-            ? partition.bytes_so_far - row.bytes_so_far
+        row.cumulative_bytes != 0
+            ? partition.cumulative_bytes - row.cumulative_bytes
             : held.bytes / std::max<std::uint64_t>(held.retained, 1) * lag_of(partition, last + 1);
     return std::min(bytes, held.bytes - row.bytes);
 }
@@ -72,12 +73,14 @@ streaming::Offset first_retained_offset(const Context& context, const Partitions
                                         streaming::Offset low) {
     for (streaming::Offset high = partition.end; low < high;) {
         const streaming::Offset middle = low + (high - low) / 2;
-        partitions.scan(partition, middle, [&](streaming::Offset last, const BatchRow& row) {
-            const AgingBatch batch{row.at, bytes_behind(partition, last, row),
-                                   last >= partition.unread_from};
-            low = is_past(context, expiry_of_batch(context, settings, batch)) ? last + 1 : low;
-            return false;
-        });
+        partitions.scan_batches(
+            partition, middle, [&](streaming::Offset last, const BatchRow& row) {
+                const AgingBatch batch{row.appended_at,
+                                       bytes_of_later_batches(partition, last, row),
+                                       last >= partition.first_unread_offset};
+                low = is_past(context, expiry_of_batch(context, settings, batch)) ? last + 1 : low;
+                return false;
+            });
         high = low > middle ? high : middle;
     }
     return low;
@@ -85,20 +88,24 @@ streaming::Offset first_retained_offset(const Context& context, const Partitions
 
 }  // namespace
 
-bool has_expired(const Context& context, const streaming::Definition* stream,
-                 const Partition& partition) {
+bool has_oldest_batch_expired(const Context& context, const streaming::Definition* stream,
+                              const Partition& partition) {
     return is_past(context, expiry_of_oldest(context, stream, partition));
 }
 
-SetMs next_sweep(const Context& context, const streaming::Definition* stream,
-                 const Partition& partition) {
+SetMs next_retention_check_at(const Context& context, const streaming::Definition* stream,
+                              const Partition& partition) {
     if (partition.is_deleted ||
-        (partition.counts.bytes != 0 && partition.oldest_last < partition.start)) {
+        (partition.counts.bytes != 0 && partition.oldest_batch_last_offset < partition.start)) {
         return kDueNow;
     }
-    // Sweeps are rounded to whole seconds, so that one step serves many batches and partitions.
+    // Retention checks are rounded to whole seconds, so that one step serves many batches and
+    // partitions.
     const SetMs due = expiry_of_oldest(context, stream, partition);
-    return due == 0 ? 0 : (std::max(due, partition.swept_at) / kSweepEveryMs + 1) * kSweepEveryMs;
+    return due == 0
+               ? 0
+               : (std::max(due, partition.retention_checked_at) / kRetentionCheckIntervalMs + 1) *
+                     kRetentionCheckIntervalMs;
 }
 
 SetMs next_eviction_at(const Context& context, const StreamTotalsRow& totals) {
@@ -106,7 +113,8 @@ SetMs next_eviction_at(const Context& context, const StreamTotalsRow& totals) {
     if (totals.records.bytes <= limit - limit / kHeadroomParts) {
         return 0;
     }
-    return context.meta.limits.disk_low ? totals.evicted_at + kSweepEveryMs : kDueNow;
+    return context.meta.limits.disk_low ? totals.low_disk_eviction_at + kRetentionCheckIntervalMs
+                                        : kDueNow;
 }
 
 std::uint64_t bytes_to_evict(const Context& context, const StreamTotalsRow& totals) {
@@ -115,35 +123,38 @@ std::uint64_t bytes_to_evict(const Context& context, const StreamTotalsRow& tota
     return context.meta.limits.disk_low ? std::min(bytes, kLowDiskBytes) : bytes;
 }
 
-std::uint64_t bytes_from(const Partitions& partitions, const Partition& partition,
-                         streaming::Offset from) {
-    if (from <= partition.oldest_last) {
+std::uint64_t bytes_from_offset(const Partitions& partitions, const Partition& partition,
+                                streaming::Offset from) {
+    if (from <= partition.oldest_batch_last_offset) {
         return partition.counts.bytes;
     }
     std::uint64_t bytes = 0;
-    partitions.scan(partition, from, [&](streaming::Offset last, const BatchRow& row) {
-        bytes = row.bytes + bytes_behind(partition, last, row);
+    partitions.scan_batches(partition, from, [&](streaming::Offset last, const BatchRow& row) {
+        bytes = row.bytes + bytes_of_later_batches(partition, last, row);
         return false;
     });
     return bytes;
 }
 
-streaming::RecordCounts deleted_by(const Context& context, const Partitions& partitions,
-                                   const Partition& partition, SettingsChange change,
-                                   std::uint32_t& budget) {
+streaming::RecordCounts records_deleted_by_settings_change(const Context& context,
+                                                           const Partitions& partitions,
+                                                           const Partition& partition,
+                                                           SettingsChange change,
+                                                           std::uint32_t& budget) {
     streaming::RecordCounts gone;
     streaming::RecordCounts left = partition.counts;
     streaming::Offset uncounted = partition.end;
-    partitions.scan(partition, 0, [&](streaming::Offset last, const BatchRow& row) {
-        const AgingBatch batch{row.at, left.bytes - row.bytes, last >= partition.unread_from};
+    partitions.scan_batches(partition, 0, [&](streaming::Offset last, const BatchRow& row) {
+        const AgingBatch batch{row.appended_at, left.bytes - row.bytes,
+                               last >= partition.first_unread_offset};
         const bool truncated = last < partition.start;
         if (!truncated && !is_past(context, expiry_of_batch(context, change.after, batch))) {
             return false;
         }
-        left.retained -= row.count;
+        left.retained -= row.record_count;
         left.bytes -= row.bytes;
         if (!truncated && !is_past(context, expiry_of_batch(context, change.before, batch))) {
-            gone.expired += row.count;
+            gone.expired += row.record_count;
             gone.bytes += row.bytes;
         }
         budget -= std::min(budget, 1U);
@@ -154,9 +165,9 @@ streaming::RecordCounts deleted_by(const Context& context, const Partitions& par
         const auto from =
             first_retained_offset(context, partitions, partition, change.before, uncounted);
         const auto to = first_retained_offset(context, partitions, partition, change.after, from);
-        const std::uint64_t bytes = bytes_from(partitions, partition, from);
+        const std::uint64_t bytes = bytes_from_offset(partitions, partition, from);
         gone.expired += std::min(lag_of(partition, from) - lag_of(partition, to), left.retained);
-        gone.bytes += bytes - std::min(bytes, bytes_from(partitions, partition, to));
+        gone.bytes += bytes - std::min(bytes, bytes_from_offset(partitions, partition, to));
     }
     if (change.after.compacts && !change.before.compacts && partition.counts.retained > 1) {
         gone.compacted =

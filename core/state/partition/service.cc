@@ -9,11 +9,11 @@
 
 namespace causeway::state {
 
-struct StreamService::Parts {
+struct StreamService::Components {
     using Answer = streaming::Answer;
     using Fault = streaming::Fault;
 
-    Parts(Context& of, Peers& others) : context(of), peers(others) {}
+    Components(Context& of, Peers& others) : context(of), peers(others) {}
 
     Context& context;
     Peers& peers;
@@ -26,26 +26,26 @@ struct StreamService::Parts {
         context,
         peers,
         definitions,
-        {.collect =
+        {.collect_unread_offsets =
              [this](streaming::Id id) {
-                 streaming::Unread unread = groups.unread(id);
-                 unread.add(cursors.unread(id));
+                 streaming::Unread unread = groups.unread_offsets(id);
+                 unread.add(cursors.unread_offsets(id));
                  return unread;
              },
          .send_to = [this](GroupId set,
-                           const streaming::Awaited& notice) { intake.send_to(set, notice); },
-         .changed = [this](streaming::Id id) { partitions.refresh_retention(id); }}};
+                           const streaming::Awaited& notice) { intake.send_to_set(set, notice); },
+         .on_unread_changed = [this](streaming::Id id) { partitions.refresh_retention(id); }}};
     Partitions partitions{context, definitions, readers, producers, stream_bytes, totals};
     Intake intake{context, peers, definitions, partitions, stream_bytes, totals};
     Cursors cursors{context, peers, definitions, readers};
-    StreamDecisions decisions{context, peers, definitions, partitions, intake, cursors};
+    StreamLifecycle decisions{context, peers, definitions, partitions, intake, cursors};
     ConsumerGroups groups{context, readers,
                           [this](streaming::Id id) { return definitions.find(id) != nullptr; }};
 
     template <typename Action>
     [[nodiscard]] bool has_moved(const Action& action) const {
         if constexpr (requires { action.partition; }) {
-            return static_cast<bool>(definitions.remote_set_of(action.partition));
+            return static_cast<bool>(definitions.other_set_owning_partition(action.partition));
         } else if constexpr (std::is_same_v<Action, streaming::Define> ||
                              std::is_same_v<Action, streaming::Delete>) {
             return context.has_moved(action.name);
@@ -57,15 +57,17 @@ struct StreamService::Parts {
         return context.half.for_both && !context.layout.owns(name);
     }
 
-    Answer apply(const streaming::Define& command) { return decisions.define(command); }
-    Answer apply(const streaming::Delete& command) { return decisions.erase(command.name); }
-    Answer apply(const streaming::Declare& command) { return decisions.declare(command); }
+    Answer apply(const streaming::Define& command) { return decisions.define_stream(command); }
+    Answer apply(const streaming::Delete& command) { return decisions.erase_stream(command.name); }
+    Answer apply(const streaming::Declare& command) {
+        return decisions.apply_rule_declaration(command);
+    }
     Answer apply(const streaming::NewProducer& /*command*/) {
         constexpr unsigned kSetBits = 12;
         std::uint64_t number = context.meta.next_id++;
         if (!context.below_level_22()) {
-            number = totals.last_producer =
-                next_producer(totals.last_producer, number, context.now());
+            number = totals.last_producer_id_number =
+                next_producer_number(totals.last_producer_id_number, number, context.now());
         }
         return {Fault::kNone, number << kSetBits | context.layout.self().value()};
     }
@@ -89,15 +91,16 @@ struct StreamService::Parts {
             head->count - 1 != head->last_delta) {
             return {Fault::kInvalid};
         }
-        const Producers::Verdict verdict =
+        const Producers::SequenceCheck verdict =
             producers.check_sequence(partition, *head, command.is_first);
-        if (verdict.repeats) {
-            return {Fault::kNone, *verdict.repeats};
+        if (verdict.duplicate_base_offset) {
+            return {Fault::kNone, *verdict.duplicate_base_offset};
         }
         if (head->size > settings.batch_bytes_max) {
             return {Fault::kTooLarge};
         }
-        if (intake.is_full(context.layout.self(), *definitions.find(partition.id.stream))) {
+        if (intake.is_set_full_for_stream(context.layout.self(),
+                                          *definitions.find(partition.id.stream))) {
             return {Fault::kFull};
         }
         if (exceeds_offset_rate(partition, context.now())) {
@@ -106,7 +109,8 @@ struct StreamService::Parts {
         if (verdict.fault != Fault::kNone) {
             return {verdict.fault};
         }
-        const streaming::Offset base = partitions.append(partition, *head, command.batch, true);
+        const streaming::Offset base =
+            partitions.append_batch(partition, *head, command.batch, true);
         producers.record_batch(partition, *head, base, settings.holder);
         return {Fault::kNone, base};
     }
@@ -130,16 +134,18 @@ struct StreamService::Parts {
         return answer;
     }
 
-    void receive(GroupId /*from*/, const auto& decision) { decisions.apply_decision(decision); }
+    void receive(GroupId /*from*/, const auto& decision) {
+        decisions.apply_home_set_decision(decision);
+    }
     void receive(GroupId /*from*/, const streaming::Wanted& wanted) {
         if (!is_for_other_half(wanted.name)) {
-            decisions.request_definition(wanted.name);
+            decisions.create_stream_with_defaults(wanted.name);
         }
     }
     // A forwarded declaration only creates the stream: the home may have newer settings.
     void receive(GroupId /*from*/, const streaming::Declare& declared) {
         if (definitions.find(declared.name) == nullptr && !is_for_other_half(declared.name)) {
-            decisions.declare(declared);
+            decisions.apply_rule_declaration(declared);
         }
     }
     void receive(GroupId /*from*/, const streaming::Forwarded& forwarded) {
@@ -147,10 +153,10 @@ struct StreamService::Parts {
         intake.receive_forwarded(forwarded);
     }
     void receive(GroupId from, const streaming::Crowded& crowded) {
-        intake.set_full(from, crowded.full);
+        intake.mark_set_full(from, crowded.full);
     }
     void receive(GroupId from, const streaming::Awaited& awaited) {
-        readers.receive_unread(from, awaited);
+        readers.receive_unread_offsets(from, awaited);
     }
 
     // A leader may capture for a stream that an earlier entry deletes. `retain` says that the
@@ -162,13 +168,13 @@ struct StreamService::Parts {
 };
 
 StreamService::StreamService(Context& context, Peers& peers)
-    : parts_(std::make_unique<Parts>(context, peers)) {
-    RowCodec<StreamTotalsRow>::write(parts_->totals, parts_->stored_totals);
+    : components_(std::make_unique<Components>(context, peers)) {
+    RowCodec<StreamTotalsRow>::write(components_->totals, components_->stored_totals);
 }
 StreamService::~StreamService() = default;
 
 bool StreamService::load() {
-    Parts& p = *parts_;
+    Components& p = *components_;
     if (std::string row; p.context.kv.get(key_of(Table::kStreamTotals), row)) {
         p.stored_totals = row;
     }
@@ -177,14 +183,15 @@ bool StreamService::load() {
 }
 
 void StreamService::flush() {
-    Parts& p = *parts_;
+    Components& p = *components_;
     p.partitions.flush();
     std::string row;
     RowCodec<StreamTotalsRow>::write(p.totals, row);
     if (row == p.stored_totals) {
         return;
     }
-    // A replica that commits less often may never see totals that have returned to their start.
+    // Totals that are back at their initial values have no row, since a replica that flushes less
+    // often may never have written one.
     std::string initial;
     RowCodec<StreamTotalsRow>::write({}, initial);
     if (row == initial) {
@@ -195,40 +202,40 @@ void StreamService::flush() {
     p.stored_totals = std::move(row);
 }
 
-void StreamService::begin_entry() { parts_->partitions.plan_owed_leaps(); }
+void StreamService::begin_entry() { components_->partitions.plan_owed_offset_leaps(); }
 
-void StreamService::on_calendar_changed() { parts_->partitions.refresh_retention(0); }
+void StreamService::on_calendar_changed() { components_->partitions.refresh_retention(0); }
 
 void StreamService::end_entry() {
-    parts_->readers.end_entry();
-    parts_->intake.end_entry();
+    components_->readers.end_entry();
+    components_->intake.end_entry();
 }
 
 void StreamService::on_limits_changed(bool was_below_level_22) {
-    Parts& p = *parts_;
+    Components& p = *components_;
     if (was_below_level_22) {
-        for (const auto& [name, stream] : p.definitions.all()) {
-            p.readers.note_change(stream.id);
+        for (const auto& [name, stream] : p.definitions.by_name()) {
+            p.readers.on_readers_changed(stream.id);
         }
         p.readers.end_entry();
     }
     p.partitions.refresh_retention(0);
 }
 
-void StreamService::step() {
-    parts_->readers.step();
-    parts_->partitions.step();
-    parts_->groups.step();
+void StreamService::run_due_work() {
+    components_->readers.send_due_reader_progress();
+    components_->partitions.run_retention();
+    components_->groups.run_due_timers();
 }
 
 SetMs StreamService::next_timer() const {
-    return earlier(earlier(parts_->partitions.next_timer(), parts_->groups.next_timer()),
-                   parts_->readers.next_timer());
+    return earlier(earlier(components_->partitions.next_timer(), components_->groups.next_timer()),
+                   components_->readers.next_timer());
 }
 
-ResultCode StreamService::apply(CommandKind kind, ByteReader& in, PublishEffect publish,
+ResultCode StreamService::apply(CommandKind kind, ByteReader& in, RecordPublisher publish,
                                 std::string& detail) {
-    Parts& p = *parts_;
+    Components& p = *components_;
     if (p.context.below_level_12()) {
         return ResultCode::kInvalid;
     }
@@ -251,28 +258,28 @@ ResultCode StreamService::apply(CommandKind kind, ByteReader& in, PublishEffect 
 
 void StreamService::receive_from_peer(GroupId from, std::string_view notice) {
     if (streaming::Notice read; decode(notice, read)) {
-        std::visit([&](const auto& one) { parts_->receive(from, one); }, read);
+        std::visit([&](const auto& one) { components_->receive(from, one); }, read);
     }
 }
 
 std::string StreamService::rejection_reason(const RouteOutput& output,
                                             const streaming::MqttRecord& record) const {
-    return parts_->is_for_deleted_stream(output)
+    return components_->is_for_deleted_stream(output)
                ? ""
-               : parts_->intake.rejection_reason(output.target, record);
+               : components_->intake.rejection_reason(output.target, record);
 }
 
 bool StreamService::has_capacity(std::string_view stream) const {
-    return parts_->intake.has_capacity(stream);
+    return components_->intake.has_capacity(stream);
 }
 
-bool StreamService::has_headroom(std::string_view ledger_key) const {
-    return parts_->stream_bytes.has_headroom(ledger_key);
+bool StreamService::has_capacity_again(std::string_view ledger_key) const {
+    return components_->stream_bytes.has_capacity_again(ledger_key);
 }
 
-void StreamService::add_output(const RouteOutput& output, const streaming::MqttRecord& record,
-                               bool checked) {
-    Parts& p = *parts_;
+void StreamService::add_rule_output(const RouteOutput& output, const streaming::MqttRecord& record,
+                                    bool checked) {
+    Components& p = *components_;
     if (p.is_for_deleted_stream(output)) {
         return;
     }
@@ -280,26 +287,26 @@ void StreamService::add_output(const RouteOutput& output, const streaming::MqttR
     if (const std::string full = checked ? "" : rejection_reason(output, record); !full.empty()) {
         ++p.totals.dropped;
         p.context.lose(Loss::kStreamFull, output.target);
-        steps::dropped(p.context, record.body, {trace::Branch::kStream, output.target},
-                       full + " is full");
+        steps::trace_dropped(p.context, record.body, {trace::Branch::kStream, output.target},
+                             full + " is full");
     } else if (const streaming::Definition* stream = p.definitions.find(output.target)) {
-        p.intake.add(*stream, record);
-    } else if (p.intake.hold_pending(output.target, record)) {
-        p.decisions.request_definition(output.target);
+        p.intake.add_record(*stream, record);
+    } else if (p.intake.hold_until_defined(output.target, record)) {
+        p.decisions.create_stream_with_defaults(output.target);
     }
 }
 
-std::optional<ReadPlan> StreamService::read(std::string_view record_key) const {
-    const Parts& p = *parts_;
+std::optional<RecordReadPlan> StreamService::plan_query_read(std::string_view record_key) const {
+    const Components& p = *components_;
     if (p.context.below_level_12()) {
         return std::nullopt;
     }
-    auto page = p.groups.read(record_key);
+    auto page = p.groups.answer_query(record_key);
     if (!page) {
-        page = p.cursors.read(record_key);
+        page = p.cursors.answer_query(record_key);
     }
     if (page) {
-        ReadPlan plan;
+        RecordReadPlan plan;
         plan.found.records.emplace_back().value = std::move(*page);
         return plan;
     }
@@ -309,16 +316,18 @@ std::optional<ReadPlan> StreamService::read(std::string_view record_key) const {
     return std::nullopt;
 }
 
-const streaming::Totals& StreamService::totals() const { return parts_->totals; }
+const streaming::Totals& StreamService::totals() const { return components_->totals; }
 
-std::uint64_t StreamService::spare_bytes() const { return parts_->stream_bytes.spare_bytes(); }
+std::uint64_t StreamService::evictable_bytes() const {
+    return components_->stream_bytes.evictable_bytes();
+}
 
 const streaming::Captures& StreamService::captures() const {
-    return parts_->definitions.captures();
+    return components_->definitions.captures();
 }
 
 void StreamService::apply_split() {
-    Parts& p = *parts_;
+    Components& p = *components_;
     p.partitions.apply_split();
     p.intake.apply_split();
     p.cursors.apply_split();
@@ -326,38 +335,46 @@ void StreamService::apply_split() {
     p.readers.apply_split();
 }
 
-// This erases only the groups. step() erases the partitions.
+// This erases only the groups. run_due_work() erases the partitions.
 bool StreamService::erase_orphaned_rows(std::string& cursor) {
-    return parts_->groups.erase_orphaned_rows(cursor) && !parts_->partitions.has_orphaned_rows();
+    return components_->groups.erase_orphaned_rows(cursor) &&
+           !components_->partitions.has_orphaned_rows();
 }
 
-void StreamService::observe_split(GroupId parent, GroupId child) {
-    parts_->readers.observe_split(parent, child);
-    parts_->intake.set_full(child,
-                            std::ranges::binary_search(parts_->totals.full_sets, parent.value()));
+void StreamService::on_other_set_split(GroupId parent, GroupId child) {
+    components_->readers.on_other_set_split(parent, child);
+    components_->intake.mark_set_full(
+        child,
+        std::ranges::binary_search(components_->totals.sets_refusing_records, parent.value()));
 }
 
 std::string StreamService::name_of(streaming::Id id) const {
-    const streaming::Definition* definition = parts_->definitions.find(id);
+    const streaming::Definition* definition = components_->definitions.find(id);
     return definition == nullptr ? "" : definition->name;
 }
 
-void StreamService::skip_offsets(std::uint64_t count) { parts_->partitions.skip_offsets(count); }
+void StreamService::advance_all_end_offsets(std::uint64_t count) {
+    components_->partitions.advance_all_end_offsets(count);
+}
 
-void StreamService::plan_leaps(const LostTime& lost) { parts_->partitions.plan_leaps(lost); }
+void StreamService::plan_offset_leaps(const PeriodLostByRestore& lost) {
+    components_->partitions.plan_offset_leaps(lost);
+}
 
-void StreamService::plan_leaps_for_replaced(SetMs now) {
-    parts_->partitions.plan_leaps_for_replaced(now);
+void StreamService::plan_offset_leaps_after_recovery(SetMs now) {
+    components_->partitions.plan_offset_leaps_after_recovery(now);
 }
 
 void StreamService::copy_newer_definitions(const StreamService& other) {
-    parts_->decisions.copy_newer_definitions(other.parts_->definitions);
+    components_->decisions.copy_newer_definitions(other.components_->definitions);
 }
 
-void StreamService::repeat_lost_requests() { parts_->decisions.repeat_lost_requests(); }
+void StreamService::resend_notices_after_recovery() {
+    components_->decisions.resend_notices_after_recovery();
+}
 
 void StreamService::copy_unread_offsets(GroupId set, const StreamService& other) {
-    parts_->readers.copy_unread_offsets(set, other.parts_->readers);
+    components_->readers.copy_unread_offsets(set, other.components_->readers);
 }
 
 }  // namespace causeway::state

@@ -1,4 +1,4 @@
-// The state machine's interface to the streams of one set (docs/formats/streams.md). Outputs of
+// This is the state machine's interface to a set's streams (docs/formats/streams.md). Outputs of
 // rules and notices from other sets are applied at any format level of the set, because they are
 // made only when level 12 is in force in the cluster. Apply thread only.
 #pragma once
@@ -18,7 +18,7 @@
 
 namespace causeway::state {
 
-struct LostTime;
+struct PeriodLostByRestore;
 
 class StreamService {
 public:
@@ -34,30 +34,32 @@ public:
     void end_entry();
     // Call when the set's limits have changed.
     void on_limits_changed(bool was_below_level_22);
-    void step();
+    void run_due_work();
     // Reschedules the retention timers after the clock was corrected.
     void on_calendar_changed();
-    // Returns when step() is next due. A time in the past means that work is waiting. 0: no timer.
+    // Returns when run_due_work() is next due. A past time means that work waits; 0: no timer.
     [[nodiscard]] SetMs next_timer() const;
 
     // Applies a command for streams, consumer groups or cursors. Below level 12 it is kInvalid.
-    ResultCode apply(CommandKind kind, ByteReader& in, PublishEffect publish, std::string& detail);
+    ResultCode apply(CommandKind kind, ByteReader& in, RecordPublisher publish,
+                     std::string& detail);
     void receive_from_peer(GroupId from, std::string_view notice);
 
     // Returns the name of what is too full for a kStream or kCapture output; empty if it fits.
     [[nodiscard]] std::string rejection_reason(const RouteOutput& output,
                                                const streaming::MqttRecord& record) const;
     [[nodiscard]] bool has_capacity(std::string_view stream) const;
-    // Returns whether the stream of a FullShare takes records again.
-    [[nodiscard]] bool has_headroom(std::string_view ledger_key) const;
+    // Returns whether a stream or tenant that was announced as full takes records again.
+    [[nodiscard]] bool has_capacity_again(std::string_view ledger_key) const;
     // Adds the record to its stream. Unless `checked`, it is dropped and counted if that is full.
-    void add_output(const RouteOutput& output, const streaming::MqttRecord& record, bool checked);
+    void add_rule_output(const RouteOutput& output, const streaming::MqttRecord& record,
+                         bool checked);
 
     // Plans the read for a query of streams. Returns nullopt if the key is no such query.
-    [[nodiscard]] std::optional<ReadPlan> read(std::string_view record_key) const;
+    [[nodiscard]] std::optional<RecordReadPlan> plan_query_read(std::string_view record_key) const;
     [[nodiscard]] const streaming::Totals& totals() const;
     // Returns the bytes of the records that may be evicted when capacity is needed.
-    [[nodiscard]] std::uint64_t spare_bytes() const;
+    [[nodiscard]] std::uint64_t evictable_bytes() const;
     [[nodiscard]] const streaming::Captures& captures() const;
     // Returns the stream's name; empty if there is no such stream.
     [[nodiscard]] std::string name_of(streaming::Id id) const;
@@ -68,20 +70,20 @@ public:
     bool erase_orphaned_rows(std::string& cursor);
     // Call in each set that only observes a split. Effect: the child counts as full if its parent
     // did, and as having the parent's readers, until the child says otherwise.
-    void observe_split(GroupId parent, GroupId child);
+    void on_other_set_split(GroupId parent, GroupId child);
 
-    void skip_offsets(std::uint64_t count);
-    void plan_leaps(const LostTime& lost);
-    void plan_leaps_for_replaced(SetMs now);
-    // A recovery (reconcile.h) calls these two. StreamDecisions explains them.
+    void advance_all_end_offsets(std::uint64_t count);
+    void plan_offset_leaps(const PeriodLostByRestore& lost);
+    void plan_offset_leaps_after_recovery(SetMs now);
+    // A recovery calls these two, to adopt another set's newer definitions and to resend notices.
     void copy_newer_definitions(const StreamService& other);
-    void repeat_lost_requests();
+    void resend_notices_after_recovery();
     // In a recovery, copies what the readers in the other set have not read (reconcile.h).
     void copy_unread_offsets(GroupId set, const StreamService& other);
 
 private:
-    struct Parts;
-    std::unique_ptr<Parts> parts_;
+    struct Components;
+    std::unique_ptr<Components> components_;
 };
 
 }  // namespace causeway::state

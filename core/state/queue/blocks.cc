@@ -11,59 +11,62 @@ namespace {
 constexpr std::size_t kBlockCacheBytes = 32U << 20;
 constexpr std::size_t kBlockCacheBytesMin = 2U << 20;
 
-std::size_t memory_of(const Block& block) {
-    return sizeof(Block) + block.row.capacity() + block.messages.capacity() * sizeof(Stored) +
-           block.size() * sizeof(Mark);
+std::size_t memory_of(const MessageBlock& block) {
+    return sizeof(MessageBlock) + block.encoded_row.capacity() +
+           block.messages.capacity() * sizeof(StoredMessage) +
+           block.message_count() * sizeof(DeliveryState);
 }
 
-void list_as_ready(const Mark& mark, std::string_view tags, Block::Listings& listings) {
-    if (mark.ahead) {
-        listings.emplace_back(DueList::kAhead, 0);
+void list_as_ready(const DeliveryState& delivery, std::string_view tags,
+                   MessageBlock::DueListEntries& entries) {
+    if (delivery.is_ahead_of_leased_followers) {
+        entries.emplace_back(DueList::kReadyAheadOfLeasedFollowers, 0);
         return;
     }
-    const std::string_view consumer = mark.reserved ? mark.consumer : std::string_view();
+    const std::string_view consumer =
+        delivery.is_reserved_for_consumer ? delivery.consumer : std::string_view();
     const std::pair<DueList, SetMs> any(ready_list(consumer, {}), 0);
-    if (listings.empty() || listings.back() != any) {
-        listings.push_back(any);
+    if (entries.empty() || entries.back() != any) {
+        entries.push_back(any);
     }
     for (ByteReader in(tags); !in.at_end();) {
-        listings.emplace_back(ready_list(consumer, in.string()), 0);
+        entries.emplace_back(ready_list(consumer, in.string()), 0);
     }
 }
 
-Block::Listings listings_of(const Block& block) {
-    Block::Listings listings;
-    listings.reserve(4);
+MessageBlock::DueListEntries due_list_entries_of(const MessageBlock& block) {
+    MessageBlock::DueListEntries entries;
+    entries.reserve(4);
     SetMs due = 0;
     bool live = false;
     bool kept = false;
-    for (std::size_t i = 0; i < block.size(); ++i) {
-        const Mark& mark = block.marks[i];
-        live = live || mark.live();
-        kept = kept || mark.standing == mq::Standing::kKept;
-        if (mark.standing == mq::Standing::kReady) {
-            list_as_ready(mark, block.messages[i].message.tags, listings);
-        } else if (mark.standing != mq::Standing::kBehind) {
-            due = earlier(due, mark.until);
+    for (std::size_t i = 0; i < block.message_count(); ++i) {
+        const DeliveryState& delivery = block.delivery_states[i];
+        live = live || delivery.is_unacknowledged();
+        kept = kept || delivery.standing == mq::Standing::kKept;
+        if (delivery.standing == mq::Standing::kReady) {
+            list_as_ready(delivery, block.messages[i].message.tags, entries);
+        } else if (delivery.standing != mq::Standing::kBehind) {
+            due = earlier(due, delivery.lease_delay_or_keep_ends_at);
         }
     }
     if (live) {
-        listings.emplace_back(DueList::kLive, block.sent_at);
+        entries.emplace_back(DueList::kUnacknowledged, block.sent_at);
     }
     if (kept) {
-        listings.emplace_back(DueList::kKept, block.sent_at);
+        entries.emplace_back(DueList::kKeptForRewind, block.sent_at);
     }
     if (due != 0) {
-        listings.emplace_back(DueList::kDue, due);
+        entries.emplace_back(DueList::kDue, due);
     }
-    std::sort(listings.begin(), listings.end());
-    listings.erase(std::unique(listings.begin(), listings.end()), listings.end());
-    return listings;
+    std::sort(entries.begin(), entries.end());
+    entries.erase(std::unique(entries.begin(), entries.end()), entries.end());
+    return entries;
 }
 
 }  // namespace
 
-mq::Message message_of(const Item& item) {
+mq::Message queue_message_of(const Item& item) {
     mq::Message message;
     message.body = item.message.body;
     message.topic = item.message.topic;
@@ -87,10 +90,10 @@ std::pair<SetMs, SetMs> sent_time_bounds(const mq::Filter& filter, const Calenda
             filter.sent_before == 0 ? 0 : filter.sent_before + static_cast<SetMs>(-least)};
 }
 
-bool matches_filter(const mq::Filter& filter, const MessageRef& place, const Calendar& calendar) {
-    const DateMs sent_on = calendar.date(place.block.sent_at);
-    const mq::Message& message = place.stored().message;
-    return (filter.n == 0 || filter.n == place.n()) && sent_on >= filter.sent_from &&
+bool matches_filter(const mq::Filter& filter, const MessageRef& ref, const Calendar& calendar) {
+    const DateMs sent_on = calendar.date(ref.block.sent_at);
+    const mq::Message& message = ref.stored().message;
+    return (filter.n == 0 || filter.n == ref.number()) && sent_on >= filter.sent_from &&
            (filter.sent_before == 0 || sent_on < filter.sent_before) &&
            (filter.key.empty() || filter.key == message.key) &&
            (filter.tag.empty() || mq::has_tag(message.tags, filter.tag)) &&
@@ -98,113 +101,119 @@ bool matches_filter(const mq::Filter& filter, const MessageRef& place, const Cal
            message.reason.find(filter.reason) != std::string_view::npos;
 }
 
-Block& Blocks::add_to_cache(std::uint64_t storage, std::uint64_t last, std::string row) {
-    Block& block = cache_.emplace_back();
-    block.storage = storage;
-    block.last = last;
-    block.row = std::move(row);
-    ByteReader in(block.row);
+MessageBlock& Blocks::add_to_cache(std::uint64_t storage_id, std::uint64_t last_number,
+                                   std::string row) {
+    MessageBlock& block = cached_blocks_.emplace_back();
+    block.storage_id = storage_id;
+    block.last_number = last_number;
+    block.encoded_row = std::move(row);
+    ByteReader in(block.encoded_row);
     block.sent_at = in.varint();
     while (!in.at_end()) {
-        CW_CHECK(RowCodec<Stored>::read(in, block.messages.emplace_back()));
-        block.shared_bytes += block.messages.back().body_bytes;
+        CW_CHECK(RowCodec<StoredMessage>::read(in, block.messages.emplace_back()));
+        block.shared_body_bytes += block.messages.back().shared_body_bytes;
     }
-    block.marks.resize(block.size());
-    by_number_[{storage, last}] = std::prev(cache_.end());
+    block.delivery_states.resize(block.message_count());
+    cache_by_last_number_[{storage_id, last_number}] = std::prev(cached_blocks_.end());
     cache_bytes_ += memory_of(block);
     return block;
 }
 
-Block& Blocks::load(std::uint64_t storage, std::uint64_t last, std::string row) {
-    Block& block = add_to_cache(storage, last, std::move(row));
-    block.has_marks_row =
-        get_row<MarksRow>(context_.kv, key_of(Table::kMarks, storage, last), block);
-    CW_CHECK(block.marks.size() == block.size());
-    block.listed = listings_of(block);
+MessageBlock& Blocks::load_block(std::uint64_t storage_id, std::uint64_t last_number,
+                                 std::string row) {
+    MessageBlock& block = add_to_cache(storage_id, last_number, std::move(row));
+    block.has_delivery_states_row = get_row<DeliveryStatesRow>(
+        context_.kv, key_of(Table::kMarks, storage_id, last_number), block);
+    CW_CHECK(block.delivery_states.size() == block.message_count());
+    block.due_list_entries = due_list_entries_of(block);
     return block;
 }
 
-void Blocks::remove_from_cache(const Block& block) {
+void Blocks::remove_from_cache(const MessageBlock& block) {
     cache_bytes_ -= memory_of(block);
-    const auto found = by_number_.find({block.storage, block.last});
-    cache_.erase(found->second);
-    by_number_.erase(found);
+    const auto found = cache_by_last_number_.find({block.storage_id, block.last_number});
+    cached_blocks_.erase(found->second);
+    cache_by_last_number_.erase(found);
 }
 
-Block* Blocks::find_cached(std::uint64_t storage, std::uint64_t n) {
-    const auto found = by_number_.lower_bound({storage, n});
-    if (found == by_number_.end() || found->first.first != storage || found->second->first() > n) {
+MessageBlock* Blocks::find_cached_block(std::uint64_t storage_id, std::uint64_t number) {
+    const auto found = cache_by_last_number_.lower_bound({storage_id, number});
+    if (found == cache_by_last_number_.end() || found->first.first != storage_id ||
+        found->second->first_number() > number) {
         return nullptr;
     }
-    cache_.splice(cache_.end(), cache_, found->second);
+    cached_blocks_.splice(cached_blocks_.end(), cached_blocks_, found->second);
     return &*found->second;
 }
 
-Block& Blocks::add(Part& part, std::uint64_t last, std::string row) {
-    context_.kv.put(key_of(Table::kBlock, part.storage, last), row);
-    Block& block = add_to_cache(part.storage, last, std::move(row));
-    mutable_mark(MessageRef{part, block});
+MessageBlock& Blocks::add_block(QueuePart& part, std::uint64_t last_number, std::string row) {
+    context_.kv.put(key_of(Table::kBlock, part.storage_id, last_number), row);
+    MessageBlock& block = add_to_cache(part.storage_id, last_number, std::move(row));
+    mutable_delivery_state(MessageRef{part, block});
     return block;
 }
 
-Block& Blocks::at(const Part& part, std::uint64_t last) {
-    if (Block* block = find_cached(part.storage, last)) {
+MessageBlock& Blocks::block_ending_at(const QueuePart& part, std::uint64_t last_number) {
+    if (MessageBlock* block = find_cached_block(part.storage_id, last_number)) {
         return *block;
     }
     std::string row;
-    CW_CHECK(context_.kv.get(key_of(Table::kBlock, part.storage, last), row));
-    return load(part.storage, last, std::move(row));
+    CW_CHECK(context_.kv.get(key_of(Table::kBlock, part.storage_id, last_number), row));
+    return load_block(part.storage_id, last_number, std::move(row));
 }
 
-std::optional<MessageRef> Blocks::find(Part& part, std::uint64_t n) {
-    if (n == 0 || n > part.tail) {
+std::optional<MessageRef> Blocks::find_message(QueuePart& part, std::uint64_t number) {
+    if (number == 0 || number > part.newest_message_number) {
         return std::nullopt;
     }
-    Block* block = find_cached(part.storage, n);
-    if (block == nullptr && context_.logged && n > part.converted_upto && n <= part.legacy_upto) {
-        block = convert_legacy(part, n);
+    MessageBlock* block = find_cached_block(part.storage_id, number);
+    if (block == nullptr && context_.logged && number > part.last_converted_legacy_number &&
+        number <= part.last_legacy_item_number) {
+        block = convert_legacy_item(part, number);
     }
     if (block == nullptr) {
-        std::uint64_t last = 0;
+        std::uint64_t last_number = 0;
         std::string row;
-        context_.kv.scan(key_of(Table::kBlock, part.storage, n),
-                         key_of(Table::kBlock, part.storage, n + kBlockMessagesMax),
+        context_.kv.scan(key_of(Table::kBlock, part.storage_id, number),
+                         key_of(Table::kBlock, part.storage_id, number + kBlockMessagesMax),
                          [&](std::string_view key, std::string_view value) {
-                             last = ByteReader(key.substr(key.size() - sizeof(last))).key_u64();
+                             last_number =
+                                 ByteReader(key.substr(key.size() - sizeof(last_number))).key_u64();
                              row = value;
                              return false;
                          });
-        // A cached block begins after n, or find_cached() would have returned it.
-        if (last != 0 && !by_number_.contains({part.storage, last})) {
-            block = &load(part.storage, last, std::move(row));
+        // A cached block begins after n, or find_cached_block() would have returned it.
+        if (last_number != 0 && !cache_by_last_number_.contains({part.storage_id, last_number})) {
+            block = &load_block(part.storage_id, last_number, std::move(row));
         }
     }
-    if (block == nullptr || block->first() > n) {
+    if (block == nullptr || block->first_number() > number) {
         return std::nullopt;
     }
-    return MessageRef{part, *block, n - block->first()};
+    return MessageRef{part, *block, number - block->first_number()};
 }
 
 // An item that was leased or delayed has counted as leased until now.
-Block* Blocks::convert_legacy(Part& part, std::uint64_t n) {
+MessageBlock* Blocks::convert_legacy_item(QueuePart& part, std::uint64_t number) {
     std::string record;
     Item item;
-    if (!items_.get(part.storage, n, record, item)) {
+    if (!legacy_items_.get(part.storage_id, number, record, item)) {
         return nullptr;
     }
     std::string row;
     ByteWriter(row).varint(item.sent_at);
-    RowCodec<Stored>::write(Stored{message_of(item)}, row);
-    Block& block = add(part, n, std::move(row));
-    context_.kv.erase_large(key_of(Table::kItem, part.storage, n), record.size());
+    RowCodec<StoredMessage>::write(StoredMessage{queue_message_of(item)}, row);
+    MessageBlock& block = add_block(part, number, std::move(row));
+    context_.kv.erase_large(key_of(Table::kItem, part.storage_id, number), record.size());
     if (item.visible_at != 0) {
-        DueRows().erase(context_.kv, key_of(Table::kDue, part.storage), item.visible_at, n);
-        Mark& mark = block.marks.front();
-        mark.standing = item.lease != 0 ? mq::Standing::kLeased : mq::Standing::kDelayed;
-        mark.lease = item.lease;
-        mark.until = item.visible_at;
-        mark.at = mark.first_received_at = item.first_received_at;
-        mark.receive_count = item.receive_count;
+        DueTimeIndex().erase(context_.kv, key_of(Table::kDue, part.storage_id), item.visible_at,
+                             number);
+        DeliveryState& delivery = block.delivery_states.front();
+        delivery.standing = item.lease != 0 ? mq::Standing::kLeased : mq::Standing::kDelayed;
+        delivery.lease_number = item.lease;
+        delivery.lease_delay_or_keep_ends_at = item.visible_at;
+        delivery.leased_or_acknowledged_at = delivery.first_received_at = item.first_received_at;
+        delivery.receive_count = item.receive_count;
         if (item.lease == 0) {
             --part.counts.leased;
             ++part.counts.delayed;
@@ -213,54 +222,56 @@ Block* Blocks::convert_legacy(Part& part, std::uint64_t n) {
     return &block;
 }
 
-std::int64_t Blocks::convert_legacy_items(Part& part) {
+std::int64_t Blocks::convert_legacy_items(QueuePart& part) {
     constexpr std::size_t kBytesMax = 1U << 20;
     std::vector<std::uint64_t> numbers;
     std::size_t bytes = 0;
     bool all = true;
-    items_.scan(part.storage, part.converted_upto + 1, part.legacy_upto,
-                [&](std::uint64_t n, std::string_view record) {
-                    numbers.push_back(n);
-                    bytes += record.size();
-                    all = numbers.size() < mq::kReceiveMax && bytes < kBytesMax;
-                    return all;
-                });
+    legacy_items_.scan(part.storage_id, part.last_converted_legacy_number + 1,
+                       part.last_legacy_item_number,
+                       [&](std::uint64_t number, std::string_view record) {
+                           numbers.push_back(number);
+                           bytes += record.size();
+                           all = numbers.size() < mq::kReceiveMax && bytes < kBytesMax;
+                           return all;
+                       });
     std::int64_t cost = 1;
-    for (const std::uint64_t n : numbers) {
-        const Block* block = convert_legacy(part, n);
+    for (const std::uint64_t number : numbers) {
+        const MessageBlock* block = convert_legacy_item(part, number);
         CW_CHECK(block != nullptr);
-        cost += block->cost();
+        cost += block->scan_cost();
     }
-    part.converted_upto = all ? part.legacy_upto : numbers.back();
-    parts_.mark_dirty(part);
-    write();
+    part.last_converted_legacy_number = all ? part.last_legacy_item_number : numbers.back();
+    queue_parts_.mark_dirty(part);
+    write_changes();
     return cost;
 }
 
-Mark& Blocks::mutable_mark(const MessageRef& place) {
-    if (!place.block.touched) {
-        place.block.touched = true;
-        touched_.emplace_back(&place.part, &place.block);
-        touched_cost_ += place.block.cost();
-        parts_.mark_dirty(place.part);
+DeliveryState& Blocks::mutable_delivery_state(const MessageRef& ref) {
+    if (!ref.block.has_unwritten_changes) {
+        ref.block.has_unwritten_changes = true;
+        changed_blocks_.emplace_back(&ref.part, &ref.block);
+        changed_blocks_scan_cost_ += ref.block.scan_cost();
+        queue_parts_.mark_dirty(ref.part);
     }
-    return place.block.marks[place.index];
+    return ref.block.delivery_states[ref.index_in_block];
 }
 
-void Blocks::write() {
-    for (const auto& [part, block] : touched_) {
-        write(*part, *block);
+void Blocks::write_changes() {
+    for (const auto& [part, block] : changed_blocks_) {
+        write_block(*part, *block);
     }
-    touched_.clear();
-    touched_cost_ = 0;
+    changed_blocks_.clear();
+    changed_blocks_scan_cost_ = 0;
     trim_cache();
 }
 
-// The decision depends on the changes and not on the cache, so that all replicas write alike.
-void Blocks::write_if_large() {
+// When to write depends on the changed blocks and not on the cache, so that all replicas write
+// alike.
+void Blocks::write_changes_if_large() {
     constexpr std::int64_t kCostMax = 2048;
-    if (touched_cost_ >= kCostMax) {
-        write();
+    if (changed_blocks_scan_cost_ >= kCostMax) {
+        write_changes();
     } else {
         trim_cache();
     }
@@ -269,70 +280,75 @@ void Blocks::write_if_large() {
 void Blocks::trim_cache() {
     const std::size_t sets = context_.layout.others().size() + 1;
     const std::size_t bytes_max = std::max(kBlockCacheBytesMin, kBlockCacheBytes / sets);
-    for (auto next = cache_.begin(); cache_bytes_ > bytes_max && next != cache_.end();) {
-        if (const Block& block = *next++; !block.touched) {
+    for (auto next = cached_blocks_.begin();
+         cache_bytes_ > bytes_max && next != cached_blocks_.end();) {
+        if (const MessageBlock& block = *next++; !block.has_unwritten_changes) {
             remove_from_cache(block);
         }
     }
 }
 
-void Blocks::write(Part& part, Block& block) {
-    const Block::Listings before = std::exchange(block.listed, listings_of(block));
-    for (const auto& listing : before) {
-        if (!std::binary_search(block.listed.begin(), block.listed.end(), listing)) {
-            due_lists_.erase(block.storage, listing.first, {listing.second, block.last});
+void Blocks::write_block(QueuePart& part, MessageBlock& block) {
+    const MessageBlock::DueListEntries before =
+        std::exchange(block.due_list_entries, due_list_entries_of(block));
+    for (const auto& entry : before) {
+        if (!std::binary_search(block.due_list_entries.begin(), block.due_list_entries.end(),
+                                entry)) {
+            due_lists_.erase_row(block.storage_id, entry.first, {entry.second, block.last_number});
         }
     }
-    for (const auto& listing : block.listed) {
-        if (std::binary_search(before.begin(), before.end(), listing)) {
+    for (const auto& entry : block.due_list_entries) {
+        if (std::binary_search(before.begin(), before.end(), entry)) {
             continue;
         }
-        due_lists_.put(block.storage, listing.first, {listing.second, block.last});
-        if (listing.first == DueList::kDue) {
-            parts_.wake_at(part, listing.second);
-        } else if (listing.first == DueList::kLive && part.settings().retention_s != 0) {
-            parts_.wake_at(part, block.sent_at + ms_of(part.settings().retention_s));
+        due_lists_.add_row(block.storage_id, entry.first, {entry.second, block.last_number});
+        if (entry.first == DueList::kDue) {
+            queue_parts_.schedule_step_at(part, entry.second);
+        } else if (entry.first == DueList::kUnacknowledged && part.settings().retention_s != 0) {
+            queue_parts_.schedule_step_at(part, block.sent_at + ms_of(part.settings().retention_s));
         }
     }
-    block.touched = false;
-    const std::string marks_key = key_of(Table::kMarks, block.storage, block.last);
-    const auto changed = [](const Mark& mark) { return mark != Mark{}; };
-    if (block.listed.empty()) {
-        if (block.has_marks_row) {
-            context_.kv.erase(marks_key);
+    block.has_unwritten_changes = false;
+    const std::string states_key = key_of(Table::kMarks, block.storage_id, block.last_number);
+    const auto changed = [](const DeliveryState& delivery) { return delivery != DeliveryState{}; };
+    if (block.due_list_entries.empty()) {
+        if (block.has_delivery_states_row) {
+            context_.kv.erase(states_key);
         }
-        erase_row(key_of(Table::kBlock, block.storage, block.last), block.row);
+        erase_block_row(key_of(Table::kBlock, block.storage_id, block.last_number),
+                        block.encoded_row);
         remove_from_cache(block);
-    } else if (block.has_marks_row ||
-               std::any_of(block.marks.begin(), block.marks.end(), changed)) {
-        block.has_marks_row = true;
-        put_row<MarksRow>(context_.kv, marks_key, block);
+    } else if (block.has_delivery_states_row ||
+               std::any_of(block.delivery_states.begin(), block.delivery_states.end(), changed)) {
+        block.has_delivery_states_row = true;
+        put_row<DeliveryStatesRow>(context_.kv, states_key, block);
     }
 }
 
-std::uint64_t Blocks::share_body(std::string_view body, std::uint64_t users) {
+std::uint64_t Blocks::store_shared_body(std::string_view body, std::uint64_t users) {
     const std::uint64_t id = context_.meta.next_body++;
     context_.kv.put(key_of(Table::kSharedBody, id), body);
     put_row(context_.kv, key_of(Table::kBodyUsers, id), users);
     return id;
 }
 
-void Blocks::erase_row(std::string_view key, std::string_view row) {
+void Blocks::erase_block_row(std::string_view key, std::string_view row) {
     context_.kv.erase_large(key, row.size());
     ByteReader in(row);
     in.varint();
-    for (Stored stored; !in.at_end() && RowCodec<Stored>::read(in, stored);) {
-        if (stored.body_id == 0) {
+    for (StoredMessage stored; !in.at_end() && RowCodec<StoredMessage>::read(in, stored);) {
+        if (stored.shared_body_id == 0) {
             continue;
         }
-        const std::string users_key = key_of(Table::kBodyUsers, stored.body_id);
+        const std::string users_key = key_of(Table::kBodyUsers, stored.shared_body_id);
         std::uint64_t users = 0;
         CW_CHECK(get_row(context_.kv, users_key, users));
         if (users > 1) {
             put_row(context_.kv, users_key, users - 1);
         } else {
             context_.kv.erase(users_key);
-            context_.kv.erase_large(key_of(Table::kSharedBody, stored.body_id), stored.body_bytes);
+            context_.kv.erase_large(key_of(Table::kSharedBody, stored.shared_body_id),
+                                    stored.shared_body_bytes);
         }
     }
 }

@@ -1,4 +1,4 @@
-// Receiving a queue's messages, and settling them by receipt (INV-one-lease). Apply thread only.
+// Leases a queue's messages to consumers, and settles receipts (INV-one-lease). Apply thread only.
 #pragma once
 
 #include <cstdint>
@@ -18,37 +18,37 @@ public:
         : context_(context),
           due_lists_(due_lists),
           blocks_(blocks),
-          messages_(messages),
+          queue_messages_(messages),
           sending_(sending),
-          events_(events) {}
+          event_queues_(events) {}
 
-    // The messages in the answer of receive() or settle() are valid until the next call.
-    void receive(Part& part, const mq::Receive& command, mq::Answer& answer);
-    void settle(Part& part, const mq::Settle& command, mq::Answer& answer);
-    void end_entry() { entry_bytes_ = 0; }
+    // The messages in the answer of these two functions are valid until the next call of either.
+    void receive_messages(QueuePart& part, const mq::Receive& command, mq::Answer& answer);
+    void settle_receipts(QueuePart& part, const mq::Settle& command, mq::Answer& answer);
+    void end_entry() { returned_message_bytes_in_entry_ = 0; }
 
 private:
-    struct ReceiveState;
+    struct ReceiveCommandProgress;
 
-    std::uint64_t next_block(Part& part, ReceiveState& progress);
-    [[nodiscard]] bool wants_more(const ReceiveState& progress) const;
-    void try_lease(const MessageRef& place, ReceiveState& progress);
-    void lease_to_consumer(const MessageRef& place, ReceiveState& progress);
-    void make_dead_letter(const MessageRef& place, std::string_view reason);
-    mq::Fault check_receipt(const Part& part, const std::optional<MessageRef>& place,
+    std::uint64_t next_ready_block(QueuePart& part, ReceiveCommandProgress& progress);
+    [[nodiscard]] bool wants_more_messages(const ReceiveCommandProgress& progress) const;
+    void lease_if_receivable(const MessageRef& ref, ReceiveCommandProgress& progress);
+    void lease_to_consumer(const MessageRef& ref, ReceiveCommandProgress& progress);
+    void make_dead_letter(const MessageRef& ref, std::string_view reason);
+    mq::Fault check_receipt(const QueuePart& part, const std::optional<MessageRef>& ref,
                             const mq::Receipt& receipt) const;
-    bool check_all(Part& part, const mq::Settle& command, mq::Answer& answer);
-    void apply(const MessageRef& place, const mq::Receipt& receipt);
-    void release(const MessageRef& place, const mq::Receipt& receipt);
+    bool check_receipts_and_sends(QueuePart& part, const mq::Settle& command, mq::Answer& answer);
+    void apply_receipt(const MessageRef& ref, const mq::Receipt& receipt);
+    void release_lease(const MessageRef& ref, const mq::Receipt& receipt);
 
     Context& context_;
     DueLists& due_lists_;
     Blocks& blocks_;
-    QueueMessages& messages_;
+    QueueMessages& queue_messages_;
     Sending& sending_;
-    Queues& events_;
-    std::string leased_;
-    std::size_t entry_bytes_ = 0;  // returned by the receives of the current entry
+    Queues& event_queues_;
+    std::string encoded_answer_messages_;
+    std::size_t returned_message_bytes_in_entry_ = 0;
 };
 
 }  // namespace causeway::state

@@ -1,6 +1,6 @@
 // Remembers ids for a fixed time, in the table and not in memory. After the table's letter, the key
 // `i` scope id holds a DedupEntry, `n` number holds that key in order of arrival, `t` scope holds
-// a DedupUsage, and the letter alone holds the DedupRange. Apply thread only.
+// a DedupScopeBytes, and the letter alone holds the DedupArrivalNumbers. Apply thread only.
 //
 // From level 21 on the ids count as Budget::kQueueBytes until they are forgotten, even if
 // their queue is deleted before.
@@ -26,7 +26,9 @@ public:
         std::string_view tenant;
         std::string_view name;
 
-        static Scope of(const Part& part) { return {part.id, part.settings().holder, part.name}; }
+        static Scope of(const QueuePart& part) {
+            return {part.id, part.settings().holder, part.name};
+        }
     };
 
     DedupWindow(Context& context, Table table, SetMs window_ms)
@@ -36,35 +38,37 @@ public:
     void flush();
 
     // Returns the id's entry, unless it has expired. The empty id is never remembered.
-    [[nodiscard]] std::optional<DedupEntry> find(std::uint64_t scope, std::string_view id) const;
+    [[nodiscard]] std::optional<DedupEntry> find_id(std::uint64_t scope, std::string_view id) const;
     // Returns whether the tenant's share and quota allow remembering the id.
     [[nodiscard]] bool has_capacity(const Scope& scope, std::string_view id) const;
-    void add(const Scope& scope, std::string_view id, std::uint64_t n, std::uint64_t uid);
+    void remember_id(const Scope& scope, std::string_view id, std::uint64_t number,
+                     std::uint64_t uid);
 
     // Erases up to `max` ids that have expired.
-    void erase_expired(std::uint32_t max);
-    [[nodiscard]] SetMs next_timer() const { return range_.timer_at; }
+    void erase_expired_ids(std::uint32_t max);
+    [[nodiscard]] SetMs next_timer() const { return arrival_numbers_.timer_at; }
     // Erases the ids of orphaned scopes in one slice of the numbers from `from` up to `end`.
     // Returns where the next slice begins.
     std::uint64_t erase_orphaned_rows(std::uint64_t from, std::uint64_t end,
                                       absl::FunctionRef<bool(std::uint64_t scope)> is_orphaned);
-    [[nodiscard]] const DedupRange& range() const { return range_; }
+    [[nodiscard]] const DedupArrivalNumbers& arrival_numbers() const { return arrival_numbers_; }
 
 private:
-    void skip_missing_rows();
-    [[nodiscard]] DedupUsage usage_of(std::uint64_t scope) const;
-    DedupUsage& mutable_usage(std::uint64_t scope);
-    void charge(const Scope& scope, std::string_view id);
-    void refund(std::string_view by_id);
-    void set_bytes(DedupUsage& usage, std::uint64_t bytes);
-    [[nodiscard]] std::string key(char kind, std::uint64_t number, std::string_view id = {}) const;
+    void skip_erased_arrival_numbers();
+    [[nodiscard]] DedupScopeBytes usage_of(std::uint64_t scope) const;
+    DedupScopeBytes& mutable_usage(std::uint64_t scope);
+    void charge_id_to_tenant(const Scope& scope, std::string_view id);
+    void refund_id_to_tenant(std::string_view by_id);
+    void set_charged_bytes(DedupScopeBytes& usage, std::uint64_t bytes);
+    [[nodiscard]] std::string row_key(char kind, std::uint64_t number,
+                                      std::string_view id = {}) const;
 
     Context& context_;
     Table table_;
     SetMs window_ms_;
-    DedupRange range_;
-    bool dirty_ = false;
-    std::map<std::uint64_t, DedupUsage> changed_;  // by scope, since the last flush()
+    DedupArrivalNumbers arrival_numbers_;
+    bool arrival_numbers_need_flush_ = false;
+    std::map<std::uint64_t, DedupScopeBytes> changed_usage_by_scope_;
 };
 
 }  // namespace causeway::state

@@ -19,8 +19,9 @@ mq::Settings with_declared(mq::Settings settings, const auto& declared) {
     return settings;
 }
 
-// A declaration changes only what it writes. But a retention goes with the line that wrote it, so
-// that a rollback of the rules ends the deleting. `is_empty`: no set has a message of the queue.
+// A rule file's declaration changes only the settings that it names. But a retention ends when the
+// line that set it is removed, so that a rollback of the rules stops the deleting. `is_empty`: no
+// set has a message of the queue.
 mq::Settings with_explicit_settings(const mq::Settings& held, const QueueDeclare& command,
                                     bool is_empty) {
     mq::Settings settings = with_declared(held, command);
@@ -63,13 +64,13 @@ mq::Settings without_former_defaults(mq::Settings settings) {
 
 }  // namespace
 
-mq::Fault Definitions::define(std::string_view name, const mq::Define& command,
-                              mq::Answer& answer) {
+mq::Fault Definitions::define_queue(std::string_view name, const mq::Define& command,
+                                    mq::Answer& answer) {
     const std::string& dead_letter = command.settings.dead_letter;
     if (dead_letter == name || (!dead_letter.empty() && !is_queue_name(dead_letter))) {
         return mq::Fault::kInvalid;
     }
-    const Part* known = parts_.find(name);
+    const QueuePart* known = queue_parts_.find_part(name);
     answer.number = known == nullptr ? 0 : known->definition.revision.number;
     mq::Settings settings = command.settings;
     settings.holder =
@@ -83,69 +84,69 @@ mq::Fault Definitions::define(std::string_view name, const mq::Define& command,
     if (command.expected != kAnyRevision && command.expected != answer.number) {
         return mq::Fault::kConflict;
     }
-    if (known == nullptr && !parts_.has_capacity(settings.holder)) {
+    if (known == nullptr && !queue_parts_.may_create_queue(settings.holder)) {
         return mq::Fault::kTooMany;
     }
-    if (!sending_.can_broadcast()) {
+    if (!sending_.can_send_to_other_sets()) {
         return mq::Fault::kFull;
     }
-    Part& part = parts_.open(name);
-    revise(part, std::move(settings));
+    QueuePart& part = queue_parts_.find_or_create_part(name);
+    broadcast_new_revision(part, std::move(settings));
     answer.number = part.definition.revision.number;
     return mq::Fault::kNone;
 }
 
 // Every set gets the declaration from its own leader, before what the rules put into the queue.
-void Definitions::declare(const QueueDeclare& command) {
-    Part& part = parts_.open(command.queue);
+void Definitions::apply_rule_declaration(const QueueDeclare& command) {
+    QueuePart& part = queue_parts_.find_or_create_part(command.queue);
     const bool is_empty = part.counts.messages == 0 && context_.layout.others().empty();
-    adopt_settings(part, context_.below_level_22()
-                             ? with_declared(part.settings(), command)
-                             : with_explicit_settings(part.settings(), command, is_empty));
+    apply_derived_settings(part, context_.below_level_22()
+                                     ? with_declared(part.settings(), command)
+                                     : with_explicit_settings(part.settings(), command, is_empty));
 }
 
-void Definitions::drop_former_defaults() {
-    for (auto& [name, part] : parts_.all()) {
+void Definitions::remove_pre_level_22_default_limits() {
+    for (auto& [name, part] : queue_parts_.by_name()) {
         if (mq::Settings settings = without_former_defaults(part.settings());
             settings != part.settings()) {
-            adopt_settings(part, std::move(settings));
+            apply_derived_settings(part, std::move(settings));
         }
     }
 }
 
-void Definitions::adopt_settings(Part& part, mq::Settings settings) {
+void Definitions::apply_derived_settings(QueuePart& part, mq::Settings settings) {
     const bool changes = settings != part.settings();
     if (context_.layout.owns(part.name) && (changes || part.definition.revision.number == 0)) {
-        revise(part, std::move(settings));
+        broadcast_new_revision(part, std::move(settings));
     } else if (changes) {
-        store(part, {part.definition.revision, std::move(settings)});
+        store_definition(part, {part.definition.revision, std::move(settings)});
     }
 }
 
-void Definitions::revise(Part& part, mq::Settings settings) {
+void Definitions::broadcast_new_revision(QueuePart& part, mq::Settings settings) {
     const mq::Revision revision{context_.meta.next_id++, part.definition.revision.created_at,
                                 context_.date()};
-    store(part, {revision, std::move(settings)});
-    sending_.broadcast({part.name, part.definition});
+    store_definition(part, {revision, std::move(settings)});
+    sending_.send_to_other_sets({part.name, part.definition});
 }
 
-void Definitions::store(Part& part, mq::Defined definition) {
-    messages_.seal_block(part);
+void Definitions::store_definition(QueuePart& part, mq::Defined definition) {
+    queue_messages_.write_staged_block(part);
     part.definition = std::move(definition);
-    parts_.add_to_ledger(part);
+    queue_parts_.add_to_ledger(part);
     put_row(context_.kv, key_of(Table::kDefinition, part.name), part.definition);
     context_.out->changed_records.push_back(std::string(mq::kQueueChanged) + part.name);
     // A retention or a timeout may be shorter now.
     if (part.counts.messages + part.counts.transactions != 0) {
-        parts_.wake_at(part, context_.now());
+        queue_parts_.schedule_step_at(part, context_.now());
     }
 }
 
-void Definitions::convert_legacy(const Queue& queue) {
-    Part& part = parts_.open(queue.name);
-    part.storage = queue.id;
-    part.tail = queue.tail;
-    part.legacy_upto = queue.messages == 0 ? 0 : queue.tail;
+void Definitions::convert_legacy_queue(const Queue& queue) {
+    QueuePart& part = queue_parts_.find_or_create_part(queue.name);
+    part.storage_id = queue.id;
+    part.newest_message_number = queue.tail;
+    part.last_legacy_item_number = queue.messages == 0 ? 0 : queue.tail;
     part.counts.messages = queue.messages;
     part.counts.leased = queue.leased;
     part.counts.bytes = queue.bytes;
@@ -153,79 +154,80 @@ void Definitions::convert_legacy(const Queue& queue) {
     part.counts.acknowledged = queue.acknowledged;
     part.counts.expired = queue.expired;
     part.counts.dead_lettered = queue.dead_lettered;
-    store(part, {part.definition.revision, with_declared({}, queue.declared)});
+    store_definition(part, {part.definition.revision, with_declared({}, queue.declared)});
 }
 
-std::uint64_t Definitions::purge(Part& part) {
-    messages_.seal_blocks();
+std::uint64_t Definitions::purge_messages(QueuePart& part) {
+    queue_messages_.write_staged_blocks();
     mq::Counts& counts = part.counts;
     const std::uint64_t purged = counts.messages;
     if (purged + counts.kept != 0) {
-        trash_.add(std::exchange(part.storage, context_.meta.next_id++), part.name);
+        trash_.schedule_erasure(std::exchange(part.storage_id, context_.meta.next_id++), part.name);
     }
     counts.purged += purged;
     context_.counters().queue.evicted += purged;
     counts.messages = counts.leased = counts.delayed = counts.behind = counts.bytes = 0;
     counts.kept = counts.kept_bytes = 0;
-    part.converted_upto = part.legacy_upto = 0;
-    parts_.mark_dirty(part);
+    part.last_converted_legacy_number = part.last_legacy_item_number = 0;
+    queue_parts_.mark_dirty(part);
     return purged;
 }
 
-mq::Fault Definitions::erase_everywhere(std::string_view name) {
-    if (!sending_.can_broadcast()) {
+mq::Fault Definitions::erase_queue_in_all_sets(std::string_view name) {
+    if (!sending_.can_send_to_other_sets()) {
         return mq::Fault::kFull;
     }
-    sending_.broadcast({name, mq::Delete{}});
-    return erase(name);
+    sending_.send_to_other_sets({name, mq::Delete{}});
+    return erase_local_part(name);
 }
 
-mq::Fault Definitions::erase(std::string_view name) {
-    Part* part = parts_.find(name);
+mq::Fault Definitions::erase_local_part(std::string_view name) {
+    QueuePart* part = queue_parts_.find_part(name);
     if (part == nullptr) {
         return mq::Fault::kNotFound;
     }
-    purge(*part);
+    purge_messages(*part);
     if (part->counts.transactions != 0) {
-        trash_.add(part->id);
+        trash_.schedule_erasure(part->id);
     }
-    parts_.erase(*part);
+    queue_parts_.erase_part(*part);
     context_.out->changed_records.push_back(std::string(mq::kQueueChanged).append(name));
     return mq::Fault::kNone;
 }
 
-void Definitions::apply_split(Part& part) {
+void Definitions::apply_split(QueuePart& part) {
     const bool child = context_.half.child;
     if (child ? context_.layout.owns(part.name) : !context_.is_ghost(part.name)) {
-        keep_after_split(part);
+        keep_messages_after_split(part);
         return;
     }
     context_.counters().queue.moved += part.counts.messages;
     if (part.counts.messages + part.counts.kept != 0) {
-        trash_.add(part.storage);
+        trash_.schedule_erasure(part.storage_id);
     }
     if (part.counts.transactions != 0) {
-        trash_.add(part.id);
+        trash_.schedule_erasure(part.id);
     }
-    parts_.reset_part(part);
+    queue_parts_.reset_part_to_empty(part);
     if (!child) {
-        part.divided = true;
-        part.origin = context_.layout.self();
-        part.rank = context_.half.other;  // its old rank left with the messages
-        part.moved_upto = part.tail;
+        part.has_been_split = true;
+        part.uid_origin_set = context_.layout.self();
+        // its place in browsing left with the messages
+        part.browse_sort_set_id = context_.half.other;
+        part.last_number_moved_by_split = part.newest_message_number;
     }
 }
 
 // The messages keep their uids and their places in browsing, though the set's id may be new.
-void Definitions::keep_after_split(Part& part) {
+void Definitions::keep_messages_after_split(QueuePart& part) {
     const bool was_alone = context_.layout.others().size() == 1;  // a single set had no id
-    if (part.divided || !(was_alone || context_.half.child)) {
+    if (part.has_been_split || !(was_alone || context_.half.child)) {
         return;
     }
-    part.divided = true;
-    part.rank = context_.half.child ? context_.half.other : context_.layout.self();
-    part.origin = was_alone ? GroupId() : part.rank;
-    parts_.mark_dirty(part);
+    part.has_been_split = true;
+    part.browse_sort_set_id = context_.half.child ? context_.half.other : context_.layout.self();
+    part.uid_origin_set = was_alone ? GroupId() : part.browse_sort_set_id;
+    queue_parts_.mark_dirty(part);
 }
 
 }  // namespace causeway::state

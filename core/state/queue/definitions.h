@@ -15,34 +15,38 @@ class Definitions {
 public:
     Definitions(Context& context, QueueParts& parts, QueueMessages& messages, Sending& sending,
                 Trash& trash)
-        : context_(context), parts_(parts), messages_(messages), sending_(sending), trash_(trash) {}
+        : context_(context),
+          queue_parts_(parts),
+          queue_messages_(messages),
+          sending_(sending),
+          trash_(trash) {}
 
-    mq::Fault define(std::string_view name, const mq::Define& command, mq::Answer& answer);
+    mq::Fault define_queue(std::string_view name, const mq::Define& command, mq::Answer& answer);
     // Replaces the settings that a rule file declares, and keeps the others.
-    void declare(const QueueDeclare& command);
-    // Removes the ages and sizes that nobody chose from all queues, on reaching level 22.
-    void drop_former_defaults();
+    void apply_rule_declaration(const QueueDeclare& command);
+    // Removes the default limits on age and size from all queues, on reaching level 22.
+    void remove_pre_level_22_default_limits();
     // Stores `definition` as the part's definition, and notifies the gateways.
-    void store(Part& part, mq::Defined definition);
-    // Converts a queue from below level 3 to a Part. Later steps convert its items.
-    void convert_legacy(const Queue& queue);
+    void store_definition(QueuePart& part, mq::Defined definition);
+    // Converts a queue from below level 3 to a QueuePart. Later steps convert its items.
+    void convert_legacy_queue(const Queue& queue);
 
-    std::uint64_t purge(Part& part);
-    mq::Fault erase_everywhere(std::string_view name);
-    mq::Fault erase(std::string_view name);
+    std::uint64_t purge_messages(QueuePart& part);
+    mq::Fault erase_queue_in_all_sets(std::string_view name);
+    mq::Fault erase_local_part(std::string_view name);
     // Runs in both halves of a split. The child keeps the messages if it is the queue's home, and
     // else the parent does. The other half keeps only the definition.
-    void apply_split(Part& part);
+    void apply_split(QueuePart& part);
 
 private:
-    void keep_after_split(Part& part);
+    void keep_messages_after_split(QueuePart& part);
     // Applies settings that every set computes by itself. Only the home counts a revision.
-    void adopt_settings(Part& part, mq::Settings settings);
-    void revise(Part& part, mq::Settings settings);
+    void apply_derived_settings(QueuePart& part, mq::Settings settings);
+    void broadcast_new_revision(QueuePart& part, mq::Settings settings);
 
     Context& context_;
-    QueueParts& parts_;
-    QueueMessages& messages_;
+    QueueParts& queue_parts_;
+    QueueMessages& queue_messages_;
     Sending& sending_;
     Trash& trash_;
 };

@@ -25,7 +25,8 @@ constexpr std::uint64_t kOriginalBytesMax = 16U << 20;
 
 using Tally = std::uint64_t mq::Reruns::*;
 
-// A rule behind a republish parks that republish, and not the message of the redrive.
+// If a later rule fails on a republish of the redriven message, that republish is parked, and not
+// the redriven message.
 Tally tally_of(std::string_view outputs) {
     ByteReader in(outputs);
     for (RouteOutput output; next_route_output(in, output);) {
@@ -44,19 +45,19 @@ bool will_be_parked(const SelfItem& item) {
 
 }  // namespace
 
-SetMs Jobs::next_due(const Part& part) {
-    const JobsRow& work = part.work;
-    return work.jobs.empty() || !work.jobs.back().active()
+SetMs Jobs::next_due_at(const QueuePart& part) {
+    const QueueJobsRow& jobs_row = part.jobs_row;
+    return jobs_row.jobs.empty() || !jobs_row.jobs.back().active()
                ? 0
-               : std::max<SetMs>(work.next_at_us / 1000, 1);
+               : std::max<SetMs>(jobs_row.rate_allows_next_message_at_us / 1000, 1);
 }
 
-mq::Fault Jobs::start(Part& part, const mq::JobOrder& order) {
-    if (part.has_moved(order.filter.n)) {
+mq::Fault Jobs::start_job(QueuePart& part, const mq::JobOrder& order) {
+    if (part.was_moved_by_split(order.filter.n)) {
         return mq::Fault::kMoved;
     }
-    JobsRow& work = part.work;
-    if (std::any_of(work.jobs.begin(), work.jobs.end(),
+    QueueJobsRow& jobs_row = part.jobs_row;
+    if (std::any_of(jobs_row.jobs.begin(), jobs_row.jobs.end(),
                     [&](const mq::Job& job) { return job.order.id == order.id; })) {
         return mq::Fault::kNone;
     }
@@ -64,136 +65,141 @@ mq::Fault Jobs::start(Part& part, const mq::JobOrder& order) {
     if (order.target == part.name || (!order.target.empty() && !is_queue_name(order.target))) {
         return mq::Fault::kInvalid;
     }
-    if (next_due(part) != 0) {
+    if (next_due_at(part) != 0) {
         return mq::Fault::kBusy;
     }
     if (rewind && part.settings().rewind_s == 0 && part.counts.kept == 0) {
         return mq::Fault::kNoRewind;
     }
-    if (work.jobs.size() == mq::kJobsMax) {
-        work.jobs.erase(work.jobs.begin());
+    if (jobs_row.jobs.size() == mq::kJobsMax) {
+        jobs_row.jobs.erase(jobs_row.jobs.begin());
     }
-    messages_.seal_blocks();
-    mq::Job& job = work.jobs.emplace_back();
+    queue_messages_.write_staged_blocks();
+    mq::Job& job = jobs_row.jobs.emplace_back();
     job.order = order;
     if (order.ago_ms != 0) {
         job.order.since = context_.date() - std::min(context_.date(), order.ago_ms);
     }
     job.started_at = context_.now();
     job.total = rewind ? part.counts.kept : part.counts.messages;
-    work.cursor = {sent_time_bounds(order.filter, context_.calendar()).first, 0};
-    work.upto = part.tail;
-    work.next_at_us = context_.now() * 1000;
+    jobs_row.cursor = {sent_time_bounds(order.filter, context_.calendar()).first, 0};
+    jobs_row.job_last_message_number = part.newest_message_number;
+    jobs_row.rate_allows_next_message_at_us = context_.now() * 1000;
     if (order.filter.n != 0) {
-        const std::optional<MessageRef> only = blocks_.find(part, order.filter.n);
-        work.cursor = {only ? only->block.sent_at : 0, order.filter.n - 1};
-        work.upto = only ? order.filter.n : 0;
+        const std::optional<MessageRef> only = blocks_.find_message(part, order.filter.n);
+        jobs_row.cursor = {only ? only->block.sent_at : 0, order.filter.n - 1};
+        jobs_row.job_last_message_number = only ? order.filter.n : 0;
         job.total = only ? 1 : 0;
-        blocks_.write();
+        blocks_.write_changes();
     }
-    put_row(context_.kv, key_of(Table::kJobs, part.name), work);
+    put_row(context_.kv, key_of(Table::kJobs, part.name), jobs_row);
     return mq::Fault::kNone;
 }
 
-mq::Fault Jobs::cancel(Part& part, std::uint64_t id) {
-    if (next_due(part) == 0 || (id != 0 && part.work.jobs.back().order.id != id)) {
+mq::Fault Jobs::cancel_job(QueuePart& part, std::uint64_t id) {
+    if (next_due_at(part) == 0 || (id != 0 && part.jobs_row.jobs.back().order.id != id)) {
         return mq::Fault::kNoJob;
     }
-    part.work.jobs.back().state = mq::Job::State::kCancelled;
-    part.work.jobs.back().ended_at = context_.date();
-    put_row(context_.kv, key_of(Table::kJobs, part.name), part.work);
+    part.jobs_row.jobs.back().state = mq::Job::State::kCancelled;
+    part.jobs_row.jobs.back().ended_at = context_.date();
+    put_row(context_.kv, key_of(Table::kJobs, part.name), part.jobs_row);
     return mq::Fault::kNone;
 }
 
-void Jobs::run_due_work(Part& part, std::int64_t& budget) {
-    if (next_due(part) == 0 || next_due(part) > context_.now() || part.has_legacy_items()) {
+void Jobs::run_due_work(QueuePart& part, std::int64_t& budget) {
+    if (next_due_at(part) == 0 || next_due_at(part) > context_.now() || part.has_legacy_items()) {
         return;
     }
-    JobsRow& work = part.work;
-    mq::Job& job = work.jobs.back();
+    QueueJobsRow& jobs_row = part.jobs_row;
+    mq::Job& job = jobs_row.jobs.back();
     job.state = mq::Job::State::kRunning;
-    work.next_at_us = std::max(work.next_at_us,
-                               (context_.now() - std::min(context_.now(), kJobCatchUpMs)) * 1000);
-    const DueList list = job.order.kind == JobKind::kRewind ? DueList::kKept : DueList::kLive;
+    jobs_row.rate_allows_next_message_at_us =
+        std::max(jobs_row.rate_allows_next_message_at_us,
+                 (context_.now() - std::min(context_.now(), kJobCatchUpMs)) * 1000);
+    const DueList list =
+        job.order.kind == JobKind::kRewind ? DueList::kKeptForRewind : DueList::kUnacknowledged;
     const SetMs sent_before = sent_time_bounds(job.order.filter, context_.calendar()).second;
     for (bool goes_on = true; goes_on && budget > 0;) {
-        const auto next =
-            due_lists_.rows_after(part.storage, list, {work.cursor.at, work.cursor.n}, 1);
-        if (next.empty() || work.cursor.n >= work.upto ||
+        const auto next = due_lists_.rows_after(part.storage_id, list,
+                                                {jobs_row.cursor.at, jobs_row.cursor.n}, 1);
+        if (next.empty() || jobs_row.cursor.n >= jobs_row.job_last_message_number ||
             (sent_before != 0 && next.front().at >= sent_before)) {
             if (job.reruns.waiting != 0) {
-                work.next_at_us = (context_.now() + kRerunsWaitMs) * 1000;
+                jobs_row.rate_allows_next_message_at_us = (context_.now() + kRerunsWaitMs) * 1000;
                 break;
             }
             job.state = mq::Job::State::kDone;
             job.ended_at = context_.date();
             break;
         }
-        Block& block = blocks_.at(part, next.front().n);
-        budget -= block.cost();
+        MessageBlock& block = blocks_.block_ending_at(part, next.front().n);
+        budget -= block.scan_cost();
         goes_on = process_block(part, block, job);
-        blocks_.write();
+        blocks_.write_changes();
     }
-    put_row(context_.kv, key_of(Table::kJobs, part.name), work);
+    put_row(context_.kv, key_of(Table::kJobs, part.name), jobs_row);
 }
 
-bool Jobs::process_block(Part& part, Block& block, mq::Job& job) {
-    JobsRow& work = part.work;
+bool Jobs::process_block(QueuePart& part, MessageBlock& block, mq::Job& job) {
+    QueueJobsRow& jobs_row = part.jobs_row;
     const mq::JobOrder& order = job.order;
     const bool rewind = order.kind == JobKind::kRewind;
-    for (std::uint64_t n = std::max(block.first(), work.cursor.n + 1); n <= block.last; ++n) {
+    for (std::uint64_t n = std::max(block.first_number(), jobs_row.cursor.n + 1);
+         n <= block.last_number; ++n) {
         // If the job pauses here, it need not scan the erased rows before this block again.
-        work.cursor = {block.sent_at, n - 1};
-        const MessageRef place{part, block, n - block.first()};
-        const Mark& mark = place.mark();
+        jobs_row.cursor = {block.sent_at, n - 1};
+        const MessageRef ref{part, block, n - block.first_number()};
+        const DeliveryState& delivery = ref.delivery_state();
         // A rewind skips the messages that were acknowledged after it began.
-        const bool counts = n <= work.upto && (rewind ? mark.standing == mq::Standing::kKept &&
-                                                            mark.at <= job.started_at
-                                                      : mark.live());
-        if (counts && matches_filter(order.filter, place, context_.calendar()) &&
-            (!rewind || context_.calendar().date(mark.at) >= order.since)) {
-            if (work.next_at_us / 1000 > context_.now()) {
+        const bool counts = n <= jobs_row.job_last_message_number &&
+                            (rewind ? delivery.standing == mq::Standing::kKept &&
+                                          delivery.leased_or_acknowledged_at <= job.started_at
+                                    : delivery.is_unacknowledged());
+        if (counts && matches_filter(order.filter, ref, context_.calendar()) &&
+            (!rewind ||
+             context_.calendar().date(delivery.leased_or_acknowledged_at) >= order.since)) {
+            if (jobs_row.rate_allows_next_message_at_us / 1000 > context_.now()) {
                 return false;
             }
-            const Handled handled = handle(place, job);
-            if (handled == Handled::kTargetFull) {
+            const MessageOutcome handled = process_message(ref, job);
+            if (handled == MessageOutcome::kTargetFull) {
                 job.state = mq::Job::State::kTargetFull;
-                work.next_at_us = (context_.now() + kJobWaitMs) * 1000;
+                jobs_row.rate_allows_next_message_at_us = (context_.now() + kJobWaitMs) * 1000;
                 return false;
             }
-            ++(handled == Handled::kDone ? job.done : job.skipped);
-            if (order.rate_per_s != 0 && handled == Handled::kDone) {
-                work.next_at_us += 999'999 / order.rate_per_s + 1;
+            ++(handled == MessageOutcome::kDone ? job.done : job.skipped);
+            if (order.rate_per_s != 0 && handled == MessageOutcome::kDone) {
+                jobs_row.rate_allows_next_message_at_us += 999'999 / order.rate_per_s + 1;
             }
         }
         job.seen += static_cast<std::uint64_t>(counts);
-        work.cursor.n = n;
+        jobs_row.cursor.n = n;
     }
     return true;
 }
 
-Jobs::Handled Jobs::handle(const MessageRef& place, mq::Job& job) {
+Jobs::MessageOutcome Jobs::process_message(const MessageRef& ref, mq::Job& job) {
     const mq::JobOrder& order = job.order;
     if (order.kind == JobKind::kRedrive) {
-        return redrive(place, job);
+        return redrive_message(ref, job);
     }
-    const std::uint32_t retention_s = place.part.settings().retention_s;
-    const SetMs sent_at = place.block.sent_at;
+    const std::uint32_t retention_s = ref.part.settings().retention_s;
+    const SetMs sent_at = ref.block.sent_at;
     if (order.kind == JobKind::kDrop) {
-        messages_.end(place, QueueMessages::End::kPurged);
+        queue_messages_.remove_message(ref, QueueMessages::RemovalReason::kPurged);
     } else if (retention_s == 0 ||
                context_.calendar().end_of(sent_at, sent_at + ms_of(retention_s)) > context_.now()) {
-        messages_.rewind(place, order.consumer);
+        queue_messages_.restore_message_for_rewind(ref, order.consumer);
     } else {
-        return Handled::kSkipped;
+        return MessageOutcome::kSkipped;
     }
-    return Handled::kDone;
+    return MessageOutcome::kDone;
 }
 
-bool Jobs::submit_for_rerun(const mq::Message& message, const Part& part, mq::Job& job) {
+bool Jobs::submit_for_rule_rerun(const mq::Message& message, const QueuePart& part, mq::Job& job) {
     Queue& self = outboxes_.open(QueueKind::kSelf, "self");
-    const auto of_redrive = [](const FullTarget& one) { return one.rule.empty(); };
-    if (std::ranges::any_of(context_.shortages.own.targets, of_redrive) ||
+    const auto of_redrive = [](const FullRuleTarget& one) { return one.rule.empty(); };
+    if (std::ranges::any_of(context_.shortages.own_shortage.full_rule_targets, of_redrive) ||
         self.messages >= kOriginalsMax || self.bytes >= kOriginalBytesMax ||
         context_.meta.limits.disk_low) {
         return false;
@@ -214,9 +220,9 @@ bool Jobs::submit_for_rerun(const mq::Message& message, const Part& part, mq::Jo
     return true;
 }
 
-void Jobs::end_rerun(Part* part, const Item& item, std::string_view outputs,
+void Jobs::end_rerun(QueuePart* part, const Item& item, std::string_view outputs,
                      absl::FunctionRef<void()> apply) {
-    const std::span<mq::Job> jobs = part == nullptr ? std::span<mq::Job>() : part->work.jobs;
+    const std::span<mq::Job> jobs = part == nullptr ? std::span<mq::Job>() : part->jobs_row.jobs;
     const auto job =
         std::ranges::find_if(jobs, [&](const mq::Job& one) { return one.order.id == item.lease; });
     if (job == jobs.end()) {
@@ -227,8 +233,8 @@ void Jobs::end_rerun(Part* part, const Item& item, std::string_view outputs,
     const std::vector<SelfItem>& self_items = context_.out->self_items;
     const std::size_t count_before = self_items.size();
     if (tally == &mq::Reruns::filtered && job->order.discards_filtered) {
-        steps::dropped(context_, item.message.body, steps::queue(part->name),
-                       "filtered out, and discarded by a redrive");
+        steps::trace_dropped(context_, item.message.body, steps::queue_copy(part->name),
+                             "filtered out, and discarded by a redrive");
     } else {
         apply();
     }
@@ -237,30 +243,31 @@ void Jobs::end_rerun(Part* part, const Item& item, std::string_view outputs,
     }
     ++(job->reruns.*tally);
     job->reruns.waiting -= job->reruns.waiting == 0 ? 0 : 1;
-    put_row(context_.kv, key_of(Table::kJobs, part->name), part->work);
+    put_row(context_.kv, key_of(Table::kJobs, part->name), part->jobs_row);
 }
 
-void Jobs::apply_split(Part& part) {
-    for (mq::Job& job : part.work.jobs) {
+void Jobs::apply_split(QueuePart& part) {
+    for (mq::Job& job : part.jobs_row.jobs) {
         if (std::exchange(job.reruns.waiting, 0) != 0) {
-            put_row(context_.kv, key_of(Table::kJobs, part.name), part.work);
+            put_row(context_.kv, key_of(Table::kJobs, part.name), part.jobs_row);
         }
     }
 }
 
-Jobs::Handled Jobs::redrive(const MessageRef& place, mq::Job& job) {
+Jobs::MessageOutcome Jobs::redrive_message(const MessageRef& ref, mq::Job& job) {
     const mq::JobOrder& order = job.order;
-    mq::Message message = messages_.read(place).message;
+    mq::Message message = queue_messages_.read_message(ref).message;
     const std::string_view target = order.target.empty() ? message.source : order.target;
-    if (target.empty() || place.mark().standing == mq::Standing::kLeased) {
-        return Handled::kSkipped;
+    if (target.empty() || ref.delivery_state().standing == mq::Standing::kLeased) {
+        return MessageOutcome::kSkipped;
     }
     message.reason = message.source = {};
     message.delay_s = 0;
     if (!message.original.empty() &&
         (target.starts_with(mq::kRuleSource) || target.starts_with(mq::kSinkSource))) {
-        if (!CAUSEWAY_BUG(kRedriveForgetsOriginal) && !submit_for_rerun(message, place.part, job)) {
-            return Handled::kTargetFull;
+        if (!CAUSEWAY_BUG(kRedriveForgetsOriginal) &&
+            !submit_for_rule_rerun(message, ref.part, job)) {
+            return MessageOutcome::kTargetFull;
         }
     } else if (target.starts_with(mq::kSinkSource)) {
         const std::string_view sink = target.substr(mq::kSinkSource.size());
@@ -269,16 +276,16 @@ Jobs::Handled Jobs::redrive(const MessageRef& place, mq::Job& job) {
         item.key = message.key;
         item.from_event = message.from_event;
         if (!outboxes_.has_room(QueueKind::kOutbox, sink, 1, item.bytes())) {
-            return Handled::kTargetFull;
+            return MessageOutcome::kTargetFull;
         }
         outboxes_.put(QueueKind::kOutbox, sink, item, 0);
     } else if (sending_.has_capacity(target, message)) {
-        sending_.put(target, Stored{message}, 0, place.part.settings().holder);
+        sending_.store_or_forward(target, StoredMessage{message}, 0, ref.part.settings().holder);
     } else if (!CAUSEWAY_BUG(kRedriveIntoFull)) {
-        return Handled::kTargetFull;
+        return MessageOutcome::kTargetFull;
     }
-    messages_.end(place, QueueMessages::End::kRedriven);
-    return Handled::kDone;
+    queue_messages_.remove_message(ref, QueueMessages::RemovalReason::kRedriven);
+    return MessageOutcome::kDone;
 }
 
 }  // namespace causeway::state

@@ -1,4 +1,4 @@
-// Redrives, rewinds and purges by filter. A job is part of the state and goes on in steps, so it
+// Runs redrives, rewinds and purges by filter. A job is stored and advances in steps, so it
 // outlives its leader, and no message is moved twice. Apply thread only.
 #pragma once
 
@@ -16,35 +16,36 @@ public:
         : context_(context),
           due_lists_(due_lists),
           blocks_(blocks),
-          messages_(messages),
+          queue_messages_(messages),
           sending_(sending),
           outboxes_(outboxes) {}
 
-    mq::Fault start(Part& part, const mq::JobOrder& order);
-    mq::Fault cancel(Part& part, std::uint64_t id);
+    mq::Fault start_job(QueuePart& part, const mq::JobOrder& order);
+    mq::Fault cancel_job(QueuePart& part, std::uint64_t id);
     // Advances the part's job while `budget` is above 0 and the job's rate allows.
-    void run_due_work(Part& part, std::int64_t& budget);
-    [[nodiscard]] static SetMs next_due(const Part& part);
-    // See OperatorQueues::end_rerun(). `part` is the redriven queue, or null if it is gone.
-    void end_rerun(Part* part, const Item& item, std::string_view outputs,
+    void run_due_work(QueuePart& part, std::int64_t& budget);
+    [[nodiscard]] static SetMs next_due_at(const QueuePart& part);
+    // Counts a rerun's outcome for its job, and calls `apply` unless the job discards the message.
+    // `part` is the redriven queue, or null if it is gone.
+    void end_rerun(QueuePart* part, const Item& item, std::string_view outputs,
                    absl::FunctionRef<void()> apply);
     // At a split, stops jobs from waiting for reruns, which may now be in the other half.
-    void apply_split(Part& part);
+    void apply_split(QueuePart& part);
 
 private:
-    enum class Handled : std::uint8_t { kDone, kSkipped, kTargetFull };
+    enum class MessageOutcome : std::uint8_t { kDone, kSkipped, kTargetFull };
 
     // Returns false if the job has to wait before it can finish the block.
-    bool process_block(Part& part, Block& block, mq::Job& job);
-    Handled handle(const MessageRef& place, mq::Job& job);
-    Handled redrive(const MessageRef& place, mq::Job& job);
+    bool process_block(QueuePart& part, MessageBlock& block, mq::Job& job);
+    MessageOutcome process_message(const MessageRef& ref, mq::Job& job);
+    MessageOutcome redrive_message(const MessageRef& ref, mq::Job& job);
     // Queues the message for the leader to run its rule again. Returns false under backpressure.
-    bool submit_for_rerun(const mq::Message& message, const Part& part, mq::Job& job);
+    bool submit_for_rule_rerun(const mq::Message& message, const QueuePart& part, mq::Job& job);
 
     Context& context_;
     DueLists& due_lists_;
     Blocks& blocks_;
-    QueueMessages& messages_;
+    QueueMessages& queue_messages_;
     Sending& sending_;
     Queues& outboxes_;
 };

@@ -7,15 +7,15 @@ namespace causeway::state {
 
 template struct RowCodec<std::uint64_t>;
 template struct RowCodec<mq::Defined>;
-template struct RowCodec<PartRow>;
-template struct RowCodec<JobsRow>;
-template struct RowCodec<Stored>;
-template struct RowCodec<MarksRow>;
-template struct RowCodec<KeyRow>;
+template struct RowCodec<QueuePartRow>;
+template struct RowCodec<QueueJobsRow>;
+template struct RowCodec<StoredMessage>;
+template struct RowCodec<DeliveryStatesRow>;
+template struct RowCodec<OrderingKeyRow>;
 template struct RowCodec<TransactionRow>;
 template struct RowCodec<DedupEntry>;
-template struct RowCodec<DedupUsage>;
-template struct RowCodec<DedupRange>;
+template struct RowCodec<DedupScopeBytes>;
+template struct RowCodec<DedupArrivalNumbers>;
 template struct RowCodec<TopicRow>;
 template struct RowCodec<TopicCounts>;
 

@@ -1,4 +1,4 @@
-// What a set keeps of its queues, as plain records, and their bytes (fields.h).
+// Declares the records that a set keeps of its queues. fields.h describes their bytes.
 #pragma once
 
 #include <cstdint>
@@ -17,126 +17,131 @@ namespace causeway::state {
 
 constexpr SetMs ms_of(std::uint32_t seconds) { return SetMs{seconds} * 1000; }
 
-// The fields of a queue's Part that change with every message.
-struct PartRow {
+// Holds the fields of a QueuePart that change with every message.
+struct QueuePartRow {
     std::uint64_t id = 0;
-    std::uint64_t storage = 0;  // the id in its messages' keys; a purge takes a new one
-    std::uint64_t tail = 0;     // number of the newest message
-    SetMs timer_at = 0;         // nothing is due before; 0: nothing ever is
+    std::uint64_t storage_id = 0;  // It is part of its messages' row keys. A purge changes it.
+    std::uint64_t newest_message_number = 0;
+    SetMs timer_at = 0;  // Nothing is due before this time; 0: nothing ever is.
     // Messages with numbers between these two may still be stored as items from below level 3.
-    std::uint64_t converted_upto = 0;
-    std::uint64_t legacy_upto = 0;
-    bool home_is_full = false;  // the queue's home set takes nothing more from other sets
+    std::uint64_t last_converted_legacy_number = 0;
+    std::uint64_t last_legacy_item_number = 0;
+    bool home_is_full = false;  // The queue's home set takes nothing more from other sets.
     mq::Counts counts;
-    // `divided` and the next three fields are for a part that has been through a split.
-    bool divided = false;
-    GroupId origin{};              // the set that its uids are made of
-    GroupId rank{};                // mq::View::rank
-    std::uint64_t moved_upto = 0;  // the messages up to this number went to the home
-    // For an ordered queue with a standby: when an app's last send arrived, which set took that
-    // send, and when the last send arrived that a different set took.
-    SetMs sent_at = 0;
-    GroupId sent_by{};
-    SetMs other_set_sent_at = 0;
-    bool parking = false;  // the hub has parked a message here
+    // The next four fields are for a part that has been through a split.
+    bool has_been_split = false;
+    GroupId uid_origin_set{};      // The uids of its messages are made from this set's id.
+    GroupId browse_sort_set_id{};  // Browsing orders the parts of a queue by it.
+    // The messages up to this number went to the home.
+    std::uint64_t last_number_moved_by_split = 0;
+    // The next three fields track apps' sends to an ordered queue that has a standby.
+    SetMs last_send_at = 0;
+    GroupId last_send_accepting_set{};
+    SetMs last_send_via_other_set_at = 0;
+    bool is_parking_queue = false;  // The hub has parked a message here.
 };
 
 // Only the last job can be active, and the rest of the row is about it.
-struct JobsRow {
+struct QueueJobsRow {
     std::vector<mq::Job> jobs;
     mq::Cursor cursor;
-    std::uint64_t upto = 0;
-    std::uint64_t next_at_us = 0;  // set time at which its rate allows the next message
+    std::uint64_t job_last_message_number = 0;
+    std::uint64_t rate_allows_next_message_at_us = 0;
 };
 
-// A set's part of a queue.
-struct Part : PartRow {
+// Holds one set's part of a queue.
+struct QueuePart : QueuePartRow {
     std::string name;
     mq::Defined definition;
-    JobsRow work;
-    // The messages of the current entry that are in no block yet.
-    std::string staged;
-    std::uint32_t staged_count = 0;
+    QueueJobsRow jobs_row;
+    // These three describe the current entry's messages that are in no block yet.
+    std::string staged_block_row;
+    std::uint32_t staged_message_count = 0;
     std::uint64_t staged_bytes = 0;
-    bool dirty = false;
-    bool touched = false;            // changed by the current entry
-    Account* account = nullptr;      // the ledger account of its tenant
-    std::uint64_t ledger_bytes = 0;  // its bytes in the ledger
+    bool needs_flush = false;
+    bool changed_in_entry = false;
+    TenantAccount* account = nullptr;  // the ledger account of its tenant
+    std::uint64_t ledger_bytes = 0;    // The ledger counts this many bytes for it.
 
     [[nodiscard]] const mq::Settings& settings() const { return definition.settings; }
-    [[nodiscard]] std::uint64_t held_bytes() const {
+    [[nodiscard]] std::uint64_t occupied_bytes() const {
         return counts.bytes + counts.kept_bytes + counts.prepared_bytes;
     }
-    [[nodiscard]] bool has_legacy_items() const { return converted_upto < legacy_upto; }
-    [[nodiscard]] bool has_moved(std::uint64_t n) const { return n != 0 && n <= moved_upto; }
+    [[nodiscard]] bool has_legacy_items() const {
+        return last_converted_legacy_number < last_legacy_item_number;
+    }
+    [[nodiscard]] bool was_moved_by_split(std::uint64_t number) const {
+        return number != 0 && number <= last_number_moved_by_split;
+    }
     // The part got its id at the split. Since then both halves have given the same lease numbers,
     // so a later lease could match a message in the home set that it was never given for.
-    [[nodiscard]] bool has_moved(const mq::Receipt& receipt) const {
-        return has_moved(receipt.n) && receipt.lease < id;
+    [[nodiscard]] bool was_moved_by_split(const mq::Receipt& receipt) const {
+        return was_moved_by_split(receipt.n) && receipt.lease < id;
     }
 };
 
-// A message as its block has it. It never changes.
-struct Stored {
+// Holds a message as its block stores it. It never changes.
+struct StoredMessage {
     mq::Message message;
-    std::uint64_t body_id = 0;  // not 0: the body is shared; `message` has at most its trace mark
-    std::uint64_t body_bytes = 0;
+    std::uint64_t shared_body_id = 0;  // If it is not 0, `message` has no body but a trace mark.
+    std::uint64_t shared_body_bytes = 0;
 
-    [[nodiscard]] std::uint64_t bytes() const { return message.bytes() + body_bytes; }
+    [[nodiscard]] std::uint64_t bytes() const { return message.bytes() + shared_body_bytes; }
 };
 
-// The delivery state of one message.
-struct Mark {
+struct DeliveryState {
     mq::Standing standing{};
-    bool keyed = false;
-    bool reserved = false;  // only `consumer` may receive the message
-    bool has_attempts = false;
-    bool ahead = false;  // the message is KeyRow::ahead, so only a receive of runs gets it
+    bool is_ordered_by_key = false;
+    bool is_reserved_for_consumer = false;  // Only `consumer` may receive the message.
+    bool has_attempt_history = false;
+    // Later messages of its key are leased, so only an mq::Receive with `runs` gets it.
+    bool is_ahead_of_leased_followers = false;
     std::uint32_t receive_count = 0;
-    std::uint64_t lease = 0;  // the number of the latest lease
-    SetMs at = 0;             // when the latest lease began, or the message was acknowledged
-    SetMs until = 0;          // the end of the lease, of the delay, or of being kept
+    std::uint64_t lease_number = 0;
+    SetMs leased_or_acknowledged_at = 0;
+    SetMs lease_delay_or_keep_ends_at = 0;
     SetMs first_received_at = 0;
     std::string consumer;
 
-    [[nodiscard]] bool live() const { return standing < mq::Standing::kKept; }
-    friend bool operator==(const Mark&, const Mark&) = default;
+    [[nodiscard]] bool is_unacknowledged() const { return standing < mq::Standing::kKept; }
+    friend bool operator==(const DeliveryState&, const DeliveryState&) = default;
 };
 
-// A block has no MarksRow until one of its marks differs from that of a new message.
-struct MarksRow {
-    std::vector<Mark> marks;
+// A block has no such row while all its messages are in the state of a new message.
+struct DeliveryStatesRow {
+    std::vector<DeliveryState> delivery_states;
 };
 
 // Tracks the messages of one key in an ordered queue.
-struct KeyRow {
-    std::uint64_t out = 0;  // messages ready, leased or delayed; more than one only in a run
-    std::uint64_t behind = 0;
-    std::uint64_t from = 0;  // no message that `behind` counts has a lower number
-    // From level 12 on: the messages that are out as later ones of a run, ascending.
-    // All are leased. At most one other message is out, and it is older.
-    std::vector<std::uint64_t> followers{};
-    std::uint64_t ahead = 0;  // the one older message, if it came out while there were followers
+struct OrderingKeyRow {
+    std::uint64_t unblocked_message_count = 0;  // It counts ready, leased and delayed messages.
+    std::uint64_t blocked_message_count = 0;
+    std::uint64_t first_blocked_number = 0;  // No blocked message has a lower number.
+    // From level 12 on, one receive may lease several messages of a key, and all but the first are
+    // *followers*. They ascend here. At most one other message is unblocked, and it is older.
+    std::vector<std::uint64_t> leased_follower_numbers{};
+    // That older one, if it was unblocked after them, or 0.
+    std::uint64_t message_ahead_of_followers = 0;
 };
 
 struct TransactionRow {
     mq::Transaction transaction;
-    std::uint64_t content = 0;  // hash of its payloads and keys
+    std::uint64_t content_hash = 0;  // It covers the payloads and keys.
 };
 
 struct DedupEntry {
-    SetMs until = 0;
-    std::uint64_t n = 0;
+    SetMs expires_at = 0;
+    std::uint64_t message_number = 0;
     std::uint64_t uid = 0;
 };
 // Counts the bytes of the deduplication ids of one queue or topic.
-struct DedupUsage {
+struct DedupScopeBytes {
     std::string ledger_key;  // TENANT/NAME
     std::uint64_t bytes = 0;
 };
-struct DedupRange {
-    std::uint64_t first = 0;
-    std::uint64_t end = 0;
+struct DedupArrivalNumbers {
+    std::uint64_t first_number = 0;
+    std::uint64_t end_number = 0;
     SetMs timer_at = 0;
 };
 
@@ -148,8 +153,8 @@ struct TopicRow {
 struct TopicCounts {
     std::uint64_t id = 0;
     std::uint64_t published = 0;
-    std::uint64_t unmatched = 0;
-    std::uint64_t copies = 0;
+    std::uint64_t published_without_match = 0;
+    std::uint64_t queued_copies = 0;
 };
 
 }  // namespace causeway::state

@@ -15,33 +15,34 @@ constexpr std::size_t kSharedFailureBytesMin = 1'024;
 // After the limit was lowered, one entry evicts at most this much more than it has parked.
 constexpr std::uint64_t kEvictedBeyondBytes = 1U << 20;
 
-std::uint64_t share_bytes(const Part& part) {
-    return part.counts.bytes + kParkedOverheadBytes * part.counts.messages;
+std::uint64_t share_bytes(const QueuePart& part) {
+    return part.counts.bytes + kParkedMessageOverheadBytes * part.counts.messages;
 }
 
 }  // namespace
 
-ParkingUse parking_use(QueueParts& parts) {
-    ParkingUse use;
-    for (auto at = parts.all().lower_bound(kParkedPrefix);
-         at != parts.all().end() && at->first.starts_with(kParkedPrefix); ++at) {
-        if (Part& part = at->second; part.parking && part.counts.messages != 0) {
+ParkingDiskUsage parking_disk_usage(QueueParts& parts) {
+    ParkingDiskUsage use;
+    for (auto at = parts.by_name().lower_bound(kParkedPrefix);
+         at != parts.by_name().end() && at->first.starts_with(kParkedPrefix); ++at) {
+        if (QueuePart& part = at->second; part.is_parking_queue && part.counts.messages != 0) {
             use.bytes += share_bytes(part);
-            if (use.largest == nullptr || share_bytes(part) > share_bytes(*use.largest)) {
-                use.largest = &part;
+            if (use.largest_queue == nullptr ||
+                share_bytes(part) > share_bytes(*use.largest_queue)) {
+                use.largest_queue = &part;
             }
         }
     }
     return use;
 }
 
-void Parking::park(std::string_view sink, const Item& item, std::string_view reason) {
+void Parking::park_sink_delivery(std::string_view sink, const Item& item, std::string_view reason) {
     const std::string source = std::string(mq::kSinkSource).append(sink);
-    Stored stored{message_of(item)};
+    StoredMessage stored{queue_message_of(item)};
     stored.message.source = source;
     stored.message.reason = reason;
-    messages_.park(parking_queue("sink", sink), stored);
-    blocks_.write();
+    queue_messages_.park_message(parking_queue("sink", sink), stored);
+    blocks_.write_changes();
 }
 
 void Parking::park_failures(std::string_view outputs, const ItemMessage& message) {
@@ -63,7 +64,7 @@ void Parking::park_failures(std::string_view outputs, const ItemMessage& message
     for (const RouteOutput& failure : failures) {
         const ItemMessage& on = failed_on[failure.delay_s];
         const std::string source = std::string(mq::kRuleSource).append(failure.target);
-        Stored stored;
+        StoredMessage stored;
         mq::Message& parked = stored.message;
         parked.body = failure.body.empty() ? on.body : failure.body;
         parked.topic = on.topic;
@@ -75,35 +76,38 @@ void Parking::park_failures(std::string_view outputs, const ItemMessage& message
         if (const std::uint64_t sharing = users[failure.delay_s];
             failure.body.empty() && sharing > 1 && on.body.size() >= kSharedFailureBytesMin) {
             std::uint64_t& id = body_ids[failure.delay_s];
-            stored.body_id = id = id != 0 ? id : blocks_.share_body(on.body, sharing);
+            stored.shared_body_id = id = id != 0 ? id : blocks_.store_shared_body(on.body, sharing);
             parked.body = on.body.substr(0, is_marked(on.body) ? kMarkBytes + 1 : 0);
-            stored.body_bytes = on.body.size() - parked.body.size();
+            stored.shared_body_bytes = on.body.size() - parked.body.size();
         }
-        messages_.park(parking_queue("rule", failure.target), stored);
+        queue_messages_.park_message(parking_queue("rule", failure.target), stored);
     }
-    blocks_.write();
+    blocks_.write_changes();
 }
 
 void Parking::end_entry() {
-    const std::uint64_t parked = messages_.take_parked_bytes();
+    const std::uint64_t parked = queue_messages_.take_newly_parked_bytes();
     if (parked == 0 || !context_.parks()) {
         return;
     }
     const std::uint64_t bytes_max = context_.meta.limits.parked_bytes_max;
-    ParkingUse use = parking_use(parts_);
+    ParkingDiskUsage use = parking_disk_usage(queue_parts_);
     const std::uint64_t goal =
         std::max(bytes_max, use.bytes - std::min(use.bytes, parked + kEvictedBeyondBytes));
-    for (; use.bytes > goal; use = parking_use(parts_)) {
-        Part& part = *use.largest;
+    for (; use.bytes > goal; use = parking_disk_usage(queue_parts_)) {
+        QueuePart& part = *use.largest_queue;
         const std::uint64_t others = use.bytes - share_bytes(part);
-        Block& oldest = blocks_.at(part, due_lists_.first(part.storage, DueList::kLive).n);
-        for (std::size_t i = 0; i < oldest.size() && others + share_bytes(part) > goal; ++i) {
-            if (oldest.marks[i].live()) {
-                messages_.end({part, oldest, i}, QueueMessages::End::kPurged);
+        MessageBlock& oldest = blocks_.block_ending_at(
+            part, due_lists_.first_row(part.storage_id, DueList::kUnacknowledged).n);
+        for (std::size_t i = 0; i < oldest.message_count() && others + share_bytes(part) > goal;
+             ++i) {
+            if (oldest.delivery_states[i].is_unacknowledged()) {
+                queue_messages_.remove_message({part, oldest, i},
+                                               QueueMessages::RemovalReason::kPurged);
                 context_.lose(Loss::kParkingFull, part.name);
             }
         }
-        blocks_.write();
+        blocks_.write_changes();
     }
 }
 

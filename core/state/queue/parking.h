@@ -1,4 +1,4 @@
-// The parking queues of a set: what enters them, and what is dropped when their share of the disk
+// Fills the parking queues of a set, and drops their oldest messages when their share of the disk
 // is full (docs/decisions/0066-parking.md). Apply thread only.
 #pragma once
 
@@ -9,24 +9,24 @@
 
 namespace causeway::state {
 
-struct ParkingUse {
+struct ParkingDiskUsage {
     std::uint64_t bytes = 0;  // the size of all parking queues, with overhead
-    Part* largest = nullptr;
+    QueuePart* largest_queue = nullptr;
 };
-[[nodiscard]] ParkingUse parking_use(QueueParts& parts);
+[[nodiscard]] ParkingDiskUsage parking_disk_usage(QueueParts& parts);
 
 class Parking {
 public:
     Parking(Context& context, QueueParts& parts, DueLists& due_lists, Blocks& blocks,
             QueueMessages& messages)
         : context_(context),
-          parts_(parts),
+          queue_parts_(parts),
           due_lists_(due_lists),
           blocks_(blocks),
-          messages_(messages) {}
+          queue_messages_(messages) {}
 
-    // See OperatorQueues::park() and OperatorQueues::park_failures().
-    void park(std::string_view sink, const Item& item, std::string_view reason);
+    // These park a delivery that a sink has given up, and the messages on which rules have failed.
+    void park_sink_delivery(std::string_view sink, const Item& item, std::string_view reason);
     void park_failures(std::string_view outputs, const ItemMessage& message);
 
     // Drops the oldest messages of the largest parking queue while parking exceeds its share.
@@ -35,10 +35,10 @@ public:
 
 private:
     Context& context_;
-    QueueParts& parts_;
+    QueueParts& queue_parts_;
     DueLists& due_lists_;
     Blocks& blocks_;
-    QueueMessages& messages_;
+    QueueMessages& queue_messages_;
 };
 
 }  // namespace causeway::state

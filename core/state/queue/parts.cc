@@ -16,14 +16,15 @@ bool QueueParts::load() {
                              return ok;
                          });
     };
-    each(Table::kPart, [](auto row, Part& part) { return read_row<PartRow>(row, part); });
-    each(Table::kDefinition, [](auto row, Part& part) { return read_row(row, part.definition); });
-    each(Table::kJobs, [](auto row, Part& part) { return read_row(row, part.work); });
+    each(Table::kPart, [](auto row, QueuePart& part) { return read_row<QueuePartRow>(row, part); });
+    each(Table::kDefinition,
+         [](auto row, QueuePart& part) { return read_row(row, part.definition); });
+    each(Table::kJobs, [](auto row, QueuePart& part) { return read_row(row, part.jobs_row); });
     for (auto& [name, part] : by_name_) {
         part.name = name;
         ok = ok && part.id != 0;
         if (part.timer_at != 0) {
-            timers_[{part.timer_at, part.id}] = &part;
+            parts_by_timer_[{part.timer_at, part.id}] = &part;
         }
     }
     return ok;
@@ -35,65 +36,68 @@ void QueueParts::add_all_to_ledger() {
     }
 }
 
-void QueueParts::add_to_ledger(Part& part) {
+void QueueParts::add_to_ledger(QueuePart& part) {
     remove_from_ledger(part);
-    part.account = &context_.ledger.open(part.settings().holder);
-    context_.ledger.enter(*part.account, Budget::kQueues, {0, 1});
-    set_ledger_bytes(part, part.held_bytes());
+    part.account = &context_.ledger.open_account(part.settings().holder);
+    context_.ledger.record_change(*part.account, Budget::kQueues, {0, 1});
+    set_ledger_bytes(part, part.occupied_bytes());
 }
 
-void QueueParts::remove_from_ledger(Part& part) {
+void QueueParts::remove_from_ledger(QueuePart& part) {
     if (part.account != nullptr) {
         set_ledger_bytes(part, 0);
-        context_.ledger.enter(*std::exchange(part.account, nullptr), Budget::kQueues, {1, 0});
+        context_.ledger.record_change(*std::exchange(part.account, nullptr), Budget::kQueues,
+                                      {1, 0});
     }
 }
 
-void QueueParts::set_ledger_bytes(Part& part, std::uint64_t bytes) {
+void QueueParts::set_ledger_bytes(QueuePart& part, std::uint64_t bytes) {
     if (bytes != part.ledger_bytes) {
-        context_.ledger.enter(*part.account, Budget::kQueueBytes, part.name,
-                              {std::exchange(part.ledger_bytes, bytes), bytes});
+        context_.ledger.record_change(*part.account, Budget::kQueueBytes, part.name,
+                                      {std::exchange(part.ledger_bytes, bytes), bytes});
     }
 }
 
 void QueueParts::end_entry() {
-    for (Part* part : touched_) {
-        part->touched = false;
-        set_ledger_bytes(*part, part->held_bytes());
+    for (QueuePart* part : parts_changed_in_entry_) {
+        part->changed_in_entry = false;
+        set_ledger_bytes(*part, part->occupied_bytes());
     }
-    touched_.clear();
+    parts_changed_in_entry_.clear();
 }
 
-bool QueueParts::has_capacity(std::string_view tenant) const {
-    return admits(context_, claim_of(context_, Budget::kQueues, tenant), 1);
+bool QueueParts::may_create_queue(std::string_view tenant) const {
+    return is_within_share_and_quota(context_, claim_of(context_, Budget::kQueues, tenant), 1);
 }
 
-std::uint64_t QueueParts::capacity_of(const Part& part) const {
+std::uint64_t QueueParts::bytes_left_in_tenant_budget(const QueuePart& part) const {
     constexpr Budget kBudget = Budget::kQueueBytes;
     if (context_.meta.limits.queues_bytes_max == kNoLimit &&
-        (*part.account)[kBudget].max == kNoLimit) {
+        (*part.account)[kBudget].tenant_quota == kNoLimit) {
         return kNoLimit;
     }
     const std::uint64_t with_entered =
-        part.ledger_bytes + room_for(context_, {kBudget, context_.ledger.entered(kBudget),
-                                                *part.account, part.ledger_bytes});
-    return with_entered - std::min(with_entered, part.held_bytes());
+        part.ledger_bytes +
+        capacity_left_for(context_, {kBudget, context_.ledger.total_usage(kBudget), *part.account,
+                                     part.ledger_bytes});
+    return with_entered - std::min(with_entered, part.occupied_bytes());
 }
 
-std::uint64_t QueueParts::capacity_of_new_queue() const {
+std::uint64_t QueueParts::free_bytes_of_new_queue() const {
     return context_.below_level_22()
                ? kNoLimit
-               : room_for(context_, claim_of(context_, Budget::kQueueBytes, {}));
+               : capacity_left_for(context_, claim_of(context_, Budget::kQueueBytes, {}));
 }
 
-// The largest queue holds at least the average, so a full pool always has one to name.
-std::uint64_t QueueParts::shared_full_percent(const Part& part) const {
-    const std::uint64_t capacity = capacity_of(part);
+// The largest queue holds at least the average, so some queue is always reported when the budget is
+// full.
+std::uint64_t QueueParts::budget_full_percent(const QueuePart& part) const {
+    const std::uint64_t capacity = bytes_left_in_tenant_budget(part);
     if (capacity == kNoLimit) {
         return 0;
     }
-    const std::uint64_t total = context_.ledger.entered(Budget::kQueueBytes);
-    const std::uint64_t held = part.held_bytes();
+    const std::uint64_t total = context_.ledger.total_usage(Budget::kQueueBytes);
+    const std::uint64_t held = part.occupied_bytes();
     return std::max(percent_full(held, held + capacity),
                     held >= total / by_name_.size()
                         ? percent_full(total, context_.meta.limits.queues_bytes_max)
@@ -101,26 +105,26 @@ std::uint64_t QueueParts::shared_full_percent(const Part& part) const {
 }
 
 void QueueParts::flush() {
-    for (Part* part : dirty_) {
-        put_row<PartRow>(context_.kv, key_of(Table::kPart, part->name), *part);
-        part->dirty = false;
+    for (QueuePart* part : parts_to_flush_) {
+        put_row<QueuePartRow>(context_.kv, key_of(Table::kPart, part->name), *part);
+        part->needs_flush = false;
     }
-    dirty_.clear();
+    parts_to_flush_.clear();
 }
 
-Part* QueueParts::find(std::string_view name) {
+QueuePart* QueueParts::find_part(std::string_view name) {
     const auto found = by_name_.find(name);
     return found == by_name_.end() ? nullptr : &found->second;
 }
 
-Part& QueueParts::open(std::string_view name, std::string_view tenant) {
-    if (Part* found = find(name)) {
+QueuePart& QueueParts::find_or_create_part(std::string_view name, std::string_view tenant) {
+    if (QueuePart* found = find_part(name)) {
         return *found;
     }
-    Part& part = by_name_[std::string(name)];
+    QueuePart& part = by_name_[std::string(name)];
     part.name = name;
     part.id = context_.meta.next_id++;
-    part.storage = context_.meta.next_id++;
+    part.storage_id = context_.meta.next_id++;
     part.definition.revision = {0, context_.date(), context_.date()};
     part.definition.settings.holder = context_.holder_of(tenant);
     add_to_ledger(part);
@@ -130,57 +134,57 @@ Part& QueueParts::open(std::string_view name, std::string_view tenant) {
     return part;
 }
 
-void QueueParts::erase(Part& part) {
+void QueueParts::erase_part(QueuePart& part) {
     remove_from_ledger(part);
-    std::erase(touched_, &part);
-    std::erase(dirty_, &part);
-    timers_.erase({part.timer_at, part.id});
+    std::erase(parts_changed_in_entry_, &part);
+    std::erase(parts_to_flush_, &part);
+    parts_by_timer_.erase({part.timer_at, part.id});
     for (const Table table : {Table::kPart, Table::kDefinition, Table::kJobs}) {
         context_.kv.erase(key_of(table, part.name));
     }
     by_name_.erase(by_name_.find(part.name));
 }
 
-void QueueParts::reset_part(Part& part) {
-    timers_.erase({part.timer_at, part.id});
-    PartRow row;
+void QueueParts::reset_part_to_empty(QueuePart& part) {
+    parts_by_timer_.erase({part.timer_at, part.id});
+    QueuePartRow row;
     row.id = context_.meta.next_id++;
-    row.storage = context_.meta.next_id++;
-    row.tail = part.tail;
+    row.storage_id = context_.meta.next_id++;
+    row.newest_message_number = part.newest_message_number;
     row.home_is_full = part.home_is_full;
-    static_cast<PartRow&>(part) = row;
-    if (!std::exchange(part.work, {}).jobs.empty()) {
+    static_cast<QueuePartRow&>(part) = row;
+    if (!std::exchange(part.jobs_row, {}).jobs.empty()) {
         context_.kv.erase(key_of(Table::kJobs, part.name));
     }
     mark_dirty(part);
 }
 
-void QueueParts::mark_dirty(Part& part) {
-    if (!part.touched) {
-        part.touched = true;
-        touched_.push_back(&part);
+void QueueParts::mark_dirty(QueuePart& part) {
+    if (!part.changed_in_entry) {
+        part.changed_in_entry = true;
+        parts_changed_in_entry_.push_back(&part);
     }
-    if (!part.dirty) {
-        part.dirty = true;
-        dirty_.push_back(&part);
+    if (!part.needs_flush) {
+        part.needs_flush = true;
+        parts_to_flush_.push_back(&part);
     }
 }
 
-void QueueParts::wake_at(Part& part, SetMs at) {
+void QueueParts::schedule_step_at(QueuePart& part, SetMs at) {
     if (earlier(part.timer_at, at) != part.timer_at) {
-        timers_.erase({part.timer_at, part.id});
+        parts_by_timer_.erase({part.timer_at, part.id});
         part.timer_at = at;
-        timers_[{at, part.id}] = &part;
+        parts_by_timer_[{at, part.id}] = &part;
         mark_dirty(part);
     }
 }
 
-Part* QueueParts::take_due() {
-    if (timers_.empty() || next_timer() > context_.now()) {
+QueuePart* QueueParts::take_part_with_expired_timer() {
+    if (parts_by_timer_.empty() || next_timer() > context_.now()) {
         return nullptr;
     }
-    Part* part = timers_.begin()->second;
-    timers_.erase(timers_.begin());
+    QueuePart* part = parts_by_timer_.begin()->second;
+    parts_by_timer_.erase(parts_by_timer_.begin());
     part->timer_at = 0;
     mark_dirty(*part);
     return part;

@@ -1,4 +1,4 @@
-// The set's parts of queues by name, and when each has something due. Apply thread only.
+// Holds the set's parts of queues by name, and their timers. Apply thread only.
 #pragma once
 
 #include <functional>
@@ -17,7 +17,7 @@ namespace causeway::state {
 
 class QueueParts {
 public:
-    using ByName = std::map<std::string, Part, std::less<>>;
+    using ByName = std::map<std::string, QueuePart, std::less<>>;
 
     explicit QueueParts(Context& context) : context_(context) {}
     // Returns false if a row is damaged.
@@ -28,45 +28,44 @@ public:
     void end_entry();
     void flush();
 
-    [[nodiscard]] Part* find(std::string_view name);
+    [[nodiscard]] QueuePart* find_part(std::string_view name);
     // Returns the part, and creates it for this tenant if there is none.
-    Part& open(std::string_view name, std::string_view tenant = {});
-    // Returns whether an app may create another queue.
-    [[nodiscard]] bool has_capacity(std::string_view tenant = {}) const;
+    QueuePart& find_or_create_part(std::string_view name, std::string_view tenant = {});
+    [[nodiscard]] bool may_create_queue(std::string_view tenant = {}) const;
     // Returns how many more bytes the tenant's share and quota allow the part.
-    [[nodiscard]] std::uint64_t capacity_of(const Part& part) const;
+    [[nodiscard]] std::uint64_t bytes_left_in_tenant_budget(const QueuePart& part) const;
     // Returns how many bytes a queue may hold that does not exist yet.
-    [[nodiscard]] std::uint64_t capacity_of_new_queue() const;
+    [[nodiscard]] std::uint64_t free_bytes_of_new_queue() const;
     // Returns how full the set's or the tenant's budget for queues is. The result is 0 for a part
     // that holds little of that budget.
-    [[nodiscard]] std::uint64_t shared_full_percent(const Part& part) const;
+    [[nodiscard]] std::uint64_t budget_full_percent(const QueuePart& part) const;
     // Charges the part to the tenant that its definition names.
-    void add_to_ledger(Part& part);
+    void add_to_ledger(QueuePart& part);
     // Erases only the part's own rows. The Trash erases those of its messages.
-    void erase(Part& part);
+    void erase_part(QueuePart& part);
     // Gives the part new ids, and clears its counts and jobs. Definition, tail and fullness stay.
-    void reset_part(Part& part);
-    [[nodiscard]] ByName& all() { return by_name_; }
+    void reset_part_to_empty(QueuePart& part);
+    [[nodiscard]] ByName& by_name() { return by_name_; }
 
-    // Makes the next flush() write the PartRow.
-    void mark_dirty(Part& part);
+    // Makes the next flush() write the QueuePartRow.
+    void mark_dirty(QueuePart& part);
     // Makes a step visit the part no later than `at`. The time 0 has no effect.
-    void wake_at(Part& part, SetMs at);
+    void schedule_step_at(QueuePart& part, SetMs at);
     // Clears the timer of the part that is due longest, and returns it; null if none is due.
-    Part* take_due();
+    QueuePart* take_part_with_expired_timer();
     [[nodiscard]] SetMs next_timer() const {
-        return timers_.empty() ? 0 : timers_.begin()->first.first;
+        return parts_by_timer_.empty() ? 0 : parts_by_timer_.begin()->first.first;
     }
 
 private:
-    void set_ledger_bytes(Part& part, std::uint64_t bytes);
-    void remove_from_ledger(Part& part);
+    void set_ledger_bytes(QueuePart& part, std::uint64_t bytes);
+    void remove_from_ledger(QueuePart& part);
 
     Context& context_;
     ByName by_name_;
-    absl::btree_map<std::pair<SetMs, std::uint64_t>, Part*> timers_;
-    std::vector<Part*> dirty_;
-    std::vector<Part*> touched_;
+    absl::btree_map<std::pair<SetMs, std::uint64_t>, QueuePart*> parts_by_timer_;
+    std::vector<QueuePart*> parts_to_flush_;
+    std::vector<QueuePart*> parts_changed_in_entry_;
 };
 
 }  // namespace causeway::state

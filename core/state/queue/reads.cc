@@ -15,13 +15,13 @@ namespace {
 using QueryKind = mq::Query::Kind;
 
 constexpr std::size_t kViewBytes = 512U << 10;  // a page ends once it has this size
-constexpr std::int64_t kBrowseBudget = 8192;    // in Block::cost()
+constexpr std::int64_t kBrowseBudget = 8192;    // in MessageBlock::scan_cost()
 
-mq::QueueView view_of(const Part& part) {
+mq::QueueView view_of(const QueuePart& part) {
     return {part.name, part.definition.revision, part.settings(), part.counts, 0, {}};
 }
 
-bool is_listed(const Part& part, const mq::Query& query) {
+bool is_listed(const QueuePart& part, const mq::Query& query) {
     switch (query.kind) {
         case QueryKind::kCalledQueues:
             return part.settings().called;
@@ -65,9 +65,9 @@ std::vector<std::string> spellings_of(const QueueParts::ByName& all, std::string
 
 }  // namespace
 
-mq::View QueueReads::read(const mq::Query& query, const Calendar& calendar) {
+mq::View QueueReads::answer_query(const mq::Query& query, const Calendar& calendar) {
     mq::View view;
-    Part* part = parts_.find(query.name);
+    QueuePart* part = queue_parts_.find_part(query.name);
     if (query.kind > QueryKind::kOlderMessages) {
         view.fault = mq::Fault::kInvalid;
     } else if (query.kind == QueryKind::kTopic || query.kind == QueryKind::kTopics) {
@@ -78,23 +78,24 @@ mq::View QueueReads::read(const mq::Query& query, const Calendar& calendar) {
         view.fault = mq::Fault::kNotFound;
     } else if (query.kind == QueryKind::kQueue) {
         mq::QueueView& queue = view.queues.emplace_back(view_of(*part));
-        queue.oldest_sent_at = calendar.date(due_lists_.first(part->storage, DueList::kLive).at);
-        queue.jobs = part->work.jobs;
+        queue.oldest_sent_at =
+            calendar.date(due_lists_.first_row(part->storage_id, DueList::kUnacknowledged).at);
+        queue.jobs = part->jobs_row.jobs;
         for (mq::Job& job : queue.jobs) {
             job.started_at = calendar.date(job.started_at);
         }
     } else if (query.kind == QueryKind::kTransaction) {
-        transactions_.find(*part, query.after, view);
+        transactions_.view_transaction(*part, query.after, view);
     } else if (query.kind == QueryKind::kTransactions) {
-        transactions_.list(*part, query, view);
-    } else if (part->has_moved(query.filter.n)) {
+        transactions_.list_transactions(*part, query, view);
+    } else if (part->was_moved_by_split(query.filter.n)) {
         view.fault = mq::Fault::kMoved;
     } else if (part->has_legacy_items()) {
         view.fault = mq::Fault::kUpgrading;
     } else {
-        query.kind == QueryKind::kOlderMessages ? count_older(*part, query, calendar, view)
-                                                : browse(*part, query, calendar, view);
-        blocks_.write();  // writes nothing, but trims the block cache
+        query.kind == QueryKind::kOlderMessages ? count_older_messages(*part, query, calendar, view)
+                                                : browse_messages(*part, query, calendar, view);
+        blocks_.write_changes();  // writes nothing, but trims the block cache
     }
     return view;
 }
@@ -103,7 +104,7 @@ void QueueReads::list_queues(const mq::Query& query, mq::View& view) {
     const std::string_view prefix =
         query.kind <= QueryKind::kCalledQueues ? query.name : std::string_view();
     std::size_t bytes = 0;
-    const auto add = [&](Part& part) {
+    const auto add = [&](QueuePart& part) {
         if (!is_listed(part, query)) {
             return;
         }
@@ -113,15 +114,15 @@ void QueueReads::list_queues(const mq::Query& query, mq::View& view) {
         }
     };
     if (query.kind == QueryKind::kAlikeQueues) {
-        for (const std::string& name : spellings_of(parts_.all(), query.name)) {
+        for (const std::string& name : spellings_of(queue_parts_.by_name(), query.name)) {
             if (name > query.after) {
-                add(*parts_.find(name));
+                add(*queue_parts_.find_part(name));
             }
         }
         return;
     }
-    for (auto at = first_of_page(parts_.all(), prefix, query.after);
-         at != parts_.all().end() && at->first.starts_with(prefix) && !view.more; ++at) {
+    for (auto at = first_of_page(queue_parts_.by_name(), prefix, query.after);
+         at != queue_parts_.by_name().end() && at->first.starts_with(prefix) && !view.more; ++at) {
         add(at->second);
     }
 }
@@ -129,8 +130,8 @@ void QueueReads::list_queues(const mq::Query& query, mq::View& view) {
 void QueueReads::list_topics(const mq::Query& query, mq::View& view) const {
     const bool one = query.kind == QueryKind::kTopic;
     std::string encoded;
-    for (auto at = first_of_page(topics_.all(), query.name, query.after);
-         at != topics_.all().end() &&
+    for (auto at = first_of_page(topics_.by_name(), query.name, query.after);
+         at != topics_.by_name().end() &&
          (one ? at->first == query.name : at->first.starts_with(query.name));
          ++at) {
         if (page_is_full(view.topics.size(), encoded.size(), query)) {
@@ -139,7 +140,7 @@ void QueueReads::list_topics(const mq::Query& query, mq::View& view) const {
         }
         const Topics::Topic& topic = at->second;
         view.topics.push_back({at->first, topic.revision, topic.settings, topic.counts.published,
-                               topic.counts.unmatched, topic.counts.copies});
+                               topic.counts.published_without_match, topic.counts.queued_copies});
         RowCodec<TopicRow>::write(topic, encoded);
     }
     if (one && view.topics.empty()) {
@@ -147,29 +148,29 @@ void QueueReads::list_topics(const mq::Query& query, mq::View& view) const {
     }
 }
 
-bool QueueReads::show(const MessageRef& place, const mq::Query& query, const Calendar& calendar,
-                      mq::View& view) {
+bool QueueReads::add_message_to_view(const MessageRef& ref, const mq::Query& query,
+                                     const Calendar& calendar, mq::View& view) {
     const bool asked = query.kind == QueryKind::kMessages
-                           ? place.mark().live()
-                           : place.mark().standing == mq::Standing::kKept;
-    if (!asked || !matches_filter(query.filter, place, calendar)) {
+                           ? ref.delivery_state().is_unacknowledged()
+                           : ref.delivery_state().standing == mq::Standing::kKept;
+    if (!asked || !matches_filter(query.filter, ref, calendar)) {
         return false;
     }
-    mq::Held held = messages_.read(place);
+    mq::Held held = queue_messages_.read_message(ref);
     held.lease = 0;
     mq::append(held, view.messages);
     if (!calendar.changes.empty()) {
-        view.set_times.push_back(place.block.sent_at);
+        view.set_times.push_back(ref.block.sent_at);
     }
     return true;
 }
 
-void QueueReads::count_older(Part& part, const mq::Query& query, const Calendar& calendar,
-                             mq::View& view) {
+void QueueReads::count_older_messages(QueuePart& part, const mq::Query& query,
+                                      const Calendar& calendar, mq::View& view) {
     const SetMs sent_before =
         query.filter.sent_before - calendar.offset();  // the date stands for an age
     mq::Counts& counts = view.queues.emplace_back().counts;
-    const auto rows = due_lists_.rows_after(part.storage, DueList::kLive,
+    const auto rows = due_lists_.rows_after(part.storage_id, DueList::kUnacknowledged,
                                             {query.cursor.at, query.cursor.n}, mq::kBatchMax);
     std::int64_t budget = kBrowseBudget;
     for (const DueLists::Row& row : rows) {
@@ -177,53 +178,57 @@ void QueueReads::count_older(Part& part, const mq::Query& query, const Calendar&
             view.more = row.at < sent_before;
             return;
         }
-        const Block& block = blocks_.at(part, row.n);
-        for (std::size_t i = 0; i < block.size(); ++i) {
-            if (block.marks[i].live()) {
+        const MessageBlock& block = blocks_.block_ending_at(part, row.n);
+        for (std::size_t i = 0; i < block.message_count(); ++i) {
+            if (block.delivery_states[i].is_unacknowledged()) {
                 ++counts.messages;
                 counts.bytes += block.messages[i].bytes();
             }
         }
-        budget -= block.cost();
+        budget -= block.scan_cost();
         view.cursor = {row.at, row.n};
     }
     view.more = rows.size() == mq::kBatchMax;
 }
 
-void QueueReads::browse(Part& part, const mq::Query& query, const Calendar& calendar,
-                        mq::View& view) {
+void QueueReads::browse_messages(QueuePart& part, const mq::Query& query, const Calendar& calendar,
+                                 mq::View& view) {
     view.cursor = query.cursor;
-    view.rank = part.rank;
+    view.rank = part.browse_sort_set_id;
     if (query.filter.n != 0) {
-        if (const std::optional<MessageRef> only = blocks_.find(part, query.filter.n)) {
-            show(*only, query, calendar, view);
+        if (const std::optional<MessageRef> only = blocks_.find_message(part, query.filter.n)) {
+            add_message_to_view(*only, query, calendar, view);
         }
         return;
     }
-    const DueList list = query.kind == QueryKind::kMessages ? DueList::kLive : DueList::kKept;
+    const DueList list =
+        query.kind == QueryKind::kMessages ? DueList::kUnacknowledged : DueList::kKeptForRewind;
     const auto [sent_from, sent_before] = sent_time_bounds(query.filter, calendar);
     const DueLists::Row from =
         std::max(DueLists::Row{query.cursor.at, query.cursor.n}, DueLists::Row{sent_from, 0});
-    const auto rows = due_lists_.rows_after(part.storage, list, from, mq::kBatchMax);
+    const auto rows = due_lists_.rows_after(part.storage_id, list, from, mq::kBatchMax);
     std::uint32_t left = std::clamp(query.max, 1U, mq::kReceiveMax);
     std::int64_t budget = kBrowseBudget;
     for (const DueLists::Row& row : rows) {
         if (sent_before != 0 && row.at >= sent_before) {
             return;
         }
-        Block& block = blocks_.at(part, row.n);
-        for (std::size_t i = 0; i < block.size(); ++i) {
-            const MessageRef place{part, block, i};
-            if (left == 0 || budget <= 0 || view.messages.size() >= kViewBytes) {
+        MessageBlock& block = blocks_.block_ending_at(part, row.n);
+        for (std::size_t i = 0; i < block.message_count(); ++i) {
+            const MessageRef ref{part, block, i};
+            // A full page looks for a further message, so that no empty page follows it.
+            if (mq::View further;
+                budget <= 0 || view.messages.size() >= kViewBytes ||
+                (left == 0 && add_message_to_view(ref, query, calendar, further))) {
                 view.more = true;
                 return;
             }
-            if (DueLists::Row{row.at, place.n()} > from) {
-                left -= show(place, query, calendar, view) ? 1 : 0;
-                view.cursor = {row.at, place.n()};
+            if (left != 0 && DueLists::Row{row.at, ref.number()} > from) {
+                left -= add_message_to_view(ref, query, calendar, view) ? 1 : 0;
+                view.cursor = {row.at, ref.number()};
             }
         }
-        budget -= block.cost();
+        budget -= block.scan_cost();
     }
     view.more = rows.size() == mq::kBatchMax;
 }

@@ -1,4 +1,4 @@
-// How a message gets into a queue: limits, deduplication, and forwarding to the queue's home set.
+// Puts messages into queues: it checks limits, deduplicates, and forwards to the queue's home set.
 //
 // A message stays in the set whose entry has made it. Only order and deduplication need one place
 // for the whole queue, so such messages go to the home by peer channel (INV-peer-stream). The home
@@ -13,7 +13,7 @@
 
 #include "core/state/queue/dedup_window.h"
 #include "core/state/queue/messages.h"
-#include "core/state/table/covering.h"
+#include "core/state/table/hinted_handoff_holder.h"
 #include "core/state/table/peers.h"
 
 namespace causeway::state {
@@ -28,48 +28,54 @@ public:
 
     Sending(Context& context, QueueParts& parts, QueueMessages& messages, DedupWindow& ids,
             Peers& peers)
-        : context_(context), parts_(parts), messages_(messages), ids_(ids), peers_(peers) {}
+        : context_(context),
+          queue_parts_(parts),
+          queue_messages_(messages),
+          deduplication_ids_(ids),
+          peers_(peers) {}
     // Call after QueueParts::load().
     void load();
 
-    [[nodiscard]] bool forwards(std::string_view queue, const mq::Message& message) const;
+    [[nodiscard]] bool must_forward_to_home(std::string_view queue,
+                                            const mq::Message& message) const;
     [[nodiscard]] bool has_capacity(std::string_view queue, bool forwarded, Amount amount) const;
     [[nodiscard]] bool has_capacity(std::string_view queue, const mq::Message& message) const {
-        return has_capacity(queue, forwards(queue, message), {1, message.bytes()});
+        return has_capacity(queue, must_forward_to_home(queue, message), {1, message.bytes()});
     }
     // Returns whether an app may send the message after the amount `before`, to which it is added.
-    [[nodiscard]] mq::Fault check(std::string_view queue, const mq::Message& message,
-                                  Amount& before, std::string_view tenant = {}) const;
+    [[nodiscard]] mq::Fault check_send_limits(std::string_view queue, const mq::Message& message,
+                                              Amount& before, std::string_view tenant = {}) const;
     // Stores or forwards the message even if the queue is full. Creates the queue, for `tenant`, if
     // there is none.
-    mq::Outcome put(std::string_view queue, Stored stored, CoverNumber cover = 0,
-                    std::string_view tenant = {});
-    // Notes the current message as the queue's last send (PartRow::sent_at).
-    void note_send(Part& part, GroupId by);
+    mq::Outcome store_or_forward(std::string_view queue, StoredMessage stored,
+                                 CoverNumber cover = 0, std::string_view tenant = {});
+    // Records the current message as the queue's last send. The set `by` has taken it.
+    void record_last_send(QueuePart& part, GroupId by);
 
     // Returns whether an app's send must go to the queue's home set, and not to this one.
-    [[nodiscard]] bool needs_home(std::string_view queue, const mq::Send& command) const;
-    void send(std::string_view queue, const mq::Send& command, mq::Answer& answer);
+    [[nodiscard]] bool must_redirect_send_to_home(std::string_view queue,
+                                                  const mq::Send& command) const;
+    void apply_send(std::string_view queue, const mq::Send& command, mq::Answer& answer);
     void receive_forwarded(std::string_view queue, const mq::Send& command);
-    void set_home_full(Part& part, bool full);
-    void broadcast(const mq::Command& command);
-    [[nodiscard]] bool can_broadcast() const;
+    void set_home_full(QueuePart& part, bool full);
+    void send_to_other_sets(const mq::Command& command);
+    [[nodiscard]] bool can_send_to_other_sets() const;
     // Tells the other sets which queues are no longer full.
     void end_entry();
 
 private:
-    [[nodiscard]] Amount capacity_of(const Part* part) const;
-    void send_to(GroupId set, const mq::Command& command);
-    mq::Outcome hold_for_home(std::string_view queue, const mq::Message& message,
-                              CoverNumber cover);
+    [[nodiscard]] Amount free_capacity_of(const QueuePart* part) const;
+    void send_to_set(GroupId set, const mq::Command& command);
+    mq::Outcome hold_for_leaderless_home(std::string_view queue, const mq::Message& message,
+                                         CoverNumber cover);
 
     Context& context_;
-    QueueParts& parts_;
-    QueueMessages& messages_;
-    DedupWindow& ids_;
+    QueueParts& queue_parts_;
+    QueueMessages& queue_messages_;
+    DedupWindow& deduplication_ids_;
     Peers& peers_;
-    std::set<std::string>
-        full_queues_;  // full queues, wherever their home is: the layout may change
+    // It ignores which set is their home, as a split may change that.
+    std::set<std::string> queues_announced_as_full_;
 };
 
 }  // namespace causeway::state

@@ -18,7 +18,7 @@
 namespace causeway::state {
 namespace {
 
-// One step may spend this much Block::cost(), which takes some milliseconds.
+// One step may spend this much MessageBlock::scan_cost(), which takes some milliseconds.
 constexpr std::int64_t kQueueStepBudget = 2048;
 constexpr std::uint32_t kExpiredIdsInStep = 256;
 
@@ -56,7 +56,7 @@ bool is_for_home(const mq::Query& query) {
 
 }  // namespace
 
-struct QueueService::Wiring {
+struct QueueService::Components {
     Context& context;
     Items& items;
     Queues& legacy_queues;
@@ -80,21 +80,23 @@ struct QueueService::Wiring {
     template <typename Action>
     void apply_at_home(std::string_view name, const Action& action, mq::Answer& answer) {
         if constexpr (kIsAnyOf<Action, mq::Define>) {
-            answer.fault = definitions.define(name, action, answer);
+            answer.fault = definitions.define_queue(name, action, answer);
         } else if constexpr (kIsAnyOf<Action, mq::Delete>) {
-            answer.fault = definitions.erase_everywhere(name);
+            answer.fault = definitions.erase_queue_in_all_sets(name);
         } else if constexpr (kIsAnyOf<Action, mq::Prepare>) {
-            answer.fault = transactions.prepare(name, action);
+            answer.fault = transactions.prepare_transaction(name, action);
         } else if constexpr (kIsAnyOf<Action, mq::Decide>) {
-            // A rollback may overtake the prepare that would make the queue.
-            const bool opens = !action.commit && parts.has_capacity(action.holder);
-            Part* part = opens ? &parts.open(name, action.holder) : parts.find(name);
-            answer.fault =
-                part == nullptr ? mq::Fault::kNotFound : transactions.decide(*part, action, answer);
+            // A transaction's rollback may arrive before the prepare that would create the queue.
+            const bool opens = !action.commit && parts.may_create_queue(action.holder);
+            QueuePart* part =
+                opens ? &parts.find_or_create_part(name, action.holder) : parts.find_part(name);
+            answer.fault = part == nullptr
+                               ? mq::Fault::kNotFound
+                               : transactions.commit_or_roll_back(*part, action, answer);
         } else if constexpr (kIsAnyOf<Action, mq::DefineTopic>) {
-            answer.fault = topics.define(name, action, answer);
+            answer.fault = topics.define_topic(name, action, answer);
         } else if constexpr (kIsAnyOf<Action, mq::DeleteTopic>) {
-            answer.fault = topics.erase(name);
+            answer.fault = topics.erase_topic(name);
         } else if constexpr (kIsAnyOf<Action, mq::FanOut>) {
             answer.fault = topics.fan_out(name, action, answer);
         } else {
@@ -103,19 +105,19 @@ struct QueueService::Wiring {
     }
 
     template <typename Action>
-    void apply_to_part(Part& part, const Action& action, mq::Answer& answer) {
+    void apply_to_part(QueuePart& part, const Action& action, mq::Answer& answer) {
         if constexpr (kIsAnyOf<Action, mq::Receive>) {
-            consuming.receive(part, action, answer);
+            consuming.receive_messages(part, action, answer);
         } else if constexpr (kIsAnyOf<Action, mq::Settle>) {
-            consuming.settle(part, action, answer);
+            consuming.settle_receipts(part, action, answer);
         } else if constexpr (kIsAnyOf<Action, mq::TakeChecks>) {
-            transactions.take_checks(part, action, answer);
+            transactions.take_due_check_backs(part, action, answer);
         } else if constexpr (kIsAnyOf<Action, mq::Purge>) {
-            answer.number = definitions.purge(part);
+            answer.number = definitions.purge_messages(part);
         } else if constexpr (kIsAnyOf<Action, mq::CancelJob>) {
-            answer.fault = jobs.cancel(part, action.id);
+            answer.fault = jobs.cancel_job(part, action.id);
         } else {
-            answer.fault = jobs.start(part, action.order);
+            answer.fault = jobs.start_job(part, action.order);
             std::int64_t budget = kQueueStepBudget;
             run_due_work(part, budget);
         }
@@ -125,10 +127,10 @@ struct QueueService::Wiring {
     mq::Answer apply_action(std::string_view name, const Action& action) {
         mq::Answer answer;
         if constexpr (kIsAnyOf<Action, mq::Send>) {
-            sending.send(name, action, answer);
+            sending.apply_send(name, action, answer);
         } else if constexpr (kIsAnyOf<Action, mq::Receive, mq::Settle, mq::TakeChecks, mq::Purge,
                                       mq::CancelJob, mq::StartJob>) {
-            if (Part* part = parts.find(name)) {
+            if (QueuePart* part = parts.find_part(name)) {
                 apply_to_part(*part, action, answer);
             } else {
                 answer.fault = mq::Fault::kNotFound;
@@ -148,7 +150,8 @@ struct QueueService::Wiring {
     template <typename Action>
     [[nodiscard]] bool belongs_to_other_set(std::string_view name, const Action& action) const {
         if constexpr (kIsAnyOf<Action, mq::Send>) {
-            return action.cover == 0 && has_remote_home(name) && sending.needs_home(name, action);
+            return action.cover == 0 && has_remote_home(name) &&
+                   sending.must_redirect_send_to_home(name, action);
         } else {
             return kIsAnyOf<Action, mq::Define, mq::Delete, mq::Prepare, mq::Decide, mq::TakeChecks,
                             mq::DefineTopic, mq::DeleteTopic, mq::FanOut> &&
@@ -161,15 +164,16 @@ struct QueueService::Wiring {
     ResultCode apply(const QueueSend& command, std::string& detail);
     ResultCode apply(const QueueReceive& command, std::string& detail);
     ResultCode apply(const QueueAck& command, std::string& detail);
-    void run_due_work(Part& part, std::int64_t& budget);
+    void run_due_work(QueuePart& part, std::int64_t& budget);
 };
 
-ResultCode QueueService::Wiring::apply(const mq::Command& command, std::string& detail) {
+ResultCode QueueService::Components::apply(const mq::Command& command, std::string& detail) {
     if (is_above_level(context, command)) {
         return ResultCode::kInvalid;  // as a program that cannot decode it answers
     }
     if (const auto* send = std::get_if<mq::Send>(&command.action);
-        send != nullptr && send->cover != 0 && !Covering(context, peers).set_of(send->cover)) {
+        send != nullptr && send->cover != 0 &&
+        !HintedHandoffHolder(context, peers).covered_set(send->cover)) {
         return ResultCode::kMoved;
     }
     mq::Answer answer;
@@ -184,18 +188,18 @@ ResultCode QueueService::Wiring::apply(const mq::Command& command, std::string& 
                             command.action);
     }
     if (answer.fault != mq::Fault::kMoved) {
-        steps::sent(context, command, answer);
+        steps::trace_send_outcomes(context, command, answer);
     }
     mq::encode(answer, detail);
     return ResultCode::kOk;
 }
 
-ResultCode QueueService::Wiring::apply(const QueueDeclare& command, std::string&) {
-    definitions.declare(command);
+ResultCode QueueService::Components::apply(const QueueDeclare& command, std::string&) {
+    definitions.apply_rule_declaration(command);
     return ResultCode::kOk;
 }
 
-ResultCode QueueService::Wiring::apply(const QueueSend& command, std::string& detail) {
+ResultCode QueueService::Components::apply(const QueueSend& command, std::string& detail) {
     mq::Message message;
     message.body = command.body;
     message.key = command.key;
@@ -210,7 +214,7 @@ ResultCode QueueService::Wiring::apply(const QueueSend& command, std::string& de
     return ResultCode::kOk;
 }
 
-ResultCode QueueService::Wiring::apply(const QueueReceive& command, std::string& detail) {
+ResultCode QueueService::Components::apply(const QueueReceive& command, std::string& detail) {
     mq::Receive receive;
     receive.max = command.max;
     if (command.visibility_timeout_s != 0) {
@@ -232,7 +236,7 @@ ResultCode QueueService::Wiring::apply(const QueueReceive& command, std::string&
     return ResultCode::kOk;
 }
 
-ResultCode QueueService::Wiring::apply(const QueueAck& command, std::string& detail) {
+ResultCode QueueService::Components::apply(const QueueAck& command, std::string& detail) {
     mq::Settle settle;
     for (const QueueReceipt& receipt : command.receipts) {
         settle.receipts.push_back(
@@ -249,7 +253,7 @@ ResultCode QueueService::Wiring::apply(const QueueAck& command, std::string& det
 }
 
 // Work that exceeds the budget is rescheduled for now, and so follows the parts that have waited.
-void QueueService::Wiring::run_due_work(Part& part, std::int64_t& budget) {
+void QueueService::Components::run_due_work(QueuePart& part, std::int64_t& budget) {
     if (part.has_legacy_items()) {
         budget -= blocks.convert_legacy_items(part);
         context.out->ready_queues.push_back(part.name);
@@ -257,23 +261,23 @@ void QueueService::Wiring::run_due_work(Part& part, std::int64_t& budget) {
     transactions.run_due_work(part, budget);
     messages.run_due_work(part, budget);
     jobs.run_due_work(part, budget);
-    const SetMs next = earlier(earlier(messages.next_due(part), transactions.next_due(part)),
-                               Jobs::next_due(part));
+    const SetMs next = earlier(earlier(messages.next_due_at(part), transactions.next_due_at(part)),
+                               Jobs::next_due_at(part));
     if (part.has_legacy_items() || next != 0) {
-        parts.wake_at(part,
-                      part.has_legacy_items() ? context.now() : std::max(next, context.now()));
+        parts.schedule_step_at(
+            part, part.has_legacy_items() ? context.now() : std::max(next, context.now()));
     }
 }
 
 QueueService::QueueService(Context& context, Items& items, Queues& legacy_queues, Peers& peers)
-    : wiring_(new Wiring{context, items, legacy_queues, peers}) {
+    : components_(new Components{context, items, legacy_queues, peers}) {
     legacy_queues.attach(*this, peers);
 }
 
 QueueService::~QueueService() = default;
 
 bool QueueService::load() {
-    Wiring& w = *wiring_;
+    Components& w = *components_;
     if (!w.parts.load() || !w.topics.load()) {
         return false;
     }
@@ -287,51 +291,51 @@ bool QueueService::load() {
 }
 
 void QueueService::flush() {
-    wiring_->parts.flush();
-    wiring_->ids.flush();
-    wiring_->decisions.flush();
+    components_->parts.flush();
+    components_->ids.flush();
+    components_->decisions.flush();
 }
 
-void QueueService::upgrade_queues() {
-    Context& context = wiring_->context;
+void QueueService::upgrade_legacy_queues() {
+    Context& context = components_->context;
     if (context.below_level_3()) {
         context.meta.limits.level = 3;
     }
-    for (const auto& queue : wiring_->legacy_queues.hand_over()) {
-        wiring_->definitions.convert_legacy(*queue);
+    for (const auto& queue : components_->legacy_queues.hand_over()) {
+        components_->definitions.convert_legacy_queue(*queue);
     }
     if (!context.below_level_22() && context.meta.written_ages_since == 0) {
-        wiring_->definitions.drop_former_defaults();
+        components_->definitions.remove_pre_level_22_default_limits();
     }
 }
 
 void QueueService::skip_numbers(std::uint64_t count) {
-    for (auto& [name, part] : wiring_->parts.all()) {
-        part.tail += count;
-        wiring_->parts.mark_dirty(part);
+    for (auto& [name, part] : components_->parts.by_name()) {
+        part.newest_message_number += count;
+        components_->parts.mark_dirty(part);
     }
 }
 
 void QueueService::apply_split() {
-    for (auto& [name, part] : wiring_->parts.all()) {
-        wiring_->definitions.apply_split(part);
-        wiring_->jobs.apply_split(part);
+    for (auto& [name, part] : components_->parts.by_name()) {
+        components_->definitions.apply_split(part);
+        components_->jobs.apply_split(part);
     }
-    wiring_->topics.apply_split();
+    components_->topics.apply_split();
 }
 
 // For each DedupWindow, the cursor has the next number and the end at the first call.
 bool QueueService::erase_orphaned_rows(std::string& cursor) {
-    Wiring& w = *wiring_;
+    Components& w = *components_;
     if (!w.trash.empty()) {
-        w.trash.erase_some(kQueueStepBudget);
+        w.trash.erase_rows_within_budget(kQueueStepBudget);
         return false;
     }
     absl::flat_hash_set<std::uint64_t> owners;
-    for (const auto& [name, part] : w.parts.all()) {
+    for (const auto& [name, part] : w.parts.by_name()) {
         owners.insert(part.id);
     }
-    for (const auto& [name, topic] : w.topics.all()) {
+    for (const auto& [name, topic] : w.topics.by_name()) {
         owners.insert(topic.counts.id);
     }
     const std::string before = std::exchange(cursor, {});
@@ -339,7 +343,7 @@ bool QueueService::erase_orphaned_rows(std::string& cursor) {
     bool done = true;
     for (DedupWindow* kind : {&w.ids, &w.decisions}) {
         const std::uint64_t from = before.empty() ? 0 : in.varint();
-        const std::uint64_t end = before.empty() ? kind->range().end : in.varint();
+        const std::uint64_t end = before.empty() ? kind->arrival_numbers().end_number : in.varint();
         const std::uint64_t next = kind->erase_orphaned_rows(
             from, end, [&owners](std::uint64_t owner) { return !owners.contains(owner); });
         ByteWriter(cursor).varint(next);
@@ -350,27 +354,29 @@ bool QueueService::erase_orphaned_rows(std::string& cursor) {
 }
 
 void QueueService::park(std::string_view sink, const Item& item, std::string_view reason) {
-    wiring_->parking.park(sink, item, reason);
+    components_->parking.park_sink_delivery(sink, item, reason);
 }
 
 void QueueService::park_failures(std::string_view outputs, const ItemMessage& message) {
-    wiring_->parking.park_failures(outputs, message);
+    components_->parking.park_failures(outputs, message);
 }
 
 void QueueService::end_rerun(const Item& item, std::string_view outputs,
                              absl::FunctionRef<void()> apply) {
-    wiring_->jobs.end_rerun(wiring_->parts.find(item.key), item, outputs, apply);
+    components_->jobs.end_rerun(components_->parts.find_part(item.key), item, outputs, apply);
 }
 
-std::uint64_t QueueService::parked_bytes() const { return parking_use(wiring_->parts).bytes; }
+std::uint64_t QueueService::parked_bytes() const {
+    return parking_disk_usage(components_->parts).bytes;
+}
 
-void QueueService::discard(std::uint64_t id) { wiring_->trash.add(id); }
+void QueueService::discard(std::uint64_t id) { components_->trash.schedule_erasure(id); }
 
 ResultCode QueueService::apply(CommandKind kind, ByteReader& in, std::string& detail) {
     const auto as = [&](auto command) {
         const ResultCode code =
-            decode(in, command) ? wiring_->apply(command, detail) : ResultCode::kInvalid;
-        wiring_->blocks.write();
+            decode(in, command) ? components_->apply(command, detail) : ResultCode::kInvalid;
+        components_->blocks.write_changes();
         return code;
     };
     switch (kind) {
@@ -387,85 +393,85 @@ ResultCode QueueService::apply(CommandKind kind, ByteReader& in, std::string& de
     }
 }
 
-// Only a set at the level sends such an item. So the level is in force in the cluster, every
-// program knows it, and this set need not wait for its leader to say so.
+// Only a set at the required format level sends such an item. So that level is in force in the
+// cluster, every node knows it, and this set need not wait for its leader to raise it.
 void QueueService::receive_from_peer(std::string_view bytes) {
-    Wiring& w = *wiring_;
+    Components& w = *components_;
     ByteReader in(bytes);
     mq::Command command;
     if (!decode(in, command)) {
         return;
     }
     if (w.context.below_level_3()) {
-        upgrade_queues();
+        upgrade_legacy_queues();
     }
     if (const auto* send = std::get_if<mq::Send>(&command.action)) {
         w.sending.receive_forwarded(command.name, *send);
     } else if (const auto* defined = std::get_if<mq::Defined>(&command.action)) {
-        w.definitions.store(w.parts.open(command.name), *defined);
+        w.definitions.store_definition(w.parts.find_or_create_part(command.name), *defined);
     } else if (const auto* crowded = std::get_if<mq::Crowded>(&command.action);
                crowded != nullptr && !w.context.layout.owns(command.name)) {
-        w.sending.set_home_full(w.parts.open(command.name), crowded->full);
+        w.sending.set_home_full(w.parts.find_or_create_part(command.name), crowded->full);
     } else if (std::holds_alternative<mq::Delete>(command.action)) {
-        w.definitions.erase(command.name);
+        w.definitions.erase_local_part(command.name);
     }
-    w.blocks.write();
+    w.blocks.write_changes();
 }
 
-void QueueService::step() {
+void QueueService::run_due_work() {
     constexpr std::int64_t kCostOfLook = 8;
-    Wiring& w = *wiring_;
+    Components& w = *components_;
     for (std::int64_t budget = kQueueStepBudget; budget > 0; budget -= kCostOfLook) {
-        Part* part = w.parts.take_due();
+        QueuePart* part = w.parts.take_part_with_expired_timer();
         if (part == nullptr) {
             break;
         }
         w.run_due_work(*part, budget);
     }
-    w.trash.erase_some(kQueueStepBudget);
-    w.ids.erase_expired(kExpiredIdsInStep);
-    w.decisions.erase_expired(kExpiredIdsInStep);
+    w.trash.erase_rows_within_budget(kQueueStepBudget);
+    w.ids.erase_expired_ids(kExpiredIdsInStep);
+    w.decisions.erase_expired_ids(kExpiredIdsInStep);
 }
 
 void QueueService::end_entry() {
-    wiring_->messages.seal_blocks();
-    wiring_->parking.end_entry();
-    wiring_->parts.end_entry();
-    wiring_->sending.end_entry();
-    wiring_->consuming.end_entry();
-    wiring_->parts.end_entry();
+    components_->messages.write_staged_blocks();
+    components_->parking.end_entry();
+    components_->parts.end_entry();
+    components_->sending.end_entry();
+    components_->consuming.end_entry();
+    components_->parts.end_entry();
 }
 
 SetMs QueueService::next_timer() const {
-    const Wiring& w = *wiring_;
+    const Components& w = *components_;
     return earlier(w.parts.next_timer(), earlier(w.ids.next_timer(), w.decisions.next_timer()));
 }
 
-bool QueueService::has_work() const {
+bool QueueService::has_due_work() const {
     const SetMs next = next_timer();
-    return !wiring_->trash.empty() || (next != 0 && next <= wiring_->context.now());
+    return !components_->trash.empty() || (next != 0 && next <= components_->context.now());
 }
 
-std::optional<std::string> QueueService::read(std::string_view record_key) const {
+std::optional<std::string> QueueService::answer_query(std::string_view record_key) const {
     const std::optional<mq::Query> query = mq::query_of(record_key);
-    if (!query || wiring_->context.below_level_3()) {
+    if (!query || components_->context.below_level_3()) {
         return std::nullopt;
     }
     mq::View view;
-    if (is_for_home(*query) && wiring_->has_remote_home(query->name)) {
+    if (is_for_home(*query) && components_->has_remote_home(query->name)) {
         view.fault = mq::Fault::kMoved;
     } else {
-        view = wiring_->reads.read(*query, wiring_->context.calendar());
+        view = components_->reads.answer_query(*query, components_->context.calendar());
     }
-    view.now = wiring_->context.date();
+    view.now = components_->context.date();
     std::string bytes;
     mq::encode(view, bytes);
     return bytes;
 }
 
-std::vector<QueueStatus> QueueService::status() const {
+std::vector<QueueStatus> QueueService::queue_statuses() const {
     std::vector<QueueStatus> all;
-    for (const auto& [name, part] : wiring_->parts.all()) {
+    for (const auto& [name, part] : components_->parts.by_name()) {
         const mq::Counts& counts = part.counts;
         all.push_back({name, counts.messages, counts.leased + counts.delayed, counts.bytes,
                        counts.sent, counts.acknowledged, counts.expired, counts.dead_lettered});
@@ -473,45 +479,46 @@ std::vector<QueueStatus> QueueService::status() const {
     return all;
 }
 
-void QueueService::survey(QueueSurvey& survey) const {
-    survey_slice(wiring_->parts, wiring_->due_lists, wiring_->blocks, wiring_->context.meta.limits,
-                 wiring_->context.calendar(), survey);
+void QueueService::continue_survey(QueueSurvey& survey) const {
+    survey_next_queues(components_->parts, components_->due_lists, components_->blocks,
+                       components_->context.meta.limits, components_->context.calendar(), survey);
 }
 
 bool QueueService::has_room(std::string_view name, std::uint64_t messages,
                             std::uint64_t bytes) const {
-    return wiring_->sending.has_capacity(name, forwards(name), {messages, bytes});
+    return components_->sending.has_capacity(name, forwards(name), {messages, bytes});
 }
 
 bool QueueService::forwards(std::string_view name) const {
-    return wiring_->sending.forwards(name, {});
+    return components_->sending.must_forward_to_home(name, {});
 }
 
 bool QueueService::is_ordered(std::string_view name) const {
-    const Part* part = wiring_->parts.find(name);
+    const QueuePart* part = components_->parts.find_part(name);
     return part != nullptr && part->settings().ordered;
 }
 
-bool QueueService::record_held_send(std::string_view name, GroupId partner, SetMs apart_ms) {
-    Part* part = wiring_->parts.find(name);
+bool QueueService::record_standby_send_and_check_order(std::string_view name, GroupId partner,
+                                                       SetMs apart_ms) {
+    QueuePart* part = components_->parts.find_part(name);
     if (part == nullptr || !part->settings().ordered) {
         return true;
     }
-    wiring_->sending.note_send(*part, partner);
-    return part->other_set_sent_at + apart_ms <= wiring_->context.held_since;
+    components_->sending.record_last_send(*part, partner);
+    return part->last_send_via_other_set_at + apart_ms <= components_->context.held_since;
 }
 
 void QueueService::put(std::string_view name, const Item& item, std::uint32_t delay_s,
                        std::string_view sink) {
     const std::string source =
         sink.empty() ? std::string() : std::string(mq::kSinkSource).append(sink);
-    Stored stored{message_of(item)};
+    StoredMessage stored{queue_message_of(item)};
     stored.message.source = source;
     if (delay_s != 0 || !sink.empty()) {
         stored.message.delay_s = delay_s;
     }
-    wiring_->sending.put(name, stored);
-    wiring_->blocks.write();
+    components_->sending.store_or_forward(name, stored);
+    components_->blocks.write_changes();
 }
 
 }  // namespace causeway::state

@@ -1,4 +1,4 @@
-// Operator queues and their topics from level 3 on, as the rest of the state machine sees them.
+// This is the state machine's interface to a set's queues and fan-out topics, from level 3 on.
 // docs/decisions/0028-queues-in-blocks.md says why they are made as they are. Apply thread only.
 #pragma once
 
@@ -25,8 +25,8 @@ public:
     bool load();
     void flush();
     // Raises the set to level 3 at least, and takes over its operator queues.
-    void upgrade_queues();
-    // See Machine::skip_numbers().
+    void upgrade_legacy_queues();
+    // Raises each queue's next message number by `count`, so that a restore reuses no number.
     void skip_numbers(std::uint64_t count);
     // Runs in both halves of a split, and leaves each part and each topic with one of them.
     void apply_split();
@@ -38,18 +38,19 @@ public:
     void receive_from_peer(std::string_view bytes);
     // Returns whether the current send, which `partner` has held, is in order. It is not if an
     // ordered queue got a send via another set later, or less than `apart_ms` before.
-    bool record_held_send(std::string_view name, GroupId partner, SetMs apart_ms);
+    bool record_standby_send_and_check_order(std::string_view name, GroupId partner,
+                                             SetMs apart_ms);
     // Does a bounded slice of the work that is due.
-    void step();
+    void run_due_work();
     void end_entry();
     [[nodiscard]] SetMs next_timer() const;
-    [[nodiscard]] bool has_work() const;
+    [[nodiscard]] bool has_due_work() const;
 
     // Returns the encoded mq::View; nullopt if the key is no query, or the set is below level 3.
-    [[nodiscard]] std::optional<std::string> read(std::string_view record_key) const;
+    [[nodiscard]] std::optional<std::string> answer_query(std::string_view record_key) const;
     // Returns the status of all queues, sorted by name.
-    [[nodiscard]] std::vector<QueueStatus> status() const;
-    void survey(QueueSurvey& survey) const;
+    [[nodiscard]] std::vector<QueueStatus> queue_statuses() const;
+    void continue_survey(QueueSurvey& survey) const;
     [[nodiscard]] std::uint64_t parked_bytes() const;
 
 private:
@@ -65,8 +66,8 @@ private:
                    absl::FunctionRef<void()> apply) override;
     void discard(std::uint64_t id) override;
 
-    struct Wiring;
-    std::unique_ptr<Wiring> wiring_;
+    struct Components;
+    std::unique_ptr<Components> components_;
 };
 
 }  // namespace causeway::state

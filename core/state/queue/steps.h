@@ -1,4 +1,4 @@
-// The steps of traced messages in queues; see core/state/table/steps.h. Apply thread only.
+// Records the trace steps of messages in queues. Apply thread only.
 #pragma once
 
 #include <string_view>
@@ -9,15 +9,16 @@
 namespace causeway::state::steps {
 
 // Notes the trace step kApplied for each message of the command.
-void sent(const Context& context, const mq::Command& command, const mq::Answer& answer);
-void queued(const Context& context, const Part& part, const mq::Message& message);
-void leased(const Context& context, const MessageRef& place);
-void released(const Context& context, const MessageRef& place, mq::Attempt::End end,
-              std::string_view remark);
-void ended(const Context& context, const MessageRef& place, QueueMessages::End why);
-// Call rolled_back() and purged() before the rows are erased. `key` and `row` are a block's.
-void rolled_back(const Context& context, const Part& part, std::uint64_t transaction);
-void purged(const Context& context, std::string_view name, std::string_view key,
-            std::string_view row);
+void trace_send_outcomes(const Context& context, const mq::Command& command,
+                         const mq::Answer& answer);
+void trace_queued(const Context& context, const QueuePart& part, const mq::Message& message);
+void trace_leased(const Context& context, const MessageRef& ref);
+void trace_released(const Context& context, const MessageRef& ref, mq::Attempt::End end,
+                    std::string_view remark);
+void trace_removed(const Context& context, const MessageRef& ref, QueueMessages::RemovalReason why);
+// Call these two before the rows are erased. `key` and `row` are those of a block.
+void trace_rolled_back(const Context& context, const QueuePart& part, std::uint64_t transaction);
+void trace_purged(const Context& context, std::string_view name, std::string_view key,
+                  std::string_view row);
 
 }  // namespace causeway::state::steps

@@ -6,7 +6,7 @@
 
 namespace causeway::state {
 
-void survey_slice(QueueParts& parts, DueLists& due_lists, Blocks& blocks, const StateLimits& limits,
-                  const Calendar& calendar, QueueSurvey& survey);
+void survey_next_queues(QueueParts& parts, DueLists& due_lists, Blocks& blocks,
+                        const StateLimits& limits, const Calendar& calendar, QueueSurvey& survey);
 
 }  // namespace causeway::state

@@ -45,12 +45,13 @@ bool Topics::load() {
     return ok;
 }
 
-void Topics::update_ledger(const Topic& topic, Change count) {
-    context_.ledger.enter(context_.ledger.open(topic.tenant), Budget::kTopics, count);
+void Topics::update_ledger(const Topic& topic, UsageChange count) {
+    context_.ledger.record_change(context_.ledger.open_account(topic.tenant), Budget::kTopics,
+                                  count);
 }
 
-mq::Fault Topics::define(std::string_view name, const mq::DefineTopic& command,
-                         mq::Answer& answer) {
+mq::Fault Topics::define_topic(std::string_view name, const mq::DefineTopic& command,
+                               mq::Answer& answer) {
     for (const mq::Subscription& subscription : command.settings.subscriptions) {
         if (!is_queue_name(subscription.queue)) {
             return mq::Fault::kInvalid;
@@ -66,7 +67,8 @@ mq::Fault Topics::define(std::string_view name, const mq::DefineTopic& command,
         return mq::Fault::kConflict;
     }
     const std::string_view tenant = context_.holder_of(command.holder);
-    if (fresh && !admits(context_, claim_of(context_, Budget::kTopics, tenant), 1)) {
+    if (fresh &&
+        !is_within_share_and_quota(context_, claim_of(context_, Budget::kTopics, tenant), 1)) {
         return mq::Fault::kTooMany;
     }
     Topic& topic = topics_[std::string(name)];
@@ -85,7 +87,7 @@ mq::Fault Topics::define(std::string_view name, const mq::DefineTopic& command,
     return mq::Fault::kNone;
 }
 
-mq::Fault Topics::erase(std::string_view name) {
+mq::Fault Topics::erase_topic(std::string_view name) {
     const auto found = topics_.find(name);
     if (found == topics_.end()) {
         return mq::Fault::kNotFound;
@@ -121,20 +123,21 @@ mq::Fault Topics::fan_out(std::string_view name, const mq::FanOut& command, mq::
     std::uint64_t cost = 0;
     for (const mq::Message& message : command.messages) {
         mq::Outcome outcome{mq::Fault::kFull};
-        if (const auto first = ids_.find(scope.id, message.deduplication_id)) {
-            outcome = {{}, true, first->n, first->uid};
+        if (const auto first = deduplication_ids_.find_id(scope.id, message.deduplication_id)) {
+            outcome = {{}, true, first->message_number, first->uid};
         } else if (cost < kFanOutCostMax && !refused_keys.contains(message.key) &&
-                   ids_.has_capacity(scope, message.deduplication_id)) {
+                   deduplication_ids_.has_capacity(scope, message.deduplication_id)) {
             outcome = fan_out(topic, message, answer.blamed, cost);
             if (outcome.fault == mq::Fault::kNone) {
-                ids_.add(scope, message.deduplication_id, outcome.n, outcome.uid);
+                deduplication_ids_.remember_id(scope, message.deduplication_id, outcome.n,
+                                               outcome.uid);
             }
         }
         if (outcome.fault == mq::Fault::kFull && !message.key.empty()) {
             refused_keys.insert(message.key);
         }
         answer.outcomes.push_back(outcome);
-        blocks_.write();
+        blocks_.write_changes();
     }
     put_row(context_.kv, key_of(Table::kTopicCounts, name), topic.counts);
     return mq::Fault::kNone;
@@ -155,31 +158,32 @@ mq::Outcome Topics::fan_out(Topic& topic, mq::Message message, std::string& blam
             continue;
         }
         Sending::Amount alone;
-        if (const auto fault = sending_.check(one.queue, message, alone, topic.tenant);
+        if (const auto fault = sending_.check_send_limits(one.queue, message, alone, topic.tenant);
             fault == mq::Fault::kNone) {
             queues.push_back(one.queue);
-            here += sending_.forwards(one.queue, message) ? 0 : 1;
+            here += sending_.must_forward_to_home(one.queue, message) ? 0 : 1;
         } else if (!CAUSEWAY_BUG(kFanOutInPart)) {
             blamed = one.queue;
             return {fault};
         }
     }
-    message.uid = messages_.new_uid();
-    Stored shared{message};
+    message.uid = queue_messages_.new_uid();
+    StoredMessage shared{message};
     if (here > 1 && unmarked(message.body).size() >= kSharedBodyBytesMin) {
-        shared.body_id = blocks_.share_body(message.body, here);
+        shared.shared_body_id = blocks_.store_shared_body(message.body, here);
         // Each copy keeps the trace mark, so that tracing need not read the shared body.
         shared.message.body = message.body.substr(0, is_marked(message.body) ? kMarkBytes + 1 : 0);
-        shared.body_bytes = message.body.size() - shared.message.body.size();
+        shared.shared_body_bytes = message.body.size() - shared.message.body.size();
     }
     for (const std::string_view queue : queues) {
-        const Stored copy = sending_.forwards(queue, message) ? Stored{message} : shared;
+        const StoredMessage copy =
+            sending_.must_forward_to_home(queue, message) ? StoredMessage{message} : shared;
         cost += copy.message.bytes() / 4;
-        sending_.put(queue, copy, 0, topic.tenant);
+        sending_.store_or_forward(queue, copy, 0, topic.tenant);
     }
     ++topic.counts.published;
-    topic.counts.unmatched += queues.empty() ? 1 : 0;
-    topic.counts.copies += queues.size();
+    topic.counts.published_without_match += queues.empty() ? 1 : 0;
+    topic.counts.queued_copies += queues.size();
     return {{}, false, queues.size(), message.uid};
 }
 

@@ -1,4 +1,4 @@
-// The topics of apps, which fan out to queues. A topic is in the set of its name, and so are the
+// Holds the topics that fan out to queues. A topic is in the set of its name, and so are the
 // copies of its messages: they come with one entry, and share their body. Apply thread only.
 #pragma once
 
@@ -20,27 +20,32 @@ public:
 
     Topics(Context& context, Blocks& blocks, QueueMessages& messages, Sending& sending,
            DedupWindow& ids)
-        : context_(context), blocks_(blocks), messages_(messages), sending_(sending), ids_(ids) {}
+        : context_(context),
+          blocks_(blocks),
+          queue_messages_(messages),
+          sending_(sending),
+          deduplication_ids_(ids) {}
     // Returns false if a row is damaged.
     bool load();
 
-    mq::Fault define(std::string_view name, const mq::DefineTopic& command, mq::Answer& answer);
-    mq::Fault erase(std::string_view name);
+    mq::Fault define_topic(std::string_view name, const mq::DefineTopic& command,
+                           mq::Answer& answer);
+    mq::Fault erase_topic(std::string_view name);
     mq::Fault fan_out(std::string_view name, const mq::FanOut& command, mq::Answer& answer);
     // Erases the topics that a split gives to the other half.
     void apply_split();
-    [[nodiscard]] const ByName& all() const { return topics_; }
+    [[nodiscard]] const ByName& by_name() const { return topics_; }
 
 private:
-    void update_ledger(const Topic& topic, Change count);
+    void update_ledger(const Topic& topic, UsageChange count);
     mq::Outcome fan_out(Topic& topic, mq::Message message, std::string& blamed,
                         std::uint64_t& cost);
 
     Context& context_;
     Blocks& blocks_;
-    QueueMessages& messages_;
+    QueueMessages& queue_messages_;
     Sending& sending_;
-    DedupWindow& ids_;
+    DedupWindow& deduplication_ids_;
     ByName topics_;
 };
 

@@ -21,41 +21,43 @@ static_assert(std::is_sorted(kOwnedTables.begin(), kOwnedTables.end()));
 void Trash::load() {
     const std::string prefix = key_of(Table::kTrash);
     kv_.scan(prefix, after_prefix(prefix), [this](std::string_view key, std::string_view from) {
-        owners_.emplace(ByteReader(key.substr(1)).key_u64(), from);
+        next_key_to_erase_by_owner_id_.emplace(ByteReader(key.substr(1)).key_u64(), from);
         return true;
     });
 }
 
-void Trash::add(std::uint64_t owner, std::string_view queue) {
-    names_[owner] = queue;
-    owners_.try_emplace(owner);
-    kv_.put(key_of(Table::kTrash, owner), {});
+void Trash::schedule_erasure(std::uint64_t owner_id, std::string_view queue) {
+    queue_names_by_id_[owner_id] = queue;
+    next_key_to_erase_by_owner_id_.try_emplace(owner_id);
+    kv_.put(key_of(Table::kTrash, owner_id), {});
 }
 
-void Trash::erase_some(std::int64_t budget) {
-    while (budget > 0 && !owners_.empty()) {
-        auto& [owner, from] = *owners_.begin();
-        if (erase_rows(owner, from, budget)) {
-            kv_.erase(key_of(Table::kTrash, owner));
-            names_.erase(owner);
-            owners_.erase(owners_.begin());
+void Trash::erase_rows_within_budget(std::int64_t budget) {
+    while (budget > 0 && !next_key_to_erase_by_owner_id_.empty()) {
+        auto& [owner_id, from] = *next_key_to_erase_by_owner_id_.begin();
+        if (erase_rows_with_owner_id(owner_id, from, budget)) {
+            kv_.erase(key_of(Table::kTrash, owner_id));
+            queue_names_by_id_.erase(owner_id);
+            next_key_to_erase_by_owner_id_.erase(next_key_to_erase_by_owner_id_.begin());
             budget -= 4 * std::ssize(kOwnedTables);
         } else {
-            kv_.put(key_of(Table::kTrash, owner), from);
+            kv_.put(key_of(Table::kTrash, owner_id), from);
         }
     }
 }
 
 // Rows without a queue's name are not traced after a split: they live on in the other half.
-void Trash::note_purged(std::string_view queue, std::string_view key, std::string_view row) const {
+void Trash::trace_purged_block(std::string_view queue, std::string_view key,
+                               std::string_view row) const {
     if (!queue.empty() || !context_.half.other) {
-        steps::purged(context_, queue, key, row);
+        steps::trace_purged(context_, queue, key, row);
     }
 }
 
-bool Trash::erase_rows(std::uint64_t owner, std::string& from, std::int64_t& budget) {
+bool Trash::erase_rows_with_owner_id(std::uint64_t owner_id, std::string& from,
+                                     std::int64_t& budget) {
     for (const Table table : kOwnedTables) {
-        const std::string prefix = key_of(table, owner);
+        const std::string prefix = key_of(table, owner_id);
         const std::string end = after_prefix(prefix);
         if (from >= end) {
             continue;
@@ -68,8 +70,8 @@ bool Trash::erase_rows(std::uint64_t owner, std::string& from, std::int64_t& bud
         });
         for (const auto& [key, row] : rows) {
             if (table == Table::kBlock) {
-                note_purged(names_[owner], key, row);
-                blocks_.erase_row(key, row);
+                trace_purged_block(queue_names_by_id_[owner_id], key, row);
+                blocks_.erase_block_row(key, row);
             } else {
                 kv_.erase_large(key, row.size());
             }

@@ -13,7 +13,7 @@ namespace {
 constexpr char kUnspecifiedError = '\x80';
 
 // During a split, the gateway may know of the child before this set does, or after it.
-std::vector<GroupId> sets_of(const Barrier& command, const Context& context) {
+std::vector<GroupId> sets_for_barrier(const Barrier& command, const Context& context) {
     const std::vector<GroupId>& others = context.layout.others();
     std::vector<GroupId> sets(command.sets.begin(), command.sets.end());
     for (const GroupId set : command.sets) {
@@ -29,13 +29,14 @@ std::vector<GroupId> sets_of(const Barrier& command, const Context& context) {
 
 }  // namespace
 
-ResultCode DeferredReplies::await_wills(const Open& command, const CommandHeader& header,
-                                        const std::string& answer) {
-    PeerItemRefs on = peers_.wills_of(command.client_id);
-    if (on.empty() || !interests_.may_wait(false)) {
+ResultCode DeferredReplies::defer_until_wills_applied(const Open& command,
+                                                      const CommandHeader& header,
+                                                      const std::string& answer) {
+    PeerItemRefs awaited_items = peer_channels_.wills_of(command.client_id);
+    if (awaited_items.empty() || !interests_.may_wait(false)) {
         return ResultCode::kOk;
     }
-    const Session& session = *table_.of_client(command.client_id);
+    const Session& session = *session_table_.find_by_client_id(command.client_id);
     WaitingSubscribe waiting;
     waiting.id = interests_.next_id();
     waiting.session = session.id;
@@ -46,56 +47,62 @@ ResultCode DeferredReplies::await_wills(const Open& command, const CommandHeader
     if (!context_.below_level_12() && !CAUSEWAY_BUG(kWillOnlyToItsSet)) {
         // A will for both halves of a split needs a mark to the child, which is the last set.
         if (const SplitRow& split = context_.split;
-            on.back().set != split.child && std::ranges::any_of(on, [&](const PeerItemRef& will) {
-                return split.is_for_both_halves(will.set, will.n);
+            awaited_items.back().set != split.child &&
+            std::ranges::any_of(awaited_items, [&](const PeerItemRef& will) {
+                return split.is_for_both_halves(will.set, will.item_number);
             })) {
-            on.push_back({split.child, split.shared_upto + 1});
+            awaited_items.push_back({split.child, split.last_item_for_both_halves + 1});
         }
         const auto same_set = [](const PeerItemRef& a, const PeerItemRef& b) {
             return a.set == b.set;
         };
-        std::reverse(on.begin(), on.end());  // the last will to each set stays
-        on.erase(std::unique(on.begin(), on.end(), same_set), on.end());
-        for (PeerItemRef& will : on) {
-            will.n =
-                send_mark(will.set, command.client_id, waiting.id) != 0 ? kUntilPassed : will.n;
+        // This keeps the last will to each set.
+        std::reverse(awaited_items.begin(), awaited_items.end());
+        awaited_items.erase(std::unique(awaited_items.begin(), awaited_items.end(), same_set),
+                            awaited_items.end());
+        for (PeerItemRef& will : awaited_items) {
+            will.item_number = send_barrier_mark(will.set, command.client_id, waiting.id) != 0
+                                   ? kUntilPassed
+                                   : will.item_number;
         }
     }
-    defer_reply(std::move(waiting), std::move(on));
+    defer_reply(std::move(waiting), std::move(awaited_items));
     return ResultCode::kLater;
 }
 
-ResultCode DeferredReplies::barrier(const Barrier& command, const CommandHeader& header) {
+ResultCode DeferredReplies::apply_barrier(const Barrier& command, const CommandHeader& header) {
     if (context_.below_level_12()) {
         return ResultCode::kInvalid;
     }
-    PeerItemRefs on;
-    for (const GroupId set : sets_of(command, context_)) {
+    PeerItemRefs awaited_items;
+    for (const GroupId set : sets_for_barrier(command, context_)) {
         if (interests_.may_wait(false) &&
             std::ranges::binary_search(context_.layout.others(), set)) {
-            if (const std::uint64_t n = send_mark(set, command.client_id, 0); n != 0) {
-                on.push_back(PeerItemRef{set, n});
+            if (const std::uint64_t item_number = send_barrier_mark(set, command.client_id, 0);
+                item_number != 0) {
+                awaited_items.push_back(PeerItemRef{set, item_number});
             }
         }
     }
-    if (on.empty()) {
+    if (awaited_items.empty()) {
         return ResultCode::kOk;
     }
     WaitingSubscribe waiting;
     waiting.session = header.stream;
     waiting.seq = header.seq;
-    defer_reply(std::move(waiting), std::move(on));
+    defer_reply(std::move(waiting), std::move(awaited_items));
     return ResultCode::kLater;
 }
 
-ResultCode DeferredReplies::await_owner(const Publish& publish, const CommandHeader& header) {
+ResultCode DeferredReplies::defer_until_owner_has_retained(const Publish& publish,
+                                                           const CommandHeader& header) {
     if (!interests_.publish_may_wait() || CAUSEWAY_BUG(kRetainedAnsweredAtHome)) {
         return ResultCode::kOk;
     }
     const GroupId owner = context_.layout.owner(publish.topic);
-    const Peer* channel = peers_.find(owner);
+    const Peer* channel = peer_channels_.find(owner);
     if (channel == nullptr ||
-        channel->acked == channel->tail) {  // It is a repeat, and the owner has it.
+        channel->acked == channel->tail) {  // The owner has this repeated publish already.
         return ResultCode::kOk;
     }
     WaitingSubscribe waiting;
@@ -105,64 +112,65 @@ ResultCode DeferredReplies::await_owner(const Publish& publish, const CommandHea
     return ResultCode::kLater;
 }
 
-std::uint64_t DeferredReplies::send_mark(GroupId set, std::string_view client_id,
-                                         std::uint64_t waiting_id) {
+std::uint64_t DeferredReplies::send_barrier_mark(GroupId set, std::string_view client_id,
+                                                 std::uint64_t waiting_id) {
     PeerItem item;
     item.kind = PeerItemKind::kMark;
     item.client_id = client_id;
     item.session = waiting_id;
-    return peers_.has_room_for_control(set) ? peers_.append(set, item) : 0;
+    return peer_channels_.has_room_for_control(set) ? peer_channels_.append(set, item) : 0;
 }
 
-void DeferredReplies::defer_reply(WaitingSubscribe waiting, PeerItemRefs on) {
+void DeferredReplies::defer_reply(WaitingSubscribe waiting, PeerItemRefs awaited_items) {
     waiting.id = waiting.id == 0 ? interests_.next_id() : waiting.id;
     waiting.deadline = context_.now() + kSubscribeWaitMs;
     if (waiting.detail.empty()) {
-        waiting.detail.push_back('\0');  // the row has a byte of it for each filter
+        waiting.detail.push_back('\0');  // The row needs one byte of detail for each filter.
     }
-    waiting.filters.push_back(WaitingFilter{0, {}, std::move(on)});
+    waiting.filters.push_back(WaitingFilter{0, {}, std::move(awaited_items)});
     interests_.wait(std::move(waiting));
 }
 
-void DeferredReplies::receive_mark(GroupId from, const PeerItem& mark) {
+void DeferredReplies::receive_barrier_mark(GroupId from, const PeerItem& mark) {
     if (mark.session == 0) {
         return;
     }
     // A will in the channel back to the asking set precedes the answer anyway, so it is skipped.
-    PeerItemRefs on = peers_.wills_of(mark.client_id);
-    on.erase(std::remove_if(on.begin(), on.end(),
-                            [&](const PeerItemRef& one) {
-                                return one.set == from &&
-                                       !context_.split.is_for_both_halves(from, one.n);
-                            }),
-             on.end());
-    if (on.empty() || !interests_.may_wait(false)) {
-        send_mark_passed(from, mark.session);
+    PeerItemRefs awaited_items = peer_channels_.wills_of(mark.client_id);
+    awaited_items.erase(std::remove_if(awaited_items.begin(), awaited_items.end(),
+                                       [&](const PeerItemRef& one) {
+                                           return one.set == from &&
+                                                  !context_.split.is_for_both_halves(
+                                                      from, one.item_number);
+                                       }),
+                        awaited_items.end());
+    if (awaited_items.empty() || !interests_.may_wait(false)) {
+        send_barrier_mark_reply(from, mark.session);
         return;
     }
     WaitingSubscribe waiting;
     waiting.session = mark.session;
     waiting.nonce = from.value();
-    defer_reply(std::move(waiting), std::move(on));
+    defer_reply(std::move(waiting), std::move(awaited_items));
 }
 
-void DeferredReplies::send_mark_passed(GroupId set, std::uint64_t waiting_id) {
+void DeferredReplies::send_barrier_mark_reply(GroupId set, std::uint64_t waiting_id) {
     PeerItem item;
     item.kind = PeerItemKind::kMarkPassed;
     item.session = waiting_id;
-    if (peers_.has_room_for_control(set)) {
-        peers_.append(set, item);
+    if (peer_channels_.has_room_for_control(set)) {
+        peer_channels_.append(set, item);
     }
 }
 
-void DeferredReplies::receive_mark_passed(GroupId from, const PeerItem& passed) {
+void DeferredReplies::receive_barrier_mark_reply(GroupId from, const PeerItem& passed) {
     if (const auto open = interests_.passed(from, passed.session)) {
         send_reply(*open);
     }
 }
 
-void DeferredReplies::on_peer_applied(GroupId set, std::uint64_t upto) {
-    for (const WaitingSubscribe& waiting : interests_.acknowledged(set, upto)) {
+void DeferredReplies::on_peer_applied(GroupId set, std::uint64_t last_applied) {
+    for (const WaitingSubscribe& waiting : interests_.acknowledged(set, last_applied)) {
         send_reply(waiting);
     }
 }
@@ -170,25 +178,26 @@ void DeferredReplies::on_peer_applied(GroupId set, std::uint64_t upto) {
 bool DeferredReplies::is_still_connected(const WaitingSubscribe& waiting,
                                          const Session& session) const {
     return session.connection.attached && session.epoch == waiting.epoch &&
-           streams_.alive(session.stream);
+           command_channels_.alive(session.stream);
 }
 
 void DeferredReplies::send_reply(const WaitingSubscribe& waiting) {
     if (waiting.epoch == 0) {
         const auto stream = static_cast<StreamId>(waiting.session);
         if (waiting.nonce != 0) {
-            send_mark_passed(GroupId(static_cast<std::uint32_t>(waiting.nonce)), waiting.session);
-        } else if (streams_.alive(stream)) {
+            send_barrier_mark_reply(GroupId(static_cast<std::uint32_t>(waiting.nonce)),
+                                    waiting.session);
+        } else if (command_channels_.alive(stream)) {
             context_.out->stream(stream).settled.push_back(Settled{0, 0, waiting.seq, {}});
         }
         return;
     }
-    Session* session = table_.find(waiting.session);
+    Session* session = session_table_.find(waiting.session);
     if (session == nullptr) {
         return;
     }
     for (const WaitingFilter& filter : waiting.filters) {
-        subscriptions_.confirm(*session, filter.filter, waiting.id);
+        subscriptions_.confirm_subscription(*session, filter.filter, waiting.id);
     }
     if (is_still_connected(waiting, *session)) {
         context_.out->stream(session->stream)
@@ -198,16 +207,17 @@ void DeferredReplies::send_reply(const WaitingSubscribe& waiting) {
 
 // A subscription that other sets have still not applied is refused and rolled back. It stays if a
 // newer SUBSCRIBE waits for it, or if its connection is gone, as if the answer had been lost.
-std::uint32_t DeferredReplies::on_timer(std::uint64_t id) {
+std::uint32_t DeferredReplies::on_wait_timeout(std::uint64_t id) {
     std::optional<WaitingSubscribe> waiting = interests_.expired(id);
     if (!waiting) {
         return 1;
     }
-    Session* session = table_.find(waiting->session);
+    Session* session = session_table_.find(waiting->session);
     const bool asks = session != nullptr && is_still_connected(*waiting, *session);
     const std::uint64_t items = interests_.items_before(*waiting);
-    // The wait is renewed while the items before it decrease, as the other sets are alive.
-    if (waiting->items_before == kWaitNotChecked ||
+    // The timeout starts anew while other sets keep applying the peer items ahead of this one, as
+    // that shows that they are alive.
+    if (waiting->items_before == kSubackWaitNotStarted ||
         (asks && items != 0 && items < waiting->items_before)) {
         if (asks) {
             context_.out->stream(session->stream)
@@ -224,11 +234,11 @@ std::uint32_t DeferredReplies::on_timer(std::uint64_t id) {
     if (asks) {
         for (const WaitingFilter& filter : waiting->filters) {
             if (filter.filter.empty() || interests_.applied(filter)) {
-                continue;  // an OPEN is not refused for what it waited for
+                continue;  // An OPEN is never refused because its wait timed out.
             }
             waiting->detail[filter.at] = kUnspecifiedError;
             ++context_.counters().subscribes_timed_out;
-            subscriptions_.roll_back(*session, filter.filter, id);
+            subscriptions_.roll_back_subscription(*session, filter.filter, id);
         }
     }
     send_reply(*waiting);

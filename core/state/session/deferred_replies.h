@@ -27,53 +27,54 @@ namespace causeway::state {
 class DeferredReplies {
 public:
     struct Uses {
-        SessionTable& table;
-        const Streams& streams;
-        Peers& peers;
+        SessionTable& session_table;
+        const Streams& command_channels;
+        Peers& peer_channels;
         Interests& interests;
         Subscriptions& subscriptions;
     };
     DeferredReplies(Context& context, const Uses& uses)
         : context_(context),
-          table_(uses.table),
-          streams_(uses.streams),
-          peers_(uses.peers),
+          session_table_(uses.session_table),
+          command_channels_(uses.command_channels),
+          peer_channels_(uses.peer_channels),
           interests_(uses.interests),
           subscriptions_(uses.subscriptions) {}
 
     // Returns kLater if wills of the client are in flight to other sets. Its next commands then
     // wait up to 5 s for StreamOutputs::settled. Call after Sessions::open() and its wills.
-    ResultCode await_wills(const Open& command, const CommandHeader& header,
-                           const std::string& answer);
+    ResultCode defer_until_wills_applied(const Open& command, const CommandHeader& header,
+                                         const std::string& answer);
     // Returns kLater, unless there is nothing to wait for or a limit forbids the wait.
-    ResultCode barrier(const Barrier& command, const CommandHeader& header);
+    ResultCode apply_barrier(const Barrier& command, const CommandHeader& header);
     // Returns kLater if the reply to a forwarded retained publish must wait until the topic's owner
     // has it, so that a later SUBSCRIBE cannot read the old value.
-    ResultCode await_owner(const Publish& publish, const CommandHeader& header);
+    ResultCode defer_until_owner_has_retained(const Publish& publish, const CommandHeader& header);
     // These two functions apply a kMark and a kMarkPassed from another set's peer channel.
-    void receive_mark(GroupId from, const PeerItem& mark);
-    void receive_mark_passed(GroupId from, const PeerItem& passed);
-    // Answers the commands that waited for `set` to apply this set's items up to `upto`.
-    void on_peer_applied(GroupId set, std::uint64_t upto);
+    void receive_barrier_mark(GroupId from, const PeerItem& mark);
+    void receive_barrier_mark_reply(GroupId from, const PeerItem& passed);
+    // Answers the commands that waited for `set` to apply this set's items up to `last_applied`.
+    void on_peer_applied(GroupId set, std::uint64_t last_applied);
     // Call when the wait of the command with this id has timed out.
     // Returns the units of work that it counts as in a step.
-    std::uint32_t on_timer(std::uint64_t id);
+    std::uint32_t on_wait_timeout(std::uint64_t id);
 
 private:
     // Returns whether the connection that sent the waiting command still owns the session.
     [[nodiscard]] bool is_still_connected(const WaitingSubscribe& waiting,
                                           const Session& session) const;
     // Sends a mark to `set`. Returns the item's number, or 0 if the peer channel is full.
-    std::uint64_t send_mark(GroupId set, std::string_view client_id, std::uint64_t waiting_id);
-    // Stores the reply so far, and makes it wait for the items `on`. `waiting.id` may be 0.
-    void defer_reply(WaitingSubscribe waiting, PeerItemRefs on);
+    std::uint64_t send_barrier_mark(GroupId set, std::string_view client_id,
+                                    std::uint64_t waiting_id);
+    // Stores the reply so far, and makes it wait for `awaited_items`. `waiting.id` may be 0.
+    void defer_reply(WaitingSubscribe waiting, PeerItemRefs awaited_items);
     void send_reply(const WaitingSubscribe& waiting);
-    void send_mark_passed(GroupId set, std::uint64_t waiting_id);
+    void send_barrier_mark_reply(GroupId set, std::uint64_t waiting_id);
 
     Context& context_;
-    SessionTable& table_;
-    const Streams& streams_;
-    Peers& peers_;
+    SessionTable& session_table_;
+    const Streams& command_channels_;
+    Peers& peer_channels_;
     Interests& interests_;
     Subscriptions& subscriptions_;
 };

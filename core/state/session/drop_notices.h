@@ -18,13 +18,13 @@ namespace causeway::state {
 
 class DropNotices {
 public:
-    DropNotices(Context& context, SessionTable& table) : context_(context), table_(table) {}
+    DropNotices(Context& context, SessionTable& table) : context_(context), session_table_(table) {}
 
     void count_dropped(Session& session, std::uint32_t messages);
-    // Sends the drop notice, if one is owed. Message n is sent next.
-    void send_notice(Session& session, std::uint64_t n);
-    // Call when the client has message n. The caller marks the session as changed.
-    static void on_acknowledged(Inbox& inbox, std::uint64_t n);
+    // Sends the drop notice, if one is owed. The item `item_number` is sent next.
+    void send_notice(Session& session, std::uint64_t item_number);
+    // Call when the client has this item. The caller marks the session as changed.
+    static void on_acknowledged(Inbox& inbox, std::uint64_t item_number);
     // Call for a new connection, which has had no notice. The caller marks the session as changed.
     static void on_resumed(Inbox& inbox);
     // Call when the session has subscribed to `filter`, as it may want the drop notice now.
@@ -32,7 +32,7 @@ public:
 
 private:
     Context& context_;
-    SessionTable& table_;
+    SessionTable& session_table_;
 };
 
 }  // namespace causeway::state

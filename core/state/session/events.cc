@@ -24,44 +24,44 @@ Event event_of(EventKind kind, const Session& session) {
 
 }  // namespace
 
-void Events::store_login(Session& session, const Open& command) {
+void RuleEvents::store_login(Session& session, const Open& command) {
     const bool wanted =
         !context_.below_level_5() && (context_.meta.limits.events & kEventsWithLogin) != 0;
-    const std::string_view device = proven_device(command);
+    const std::string_view device = authenticated_device_of(command);
     // A rule that is deployed later must still learn which device has left.
     const bool is_implied = device.empty() || device == session.client_id ||
-                            (session.holder != nullptr && device == device_of(session));
+                            (session.holder != nullptr && device == device_key_of(session));
     if (!wanted && is_implied) {
         return forget_login(session);
     }
     std::string row;
-    encode(LoginRow{command.username, command.peer_host, device}, row);
+    encode(SessionLoginRow{command.username, command.peer_host, device}, row);
     context_.kv.put(key_of(Table::kLogin, session.id), row);
     session.login.has_row = true;
 }
 
-void Events::forget_login(Session& session) {
+void RuleEvents::forget_login(Session& session) {
     if (session.login.has_row) {
         context_.kv.erase(key_of(Table::kLogin, session.id));
         session.login.has_row = false;
     }
 }
 
-std::string_view Events::host_of(const Open& command) const {
+std::string_view RuleEvents::peer_host_of(const Open& command) const {
     return context_.below_level_5() ? std::string_view{} : command.peer_host;
 }
 
-std::string_view Events::proven_device(const Open& command) const {
+std::string_view RuleEvents::authenticated_device_of(const Open& command) const {
     return context_.below_level_22() ? std::string_view{} : command.opener.device;
 }
 
-void Events::emit(Event event, const Session& session) {
+void RuleEvents::emit_with_login(Event event, const Session& session) {
     if (!context_.wants(event.kind)) {
         return;
     }
     std::string row;
-    LoginRow login;
-    const std::string holder = device_of(session);
+    SessionLoginRow login;
+    const std::string holder = device_key_of(session);
     event.device = session.identity > kAnonymous ? std::string_view{holder} : std::string_view{};
     if (session.login.has_row && context_.kv.get(key_of(Table::kLogin, session.id), row) &&
         decode(row, login)) {
@@ -72,15 +72,15 @@ void Events::emit(Event event, const Session& session) {
     queues_.emit(event, holder);
 }
 
-void Events::emit_opened(const Session& session, const Open& command) {
+void RuleEvents::emit_connected_event(const Session& session, const Open& command) {
     for (const EventKind kind : {EventKind::kClientConnected, EventKind::kClientConnack}) {
         if (!context_.wants(kind)) {
             continue;
         }
         Event event = event_of(kind, session);
         event.username = command.username;
-        event.peer_host = host_of(command);
-        event.device = proven_device(command);
+        event.peer_host = peer_host_of(command);
+        event.device = authenticated_device_of(command);
         event.reason = kind == EventKind::kClientConnack ? "success" : "";
         event.session_present = session.connection.present;
         event.clean_start = command.clean_start;
@@ -89,35 +89,35 @@ void Events::emit_opened(const Session& session, const Open& command) {
     }
 }
 
-void Events::emit_refused(const Open& command, std::string_view why) {
+void RuleEvents::emit_connect_refused_event(const Open& command, std::string_view why) {
     Event event;
     event.kind = EventKind::kClientConnack;
     event.client_id = command.client_id;
     event.username = command.username;
-    event.peer_host = host_of(command);
-    event.device = proven_device(command);
+    event.peer_host = peer_host_of(command);
+    event.device = authenticated_device_of(command);
     event.reason = why;
     event.clean_start = command.clean_start;
     event.session_expiry_interval_s = command.session_expiry_interval_s;
     queues_.emit(event, command.opener.device);
 }
 
-void Events::emit_detached(const Session& session, std::string_view why) {
+void RuleEvents::emit_disconnected_event(const Session& session, std::string_view why) {
     Event event = event_of(EventKind::kClientDisconnected, session);
     event.reason = why;
     event.session_expiry_interval_s = session.expiry_s;
-    emit(event, session);
+    emit_with_login(event, session);
 }
 
-void Events::emit_subscription(EventKind kind, const Session& session, std::string_view filter,
-                          std::uint8_t qos) {
+void RuleEvents::emit_subscription_event(EventKind kind, const Session& session,
+                                         std::string_view filter, std::uint8_t qos) {
     Event event = event_of(kind, session);
     event.topic = filter;
     event.qos = qos;
-    emit(event, session);
+    emit_with_login(event, session);
 }
 
-void Events::emit_message_event(EventKind kind, const Session& session, const Item& item,
+void RuleEvents::emit_message_event(EventKind kind, const Session& session, const Item& item,
                   const ItemMessage& message, std::string_view why) {
     if (item.from_event || !context_.wants(kind)) {
         return;
@@ -129,10 +129,10 @@ void Events::emit_message_event(EventKind kind, const Session& session, const It
     event.from_client_id = message.client_id;
     event.qos = item.qos;
     event.retain = item.retain;
-    emit(event, session);
+    emit_with_login(event, session);
 }
 
-void Events::emit_message_event(EventKind kind, const Session& session, std::uint64_t n,
+void RuleEvents::emit_message_event(EventKind kind, const Session& session, std::uint64_t n,
                                 std::string_view why) {
     if (!context_.wants(kind)) {
         return;
@@ -141,8 +141,8 @@ void Events::emit_message_event(EventKind kind, const Session& session, std::uin
     std::string body;
     Item item;
     ItemMessage message;
-    if (items_.get(session.id, n, record, item) && !item.received &&
-        items_.message_of(item, body, message)) {
+    if (item_store_.get(session.id, n, record, item) && !item.received &&
+        item_store_.message_of(item, body, message)) {
         emit_message_event(kind, session, item, message, why);
     }
 }

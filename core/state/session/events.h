@@ -20,36 +20,36 @@
 
 namespace causeway::state {
 
-class Events {
+class RuleEvents {
 public:
-    Events(Context& context, const Items& items, Queues& queues)
-        : context_(context), items_(items), queues_(queues) {}
+    RuleEvents(Context& context, const Items& items, Queues& queues)
+        : context_(context), item_store_(items), queues_(queues) {}
 
     // Stores the user name, address and device for later events, or erases the former ones.
     // Precondition: the session is marked as changed, and has its tenant.
     void store_login(Session& session, const Open& command);
     void forget_login(Session& session);
 
-    void emit_opened(const Session& session, const Open& command);
-    void emit_refused(const Open& command, std::string_view why);
-    void emit_detached(const Session& session, std::string_view why);
-    void emit_subscription(EventKind kind, const Session& session, std::string_view filter,
-                           std::uint8_t qos);
+    void emit_connected_event(const Session& session, const Open& command);
+    void emit_connect_refused_event(const Open& command, std::string_view why);
+    void emit_disconnected_event(const Session& session, std::string_view why);
+    void emit_subscription_event(EventKind kind, const Session& session, std::string_view filter,
+                                 std::uint8_t qos);
     // Makes an event that says what became of `item`, this session's copy of the message.
     void emit_message_event(EventKind kind, const Session& session, const Item& item,
                             const ItemMessage& message, std::string_view why);
-    // Makes an event that says what became of item `n` of the session's inbox.
-    void emit_message_event(EventKind kind, const Session& session, std::uint64_t n,
+    // Makes an event that says what became of item `item_number` of the session's inbox.
+    void emit_message_event(EventKind kind, const Session& session, std::uint64_t item_number,
                             std::string_view why);
 
 private:
     // Emits the event with the session's user name and address.
-    void emit(Event event, const Session& session);
-    [[nodiscard]] std::string_view host_of(const Open& command) const;
-    [[nodiscard]] std::string_view proven_device(const Open& command) const;
+    void emit_with_login(Event event, const Session& session);
+    [[nodiscard]] std::string_view peer_host_of(const Open& command) const;
+    [[nodiscard]] std::string_view authenticated_device_of(const Open& command) const;
 
     Context& context_;
-    const Items& items_;
+    const Items& item_store_;
     Queues& queues_;
 };
 

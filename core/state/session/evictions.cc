@@ -10,14 +10,15 @@ namespace causeway::state {
 namespace {
 
 // One message evicts at most this many, so that a lowered limit causes no unbounded work.
-constexpr std::size_t kEvictedMax = 256;
+constexpr std::size_t kEvictionsPerMessageMax = 256;
 
 }  // namespace
 
-bool Evictions::evict_to_fit(Session& session, std::uint64_t bytes, bool for_event,
-                             std::string& device_to_wake) {
+bool InboxEvictions::evict_to_fit(Session& session, std::uint64_t bytes, bool for_event,
+                                  std::string& device_to_wake) {
     const Inbox& inbox = *session.inbox;
-    const InboxStore::Size capacity = store_.capacity(session, context_.below_level_22());
+    const InboxStore::MessagesAndBytes capacity =
+        inbox_store_.capacity(session, context_.below_level_22());
     // Items in flight are never evicted, so nothing is dropped for a message too large beside them.
     if (inbox.in_flight.size() >= capacity.messages ||
         inbox.in_flight_bytes + bytes > capacity.bytes) {
@@ -26,65 +27,73 @@ bool Evictions::evict_to_fit(Session& session, std::uint64_t bytes, bool for_eve
     const auto beyond = [](std::uint64_t held, std::uint64_t most) {
         return held - std::min(held, most);
     };
-    const InboxStore::Size excess{beyond(std::uint64_t{inbox.messages} + 1, capacity.messages),
-                                  beyond(inbox.bytes + bytes, capacity.bytes)};
+    const InboxStore::MessagesAndBytes excess{
+        beyond(std::uint64_t{inbox.messages} + 1, capacity.messages),
+        beyond(inbox.bytes + bytes, capacity.bytes)};
     if (excess.messages == 0 && excess.bytes == 0) {
         return true;
     }
-    const Oldest oldest = find_oldest(session, excess, device_to_wake);
+    const EvictionCandidates oldest = find_eviction_candidates(session, excess, device_to_wake);
     const bool fitting = oldest.rows.size() >= excess.messages && oldest.bytes >= excess.bytes;
-    if (!fitting && oldest.rows.size() < evicted_max()) {
-        return false;  // nothing more that can be read
+    if (!fitting && oldest.rows.size() < evictions_per_message_max()) {
+        return false;  // The inbox has no more items to evict.
     }
-    evict(session, oldest, for_event);
-    return fitting || oldest.bytes >= bytes;  // above a lowered limit it may only become less
+    evict_items(session, oldest, for_event);
+    // An inbox that is above a lowered limit takes the message if it does not grow by it.
+    return fitting || oldest.bytes >= bytes;
 }
 
-std::size_t Evictions::drop_oldest(Session& session, std::uint64_t bytes, bool for_event,
-                                   std::string& device_to_wake) {
-    const Oldest oldest = find_oldest(session, {1, bytes}, device_to_wake);
-    evict(session, oldest, for_event);
+std::size_t InboxEvictions::drop_oldest(Session& session, std::uint64_t bytes, bool for_event,
+                                        std::string& device_to_wake) {
+    const EvictionCandidates oldest = find_eviction_candidates(session, {1, bytes}, device_to_wake);
+    evict_items(session, oldest, for_event);
     return oldest.rows.size();
 }
 
-std::size_t Evictions::evicted_max() const {
-    return context_.below_level_3() ? std::numeric_limits<std::size_t>::max() : kEvictedMax;
+std::size_t InboxEvictions::evictions_per_message_max() const {
+    return context_.below_level_3() ? std::numeric_limits<std::size_t>::max()
+                                    : kEvictionsPerMessageMax;
 }
 
-Evictions::Oldest Evictions::find_oldest(const Session& session, InboxStore::Size excess,
-                                         std::string& device_to_wake) const {
-    Oldest oldest;
-    store_.scan_oldest(session, [&](std::uint64_t n, std::string_view record) {
-        Item item;
-        if (decode(record, item) && !item.received) {
-            oldest.rows.push_back(
-                {n, item.body_id, held_bytes(item, record), steps::is_traced(item), item.qos == 0});
-            oldest.bytes += oldest.rows.back().bytes;
-            if (device_to_wake.empty() && item.body_id == 0 && may_be_request(item.message)) {
-                device_to_wake =
-                    requested_own_device(context_, users_, session, item.message.topic);
+InboxEvictions::EvictionCandidates InboxEvictions::find_eviction_candidates(
+    const Session& session, InboxStore::MessagesAndBytes excess,
+    std::string& device_to_wake) const {
+    EvictionCandidates oldest;
+    inbox_store_.scan_waiting_items(
+        session, [&](std::uint64_t item_number, std::string_view record) {
+            Item item;
+            if (decode(record, item) && !item.received) {
+                oldest.rows.push_back({item_number, item.body_id, held_bytes(item, record),
+                                       steps::is_traced(item), item.qos == 0});
+                oldest.bytes += oldest.rows.back().bytes;
+                if (device_to_wake.empty() && item.body_id == 0 &&
+                    may_be_command_request(item.message)) {
+                    device_to_wake = own_device_addressed_by(context_, session_users_, session,
+                                                             item.message.topic);
+                }
             }
-        }
-        return (oldest.rows.size() < excess.messages || oldest.bytes < excess.bytes) &&
-               oldest.rows.size() < evicted_max();
-    });
+            return (oldest.rows.size() < excess.messages || oldest.bytes < excess.bytes) &&
+                   oldest.rows.size() < evictions_per_message_max();
+        });
     return oldest;
 }
 
-void Evictions::evict(Session& session, const Oldest& oldest, bool for_event) {
-    for (const Oldest::Row& item : oldest.rows) {
+void InboxEvictions::evict_items(Session& session, const EvictionCandidates& oldest,
+                                 bool for_event) {
+    for (const EvictionCandidates::Row& item : oldest.rows) {
         // An eviction for an event emits no event, or one could empty the inbox message by message.
         if (!for_event) {
-            events_.emit_message_event(EventKind::kMessageDropped, session, item.n, kInboxFull);
+            rule_events_.emit_message_event(EventKind::kMessageDropped, session, item.item_number,
+                                            kInboxFull);
         }
-        if (item.traced) {
-            steps::removed(context_, items_, session, item.n,
-                           "its inbox is full, and this was the oldest");
+        if (item.is_traced) {
+            steps::trace_removed_from_inbox(context_, item_store_, session, item.item_number,
+                                            "its inbox is full, and this was the oldest");
         }
-        store_.erase(session, item.n, item.body_id, item.bytes, item.at_qos0);
-        session.inbox->cursor = item.n;
+        inbox_store_.erase_item(session, item.item_number, item.body_id, item.bytes, item.at_qos0);
+        session.inbox->cursor = item.item_number;
     }
-    notices_.count_dropped(session, static_cast<std::uint32_t>(oldest.rows.size()));
+    drop_notices_.count_dropped(session, static_cast<std::uint32_t>(oldest.rows.size()));
 }
 
 }  // namespace causeway::state

@@ -17,18 +17,19 @@
 
 namespace causeway::state {
 
-inline constexpr std::string_view kInboxFull = "inbox_full";  // a reason of message/dropped
+// The event message/dropped gives this reason for an eviction.
+inline constexpr std::string_view kInboxFull = "inbox_full";
 
-class Evictions {
+class InboxEvictions {
 public:
-    Evictions(Context& context, Items& items, Events& events, InboxStore& store,
-              DropNotices& notices, const Users& users)
+    InboxEvictions(Context& context, Items& items, RuleEvents& events, InboxStore& store,
+                   DropNotices& notices, const SessionUsers& users)
         : context_(context),
-          items_(items),
-          events_(events),
-          store_(store),
-          notices_(notices),
-          users_(users) {}
+          item_store_(items),
+          rule_events_(events),
+          inbox_store_(store),
+          drop_notices_(notices),
+          session_users_(users) {}
 
     // Returns true if the inbox can now take a message of so many bytes. `device_to_wake` gets the
     // session's device if a command request for it was evicted.
@@ -39,29 +40,30 @@ public:
                             std::string& device_to_wake);
 
 private:
-    struct Oldest {
+    struct EvictionCandidates {
         struct Row {
-            std::uint64_t n;
+            std::uint64_t item_number;
             std::uint64_t body_id;
             std::uint64_t bytes;
-            bool traced;
+            bool is_traced;
             bool at_qos0;
         };
         std::vector<Row> rows;
         std::uint64_t bytes = 0;
     };
-    [[nodiscard]] std::size_t evicted_max() const;
+    [[nodiscard]] std::size_t evictions_per_message_max() const;
     // Returns the fewest oldest waiting items that cover `excess`, in both number and bytes.
-    [[nodiscard]] Oldest find_oldest(const Session& session, InboxStore::Size excess,
-                                     std::string& device_to_wake) const;
-    void evict(Session& session, const Oldest& oldest, bool for_event);
+    [[nodiscard]] EvictionCandidates find_eviction_candidates(const Session& session,
+                                                              InboxStore::MessagesAndBytes excess,
+                                                              std::string& device_to_wake) const;
+    void evict_items(Session& session, const EvictionCandidates& oldest, bool for_event);
 
     Context& context_;
-    Items& items_;
-    Events& events_;
-    InboxStore& store_;
-    DropNotices& notices_;
-    const Users& users_;
+    Items& item_store_;
+    RuleEvents& rule_events_;
+    InboxStore& inbox_store_;
+    DropNotices& drop_notices_;
+    const SessionUsers& session_users_;
 };
 
 }  // namespace causeway::state

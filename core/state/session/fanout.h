@@ -1,5 +1,5 @@
-// Turns one message into its copies: for the sessions that subscribe, for one member of each group,
-// and for other sets. Apply thread only.
+// Turns one message into its copies: for the sessions that subscribe, for one member of each shared
+// subscription (a group), and for other sets. Apply thread only.
 //
 // Invariants:
 // - A session gets one copy for all its plain subscriptions that match, and one more for each group
@@ -7,7 +7,7 @@
 // - Copies for plain subscriptions are made in the order of session ids, not that of the index.
 // - A message that came from another set is not passed on again.
 // - A message that is not in the log touches no inbox and no row.
-// - The member lists describe one message, so nothing called from here may fan out another.
+// - The lists in this object describe one message, so nothing called from here may fan out another.
 #pragma once
 
 #include <cstddef>
@@ -27,8 +27,12 @@ namespace causeway::state {
 class Fanout {
 public:
     Fanout(Context& context, Peers& peers, SubscriptionIndex& index, Inboxes& inboxes,
-           Sharing& sharing)
-        : context_(context), peers_(peers), index_(index), inboxes_(inboxes), sharing_(sharing) {}
+           SharedSubscriptions& sharing)
+        : context_(context),
+          peer_channels_(peers),
+          subscription_index_(index),
+          inboxes_(inboxes),
+          shared_subscriptions_(sharing) {}
 
     // Hands the message to every session with a matching subscription, appended to inboxes or
     // pushed at once, and to the peer channels to other sets that have such sessions, one item
@@ -37,57 +41,60 @@ public:
     // Delivers a message under a spread prefix to shared subscriptions, and forwards it if the
     // prefix's owner has to `retain` it or may have plain subscribers. Returns false if it went
     // nowhere. It runs in the publisher's home set.
-    bool deliver_at_home(Outgoing message, bool retain);
+    bool deliver_spread_topic_in_home_set(Outgoing message, bool retain);
     // Sends the message to the set that owns its topic.
-    void forward(const Outgoing& message, bool retain_only);
+    void forward_to_topic_owner(const Outgoing& message, bool retain_only);
     // Delivers a message that came from another set, to the sessions of this set only.
     std::size_t deliver_locally(const Outgoing& message);
     // Lists the other sets that want an unlogged publish, which goes only to connections at QoS 0.
-    struct RemoteTargets {
+    struct InterestedRemoteSets {
         std::vector<GroupId> sets;
-        std::map<GroupId, std::string> groups;  // shared subscriptions by set: Publish::groups
+        // This has each set's shared subscriptions, encoded as in Publish::groups.
+        std::map<GroupId, std::string> groups;
     };
     // Returns the other sets that want the message. With `at_home`, `sets` has at most the owner.
-    RemoteTargets deliver_unlogged(const Outgoing& message, bool at_home);
+    InterestedRemoteSets deliver_unlogged(const Outgoing& message, bool at_home);
     // Delivers an unlogged publish that came from another set, to this set's connections only.
     void deliver_unlogged_locally(const Outgoing& message);
     // Returns false if a message of this topic would go to nobody.
-    [[nodiscard]] bool is_wanted(std::string_view topic);
-    // Returns false if deliver_at_home() would forward only retained messages of this topic.
-    [[nodiscard]] bool is_wanted_by_owner(std::string_view topic) {
-        return index_.plain_qos(topic).has_value();
+    [[nodiscard]] bool has_subscribers(std::string_view topic);
+    // Returns false if deliver_spread_topic_in_home_set() would forward only retained messages of
+    // this topic.
+    [[nodiscard]] bool is_wanted_by_prefix_owner(std::string_view topic) {
+        return subscription_index_.highest_plain_qos(topic).has_value();
     }
     // Returns a set whose peer channel is full and that may want this topic above QoS 0, or 0.
-    [[nodiscard]] GroupId full_peer_channel(std::string_view topic);
+    [[nodiscard]] GroupId find_set_with_full_channel(std::string_view topic);
     // Returns whether a copy above QoS 0 may have to wait in a set whose inboxes are all full.
-    [[nodiscard]] bool may_wait_in_full_inboxes(std::string_view topic);
+    [[nodiscard]] bool may_reach_set_with_full_inboxes(std::string_view topic);
 
 private:
-    enum class GroupDelivery : std::uint8_t { kNone, kLogged, kUnlogged };
-    void collect_recipients(const Outgoing& message, GroupDelivery to_groups,
+    enum class SharedSubscriptionDelivery : std::uint8_t { kNone, kLogged, kUnlogged };
+    void collect_recipients(const Outgoing& message, SharedSubscriptionDelivery to_groups,
                             bool groups_only = false);
-    // Returns how many copies went to groups of other sets.
-    std::size_t send_to_groups(const Outgoing& message);
-    void collect_group(std::uint32_t slot, const Outgoing& message, GroupDelivery to_groups);
-    void merge_targets();
+    // Returns how many copies went to other sets for their shared subscriptions.
+    std::size_t forward_for_shared_subscriptions(const Outgoing& message);
+    void choose_shared_subscriber(std::uint32_t slot, const Outgoing& message,
+                                  SharedSubscriptionDelivery to_groups);
+    void merge_targets_into_recipients();
     // Returns whether to drop the copy for `set`: it is wanted at QoS 0, and the channel is busy.
-    [[nodiscard]] bool is_dropped_when_busy(const Outgoing& message, GroupId set);
+    [[nodiscard]] bool should_drop_qos0_copy_for_busy_set(const Outgoing& message, GroupId set);
     // Returns whether the target stands for subscriptions above QoS 0 in `set`.
-    [[nodiscard]] bool wants_above_qos0(const Target& target, GroupId set) const;
+    [[nodiscard]] bool wants_above_qos0(const MatchTarget& target, GroupId set) const;
     // Returns whether `set` may get a copy above QoS 0 of this topic.
     [[nodiscard]] bool wants_above_qos0(std::string_view topic, GroupId set);
-    void deliver_collected(const Outgoing& message, bool attached_only);
+    void deliver_to_recipients(const Outgoing& message, bool attached_only);
 
     Context& context_;
-    Peers& peers_;
-    SubscriptionIndex& index_;
+    Peers& peer_channels_;
+    SubscriptionIndex& subscription_index_;
     Inboxes& inboxes_;
-    Sharing& sharing_;
+    SharedSubscriptions& shared_subscriptions_;
     // These lists are kept between messages only for their capacity.
-    std::vector<Target> targets_;
+    std::vector<MatchTarget> matched_targets_;
     std::vector<Recipient> recipients_;
-    std::vector<GroupId> sets_;
-    std::vector<Sharing::Chosen> chosen_;
+    std::vector<GroupId> interested_sets_;
+    std::vector<SharedSubscriptions::ChosenSubscriber> chosen_shared_subscribers_;
 };
 
 }  // namespace causeway::state

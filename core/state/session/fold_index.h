@@ -9,7 +9,7 @@
 
 #include "core/message/fold.h"
 #include "core/message/trie.h"
-#include "core/state/session/narrowed_index.h"
+#include "core/state/session/permitted_filter_index.h"
 #include "core/state/table/context.h"
 
 namespace causeway::state {
@@ -19,25 +19,25 @@ public:
     explicit FoldIndex(const Context& context) : context_(context) {}
 
     // Returns false if the fold is held already, at that QoS.
-    bool add(GroupId set, const Fold& fold, bool qos0_only);
-    void drop(GroupId set, const Fold& fold);
+    bool add_fold(GroupId set, const Fold& fold, bool qos0_only);
+    void remove_fold(GroupId set, const Fold& fold);
 
     // Appends a target for each fold that wants the topic. Returns true if the filter of some fold
     // matches it, so another layout may give another result.
-    bool match(std::string_view topic, std::vector<Target>& out) const;
+    bool match(std::string_view topic, std::vector<MatchTarget>& out) const;
 
-    [[nodiscard]] std::size_t size() const { return trie_.size(); }
+    [[nodiscard]] std::size_t size() const { return fold_trie_.size(); }
 
 private:
-    struct Held {
+    struct RemoteFold {
         GroupId set;
-        NamePlace place;
+        NamePlace client_id_position;
         bool qos0_only = false;
     };
-    [[nodiscard]] bool serves_slot(GroupId set, Slot slot) const;
+    [[nodiscard]] bool set_answers_for_slot(GroupId set, Slot slot) const;
 
     const Context& context_;
-    TopicTrie<Held> trie_;
+    TopicTrie<RemoteFold> fold_trie_;
 };
 
 }  // namespace causeway::state

@@ -8,46 +8,48 @@
 
 namespace causeway::state {
 
-void Folds::add_subscription(const Session& session, const Subscription& held) {
+void FilterFolds::add_subscription(const Session& session, const Subscription& held) {
     const std::string fold = fold_of(held.filter, session.client_id);
     if (fold.empty()) {
         return;
     }
-    ++counts_by_fold_hash_[hash64(fold)];
+    ++subscription_count_by_fold_hash_[hash64(fold)];
     if (held.folded) {
-        ++folded_[fold];
+        ++folded_count_by_fold_[fold];
     }
 }
 
-void Folds::remove(const Session& session, const Subscription& held) {
+void FilterFolds::remove_subscription(const Session& session, const Subscription& held) {
     const std::string fold = fold_of(held.filter, session.client_id);
     if (fold.empty()) {
         return;
     }
-    if (const auto alike = counts_by_fold_hash_.find(hash64(fold)); --alike->second == 0) {
-        counts_by_fold_hash_.erase(alike);
+    if (const auto alike = subscription_count_by_fold_hash_.find(hash64(fold));
+        --alike->second == 0) {
+        subscription_count_by_fold_hash_.erase(alike);
     }
     if (held.folded) {
         release_fold(fold);
     }
 }
 
-void Folds::release_fold(const std::string& fold) {
-    const bool last = --folded_.at(fold) == 0;
+void FilterFolds::release_fold(const std::string& fold) {
+    const bool last = --folded_count_by_fold_.at(fold) == 0;
     if (last) {
-        folded_.erase(fold);
+        folded_count_by_fold_.erase(fold);
     }
     if (last || CAUSEWAY_BUG(kFoldEndsWithFirstFilter)) {
         interests_.drop(fold);
     }
 }
 
-bool Folds::may_fold(const Session& session, const Subscription& held,
-                     const std::string& fold) const {
+bool FilterFolds::may_fold(const Session& session, const Subscription& held,
+                           const std::string& fold) const {
     if (context_.below_level_21() || context_.layout.owns(held.filter) ||
         !context_.layout.owns(session.client_id) ||
-        counts_by_fold_hash_.at(hash64(fold)) <= context_.meta.limits.peer.unfolded_filters_max ||
-        index_.other_subscriber(held.filter, session) != nullptr) {
+        subscription_count_by_fold_hash_.at(hash64(fold)) <=
+            context_.meta.limits.peer.unfolded_filters_max ||
+        subscription_index_.other_subscriber(held.filter, session) != nullptr) {
         return false;
     }
     if (context_.wants(EventKind::kMessageDropped)) {
@@ -58,13 +60,13 @@ bool Folds::may_fold(const Session& session, const Subscription& held,
            (interests_.is_told(fold) && interests_.outstanding(fold).empty());
 }
 
-std::string Folds::fold_and_announce(const Session& session, const Subscription& held) {
+std::string FilterFolds::fold_and_announce(const Session& session, const Subscription& held) {
     std::string fold = fold_of(held.filter, session.client_id);
     if (fold.empty() || !(held.folded || may_fold(session, held, fold))) {
         return {};
     }
     const bool joins = !std::exchange(held.folded, true);
-    const bool first = joins && ++folded_[fold] == 1;
+    const bool first = joins && ++folded_count_by_fold_[fold] == 1;
     // Only the copies for a filter with a wildcard of its own may be dropped at QoS 0.
     interests_.add(fold, has_wildcard(held.filter) ? held.qos : std::uint8_t{1}, first);
     if (joins) {
@@ -73,8 +75,11 @@ std::string Folds::fold_and_announce(const Session& session, const Subscription&
     return fold;
 }
 
-const Session* Folds::unfold(std::string_view filter, const Session& newcomer) {
-    const Session* other = folded_.empty() ? nullptr : index_.other_subscriber(filter, newcomer);
+const Session* FilterFolds::unfold_other_subscription(std::string_view filter,
+                                                      const Session& newcomer) {
+    const Session* other = folded_count_by_fold_.empty()
+                               ? nullptr
+                               : subscription_index_.other_subscriber(filter, newcomer);
     const Subscription* held = other == nullptr ? nullptr : subscription_of(*other, filter);
     if (held == nullptr || !std::exchange(held->folded, false)) {
         return nullptr;

@@ -23,21 +23,21 @@
 
 namespace causeway::state {
 
-class Folds {
+class FilterFolds {
 public:
-    Folds(Context& context, Interests& interests, SubscriptionIndex& index)
-        : context_(context), interests_(interests), index_(index) {}
+    FilterFolds(Context& context, Interests& interests, SubscriptionIndex& index)
+        : context_(context), interests_(interests), subscription_index_(index) {}
 
     // Call for each subscription that is new or was loaded.
     void add_subscription(const Session& session, const Subscription& held);
-    void remove(const Session& session, const Subscription& held);
+    void remove_subscription(const Session& session, const Subscription& held);
 
     // Folds the subscription if it is one of many, and announces the fold to the sets that need it.
     // Returns the fold, or an empty string if the caller must announce the filter itself.
     std::string fold_and_announce(const Session& session, const Subscription& held);
     // Unfolds another session's subscription to the filter that `newcomer` subscribes to, and
     // announces the filter instead. Returns that session, or null if there is none.
-    const Session* unfold(std::string_view filter, const Session& newcomer);
+    const Session* unfold_other_subscription(std::string_view filter, const Session& newcomer);
 
 private:
     [[nodiscard]] bool may_fold(const Session& session, const Subscription& held,
@@ -46,10 +46,10 @@ private:
 
     Context& context_;
     Interests& interests_;
-    SubscriptionIndex& index_;
+    SubscriptionIndex& subscription_index_;
     // This map counts the subscriptions that have each fold, whether they are folded or not.
-    absl::flat_hash_map<std::uint64_t, std::uint64_t> counts_by_fold_hash_;
-    absl::flat_hash_map<std::string, std::uint64_t> folded_;  // how many, by their fold
+    absl::flat_hash_map<std::uint64_t, std::uint64_t> subscription_count_by_fold_hash_;
+    absl::flat_hash_map<std::string, std::uint64_t> folded_count_by_fold_;
 };
 
 }  // namespace causeway::state

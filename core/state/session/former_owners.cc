@@ -15,48 +15,48 @@ bool FormerOwners::load() {
     const std::string prefix = key_of(Table::kFormerOwner);
     context_.kv.scan(prefix, after_prefix(prefix),
                      [&](std::string_view key, std::string_view value) {
-                         Former former;
+                         FormerOwnerRow former;
                          ok = decode(value, former);
-                         remember(ByteReader(key.substr(1)).key_u64(), former);
+                         add_to_indexes(ByteReader(key.substr(1)).key_u64(), former);
                          return ok;
                      });
     return ok;
 }
 
-void FormerOwners::remember(std::uint64_t session, const Former& former) {
-    by_session_.emplace(session, former);
-    by_owner_.emplace(std::pair(former.epoch, former.stream), session);
-    context_.timers.insert(Timer{former.until, Timer::Kind::kFormerOwner, session});
+void FormerOwners::add_to_indexes(std::uint64_t session_id, const FormerOwnerRow& former) {
+    former_owner_by_session_id_.emplace(session_id, former);
+    session_id_by_former_owner_.emplace(std::pair(former.epoch, former.stream), session_id);
+    context_.timers.insert(Timer{former.wait_ends_at, Timer::Kind::kFormerOwner, session_id});
 }
 
-void FormerOwners::await(std::uint64_t session, std::uint64_t epoch, StreamId stream) {
-    const Former former{epoch, stream, context_.now() + kCloseWaitMs};
+void FormerOwners::await_close(std::uint64_t session_id, std::uint64_t epoch, StreamId stream) {
+    const FormerOwnerRow former{epoch, stream, context_.now() + kCloseWaitMs};
     std::string value;
     encode(former, value);
-    context_.kv.put(key_of(Table::kFormerOwner, session), value);
-    remember(session, former);
+    context_.kv.put(key_of(Table::kFormerOwner, session_id), value);
+    add_to_indexes(session_id, former);
 }
 
-void FormerOwners::forget(std::uint64_t session) {
-    const auto found = by_session_.find(session);
-    if (found == by_session_.end()) {
+void FormerOwners::stop_awaiting_close(std::uint64_t session_id) {
+    const auto found = former_owner_by_session_id_.find(session_id);
+    if (found == former_owner_by_session_id_.end()) {
         return;
     }
-    const Former& former = found->second;
-    context_.timers.erase(Timer{former.until, Timer::Kind::kFormerOwner, session});
-    by_owner_.erase(std::pair(former.epoch, former.stream));
-    by_session_.erase(found);
-    context_.kv.erase(key_of(Table::kFormerOwner, session));
+    const FormerOwnerRow& former = found->second;
+    context_.timers.erase(Timer{former.wait_ends_at, Timer::Kind::kFormerOwner, session_id});
+    session_id_by_former_owner_.erase(std::pair(former.epoch, former.stream));
+    former_owner_by_session_id_.erase(found);
+    context_.kv.erase(key_of(Table::kFormerOwner, session_id));
 }
 
-StreamId FormerOwners::stream_of(std::uint64_t session) const {
-    const auto found = by_session_.find(session);
-    return found == by_session_.end() ? 0 : found->second.stream;
+StreamId FormerOwners::channel_of_awaited_former_owner(std::uint64_t session_id) const {
+    const auto found = former_owner_by_session_id_.find(session_id);
+    return found == former_owner_by_session_id_.end() ? 0 : found->second.stream;
 }
 
-std::uint64_t FormerOwners::session_of(std::uint64_t epoch, StreamId stream) const {
-    const auto found = by_owner_.find(std::pair(epoch, stream));
-    return found == by_owner_.end() ? 0 : found->second;
+std::uint64_t FormerOwners::session_awaiting_close_of(std::uint64_t epoch, StreamId stream) const {
+    const auto found = session_id_by_former_owner_.find(std::pair(epoch, stream));
+    return found == session_id_by_former_owner_.end() ? 0 : found->second;
 }
 
 }  // namespace causeway::state

@@ -22,7 +22,7 @@ bool Groups::load() {
     const std::string prefix = key_of(Table::kGroup);
     context_.kv.scan(prefix, after_prefix(prefix),
                      [&](std::string_view key, std::string_view value) {
-                         GroupRow row;
+                         SharedSubscriptionTurnRow row;
                          ok = decode(value, row);
                          loaded_[std::string(key.substr(1))] = row;
                          return ok;
@@ -39,8 +39,8 @@ void Groups::flush() {
         }
         value.clear();
         const Turns& turns = group->logged;
-        encode(GroupRow{turns.all.last, turns.all.repeats, turns.own.last, group->told,
-                        group->stranded},
+        encode(SharedSubscriptionTurnRow{turns.all.last, turns.all.repeats, turns.own.last,
+                                         group->told, group->stranded},
                value);
         context_.kv.put(key_of(Table::kGroup, filter), value);
         group->dirty = false;
@@ -68,10 +68,12 @@ bool Groups::join(std::string_view filter, const Member& member) {
         slots_[slot] = std::make_unique<Group>();
         slots_[slot]->filter = std::string(filter);
         if (const auto turn = loaded_.find(filter); turn != loaded_.end()) {
-            const GroupRow& row = turn->second;
-            slots_[slot]->logged = Turns{{row.last, row.repeats}, {row.last_own, 0}};
-            slots_[slot]->told = row.told;
-            slots_[slot]->stranded = row.stranded;
+            const SharedSubscriptionTurnRow& row = turn->second;
+            slots_[slot]->logged =
+                Turns{{row.last_chosen_session_or_set, row.consecutive_turns_of_remote_set},
+                      {row.last_session_chosen_for_forwarded, 0}};
+            slots_[slot]->told = row.last_sent_subscriber_counts;
+            slots_[slot]->stranded = row.has_backlog_at_offline_member;
             loaded_.erase(turn);
         }
         by_filter_.emplace(std::string(filter), slot);

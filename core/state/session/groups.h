@@ -1,7 +1,7 @@
 // The groups of shared subscriptions (MQTT 5.0 §4.8.2): who belongs to each and whose turn it is. A
 // member is a session of this set, or another set that has members of its own. Members are sorted,
 // and the turn is the last member chosen, so that a replica that was restarted chooses alike. The
-// choice itself is made by Sharing (share.h). Apply thread only.
+// choice itself is made by SharedSubscriptions (share.h). Apply thread only.
 #pragma once
 
 #include <cstdint>
@@ -56,7 +56,7 @@ struct Group {
     // way to hand them over.
     bool stranded = false;
     bool dirty = false;
-    bool touched = false;  // Sharing looks at its presence when the entry ends
+    bool touched = false;  // SharedSubscriberCounts counts it when the entry ends
 };
 
 class Groups {
@@ -94,7 +94,8 @@ private:
     absl::btree_map<std::string, std::uint32_t, std::less<>> by_filter_;
     std::vector<std::unique_ptr<Group>> slots_;
     std::vector<std::uint32_t> free_;
-    absl::btree_map<std::string, GroupRow, std::less<>> loaded_;  // until they join
+    absl::btree_map<std::string, SharedSubscriptionTurnRow, std::less<>>
+        loaded_;  // until they join
     std::vector<std::string> dirty_;
     absl::flat_hash_set<std::uint64_t> epochs_;  // of connections that are or were members
 };

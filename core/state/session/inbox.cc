@@ -45,8 +45,8 @@ Item item_of(const Outgoing& message, const Recipient& to) {
     Item item;
     item.qos = to.qos;
     item.retain = to.retain;
-    item.subscription_ids = to.ids;
-    item.group = to.group;
+    item.subscription_ids = to.subscription_ids;
+    item.group = to.shared_filter;
     item.from_event = message.from_event;
     return item;
 }
@@ -56,11 +56,11 @@ Item item_of(const Outgoing& message, const Recipient& to) {
 bool Inboxes::load(Session& session) {
     bool ok = true;
     Inbox& inbox = *session.inbox;
-    items_.scan(session.id, 1, inbox.tail, [&](std::uint64_t n, std::string_view record) {
+    item_store_.scan(session.id, 1, inbox.tail, [&](std::uint64_t n, std::string_view record) {
         Item item;
         ok = decode(record, item);
         const auto bytes = static_cast<std::uint32_t>(held_bytes(item, record));
-        store_.on_row_loaded(session, n, item, bytes);
+        inbox_store_.on_row_loaded(session, n, item, bytes);
         if (n <= inbox.cursor || item.received) {
             inbox.in_flight.push_back(InFlight{n, item.body_id, bytes, item.qos, item.received});
             inbox.in_flight_bytes += bytes;
@@ -71,62 +71,64 @@ bool Inboxes::load(Session& session) {
 }
 
 void Inboxes::deliver(const Outgoing& message, const Recipient& to, std::uint64_t body_id) {
-    if (to.durable()) {
+    if (to.uses_inbox()) {
         std::string device;
-        append(*to.session, message, to, body_id, device);
-        resend_wake_up(*to.session, device);
-    } else if (to.session->lowered && to.qos == 0 && message.qos != 0 && !to.paced &&
-               !may_be_request(message)) {
-        deliver_lowered(*to.session, message, to);
+        append_to_inbox(*to.session, message, to, body_id, device);
+        resend_command_wake_up(*to.session, device);
+    } else if (to.session->lowered && to.qos == 0 && message.qos != 0 &&
+               !to.counts_for_retained_page && !may_be_command_request(message)) {
+        deliver_copy_downgraded_to_qos0(*to.session, message, to);
     } else {
-        push_direct(*to.session, message, to);
+        push_bypassing_inbox(*to.session, message, to);
     }
 }
 
-void Inboxes::resend_wake_up(Session& session, const std::string& device) {
+void Inboxes::resend_command_wake_up(Session& session, const std::string& device) {
     if (device.empty() || !session.connection.attached) {
         return;
     }
-    if (const auto woken = recipient_of_wake_up(session, device); woken && woken->durable()) {
+    if (const auto woken = recipient_of_command_wake_up(session, device);
+        woken && woken->uses_inbox()) {
         std::string again;  // This wake-up stands for any that it pushes out.
-        append(session, WakeUp(device).message(), *woken, 0, again);
+        append_to_inbox(session, CommandWakeUp(device).message(), *woken, 0, again);
     }
 }
 
 std::size_t Inboxes::drop_oldest(Session& session, std::uint64_t bytes, bool for_event) {
     std::string device;
-    const std::size_t dropped = evictions_.drop_oldest(session, bytes, for_event, device);
-    resend_wake_up(session, device);
+    const std::size_t dropped = inbox_evictions_.drop_oldest(session, bytes, for_event, device);
+    resend_command_wake_up(session, device);
     return dropped;
 }
 
 // INV-inbox-order. While a former owner is awaited, what is in flight has yet to be sent again.
-void Inboxes::deliver_lowered(Session& session, const Outgoing& message, const Recipient& to) {
+void Inboxes::deliver_copy_downgraded_to_qos0(Session& session, const Outgoing& message,
+                                      const Recipient& to) {
     const Inbox* inbox = session.inbox.get();
     if (inbox == nullptr || !session.connection.attached ||
-        (inbox->cursor == inbox->tail && !former_owners_.awaited(session.id))) {
-        push_direct(session, message, to, true);
+        (inbox->cursor == inbox->tail && !former_owners_.is_awaiting_close(session.id))) {
+        push_bypassing_inbox(session, message, to, true);
         return;
     }
-    if (!store_.fits_at_qos0(session, message_of(message).bytes())) {
+    if (!inbox_store_.fits_at_qos0(session, message_of(message).bytes())) {
         ++context_.out->unlogged_dropped;
-        steps::dropped(context_, message.body, steps::subscriber(session.client_id),
+        steps::trace_dropped(context_, message.body, steps::subscriber_copy(session.client_id),
                        "it is wanted only at QoS 0, and too many such messages wait");
         return;
     }
     Recipient own = to;
-    own.group = {};  // No other member gets it if this one leaves.
+    own.shared_filter = {};  // No other member gets it if this one leaves.
     std::string device_to_wake;
-    append(session, message, own, 0, device_to_wake);
+    append_to_inbox(session, message, own, 0, device_to_wake);
 }
 
-void Inboxes::give_inbox_on_burst(const Outgoing& message, const Recipient& to) {
+void Inboxes::create_inbox_on_burst(const Outgoing& message, const Recipient& to) {
     if (to.qos == 0 || to.session->inbox || context_.below_level_21()) {
         return;
     }
     std::uint64_t& bytes = context_.pushes.direct_bytes[to.session->id];
     if (bytes >= kBurstBytes) {
-        store_.ensure_inbox(*to.session);
+        inbox_store_.ensure_inbox(*to.session);
     }
     bytes += kHeldBytes + message.topic.size() + message.body.size();
 }
@@ -137,17 +139,18 @@ void Inboxes::deliver_all(const Outgoing& message, const std::vector<Recipient>&
         !context_.below_level_22();
     for (const Recipient& to : recipients) {  // This comes first, as a session may be named twice.
         if (is_large && to.qos != 0) {
-            store_.ensure_inbox(*to.session);
+            inbox_store_.ensure_inbox(*to.session);
         }
-        give_inbox_on_burst(message, to);
+        create_inbox_on_burst(message, to);
     }
     std::uint32_t copies = 0;
     for (const Recipient& to : recipients) {
-        copies += to.durable() ? 1 : 0;
+        copies += to.uses_inbox() ? 1 : 0;
     }
-    // Evictions knows a request only by an item that holds its own message.
-    const bool shares = copies > 1 && !(may_be_request(message) && !context_.below_level_21());
-    const std::uint64_t body_id = shares ? items_.put_body(message_of(message), copies) : 0;
+    // InboxEvictions knows a request only by an item that holds its own message.
+    const bool shares =
+        copies > 1 && !(may_be_command_request(message) && !context_.below_level_21());
+    const std::uint64_t body_id = shares ? item_store_.put_body(message_of(message), copies) : 0;
     for (const Recipient& to : recipients) {
         deliver(message, to, body_id);
     }
@@ -156,94 +159,94 @@ void Inboxes::deliver_all(const Outgoing& message, const std::vector<Recipient>&
 void Inboxes::deliver_retained(Session& session, const Outgoing& message,
                                const Subscription& subscription, bool paced) {
     Recipient to;
-    to.paced = paced;
+    to.counts_for_retained_page = paced;
     to.session = &session;
     to.qos = std::min(message.qos, subscription.qos);
     to.retain = true;
     if (subscription.identifier != 0) {
-        to.ids.push_back(subscription.identifier);
+        to.subscription_ids.push_back(subscription.identifier);
     }
-    if (withholds(message, to)) {
+    if (is_recipient_excluded(message, to)) {
         return;
     }
-    if (to.durable()) {
+    if (to.uses_inbox()) {
         deliver(message, to);
     } else {
-        push_direct(session, message, to);
+        push_bypassing_inbox(session, message, to);
     }
 }
 
-bool Inboxes::withholds(const Outgoing& message, const Recipient& to) const {
-    if (is_needless_request(context_, users_, *to.session, message)) {
+bool Inboxes::is_recipient_excluded(const Outgoing& message, const Recipient& to) const {
+    if (is_needless_command_request(context_, session_users_, *to.session, message)) {
         return true;
     }
-    if (users_.may_read(*to.session, message.topic, to.qos)) {
+    if (session_users_.may_read(*to.session, message.topic, to.qos)) {
         return false;
     }
-    steps::spared(context_, message.body, steps::subscriber(to.session->client_id),
+    steps::trace_skipped_copy(context_, message.body, steps::subscriber_copy(to.session->client_id),
                   "its permissions do not allow it to receive this");
     return true;
 }
 
 void Inboxes::deliver_retained_from_peer(std::uint64_t session_id, std::string_view filter,
                                          const Outgoing& message) {
-    Session* session = table_.find(session_id);
+    Session* session = session_table_.find(session_id);
     const Subscription* held = session == nullptr ? nullptr : subscription_of(*session, filter);
     if (held != nullptr) {
         deliver_retained(*session, message, *held, false);
     }
 }
 
-void Inboxes::push_direct(Session& session, const Outgoing& message, const Recipient& to,
+void Inboxes::push_bypassing_inbox(Session& session, const Outgoing& message, const Recipient& to,
                           bool keeps_place) {
-    if (!session.connection.attached || !streams_.alive(session.stream)) {
-        steps::dropped(context_, message.body, steps::subscriber(session.client_id),
+    if (!session.connection.attached || !command_channels_.alive(session.stream)) {
+        steps::trace_dropped(context_, message.body, steps::subscriber_copy(session.client_id),
                        "not connected, and this message is not kept for it");
         return;
     }
-    Delivery& delivery =
-        add_delivery(*context_.out, session, message_index(context_, session.stream, message));
+    Delivery& delivery = add_delivery(
+        *context_.out, session, find_or_add_output_message(context_, session.stream, message));
     delivery.qos = to.qos;
     delivery.retain = to.retain;
-    delivery.subscription_ids = to.ids;
+    delivery.subscription_ids = to.subscription_ids;
     delivery.keeps_place = keeps_place;
     context_.pushes.bytes += pushed_bytes(delivery);
-    if (to.paced) {
+    if (to.counts_for_retained_page) {
         const bool was_full = page_is_full(session);
         session.page_bytes +=
             static_cast<std::uint32_t>(kHeldBytes + message.topic.size() + message.body.size());
         delivery.paced = true;
         delivery.ends_page = !was_full && page_is_full(session);
-        table_.mark(session);
+        session_table_.mark_changed(session);
     }
     if (to.qos != 0 && !session.connection.direct) {
         session.connection.direct = true;
-        table_.mark(session);
+        session_table_.mark_changed(session);
     }
     if (context_.wants(EventKind::kMessageDelivered)) {
-        events_.emit_message_event(EventKind::kMessageDelivered, session, item_of(message, to),
+        rule_events_.emit_message_event(EventKind::kMessageDelivered, session, item_of(message, to),
                      message_of(message), {});
     }
 }
 
-bool Inboxes::window_open(const Session& session) const {
+bool Inboxes::is_window_open(const Session& session) const {
     const Inbox& inbox = *session.inbox;
-    return session.connection.attached && !former_owners_.awaited(session.id) &&
-           inbox.in_flight.size() < push_window::size(context_, session) &&
+    return session.connection.attached && !former_owners_.is_awaiting_close(session.id) &&
+           inbox.in_flight.size() < push_window::in_flight_max(context_, session) &&
            (inbox.in_flight.empty() || (inbox.in_flight_bytes < kInFlightBytesMax &&
                                         inbox.cursor < inbox.in_flight.front().n + kSpanMax)) &&
-           streams_.alive(session.stream);  // on a dead stream it counts as detached
+           command_channels_.alive(session.stream);  // on a dead stream it counts as detached
 }
 
 // INV-inbox-order.
-void Inboxes::append(Session& session, const Outgoing& message, const Recipient& to,
+void Inboxes::append_to_inbox(Session& session, const Outgoing& message, const Recipient& to,
                      std::uint64_t body_id, std::string& device_to_wake) {
     Inbox& inbox = *session.inbox;
-    const bool is_request = may_be_request(message);
+    const bool is_request = may_be_command_request(message);
     const bool is_wake_up =
-        is_request && body_id == 0 && is_wake_up_for_all(message.topic, message.body);
+        is_request && body_id == 0 && is_wake_up_for_all_commands(message.topic, message.body);
     const bool is_free = is_wake_up && !context_.below_level_21();
-    if (is_free && store_.ends_with_wake_up(session, message.topic)) {
+    if (is_free && inbox_store_.ends_with_unsent_command_wake_up(session, message.topic)) {
         return;
     }
     Item item = item_of(message, to);
@@ -252,66 +255,68 @@ void Inboxes::append(Session& session, const Outgoing& message, const Recipient&
         item.message = message_of(message);
     } else {
         item.body_bytes = static_cast<std::uint32_t>(message_of(message).bytes());
-        item.body_share = items_.share_of(body_id);
+        item.body_share = item_store_.share_of(body_id);
     }
     std::string record;
     encode(item, record);
     const auto bytes = static_cast<std::uint32_t>(held_bytes(item, record));
     ++context_.counters().inbox.made;
     const bool is_own_request =
-        is_request && !requested_own_device(context_, users_, session, message.topic).empty();
-    const bool always_fits = is_free || to.qos == 0 || store_.is_far_from_full(inbox, bytes) ||
-                             store_.fits_beyond_limits(session, bytes, is_own_request);
+        is_request &&
+        !own_device_addressed_by(context_, session_users_, session, message.topic).empty();
+    const bool always_fits =
+        is_free || to.qos == 0 || inbox_store_.is_far_from_full(inbox, bytes) ||
+        inbox_store_.is_accepted_despite_limits(session, bytes, is_own_request);
     if (session.connection.refuses_when_full && to.qos != 0) {
-        if (const auto room = store_.free_capacity(session);
+        if (const auto room = inbox_store_.free_capacity(session);
             room.messages <= 1 || room.bytes <= bytes) {
             context_.pushes.filled_inboxes.insert(session.id);
         }
     } else if (!always_fits &&
-               !evictions_.evict_to_fit(session, bytes, item.from_event, device_to_wake)) {
-        events_.emit_message_event(EventKind::kMessageDropped, session, item, message_of(message),
-                                   kInboxFull);
-        steps::dropped(context_, message.body, steps::subscriber(session.client_id),
+               !inbox_evictions_.evict_to_fit(session, bytes, item.from_event, device_to_wake)) {
+        rule_events_.emit_message_event(EventKind::kMessageDropped, session, item,
+                                        message_of(message), kInboxFull);
+        steps::trace_dropped(context_, message.body, steps::subscriber_copy(session.client_id),
                        "its inbox is full");
-        notices_.count_dropped(session, 1);
-        items_.release_body(body_id);
+        drop_notices_.count_dropped(session, 1);
+        item_store_.release_body(body_id);
         return;
     }
     if (inbox.messages == 0 && session.connection.attached) {
-        note_reading(context_, *session.inbox);
+        mark_active_reader(context_, *session.inbox);
     }
-    ++appended_.messages;
-    appended_.bytes_of_events += item.from_event ? bytes : 0;
-    const std::uint64_t n = store_.append(session, item, record, is_wake_up);
-    steps::note(context_, message.body, steps::Kind::kStored, steps::subscriber(session.client_id),
-                to.group);
-    if (inbox.cursor + 1 != n || !window_open(session) ||
-        !push_window::admit(session, to.qos, message.expires_at)) {
+    ++appended_totals_.messages;
+    appended_totals_.bytes_published_by_event_rules += item.from_event ? bytes : 0;
+    const std::uint64_t n = inbox_store_.append_item(session, item, record, is_wake_up);
+    steps::trace_step(context_, message.body, steps::Kind::kStored,
+                      steps::subscriber_copy(session.client_id), to.shared_filter);
+    if (inbox.cursor + 1 != n || !is_window_open(session) ||
+        !push_window::try_admit_to_push_window(session, to.qos, message.expires_at)) {
         return;
     }
     if (context_.pushes.bytes >= kPushedBytesMax) {
-        pump_later(session);
+        schedule_push(session);
         return;
     }
-    notices_.send_notice(session, n);
+    drop_notices_.send_notice(session, n);
     inbox.cursor = n;
     inbox.pushed = std::max(inbox.pushed, n);
     inbox.in_flight.push_back(InFlight{n, body_id, bytes, to.qos, false});  // [MQTT-4.3.2-3]
     inbox.in_flight_bytes += bytes;
-    Delivery& delivery =
-        add_delivery(*context_.out, session, message_index(context_, session.stream, message));
+    Delivery& delivery = add_delivery(
+        *context_.out, session, find_or_add_output_message(context_, session.stream, message));
     delivery.n = n;
     delivery.qos = to.qos;
     delivery.retain = to.retain;
-    delivery.subscription_ids = to.ids;
+    delivery.subscription_ids = to.subscription_ids;
     context_.pushes.bytes += pushed_bytes(delivery);
-    events_.emit_message_event(EventKind::kMessageDelivered, session, item, message_of(message),
-                               {});
+    rule_events_.emit_message_event(EventKind::kMessageDelivered, session, item,
+                                    message_of(message), {});
 }
 
-// Walks the inbox again for a new connection: PUBREL for what was received, then, by pump(), the
+// Walks the inbox again for a new connection: PUBREL for what was received, then, by push_waiting_items(), the
 // rest from the first unacknowledged number on.
-void Inboxes::resume(Session& session) {
+void Inboxes::resend_unacknowledged(Session& session) {
     if (!session.inbox) {
         return;
     }
@@ -331,26 +336,26 @@ void Inboxes::resume(Session& session) {
         delivery.qos = 2;
         delivery.release = true;
     }
-    table_.mark(session);
-    pump_or_queue(session);
+    session_table_.mark_changed(session);
+    push_now_or_schedule(session);
 }
 
 // Pushes a slice now and leaves the rest to the work list.
-void Inboxes::pump_or_queue(Session& session) {
+void Inboxes::push_now_or_schedule(Session& session) {
     std::uint32_t budget = kPumpSlice;
-    if (!session.inbox->pumping && pump(session, budget)) {
-        pump_later(session);
+    if (!session.inbox->pumping && push_waiting_items(session, budget)) {
+        schedule_push(session);
     }
 }
 
 // It needs no step to pace it, because the link has carried as many before.
-void Inboxes::refill(Session& session, std::uint32_t count) {
+void Inboxes::refill_window(Session& session, std::uint32_t count) {
     std::swap(context_.replay_left, context_.pushes.refill_left);
-    pump(session, count);
+    push_waiting_items(session, count);
     std::swap(context_.replay_left, context_.pushes.refill_left);
 }
 
-void Inboxes::pump_later(Session& session) {
+void Inboxes::schedule_push(Session& session) {
     if (session.inbox->pumping) {
         return;
     }
@@ -358,31 +363,31 @@ void Inboxes::pump_later(Session& session) {
     more.kind = WorkItem::Kind::kPump;
     more.id = session.id;
     session.inbox->pumping = true;
-    work_.add(std::move(more));
+    work_list_.add(std::move(more));
 }
 
-bool Inboxes::pump(Session& session, std::uint32_t& budget) {
+bool Inboxes::push_waiting_items(Session& session, std::uint32_t& budget) {
     const Inbox& inbox = *session.inbox;
     const bool had_backlog = inbox.cursor < inbox.tail;
-    while (inbox.cursor < inbox.tail && window_open(session)) {
+    while (inbox.cursor < inbox.tail && is_window_open(session)) {
         if (budget == 0 || context_.replay_left == 0) {
             return true;
         }
-        if (!pump_some(session, budget)) {
+        if (!push_waiting_batch(session, budget)) {
             return false;
         }
         if (inbox.replay_waits && !context_.below_level_21()) {
-            store_.wake_replay(session);
+            inbox_store_.resume_replay_if_space(session);
         }
     }
     if (had_backlog && inbox.cursor == inbox.tail) {
-        caught_up_.push_back(session.id);
+        caught_up_session_ids_.push_back(session.id);
     }
     return false;
 }
 
-// One scan's worth of pump(). False: the next number would share its packet id with one in flight.
-bool Inboxes::pump_some(Session& session, std::uint32_t& budget) {
+// One scan's worth of push_waiting_items(). False: the next number would share its packet id with one in flight.
+bool Inboxes::push_waiting_batch(Session& session, std::uint32_t& budget) {
     Inbox& inbox = *session.inbox;
     struct Waiting {
         std::uint64_t n;
@@ -391,14 +396,14 @@ bool Inboxes::pump_some(Session& session, std::uint32_t& budget) {
     };
     std::vector<Waiting> waiting;
     const std::size_t want = std::min<std::size_t>(
-        budget, push_window::size(context_, session) - inbox.in_flight.size());
+        budget, push_window::in_flight_max(context_, session) - inbox.in_flight.size());
     const std::uint64_t room = std::min(
         kInFlightBytesMax - std::min<std::uint64_t>(kInFlightBytesMax, inbox.in_flight_bytes),
         context_.replay_left);
     std::size_t usable = 0;
     std::uint64_t bytes = 0;
     bool scanned_all = true;
-    store_.scan(session, inbox.cursor, [&](std::uint64_t n, std::string_view record) {
+    inbox_store_.scan_items(session, inbox.cursor, [&](std::uint64_t n, std::string_view record) {
         Item item;
         // Items whose PUBREC was applied are in flight already: walk past them.
         const bool received = !decode(record, item) || item.received;
@@ -409,33 +414,33 @@ bool Inboxes::pump_some(Session& session, std::uint32_t& budget) {
         return scanned_all;
     });
     budget -= static_cast<std::uint32_t>(waiting.size());
-    table_.mark(session);
+    session_table_.mark_changed(session);
     for (const Waiting& next : waiting) {
-        if (!window_open(session) || context_.replay_left == 0) {
+        if (!is_window_open(session) || context_.replay_left == 0) {
             return true;
         }
         // What was evicted leaves holes, so that the next number may be far from the last one.
         if (!inbox.in_flight.empty() && next.n > inbox.in_flight.front().n + kSpanMax) {
             return false;
         }
-        if (!next.received && !push_waiting(session, next.n, next.record)) {  // [MQTT-4.3.3-6]
+        if (!next.received && !push_waiting_item(session, next.n, next.record)) {  // [MQTT-4.3.3-6]
             return true;
         }
         inbox.cursor = next.n;
     }
-    if (scanned_all && window_open(session)) {
+    if (scanned_all && is_window_open(session)) {
         inbox.cursor = inbox.tail;
     }
     return true;
 }
 
-bool Inboxes::push_waiting(Session& session, std::uint64_t n, std::string_view record) {
+bool Inboxes::push_waiting_item(Session& session, std::uint64_t n, std::string_view record) {
     Inbox& inbox = *session.inbox;
     Item item;
     ItemMessage message;
     std::string body_record;
     decode(record, item);
-    const bool found = items_.message_of(item, body_record, message);
+    const bool found = item_store_.message_of(item, body_record, message);
     // What was sent once is completed, expired or not [MQTT-4.4.0-1]: its packet id is in use.
     const bool expired =
         // [MQTT-4.3.3-7]
@@ -444,16 +449,16 @@ bool Inboxes::push_waiting(Session& session, std::uint64_t n, std::string_view r
     if (!found || expired || spent) {
         if (found && expired) {
             context_.note_expiry(Expiry::kMessage, message.topic, item.qos == 0 ? 0 : 1);
-            events_.emit_message_event(EventKind::kMessageDropped, session, item, message,
+            rule_events_.emit_message_event(EventKind::kMessageDropped, session, item, message,
                                        kExpired);
-            steps::note(context_, message.body, steps::Kind::kExpired,
-                        steps::subscriber(session.client_id), "in its inbox");
+            steps::trace_step(context_, message.body, steps::Kind::kExpired,
+                        steps::subscriber_copy(session.client_id), "in its inbox");
         }
-        store_.erase(session, n, item.body_id, held_bytes(item, record), item.qos == 0);
+        inbox_store_.erase_item(session, n, item.body_id, held_bytes(item, record), item.qos == 0);
         ++(spent ? context_.counters().inbox.acknowledged : context_.counters().inbox.expired);
         return true;
     }
-    if (!push_window::admit(session, item.qos, message.expires_at)) {
+    if (!push_window::try_admit_to_push_window(session, item.qos, message.expires_at)) {
         return false;
     }
     auto& in_flight = inbox.in_flight;
@@ -461,7 +466,7 @@ bool Inboxes::push_waiting(Session& session, std::uint64_t n, std::string_view r
     in_flight.insert(in_flight_at(session, n), InFlight{n, item.body_id, bytes, item.qos, false});
     inbox.in_flight_bytes += bytes;
     context_.count_replay(message.bytes() + kDeliveryBytes);
-    notices_.send_notice(session, n);
+    drop_notices_.send_notice(session, n);
     auto& messages = context_.out->stream(session.stream).messages;
     messages.push_back(Message{SharedBytes::copy(message.topic), SharedBytes::copy(message.body),
                                context_.calendar().end_of(message.expires_at)});
@@ -473,22 +478,22 @@ bool Inboxes::push_waiting(Session& session, std::uint64_t n, std::string_view r
     delivery.dup = n <= inbox.pushed;  // [MQTT-3.3.1-3] [MQTT-4.3.2-2] [MQTT-4.3.3-2]
     delivery.subscription_ids = item.subscription_ids;
     if (n > inbox.pushed) {
-        events_.emit_message_event(EventKind::kMessageDelivered, session, item, message, {});
+        rule_events_.emit_message_event(EventKind::kMessageDelivered, session, item, message, {});
     }
     inbox.pushed = std::max(inbox.pushed, n);
     return true;
 }
 
-std::uint32_t Inboxes::pump_slice(const WorkItem& item, std::uint32_t budget, bool& more) {
-    Session* session = table_.find(item.id);
+std::uint32_t Inboxes::push_waiting_slice(const WorkItem& item, std::uint32_t budget, bool& more) {
+    Session* session = session_table_.find(item.id);
     more = false;
     if (session == nullptr || !session->inbox || !session->inbox->pumping) {
         return 1;
     }
     std::uint32_t left = budget;
-    more = pump(*session, left);
+    more = push_waiting_items(*session, left);
     session->inbox->pumping = more;
-    table_.mark(*session);
+    session_table_.mark_changed(*session);
     return budget - left;
 }
 

@@ -41,7 +41,7 @@
 namespace causeway::state {
 
 // Notes that the inbox's client is reading, so that it counts as an active reader (overflow.h).
-inline void note_reading(const Context& context, Inbox& inbox) {
+inline void mark_active_reader(const Context& context, Inbox& inbox) {
     if (!context.below_level_22()) {
         inbox.read_at_s = static_cast<std::uint32_t>(context.now() / 1000);
     }
@@ -50,28 +50,29 @@ inline void note_reading(const Context& context, Inbox& inbox) {
 class Inboxes {
 public:
     struct Uses {
-        SessionTable& table;
-        Items& items;
-        WorkList& work;
-        const Streams& streams;
+        SessionTable& session_table;
+        Items& item_store;
+        WorkList& work_list;
+        const Streams& command_channels;
         const FormerOwners& former_owners;
-        Events& events;
-        InboxStore& store;
-        DropNotices& notices;
-        const Users& users;
+        RuleEvents& rule_events;
+        InboxStore& inbox_store;
+        DropNotices& drop_notices;
+        const SessionUsers& session_users;
     };
     Inboxes(Context& context, const Uses& uses)
         : context_(context),
-          table_(uses.table),
-          items_(uses.items),
-          work_(uses.work),
-          streams_(uses.streams),
+          session_table_(uses.session_table),
+          item_store_(uses.item_store),
+          work_list_(uses.work_list),
+          command_channels_(uses.command_channels),
           former_owners_(uses.former_owners),
-          events_(uses.events),
-          store_(uses.store),
-          notices_(uses.notices),
-          users_(uses.users),
-          evictions_(context, uses.items, uses.events, uses.store, uses.notices, uses.users) {}
+          rule_events_(uses.rule_events),
+          inbox_store_(uses.inbox_store),
+          drop_notices_(uses.drop_notices),
+          session_users_(uses.session_users),
+          inbox_evictions_(context, uses.item_store, uses.rule_events, uses.inbox_store,
+                           uses.drop_notices, uses.session_users) {}
 
     // Reads the inbox of a session that was loaded. Returns false if a row is damaged.
     bool load(Session& session);
@@ -82,9 +83,11 @@ public:
     // Calls deliver() for each recipient. A message with several durable copies is stored once.
     void deliver_all(const Outgoing& message, const std::vector<Recipient>& recipients);
     // Removes the recipients that may not read the message, or need no copy of a request.
-    void remove_withheld(const Outgoing& message, std::vector<Recipient>& recipients) const {
-        if (users_.any_has_read_filter() || may_be_request(message)) {
-            std::erase_if(recipients, [&](const Recipient& to) { return withholds(message, to); });
+    void remove_excluded_recipients(const Outgoing& message,
+                                    std::vector<Recipient>& recipients) const {
+        if (session_users_.any_has_read_filter() || may_be_command_request(message)) {
+            std::erase_if(recipients,
+                          [&](const Recipient& to) { return is_recipient_excluded(message, to); });
         }
     }
     // Delivers a retained message for one subscription, if the session may read it.
@@ -99,68 +102,73 @@ public:
     ResultCode acknowledge(const Ack& command, StreamId stream);
     // Applies PUBREC. kStale: the connection is stale. kNotFound: the number is not in flight.
     ResultCode apply_pubrec(const Received& command, StreamId stream);
-    // Removes an item that was handed over to another member, in flight or not.
-    void withdraw(Session& session, std::uint64_t n, std::uint64_t body_id, std::uint64_t bytes);
+    // Removes an item, in flight or not, that another subscriber got or that is no longer valid.
+    void withdraw_item(Session& session, std::uint64_t item_number, std::uint64_t body_id,
+                       std::uint64_t bytes);
 
     std::size_t drop_oldest(Session& session, std::uint64_t bytes, bool for_event);
-    struct Appended {
+    struct AppendedTotals {
         std::uint64_t messages = 0;
-        std::uint64_t bytes_of_events = 0;  // of those that rules have made of events
+        // These bytes are of messages that rules made of events.
+        std::uint64_t bytes_published_by_event_rules = 0;
     };
     // Returns what was appended to all inboxes since the last call.
-    [[nodiscard]] Appended take_appended() { return std::exchange(appended_, {}); }
+    [[nodiscard]] AppendedTotals take_appended_totals() {
+        return std::exchange(appended_totals_, {});
+    }
 
     // Sends a new connection the session's unacknowledged items.
-    void resume(Session& session);
+    void resend_unacknowledged(Session& session);
     // Pushes a slice of the waiting items; returns the units done and sets `more`.
-    std::uint32_t pump_slice(const WorkItem& item, std::uint32_t budget, bool& more);
+    std::uint32_t push_waiting_slice(const WorkItem& item, std::uint32_t budget, bool& more);
     // Returns whether an item could be pushed now. Precondition: the session has an inbox.
-    [[nodiscard]] bool window_open(const Session& session) const;
+    [[nodiscard]] bool is_window_open(const Session& session) const;
     // Returns the sessions that, since the last call, were pushed their last waiting item or have
-    // acknowledged something in a crowded inbox.
-    [[nodiscard]] std::vector<std::uint64_t> take_caught_up() {
-        return std::exchange(caught_up_, {});
+    // acknowledged something while their inbox was short of space.
+    [[nodiscard]] std::vector<std::uint64_t> take_caught_up_sessions() {
+        return std::exchange(caught_up_session_ids_, {});
     }
 
 private:
-    [[nodiscard]] bool withholds(const Outgoing& message, const Recipient& to) const;
+    [[nodiscard]] bool is_recipient_excluded(const Outgoing& message, const Recipient& to) const;
     // Returns the session that this connection owns, or that waits for its CLOSE as a former owner.
     // In both cases the connection may acknowledge what its client has received.
     [[nodiscard]] Session* acknowledging_session(std::uint64_t epoch, StreamId stream);
     // Notifies a connected device again of the command requests that its inbox has dropped.
-    void resend_wake_up(Session& session, const std::string& device);
+    void resend_command_wake_up(Session& session, const std::string& device);
     // Gives the session an inbox if this entry has sent it much without one.
-    void give_inbox_on_burst(const Outgoing& message, const Recipient& to);
-    void push_direct(Session& session, const Outgoing& message, const Recipient& to,
-                     bool keeps_place = false);
-    void deliver_lowered(Session& session, const Outgoing& message, const Recipient& to);
-    void append(Session& session, const Outgoing& message, const Recipient& to,
-                std::uint64_t body_id, std::string& device_to_wake);
+    void create_inbox_on_burst(const Outgoing& message, const Recipient& to);
+    void push_bypassing_inbox(Session& session, const Outgoing& message, const Recipient& to,
+                              bool keeps_place = false);
+    void deliver_copy_downgraded_to_qos0(Session& session, const Outgoing& message,
+                                         const Recipient& to);
+    void append_to_inbox(Session& session, const Outgoing& message, const Recipient& to,
+                         std::uint64_t body_id, std::string& device_to_wake);
     // Removes the items in flight that these ranges name, and returns how many they were.
     std::uint32_t remove_acknowledged(Session& session, std::span<const AckRange> ranges);
     // Pushes `count` waiting items at once, whether or not the work list is pushing too.
-    void refill(Session& session, std::uint32_t count);
+    void refill_window(Session& session, std::uint32_t count);
     // Pushes waiting items within the window and `budget`. Returns true if more could go at once.
-    bool pump(Session& session, std::uint32_t& budget);
-    bool pump_some(Session& session, std::uint32_t& budget);
-    void pump_or_queue(Session& session);
-    void pump_later(Session& session);
+    bool push_waiting_items(Session& session, std::uint32_t& budget);
+    bool push_waiting_batch(Session& session, std::uint32_t& budget);
+    void push_now_or_schedule(Session& session);
+    void schedule_push(Session& session);
     // Pushes one waiting item. Returns false if it must wait, and the window is then closed.
-    bool push_waiting(Session& session, std::uint64_t n, std::string_view record);
+    bool push_waiting_item(Session& session, std::uint64_t item_number, std::string_view record);
 
     Context& context_;
-    SessionTable& table_;
-    Items& items_;
-    WorkList& work_;
-    const Streams& streams_;
+    SessionTable& session_table_;
+    Items& item_store_;
+    WorkList& work_list_;
+    const Streams& command_channels_;
     const FormerOwners& former_owners_;
-    Events& events_;
-    InboxStore& store_;
-    DropNotices& notices_;
-    const Users& users_;
-    Evictions evictions_;
-    std::vector<std::uint64_t> caught_up_;
-    Appended appended_;
+    RuleEvents& rule_events_;
+    InboxStore& inbox_store_;
+    DropNotices& drop_notices_;
+    const SessionUsers& session_users_;
+    InboxEvictions inbox_evictions_;
+    std::vector<std::uint64_t> caught_up_session_ids_;
+    AppendedTotals appended_totals_;
 };
 
 }  // namespace causeway::state

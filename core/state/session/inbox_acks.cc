@@ -1,5 +1,5 @@
-// The part of Inboxes that takes items out: those that a client has acknowledged, and those that
-// went to another member. Apply thread only.
+// Removes items from inboxes when a client has acknowledged them, or when they went to another
+// member of a shared subscription. Apply thread only.
 #include <algorithm>
 #include <cstddef>
 
@@ -10,13 +10,15 @@ namespace causeway::state {
 namespace {
 
 // An empty inbox keeps the memory for at most so many items in flight.
-constexpr std::size_t kInFlightKeptMax = 256;
+constexpr std::size_t kIdleInFlightCapacityMax = 256;
 
 }  // namespace
 
 Session* Inboxes::acknowledging_session(std::uint64_t epoch, StreamId stream) {
-    Session* session = table_.owner(epoch, stream);
-    return session != nullptr ? session : table_.find(former_owners_.session_of(epoch, stream));
+    Session* session = session_table_.find_by_connection(epoch, stream);
+    return session != nullptr
+               ? session
+               : session_table_.find(former_owners_.session_awaiting_close_of(epoch, stream));
 }
 
 ResultCode Inboxes::acknowledge(const Ack& command, StreamId stream) {
@@ -31,19 +33,19 @@ ResultCode Inboxes::acknowledge(const Ack& command, StreamId stream) {
         rest = rest.subspan(count);
         Session* session = acknowledging_session(ranges.front().epoch, stream);
         if (session != nullptr && refills && ranges.front().last == 0) {
-            store_.ensure_inbox(*session);
+            inbox_store_.ensure_inbox(*session);
         }
         if (session == nullptr || !session->inbox) {
-            continue;  // stale: the new owner gets it again
+            continue;  // The connection is stale, and its successor gets the items again.
         }
-        if (store_.is_crowded(*session)) {
-            caught_up_.push_back(session->id);
+        if (inbox_store_.is_too_full_for_replay(*session)) {
+            caught_up_session_ids_.push_back(session->id);
         }
         const std::uint32_t freed = remove_acknowledged(*session, ranges);
         if (refills) {
-            refill(*session, freed);
+            refill_window(*session, freed);
         }
-        pump_or_queue(*session);
+        push_now_or_schedule(*session);
     }
     return ResultCode::kOk;
 }
@@ -52,7 +54,7 @@ std::uint32_t Inboxes::remove_acknowledged(Session& session, std::span<const Ack
     Inbox& inbox = *session.inbox;
     auto& in_flight = inbox.in_flight;
     const bool was_full = inbox.messages > session.connection.receive_maximum;
-    constexpr std::uint8_t kRemoved = 0xFF;  // a mark, so that the list is moved only once
+    constexpr std::uint8_t kRemoved = 0xFF;  // Items are marked first, and removed in one pass.
     std::size_t below_qos2 = 0;
     auto end = in_flight.begin();
     for (const AckRange& range : ranges) {
@@ -61,11 +63,11 @@ std::uint32_t Inboxes::remove_acknowledged(Session& session, std::span<const Ack
             if (at->qos == kRemoved) {
                 continue;
             }
-            if (at->qos != 0) {  // else the gateway has acknowledged it, and not the client
+            if (at->qos != 0) {  // A QoS 0 item is acknowledged by the gateway, not the client.
                 DropNotices::on_acknowledged(inbox, at->n);
-                events_.emit_message_event(EventKind::kMessageAcked, session, at->n, {});
+                rule_events_.emit_message_event(EventKind::kMessageAcked, session, at->n, {});
             }
-            store_.erase(session, at->n, at->body_id, at->bytes, at->qos == 0);
+            inbox_store_.erase_item(session, at->n, at->body_id, at->bytes, at->qos == 0);
             inbox.in_flight_bytes -= at->bytes;
             below_qos2 += at->qos < 2 ? 1 : 0;
             at->qos = kRemoved;
@@ -78,17 +80,17 @@ std::uint32_t Inboxes::remove_acknowledged(Session& session, std::span<const Ack
     in_flight.erase(kept, end);
     context_.counters().inbox.acknowledged += freed;
     if (freed != 0) {
-        note_reading(context_, *session.inbox);
+        mark_active_reader(context_, *session.inbox);
     }
-    if (inbox.messages == 0 && in_flight.capacity() > kInFlightKeptMax) {
+    if (inbox.messages == 0 && in_flight.capacity() > kIdleInFlightCapacityMax) {
         in_flight.shrink_to_fit();
     }
     if (session.lowered && !has_backlog(session)) {
         session.lowered = false;
-        table_.mark(session);
+        session_table_.mark_changed(session);
     }
     if (was_full && !context_.below_level_21()) {
-        push_window::widen(session, below_qos2, context_.now());
+        push_window::widen_window_on_acknowledged(session, below_qos2, context_.now());
     }
     return freed;
 }
@@ -107,25 +109,26 @@ ResultCode Inboxes::apply_pubrec(const Received& command, StreamId stream) {
     if (at->received) {
         return ResultCode::kOk;
     }
-    events_.emit_message_event(EventKind::kMessageAcked, *session, command.n, {});
+    rule_events_.emit_message_event(EventKind::kMessageAcked, *session, command.n, {});
     Inbox& inbox = *session->inbox;
-    const std::uint32_t bytes = store_.keep_pubrec_marker(*session, *at);
+    const std::uint32_t bytes = inbox_store_.keep_pubrec_marker(*session, *at);
     DropNotices::on_acknowledged(inbox, command.n);
     inbox.in_flight_bytes += bytes;
     inbox.in_flight_bytes -= at->bytes;
     *at = InFlight{command.n, 0, bytes, 2, true};
-    table_.mark(*session);
+    session_table_.mark_changed(*session);
     return ResultCode::kOk;
 }
 
-void Inboxes::withdraw(Session& session, std::uint64_t n, std::uint64_t body_id,
-                       std::uint64_t bytes) {
+void Inboxes::withdraw_item(Session& session, std::uint64_t item_number, std::uint64_t body_id,
+                            std::uint64_t bytes) {
     Inbox& inbox = *session.inbox;
-    if (const auto at = in_flight_at(session, n); at != inbox.in_flight.end() && at->n == n) {
+    if (const auto at = in_flight_at(session, item_number);
+        at != inbox.in_flight.end() && at->n == item_number) {
         inbox.in_flight.erase(at);
         inbox.in_flight_bytes -= bytes;
     }
-    store_.erase(session, n, body_id, bytes);
+    inbox_store_.erase_item(session, item_number, body_id, bytes);
 }
 
 }  // namespace causeway::state

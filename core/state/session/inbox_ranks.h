@@ -14,38 +14,39 @@
 
 namespace causeway::state {
 
-class InboxRanks {
+class InboxSizeRanks {
 public:
     // A smaller inbox has no rank, so a message to a whole fleet costs nothing here.
-    static constexpr std::uint64_t kRankedBytesMin = 16U << 10;
+    static constexpr std::uint64_t kRankedInboxBytesMin = 16U << 10;
 
-    // Call when the bytes of the session's inbox have changed, and after remove().
-    void update(Session& session) {
-        if (session.inbox->rank != 0 || session.inbox->bytes >= kRankedBytesMin) {
+    // Call when the bytes of the session's inbox have changed, and after remove_inbox().
+    void on_size_changed(Session& session) {
+        if (session.inbox->rank != 0 || session.inbox->bytes >= kRankedInboxBytesMin) {
             update_rank(session);
         }
     }
-    // Call before the session moves to another tenant or member.
-    void remove(Session& session);
+    // Call before the session moves to another tenant, device or user.
+    void remove_inbox(Session& session);
 
-    // Visits the owner's ranked inboxes, the largest first, until the visitor returns false.
-    void visit(std::string_view owner, absl::FunctionRef<bool(Session&)> visitor) const;
+    // Visits the tenant's ranked inboxes, the largest first, until the visitor returns false.
+    void visit_largest_first(std::string_view tenant,
+                             absl::FunctionRef<bool(Session&)> visitor) const;
 
     // Returns the smallest size with the rank of `bytes`. It is at most 16 KiB or a 64th less.
-    [[nodiscard]] static std::uint64_t floor_of(std::uint64_t bytes);
+    [[nodiscard]] static std::uint64_t smallest_size_of_same_rank(std::uint64_t bytes);
 
 private:
-    struct Entry {
-        std::string_view owner;
+    struct RankedInbox {
+        std::string_view tenant;
         std::uint16_t rank = 0;
-        Session* session = nullptr;  // Null stands before all sessions of the rank.
+        Session* session = nullptr;  // Null sorts before all sessions of the rank.
 
-        bool operator<(const Entry& other) const;
+        bool operator<(const RankedInbox& other) const;
     };
 
     void update_rank(Session& session);
 
-    absl::btree_set<Entry> entries_;
+    absl::btree_set<RankedInbox> ranked_inboxes_;
 };
 
 }  // namespace causeway::state

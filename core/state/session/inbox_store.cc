@@ -18,14 +18,14 @@ namespace {
 constexpr std::uint64_t kItemNumberMax = ~std::uint64_t{0} - 1;
 // This many bytes may wait for a session that ends with its connection, however low the inbox
 // limits are. By default a gateway holds as much for a session without an inbox.
-constexpr std::uint64_t kConnectionBytes = 8U << 20;
+constexpr std::uint64_t kConnectionBacklogBytes = 8U << 20;
 // The store takes about this many bytes for the key of a row.
 constexpr std::uint64_t kRowKeyBytes = 16;
 // A full inbox still takes this many command requests to the session's own device.
-constexpr std::uint64_t kRequestsBeyondMax = 64;
+constexpr std::uint64_t kCommandRequestsOverLimitMax = 64;
 
 // Packs a count up to 134 million into 16 bits, in order, rounded down by under one in 2,000.
-std::uint16_t packed(std::uint64_t count) {
+std::uint16_t compress_count(std::uint64_t count) {
     std::uint64_t shift = 0;
     for (; count > 0xFFF; count >>= 1U) {
         ++shift;
@@ -33,69 +33,70 @@ std::uint16_t packed(std::uint64_t count) {
     return shift > 0xF ? 0xFFFF : static_cast<std::uint16_t>(shift << 12U | count);
 }
 
-std::uint64_t unpacked(std::uint16_t count) {
+std::uint64_t expand_count(std::uint16_t count) {
     return (std::uint64_t{count} & 0xFFFU) << (count >> 12U);
 }
 
 // Returns the number before the first item that is still in flight or waiting.
-std::uint64_t front_of(const Inbox& inbox) {
+std::uint64_t number_before_front(const Inbox& inbox) {
     return inbox.in_flight.empty() ? inbox.cursor
                                    : std::min(inbox.cursor, inbox.in_flight.front().n - 1);
 }
 
 // Notes that the inbox has no item between the numbers `before` and `next`.
 void note_gap(Inbox& inbox, std::uint64_t before, std::uint64_t next) {
-    const std::uint16_t gap = packed(next - before - 1);
-    if (gap > inbox.gap || (gap != 0 && inbox.gap_end <= front_of(inbox) + 1)) {
+    const std::uint16_t gap = compress_count(next - before - 1);
+    if (gap > inbox.gap || (gap != 0 && inbox.gap_end <= number_before_front(inbox) + 1)) {
         inbox.gap = gap;
         inbox.gap_end = next;
     }
 }
 
 // A session that ends with its connection gets retained messages only as fast as it takes them.
-// Else each onlooker would copy the whole table into its inbox.
-bool is_behind(const Context& context, const Session& session) {
+// Otherwise each short-lived subscriber would copy all retained messages into its inbox.
+bool is_clean_session_lagging(const Context& context, const Session& session) {
     return !context.below_level_21() && session.expiry_s == 0 && session.inbox &&
            session.inbox->bytes >= session.inbox->in_flight_bytes + kPageBytes / 8;
 }
 
-InboxStore::Size held_by(const absl::btree_map<std::uint64_t, InboxStore::Size>& by_id,
-                         const Session& session) {
+InboxStore::MessagesAndBytes qos0_usage_of(
+    const absl::btree_map<std::uint64_t, InboxStore::MessagesAndBytes>& by_id,
+    const Session& session) {
     const auto found = by_id.find(session.id);
-    return found == by_id.end() ? InboxStore::Size{} : found->second;
+    return found == by_id.end() ? InboxStore::MessagesAndBytes{} : found->second;
 }
 
 }  // namespace
 
-void InboxStore::on_row_loaded(Session& session, std::uint64_t n, const Item& item,
+void InboxStore::on_row_loaded(Session& session, std::uint64_t item_number, const Item& item,
                                std::uint32_t bytes) {
-    add_item(session, item, bytes);
+    count_item(session, item, bytes);
     if (item.body_id != 0) {
-        items_.count_body(item);
-    } else if (may_be_request(item.message) &&
-               is_wake_up_for_all(item.message.topic, item.message.body)) {
-        wake_ups_[{session.id, n}] = bytes;
+        item_store_.count_body(item);
+    } else if (may_be_command_request(item.message) &&
+               is_wake_up_for_all_commands(item.message.topic, item.message.body)) {
+        command_wake_up_bytes_by_item_[{session.id, item_number}] = bytes;
     }
 }
 
-bool InboxStore::load_work() {
-    for (const WorkItem& item : work_.parked()) {
+bool InboxStore::load_replays_and_purges() {
+    for (const WorkItem& item : work_list_.parked()) {
         const Session* session =
-            item.kind == WorkItem::Kind::kReplay ? table_.find(item.id) : nullptr;
+            item.kind == WorkItem::Kind::kReplay ? session_table_.find(item.id) : nullptr;
         if (session != nullptr && session->inbox) {
             session->inbox->replay_waits = true;
         }
     }
     bool ok = true;
-    for (const WorkItem& work : work_.sending()) {
+    for (const WorkItem& work : work_list_.sending()) {
         if (work.kind != WorkItem::Kind::kPurge) {
             continue;
         }
-        items_.scan(work.id, 1, kItemNumberMax, [&](std::uint64_t, std::string_view record) {
+        item_store_.scan(work.id, 1, kItemNumberMax, [&](std::uint64_t, std::string_view record) {
             Item item;
             ok = decode(record, item);
             if (item.body_id != 0) {
-                items_.count_body(item);
+                item_store_.count_body(item);
             }
             return ok;
         });
@@ -106,12 +107,13 @@ bool InboxStore::load_work() {
 void InboxStore::ensure_inbox(Session& session) {
     if (!session.inbox) {
         session.inbox = std::make_unique<Inbox>();
-        session.inbox->replay_waits = !context_.below_level_12();  // one may, for a page
-        table_.mark(session);
+        // A replay may be waiting for its next page already.
+        session.inbox->replay_waits = !context_.below_level_12();
+        session_table_.mark_changed(session);
     }
 }
 
-void InboxStore::abandon(Session& session) {
+void InboxStore::release_inbox(Session& session) {
     if (session.inbox && session.inbox->messages != 0) {
         const bool orphaned = context_.is_ghost(session.client_id);
         Counters& counters = context_.counters();
@@ -120,18 +122,19 @@ void InboxStore::abandon(Session& session) {
         purge.options = orphaned ? WorkItem::kDisowned : 0;
         purge.kind = WorkItem::Kind::kPurge;
         purge.id = session.id;
-        purge.after = before_first(*session.inbox);
+        purge.after = number_before_first_item(*session.inbox);
         ByteWriter(purge.text).varint(session.inbox->pushed);
         if (!context_.below_level_5()) {
             purge.text += trace::cut_text(session.client_id);
         }
-        work_.add(std::move(purge));
+        work_list_.add(std::move(purge));
     }
     if (session.inbox) {
-        wake_ups_.erase(wake_ups_.lower_bound({session.id, 0}),
-                        wake_ups_.lower_bound({session.id + 1, 0}));
-        qos0_usage_.erase(session.id);
-        inboxes_messages_ -= session.inbox->messages;
+        command_wake_up_bytes_by_item_.erase(
+            command_wake_up_bytes_by_item_.lower_bound({session.id, 0}),
+            command_wake_up_bytes_by_item_.lower_bound({session.id + 1, 0}));
+        qos0_usage_by_session_id_.erase(session.id);
+        total_messages_ -= session.inbox->messages;
         subtract_bytes(session, session.inbox->bytes,
                        session.inbox->bytes - session.inbox->charged_bytes);
     }
@@ -141,88 +144,96 @@ std::uint32_t InboxStore::purge_slice(WorkItem& item, std::uint32_t budget, bool
                                       PurgeVisitor before_purge) {
     std::vector<std::pair<std::uint64_t, std::string>> found;
     more = false;
-    items_.scan(
-        item.id, item.after + 1, kItemNumberMax, [&](std::uint64_t n, std::string_view record) {
+    item_store_.scan(
+        item.id, item.after + 1, kItemNumberMax,
+        [&](std::uint64_t item_number, std::string_view record) {
             Item read;
             decode(record, read);
-            // A message of a shared subscription goes to another member, so its whole size counts.
+            // A message of a shared subscription goes to another subscriber, so its whole size
+            // counts.
             context_.count_replay(read.group.empty() ? record.size() : held_bytes(read, record));
-            found.emplace_back(n, record);
+            found.emplace_back(item_number, record);
             more = found.size() == budget || context_.replay_left == 0;
             return !more;
         });
     const std::uint64_t pushed = ByteReader(item.text).varint();
-    for (const auto& [n, record] : found) {
+    for (const auto& [item_number, record] : found) {
         Item read;
         if (decode(record, read) && item.options != WorkItem::kDisowned) {
-            before_purge(read, n <= pushed);
+            before_purge(read, item_number <= pushed);
         }
-        items_.erase(item.id, n);
-        items_.release_body(read.body_id);
-        item.after = n;
+        item_store_.erase(item.id, item_number);
+        item_store_.release_body(read.body_id);
+        item.after = item_number;
     }
     return static_cast<std::uint32_t>(found.size());
 }
 
-void InboxStore::charge(Session& session, std::uint64_t charged_bytes) {
+void InboxStore::set_charged_bytes(Session& session, std::uint64_t charged_bytes) {
     const std::uint64_t before = std::exchange(session.inbox->charged_bytes, charged_bytes);
     if (session.holder != nullptr) {
         charge_inbox_bytes(context_, session, {before, charged_bytes});
     }
-    inboxes_bytes_ += charged_bytes - before;
-    table_.ranks().update(session);
+    total_charged_bytes_ += charged_bytes - before;
+    session_table_.inbox_ranks().on_size_changed(session);
 }
 
 void InboxStore::add_bytes(Session& session, std::uint64_t bytes, std::uint64_t uncharged) {
     session.inbox->bytes += bytes;
-    charge(session, session.inbox->charged_bytes + bytes - uncharged);
+    set_charged_bytes(session, session.inbox->charged_bytes + bytes - uncharged);
 }
 
 void InboxStore::subtract_bytes(Session& session, std::uint64_t bytes, std::uint64_t uncharged) {
     Inbox& inbox = *session.inbox;
     inbox.bytes -= std::min(inbox.bytes, bytes);
-    charge(session, inbox.charged_bytes - std::min(inbox.charged_bytes, bytes - uncharged));
+    set_charged_bytes(session,
+                      inbox.charged_bytes - std::min(inbox.charged_bytes, bytes - uncharged));
 }
 
-void InboxStore::add_item(Session& session, const Item& item, std::uint64_t bytes) {
+void InboxStore::count_item(Session& session, const Item& item, std::uint64_t bytes) {
     if (item.qos == 0) {
-        Size& held = qos0_usage_[session.id];
+        MessagesAndBytes& held = qos0_usage_by_session_id_[session.id];
         ++held.messages;
         held.bytes += bytes;
     }
     ++session.inbox->messages;
-    ++inboxes_messages_;
+    ++total_messages_;
     add_bytes(session, bytes, uncharged_bytes(item));
 }
 
-std::uint64_t InboxStore::append(Session& session, const Item& item, std::string_view record,
-                                 bool is_wake_up) {
+std::uint64_t InboxStore::append_item(Session& session, const Item& item, std::string_view record,
+                                      bool is_wake_up) {
     Inbox& inbox = *session.inbox;
-    const std::uint64_t n = ++inbox.tail;  // [MQTT-4.6.0-5] [MQTT-4.6.0-6]
-    context_.kv.append(ItemKey(session.id, n).view(), record);
-    add_item(session, item, held_bytes(item, record));
+    const std::uint64_t item_number = ++inbox.tail;  // [MQTT-4.6.0-5] [MQTT-4.6.0-6]
+    context_.kv.append(ItemKey(session.id, item_number).view(), record);
+    count_item(session, item, held_bytes(item, record));
     if (is_wake_up) {
-        wake_ups_[{session.id, n}] = static_cast<std::uint32_t>(record.size());
+        command_wake_up_bytes_by_item_[{session.id, item_number}] =
+            static_cast<std::uint32_t>(record.size());
     }
-    table_.mark(session);
-    return n;
+    session_table_.mark_changed(session);
+    return item_number;
 }
 
 std::uint64_t InboxStore::total_bytes() const {
     if (context_.below_level_22()) {
-        return inboxes_bytes_;
+        return total_charged_bytes_;
     }
     // The sum is too low until the rows of ended sessions are purged.
-    const auto rows = static_cast<std::int64_t>(inboxes_bytes_ + kRowKeyBytes * inboxes_messages_);
-    return static_cast<std::uint64_t>(std::max<std::int64_t>(rows + items_.unclaimed_bytes(), 0));
+    const auto rows =
+        static_cast<std::int64_t>(total_charged_bytes_ + kRowKeyBytes * total_messages_);
+    return static_cast<std::uint64_t>(
+        std::max<std::int64_t>(rows + item_store_.unclaimed_bytes(), 0));
 }
 
-bool InboxStore::ends_with_wake_up(const Session& session, std::string_view topic) const {
+bool InboxStore::ends_with_unsent_command_wake_up(const Session& session,
+                                                  std::string_view topic) const {
     const Inbox& inbox = *session.inbox;
     std::string record;
     Item last;
-    return inbox.cursor < inbox.tail && wake_ups_.contains({session.id, inbox.tail}) &&
-           items_.get(session.id, inbox.tail, record, last) && last.message.topic == topic;
+    return inbox.cursor < inbox.tail &&
+           command_wake_up_bytes_by_item_.contains({session.id, inbox.tail}) &&
+           item_store_.get(session.id, inbox.tail, record, last) && last.message.topic == topic;
 }
 
 std::uint32_t InboxStore::keep_pubrec_marker(Session& session, const InFlight& item) {
@@ -232,72 +243,73 @@ std::uint32_t InboxStore::keep_pubrec_marker(Session& session, const InFlight& i
     std::string record;
     encode(marker, record);
     context_.kv.put(key_of(Table::kItem, session.id, item.n), record);
-    const std::uint32_t uncharged = items_.release_body(item.body_id);
-    wake_ups_.erase({session.id, item.n});
+    const std::uint32_t uncharged = item_store_.release_body(item.body_id);
+    command_wake_up_bytes_by_item_.erase({session.id, item.n});
     const auto bytes = static_cast<std::uint32_t>(record.size());
     subtract_bytes(session, item.bytes, uncharged);
     add_bytes(session, bytes, 0);
-    table_.mark(session);
+    session_table_.mark_changed(session);
     return bytes;
 }
 
-void InboxStore::erase(Session& session, std::uint64_t n, std::uint64_t body_id,
-                       std::uint64_t bytes, bool at_qos0) {
+void InboxStore::erase_item(Session& session, std::uint64_t item_number, std::uint64_t body_id,
+                            std::uint64_t bytes, bool at_qos0) {
     Inbox& inbox = *session.inbox;
     if (at_qos0) {
-        Size& held = qos0_usage_[session.id];
+        MessagesAndBytes& held = qos0_usage_by_session_id_[session.id];
         held.bytes -= bytes;
         if (--held.messages == 0) {
-            qos0_usage_.erase(session.id);
+            qos0_usage_by_session_id_.erase(session.id);
         }
     }
-    items_.erase(session.id, n);
-    const std::uint32_t uncharged = items_.release_body(body_id);
-    if (!wake_ups_.empty()) {
-        wake_ups_.erase({session.id, n});
+    item_store_.erase(session.id, item_number);
+    const std::uint32_t uncharged = item_store_.release_body(body_id);
+    if (!command_wake_up_bytes_by_item_.empty()) {
+        command_wake_up_bytes_by_item_.erase({session.id, item_number});
     }
     --inbox.messages;
-    --inboxes_messages_;
+    --total_messages_;
     subtract_bytes(session, bytes, uncharged);
-    table_.mark(session);
+    session_table_.mark_changed(session);
     if (inbox.replay_waits) {
-        wake_replay(session);
+        resume_replay_if_space(session);
     }
 }
 
-std::uint64_t InboxStore::before_first(const Inbox& inbox) const {
-    return context_.below_level_3() ? 0 : front_of(inbox);
+std::uint64_t InboxStore::number_before_first_item(const Inbox& inbox) const {
+    return context_.below_level_3() ? 0 : number_before_front(inbox);
 }
 
 // A scan takes the store several times as long as a look-up.
-void InboxStore::scan_oldest(const Session& session, Items::Visitor visitor) const {
+void InboxStore::scan_waiting_items(const Session& session, Items::Visitor visitor) const {
     const std::uint64_t next = session.inbox->cursor + 1;
     if (std::string record;
         !context_.kv.get(ItemKey(session.id, next).view(), record) || visitor(next, record)) {
-        scan(session, next, visitor);
+        scan_items(session, next, visitor);
     }
 }
 
 // An unacknowledged message stays at the front, where each connection begins. The store would then
 // have to skip all the erased rows after it. So the widest gap that was seen is remembered, which
 // is safe because a number is never used again.
-void InboxStore::scan(const Session& session, std::uint64_t after, Items::Visitor visitor) const {
+void InboxStore::scan_items(const Session& session, std::uint64_t after,
+                            Items::Visitor visitor) const {
     Inbox& inbox = *session.inbox;
     const std::uint64_t gap_end = inbox.gap_end;
-    const std::uint64_t gap_begin = gap_end - unpacked(inbox.gap);
+    const std::uint64_t gap_begin = gap_end - expand_count(inbox.gap);
     std::uint64_t last = after;
     bool more = true;
-    const auto visit = [&](std::uint64_t n, std::string_view record) {
-        note_gap(inbox, last, n);
-        last = n;
-        more = visitor(n, record);
+    const auto visit = [&](std::uint64_t item_number, std::string_view record) {
+        note_gap(inbox, last, item_number);
+        last = item_number;
+        more = visitor(item_number, record);
         return more;
     };
     if (after + 1 < gap_begin) {
-        items_.scan(session.id, after + 1, gap_begin - 1, visit);
+        item_store_.scan(session.id, after + 1, gap_begin - 1, visit);
     }
     if (more) {
-        items_.scan(session.id, std::max(after + 1, gap_end), inbox.tail, visit);
+        item_store_.scan(session.id, std::max(after + 1, gap_end), inbox.tail, visit);
     }
     if (more) {
         note_gap(inbox, last, inbox.tail + 1);
@@ -309,17 +321,17 @@ void InboxStore::scan(const Session& session, std::uint64_t after, Items::Visito
 std::uint64_t InboxStore::bytes_allowed(const Session& session, bool by_share) const {
     const StateLimits& limits = context_.meta.limits;
     const Inbox& inbox = *session.inbox;
-    const Claim claim = inbox_claim(context_, session, total_bytes());
+    const BudgetClaim claim = inbox_claim(context_, session, total_bytes());
     const auto with_slack = [&inbox](std::int64_t slack) {
         return static_cast<std::uint64_t>(
             std::max<std::int64_t>(static_cast<std::int64_t>(inbox.bytes) + slack, 0));
     };
-    const std::uint64_t beside_others = with_slack(headroom_in_share(context_, claim));
+    const std::uint64_t beside_others = with_slack(headroom_in_fair_share(context_, claim));
     const std::uint64_t left_free =
         context_.below_level_21() ? std::min(beside_others, inbox.bytes) : beside_others / 16;
     const std::uint64_t shared = std::min(by_share ? beside_others - left_free : kNoLimit,
                                           with_slack(headroom_in_quota(claim)));
-    return std::min(limits.inbox.bytes_max, std::max(shared, kGuaranteedBytes));
+    return std::min(limits.inbox.bytes_max, std::max(shared, kGuaranteedInboxBytes));
 }
 
 // bytes_allowed() shrinks while inboxes grow, so a share of it would warn too late. Here 50 means
@@ -330,26 +342,26 @@ std::uint64_t InboxStore::full_percent(std::uint64_t messages, std::uint64_t byt
     const std::uint64_t left_free = context_.below_level_21() ? bytes : bytes / 15;
     const std::uint64_t of_share =
         context_.below_level_22()
-            ? std::min(percent_full(left_free + inboxes_bytes_, limits.all_inboxes_bytes_max),
-                       percent_full(bytes, kGuaranteedBytes))
+            ? std::min(percent_full(left_free + total_charged_bytes_, limits.all_inboxes_bytes_max),
+                       percent_full(bytes, kGuaranteedInboxBytes))
             : percent_full(beyond_share ? total_bytes() : 0, limits.all_inboxes_bytes_max);
     return std::max({of_share, percent_full(bytes, limits.inbox.bytes_max),
                      percent_full(messages, limits.inbox.messages_max)});
 }
 
 bool InboxStore::fits_at_qos0(const Session& session, std::uint64_t bytes) const {
-    const Size held = held_by(qos0_usage_, session);
+    const MessagesAndBytes held = qos0_usage_of(qos0_usage_by_session_id_, session);
     return held.messages < context_.meta.limits.inbox.messages_max / 8 &&
            held.bytes + bytes <= bytes_allowed(session, true) / 8;
 }
 
-InboxStore::Size InboxStore::capacity(const Session& session, bool by_share) const {
-    Size all = held_by(qos0_usage_, session);
+InboxStore::MessagesAndBytes InboxStore::capacity(const Session& session, bool by_share) const {
+    MessagesAndBytes all = qos0_usage_of(qos0_usage_by_session_id_, session);
     all.messages += context_.meta.limits.inbox.messages_max;
     all.bytes += bytes_allowed(session, by_share);
-    if (!wake_ups_.empty() && !context_.below_level_21()) {
-        for (auto at = wake_ups_.lower_bound({session.id, 0});
-             at != wake_ups_.end() && at->first.first == session.id; ++at) {
+    if (!command_wake_up_bytes_by_item_.empty() && !context_.below_level_21()) {
+        for (auto at = command_wake_up_bytes_by_item_.lower_bound({session.id, 0});
+             at != command_wake_up_bytes_by_item_.end() && at->first.first == session.id; ++at) {
             ++all.messages;
             all.bytes += at->second;
         }
@@ -357,16 +369,16 @@ InboxStore::Size InboxStore::capacity(const Session& session, bool by_share) con
     return all;
 }
 
-bool InboxStore::fits_beyond_limits(const Session& session, std::uint64_t bytes,
-                                    bool is_own_request) const {
+bool InboxStore::is_accepted_despite_limits(const Session& session, std::uint64_t bytes,
+                                            bool is_own_request) const {
     const Inbox& inbox = *session.inbox;
-    return (session.expiry_s == 0 && inbox.bytes + bytes <= kConnectionBytes &&
+    return (session.expiry_s == 0 && inbox.bytes + bytes <= kConnectionBacklogBytes &&
             !context_.below_level_21()) ||
-           (is_own_request &&
-            inbox.messages < context_.meta.limits.inbox.messages_max + kRequestsBeyondMax);
+           (is_own_request && inbox.messages < context_.meta.limits.inbox.messages_max +
+                                                   kCommandRequestsOverLimitMax);
 }
 
-InboxStore::Size InboxStore::free_capacity(const Session& session) const {
+InboxStore::MessagesAndBytes InboxStore::free_capacity(const Session& session) const {
     constexpr std::uint64_t kAny = std::numeric_limits<std::uint64_t>::max();
     if (!session.inbox) {
         return {kAny, kAny};
@@ -377,27 +389,28 @@ InboxStore::Size InboxStore::free_capacity(const Session& session) const {
             bytes_max - std::min(bytes_max, inbox.bytes)};
 }
 
-bool InboxStore::is_crowded(const Session& session) const {
-    const Size left = free_capacity(session);
+bool InboxStore::is_too_full_for_replay(const Session& session) const {
+    const MessagesAndBytes left = free_capacity(session);
     return session.inbox && (left.messages == 0 || left.bytes < session.inbox->bytes);
 }
 
-bool InboxStore::replay_waits(Session& session, bool durable) const {
+bool InboxStore::must_replay_wait(Session& session, bool durable) const {
     const bool waits =
-        page_is_full(session) || (durable && (is_crowded(session) || is_behind(context_, session)));
+        page_is_full(session) || (durable && (is_too_full_for_replay(session) ||
+                                              is_clean_session_lagging(context_, session)));
     if (session.inbox) {
-        session.inbox->replay_waits |= waits;  // others of its replays may wait already
+        session.inbox->replay_waits |= waits;  // Other replays of the session may wait already.
     }
     return waits;
 }
 
-void InboxStore::wake_replay(const Session& session) {
+void InboxStore::resume_replay_if_space(const Session& session) {
     Inbox& inbox = *session.inbox;
-    const Size left = free_capacity(session);
+    const MessagesAndBytes left = free_capacity(session);
     if (left.messages >= inbox.messages && left.bytes / 2 >= inbox.bytes &&
-        !page_is_full(session) && !is_behind(context_, session)) {
+        !page_is_full(session) && !is_clean_session_lagging(context_, session)) {
         inbox.replay_waits = false;
-        work_.wake_replay(session.id);
+        work_list_.wake_replay(session.id);
     }
 }
 

@@ -29,96 +29,99 @@ namespace causeway::state {
 class InboxStore {
 public:
     InboxStore(Context& context, SessionTable& table, Items& items, WorkList& work)
-        : context_(context), table_(table), items_(items), work_(work) {}
+        : context_(context), session_table_(table), item_store_(items), work_list_(work) {}
 
     // Call at start-up for each row of an inbox. Counts the row and its reference to a body.
-    void on_row_loaded(Session& session, std::uint64_t n, const Item& item, std::uint32_t bytes);
+    void on_row_loaded(Session& session, std::uint64_t item_number, const Item& item,
+                       std::uint32_t bytes);
     // Loads the waiting replays and the rows to be purged. Returns false if a row is damaged.
-    bool load_work();
+    bool load_replays_and_purges();
 
     void ensure_inbox(Session& session);
     // Gives up the inbox of a session that ends. The work list will purge its rows.
-    void abandon(Session& session);
+    void release_inbox(Session& session);
     // `before_purge` sees each row of a purged slice first. `begun` says that the item was sent.
     using PurgeVisitor = absl::FunctionRef<void(const Item& item, bool begun)>;
     std::uint32_t purge_slice(WorkItem& item, std::uint32_t budget, bool& more,
                               PurgeVisitor before_purge);
 
     // Returns the number of the new item, of which `record` is the encoding.
-    std::uint64_t append(Session& session, const Item& item, std::string_view record,
-                         bool is_wake_up);
-    // Returns whether the last item is a WakeUp with this topic, and has not been pushed.
-    [[nodiscard]] bool ends_with_wake_up(const Session& session, std::string_view topic) const;
+    std::uint64_t append_item(Session& session, const Item& item, std::string_view record,
+                              bool is_wake_up);
+    // Returns whether the last item is a CommandWakeUp with this topic, and has not been pushed.
+    [[nodiscard]] bool ends_with_unsent_command_wake_up(const Session& session,
+                                                        std::string_view topic) const;
     // Replaces the item by a marker that PUBREC was applied. Returns the marker's bytes.
     std::uint32_t keep_pubrec_marker(Session& session, const InFlight& item);
-    void erase(Session& session, std::uint64_t n, std::uint64_t body_id, std::uint64_t bytes,
-               bool at_qos0 = false);
+    void erase_item(Session& session, std::uint64_t item_number, std::uint64_t body_id,
+                    std::uint64_t bytes, bool at_qos0 = false);
     // Visits the items after the number `after`, as Items::scan() does.
-    void scan(const Session& session, std::uint64_t after, Items::Visitor visitor) const;
+    void scan_items(const Session& session, std::uint64_t after, Items::Visitor visitor) const;
     // Visits the items after the cursor. It is faster for a visitor that mostly stops at the first.
-    void scan_oldest(const Session& session, Items::Visitor visitor) const;
+    void scan_waiting_items(const Session& session, Items::Visitor visitor) const;
     // Returns the number before the first item that the inbox may hold.
-    [[nodiscard]] std::uint64_t before_first(const Inbox& inbox) const;
+    [[nodiscard]] std::uint64_t number_before_first_item(const Inbox& inbox) const;
 
     // Returns how full an inbox with this content is, in percent. From level 22 on the limit of all
     // inboxes counts only for one that is `beyond_share` (overflow.h).
     [[nodiscard]] std::uint64_t full_percent(std::uint64_t messages, std::uint64_t bytes,
                                              bool beyond_share) const;
-    struct Size {
+    struct MessagesAndBytes {
         std::uint64_t messages = 0;
         std::uint64_t bytes = 0;
     };
     // Returns what the inbox may hold before a new message evicts. Its QoS 0 items come on top, as
     // do its wake-ups from level 21 on. With `by_share`, the limit of all inboxes counts.
-    [[nodiscard]] Size capacity(const Session& session, bool by_share) const;
+    [[nodiscard]] MessagesAndBytes capacity(const Session& session, bool by_share) const;
     // Returns true if a message of this size surely fits. Otherwise capacity() decides.
     [[nodiscard]] bool is_far_from_full(const Inbox& inbox, std::uint64_t bytes) const {
         const auto& limit = context_.meta.limits.inbox;
         return inbox.messages < limit.messages_max &&
-               inbox.bytes + bytes <= std::min(limit.bytes_max, kGuaranteedBytes);
+               inbox.bytes + bytes <= std::min(limit.bytes_max, kGuaranteedInboxBytes);
     }
     // Returns whether the inbox takes the message however low the limits are. `is_own_request` says
     // that it is a command request to the session's device.
-    [[nodiscard]] bool fits_beyond_limits(const Session& session, std::uint64_t bytes,
-                                          bool is_own_request) const;
+    [[nodiscard]] bool is_accepted_despite_limits(const Session& session, std::uint64_t bytes,
+                                                  bool is_own_request) const;
     // Returns whether one more QoS 0 item fits. Such items get an eighth on top of the limits.
     [[nodiscard]] bool fits_at_qos0(const Session& session, std::uint64_t bytes) const;
     // Returns what the session's inbox can take without dropping anything or crowding the others.
-    [[nodiscard]] Size free_capacity(const Session& session) const;
+    [[nodiscard]] MessagesAndBytes free_capacity(const Session& session) const;
     // Returns whether the session's inbox is too full for more retained messages.
-    [[nodiscard]] bool is_crowded(const Session& session) const;
+    [[nodiscard]] bool is_too_full_for_replay(const Session& session) const;
     // Returns whether retained messages must wait for the next page or, if `durable`, for inbox
     // space. The caller then parks its work item until half of the inbox's backlog is gone.
-    [[nodiscard]] bool replay_waits(Session& session, bool durable) const;
+    [[nodiscard]] bool must_replay_wait(Session& session, bool durable) const;
     // Resumes the session's replay of retained messages, if its inbox has space by now.
-    void wake_replay(const Session& session);
+    void resume_replay_if_space(const Session& session);
 
-    [[nodiscard]] std::uint64_t total_messages() const { return inboxes_messages_; }
-    [[nodiscard]] std::uint64_t charged_bytes() const { return inboxes_bytes_; }
+    [[nodiscard]] std::uint64_t total_messages() const { return total_messages_; }
+    [[nodiscard]] std::uint64_t charged_bytes() const { return total_charged_bytes_; }
     // Returns the disk space of all inboxes. Below level 22 a shared body counts for each.
     [[nodiscard]] std::uint64_t total_bytes() const;
 
 private:
     // No quota or share limits an inbox to less than this: a window in flight and one more message.
-    static constexpr std::uint64_t kGuaranteedBytes = 8U << 20;
+    static constexpr std::uint64_t kGuaranteedInboxBytes = 8U << 20;
 
     [[nodiscard]] std::uint64_t bytes_allowed(const Session& session, bool by_share) const;
     // `uncharged` is the part of `bytes` with which other inboxes are charged.
     void add_bytes(Session& session, std::uint64_t bytes, std::uint64_t uncharged);
     void subtract_bytes(Session& session, std::uint64_t bytes, std::uint64_t uncharged);
-    void charge(Session& session, std::uint64_t charged_bytes);
-    void add_item(Session& session, const Item& item, std::uint64_t bytes);
+    void set_charged_bytes(Session& session, std::uint64_t charged_bytes);
+    void count_item(Session& session, const Item& item, std::uint64_t bytes);
 
     Context& context_;
-    SessionTable& table_;
-    Items& items_;
-    WorkList& work_;
+    SessionTable& session_table_;
+    Items& item_store_;
+    WorkList& work_list_;
     // This map has the bytes of each stored wake-up, by its session's id and its number.
-    absl::btree_map<std::pair<std::uint64_t, std::uint64_t>, std::uint32_t> wake_ups_;
+    absl::btree_map<std::pair<std::uint64_t, std::uint64_t>, std::uint32_t>
+        command_wake_up_bytes_by_item_;
     // This map has the total size of the QoS 0 items of each session that has any, by its id.
-    absl::btree_map<std::uint64_t, Size> qos0_usage_;
-    std::uint64_t inboxes_messages_ = 0;
-    std::uint64_t inboxes_bytes_ = 0;
+    absl::btree_map<std::uint64_t, MessagesAndBytes> qos0_usage_by_session_id_;
+    std::uint64_t total_messages_ = 0;
+    std::uint64_t total_charged_bytes_ = 0;
 };
 
 }  // namespace causeway::state

@@ -12,7 +12,7 @@ constexpr std::size_t kSurveyedInboxesMax = 4'096;
 void keep_fullest(QueueSurvey& survey, const std::string& client_id, std::uint64_t percent) {
     auto& found = survey.inboxes_full_percent;
     found[client_id] = percent;
-    if (found.size() > QueueSurvey::kFoundMax) {
+    if (found.size() > QueueSurvey::kReportedPerFigureMax) {
         found.erase(
             std::ranges::min_element(found, {}, [](const auto& one) { return one.second; }));
     }
@@ -21,27 +21,27 @@ void keep_fullest(QueueSurvey& survey, const std::string& client_id, std::uint64
 }  // namespace
 
 void survey_inboxes(const Context& context, const SessionTable& table, const InboxStore& store,
-                    const Overflow& overflow, QueueSurvey& survey) {
-    const SessionList& backlog = table.lists().backlog;
-    auto at = backlog.upper_bound(std::string_view{survey.after_client});
-    survey.after_client.clear();
+                    const InboxOverflow& overflow, QueueSurvey& survey) {
+    const SessionList& backlog = table.sorted_lists().with_backlog;
+    auto at = backlog.upper_bound(std::string_view{survey.inbox_cursor});
+    survey.inbox_cursor.clear();
     // No inbox holds more than all of them together, so a hub with little backlog looks at none.
-    if (survey.inboxes_from_percent == 0 ||
+    if (survey.inbox_threshold_percent == 0 ||
         store.full_percent(store.total_messages(), store.total_bytes(), true) <
-            survey.inboxes_from_percent) {
+            survey.inbox_threshold_percent) {
         return;
     }
-    const std::vector<Session*> beyond_share = overflow.beyond_share();
-    for (std::size_t seen = 1; at != backlog.end() && survey.after_client.empty(); ++at, ++seen) {
+    const std::vector<Session*> beyond_share = overflow.sessions_over_fair_inbox_share();
+    for (std::size_t seen = 1; at != backlog.end() && survey.inbox_cursor.empty(); ++at, ++seen) {
         const Session& session = **at;
         const std::uint64_t percent =
             store.full_percent(session.inbox->messages, session.inbox->bytes,
                                std::ranges::count(beyond_share, &session) != 0);
-        if (percent >= survey.inboxes_from_percent && !context.is_ghost(session.client_id)) {
+        if (percent >= survey.inbox_threshold_percent && !context.is_ghost(session.client_id)) {
             keep_fullest(survey, session.client_id, percent);
         }
         if (seen == kSurveyedInboxesMax) {
-            survey.after_client = session.client_id;
+            survey.inbox_cursor = session.client_id;
         }
     }
 }

@@ -9,6 +9,6 @@ namespace causeway::state {
 
 // Looks at one slice of the inboxes that have a backlog, after `survey.after_client`.
 void survey_inboxes(const Context& context, const SessionTable& table, const InboxStore& store,
-                    const Overflow& overflow, QueueSurvey& survey);
+                    const InboxOverflow& overflow, QueueSurvey& survey);
 
 }  // namespace causeway::state

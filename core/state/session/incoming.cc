@@ -6,18 +6,18 @@
 
 namespace causeway::state {
 
-bool Incoming::holds(const Session& session, std::uint16_t packet_id) {
+bool IncomingQos2Ids::has_packet_id(const Session& session, std::uint16_t packet_id) {
     return std::binary_search(session.incoming.begin(), session.incoming.end(), packet_id);
 }
 
-void Incoming::add_packet_id(Session& session, std::uint16_t packet_id) {
+void IncomingQos2Ids::add_packet_id(Session& session, std::uint16_t packet_id) {
     auto& incoming = session.incoming;
     incoming.insert(std::lower_bound(incoming.begin(), incoming.end(), packet_id), packet_id);
-    table_.mark(session);
+    session_table_.mark_changed(session);
 }
 
-ResultCode Incoming::release(const Release& command, StreamId stream) {
-    Session* session = table_.owner(command.epoch, stream);
+ResultCode IncomingQos2Ids::apply_pubrel(const Release& command, StreamId stream) {
+    Session* session = session_table_.find_by_connection(command.epoch, stream);
     if (session == nullptr) {
         return ResultCode::kStale;
     }
@@ -29,14 +29,14 @@ ResultCode Incoming::release(const Release& command, StreamId stream) {
     if (!CAUSEWAY_BUG(kDeduplicateByPacketId)) {
         incoming.erase(at);
     }
-    table_.mark(*session);
+    session_table_.mark_changed(*session);
     return ResultCode::kOk;
 }
 
-void Incoming::release_all(Session& session) {
+void IncomingQos2Ids::release_all(Session& session) {
     if (!session.incoming.empty()) {
         session.incoming.clear();
-        table_.mark(session);
+        session_table_.mark_changed(session);
     }
 }
 

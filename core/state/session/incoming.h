@@ -12,20 +12,20 @@
 
 namespace causeway::state {
 
-class Incoming {
+class IncomingQos2Ids {
 public:
-    explicit Incoming(SessionTable& table) : table_(table) {}
+    explicit IncomingQos2Ids(SessionTable& table) : session_table_(table) {}
 
-    [[nodiscard]] static bool holds(const Session& session, std::uint16_t packet_id);
+    [[nodiscard]] static bool has_packet_id(const Session& session, std::uint16_t packet_id);
     // Adds the packet id to the session. Precondition: the session does not hold it yet.
     void add_packet_id(Session& session, std::uint16_t packet_id);
     // Applies PUBREL. kStale: it is not from the owner. kNotFound: the session lacks the id.
-    ResultCode release(const Release& command, StreamId stream);
+    ResultCode apply_pubrel(const Release& command, StreamId stream);
     // Releases all packet ids of the session, as if a PUBREL had come for each.
     void release_all(Session& session);
 
 private:
-    SessionTable& table_;
+    SessionTable& session_table_;
 };
 
 }  // namespace causeway::state

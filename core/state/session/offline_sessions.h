@@ -29,60 +29,63 @@ namespace causeway::state {
 
 // Returns the session's expiry interval. A session that was last opened below level 22 may have
 // been cut to a week by the default of that time, and gets what the limits allow now.
-[[nodiscard]] std::uint32_t expiry_of(const Context& context, const Session& session);
+[[nodiscard]] std::uint32_t effective_expiry_s(const Context& context, const Session& session);
 // Returns when the session ends, or 0 if it has a connection or never ends.
-[[nodiscard]] SetMs session_end_of(const Context& context, const Session& session);
+[[nodiscard]] SetMs session_end_time(const Context& context, const Session& session);
 // Returns when the session's stored expiry interval runs out, or 0 if it has a connection.
-[[nodiscard]] SetMs expiry_timer_of(const Session& session, const Calendar& calendar);
-[[nodiscard]] bool has_ended(const Context& context, const Session& session);
+[[nodiscard]] SetMs expiry_timer_time(const Session& session, const Calendar& calendar);
+[[nodiscard]] bool has_session_expired(const Context& context, const Session& session);
 
 class OfflineSessions {
 public:
-    // The session timer with this id says when sweep() is due.
-    static constexpr std::uint64_t kSweepTimer = 0;
+    // The session timer with this id says when choose_sessions_to_reclaim() is due.
+    static constexpr std::uint64_t kReclaimTimerId = 0;
 
     OfflineSessions(Context& context, SessionTable& table, const InboxStore& store)
-        : context_(context), table_(table), store_(store) {}
+        : context_(context), session_table_(table), inbox_store_(store) {}
 
     // Call after SessionTenants has been loaded.
     void load();
     // Call after each change of the limits, which may have raised the format level to 22.
     void on_limits_changed();
-    // add() and remove() ignore a connected session. Its expiry and tenant must not change between.
-    void add(const Session& session);
-    void remove(const Session& session);
+    // Both ignore a connected session. Its expiry and tenant must not change between the calls.
+    void add_session(const Session& session);
+    void remove_session(const Session& session);
 
     // Returns the abandoned session of this device or user that is offline longest, or null.
-    [[nodiscard]] Session* oldest_abandoned_of(std::string_view tenant_member) const;
+    [[nodiscard]] Session* oldest_abandoned_session_of(std::string_view tenant_member) const;
     // Returns the session to end so that `device` can have a new one in spite of a limit, or null.
-    [[nodiscard]] Session* choose_session_to_evict(const Claim& claim,
+    [[nodiscard]] Session* choose_session_to_evict(const BudgetClaim& claim,
                                                    std::string_view device) const;
 
-    // Sets the timer for sweep() if the inboxes or the disk run short.
+    // Sets the timer for choose_sessions_to_reclaim() if the inboxes or the disk run short.
     void end_entry();
     // Returns the next sessions to end for their bytes. Sets the timer again, if need be.
-    std::vector<Session*> sweep();
+    std::vector<Session*> choose_sessions_to_reclaim();
 
-    [[nodiscard]] AbandonedSessions survey(SetMs now) const;
+    [[nodiscard]] AbandonedSessionsSummary survey_abandoned_sessions(SetMs now) const;
 
 private:
-    using Place = std::pair<SetMs, std::uint64_t>;  // when it left, and its id
-    using Line = absl::btree_set<Place>;
+    // This pair sorts the sessions by the time at which they went offline.
+    using DisconnectTimeAndId = std::pair<SetMs, std::uint64_t>;
+    using SessionsByDisconnectTime = absl::btree_set<DisconnectTimeAndId>;
 
-    [[nodiscard]] Place place_of(const Session& session) const;
-    [[nodiscard]] std::uint64_t absent_ms(SetMs left_at, SetMs now) const;
+    [[nodiscard]] DisconnectTimeAndId disconnect_time_and_id_of(const Session& session) const;
+    [[nodiscard]] std::uint64_t offline_ms(SetMs left_at, SetMs now) const;
     [[nodiscard]] bool is_abandoned(SetMs left_at, SetMs now) const;
-    [[nodiscard]] Session* first_abandoned(const Line& line) const;
+    [[nodiscard]] Session* oldest_abandoned_session_in(
+        const SessionsByDisconnectTime& departures) const;
     [[nodiscard]] std::uint64_t bytes_to_free() const;
-    void sweep_at(SetMs at);
+    void schedule_reclaim(SetMs at);
 
     Context& context_;
-    SessionTable& table_;
-    const InboxStore& store_;
-    Line all_;
-    std::map<std::string, Line, std::less<>> by_owner_;  // none of them is empty
+    SessionTable& session_table_;
+    const InboxStore& inbox_store_;
+    SessionsByDisconnectTime all_offline_sessions_;
+    std::map<std::string, SessionsByDisconnectTime, std::less<>> offline_sessions_by_tenant_;
     // This index has the sessions of devices and users, by the hash of their name.
-    absl::btree_set<std::pair<std::uint64_t, Place>> by_member_;
+    absl::btree_set<std::pair<std::uint64_t, DisconnectTimeAndId>>
+        offline_sessions_by_device_or_user_hash_;
 };
 
 }  // namespace causeway::state

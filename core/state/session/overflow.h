@@ -20,21 +20,21 @@
 
 namespace causeway::state {
 
-class Overflow {
+class InboxOverflow {
 public:
-    Overflow(Context& context, SessionTable& table, const InboxStore& store, Inboxes& inboxes)
-        : context_(context), table_(table), store_(store), inboxes_(inboxes) {}
+    InboxOverflow(Context& context, SessionTable& table, const InboxStore& store, Inboxes& inboxes)
+        : context_(context), session_table_(table), inbox_store_(store), inboxes_(inboxes) {}
 
     // Drops messages beyond the limit, with work in proportion to what the entry has appended.
     void end_entry();
-    [[nodiscard]] bool has_work() const { return next_to_drop() != nullptr; }
+    [[nodiscard]] bool has_work() const { return next_session_to_drop_from() != nullptr; }
     // Returns when a reader that slows publishes will count as absent, or 0 if there is none.
     [[nodiscard]] SetMs next_timer() const;
 
-    // Returns whether all inboxes exceed their limit: by over 1/`parts` of it, unless that is 0.
-    [[nodiscard]] bool exceeds_limit(std::uint64_t parts = 0) const;
+    // Returns whether all inboxes exceed their limit, by over 1/`margin_divisor` if that is set.
+    [[nodiscard]] bool exceeds_limit(std::uint64_t margin_divisor = 0) const;
     // Returns up to 64 sessions whose inboxes are beyond their share, the largest first.
-    [[nodiscard]] std::vector<Session*> beyond_share() const;
+    [[nodiscard]] std::vector<Session*> sessions_over_fair_inbox_share() const;
     // Returns the readers for which publishes should wait now, by their ids.
     [[nodiscard]] std::vector<Session*> slow_readers() const;
 
@@ -45,12 +45,12 @@ private:
     }
     [[nodiscard]] SetMs active_reader_until(const Session& session) const;
     // Returns the largest inbox of the largest tenant, or null if it has only very small ones.
-    [[nodiscard]] Session* largest_inbox() const;
-    [[nodiscard]] Session* next_to_drop() const;
+    [[nodiscard]] Session* session_with_largest_inbox() const;
+    [[nodiscard]] Session* next_session_to_drop_from() const;
 
     Context& context_;
-    SessionTable& table_;
-    const InboxStore& store_;
+    SessionTable& session_table_;
+    const InboxStore& inbox_store_;
     Inboxes& inboxes_;
 };
 

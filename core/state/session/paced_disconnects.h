@@ -21,32 +21,34 @@ namespace causeway::state {
 
 class PacedDisconnects {
 public:
-    static constexpr std::uint32_t kUndeferredMax = 16;
+    static constexpr std::uint32_t kImmediateDisconnectsPerEntryMax = 16;
 
-    PacedDisconnects(const Context& context, WorkList& work) : context_(context), work_(work) {}
+    PacedDisconnects(const Context& context, WorkList& work)
+        : context_(context), work_list_(work) {}
     // Call after the work list is loaded.
     void load();
 
     // Returns true if this DISCONNECT is deferred. Later steps then end its connection.
     bool try_defer(std::uint64_t epoch);
     // Call when the epoch has been taken out of its work item, and its connection has ended.
-    void forget(std::uint64_t epoch) { epochs_.erase(epoch); }
-    [[nodiscard]] bool has(std::uint64_t epoch) const { return epochs_.contains(epoch); }
-    [[nodiscard]] bool empty() const { return epochs_.empty(); }
+    void on_connection_ended(std::uint64_t epoch) { deferred_epochs_.erase(epoch); }
+    [[nodiscard]] bool is_deferred(std::uint64_t epoch) const {
+        return deferred_epochs_.contains(epoch);
+    }
+    [[nodiscard]] bool empty() const { return deferred_epochs_.empty(); }
     void on_connected() { connects_in_entry_ += context_.below_level_21() ? 0 : 1; }
     // Returns one deferred epoch for each new connection of the entry, for the caller to end.
     [[nodiscard]] std::vector<std::uint64_t> end_entry();
 
 private:
-    std::vector<std::uint64_t> take_epochs(std::size_t count);
+    std::vector<std::uint64_t> take_deferred_epochs(std::size_t count);
 
     const Context& context_;
-    WorkList& work_;
-    absl::flat_hash_set<std::uint64_t>
-        epochs_;  // those of the work items, and of deferred_in_entry_
+    WorkList& work_list_;
+    absl::flat_hash_set<std::uint64_t> deferred_epochs_;
     std::uint32_t disconnects_in_entry_ = 0;
-    std::uint32_t connects_in_entry_ = 0;  // in this entry
-    std::string deferred_in_entry_;        // { varint epoch }, of this entry
+    std::uint32_t connects_in_entry_ = 0;
+    std::string encoded_epochs_deferred_in_entry_;  // Each deferred epoch is a varint.
 };
 
 }  // namespace causeway::state

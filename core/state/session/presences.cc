@@ -7,35 +7,37 @@
 
 namespace causeway::state {
 
-void Presences::touch(Group& group) {
+void SharedSubscriberCounts::mark_for_recount(Group& group) {
     if (!group.touched && is_enabled()) {
         group.touched = true;
-        touched_.push_back(group.filter);
+        filters_to_recount_.push_back(group.filter);
     }
 }
 
-void Presences::touch(const Session& session) {
+void SharedSubscriberCounts::mark_for_recount(const Session& session) {
     if (!is_enabled()) {
         return;
     }
     for (const Subscription& held : session.subscriptions) {
-        if (Group* group = is_shared_filter(held.filter) ? groups_.find(held.filter) : nullptr) {
-            touch(*group);
+        if (Group* group =
+                is_shared_filter(held.filter) ? subscription_groups_.find(held.filter) : nullptr) {
+            mark_for_recount(*group);
         }
     }
 }
 
-void Presences::force_resend(Group& group) {
+void SharedSubscriberCounts::force_resend(Group& group) {
     if (is_enabled()) {
         group.told.reset();
-        groups_.mark(group);
-        touch(group);
+        subscription_groups_.mark(group);
+        mark_for_recount(group);
     }
 }
 
-PeerItemRefs Presences::send_presence(Group& group) {
+PeerItemRefs SharedSubscriberCounts::send_counts_now(Group& group) {
     PeerItemRefs told;
-    if (!is_enabled() || group.members.front().session == nullptr) {  // sessions come first
+    // Among the members of a shared subscription, local sessions sort before other sets.
+    if (!is_enabled() || group.members.front().session == nullptr) {
         return told;
     }
     PeerItem item;
@@ -47,7 +49,7 @@ PeerItemRefs Presences::send_presence(Group& group) {
             break;
         }
         const Inbox* inbox = session->inbox.get();
-        if (session->connection.attached && streams_.alive(session->stream)) {
+        if (session->connection.attached && command_channels_.alive(session->stream)) {
             ++item.presence.connected;
             item.presence.ready += inbox == nullptr || inbox->cursor == inbox->tail ? 1 : 0;
         } else if (inbox != nullptr && member.qos != 0) {
@@ -58,43 +60,44 @@ PeerItemRefs Presences::send_presence(Group& group) {
         return told;
     }
     group.told = item.presence;
-    groups_.mark(group);
+    subscription_groups_.mark(group);
     for (const GroupId set : context_.layout.others()) {
-        if (!peers_.crowded(set)) {  // else these would push out the messages
-            told.push_back(PeerItemRef{set, peers_.append(set, item)});
+        if (!peer_channels_.crowded(set)) {  // Counts must not displace messages.
+            told.push_back(PeerItemRef{set, peer_channels_.append(set, item)});
         } else {
             WorkItem again;
             again.kind = WorkItem::Kind::kRetell;
             again.set = set;
-            work_.park(std::move(again));
+            work_list_.park(std::move(again));
         }
     }
     return told;
 }
 
-void Presences::end_entry() {
-    std::ranges::sort(touched_);  // the index has matched them in any order
-    for (const std::string& filter : touched_) {
-        if (Group* group = groups_.find(filter)) {
+void SharedSubscriberCounts::end_entry() {
+    std::ranges::sort(filters_to_recount_);  // The index matches groups in any order.
+    for (const std::string& filter : filters_to_recount_) {
+        if (Group* group = subscription_groups_.find(filter)) {
             group->touched = false;
-            send_presence(*group);
+            send_counts_now(*group);
         }
     }
-    touched_.clear();
+    filters_to_recount_.clear();
 }
 
-void Presences::resend_all() {
-    if (is_enabled() && groups_.after({}) != nullptr) {
+void SharedSubscriberCounts::resend_all() {
+    if (is_enabled() && subscription_groups_.after({}) != nullptr) {
         WorkItem all;
         all.kind = WorkItem::Kind::kRetell;
-        work_.add(std::move(all));
+        work_list_.add(std::move(all));
     }
 }
 
-std::uint32_t Presences::resend_slice(WorkItem& item, std::uint32_t budget, bool& more) {
+std::uint32_t SharedSubscriberCounts::resend_slice(WorkItem& item, std::uint32_t budget,
+                                                   bool& more) {
     std::uint32_t done = 0;
-    Group* next = groups_.after(item.after_text);
-    for (; next != nullptr && done < budget; next = groups_.after(item.after_text)) {
+    Group* next = subscription_groups_.after(item.after_text);
+    for (; next != nullptr && done < budget; next = subscription_groups_.after(item.after_text)) {
         item.after_text = next->filter;
         force_resend(*next);
         ++done;

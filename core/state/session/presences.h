@@ -1,9 +1,9 @@
-// Sends the other sets how many members each shared subscription has here, and how ready they are,
-// from level 12 on. A group that is touched is counted when the entry ends, and its numbers are
-// sent only if they have changed. Apply thread only.
+// Sends the other sets how many subscribers each shared subscription has here, and how many can
+// take a message now, from level 12 on. A shared subscription (a group) that is marked is counted
+// when the entry ends, and its numbers are sent only if they have changed. Apply thread only.
 //
 // Invariants:
-// - Between two entries no group is touched.
+// - Between two entries no group is marked for a recount.
 // - Group::told is what every other set was sent last, unless a kRetell waits for that set.
 #pragma once
 
@@ -20,23 +20,27 @@
 
 namespace causeway::state {
 
-class Presences {
+class SharedSubscriberCounts {
 public:
-    Presences(Context& context, Groups& groups, Peers& peers, WorkList& work,
-              const Streams& streams)
-        : context_(context), groups_(groups), peers_(peers), work_(work), streams_(streams) {}
+    SharedSubscriberCounts(Context& context, Groups& groups, Peers& peers, WorkList& work,
+                           const Streams& streams)
+        : context_(context),
+          subscription_groups_(groups),
+          peer_channels_(peers),
+          work_list_(work),
+          command_channels_(streams) {}
 
     // Returns whether presences are sent, which needs other sets and level 12.
     [[nodiscard]] bool is_enabled() const {
         return !context_.below_level_12() && context_.layout.shared();
     }
-    void touch(Group& group);
-    // Touches every group that the session is a member of.
-    void touch(const Session& session);
+    void mark_for_recount(Group& group);
+    // Marks every group that the session is a member of.
+    void mark_for_recount(const Session& session);
     // Has the group's counts sent even if they are unchanged, as its interest may be new.
     void force_resend(Group& group);
     // Sends the group's counts now, before what is sent next. Returns the items sent.
-    PeerItemRefs send_presence(Group& group);
+    PeerItemRefs send_counts_now(Group& group);
     void end_entry();
 
     // Has the work list send the counts of all groups again.
@@ -45,11 +49,11 @@ public:
 
 private:
     Context& context_;
-    Groups& groups_;
-    Peers& peers_;
-    WorkList& work_;
-    const Streams& streams_;
-    std::vector<std::string> touched_;
+    Groups& subscription_groups_;
+    Peers& peer_channels_;
+    WorkList& work_list_;
+    const Streams& command_channels_;
+    std::vector<std::string> filters_to_recount_;
 };
 
 }  // namespace causeway::state

@@ -16,16 +16,18 @@ struct Recipient {
     Session* session = nullptr;
     std::uint8_t qos = 0;
     bool retain = false;
-    absl::InlinedVector<std::uint32_t, 2> ids;  // subscription identifiers
-    std::string_view group;                     // the shared subscription it comes by; empty: none
-    bool paced = false;                         // if it bypasses the inbox, it fills the page
+    absl::InlinedVector<std::uint32_t, 2> subscription_ids;
+    std::string_view shared_filter;  // This is empty for a plain subscription.
+    bool counts_for_retained_page =
+        false;  // A copy that bypasses the inbox fills the replay's page.
 
     // Returns whether the copy goes through the inbox.
-    [[nodiscard]] bool durable() const { return qos != 0 && session->inbox; }
+    [[nodiscard]] bool uses_inbox() const { return qos != 0 && session->inbox; }
 };
 
 // Returns the message's index in the channel's outputs, and adds it unless it is the last there.
-inline std::uint32_t message_index(Context& context, StreamId stream, const Outgoing& message) {
+inline std::uint32_t find_or_add_output_message(Context& context, StreamId stream,
+                                                const Outgoing& message) {
     auto& messages = context.out->stream(stream).messages;
     const SetMs expires_at = context.calendar().end_of(message.expires_at);
     const bool same = !messages.empty() &&
@@ -40,7 +42,7 @@ inline std::uint32_t message_index(Context& context, StreamId stream, const Outg
     return static_cast<std::uint32_t>(messages.size() - 1);
 }
 
-// Adds a delivery to the session's connection. `message` is an index from message_index().
+// Adds a delivery to the session's connection. `message` is an index into the channel's outputs.
 inline Delivery& add_delivery(Outputs& out, const Session& session, std::uint32_t message) {
     Delivery& delivery = out.stream(session.stream).deliveries.emplace_back();
     delivery.nonce = session.nonce;

@@ -10,23 +10,24 @@ namespace causeway::state {
 namespace {
 
 // A page for another set scans this many topics, and each costs this much of the entry's bytes.
-constexpr std::uint32_t kPageTopics = 1'024;
+constexpr std::uint32_t kTopicsPerPageMax = 1'024;
 constexpr std::uint64_t kBytesPerScannedTopic = 32;
 
 // While this object lives, the entry reads at most `bytes` more of retained messages.
 class ScopedReplayLimit {
 public:
     ScopedReplayLimit(Context& context, std::uint64_t bytes)
-        : context_(context), beyond_(context.replay_left - std::min(context.replay_left, bytes)) {
-        context_.replay_left -= beyond_;
+        : context_(context),
+          withheld_bytes_(context.replay_left - std::min(context.replay_left, bytes)) {
+        context_.replay_left -= withheld_bytes_;
     }
-    ~ScopedReplayLimit() { context_.replay_left += beyond_; }
+    ~ScopedReplayLimit() { context_.replay_left += withheld_bytes_; }
     ScopedReplayLimit(const ScopedReplayLimit&) = delete;
     ScopedReplayLimit& operator=(const ScopedReplayLimit&) = delete;
 
 private:
     Context& context_;
-    std::uint64_t beyond_;
+    std::uint64_t withheld_bytes_;
 };
 
 bool is_paced(const Context& context) {
@@ -35,14 +36,14 @@ bool is_paced(const Context& context) {
 
 }  // namespace
 
-bool Replays::is_needless(const WorkItem& item) const {
+bool RetainedReplays::has_nothing_to_replay(const WorkItem& item) const {
     const bool here = item.kind == WorkItem::Kind::kReplay ? item.set.value() == 0
                                                            : item.options == WorkItem::kPage;
-    return here && !context_.below_level_12() && retained_.lacks(item.text);
+    return here && !context_.below_level_12() && retained_messages_.lacks(item.text);
 }
 
-std::uint32_t Replays::continue_replay(WorkItem item, std::uint32_t budget) {
-    if (is_needless(item)) {
+std::uint32_t RetainedReplays::continue_replay(WorkItem item, std::uint32_t budget) {
+    if (has_nothing_to_replay(item)) {
         if (item.kind == WorkItem::Kind::kReplay) {
             end_replay(item.id);
         }
@@ -53,21 +54,21 @@ std::uint32_t Replays::continue_replay(WorkItem item, std::uint32_t budget) {
         item.after = ReplayStart::at(context_.meta.next_work++);
     }
     if (budget == 0 || context_.replay_left == 0) {
-        work_.add(std::move(item));
+        work_list_.add(std::move(item));
         return 0;
     }
     if (item.kind == WorkItem::Kind::kPeerReplay) {
-        return answer_peer(std::move(item), budget);
+        return replay_for_peer_set(std::move(item), budget);
     }
-    Session* session = table_.find(item.id);
+    Session* session = session_table_.find(item.id);
     if (session == nullptr || subscription_of(*session, item.text) == nullptr) {
         end_replay(item.id);
         return 1;
     }
-    if (store_.replay_waits(*session, item.options != 0 && !context_.below_level_3())) {
+    if (inbox_store_.must_replay_wait(*session, item.options != 0 && !context_.below_level_3())) {
         // The client is slow or offline and may miss live messages, so the replay skips nothing.
         item.after = std::min(item.after, ReplayStart::kPassesNothing);
-        work_.park(std::move(item));
+        work_list_.park(std::move(item));
         return 1;
     }
     if (item.set.value() != 0) {
@@ -75,52 +76,52 @@ std::uint32_t Replays::continue_replay(WorkItem item, std::uint32_t budget) {
         return 1;
     }
     bool more = false;
-    const std::uint32_t done = deliver_slice(*session, item, budget, more);
+    const std::uint32_t done = deliver_replay_slice(*session, item, budget, more);
     if (more) {
-        work_.add(std::move(item));
+        work_list_.add(std::move(item));
     } else {
         end_replay(item.id);
     }
     return done;
 }
 
-void Replays::end_replay(std::uint64_t session_id) {
+void RetainedReplays::end_replay(std::uint64_t session_id) {
     if (!context_.below_level_12()) {
-        work_.wake_next_replay(session_id);
+        work_list_.wake_next_replay(session_id);
     }
 }
 
-void Replays::start_next_page(Session& session) {
+void RetainedReplays::start_next_page(Session& session) {
     if (page_is_full(session)) {
-        work_.wake_next_replay(session.id);
+        work_list_.wake_next_replay(session.id);
     }
     if (session.page_bytes != 0) {
         session.page_bytes = 0;
-        table_.mark(session);
+        session_table_.mark_changed(session);
     }
 }
 
-std::uint32_t Replays::deliver_slice(Session& session, WorkItem& item, std::uint32_t budget,
-                                     bool& more) {
+std::uint32_t RetainedReplays::deliver_replay_slice(Session& session, WorkItem& item,
+                                                    std::uint32_t budget, bool& more) {
     Subscription subscription;
     subscription.identifier = item.identifier;
     subscription.qos = item.options;
     const bool paced = is_paced(context_);
     std::uint64_t bytes = paced ? kPageBytes - session.page_bytes : context_.replay_left;
     if (subscription.qos != 0 && !context_.below_level_3()) {
-        const InboxStore::Size capacity = store_.free_capacity(session);
+        const InboxStore::MessagesAndBytes capacity = inbox_store_.free_capacity(session);
         bytes = std::min(bytes, capacity.bytes);
         budget = static_cast<std::uint32_t>(std::min<std::uint64_t>(budget, capacity.messages));
     }
     const ScopedReplayLimit share(context_, bytes);
-    return retained_.visit_slice(item, budget, more, [&](const Outgoing& message) {
+    return retained_messages_.visit_slice(item, budget, more, [&](const Outgoing& message) {
         inboxes_.deliver_retained(session, message, subscription, paced);
     });
 }
 
 // --- the topics are in another set ---------------------------------------------------------------
 
-void Replays::request_page(const WorkItem& item) {
+void RetainedReplays::request_page(const WorkItem& item) {
     PeerItem ask;
     ask.kind = PeerItemKind::kPageAsk;
     ask.session = item.id;
@@ -128,11 +129,11 @@ void Replays::request_page(const WorkItem& item) {
     ask.after = item.after_text;
     ask.page.resumed = true;
     ask.page.start = item.after;
-    peers_.append(item.set, ask);
+    peer_channels_.append(item.set, ask);
 }
 
-void Replays::receive_page(GroupId from, const PeerItem& page) {
-    Session* session = table_.find(page.session);
+void RetainedReplays::receive_page(GroupId from, const PeerItem& page) {
+    Session* session = session_table_.find(page.session);
     const Subscription* held =
         session == nullptr ? nullptr : subscription_of(*session, page.filter);
     if (held == nullptr) {
@@ -150,7 +151,8 @@ void Replays::receive_page(GroupId from, const PeerItem& page) {
     const bool has_capacity = !page_is_full(*session);
     ByteReader in(page.page.messages);
     PeerItem one;
-    while (has_capacity && !in.at_end() && (held->qos == 0 || !store_.is_crowded(*session)) &&
+    while (has_capacity && !in.at_end() &&
+           (held->qos == 0 || !inbox_store_.is_too_full_for_replay(*session)) &&
            decode(in.string(), one)) {
         after = one.topic;
         const Outgoing message = outgoing_of(one, context_.calendar(), context_.now());
@@ -168,14 +170,14 @@ void Replays::receive_page(GroupId from, const PeerItem& page) {
 
 // --- the session is in another set ---------------------------------------------------------------
 
-void Replays::receive_page_request(GroupId from, const PeerItem& ask) {
+void RetainedReplays::receive_page_request(GroupId from, const PeerItem& ask) {
     WorkItem replay;
     replay.kind = WorkItem::Kind::kPeerReplay;
     replay.id = ask.session;
     replay.set = from;
     replay.text = std::string(ask.filter);
     if (ask.kind == PeerItemKind::kRetainedAsk) {
-        work_.add(std::move(replay));
+        work_list_.add(std::move(replay));
         return;
     }
     replay.after_text = std::string(ask.after);
@@ -184,9 +186,9 @@ void Replays::receive_page_request(GroupId from, const PeerItem& ask) {
     continue_replay(std::move(replay), 1);
 }
 
-std::uint32_t Replays::answer_peer(WorkItem item, std::uint32_t budget) {
-    if (peers_.crowded(item.set)) {
-        work_.park(std::move(item));
+std::uint32_t RetainedReplays::replay_for_peer_set(WorkItem item, std::uint32_t budget) {
+    if (peer_channels_.crowded(item.set)) {
+        work_list_.park(std::move(item));
         return 1;
     }
     if (item.options != WorkItem::kAll) {
@@ -194,26 +196,26 @@ std::uint32_t Replays::answer_peer(WorkItem item, std::uint32_t budget) {
     }
     bool more = false;
     const std::uint32_t done =
-        retained_.visit_slice(item, budget, more, [&](const Outgoing& message) {
+        retained_messages_.visit_slice(item, budget, more, [&](const Outgoing& message) {
             PeerItem found = peer_item_of(message, PeerItemKind::kRetained, context_.calendar());
             found.session = item.id;
             found.filter = item.text;
-            peers_.append(item.set, found);
+            peer_channels_.append(item.set, found);
         });
     if (more) {
-        work_.add(std::move(item));
+        work_list_.add(std::move(item));
     }
     return done;
 }
 
-std::uint32_t Replays::send_page(WorkItem& item) {
+std::uint32_t RetainedReplays::send_page(WorkItem& item) {
     const std::string after = item.after_text;
     std::string messages;
     std::string one;
     bool more = false;
     const ScopedReplayLimit share(context_, kPageBytes);
     const std::uint32_t done =
-        retained_.visit_slice(item, kPageTopics, more, [&](const Outgoing& message) {
+        retained_messages_.visit_slice(item, kTopicsPerPageMax, more, [&](const Outgoing& message) {
             one.clear();
             encode(peer_item_of(message, PeerItemKind::kMessage, context_.calendar()), one);
             ByteWriter(messages).string(one);
@@ -230,7 +232,7 @@ std::uint32_t Replays::send_page(WorkItem& item) {
         }
         page.page.messages = messages;
         page.page.start = item.after;
-        peers_.append(item.set, page);
+        peer_channels_.append(item.set, page);
     }
     return done;
 }

@@ -23,23 +23,23 @@
 
 namespace causeway::state {
 
-class Replays {
+class RetainedReplays {
 public:
     struct Uses {
-        SessionTable& table;
-        WorkList& work;
-        Peers& peers;
-        Retained& retained;
-        const InboxStore& store;
+        SessionTable& session_table;
+        WorkList& work_list;
+        Peers& peer_channels;
+        Retained& retained_messages;
+        const InboxStore& inbox_store;
         Inboxes& inboxes;
     };
-    Replays(Context& context, const Uses& uses)
+    RetainedReplays(Context& context, const Uses& uses)
         : context_(context),
-          table_(uses.table),
-          work_(uses.work),
-          peers_(uses.peers),
-          retained_(uses.retained),
-          store_(uses.store),
+          session_table_(uses.session_table),
+          work_list_(uses.work_list),
+          peer_channels_(uses.peer_channels),
+          retained_messages_(uses.retained_messages),
+          inbox_store_(uses.inbox_store),
           inboxes_(uses.inboxes) {}
 
     // Does a slice of a kReplay or kPeerReplay that is not in the work list, and leaves the rest
@@ -54,19 +54,20 @@ public:
 
 private:
     // Returns whether the replay is for a single topic of this set that has no retained message.
-    [[nodiscard]] bool is_needless(const WorkItem& item) const;
-    std::uint32_t deliver_slice(Session& session, WorkItem& item, std::uint32_t budget, bool& more);
+    [[nodiscard]] bool has_nothing_to_replay(const WorkItem& item) const;
+    std::uint32_t deliver_replay_slice(Session& session, WorkItem& item, std::uint32_t budget,
+                                       bool& more);
     void request_page(const WorkItem& item);
-    std::uint32_t answer_peer(WorkItem item, std::uint32_t budget);
+    std::uint32_t replay_for_peer_set(WorkItem item, std::uint32_t budget);
     std::uint32_t send_page(WorkItem& item);
     void end_replay(std::uint64_t session_id);
 
     Context& context_;
-    SessionTable& table_;
-    WorkList& work_;
-    Peers& peers_;
-    Retained& retained_;
-    const InboxStore& store_;
+    SessionTable& session_table_;
+    WorkList& work_list_;
+    Peers& peer_channels_;
+    Retained& retained_messages_;
+    const InboxStore& inbox_store_;
     Inboxes& inboxes_;
 };
 

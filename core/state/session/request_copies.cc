@@ -8,55 +8,55 @@
 
 namespace causeway::state {
 
-WakeUp::WakeUp(std::string_view device, std::string_view payload)
+CommandWakeUp::CommandWakeUp(std::string_view device, std::string_view payload)
     : topic_(shadow::command_topic(device, shadow::kWakeUpId, shadow::kRequestLevel)),
       body_(make_body({}, payload)) {}
 
-Outgoing WakeUp::message() const {
+Outgoing CommandWakeUp::message() const {
     return {.topic = topic_, .body = body_, .client_id = {}, .qos = 1, .from_event = true};
 }
 
-bool is_wake_up_for_all(std::string_view topic, std::string_view body) {
+bool is_wake_up_for_all_commands(std::string_view topic, std::string_view body) {
     return id_of_request(shadow::address_of(topic)) == shadow::kWakeUpId &&
            parse_body(body).payload == shadow::kWakeUp;
 }
 
-std::string_view requested_own_device(const Context& context, const Users& users,
-                                      const Session& session, std::string_view topic) {
+std::string_view own_device_addressed_by(const Context& context, const SessionUsers& users,
+                                         const Session& session, std::string_view topic) {
     const auto address = shadow::address_of(topic);
     if (context.below_level_21() || !address || id_of_request(address).empty()) {
         return {};
     }
-    const auto owner = session.rows.has_user ? std::nullopt : users.owner_of(session);
+    const auto owner = session.rows.has_user ? std::nullopt : users.device_row_of(session);
     const bool may_be_own = session.rows.has_user ? users.user_of(session) == address->device
                             : owner               ? owner->device == address->device
                                                   : session.login.of_device;
     return may_be_own ? address->device : std::string_view();
 }
 
-bool is_needless_request(const Context& context, const Users& users, const Session& session,
-                         const Outgoing& message) {
-    if (!may_be_request(message) || context.below_level_21() ||
+bool is_needless_command_request(const Context& context, const SessionUsers& users,
+                                 const Session& session, const Outgoing& message) {
+    if (!may_be_command_request(message) || context.below_level_21() ||
         id_of_request(shadow::address_of(message.topic)).empty()) {
         return false;
     }
-    const std::string_view device = requested_own_device(context, users, session, message.topic);
+    const std::string_view device = own_device_addressed_by(context, users, session, message.topic);
     if (parse_body(message.body).payload == shadow::kWakeUp) {
         return !session.connection.attached || device.empty();
     }
     if (session.connection.attached || device.empty()) {
         return false;
     }
-    // Only a subscription to all requests is woken when the session is resumed.
-    const auto owner = users.owner_of(session);
-    const WakeUp all(device);
+    // A resumed session gets a wake-up only if it subscribes to all command requests of its device.
+    const auto owner = users.device_row_of(session);
+    const CommandWakeUp all(device);
     return owner && owner->takes_commands &&
            std::ranges::any_of(session.subscriptions, [&all](const Subscription& held) {
                return topic_matches(held.filter, all.message().topic);
            });
 }
 
-std::optional<Recipient> recipient_of_wake_up(Session& session, std::string_view device) {
+std::optional<Recipient> recipient_of_command_wake_up(Session& session, std::string_view device) {
     const std::string topic =
         shadow::command_topic(device, shadow::kWakeUpId, shadow::kRequestLevel);
     Recipient to;
@@ -65,14 +65,14 @@ std::optional<Recipient> recipient_of_wake_up(Session& session, std::string_view
             to.session = &session;
             to.qos = std::max(to.qos, std::min<std::uint8_t>(held.qos, 1));
             if (held.identifier != 0) {
-                to.ids.push_back(held.identifier);
+                to.subscription_ids.push_back(held.identifier);
             }
         }
     }
     return to.session == nullptr ? std::nullopt : std::optional(std::move(to));
 }
 
-bool may_have_requests(const Context& context, std::string_view device) {
+bool may_have_pending_commands(const Context& context, std::string_view device) {
     bool found = !context.layout.owns(device);
     if (!found && context.meta.retained_messages != 0) {
         const std::string prefix = key_of(Table::kRetained, concat(device, "/$commands/"));

@@ -15,10 +15,10 @@
 
 namespace causeway::state {
 
-// The message that wakes a device's connections for all of its requests.
-class WakeUp {
+// CommandWakeUp is the message that makes a device's connections fetch all of its command requests.
+class CommandWakeUp {
 public:
-    explicit WakeUp(std::string_view device, std::string_view payload = shadow::kWakeUp);
+    explicit CommandWakeUp(std::string_view device, std::string_view payload = shadow::kWakeUp);
     // Returns the wake-up as a message, whose views point into this object.
     [[nodiscard]] Outgoing message() const;
 
@@ -28,21 +28,23 @@ private:
 };
 
 // Returns false if the message is neither a request nor a wake-up.
-[[nodiscard]] inline bool may_be_request(const auto& message) {
+[[nodiscard]] inline bool may_be_command_request(const auto& message) {
     return message.client_id.empty() && message.topic.ends_with("/request");
 }
-// Returns whether these are the topic and the body of a WakeUp.
-[[nodiscard]] bool is_wake_up_for_all(std::string_view topic, std::string_view body);
+// Returns whether these are the topic and the body of a CommandWakeUp.
+[[nodiscard]] bool is_wake_up_for_all_commands(std::string_view topic, std::string_view body);
 // Returns the device of a request or wake-up if the session may be that device's, or else "".
-[[nodiscard]] std::string_view requested_own_device(const Context& context, const Users& users,
-                                                    const Session& session, std::string_view topic);
+[[nodiscard]] std::string_view own_device_addressed_by(const Context& context,
+                                                       const SessionUsers& users,
+                                                       const Session& session,
+                                                       std::string_view topic);
 // Returns whether the message is a request or a wake-up that the session does not need.
-[[nodiscard]] bool is_needless_request(const Context& context, const Users& users,
-                                       const Session& session, const Outgoing& message);
+[[nodiscard]] bool is_needless_command_request(const Context& context, const SessionUsers& users,
+                                               const Session& session, const Outgoing& message);
 // Returns how the session gets the device's wake-ups, or nullopt if no subscription matches.
-[[nodiscard]] std::optional<Recipient> recipient_of_wake_up(Session& session,
-                                                            std::string_view device);
+[[nodiscard]] std::optional<Recipient> recipient_of_command_wake_up(Session& session,
+                                                                    std::string_view device);
 // Returns false if this set has the device, and no command waits for it.
-[[nodiscard]] bool may_have_requests(const Context& context, std::string_view device);
+[[nodiscard]] bool may_have_pending_commands(const Context& context, std::string_view device);
 
 }  // namespace causeway::state

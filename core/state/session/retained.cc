@@ -50,9 +50,9 @@ std::string_view literal_prefix(std::string_view filter) {
 void Retained::load() {
     std::string record;
     if (context_.kv.get(key_of(Table::kRetainedDue), record)) {
-        RetainedTimerRow timer;
+        RetainedExpiryTimerRow timer;
         decode(record, timer);
-        timer_at_ = timer.at;
+        timer_at_ = timer.next_check_at;
         context_.timers.insert(Timer{timer_at_, Timer::Kind::kRetained, 0});
     }
 }
@@ -68,7 +68,7 @@ void Retained::arm(SetMs at) {
     }
     context_.timers.insert(Timer{at, Timer::Kind::kRetained, 0});
     std::string record;
-    encode(RetainedTimerRow{at}, record);
+    encode(RetainedExpiryTimerRow{at}, record);
     context_.kv.put(key_of(Table::kRetainedDue), record);
 }
 
@@ -121,18 +121,21 @@ void Retained::add_need(std::string_view topic, std::string_view body, RetainedN
 
 bool Retained::fits(const RetainedNeed& need, std::string_view holder, bool strictly) const {
     holder = context_.holder_of(holder);
-    const Account& account = context_.ledger.find(holder);
+    const TenantAccount& account = context_.ledger.find_account(holder);
     const auto judge = [&](const DeviceUsageRow& own, bool is_whole) {
         const Meta& meta = context_.meta;
-        const Claim messages{Budget::kRetainedMessages, meta.retained_messages, account,
+        const BudgetClaim messages{Budget::kRetainedMessages, meta.retained_messages, account,
                              own.messages, is_whole};
-        const Claim bytes{Budget::kRetainedBytes, meta.retained_bytes, account, own.bytes, is_whole};
-        return ((need.messages == 0 && !strictly) || admits(context_, messages, need.messages)) &&
-               ((need.bytes == 0 && !strictly) || admits(context_, bytes, need.bytes));
+        const BudgetClaim bytes{Budget::kRetainedBytes, meta.retained_bytes, account, own.bytes,
+                                is_whole};
+        return ((need.messages == 0 && !strictly) ||
+                is_within_share_and_quota(context_, messages, need.messages)) &&
+               ((need.bytes == 0 && !strictly) ||
+                is_within_share_and_quota(context_, bytes, need.bytes));
     };
     // A device has at most what its owner has, so its row is read only near a limit.
-    DeviceUsageRow own{account[Budget::kRetainedMessages].held,
-                       account[Budget::kRetainedBytes].held};
+    DeviceUsageRow own{account[Budget::kRetainedMessages].used,
+                       account[Budget::kRetainedBytes].used};
     const bool is_whole = member_in(holder).empty();
     if (const bool as_owner = judge(own, is_whole); as_owner || is_whole) {
         return as_owner;
@@ -148,17 +151,17 @@ bool Retained::has_room(const RetainedNeed& need, std::string_view holder) const
 
 bool Retained::is_beyond(std::string_view holder) const { return !fits({}, holder, true); }
 
-void Retained::enter(std::string_view holder, Change bytes) {
+void Retained::enter(std::string_view holder, UsageChange bytes) {
     if (holder.empty() || bytes.before == bytes.after) {
         return;
     }
-    const Change count{bytes.before != 0 ? 1U : 0U, bytes.after != 0 ? 1U : 0U};
-    Ledger& ledger = context_.ledger;
-    Account& account = ledger.open(holder);
+    const UsageChange count{bytes.before != 0 ? 1U : 0U, bytes.after != 0 ? 1U : 0U};
+    UsageLedger& ledger = context_.ledger;
+    TenantAccount& account = ledger.open_account(holder);
     const std::string_view member = member_in(holder);
     if (member.empty()) {
-        ledger.enter(account, Budget::kRetainedMessages, count);
-        ledger.enter(account, Budget::kRetainedBytes, bytes);
+        ledger.record_change(account, Budget::kRetainedMessages, count);
+        ledger.record_change(account, Budget::kRetainedBytes, bytes);
         return;
     }
     const std::string key = key_of(Table::kRetainer, holder);
@@ -166,8 +169,8 @@ void Retained::enter(std::string_view holder, Change bytes) {
     get_row(context_.kv, key, old);
     const DeviceUsageRow own{old.messages + count.after - count.before,
                           old.bytes + bytes.after - bytes.before};
-    ledger.enter(account, Budget::kRetainedMessages, member, {old.messages, own.messages});
-    ledger.enter(account, Budget::kRetainedBytes, member, {old.bytes, own.bytes});
+    ledger.record_change(account, Budget::kRetainedMessages, member, {old.messages, own.messages});
+    ledger.record_change(account, Budget::kRetainedBytes, member, {old.bytes, own.bytes});
     if (own.messages == 0) {
         context_.kv.erase(key);
     } else {
@@ -188,7 +191,7 @@ Retained::Removed Retained::remove(std::string_view topic) {
     if (old.expires_at != 0) {
         context_.kv.erase(due_key(old.expires_at, topic));
     }
-    return {std::string(old.holder), size_of(topic, old.body)};
+    return {std::string(old.tenant_member), size_of(topic, old.body)};
 }
 
 bool Retained::erase(std::string_view topic) {
@@ -198,7 +201,7 @@ bool Retained::erase(std::string_view topic) {
 }
 
 bool Retained::erase_ghosts(std::string& cursor) {
-    return erase_orphans_of(context_, Table::kRetained, 1, cursor,
+    return erase_rows_moved_by_split(context_, Table::kRetained, 1, cursor,
                             [this](std::string_view key) { erase(key.substr(1)); });
 }
 
@@ -224,7 +227,8 @@ SetMs Retained::cleared_at(std::string_view topic) const {
 void Retained::put(const Outgoing& message, bool is_sent) {
     if (message.replayed &&
         std::max(kept_at(message.topic), cleared_at(message.topic)) > message.first_at) {
-        steps::dropped(context_, message.body, {}, "not retained: the topic has changed since");
+        steps::trace_dropped(context_, message.body, {},
+                             "not retained: the topic has changed since");
         return;
     }
     const SetMs at = message.first_at != 0 ? message.first_at : context_.accepted_at();
@@ -237,11 +241,12 @@ void Retained::put(const Outgoing& message, bool is_sent) {
     }
     enter(holder, {old.holder == holder ? old.bytes : 0, bytes});
     if (bytes == 0) {  // [MQTT-3.3.1-6] [MQTT-3.3.1-7]
-        steps::note(context_, message.body, steps::Kind::kRetained, {{}, message.topic}, "cleared");
+        steps::trace_step(context_, message.body, steps::Kind::kRetained, {{}, message.topic},
+                          "cleared");
         note_cleared(message.topic, at);
         return;
     }
-    steps::note(context_, message.body, steps::Kind::kRetained, {{}, message.topic});
+    steps::trace_step(context_, message.body, steps::Kind::kRetained, {{}, message.topic});
     scratch_.clear();
     // Without its mark, or each new subscriber would add to its trace for ever.
     encode(RetainedRow{unmarked(message.body), message.client_id, message.expires_at, message.qos,
@@ -263,7 +268,7 @@ SetMs Retained::kept_at(std::string_view topic) const {
     std::string record;
     RetainedRow row;
     const bool kept = context_.kv.get(key_of(Table::kRetained, topic), record);
-    return kept && decode(record, row) ? row.at : 0;
+    return kept && decode(record, row) ? row.accepted_at : 0;
 }
 
 bool Retained::lacks(std::string_view filter) const {
@@ -308,7 +313,8 @@ std::uint32_t Retained::visit_slice(WorkItem& item, std::uint32_t budget, bool& 
     });
     for (const auto& [topic, value] : found) {
         RetainedRow record;
-        if (!decode(value, record) || ReplayStart::passes(item.after, record.sent_at)) {
+        if (!decode(value, record) ||
+            ReplayStart::passes(item.after, record.next_work_number_when_delivered)) {
             continue;
         }
         if (context_.has_expired(record.expires_at)) {

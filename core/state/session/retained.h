@@ -65,7 +65,7 @@ private:
     // Effect: erases the row, but leaves it in the ledger.
     Removed remove(std::string_view topic);
     // Effect: one message of the holder changes its size, where 0 is no message.
-    void enter(std::string_view holder, Change bytes);
+    void enter(std::string_view holder, UsageChange bytes);
     // Whether both budgets admit the need. With `strictly`, also one of which nothing is needed.
     [[nodiscard]] bool fits(const RetainedNeed& need, std::string_view holder, bool strictly) const;
     // Effect: expire() is due then; 0: not at all.

@@ -30,89 +30,93 @@ namespace causeway::state {
 struct SessionParts {
     // The parts of the machine that sessions share with others.
     struct Uses {
-        Items& items;
+        Items& item_store;
         Queues& queues;
-        Streams& streams;
-        WorkList& work;
-        Peers& peers;
+        Streams& command_channels;
+        WorkList& work_list;
+        Peers& peer_channels;
         Interests& interests;
     };
     SessionParts(Context& context, const Uses& uses)
-        : groups(context),
+        : subscription_groups(context),
           former_owners(context),
           table(context),
           tenants(context, table),
           users(context, table, tenants),
-          incoming(table),
-          events(context, uses.items, uses.queues),
+          incoming_qos2_ids(table),
+          rule_events(context, uses.item_store, uses.queues),
           wills(context, table, uses.queues, users),
-          store(context, table, uses.items, uses.work),
-          notices(context, table),
-          inboxes(context, {table, uses.items, uses.work, uses.streams, former_owners, events,
-                            store, notices, users}),
-          overflow(context, table, store, inboxes),
-          index(context, groups, users),
-          presences(context, groups, uses.peers, uses.work, uses.streams),
-          sharing(context, {table, uses.items, uses.work, uses.streams, uses.peers, groups, store,
-                            inboxes, presences, users}),
-          fanout(context, uses.peers, index, inboxes, sharing),
-          hints(context, uses.interests),
-          subscriptions(context, {table, uses.work, uses.peers, uses.interests, events, store,
-                                  notices, index, sharing, hints}),
-          deferred_replies(context,
-                           {table, uses.streams, uses.peers, uses.interests, subscriptions}),
-          paced_disconnects(context, uses.work),
-          offline_sessions(context, table, store),
-          lifecycle(context,
-                    {table, uses.streams, former_owners, events, wills, store, inboxes, sharing,
-                     subscriptions, users, paced_disconnects, tenants, groups, offline_sessions}) {}
+          inbox_store(context, table, uses.item_store, uses.work_list),
+          drop_notices(context, table),
+          inboxes(context, {table, uses.item_store, uses.work_list, uses.command_channels,
+                            former_owners, rule_events, inbox_store, drop_notices, users}),
+          inbox_overflow(context, table, inbox_store, inboxes),
+          subscription_index(context, subscription_groups, users),
+          shared_subscriber_counts(context, subscription_groups, uses.peer_channels, uses.work_list,
+                                   uses.command_channels),
+          shared_subscriptions(
+              context,
+              {table, uses.item_store, uses.work_list, uses.command_channels, uses.peer_channels,
+               subscription_groups, inbox_store, inboxes, shared_subscriber_counts, users}),
+          fanout(context, uses.peer_channels, subscription_index, inboxes, shared_subscriptions),
+          routing_hints(context, uses.interests),
+          subscriptions(context, {table, uses.work_list, uses.peer_channels, uses.interests,
+                                  rule_events, inbox_store, drop_notices, subscription_index,
+                                  shared_subscriptions, routing_hints}),
+          deferred_replies(context, {table, uses.command_channels, uses.peer_channels,
+                                     uses.interests, subscriptions}),
+          paced_disconnects(context, uses.work_list),
+          offline_sessions(context, table, inbox_store),
+          lifecycle(context, {table, uses.command_channels, former_owners, rule_events, wills,
+                              inbox_store, inboxes, shared_subscriptions, subscriptions, users,
+                              paced_disconnects, tenants, subscription_groups, offline_sessions}) {}
     SessionParts(const SessionParts&) = delete;
     SessionParts& operator=(const SessionParts&) = delete;
 
     // Call after the work list is loaded. Returns false if a row is damaged.
     bool load() {
-        if (!groups.load() || !former_owners.load() || !table.load() || !users.load() ||
-            !tenants.load_rows() || !subscriptions.load()) {
+        if (!subscription_groups.load() || !former_owners.load() || !table.load() ||
+            !users.load() || !tenants.load_rows() || !subscriptions.load()) {
             return false;
         }
-        index.load_interests();
-        hints.load();
+        subscription_index.load_interests();
+        routing_hints.load();
         paced_disconnects.load();
         for (const auto& [id, session] : table.all()) {
-            tenants.load(*session, users.user_of(*session));
-            wills.arm(*session);
+            tenants.assign_loaded_session(*session, users.user_of(*session));
+            wills.set_delay_timer(*session);
             wills.index_by_device(*session);
             lifecycle.arm(*session);
             if (session->inbox && !inboxes.load(*session)) {
                 return false;
             }
-            table.loaded(*session);
+            table.on_session_loaded(*session);
         }
         offline_sessions.load();
-        return store.load_work();
+        return inbox_store.load_replays_and_purges();
     }
     void flush() {
         table.flush();
-        groups.flush();
+        subscription_groups.flush();
     }
 
-    Groups groups;
+    Groups subscription_groups;
     FormerOwners former_owners;
     SessionTable table;
     SessionTenants tenants;
-    Users users;
-    Incoming incoming;
-    Events events;
+    SessionUsers users;
+    IncomingQos2Ids incoming_qos2_ids;
+    RuleEvents rule_events;
     Wills wills;
-    InboxStore store;
-    DropNotices notices;
+    InboxStore inbox_store;
+    DropNotices drop_notices;
     Inboxes inboxes;
-    Overflow overflow;
-    SubscriptionIndex index;
-    Presences presences;
-    Sharing sharing;
+    InboxOverflow inbox_overflow;
+    SubscriptionIndex subscription_index;
+    SharedSubscriberCounts shared_subscriber_counts;
+    SharedSubscriptions shared_subscriptions;
     Fanout fanout;
-    Hints hints;
+    RoutingHints routing_hints;
     Subscriptions subscriptions;
     DeferredReplies deferred_replies;
     PacedDisconnects paced_disconnects;

@@ -22,27 +22,27 @@ bool SessionTable::load() {
                          session->id = ByteReader(key.substr(1)).key_u64();
                          ok = decode(value, *session);
                          if (ok) {
-                             client_id_bytes_ += heap_bytes(session->client_id);
-                             by_client_[session->client_id] = session.get();
+                             client_id_heap_bytes_ += heap_bytes(session->client_id);
+                             sessions_by_client_id_[session->client_id] = session.get();
                              if (session->connection.attached) {
-                                 by_epoch_[session->epoch] = session.get();
+                                 sessions_by_epoch_[session->epoch] = session.get();
                              }
-                             by_id_.emplace(session->id, std::move(session));
+                             sessions_by_id_.emplace(session->id, std::move(session));
                          }
                          return ok;
                      });
     return ok;
 }
 
-void SessionTable::loaded(Session& session) {
-    lists_.all.insert(&session);
-    lists_.update(session);
+void SessionTable::on_session_loaded(Session& session) {
+    sorted_lists_.all.insert(&session);
+    sorted_lists_.update_session(session);
 }
 
 void SessionTable::flush() {
     std::string value;
-    for (const std::uint64_t id : dirty_) {
-        Session* session = stored(id);
+    for (const std::uint64_t id : dirty_session_ids_) {
+        Session* session = find_including_moved_by_split(id);
         if (session == nullptr || !session->rows.dirty) {
             continue;
         }
@@ -50,15 +50,15 @@ void SessionTable::flush() {
         encode(*session, value);
         context_.kv.put(key_of(Table::kSession, id), value);
         session->rows.dirty = false;
-        lists_.update(*session);
+        sorted_lists_.update_session(*session);
     }
-    dirty_.clear();
+    dirty_session_ids_.clear();
 }
 
-void SessionTable::mark(Session& session) {
+void SessionTable::mark_changed(Session& session) {
     if (!session.rows.dirty) {
         session.rows.dirty = true;
-        dirty_.push_back(session.id);
+        dirty_session_ids_.push_back(session.id);
     }
 }
 
@@ -66,11 +66,11 @@ Session& SessionTable::create(std::string_view client_id) {
     auto session = std::make_unique<Session>();
     session->id = context_.meta.next_id++;
     session->client_id = std::string(client_id);
-    client_id_bytes_ += heap_bytes(session->client_id);
-    by_client_[session->client_id] = session.get();  // [MQTT-3.1.3-2]
+    client_id_heap_bytes_ += heap_bytes(session->client_id);
+    sessions_by_client_id_[session->client_id] = session.get();  // [MQTT-3.1.3-2]
     Session& made = *session;
-    by_id_.emplace(made.id, std::move(session));
-    lists_.all.insert(&made);
+    sessions_by_id_.emplace(made.id, std::move(session));
+    sorted_lists_.all.insert(&made);
     return made;
 }
 
@@ -79,59 +79,61 @@ void SessionTable::attach(Session& session, StreamId stream, std::uint64_t nonce
     session.stream = stream;
     session.nonce = nonce;
     session.connection.attached = true;
-    by_epoch_[session.epoch] = &session;
-    mark(session);
+    sessions_by_epoch_[session.epoch] = &session;
+    mark_changed(session);
 }
 
 void SessionTable::detach(Session& session) {
-    by_epoch_.erase(session.epoch);
+    sessions_by_epoch_.erase(session.epoch);
     session.connection.attached = false;
-    mark(session);
+    mark_changed(session);
 }
 
 void SessionTable::erase(Session& session) {
     if (session.connection.attached) {
-        by_epoch_.erase(session.epoch);
+        sessions_by_epoch_.erase(session.epoch);
     }
     context_.kv.erase(key_of(Table::kSession, session.id));
-    client_id_bytes_ -= heap_bytes(session.client_id);
-    by_client_.erase(session.client_id);
-    lists_.erase(session);
-    ranks_.remove(session);
-    by_id_.erase(session.id);
+    client_id_heap_bytes_ -= heap_bytes(session.client_id);
+    sessions_by_client_id_.erase(session.client_id);
+    sorted_lists_.erase_session(session);
+    inbox_ranks_.remove_inbox(session);
+    sessions_by_id_.erase(session.id);
 }
 
-Session* SessionTable::stored(std::uint64_t id) {
-    const auto found = by_id_.find(id);
-    return found == by_id_.end() ? nullptr : found->second.get();
+Session* SessionTable::find_including_moved_by_split(std::uint64_t id) {
+    const auto found = sessions_by_id_.find(id);
+    return found == sessions_by_id_.end() ? nullptr : found->second.get();
 }
 
-Session* SessionTable::of_client(std::string_view client_id) {
-    const auto found = by_client_.find(client_id);
-    return found == by_client_.end() ? nullptr : unless_orphaned(found->second);
+Session* SessionTable::find_by_client_id(std::string_view client_id) {
+    const auto found = sessions_by_client_id_.find(client_id);
+    return found == sessions_by_client_id_.end() ? nullptr : null_if_moved_by_split(found->second);
 }
 
-Session* SessionTable::owner(std::uint64_t epoch, StreamId stream) {
-    const auto found = by_epoch_.find(epoch);
-    return found != by_epoch_.end() && found->second->stream == stream
-               ? unless_orphaned(found->second)
+Session* SessionTable::find_by_connection(std::uint64_t epoch, StreamId stream) {
+    const auto found = sessions_by_epoch_.find(epoch);
+    return found != sessions_by_epoch_.end() && found->second->stream == stream
+               ? null_if_moved_by_split(found->second)
                : nullptr;
 }
 
-Session* SessionTable::of_epoch(std::uint64_t epoch) {
-    const auto found = by_epoch_.find(epoch);
-    return found == by_epoch_.end() ? nullptr : unless_orphaned(found->second);
+Session* SessionTable::find_by_epoch(std::uint64_t epoch) {
+    const auto found = sessions_by_epoch_.find(epoch);
+    return found == sessions_by_epoch_.end() ? nullptr : null_if_moved_by_split(found->second);
 }
 
-std::size_t SessionTable::sessions_bytes() const {
-    return by_id_.size() * sizeof(Session) + client_id_bytes_;
+std::size_t SessionTable::session_memory_bytes() const {
+    return sessions_by_id_.size() * sizeof(Session) + client_id_heap_bytes_;
 }
 
-std::size_t SessionTable::indexes_bytes() const {
-    const std::size_t listed = lists_.all.size() + lists_.backlog.size() + lists_.dropped.size();
-    return by_id_.size() * kTreeEntryBytes + listed * kTreeEntryBytes / 2 +
-           by_client_.capacity() * (sizeof(decltype(by_client_)::value_type) + 1) +
-           by_epoch_.capacity() * (sizeof(decltype(by_epoch_)::value_type) + 1);
+std::size_t SessionTable::index_memory_bytes() const {
+    const std::size_t listed = sorted_lists_.all.size() + sorted_lists_.with_backlog.size() +
+                               sorted_lists_.with_dropped_messages.size();
+    return sessions_by_id_.size() * kTreeEntryBytes + listed * kTreeEntryBytes / 2 +
+           sessions_by_client_id_.capacity() *
+               (sizeof(decltype(sessions_by_client_id_)::value_type) + 1) +
+           sessions_by_epoch_.capacity() * (sizeof(decltype(sessions_by_epoch_)::value_type) + 1);
 }
 
 }  // namespace causeway::state

@@ -4,7 +4,7 @@
 // - A client id has at most one session. Neither a session's id nor an epoch is ever used twice.
 // - A session is found by its epoch exactly while it is attached.
 // - A session stays at one address until erase(), so other parts may point to it until then.
-// - Whoever changes what a session's row holds calls mark(), and the next flush() writes the row.
+// - Whoever changes a stored field of a session calls mark_changed(), and flush() writes its row.
 #pragma once
 
 #include <cstddef>
@@ -30,7 +30,7 @@ public:
     // Returns false if a row is damaged.
     bool load();
     void flush();
-    void mark(Session& session);
+    void mark_changed(Session& session);
 
     // Creates and returns a session. Precondition: the client has none.
     Session& create(std::string_view client_id);
@@ -40,42 +40,47 @@ public:
     // Erases the session and its row. Precondition: no other part points to it.
     void erase(Session& session);
 
-    // Only stored(), all() and lists() also return the sessions that a split has orphaned.
-    [[nodiscard]] Session* stored(std::uint64_t id);
+    // Only this function, all() and sorted_lists() also return sessions that a split has orphaned.
+    [[nodiscard]] Session* find_including_moved_by_split(std::uint64_t id);
     // Returns whether the connection with this epoch owns a session, even an orphaned one.
-    [[nodiscard]] bool has_epoch(std::uint64_t epoch) const { return by_epoch_.contains(epoch); }
-    [[nodiscard]] Session* find(std::uint64_t id) { return unless_orphaned(stored(id)); }
-    [[nodiscard]] Session* of_client(std::string_view client_id);
+    [[nodiscard]] bool has_epoch(std::uint64_t epoch) const {
+        return sessions_by_epoch_.contains(epoch);
+    }
+    [[nodiscard]] Session* find(std::uint64_t id) {
+        return null_if_moved_by_split(find_including_moved_by_split(id));
+    }
+    [[nodiscard]] Session* find_by_client_id(std::string_view client_id);
     // Returns the session owned under `epoch` on this command channel, or null if that is stale.
-    [[nodiscard]] Session* owner(std::uint64_t epoch, StreamId stream);
+    [[nodiscard]] Session* find_by_connection(std::uint64_t epoch, StreamId stream);
     // Returns the session owned under `epoch` on any command channel, or null.
-    [[nodiscard]] Session* of_epoch(std::uint64_t epoch);
-    using ById = absl::btree_map<std::uint64_t, std::unique_ptr<Session>>;
-    [[nodiscard]] const ById& all() { return by_id_; }
-    [[nodiscard]] const SessionLists& lists() const { return lists_; }
-    [[nodiscard]] InboxRanks& ranks() { return ranks_; }
+    [[nodiscard]] Session* find_by_epoch(std::uint64_t epoch);
+    using SessionsById = absl::btree_map<std::uint64_t, std::unique_ptr<Session>>;
+    [[nodiscard]] const SessionsById& all() { return sessions_by_id_; }
+    [[nodiscard]] const SessionLists& sorted_lists() const { return sorted_lists_; }
+    [[nodiscard]] InboxSizeRanks& inbox_ranks() { return inbox_ranks_; }
     // Call at start-up, when the session's inbox has been read.
-    void loaded(Session& session);
+    void on_session_loaded(Session& session);
 
-    [[nodiscard]] std::size_t size() const { return by_id_.size(); }
-    [[nodiscard]] std::size_t attached() const { return by_epoch_.size(); }
+    [[nodiscard]] std::size_t size() const { return sessions_by_id_.size(); }
+    [[nodiscard]] std::size_t attached_count() const { return sessions_by_epoch_.size(); }
     // These two functions estimate heap memory without visiting each session.
-    [[nodiscard]] std::size_t sessions_bytes() const;
-    [[nodiscard]] std::size_t indexes_bytes() const;
+    [[nodiscard]] std::size_t session_memory_bytes() const;
+    [[nodiscard]] std::size_t index_memory_bytes() const;
 
 private:
-    [[nodiscard]] Session* unless_orphaned(Session* session) const {
+    [[nodiscard]] Session* null_if_moved_by_split(Session* session) const {
         return session != nullptr && context_.is_ghost(session->client_id) ? nullptr : session;
     }
 
     Context& context_;
-    ById by_id_;
-    SessionLists lists_;
-    InboxRanks ranks_;
-    absl::flat_hash_map<std::string_view, Session*> by_client_;  // views of Session::client_id
-    absl::flat_hash_map<std::uint64_t, Session*> by_epoch_;      // attached sessions
-    std::vector<std::uint64_t> dirty_;
-    std::size_t client_id_bytes_ = 0;  // on the heap
+    SessionsById sessions_by_id_;
+    SessionLists sorted_lists_;
+    InboxSizeRanks inbox_ranks_;
+    // The keys of this map are views of Session::client_id.
+    absl::flat_hash_map<std::string_view, Session*> sessions_by_client_id_;
+    absl::flat_hash_map<std::uint64_t, Session*> sessions_by_epoch_;
+    std::vector<std::uint64_t> dirty_session_ids_;
+    std::size_t client_id_heap_bytes_ = 0;
 };
 
 }  // namespace causeway::state

@@ -12,7 +12,7 @@ namespace causeway::state {
 bool Sessions::may_owe(const Session& session, StreamId stream) const {
     return !context_.below_level_3() && session.connection.attached && session.stream != stream &&
            streams_.alive(session.stream) && session.inbox && !session.inbox->in_flight.empty() &&
-           !former_owners_.awaited(session.id);
+           !former_owners_.is_awaiting_close(session.id);
 }
 
 Session* Sessions::resumable(Session& session, const Open& command) {
@@ -26,9 +26,9 @@ Session* Sessions::resumable(Session& session, const Open& command) {
         const SetMs at = alive ? context_.now() : streams_.died_at(session.stream);
         const std::uint64_t id = session.id;
         if (context_.is_in_grace(session.stream)) {
-            wills_.cancel(session);
+            wills_.cancel_will(session);
         } else if (command.clean_start) {
-            wills_.fire(session);
+            wills_.fire_will(session);
         }
         detach(session, CloseReason::kLost, at, alive ? "taken_over" : "gateway_lost");
         left = table_.find(id);
@@ -38,7 +38,7 @@ Session* Sessions::resumable(Session& session, const Open& command) {
     }
     // Due, but no step came yet: too late to be cancelled («MQTT 5.0 §3.1.3.2.2»).
     wills_.fire_if_due(*left);
-    if (has_ended(context_, *left)) {  // [MQTT-3.2.2-2]
+    if (has_session_expired(context_, *left)) {  // [MQTT-3.2.2-2]
         expire(*left);
         return nullptr;
     }
@@ -50,32 +50,34 @@ Session* Sessions::resumable(Session& session, const Open& command) {
 }
 
 ResultCode Sessions::claim(const Open& command, std::string& answer) {
-    Session* session = table_.of_client(command.client_id);
+    Session* session = table_.find_by_client_id(command.client_id);
     const std::string_view device = command.opener.device;
-    Users::Claim judged = users_.check_claim(session, command.opener);
-    if (judged == Users::Claim::kTooMany &&
-        give_up(offline_sessions_.oldest_abandoned_of(device))) {
-        session = table_.of_client(command.client_id);
-        judged = users_.check_claim(session, command.opener);
+    SessionUsers::ClientIdClaimVerdict judged =
+        users_.check_client_id_claim(session, command.opener);
+    if (judged == SessionUsers::ClientIdClaimVerdict::kTooManySessions &&
+        give_up(offline_sessions_.oldest_abandoned_session_of(device))) {
+        session = table_.find_by_client_id(command.client_id);
+        judged = users_.check_client_id_claim(session, command.opener);
     }
-    if (judged == Users::Claim::kForeign) {
-        events_.emit_refused(command, "client_identifier_not_valid");
+    if (judged == SessionUsers::ClientIdClaimVerdict::kOwnedByOther) {
+        events_.emit_connect_refused_event(command, "client_identifier_not_valid");
         return ResultCode::kConflict;
     }
-    const bool too_many = judged == Users::Claim::kTooMany;
+    const bool too_many = judged == SessionUsers::ClientIdClaimVerdict::kTooManySessions;
     const auto finds_room = [&] {
-        const Claim place = tenants_.claim_for(device);
-        return admits(context_, place, 1) ||
+        const BudgetClaim place = tenants_.claim_for_new_session(device);
+        return is_within_share_and_quota(context_, place, 1) ||
                give_up(offline_sessions_.choose_session_to_evict(place, device));
     };
     if (too_many || (session == nullptr && !finds_room())) {
-        events_.emit_refused(command, "quota_exceeded");
+        events_.emit_connect_refused_event(command, "quota_exceeded");
         answer.append(too_many ? kUserIsFull : std::string_view{});
         return ResultCode::kQuotaExceeded;
     }
-    if (session != nullptr && judged != Users::Claim::kGranted) {
-        if (judged == Users::Claim::kEvictsDeletedDevice && !context_.below_level_22()) {
-            wills_.cancel(*session);
+    if (session != nullptr && judged != SessionUsers::ClientIdClaimVerdict::kGranted) {
+        if (judged == SessionUsers::ClientIdClaimVerdict::kEndsSessionOfDeletedDevice &&
+            !context_.below_level_22()) {
+            wills_.cancel_will(*session);
         }
         end_now(*session);
     }
@@ -87,11 +89,11 @@ ResultCode Sessions::open(const Open& command, StreamId stream, std::string& ans
     if (context_.split.child && !context_.layout.owns(command.client_id)) {
         return ResultCode::kMoved;
     }
-    Session* session = table_.of_client(command.client_id);
+    Session* session = table_.find_by_client_id(command.client_id);
     if (session != nullptr && session->connection.attached &&
-        paced_disconnects_.has(session->epoch)) {
+        paced_disconnects_.is_deferred(session->epoch)) {
         detach(*session, CloseReason::kNormal, context_.now(), "normal");
-        session = table_.of_client(command.client_id);
+        session = table_.find_by_client_id(command.client_id);
     }
     const bool again = session != nullptr && session->connection.attached &&
                        session->stream == stream && session->nonce == command.nonce;
@@ -99,7 +101,7 @@ ResultCode Sessions::open(const Open& command, StreamId stream, std::string& ans
         if (const ResultCode code = claim(command, answer); code != ResultCode::kOk) {
             return code;
         }
-        session = table_.of_client(command.client_id);
+        session = table_.find_by_client_id(command.client_id);
         const bool owed = session != nullptr && may_owe(*session, stream);
         const std::uint64_t old_epoch = owed ? session->epoch : 0;
         const StreamId old_stream = owed ? session->stream : 0;
@@ -112,36 +114,36 @@ ResultCode Sessions::open(const Open& command, StreamId stream, std::string& ans
         // would now lose a new message with the same packet id.
         if (!context_.below_level_12() &&
             session->epoch / kSkippedNumbers < context_.meta.next_epoch / kSkippedNumbers) {
-            Incoming(table_).release_all(*session);
+            IncomingQos2Ids(table_).release_all(*session);
         }
         session->connection.present = present;
         attach(*session, command, stream);
-        events_.emit_opened(*session, command);
+        events_.emit_connected_event(*session, command);
         if (owed && present) {
-            former_owners_.await(session->id, old_epoch, old_stream);
-        } else if (const StreamId by = former_owners_.stream_of(session->id);
+            former_owners_.await_close(session->id, old_epoch, old_stream);
+        } else if (const StreamId by = former_owners_.channel_of_awaited_former_owner(session->id);
                    by == stream || !streams_.alive(by)) {
-            former_owners_.forget(
+            former_owners_.stop_awaiting_close(
                 session->id);  // what it had to say stands before this, or is lost
         }
     }
     encode(OpenAnswer{session->epoch, session->expiry_s, session->connection.present}, answer);
-    subscriptions_.describe_resumed(*session, answer);
+    subscriptions_.append_resumed_subscriptions(*session, answer);
     if (again) {
         return ResultCode::kOk;
     }
     const std::string_view device = command.opener.device;
-    const auto to =
-        command.opener.takes_commands ? recipient_of_wake_up(*session, device) : std::nullopt;
+    const auto to = command.opener.takes_commands ? recipient_of_command_wake_up(*session, device)
+                                                  : std::nullopt;
     if (to) {  // At QoS 0 it passes the inbox.
-        inboxes_.deliver(WakeUp(device, shadow::kTakesAll).message(),
-                         {.session = session, .ids = {}, .group = {}});
+        inboxes_.deliver(CommandWakeUp(device, shadow::kTakesAll).message(),
+                         {.session = session, .subscription_ids = {}, .shared_filter = {}});
     }
-    if (!former_owners_.awaited(session->id)) {
-        inboxes_.resume(*session);
+    if (!former_owners_.is_awaiting_close(session->id)) {
+        inboxes_.resend_unacknowledged(*session);
     }
-    if (to && may_have_requests(context_, device)) {
-        inboxes_.deliver(WakeUp(device).message(), *to);
+    if (to && may_have_pending_commands(context_, device)) {
+        inboxes_.deliver(CommandWakeUp(device).message(), *to);
     }
     return ResultCode::kOk;
 }
@@ -151,13 +153,13 @@ void Sessions::attach(Session& session, const Open& command, StreamId stream) {
     table_.attach(session, stream, command.nonce);
     paced_disconnects_.on_connected();
     if (users_.on_opened(session, command.opener)) {
-        subscriptions_.reindex(session);
+        subscriptions_.reindex_session(session);
     }
     tenants_.on_opened(session, command, users_.user_of(session));
     events_.store_login(session, command);
     const std::uint32_t expiry_max = context_.meta.limits.session_expiry_max_s;
     session.expiry_s = std::min(command.session_expiry_interval_s, expiry_max);
-    users_.store_owner(session, command.opener);
+    users_.store_device_row(session, command.opener);
     session.connection.receive_maximum = std::max<std::uint16_t>(command.receive_maximum, 1);
     wills_.on_attached(session, command);
     session.connection.refuses_when_full =
@@ -166,19 +168,20 @@ void Sessions::attach(Session& session, const Open& command, StreamId stream) {
         store_.ensure_inbox(session);
     }
     wills_.index_by_device(session);
-    if (is_in_a_group(session)) {
+    if (has_shared_subscription(session)) {
         groups_.connected(session.epoch);
     }
     sharing_.on_attached(session);
 }
 
 void Sessions::detach(Session& session, CloseReason reason, SetMs at, std::string_view why) {
-    context_.spend(kSliceCost / 1'024);  // So gateways get their beats while a fleet leaves.
-    if (paced_disconnects_.has(session.epoch)) {
+    context_.spend(kApplyCostPerSlice /
+                   1'024);  // So gateways get their beats while a fleet leaves.
+    if (paced_disconnects_.is_deferred(session.epoch)) {
         reason = CloseReason::kNormal;
         why = "normal";
     }
-    events_.emit_detached(session, why);
+    events_.emit_disconnected_event(session, why);
     table_.detach(session);
     groups_.disconnected(session.epoch);
     wills_.on_detached(session, reason, at);
@@ -189,13 +192,13 @@ void Sessions::detach(Session& session, CloseReason reason, SetMs at, std::strin
     const bool timed = session.expiry_s != kNeverExpires || !context_.below_level_22();
     session.expires_at = timed ? at + std::uint64_t{session.expiry_s} * 1000 : 0;
     arm(session);
-    offline_sessions_.add(session);
+    offline_sessions_.add_session(session);
     sharing_.on_detached(session);
 }
 
 void Sessions::arm(const Session& session) {
     if (session.expires_at != 0 && session.expiry_s != kNeverExpires) {
-        context_.timers.insert(Timer{expiry_timer_of(session, context_.calendar()),
+        context_.timers.insert(Timer{expiry_timer_time(session, context_.calendar()),
                                      Timer::Kind::kSession, session.id});
     }
 }
@@ -204,16 +207,17 @@ void Sessions::arm(const Session& session) {
 void Sessions::follow_calendar(const Calendar& before) {
     std::vector<const Session*> moved;
     for (const Timer& timer : context_.timers) {
-        const Session* session =
-            timer.kind == Timer::Kind::kSession ? table_.stored(timer.id) : nullptr;
+        const Session* session = timer.kind == Timer::Kind::kSession
+                                     ? table_.find_including_moved_by_split(timer.id)
+                                     : nullptr;
         if (session != nullptr && session->expiry_s != kNeverExpires &&
-            timer.at == expiry_timer_of(*session, before) &&
-            timer.at != expiry_timer_of(*session, context_.calendar())) {
+            timer.at == expiry_timer_time(*session, before) &&
+            timer.at != expiry_timer_time(*session, context_.calendar())) {
             moved.push_back(session);
         }
     }
     for (const Session* session : moved) {
-        if (const SetMs at = expiry_timer_of(*session, before); at != session->will_at) {
+        if (const SetMs at = expiry_timer_time(*session, before); at != session->will_at) {
             context_.timers.erase(Timer{at, Timer::Kind::kSession, session->id});
         }
         arm(*session);
@@ -221,38 +225,38 @@ void Sessions::follow_calendar(const Calendar& before) {
 }
 
 void Sessions::disarm(Session& session) {
-    offline_sessions_.remove(session);
+    offline_sessions_.remove_session(session);
     context_.timers.erase(
-        Timer{expiry_timer_of(session, context_.calendar()), Timer::Kind::kSession, session.id});
+        Timer{expiry_timer_time(session, context_.calendar()), Timer::Kind::kSession, session.id});
     session.expires_at = 0;
 }
 
 void Sessions::on_timer(std::uint64_t session_id) {
-    if (session_id == OfflineSessions::kSweepTimer) {
-        for (Session* abandoned : offline_sessions_.sweep()) {
+    if (session_id == OfflineSessions::kReclaimTimerId) {
+        for (Session* abandoned : offline_sessions_.choose_sessions_to_reclaim()) {
             give_up(abandoned);
         }
         return;
     }
-    Session* session = table_.stored(session_id);
+    Session* session = table_.find_including_moved_by_split(session_id);
     if (session == nullptr) {
         return;
     }
     if (context_.is_ghost(session->client_id)) {  // else a restart would set its timers again
         disarm(*session);
-        wills_.cancel(*session);
+        wills_.cancel_will(*session);
         return;
     }
-    if (has_ended(context_, *session)) {  // [MQTT-4.1.0-2]
+    if (has_session_expired(context_, *session)) {  // [MQTT-4.1.0-2]
         expire(*session);
         return;
     }
-    if (const std::uint32_t expiry_s = expiry_of(context_, *session);
+    if (const std::uint32_t expiry_s = effective_expiry_s(context_, *session);
         expiry_s != session->expiry_s && session->expires_at != 0 &&
-        expiry_timer_of(*session, context_.calendar()) <= context_.now()) {
+        expiry_timer_time(*session, context_.calendar()) <= context_.now()) {
         session->expires_at += SetMs{expiry_s - session->expiry_s} * 1000;
         session->expiry_s = expiry_s;
-        table_.mark(*session);
+        table_.mark_changed(*session);
         arm(*session);
     }
     wills_.fire_if_due(*session);
@@ -277,20 +281,20 @@ bool Sessions::give_up(Session* session) {
 
 void Sessions::end(Session& session) {
     disarm(session);
-    wills_.fire(session);  // «MQTT 5.0 §3.1.2.5»: at the latest when the session ends
+    wills_.fire_will(session);  // «MQTT 5.0 §3.1.2.5»: at the latest when the session ends
     subscriptions_.unsubscribe_all(session);
-    users_.forget_owner(session);
-    store_.abandon(session);
-    former_owners_.forget(session.id);
+    users_.erase_device_row(session);
+    store_.release_inbox(session);
+    former_owners_.stop_awaiting_close(session.id);
     events_.forget_login(session);
-    users_.forget(session);
-    tenants_.forget(session);
+    users_.remove_session(session);
+    tenants_.remove_session(session);
     table_.erase(session);
 }
 
 void Sessions::erase_ghost(Session& session) {
     if (!CAUSEWAY_BUG(kGhostWillFires)) {
-        wills_.cancel(session);
+        wills_.cancel_will(session);
     }
     groups_.disconnected(session.epoch);
     end(session);
@@ -313,12 +317,12 @@ ResultCode Sessions::set_readable(const Readable& command, StreamId stream) {
     if (context_.below_level_12()) {
         return ResultCode::kInvalid;
     }
-    Session* session = table_.owner(command.epoch, stream);
+    Session* session = table_.find_by_connection(command.epoch, stream);
     if (session == nullptr) {
         return ResultCode::kStale;
     }
-    if (users_.set_readable(*session, command.filter)) {
-        subscriptions_.reindex(*session);
+    if (users_.set_read_filter(*session, command.filter)) {
+        subscriptions_.reindex_session(*session);
     }
     sharing_.on_attached(*session);  // it may now read what waits for members that are away
     return ResultCode::kOk;
@@ -326,11 +330,11 @@ ResultCode Sessions::set_readable(const Readable& command, StreamId stream) {
 
 bool Sessions::waits_unseen(std::uint64_t epoch, StreamId stream) {
     if (paced_disconnects_.empty() || context_.below_level_21() ||
-        former_owners_.session_of(epoch, stream) != 0) {
+        former_owners_.session_awaiting_close_of(epoch, stream) != 0) {
         return false;
     }
-    const Session* member = groups_.may_have(epoch) ? table_.of_epoch(epoch) : nullptr;
-    return member == nullptr || !is_in_a_group(*member);
+    const Session* member = groups_.may_have(epoch) ? table_.find_by_epoch(epoch) : nullptr;
+    return member == nullptr || !has_shared_subscription(*member);
 }
 
 // INV-session-end.
@@ -341,13 +345,14 @@ ResultCode Sessions::close(const Close& command, StreamId stream) {
         paced_disconnects_.try_defer(command.epoch)) {
         return ResultCode::kOk;
     }
-    Session* session = table_.owner(command.epoch, stream);
+    Session* session = table_.find_by_connection(command.epoch, stream);
     if (session == nullptr) {
-        on_last_word(former_owners_.session_of(command.epoch, stream));
+        on_last_word(former_owners_.session_awaiting_close_of(command.epoch, stream));
         return ResultCode::kStale;
     }
     // A member of a shared subscription must get nothing more.
-    if (may_wait && !is_in_a_group(*session) && paced_disconnects_.try_defer(command.epoch)) {
+    if (may_wait && !has_shared_subscription(*session) &&
+        paced_disconnects_.try_defer(command.epoch)) {
         return ResultCode::kOk;
     }
     if (command.session_expiry_interval_s && session->expiry_s != 0) {
@@ -361,10 +366,10 @@ ResultCode Sessions::close(const Close& command, StreamId stream) {
 }
 
 void Sessions::leave(std::uint64_t epoch) {
-    if (Session* session = table_.of_epoch(epoch)) {
+    if (Session* session = table_.find_by_epoch(epoch)) {
         detach(*session, CloseReason::kNormal, context_.now(), "normal");
     }
-    paced_disconnects_.forget(epoch);
+    paced_disconnects_.on_connection_ended(epoch);
 }
 
 void Sessions::end_entry() {
@@ -388,10 +393,10 @@ std::uint32_t Sessions::leave_slice(WorkItem& item, std::uint32_t budget, bool& 
 }
 
 void Sessions::on_last_word(std::uint64_t session_id) {
-    former_owners_.forget(session_id);
+    former_owners_.stop_awaiting_close(session_id);
     Session* session = table_.find(session_id);
     if (session != nullptr && session->connection.attached && streams_.alive(session->stream)) {
-        inboxes_.resume(*session);
+        inboxes_.resend_unacknowledged(*session);
     }
 }
 

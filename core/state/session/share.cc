@@ -34,59 +34,63 @@ std::size_t times_passed(std::string_view passed, GroupId set) {
 
 }  // namespace
 
-bool is_in_a_group(const Session& session) {
+bool has_shared_subscription(const Session& session) {
     return std::any_of(session.subscriptions.begin(), session.subscriptions.end(),
                        [](const Subscription& held) { return is_shared_filter(held.filter); });
 }
 
 // 3: takes it at once. 2: when its window opens. 1: when it comes back. 0: not at all.
-Sharing::Readiness Sharing::readiness_of(const Member& member, const GroupChoice& choice) const {
-    if (choice.paced && lacks_capacity(member)) {
+SharedSubscriptions::Readiness SharedSubscriptions::readiness_of(
+    const Member& member, const SubscriberCriteria& choice) const {
+    if (choice.skips_full_members && lacks_capacity(member)) {
         return {};
     }
     if (member.session == nullptr) {
-        if (const std::size_t times = times_passed(choice.passed, member.set); times != 0) {
-            return {times == 1 && choice.keep && !choice.own_sessions_only ? 1 : 0};
+        if (const std::size_t times = times_passed(choice.tried_sets, member.set); times != 0) {
+            return {times == 1 && choice.allows_offline_member && !choice.local_sessions_only ? 1
+                                                                                            : 0};
         }
-        if (choice.own_sessions_only || !member.presence || CAUSEWAY_BUG(kFeedAbsentMembers)) {
-            return {choice.own_sessions_only ? 0 : 3};
+        if (choice.local_sessions_only || !member.presence || CAUSEWAY_BUG(kFeedAbsentMembers)) {
+            return {choice.local_sessions_only ? 0 : 3};
         }
         const Presence& there = *member.presence;
         if (there.connected != 0) {
-            return there.ready != 0 && !peers_.busy(member.set) ? Readiness{3, there.ready}
+            return there.ready != 0 && !peer_channels_.busy(member.set) ? Readiness{3, there.ready}
                                                                 : Readiness{2, there.connected};
         }
-        return {choice.keep && there.keeping != 0 ? 1 : 0, there.keeping};
+        return {choice.allows_offline_member && there.keeping != 0 ? 1 : 0, there.keeping};
     }
     const Session& session = *member.session;
-    if (&session == choice.except) {
+    if (&session == choice.excluded_session) {
         return {};
     }
-    if (session.connection.attached && streams_.alive(session.stream)) {
-        return {!session.inbox || inboxes_.window_open(session) ? 3 : 2};
+    if (session.connection.attached && command_channels_.alive(session.stream)) {
+        return {!session.inbox || inboxes_.is_window_open(session) ? 3 : 2};
     }
-    return {choice.keep && session.inbox && member.qos != 0 ? 1 : 0};
+    return {choice.allows_offline_member && session.inbox && member.qos != 0 ? 1 : 0};
 }
 
-bool Sharing::lacks_capacity(const Member& member) const {
+bool SharedSubscriptions::lacks_capacity(const Member& member) const {
     if (member.session == nullptr) {
-        return peers_.busy(member.set) || (member.presence && member.presence->ready == 0);
+        return peer_channels_.busy(member.set) || (member.presence && member.presence->ready == 0);
     }
     const Session& session = *member.session;
-    return member.qos == 0 || !session.inbox ? page_is_full(session) : store_.is_crowded(session);
+    return member.qos == 0 || !session.inbox ? page_is_full(session)
+                                             : inbox_store_.is_too_full_for_replay(session);
 }
 
-bool Sharing::may_read(const Member& member, const Outgoing& message) const {
-    return member.session == nullptr ||
-           users_.may_read(*member.session, message.topic, std::min(member.qos, message.qos));
+bool SharedSubscriptions::may_read(const Member& member, const Outgoing& message) const {
+    return member.session == nullptr || session_users_.may_read(*member.session, message.topic,
+                                                                std::min(member.qos, message.qos));
 }
 
 // One turn cannot serve topics that different members may read: with two such topics in
 // alternation, some members would never be next. The lot comes from what all replicas know.
-const Member* Sharing::choose_at_random(const Group& group, const GroupChoice& choice) {
+const Member* SharedSubscriptions::choose_at_random(const Group& group,
+                                                    const SubscriberCriteria& choice) {
     const Counters& counters = context_.counters();
     const std::uint64_t seed = choice.unlogged
-                                   ? ++unlogged_draws_
+                                   ? ++qos0_random_choice_count_
                                    : counters.publishes + counters.inbox.made + counters.peer.made +
                                          counters.peer.accepted + counters.inbox.handed_over;
     context_.spend(group.members.size());
@@ -106,9 +110,10 @@ const Member* Sharing::choose_at_random(const Group& group, const GroupChoice& c
     return readiest.empty() ? nullptr : readiest[hash64(group.filter, seed) % readiest.size()];
 }
 
-const Member* Sharing::choose(Group& group, const GroupChoice& choice) {
+const Member* SharedSubscriptions::choose_next_in_turn(Group& group,
+                                                       const SubscriberCriteria& choice) {
     Turns& turns = choice.unlogged ? group.unlogged : group.logged;
-    Turn& turn = choice.own_sessions_only && !context_.below_level_12() ? turns.own : turns.all;
+    Turn& turn = choice.local_sessions_only && !context_.below_level_12() ? turns.own : turns.all;
     const auto& members = group.members;
     const auto after = std::ranges::upper_bound(members, turn.last, {}, &Member::order);
     auto first = static_cast<std::size_t>(after - members.begin());
@@ -140,23 +145,23 @@ const Member* Sharing::choose(Group& group, const GroupChoice& choice) {
         return nullptr;
     }
     if (!choice.unlogged) {
-        groups_.mark(group);
+        subscription_groups_.mark(group);
         if (best->session != nullptr) {
-            presences_.touch(group);  // it may have a backlog from now on
+            shared_subscriber_counts_.mark_for_recount(group);  // it may have a backlog from now on
         }
         if (best->session != nullptr && best_readiness == 1) {
-            mark_stranded(group);
+            mark_backlog_at_offline_member(group);
         }
     }
     return best;
 }
 
 // The other sets cannot tell from this set's presence that its members may not read the message.
-void Sharing::add_self_to_passed(const Group& group, const Outgoing& message,
+void SharedSubscriptions::add_self_to_tried_sets(const Group& group, const Outgoing& message,
                                  std::string& passed) const {
-    GroupChoice choice(message);
-    choice.own_sessions_only = true;
-    choice.keep = message.qos != 0;
+    SubscriberCriteria choice(message);
+    choice.local_sessions_only = true;
+    choice.allows_offline_member = message.qos != 0;
     context_.spend(group.members.size());
     bool any_denied = false;
     int readiness = 0;
@@ -175,69 +180,70 @@ void Sharing::add_self_to_passed(const Group& group, const Outgoing& message,
 }
 
 // The sender has chosen this set by what it was told, and that may be old.
-const Member* Sharing::choose_on_arrival(Group& group, const Outgoing& message,
-                                         std::string_view passed) {
-    GroupChoice choice(message);
-    choice.passed = passed;
-    choice.keep = message.qos != 0;
+const Member* SharedSubscriptions::choose_for_forwarded_message(Group& group,
+                                                                const Outgoing& message,
+                                                                std::string_view passed) {
+    SubscriberCriteria choice(message);
+    choice.tried_sets = passed;
+    choice.allows_offline_member = message.qos != 0;
     if (context_.below_level_12() || CAUSEWAY_BUG(kFeedAbsentMembers)) {
-        choice.own_sessions_only = !context_.layout.owns(message.topic);
-        return choose(group, choice);
+        choice.local_sessions_only = !context_.layout.owns(message.topic);
+        return choose_next_in_turn(group, choice);
     }
     for (const int readiness_min : {2, 1}) {
         choice.readiness_min = readiness_min;
         for (const bool own : {true, false}) {
-            choice.own_sessions_only = own;
-            if (const Member* member = choose(group, choice)) {
+            choice.local_sessions_only = own;
+            if (const Member* member = choose_next_in_turn(group, choice)) {
                 return member;
             }
             if (own && readiness_min == 2) {
-                presences_.send_presence(group);
+                shared_subscriber_counts_.send_counts_now(group);
             }
         }
     }
     return nullptr;
 }
 
-std::optional<Sharing::Chosen> Sharing::choose_for(std::uint32_t slot, const Outgoing& message,
-                                                   bool unlogged) {
-    Group& group = groups_.at(slot);
-    GroupChoice choice(message);
+std::optional<SharedSubscriptions::ChosenSubscriber> SharedSubscriptions::choose_member_for(
+    std::uint32_t slot, const Outgoing& message, bool unlogged) {
+    Group& group = subscription_groups_.at(slot);
+    SubscriberCriteria choice(message);
     choice.unlogged = unlogged;
-    choice.keep = message.qos != 0;
-    const Member* member = choose(group, choice);
+    choice.allows_offline_member = message.qos != 0;
+    const Member* member = choose_next_in_turn(group, choice);
     if (member == nullptr) {
         return std::nullopt;
     }
-    return Chosen{*member, group.filter};
+    return ChosenSubscriber{*member, group.filter};
 }
 
-bool Sharing::has_member_in(std::uint32_t slot, GroupId set) const {
-    return std::ranges::binary_search(groups_.at(slot).members, Member{nullptr, set}.order(), {},
-                                      &Member::order);
+bool SharedSubscriptions::has_member_in(std::uint32_t slot, GroupId set) const {
+    return std::ranges::binary_search(subscription_groups_.at(slot).members,
+                                      Member{nullptr, set}.order(), {}, &Member::order);
 }
 
-Recipient Sharing::recipient_of(const Member& member, std::string_view filter) {
+Recipient SharedSubscriptions::recipient_of(const Member& member, std::string_view filter) {
     Recipient to;
     to.session = member.session;
     to.qos = member.qos;  // [MQTT-4.8.2-3]
     to.retain = member.retain_as_published;
-    to.group = filter;
+    to.shared_filter = filter;
     if (member.identifier != 0) {
-        to.ids.push_back(member.identifier);
+        to.subscription_ids.push_back(member.identifier);
     }
     return to;
 }
 
-void Sharing::send_to_group_of(GroupId set, std::string_view filter, const Outgoing& message,
-                               std::string_view passed) {
+void SharedSubscriptions::send_to_group_of(GroupId set, std::string_view filter,
+                                           const Outgoing& message, std::string_view passed) {
     PeerItem item = peer_item_of(message, PeerItemKind::kGroup, context_.calendar());
     item.passed = passed;
     item.filter = filter;
-    peers_.append(set, item);
+    peer_channels_.append(set, item);
 }
 
-void Sharing::deliver_to_member(const Member& member, std::string_view filter,
+void SharedSubscriptions::deliver_to_member(const Member& member, std::string_view filter,
                                 const Outgoing& message, bool paced) {
     if (member.session == nullptr) {
         send_to_group_of(member.set, filter, message);
@@ -246,22 +252,23 @@ void Sharing::deliver_to_member(const Member& member, std::string_view filter,
     Recipient to = recipient_of(member, filter);
     to.qos = std::min(to.qos, message.qos);
     to.retain = to.retain && message.retain;
-    to.paced = paced;
+    to.counts_for_retained_page = paced;
     inboxes_.deliver(message, to);
 }
 
-void Sharing::deliver_to_group(std::string_view filter, const Outgoing& message,
+void SharedSubscriptions::deliver_to_group(std::string_view filter, const Outgoing& message,
                                std::string_view passed) {
     const bool here = context_.layout.owns(message.topic);
-    Group* group = groups_.find(filter);
-    const Member* member = group == nullptr ? nullptr : choose_on_arrival(*group, message, passed);
+    Group* group = subscription_groups_.find(filter);
+    const Member* member =
+        group == nullptr ? nullptr : choose_for_forwarded_message(*group, message, passed);
     if (member != nullptr && member->session != nullptr) {
         deliver_to_member(*member, filter, message);
         return;
     }
     std::string onward(passed);
-    if (group != nullptr && users_.any_has_read_filter()) {
-        add_self_to_passed(*group, message, onward);
+    if (group != nullptr && session_users_.any_has_read_filter()) {
+        add_self_to_tried_sets(*group, message, onward);
     }
     if (member != nullptr) {
         send_to_group_of(member->set, filter, message, onward);
@@ -270,101 +277,105 @@ void Sharing::deliver_to_group(std::string_view filter, const Outgoing& message,
         // before it gets this.
         send_to_group_of(context_.layout.owner(message.topic), filter, message, onward);
     } else {
-        steps::dropped(context_, message.body, steps::subscriber(filter),
+        steps::trace_dropped(context_, message.body, steps::subscriber_copy(filter),
                        onward.empty() ? "no member is left" : "no member may receive this");
     }
 }
 
-std::optional<GroupId> Sharing::deliver_unlogged_to_group(std::string_view filter,
+std::optional<GroupId> SharedSubscriptions::deliver_unlogged_to_group(std::string_view filter,
                                                           const Outgoing& message,
                                                           std::string& passed) {
-    Group* group = groups_.find(filter);
+    Group* group = subscription_groups_.find(filter);
     if (group == nullptr) {
         return std::nullopt;
     }
-    GroupChoice choice(message);
-    choice.own_sessions_only = true;
+    SubscriberCriteria choice(message);
+    choice.local_sessions_only = true;
     choice.unlogged = true;
-    if (const Member* member = choose(*group, choice)) {
+    if (const Member* member = choose_next_in_turn(*group, choice)) {
         deliver_to_member(*member, filter, message);
         return std::nullopt;
     }
     const std::size_t before = passed.size();
-    add_self_to_passed(*group, message, passed);
+    add_self_to_tried_sets(*group, message, passed);
     if (passed.size() == before) {
         return std::nullopt;
     }
-    choice.own_sessions_only = false;
-    choice.passed = passed;
-    const Member* other = choose(*group, choice);
+    choice.local_sessions_only = false;
+    choice.tried_sets = passed;
+    const Member* other = choose_next_in_turn(*group, choice);
     return other == nullptr ? std::nullopt : std::optional(other->set);
 }
 
-void Sharing::regroup(const Session& session) {
+void SharedSubscriptions::redistribute_inbox(const Session& session) {
     if (!session.inbox || session.inbox->messages == 0) {
         return;
     }
     WorkItem work;
     work.kind = WorkItem::Kind::kRegroup;
     work.id = session.id;
-    work.after = store_.before_first(*session.inbox);
+    work.after = inbox_store_.number_before_first_item(*session.inbox);
     // What no member of another set may read comes back, and must not be handed over for ever.
     if (!context_.below_level_12()) {
         ByteWriter(work.after_text).varint(session.inbox->tail);
     }
-    work_.add(std::move(work));
+    work_list_.add(std::move(work));
 }
 
-void Sharing::on_detached(const Session& session) {
-    if (is_in_a_group(session)) {
-        presences_.touch(session);
-        regroup(session);
-        if (!context_.below_level_12() && (page_is_full(session) || store_.is_crowded(session))) {
-            wake_groups(session);  // a backlog may have waited for this one alone
+void SharedSubscriptions::on_detached(const Session& session) {
+    if (has_shared_subscription(session)) {
+        shared_subscriber_counts_.mark_for_recount(session);
+        redistribute_inbox(session);
+        if (!context_.below_level_12() &&
+            (page_is_full(session) || inbox_store_.is_too_full_for_replay(session))) {
+            reassign_offline_backlog_to_session(
+                session);  // a backlog may have waited for this one alone
         }
     }
 }
 
-PeerItemRefs Sharing::on_joined(std::string_view filter) {
-    Group& group = *groups_.find(filter);
-    presences_.touch(group);
-    return group.told && group.told->connected != 0 ? PeerItemRefs{}
-                                                    : presences_.send_presence(group);
+PeerItemRefs SharedSubscriptions::on_subscriber_joined(std::string_view filter) {
+    Group& group = *subscription_groups_.find(filter);
+    shared_subscriber_counts_.mark_for_recount(group);
+    return group.told && group.told->connected != 0
+               ? PeerItemRefs{}
+               : shared_subscriber_counts_.send_counts_now(group);
 }
 
-void Sharing::on_left(const Session& session, std::string_view filter) {
+void SharedSubscriptions::on_subscriber_left(const Session& session, std::string_view filter) {
     if (session.connection.attached) {
-        regroup(session);
+        redistribute_inbox(session);
     }
-    Group* group = groups_.find(filter);
+    Group* group = subscription_groups_.find(filter);
     if (group == nullptr || context_.below_level_12()) {
         return;
     }
     if (group->members.front().session == nullptr) {  // sessions come first
-        presences_.force_resend(*group);
+        shared_subscriber_counts_.force_resend(*group);
     }
-    presences_.touch(*group);
+    shared_subscriber_counts_.mark_for_recount(*group);
     if (session.connection.attached) {
-        wake_group(filter, &session);
+        reassign_messages_of_offline_members(filter, &session);
     }
 }
 
-void Sharing::on_layout_changed(std::string_view filter) {
-    if (Group* group = groups_.find(filter)) {
-        presences_.force_resend(*group);
-        mark_stranded(*group);
+void SharedSubscriptions::on_layout_changed(std::string_view filter) {
+    if (Group* group = subscription_groups_.find(filter)) {
+        shared_subscriber_counts_.force_resend(*group);
+        mark_backlog_at_offline_member(*group);
     }
 }
 
-void Sharing::mark_stranded(Group& group) {
+void SharedSubscriptions::mark_backlog_at_offline_member(Group& group) {
     if (!group.stranded && !context_.below_level_12()) {
         group.stranded = true;
-        groups_.mark(group);
+        subscription_groups_.mark(group);
     }
 }
 
-void Sharing::wake_group(std::string_view filter, const Session* session) {
-    Group* group = groups_.find(filter);
+void SharedSubscriptions::reassign_messages_of_offline_members(std::string_view filter,
+                                                               const Session* session) {
+    Group* group = subscription_groups_.find(filter);
     if (group == nullptr) {
         return;
     }
@@ -372,47 +383,48 @@ void Sharing::wake_group(std::string_view filter, const Session* session) {
         if (!std::exchange(group->stranded, false)) {
             return;
         }
-        groups_.mark(*group);
+        subscription_groups_.mark(*group);
     }
     std::size_t left = context_.below_level_12() ? kWakeMax : group->members.size();
     for (std::size_t i = 0; i < group->members.size() && left != 0; ++i) {
         const Session* other = group->members[i].session;
         if (other != nullptr && other != session && !other->connection.attached) {
-            regroup(*other);
+            redistribute_inbox(*other);
             --left;
         }
     }
 }
 
-void Sharing::wake_groups(const Session& session) {
+void SharedSubscriptions::reassign_offline_backlog_to_session(const Session& session) {
     for (const Subscription& held : session.subscriptions) {
         if (is_shared_filter(held.filter)) {
-            wake_group(held.filter, &session);
+            reassign_messages_of_offline_members(held.filter, &session);
         }
     }
 }
 
-void Sharing::on_attached(const Session& session) {
-    presences_.touch(session);
-    wake_groups(session);
+void SharedSubscriptions::on_attached(const Session& session) {
+    shared_subscriber_counts_.mark_for_recount(session);
+    reassign_offline_backlog_to_session(session);
 }
 
-void Sharing::end_entry() {
-    for (const std::uint64_t id : inboxes_.take_caught_up()) {
-        const bool matters = !context_.below_level_12() && groups_.after({}) != nullptr;
-        if (const Session* session = matters ? table_.find(id) : nullptr) {
+void SharedSubscriptions::end_entry() {
+    for (const std::uint64_t id : inboxes_.take_caught_up_sessions()) {
+        const bool matters =
+            !context_.below_level_12() && subscription_groups_.after({}) != nullptr;
+        if (const Session* session = matters ? session_table_.find(id) : nullptr) {
             on_attached(*session);
         }
     }
-    presences_.end_entry();
+    shared_subscriber_counts_.end_entry();
 }
 
-const Member* Sharing::member_to_wait_for(const Group& group) const {
+const Member* SharedSubscriptions::member_to_wait_for(const Group& group) const {
     const Member* slow = nullptr;
     for (const Member& member : group.members) {
         if (is_connected(member) && lacks_capacity(member)) {
             slow = &member;
-            if (member.session == nullptr && peers_.busy(member.set)) {
+            if (member.session == nullptr && peer_channels_.busy(member.set)) {
                 break;
             }
         }
@@ -421,7 +433,8 @@ const Member* Sharing::member_to_wait_for(const Group& group) const {
 }
 
 // `from` keeps what nobody else can take at once; null: the session has ended.
-bool Sharing::hand_over(const Item& item, const ItemMessage& message, const Session* from) {
+bool SharedSubscriptions::hand_over_to_member(const Item& item, const ItemMessage& message,
+                                              const Session* from) {
     Outgoing outgoing;
     outgoing.topic = message.topic;
     outgoing.body = message.body;
@@ -432,16 +445,16 @@ bool Sharing::hand_over(const Item& item, const ItemMessage& message, const Sess
     outgoing.from_event = item.from_event;
     const bool here = context_.layout.owns(message.topic);
     const bool one_broker = !context_.below_level_12();
-    GroupChoice choice(outgoing);
-    choice.own_sessions_only = !here && !one_broker;
-    choice.paced = one_broker && from != nullptr;
-    choice.keep = from == nullptr;
+    SubscriberCriteria choice(outgoing);
+    choice.local_sessions_only = !here && !one_broker;
+    choice.skips_full_members = one_broker && from != nullptr;
+    choice.allows_offline_member = from == nullptr;
     choice.readiness_min = from == nullptr ? 1 : 2;
-    choice.except = from;
-    Group* group = groups_.find(item.group);
-    const Member* member = group == nullptr ? nullptr : choose(*group, choice);
+    choice.excluded_session = from;
+    Group* group = subscription_groups_.find(item.group);
+    const Member* member = group == nullptr ? nullptr : choose_next_in_turn(*group, choice);
     if (member != nullptr) {
-        deliver_to_member(*member, item.group, outgoing, choice.paced);
+        deliver_to_member(*member, item.group, outgoing, choice.skips_full_members);
         return true;
     }
     if (from == nullptr && !here) {
@@ -451,14 +464,16 @@ bool Sharing::hand_over(const Item& item, const ItemMessage& message, const Sess
     return false;
 }
 
-void Sharing::reassign_unreadable(const Ack& command, StreamId stream) {
-    if (!users_.any_has_read_filter()) {
+void SharedSubscriptions::reassign_messages_denied_to_client(const Ack& command, StreamId stream) {
+    if (!session_users_.any_has_read_filter()) {
         return;
     }
     for (const AckRange& range : command.ranges) {
-        const Session* session = table_.owner(range.epoch, stream);
+        const Session* session = session_table_.find_by_connection(range.epoch, stream);
         const std::uint64_t last =
-            session == nullptr ? 0 : std::min(range.last, users_.unchecked_upto(*session));
+            session == nullptr
+                ? 0
+                : std::min(range.last, session_users_.last_item_under_old_read_filter(*session));
         if (last == 0 || last < range.first || !session->inbox) {
             continue;
         }
@@ -473,17 +488,18 @@ void Sharing::reassign_unreadable(const Ack& command, StreamId stream) {
             std::string body;
             Item item;
             ItemMessage message;
-            if (items_.get(session->id, n, record, item) && !item.group.empty() &&
-                items_.message_of(item, body, message) &&
-                !users_.may_read(*session, message.topic, item.qos)) {
-                hand_over(item, message, nullptr);
+            if (item_store_.get(session->id, n, record, item) && !item.group.empty() &&
+                item_store_.message_of(item, body, message) &&
+                !session_users_.may_read(*session, message.topic, item.qos)) {
+                hand_over_to_member(item, message, nullptr);
             }
         }
     }
 }
 
-std::uint32_t Sharing::regroup_slice(WorkItem& work, std::uint32_t budget, bool& more) {
-    Session* session = table_.find(work.id);
+std::uint32_t SharedSubscriptions::redistribute_slice(WorkItem& work, std::uint32_t budget,
+                                                      bool& more) {
+    Session* session = session_table_.find(work.id);
     more = false;
     work.set = GroupId();
     if (session == nullptr || !session->inbox) {
@@ -494,7 +510,7 @@ std::uint32_t Sharing::regroup_slice(WorkItem& work, std::uint32_t budget, bool&
     std::uint32_t looked_at = 0;
     const std::uint64_t last =
         work.after_text.empty() ? inbox.tail : ByteReader(work.after_text).varint();
-    store_.scan(*session, work.after, [&](std::uint64_t n, std::string_view record) {
+    inbox_store_.scan_items(*session, work.after, [&](std::uint64_t n, std::string_view record) {
         if (n > last) {
             return false;
         }
@@ -520,45 +536,50 @@ std::uint32_t Sharing::regroup_slice(WorkItem& work, std::uint32_t budget, bool&
         decode(record, item);
         const bool stays =
             session->connection.attached && subscription_of(*session, item.group) != nullptr;
-        if (stays || !items_.message_of(item, body, message)) {
+        if (stays || !item_store_.message_of(item, body, message)) {
             continue;
         }
-        if (!hand_over(item, message, session)) {
-            Group* group = context_.below_level_12() ? nullptr : groups_.find(item.group);
+        if (!hand_over_to_member(item, message, session)) {
+            Group* group =
+                context_.below_level_12() ? nullptr : subscription_groups_.find(item.group);
             if (group == nullptr) {
                 continue;
             }
-            mark_stranded(*group);
+            mark_backlog_at_offline_member(*group);
             const Member* slow = member_to_wait_for(*group);
             if (slow == nullptr) {
                 continue;
             }
             // A member that has room again wakes the group, but a stream only what is parked.
-            more = slow->session == nullptr && peers_.busy(slow->set);
+            more = slow->session == nullptr && peer_channels_.busy(slow->set);
             work.after = n - 1;
             work.set = slow->set;
             break;
         }
-        steps::spared(context_, message.body, steps::subscriber(session->client_id), kHandedOver);
-        inboxes_.withdraw(*session, n, item.body_id, held_bytes(item, record));
+        steps::trace_skipped_copy(context_, message.body,
+                                  steps::subscriber_copy(session->client_id), kHandedOver);
+        inboxes_.withdraw_item(*session, n, item.body_id, held_bytes(item, record));
         ++context_.counters().inbox.handed_over;
     }
     return looked_at + 1;
 }
 
-std::uint32_t Sharing::purge_slice(WorkItem& work, std::uint32_t budget, bool& more) {
+std::uint32_t SharedSubscriptions::purge_slice(WorkItem& work, std::uint32_t budget, bool& more) {
     ByteReader text(work.text);
     text.varint();
     const std::string_view client_id = text.rest();
-    return store_.purge_slice(work, budget, more, [&](const Item& item, bool begun) {
+    return inbox_store_.purge_slice(work, budget, more, [&](const Item& item, bool begun) {
         ItemMessage message;
         std::string body;
         // [MQTT-4.8.2-5]
         if (!item.group.empty() && !item.received && !(begun && item.qos == 2) &&
-            items_.message_of(item, body, message) && hand_over(item, message, nullptr)) {
-            steps::spared(context_, message.body, steps::subscriber(client_id), kHandedOver);
+            item_store_.message_of(item, body, message) &&
+            hand_over_to_member(item, message, nullptr)) {
+            steps::trace_skipped_copy(context_, message.body, steps::subscriber_copy(client_id),
+                                      kHandedOver);
         } else {
-            steps::removed(context_, items_, client_id, item, "its session ended");
+            steps::trace_removed_from_inbox(context_, item_store_, client_id, item,
+                                            "its session ended");
         }
     });
 }

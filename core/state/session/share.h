@@ -10,7 +10,7 @@
 //   no such member adds itself to PeerItem::passed, and is not chosen for that message again.
 // - A set sends its presence before it passes on a message, so that no message circles forever.
 // - Unlogged messages have a turn of their own, so they change nothing that is replicated.
-// - Regrouping takes a message out of an inbox only after it has handed it to another member.
+// - Redistributing takes a message out of an inbox only after it has handed it to another member.
 // - A session that is attached keeps what is in flight to it. One that is offline or has ended
 //   hands over nothing that it was sent at QoS 2.
 #pragma once
@@ -34,42 +34,44 @@
 
 namespace causeway::state {
 
-[[nodiscard]] bool is_in_a_group(const Session& session);
+[[nodiscard]] bool has_shared_subscription(const Session& session);
 
-class Sharing {
+class SharedSubscriptions {
 public:
     struct Uses {
-        SessionTable& table;
-        const Items& items;
-        WorkList& work;
-        const Streams& streams;
-        Peers& peers;
-        Groups& groups;
-        InboxStore& store;
+        SessionTable& session_table;
+        const Items& item_store;
+        WorkList& work_list;
+        const Streams& command_channels;
+        Peers& peer_channels;
+        Groups& subscription_groups;
+        InboxStore& inbox_store;
         Inboxes& inboxes;
-        Presences& presences;
-        const Users& users;
+        SharedSubscriberCounts& shared_subscriber_counts;
+        const SessionUsers& session_users;
     };
-    Sharing(Context& context, const Uses& uses)
+    SharedSubscriptions(Context& context, const Uses& uses)
         : context_(context),
-          table_(uses.table),
-          items_(uses.items),
-          work_(uses.work),
-          streams_(uses.streams),
-          peers_(uses.peers),
-          groups_(uses.groups),
-          store_(uses.store),
+          session_table_(uses.session_table),
+          item_store_(uses.item_store),
+          work_list_(uses.work_list),
+          command_channels_(uses.command_channels),
+          peer_channels_(uses.peer_channels),
+          subscription_groups_(uses.subscription_groups),
+          inbox_store_(uses.inbox_store),
           inboxes_(uses.inboxes),
-          presences_(uses.presences),
-          users_(uses.users) {}
+          shared_subscriber_counts_(uses.shared_subscriber_counts),
+          session_users_(uses.session_users) {}
 
-    struct Chosen {
+    struct ChosenSubscriber {
         Member member;
         std::string_view filter;
     };
-    // Returns the next member in turn of the group in this slot, or nullopt if none can take it.
-    std::optional<Chosen> choose_for(std::uint32_t slot, const Outgoing& message, bool unlogged);
-    // Returns the member as a recipient. Precondition: the member is a session.
+    // Returns the subscriber whose turn it is in the shared subscription with this index, or
+    // nullopt if none can take it.
+    std::optional<ChosenSubscriber> choose_member_for(std::uint32_t slot, const Outgoing& message,
+                                                      bool unlogged);
+    // Returns the subscriber as a recipient. Precondition: it is a session, and not another set.
     static Recipient recipient_of(const Member& member, std::string_view filter);
     // Sends the message to `set`, which chooses among its own members of the group.
     void send_to_group_of(GroupId set, std::string_view filter, const Outgoing& message,
@@ -82,81 +84,85 @@ public:
                                                      const Outgoing& message, std::string& passed);
     // Hands to other members the shared-subscription messages that a gateway acknowledges only
     // because its client may no longer read them. Call before the acknowledgements are applied.
-    void reassign_unreadable(const Ack& command, StreamId stream);
+    void reassign_messages_denied_to_client(const Ack& command, StreamId stream);
 
     // Call when a session has joined the group. Returns the peer items that its SUBACK must wait
     // for, without which other sets would believe that no member is connected here.
-    PeerItemRefs on_joined(std::string_view filter);
-    void on_left(const Session& session, std::string_view filter);
+    PeerItemRefs on_subscriber_joined(std::string_view filter);
+    void on_subscriber_left(const Session& session, std::string_view filter);
     // Call when the layout or the format level has changed.
     void on_layout_changed(std::string_view filter);
     // Offers the messages that wait for offline members to the others, now that `session` is among
     // them. `session` is null if the new member is in another set.
-    void wake_group(std::string_view filter, const Session* session);
-    // Calls wake_group() for all groups of the session.
+    void reassign_messages_of_offline_members(std::string_view filter, const Session* session);
+    // Calls reassign_messages_of_offline_members() for all groups of the session.
     void on_attached(const Session& session);
     // Offers the messages that wait in the session's inbox to the other members of its groups.
-    void regroup(const Session& session);
-    // Calls regroup() if the session is a member of any group.
+    void redistribute_inbox(const Session& session);
+    // Calls redistribute_inbox() if the session has a shared subscription.
     void on_detached(const Session& session);
 
     void end_entry();
 
-    // Does a slice of regroup(), returns the units done and sets `more`. If it sets `work.set`, the
-    // caller must park the rest until the peer channel to that set has space.
-    std::uint32_t regroup_slice(WorkItem& work, std::uint32_t budget, bool& more);
+    // Does a slice of redistribute_inbox(), returns the units done and sets `more`. If it sets
+    // `work.set`, the caller must park the rest until the peer channel to that set has space.
+    std::uint32_t redistribute_slice(WorkItem& work, std::uint32_t budget, bool& more);
     // Purges the inbox of a session that has ended. What it had from groups goes to other members.
     std::uint32_t purge_slice(WorkItem& work, std::uint32_t budget, bool& more);
-    // Returns whether the group in this slot has members in that other set.
+    // Returns whether the shared subscription with this index has subscribers in that other set.
     [[nodiscard]] bool has_member_in(std::uint32_t slot, GroupId set) const;
 
 private:
-    struct GroupChoice {
-        explicit GroupChoice(const Outgoing& of) : message(of) {}
+    struct SubscriberCriteria {
+        explicit SubscriberCriteria(const Outgoing& of) : message(of) {}
 
         const Outgoing& message;
-        std::string_view passed;         // see PeerItem::passed
-        bool own_sessions_only = false;  // another set has chosen this set
+        std::string_view tried_sets;       // These sets had no member that may read the message.
+        bool local_sessions_only = false;  // Another set has chosen this set.
         bool unlogged = false;
-        bool keep = false;      // an offline member may get the message, for its return
-        int readiness_min = 1;  // see readiness_of()
-        const Session* except = nullptr;
-        bool paced = false;  // from a backlog that can wait: skip members that would drop it
+        bool allows_offline_member = false;
+        int readiness_min = 1;  // Less ready members are not chosen.
+        const Session* excluded_session = nullptr;
+        bool skips_full_members = false;  // The message is from a backlog, and can wait.
     };
     struct Readiness {
         int readiness = 0;
-        std::uint32_t members = 1;  // how many members have this readiness
+        std::uint32_t members = 1;  // So many members have this readiness.
     };
-    [[nodiscard]] Readiness readiness_of(const Member& member, const GroupChoice& choice) const;
-    // Returns the member whose turn it is, of those that are readiest, or null.
-    const Member* choose(Group& group, const GroupChoice& choice);
+    [[nodiscard]] Readiness readiness_of(const Member& member,
+                                         const SubscriberCriteria& choice) const;
+    // Returns the subscriber whose turn it is, among those best able to take a message, or null.
+    const Member* choose_next_in_turn(Group& group, const SubscriberCriteria& choice);
     [[nodiscard]] bool may_read(const Member& member, const Outgoing& message) const;
-    // Returns a pseudo-random one of the readiest members that may read the message, or null.
-    const Member* choose_at_random(const Group& group, const GroupChoice& choice);
-    void add_self_to_passed(const Group& group, const Outgoing& message, std::string& passed) const;
-    const Member* choose_on_arrival(Group& group, const Outgoing& message, std::string_view passed);
+    // Returns a pseudo-random subscriber among those that may read the message and are best able to
+    // take it now, or null.
+    const Member* choose_at_random(const Group& group, const SubscriberCriteria& choice);
+    void add_self_to_tried_sets(const Group& group, const Outgoing& message,
+                                std::string& passed) const;
+    const Member* choose_for_forwarded_message(Group& group, const Outgoing& message,
+                                               std::string_view passed);
     void deliver_to_member(const Member& member, std::string_view filter, const Outgoing& message,
                            bool paced = false);
-    bool hand_over(const Item& item, const ItemMessage& message, const Session* from);
-    // Returns whether the member would have to drop further messages of a backlog.
+    bool hand_over_to_member(const Item& item, const ItemMessage& message, const Session* from);
+    // Returns whether the subscriber, a session or a set, would drop further messages of a backlog.
     [[nodiscard]] bool lacks_capacity(const Member& member) const;
-    // Returns a connected member that lacks_capacity(), preferably a busy set, or null.
+    // Returns a connected subscriber that lacks_capacity(), preferably a busy set, or null.
     [[nodiscard]] const Member* member_to_wait_for(const Group& group) const;
-    void mark_stranded(Group& group);
-    void wake_groups(const Session& session);
+    void mark_backlog_at_offline_member(Group& group);
+    void reassign_offline_backlog_to_session(const Session& session);
 
     Context& context_;
-    SessionTable& table_;
-    const Items& items_;
-    WorkList& work_;
-    const Streams& streams_;
-    Peers& peers_;
-    Groups& groups_;
-    InboxStore& store_;
+    SessionTable& session_table_;
+    const Items& item_store_;
+    WorkList& work_list_;
+    const Streams& command_channels_;
+    Peers& peer_channels_;
+    Groups& subscription_groups_;
+    InboxStore& inbox_store_;
     Inboxes& inboxes_;
-    Presences& presences_;
-    const Users& users_;
-    std::uint64_t unlogged_draws_ = 0;
+    SharedSubscriberCounts& shared_subscriber_counts_;
+    const SessionUsers& session_users_;
+    std::uint64_t qos0_random_choice_count_ = 0;
 };
 
 }  // namespace causeway::state

@@ -39,13 +39,13 @@ SessionQueues queues_of(Session& session) {
 
 // Sessions without an owner count as one more owner, whose members are their client ids.
 std::string waiter_of(const Session& session) {
-    return session.holder != nullptr ? device_of(session)
+    return session.holder != nullptr ? device_key_of(session)
                                      : "/" + session.client_id.substr(0, kRecordKeyBytesMax);
 }
 
 }  // namespace
 
-bool Subscriptions::names_queue(std::string_view filter) const {
+bool Subscriptions::is_queue_subscription(std::string_view filter) const {
     return is_queue_filter(filter) && !context_.below_level_3();
 }
 
@@ -55,7 +55,7 @@ void Subscriptions::append_queue_filters(Session& session, std::string& answer) 
     }
 }
 
-void Subscriptions::describe_resumed(Session& session, std::string& answer) const {
+void Subscriptions::append_resumed_subscriptions(Session& session, std::string& answer) const {
     if (context_.below_level_22()) {
         return append_queue_filters(session, answer);
     }
@@ -72,25 +72,26 @@ void Subscriptions::describe_resumed(Session& session, std::string& answer) cons
 bool Subscriptions::load() {
     bool ok = true;
     const std::string prefix = key_of(Table::kSubscription);
-    context_.kv.scan(prefix, after_prefix(prefix),
-                     [&](std::string_view key, std::string_view value) {
-                         Session* session = table_.stored(ByteReader(key.substr(1)).key_u64());
-                         Subscription subscription;
-                         subscription.filter = std::string(key.substr(9));
-                         ok = session != nullptr && decode(value, subscription);
-                         if (ok) {
-                             index_.link(*session, subscription);
-                             folds_.add_subscription(*session, subscription);
-                             session->subscriptions.insert(std::move(subscription));
-                         }
-                         return ok;
-                     });
+    context_.kv.scan(
+        prefix, after_prefix(prefix), [&](std::string_view key, std::string_view value) {
+            Session* session =
+                session_table_.find_including_moved_by_split(ByteReader(key.substr(1)).key_u64());
+            Subscription subscription;
+            subscription.filter = std::string(key.substr(9));
+            ok = session != nullptr && decode(value, subscription);
+            if (ok) {
+                subscription_index_.add_subscription(*session, subscription);
+                filter_folds_.add_subscription(*session, subscription);
+                session->subscriptions.insert(std::move(subscription));
+            }
+            return ok;
+        });
     return ok;
 }
 
 ResultCode Subscriptions::subscribe(const Subscribe& command, const CommandHeader& header,
                                     std::string& answer) {
-    Session* session = table_.owner(command.epoch, header.stream);
+    Session* session = session_table_.find_by_connection(command.epoch, header.stream);
     if (session == nullptr) {
         return ResultCode::kStale;
     }
@@ -100,11 +101,12 @@ ResultCode Subscriptions::subscribe(const Subscribe& command, const CommandHeade
     waiting.epoch = session->epoch;
     waiting.seq = header.seq;
     for (const SubscriptionRequest& request : command.filters) {
-        const char code = subscribe_one(*session, request, waiting);
+        const char code = subscribe_to_filter(*session, request, waiting);
         waiting.detail.push_back(code);
     }
-    if (std::any_of(command.filters.begin(), command.filters.end(),
-                    [this](const SubscriptionRequest& one) { return names_queue(one.filter); })) {
+    if (std::any_of(
+            command.filters.begin(), command.filters.end(),
+            [this](const SubscriptionRequest& one) { return is_queue_subscription(one.filter); })) {
         append_queue_filters(*session, waiting.detail);
     }
     answer = waiting.detail;
@@ -112,24 +114,24 @@ ResultCode Subscriptions::subscribe(const Subscribe& command, const CommandHeade
         return ResultCode::kOk;
     }
     waiting.deadline =
-        context_.now() + (context_.below_level_21() ? kSubscribeWaitMs : kFirstWaitCheckMs);
-    waiting.items_before = context_.below_level_21() ? 0 : kWaitNotChecked;
+        context_.now() + (context_.below_level_21() ? kSubscribeWaitMs : kSubackWaitFirstCheckMs);
+    waiting.items_before = context_.below_level_21() ? 0 : kSubackWaitNotStarted;
     interests_.wait(std::move(waiting));
     return ResultCode::kLater;
 }
 
-char Subscriptions::subscribe_one(Session& session, const SubscriptionRequest& request,
+char Subscriptions::subscribe_to_filter(Session& session, const SubscriptionRequest& request,
                                   WaitingSubscribe& waiting) {
     auto& held = session.subscriptions;
     const auto same = held.lower_bound(request.filter);
     const bool is_new = same == held.end() || same->filter != request.filter;
-    const bool queue = names_queue(request.filter);
+    const bool queue = is_queue_subscription(request.filter);
     const bool full =
         is_new && (held.size() >= context_.meta.limits.subscriptions_per_session_max ||
                    (queue && queues_of(session).queues.size() >= kSessionQueuesMax));
     const bool across =
         !queue && context_.layout.shared() && !context_.reached(request.filter).empty();
-    const bool hinted = context_.layout.shared() && hints_.needs_hint(request.filter);
+    const bool hinted = context_.layout.shared() && routing_hints_.needs_hint(request.filter);
     if ((across || hinted) && waiting.holder.empty() && !context_.below_level_21()) {
         waiting.holder = waiter_of(session);
     }
@@ -137,8 +139,8 @@ char Subscriptions::subscribe_one(Session& session, const SubscriptionRequest& r
         return kQuotaExceededCode;
     }
     if (!is_new) {  // [MQTT-3.8.4-3]
-        // Not unsubscribe_one(): other sets need not hear of it.
-        index_.unlink(session, request.filter);
+        // Not unsubscribe_from_filter(): other sets need not hear of it.
+        subscription_index_.remove_subscription(session, request.filter);
         if (request.qos == 0) {
             note_qos_downgrade(session, *same);
         }
@@ -151,18 +153,18 @@ char Subscriptions::subscribe_one(Session& session, const SubscriptionRequest& r
                               0};
     subscription.folded = !is_new && same->folded;
     if (is_new) {
-        folds_.add_subscription(session, subscription);
+        filter_folds_.add_subscription(session, subscription);
     }
     const bool shared = is_shared_filter(request.filter);
     // Others get what a member leaves behind, and a wildcard may match more than memory holds.
     const bool needs_inbox = context_.below_level_21() ? shared && !session.connection.direct
                                                        : shared || has_wildcard(request.filter);
     if (needs_inbox && request.qos != 0) {
-        store_.ensure_inbox(session);
+        inbox_store_.ensure_inbox(session);
     }
-    const bool alone = across && !index_.has_own_subscription(request.filter);
-    // In one step with index_.unlink(), so that no message falls between [MQTT-3.8.4-4].
-    index_.link(session, subscription);
+    const bool alone = across && !subscription_index_.has_local_subscription(request.filter);
+    // In one step with remove_subscription(), so that no message falls between [MQTT-3.8.4-4].
+    subscription_index_.add_subscription(session, subscription);
     PeerItemRefs on = announce_interest(session, subscription, across, alone);
     // Retain handling: 0 always, 1 only for a new subscription, 2 never («MQTT 5.0 §3.8.3.1»).
     // [MQTT-3.3.1-9] [MQTT-3.3.1-10] [MQTT-3.3.1-11]
@@ -182,13 +184,14 @@ char Subscriptions::subscribe_one(Session& session, const SubscriptionRequest& r
         waiting.filters.push_back(WaitingFilter{static_cast<std::uint32_t>(waiting.detail.size()),
                                                 std::string(request.filter), std::move(on)});
     }
-    write(session, subscription);
+    store_subscription_row(session, subscription);
     held.insert(is_new ? same : held.erase(same), std::move(subscription));
     if (shared) {
-        sharing_.wake_group(request.filter, &session);
+        shared_subscriptions_.reassign_messages_of_offline_members(request.filter, &session);
     }
-    notices_.on_subscribed(session, request.filter);
-    events_.emit_subscription(EventKind::kSessionSubscribed, session, request.filter, request.qos);
+    drop_notices_.on_subscribed(session, request.filter);
+    rule_events_.emit_subscription_event(EventKind::kSessionSubscribed, session, request.filter,
+                                   request.qos);
     return static_cast<char>(request.qos);
 }
 
@@ -198,21 +201,22 @@ PeerItemRefs Subscriptions::announce_interest(const Session& session, const Subs
     const auto await = [&on](const PeerItemRefs& more) {
         on.insert(on.end(), more.begin(), more.end());
     };
-    if (const Session* other = alone ? nullptr : folds_.unfold(held.filter, session)) {
-        write(*other, *subscription_of(*other, held.filter));
+    if (const Session* other =
+            alone ? nullptr : filter_folds_.unfold_other_subscription(held.filter, session)) {
+        store_subscription_row(*other, *subscription_of(*other, held.filter));
     }
     if (across) {
-        const std::string fold = folds_.fold_and_announce(session, held);
+        const std::string fold = filter_folds_.fold_and_announce(session, held);
         if (fold.empty()) {
             interests_.add(held.filter, held.qos, alone);
         }
         on = interests_.outstanding(fold.empty() ? held.filter : fold);
     }
     if (across && is_shared_filter(held.filter)) {
-        await(sharing_.on_joined(held.filter));
+        await(shared_subscriptions_.on_subscriber_joined(held.filter));
     }
-    if (hints_.needs_hint(held.filter)) {
-        const std::string hint = hints_.add(held.filter, held.qos);
+    if (routing_hints_.needs_hint(held.filter)) {
+        const std::string hint = routing_hints_.add_filter(held.filter, held.qos);
         await(CAUSEWAY_BUG(kSubackBeforeHint) ? PeerItemRefs{} : interests_.outstanding(hint));
     }
     return on;
@@ -221,11 +225,12 @@ PeerItemRefs Subscriptions::announce_interest(const Session& session, const Subs
 void Subscriptions::note_qos_downgrade(Session& session, const Subscription& held) {
     if (held.qos != 0 && has_backlog(session) && !context_.below_level_21()) {
         session.lowered = true;
-        table_.mark(session);
+        session_table_.mark_changed(session);
     }
 }
 
-void Subscriptions::write(const Session& session, const Subscription& subscription) {
+void Subscriptions::store_subscription_row(const Session& session,
+                                           const Subscription& subscription) {
     std::string value;
     encode(subscription, value);
     context_.kv.put(key_of(Table::kSubscription, session.id, subscription.filter), value);
@@ -235,7 +240,7 @@ void Subscriptions::write(const Session& session, const Subscription& subscripti
 // that no message falls between the two.
 PeerItemRefs Subscriptions::request_retained(const Session& session,
                                              const SubscriptionRequest& request) {
-    work_.forget_replay(session.id, request.filter);  // this one begins anew
+    work_list_.forget_replay(session.id, request.filter);  // this one begins anew
     WorkItem replay;
     replay.kind = WorkItem::Kind::kReplay;
     replay.id = session.id;
@@ -244,9 +249,9 @@ PeerItemRefs Subscriptions::request_retained(const Session& session,
     replay.options = request.qos;
     const bool in_pages = !context_.below_level_12();
     if (in_pages) {
-        replays_.push_back(std::move(replay));
+        requested_replays_.push_back(std::move(replay));
     } else {
-        work_.add(std::move(replay));
+        work_list_.add(std::move(replay));
     }
     if (!context_.layout.shared()) {
         return {};
@@ -257,89 +262,92 @@ PeerItemRefs Subscriptions::request_retained(const Session& session,
     ask.filter = request.filter;
     PeerItemRefs asks;
     for (const GroupId set : context_.layout.reached(request.filter)) {
-        asks.push_back({set, peers_.append(set, ask)});
+        asks.push_back({set, peer_channels_.append(set, ask)});
     }
     return asks;
 }
 
-void Subscriptions::unsubscribe_one(Session& session, SubscriptionSet::iterator at) {
-    index_.unlink(session, at->filter);
+void Subscriptions::unsubscribe_from_filter(Session& session, SubscriptionSet::iterator at) {
+    subscription_index_.remove_subscription(session, at->filter);
     const auto ended = session.subscriptions.extract(at);  // the inbox stays [MQTT-3.10.4-3]
     const std::string& filter = ended.value().filter;
     context_.kv.erase(key_of(Table::kSubscription, session.id, filter));
-    work_.forget_replay(session.id, filter);
+    work_list_.forget_replay(session.id, filter);
     if (is_shared_filter(filter) && !context_.is_ghost(session.client_id)) {
-        sharing_.on_left(session, filter);
+        shared_subscriptions_.on_subscriber_left(session, filter);
     }
-    folds_.remove(session, ended.value());
-    if (interests_.asked() != 0 && !index_.has_own_subscription(filter)) {
+    filter_folds_.remove_subscription(session, ended.value());
+    if (interests_.asked() != 0 && !subscription_index_.has_local_subscription(filter)) {
         interests_.drop(filter);
     }
-    if (hints_.needs_hint(filter) && !index_.has_own_subscription(filter)) {
-        hints_.drop(filter);
+    if (routing_hints_.needs_hint(filter) && !subscription_index_.has_local_subscription(filter)) {
+        routing_hints_.remove_filter(filter);
     }
 }
 
 ResultCode Subscriptions::unsubscribe(const Unsubscribe& command, StreamId stream,
                                       std::string& answer) {
-    Session* session = table_.owner(command.epoch, stream);
+    Session* session = session_table_.find_by_connection(command.epoch, stream);
     if (session == nullptr) {
         return ResultCode::kStale;
     }
     for (const std::string_view filter : command.filters) {
-        answer.push_back(remove(*session, filter) ? '\0' : kNoSubscriptionExisted);
+        answer.push_back(remove_subscription(*session, filter) ? '\0' : kNoSubscriptionExisted);
     }
     return ResultCode::kOk;
 }
 
-bool Subscriptions::remove(Session& session, std::string_view filter) {
+bool Subscriptions::remove_subscription(Session& session, std::string_view filter) {
     const auto held = session.subscriptions.find(filter);
     if (held == session.subscriptions.end()) {
         return false;
     }
     note_qos_downgrade(session, *held);
-    unsubscribe_one(session, held);
-    events_.emit_subscription(EventKind::kSessionUnsubscribed, session, filter, 0);
+    unsubscribe_from_filter(session, held);
+    rule_events_.emit_subscription_event(EventKind::kSessionUnsubscribed, session, filter, 0);
     return true;
 }
 
 void Subscriptions::unsubscribe_all(Session& session) {
     while (!session.subscriptions.empty()) {
-        unsubscribe_one(session, std::prev(session.subscriptions.end()));
+        unsubscribe_from_filter(session, std::prev(session.subscriptions.end()));
     }
 }
 
-void Subscriptions::confirm(Session& session, std::string_view filter, std::uint64_t waiting) {
+void Subscriptions::confirm_subscription(Session& session, std::string_view filter,
+                                         std::uint64_t waiting) {
     const Subscription* held = subscription_of(session, filter);
     if (held != nullptr && held->waiting == waiting) {
         held->waiting = 0;
-        write(session, *held);
+        store_subscription_row(session, *held);
     }
 }
 
-void Subscriptions::roll_back(Session& session, std::string_view filter, std::uint64_t waiting) {
+void Subscriptions::roll_back_subscription(Session& session, std::string_view filter,
+                                           std::uint64_t waiting) {
     const Subscription* held = subscription_of(session, filter);
     if (held != nullptr && held->waiting == waiting) {
         note_qos_downgrade(session, *held);
-        unsubscribe_one(session, session.subscriptions.find(filter));
+        unsubscribe_from_filter(session, session.subscriptions.find(filter));
     }
 }
 
 void Subscriptions::refresh_interests(const Session& session) {
     for (const Subscription& held : session.subscriptions) {
         const bool was_folded = held.folded;
-        if (!names_queue(held.filter) && folds_.fold_and_announce(session, held).empty()) {
+        if (!is_queue_subscription(held.filter) &&
+            filter_folds_.fold_and_announce(session, held).empty()) {
             interests_.fit(held.filter);
         }
         if (held.folded != was_folded) {
-            write(session, held);
+            store_subscription_row(session, held);
         }
         if (is_shared_filter(held.filter)) {
-            sharing_.on_layout_changed(held.filter);
+            shared_subscriptions_.on_layout_changed(held.filter);
         }
-        if (hints_.needs_hint(held.filter) &&
+        if (routing_hints_.needs_hint(held.filter) &&
             !(context_.half.child && CAUSEWAY_BUG(kChildLacksHint))) {
-            hints_.add(held.filter, held.qos);
+            routing_hints_.add_filter(held.filter, held.qos);
         }
     }
 }
@@ -347,15 +355,15 @@ void Subscriptions::refresh_interests(const Session& session) {
 std::uint32_t Subscriptions::refresh_interests_slice(WorkItem& item, std::uint32_t budget,
                                                      bool& more) {
     std::uint32_t looked_at = 0;
-    auto next = table_.all().upper_bound(item.after);
-    for (; next != table_.all().end() && looked_at < budget; ++next) {
+    auto next = session_table_.all().upper_bound(item.after);
+    for (; next != session_table_.all().end() && looked_at < budget; ++next) {
         item.after = next->first;
         looked_at += 1 + static_cast<std::uint32_t>(next->second->subscriptions.size());
         if (!context_.is_ghost(next->second->client_id)) {
             refresh_interests(*next->second);
         }
     }
-    more = next != table_.all().end();
+    more = next != session_table_.all().end();
     return looked_at;
 }
 

@@ -2,7 +2,7 @@
 //
 // Invariants:
 // - Session::subscriptions is sorted by filter and holds no filter twice. Each subscription has one
-//   row and is linked in the index once.
+//   row and is in the index once.
 // - A replaced subscription misses no message, and one refused for a quota changes nothing.
 // - Other sets that a filter reaches are told of it with its first subscription here, and are told
 //   that it is over with the last. For a folded subscription they are told its fold instead.
@@ -32,37 +32,38 @@
 namespace causeway::state {
 
 // The time of an entry is that of its proposal, and a lagging set applies it seconds later. So from
-// level 21 on, a SUBSCRIBE's wait begins with the first step after kFirstWaitCheckMs, which is
-// proposed only once the SUBSCRIBE is applied. Until then `items_before` is kWaitNotChecked.
-inline constexpr SetMs kFirstWaitCheckMs = 250;
-inline constexpr std::uint64_t kWaitNotChecked = ~std::uint64_t{0};
+// level 21 on, a SUBSCRIBE's wait begins with the first step after kSubackWaitFirstCheckMs, which
+// is proposed only once the SUBSCRIBE is applied. Until then `items_before` is
+// kSubackWaitNotStarted.
+inline constexpr SetMs kSubackWaitFirstCheckMs = 250;
+inline constexpr std::uint64_t kSubackWaitNotStarted = ~std::uint64_t{0};
 
 class Subscriptions {
 public:
     struct Uses {
-        SessionTable& table;
-        WorkList& work;
-        Peers& peers;
+        SessionTable& session_table;
+        WorkList& work_list;
+        Peers& peer_channels;
         Interests& interests;
-        Events& events;
-        InboxStore& store;
-        DropNotices& notices;
-        SubscriptionIndex& index;
-        Sharing& sharing;
-        Hints& hints;
+        RuleEvents& rule_events;
+        InboxStore& inbox_store;
+        DropNotices& drop_notices;
+        SubscriptionIndex& subscription_index;
+        SharedSubscriptions& shared_subscriptions;
+        RoutingHints& routing_hints;
     };
     Subscriptions(Context& context, const Uses& uses)
         : context_(context),
-          table_(uses.table),
-          work_(uses.work),
-          peers_(uses.peers),
+          session_table_(uses.session_table),
+          work_list_(uses.work_list),
+          peer_channels_(uses.peer_channels),
           interests_(uses.interests),
-          events_(uses.events),
-          store_(uses.store),
-          notices_(uses.notices),
-          index_(uses.index),
-          sharing_(uses.sharing),
-          hints_(uses.hints) {}
+          rule_events_(uses.rule_events),
+          inbox_store_(uses.inbox_store),
+          drop_notices_(uses.drop_notices),
+          subscription_index_(uses.subscription_index),
+          shared_subscriptions_(uses.shared_subscriptions),
+          routing_hints_(uses.routing_hints) {}
 
     // Reads the subscriptions of the sessions that were loaded. Returns false if a row is damaged.
     bool load();
@@ -72,23 +73,26 @@ public:
     ResultCode subscribe(const Subscribe& command, const CommandHeader& header,
                          std::string& answer);
     // Returns the replays of retained messages that subscribe() has asked for, from level 12 on.
-    [[nodiscard]] std::vector<WorkItem> take_replays() { return std::exchange(replays_, {}); }
+    [[nodiscard]] std::vector<WorkItem> take_requested_retained_replays() {
+        return std::exchange(requested_replays_, {});
+    }
     ResultCode unsubscribe(const Unsubscribe& command, StreamId stream, std::string& answer);
     // Unsubscribes from one filter, whoever asks. Returns false if it was not subscribed.
-    bool remove(Session& session, std::string_view filter);
+    bool remove_subscription(Session& session, std::string_view filter);
     // Appends the session's SessionQueues to `answer`, from level 3 on.
     void append_queue_filters(Session& session, std::string& answer) const;
     // Appends SessionQueues to the answer of an OPEN, with shared subscriptions from level 22 on.
-    void describe_resumed(Session& session, std::string& answer) const;
+    void append_resumed_subscriptions(Session& session, std::string& answer) const;
     // Call when the session ends. Makes no events.
     void unsubscribe_all(Session& session);
     // Call it when the session's read filter has changed.
-    void reindex(Session& session) { index_.reindex(session); }
+    void reindex_session(Session& session) { subscription_index_.reindex_session(session); }
 
-    // End the wait of the SUBSCRIBE with the id `waiting`: confirm() keeps the subscription, and
-    // roll_back() removes it. Neither touches one that a newer SUBSCRIBE has replaced.
-    void confirm(Session& session, std::string_view filter, std::uint64_t waiting);
-    void roll_back(Session& session, std::string_view filter, std::uint64_t waiting);
+    // These end the wait of the SUBSCRIBE with the id `waiting`: confirm_subscription() keeps the
+    // subscription, and roll_back_subscription() removes it. Neither touches one that a newer
+    // SUBSCRIBE has replaced.
+    void confirm_subscription(Session& session, std::string_view filter, std::uint64_t waiting);
+    void roll_back_subscription(Session& session, std::string_view filter, std::uint64_t waiting);
 
     // Fits the interests and hints for the session's subscriptions to the layout.
     void refresh_interests(const Session& session);
@@ -96,10 +100,10 @@ public:
     std::uint32_t refresh_interests_slice(WorkItem& item, std::uint32_t budget, bool& more);
 
 private:
-    [[nodiscard]] bool names_queue(std::string_view filter) const;
+    [[nodiscard]] bool is_queue_subscription(std::string_view filter) const;
     // Returns the filter's reason code. `waiting` gets what the filter waits for.
-    char subscribe_one(Session& session, const SubscriptionRequest& request,
-                       WaitingSubscribe& waiting);
+    char subscribe_to_filter(Session& session, const SubscriptionRequest& request,
+                             WaitingSubscribe& waiting);
     // Announces a new subscription to other sets. Returns the items that its SUBACK waits for.
     PeerItemRefs announce_interest(const Session& session, const Subscription& held, bool across,
                                    bool alone);
@@ -107,22 +111,22 @@ private:
     PeerItemRefs request_retained(const Session& session, const SubscriptionRequest& request);
     // Call before `held` ends, or is replaced by a subscription at QoS 0.
     void note_qos_downgrade(Session& session, const Subscription& held);
-    void write(const Session& session, const Subscription& subscription);
-    void unsubscribe_one(Session& session, SubscriptionSet::iterator at);
+    void store_subscription_row(const Session& session, const Subscription& subscription);
+    void unsubscribe_from_filter(Session& session, SubscriptionSet::iterator at);
 
     Context& context_;
-    SessionTable& table_;
-    WorkList& work_;
-    Peers& peers_;
+    SessionTable& session_table_;
+    WorkList& work_list_;
+    Peers& peer_channels_;
     Interests& interests_;
-    Events& events_;
-    InboxStore& store_;
-    DropNotices& notices_;
-    SubscriptionIndex& index_;
-    Sharing& sharing_;
-    Hints& hints_;
-    Folds folds_{context_, interests_, index_};
-    std::vector<WorkItem> replays_;
+    RuleEvents& rule_events_;
+    InboxStore& inbox_store_;
+    DropNotices& drop_notices_;
+    SubscriptionIndex& subscription_index_;
+    SharedSubscriptions& shared_subscriptions_;
+    RoutingHints& routing_hints_;
+    FilterFolds filter_folds_{context_, interests_, subscription_index_};
+    std::vector<WorkItem> requested_replays_;
 };
 
 }  // namespace causeway::state

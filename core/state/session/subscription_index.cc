@@ -13,7 +13,9 @@ namespace {
 // This is the row of a plain interest that is wanted only at QoS 0. Any other has an empty row.
 constexpr std::string_view kQos0OnlyRow = "0";
 
-bool is_set(const Target& target) { return target.session == nullptr && !target.shared; }
+bool is_remote_set(const MatchTarget& target) {
+    return target.session == nullptr && !target.is_shared_subscription;
+}
 
 Member member_of(Session& session, const Subscription& subscription) {
     Member member;
@@ -30,8 +32,9 @@ void SubscriptionIndex::load_interests() {
     const std::string prefix = key_of(Table::kInterest);
     context_.kv.scan(prefix, after_prefix(prefix), [&](std::string_view key, std::string_view row) {
         const GroupId set(static_cast<std::uint32_t>(ByteReader(key.substr(1)).key_u64()));
-        link_interest(set, key.substr(9), row == kQos0OnlyRow);
-        Member* member = groups_.find_member(key.substr(9), Member{nullptr, set}.order());
+        index_interest(set, key.substr(9), row == kQos0OnlyRow);
+        Member* member =
+            subscription_groups_.find_member(key.substr(9), Member{nullptr, set}.order());
         if (Presence presence; member != nullptr && !row.empty() && decode(row, presence)) {
             member->presence = presence;
         }
@@ -39,183 +42,192 @@ void SubscriptionIndex::load_interests() {
     });
 }
 
-void SubscriptionIndex::look_up(std::string_view topic, bool also_denied) {
-    matched_denied_ = also_denied;
-    matched_topic_.clear();
-    matched_topic_ += topic;  // Assigning is slower, since it allows for overlap.
-    matched_.clear();
-    trie_.match(topic, [this](const Target& target) { matched_.push_back(target); });
-    narrowed_.match(topic, also_denied, matched_);
-    if (folds_.size() != 0 && folds_.match(topic, matched_)) {
-        matched_topic_.clear();  // A split may change the result before the next call.
+void SubscriptionIndex::refresh_match_cache(std::string_view topic, bool also_denied) {
+    cache_includes_denied_ = also_denied;
+    cached_topic_.clear();
+    cached_topic_ += topic;  // Assigning is slower, since it allows for overlap.
+    cached_targets_.clear();
+    target_trie_.match(topic,
+                       [this](const MatchTarget& target) { cached_targets_.push_back(target); });
+    permitted_filters_.match(topic, also_denied, cached_targets_);
+    if (remote_folds_.size() != 0 && remote_folds_.match(topic, cached_targets_)) {
+        cached_topic_.clear();  // A split may change the result before the next call.
     }
 }
 
-void SubscriptionIndex::link(Session& session, Subscription& subscription) {
+void SubscriptionIndex::add_subscription(Session& session, Subscription& subscription) {
     ++subscription_count_;
-    filter_bytes_ += heap_bytes(subscription.filter);
+    filter_heap_bytes_ += heap_bytes(subscription.filter);
     if (parse_shared_filter(subscription.filter)) {
         if (!context_.is_ghost(session.client_id)) {
-            join(subscription.filter, member_of(session, subscription));
+            join_group(subscription.filter, member_of(session, subscription));
         }
         return;
     }
-    link_plain(session, subscription);
+    add_plain_subscription(session, subscription);
 }
 
-void SubscriptionIndex::unlink(Session& session, std::string_view filter) {
+void SubscriptionIndex::remove_subscription(Session& session, std::string_view filter) {
     --subscription_count_;
-    filter_bytes_ -= heap_bytes(filter);
+    filter_heap_bytes_ -= heap_bytes(filter);
     if (parse_shared_filter(filter)) {
-        leave(filter, session.id);
+        leave_group(filter, session.id);
         return;
     }
-    unlink_plain(session, *subscription_of(session, filter));
+    remove_plain_subscription(session, *subscription_of(session, filter));
 }
 
-void SubscriptionIndex::reindex(Session& session) {
+void SubscriptionIndex::reindex_session(Session& session) {
     for (const Subscription& subscription : session.subscriptions) {
         if (!parse_shared_filter(subscription.filter)) {
-            unlink_plain(session, subscription);
-            link_plain(session, subscription);
+            remove_plain_subscription(session, subscription);
+            add_plain_subscription(session, subscription);
         }
     }
 }
 
-void SubscriptionIndex::link_plain(Session& session, const Subscription& subscription) {
-    const Target target{&session,
-                        subscription.identifier,
-                        subscription.qos,
-                        subscription.no_local,
-                        subscription.retain_as_published,
-                        false};
-    matched_topic_.clear();
+void SubscriptionIndex::add_plain_subscription(Session& session, const Subscription& subscription) {
+    const MatchTarget target{&session,
+                             subscription.identifier,
+                             subscription.qos,
+                             subscription.no_local,
+                             subscription.retain_as_published,
+                             false};
+    cached_topic_.clear();
     if (!session.rows.filtered ||
-        !narrowed_.add(subscription.filter, target, users_.read_filter_of(session))) {
-        subscription.place = insert(subscription.filter, target);
+        !permitted_filters_.try_add_subscription(subscription.filter, target,
+                                                 session_users_.read_filter_of(session))) {
+        subscription.place = insert_target(subscription.filter, target);
     }
 }
 
-void SubscriptionIndex::unlink_plain(const Session& session, const Subscription& subscription) {
-    matched_topic_.clear();
-    if (!narrowed_.remove(subscription.filter, session)) {
-        erase(subscription.filter, subscription.place);
+void SubscriptionIndex::remove_plain_subscription(const Session& session,
+                                                  const Subscription& subscription) {
+    cached_topic_.clear();
+    if (!permitted_filters_.remove_subscription(subscription.filter, session)) {
+        erase_target(subscription.filter, subscription.place);
     }
 }
 
-std::uint32_t SubscriptionIndex::insert(std::string_view filter, const Target& target) {
+std::uint32_t SubscriptionIndex::insert_target(std::string_view filter, const MatchTarget& target) {
     const std::uint32_t place = trie_for_update().insert(filter, target);
-    wide_.added(trie_, filter, [](const Target& other) { return !is_set(other); });
+    filters_with_many_subscribers_.on_subscription_added(
+        target_trie_, filter, [](const MatchTarget& other) { return !is_remote_set(other); });
     return place;
 }
 
-void SubscriptionIndex::erase(std::string_view filter, std::uint32_t place) {
+void SubscriptionIndex::erase_target(std::string_view filter, std::uint32_t place) {
     trie_for_update().erase_at(filter, place);
-    wide_.removed(filter);
+    filters_with_many_subscribers_.on_subscription_removed(filter);
 }
 
-WidthChanges SubscriptionIndex::take_width_changes(bool all) {
-    WidthChanges changes;
-    wide_.take_changes(all, changes);
-    narrowed_.wide_filters().take_changes(all, changes);
+SubscriberCountChanges SubscriptionIndex::take_width_changes(bool all) {
+    SubscriberCountChanges changes;
+    filters_with_many_subscribers_.take_count_changes(all, changes);
+    permitted_filters_.filters_with_many_subscribers().take_count_changes(all, changes);
     return changes;
 }
 
-void SubscriptionIndex::join(std::string_view filter, const Member& member) {
-    if (groups_.join(filter, member)) {
-        Target target;
-        target.identifier = groups_.slot_of(filter);
-        target.shared = true;
-        group_places_.resize(std::max<std::size_t>(group_places_.size(), target.identifier + 1));
-        group_places_[target.identifier] = insert(parse_shared_filter(filter)->filter, target);
+void SubscriptionIndex::join_group(std::string_view filter, const Member& member) {
+    if (subscription_groups_.join(filter, member)) {
+        MatchTarget target;
+        target.identifier = subscription_groups_.slot_of(filter);
+        target.is_shared_subscription = true;
+        trie_position_by_shared_subscription_.resize(std::max<std::size_t>(
+            trie_position_by_shared_subscription_.size(), target.identifier + 1));
+        trie_position_by_shared_subscription_[target.identifier] =
+            insert_target(parse_shared_filter(filter)->filter, target);
     }
 }
 
-bool SubscriptionIndex::leave(std::string_view filter, std::uint64_t order) {
-    const Group* group = groups_.find(filter);
+bool SubscriptionIndex::leave_group(std::string_view filter, std::uint64_t member_order) {
+    const Group* group = subscription_groups_.find(filter);
     if (group == nullptr ||
-        !std::ranges::binary_search(group->members, order, {}, &Member::order)) {
+        !std::ranges::binary_search(group->members, member_order, {}, &Member::order)) {
         return false;
     }
-    const std::uint32_t slot = groups_.slot_of(filter);
-    if (groups_.leave(filter, order)) {
-        erase(parse_shared_filter(filter)->filter, group_places_[slot]);
+    const std::uint32_t slot = subscription_groups_.slot_of(filter);
+    if (subscription_groups_.leave(filter, member_order)) {
+        erase_target(parse_shared_filter(filter)->filter,
+                     trie_position_by_shared_subscription_[slot]);
     }
     return true;
 }
 
-bool SubscriptionIndex::has_own_subscription(std::string_view filter) {
+bool SubscriptionIndex::has_local_subscription(std::string_view filter) {
     if (!parse_shared_filter(filter)) {
-        return narrowed_.contains(filter) || trie_.find(filter, [](const Target& target) {
-            return target.session != nullptr;
-        }) != nullptr;
+        return permitted_filters_.has_filter(filter) ||
+               target_trie_.find(filter, [](const MatchTarget& target) {
+                   return target.session != nullptr;
+               }) != nullptr;
     }
-    const Group* group = groups_.find(filter);
-    return group != nullptr && group->members.front().session != nullptr;  // sessions come first
+    const Group* group = subscription_groups_.find(filter);
+    // Among the members of a shared subscription, local sessions sort before other sets.
+    return group != nullptr && group->members.front().session != nullptr;
 }
 
 const Session* SubscriptionIndex::other_subscriber(std::string_view filter,
                                                    const Session& session) {
-    const Target* found = trie_.find(filter, [&session](const Target& target) {
+    const MatchTarget* found = target_trie_.find(filter, [&session](const MatchTarget& target) {
         return target.session != nullptr && target.session != &session;
     });
-    return found != nullptr ? found->session : narrowed_.other_subscriber(filter, session);
+    return found != nullptr ? found->session : permitted_filters_.other_subscriber(filter, session);
 }
 
-std::optional<std::uint8_t> SubscriptionIndex::plain_qos(std::string_view topic) {
+std::optional<std::uint8_t> SubscriptionIndex::highest_plain_qos(std::string_view topic) {
     std::optional<std::uint8_t> highest;
-    const auto add = [&highest](const Target& target) {
-        if (!target.shared) {
+    const auto add = [&highest](const MatchTarget& target) {
+        if (!target.is_shared_subscription) {
             highest = std::max(highest.value_or(0), target.qos);
         }
     };
     match(topic, add);
-    hints_.match(topic, add);
+    remote_hint_trie_.match(topic, add);
     return highest;
 }
 
-TopicTrie<Target>& SubscriptionIndex::trie_for_update(std::string_view& interest) {
+TopicTrie<MatchTarget>& SubscriptionIndex::trie_for_update(std::string_view& interest) {
     if (!is_hint(interest)) {
         return trie_for_update();
     }
     interest.remove_prefix(1);
-    return hints_;
+    return remote_hint_trie_;
 }
 
-bool SubscriptionIndex::link_interest(GroupId set, std::string_view filter, bool qos0_only) {
+bool SubscriptionIndex::index_interest(GroupId set, std::string_view filter, bool qos0_only) {
     if (const std::optional<Fold> fold = parse_fold(filter)) {
-        matched_topic_.clear();
-        return folds_.add(set, *fold, qos0_only);
+        cached_topic_.clear();
+        return remote_folds_.add_fold(set, *fold, qos0_only);
     }
     if (parse_shared_filter(filter)) {
         Member member;
         member.set = set;
-        const Group* group = groups_.find(filter);
+        const Group* group = subscription_groups_.find(filter);
         if (group != nullptr &&
             std::any_of(group->members.begin(), group->members.end(),
                         [&](const Member& other) { return other.order() == member.order(); })) {
             return false;
         }
-        join(filter, member);
+        join_group(filter, member);
     } else {
-        const auto same = [&](const Target& target) {
-            return is_set(target) && target.identifier == set.value();
+        const auto same = [&](const MatchTarget& target) {
+            return is_remote_set(target) && target.identifier == set.value();
         };
-        Target target;
+        MatchTarget target;
         target.qos = qos0_only ? 0 : 2;
-        TopicTrie<Target>& trie = trie_for_update(filter);
-        if (Target* held = trie.find(filter, same)) {
+        TopicTrie<MatchTarget>& trie = trie_for_update(filter);
+        if (MatchTarget* held = trie.find(filter, same)) {
             return std::exchange(held->qos, target.qos) != target.qos;
         }
         target.identifier = set.value();
         trie.insert(filter, target);
     }
-    ++held_interests_;
+    ++unfolded_interest_count_;
     return true;
 }
 
 void SubscriptionIndex::add_interest(GroupId set, std::string_view filter, bool qos0_only) {
-    if (!link_interest(set, filter, qos0_only)) {
+    if (!index_interest(set, filter, qos0_only)) {
         return;
     }
     context_.kv.put(key_of(Table::kInterest, set.value(), filter), qos0_only ? kQos0OnlyRow : "");
@@ -223,7 +235,7 @@ void SubscriptionIndex::add_interest(GroupId set, std::string_view filter, bool 
 
 bool SubscriptionIndex::set_presence(GroupId set, std::string_view filter,
                                      const Presence& presence) {
-    Member* member = groups_.find_member(filter, Member{nullptr, set}.order());
+    Member* member = subscription_groups_.find_member(filter, Member{nullptr, set}.order());
     if (member == nullptr) {
         return false;
     }
@@ -236,22 +248,22 @@ bool SubscriptionIndex::set_presence(GroupId set, std::string_view filter,
 
 void SubscriptionIndex::drop_interest(GroupId set, std::string_view filter) {
     if (const std::optional<Fold> fold = parse_fold(filter)) {
-        folds_.drop(set, *fold);
+        remote_folds_.remove_fold(set, *fold);
     } else if (parse_shared_filter(filter)) {
         Member member;
         member.set = set;
-        held_interests_ -= leave(filter, member.order()) ? 1 : 0;
+        unfolded_interest_count_ -= leave_group(filter, member.order()) ? 1 : 0;
     } else {
         std::string_view plain = filter;
-        TopicTrie<Target>& trie = trie_for_update(plain);
-        held_interests_ -= trie.erase(plain, [&](const Target& target) {
-            return is_set(target) && target.identifier == set.value();
+        TopicTrie<MatchTarget>& trie = trie_for_update(plain);
+        unfolded_interest_count_ -= trie.erase(plain, [&](const MatchTarget& target) {
+            return is_remote_set(target) && target.identifier == set.value();
         });
     }
     context_.kv.erase(key_of(Table::kInterest, set.value(), filter));
 }
 
-void SubscriptionIndex::replace_orphaned_members(Group& group) {
+void SubscriptionIndex::replace_members_moved_by_split(Group& group) {
     const auto is_ghost = [this](const Member& member) {
         return member.session != nullptr && context_.is_ghost(member.session->client_id);
     };
@@ -260,7 +272,7 @@ void SubscriptionIndex::replace_orphaned_members(Group& group) {
     }
 }
 
-bool SubscriptionIndex::erase_orphaned_interests(std::string& cursor, std::size_t count) {
+bool SubscriptionIndex::erase_interests_moved_by_split(std::string& cursor, std::size_t count) {
     const std::string prefix = key_of(Table::kInterest);
     std::vector<std::string> keys;
     context_.kv.scan(std::max(prefix, cursor), after_prefix(prefix),
@@ -280,11 +292,11 @@ bool SubscriptionIndex::erase_orphaned_interests(std::string& cursor, std::size_
     return keys.size() < count;
 }
 
-void SubscriptionIndex::copy_memberships(GroupId parent, GroupId child) {
-    for (const Group* group = groups_.after({}); group != nullptr;
-         group = groups_.after(group->filter)) {
+void SubscriptionIndex::copy_shared_subscriptions_to_child(GroupId parent, GroupId child) {
+    for (const Group* group = subscription_groups_.after({}); group != nullptr;
+         group = subscription_groups_.after(group->filter)) {
         if (const Member* member =
-                groups_.find_member(group->filter, Member{nullptr, parent}.order())) {
+                subscription_groups_.find_member(group->filter, Member{nullptr, parent}.order())) {
             const std::optional<Presence> presence = member->presence;
             add_interest(child, group->filter);
             if (presence) {

@@ -23,81 +23,84 @@ std::string_view device_name_of(const Session& session) {
         return member_in(name);
     }
     return owner_in(session.client_id) == name && !member_in(session.client_id).empty()
-               ? owner_in(member_in(session.client_id))  // without a further connection's tail
+               ? owner_in(member_in(session.client_id))  // This drops a connection's suffix.
                : std::string_view{session.client_id}.substr(0, kRecordKeyBytesMax);
 }
 
 }  // namespace
 
-std::string device_of(const Session& session) {
+std::string device_key_of(const Session& session) {
     return session.holder == nullptr
                ? std::string()
-               : concat(session.holder->account->owner, "/",
+               : concat(session.holder->account->tenant, "/",
                         device_name_of(session).substr(0, kRecordKeyBytesMax));
 }
 
-Claim inbox_claim(const Context& context, const Session& session, std::uint64_t total) {
+BudgetClaim inbox_claim(const Context& context, const Session& session, std::uint64_t total) {
     const SessionTenant* tenant = session.holder;
     return {Budget::kInboxBytes, total,
-            tenant == nullptr ? context.ledger.find({}) : *tenant->account,
+            tenant == nullptr ? context.ledger.find_account({}) : *tenant->account,
             tenant != nullptr && tenant->is_member ? tenant->inbox_bytes
                                                    : session.inbox->charged_bytes};
 }
 
-void charge_inbox_bytes(Context& context, const Session& session, Change bytes) {
+void charge_inbox_bytes(Context& context, const Session& session, UsageChange bytes) {
     const SessionTenant& tenant = *session.holder;
     if (tenant.is_member) {
         bytes = {tenant.inbox_bytes, tenant.inbox_bytes - bytes.before + bytes.after};
         tenant.inbox_bytes = bytes.after;
     }
-    // The ledger names only the largest member, so the costly name is looked up only for that.
-    const std::uint64_t largest = (*tenant.account)[Budget::kInboxBytes].largest_held;
+    // The ledger names only the device or user with the most usage, so the costly name is looked up
+    // only for that.
+    const std::uint64_t largest = (*tenant.account)[Budget::kInboxBytes].largest_member_usage;
     const bool named = bytes.after > largest || bytes.before == largest;
-    context.ledger.enter(*tenant.account, Budget::kInboxBytes,
-                         named ? device_name_of(session) : std::string_view(), bytes);
+    context.ledger.record_change(*tenant.account, Budget::kInboxBytes,
+                                 named ? device_name_of(session) : std::string_view(), bytes);
 }
 
 bool SessionTenants::load_rows() {
     bool ok = true;
     const std::string prefix = key_of(Table::kHolder);
-    context_.kv.scan(prefix, after_prefix(prefix),
-                     [&](std::string_view key, std::string_view name) {
-                         Session* session = table_.stored(ByteReader(key.substr(1)).key_u64());
-                         ok = session != nullptr;
-                         if (ok) {
-                             session->rows.has_holder = true;
-                             assign(*session, name);
-                         }
-                         return ok;
-                     });
+    context_.kv.scan(
+        prefix, after_prefix(prefix), [&](std::string_view key, std::string_view name) {
+            Session* session =
+                session_table_.find_including_moved_by_split(ByteReader(key.substr(1)).key_u64());
+            ok = session != nullptr;
+            if (ok) {
+                session->rows.has_holder = true;
+                assign_tenant(*session, name);
+            }
+            return ok;
+        });
     return ok;
 }
 
-void SessionTenants::load(Session& session, std::string_view user) {
+void SessionTenants::assign_loaded_session(Session& session, std::string_view user) {
     if (!session.rows.has_holder) {
-        assign(session, implied_tenant(session, user));
+        assign_tenant(session, default_tenant_of(session, user));
     }
 }
 
-std::string_view SessionTenants::implied_tenant(const Session& session,
-                                                std::string_view user) const {
+std::string_view SessionTenants::default_tenant_of(const Session& session,
+                                                   std::string_view user) const {
     const std::uint64_t first = context_.meta.first_owned_epoch;
     const bool by_id = user.empty() && session.login.of_device && first != 0 &&
                        session.epoch >= first && !member_in(session.client_id).empty();
     return by_id ? owner_in(session.client_id) : user;
 }
 
-Claim SessionTenants::claim_for(std::string_view device) const {
-    return {Budget::kSessions, table_.size(), context_.ledger.find(device), sessions_of(device)};
+BudgetClaim SessionTenants::claim_for_new_session(std::string_view device) const {
+    return {Budget::kSessions, session_table_.size(), context_.ledger.find_account(device),
+            session_count_of(device)};
 }
 
-std::uint32_t SessionTenants::sessions_of(std::string_view device) const {
-    const auto found = device.empty() ? tenants_.end() : tenants_.find(device);
-    return found == tenants_.end() ? 0 : found->sessions;
+std::uint32_t SessionTenants::session_count_of(std::string_view device) const {
+    const auto found = device.empty() ? tenants_by_name_.end() : tenants_by_name_.find(device);
+    return found == tenants_by_name_.end() ? 0 : found->session_count;
 }
 
 void SessionTenants::on_opened(Session& session, const Open& command, std::string_view user) {
-    const std::string_view implied = implied_tenant(session, user);
+    const std::string_view implied = default_tenant_of(session, user);
     const SessionTenant* const before = session.holder;
     std::string_view name = implied;
     if (user.empty() && !context_.below_level_21()) {
@@ -113,40 +116,40 @@ void SessionTenants::on_opened(Session& session, const Open& command, std::strin
     }
     session.rows.has_holder = name != implied;
     if (!stays) {
-        assign(session, name);
+        assign_tenant(session, name);
     }
 }
 
-void SessionTenants::forget(Session& session) {
+void SessionTenants::remove_session(Session& session) {
     if (session.rows.has_holder) {
         context_.kv.erase(key_of(Table::kHolder, session.id));
     }
-    assign(session, {});
+    assign_tenant(session, {});
 }
 
-// Moves the session to the tenant or member `name`. Precondition: it is not there already.
-void SessionTenants::assign(Session& session, std::string_view name) {
-    table_.ranks().remove(session);
+// Charges the session to `name`, a tenant, device or user. Precondition: it is not there already.
+void SessionTenants::assign_tenant(Session& session, std::string_view name) {
+    session_table_.inbox_ranks().remove_inbox(session);
     const absl::Cleanup rank_again = [&] {
         if (session.inbox) {
-            table_.ranks().update(session);
+            session_table_.inbox_ranks().on_size_changed(session);
         }
     };
     if (session.holder != nullptr) {
         update_ledger(session, false);
-        if (session.holder->sessions == 0) {
-            tenants_.erase(tenants_.find(std::string_view{session.holder->name}));
+        if (session.holder->session_count == 0) {
+            tenants_by_name_.erase(tenants_by_name_.find(std::string_view{session.holder->name}));
         }
         session.holder = nullptr;
     }
     if (name.empty()) {
         return;
     }
-    auto at = tenants_.find(name);
-    if (at == tenants_.end()) {
-        at = tenants_
+    auto at = tenants_by_name_.find(name);
+    if (at == tenants_by_name_.end()) {
+        at = tenants_by_name_
                  .insert(SessionTenant{.name = std::string(name),
-                                       .account = &context_.ledger.open(name),
+                                       .account = &context_.ledger.open_account(name),
                                        .is_member = !member_in(name).empty()})
                  .first;
     }
@@ -157,13 +160,16 @@ void SessionTenants::assign(Session& session, std::string_view name) {
 void SessionTenants::update_ledger(Session& session, bool joins) {
     const SessionTenant& tenant = *session.holder;
     if (const std::uint64_t bytes = session.inbox ? session.inbox->charged_bytes : 0; bytes != 0) {
-        charge_inbox_bytes(context_, session, joins ? Change{0, bytes} : Change{bytes, 0});
+        charge_inbox_bytes(context_, session,
+                           joins ? UsageChange{0, bytes} : UsageChange{bytes, 0});
     }
-    const Change sessions{tenant.sessions, joins ? ++tenant.sessions : --tenant.sessions};
+    const UsageChange session_count{tenant.session_count,
+                                    joins ? ++tenant.session_count : --tenant.session_count};
     if (tenant.is_member) {
-        context_.ledger.enter(*tenant.account, Budget::kSessions, member_in(tenant.name), sessions);
+        context_.ledger.record_change(*tenant.account, Budget::kSessions, member_in(tenant.name),
+                                      session_count);
     } else {
-        context_.ledger.enter(*tenant.account, Budget::kSessions, sessions);
+        context_.ledger.record_change(*tenant.account, Budget::kSessions, session_count);
     }
 }
 

@@ -3,7 +3,7 @@
 // any client id, as a user does. Apply thread only.
 //
 // Invariants:
-// - Session::holder is null exactly if the session has no owner.
+// - Session::holder is null exactly if the session has no tenant.
 // - A user's session counts for that user. One that a device opened from level 21 on counts for the
 //   first level of its client id. Any other assignment has a row in Table::kHolder.
 #pragma once
@@ -21,63 +21,67 @@
 
 namespace causeway::state {
 
-// A tenant or member with sessions. Each session may have one, so it fits malloc's 56-byte class.
+// This is a tenant, device or user that has sessions. Each session may have its own, so it fits
+// malloc's 56-byte class.
 struct SessionTenant {
     std::string name;
-    Account* account = nullptr;
-    mutable std::uint64_t inbox_bytes = 0;  // only of a member
-    mutable std::uint32_t sessions = 0;
+    TenantAccount* account = nullptr;
+    mutable std::uint64_t inbox_bytes = 0;  // Only a member's bytes are counted here.
+    mutable std::uint32_t session_count = 0;
     bool is_member = false;
 };
 
 // Returns the name of the session's tenant, or an empty string if it has none.
-[[nodiscard]] inline std::string_view owner_of(const Session& session) {
-    return session.holder == nullptr ? std::string_view() : session.holder->account->owner;
+[[nodiscard]] inline std::string_view tenant_of(const Session& session) {
+    return session.holder == nullptr ? std::string_view() : session.holder->account->tenant;
 }
 // Returns the key of the session's device as far as it is known, or "" if it has no tenant.
-[[nodiscard]] std::string device_of(const Session& session);
+[[nodiscard]] std::string device_key_of(const Session& session);
 // Returns the claim of the session's inbox, which must exist, when all inboxes hold `total`.
-[[nodiscard]] Claim inbox_claim(const Context& context, const Session& session,
-                                std::uint64_t total);
+[[nodiscard]] BudgetClaim inbox_claim(const Context& context, const Session& session,
+                                      std::uint64_t total);
 // Enters a change of the inbox's size in the ledger. Precondition: the session has a tenant.
-void charge_inbox_bytes(Context& context, const Session& session, Change bytes);
+void charge_inbox_bytes(Context& context, const Session& session, UsageChange bytes);
 
 class SessionTenants {
 public:
-    SessionTenants(Context& context, SessionTable& table) : context_(context), table_(table) {}
+    SessionTenants(Context& context, SessionTable& table)
+        : context_(context), session_table_(table) {}
 
-    // Call load_rows(), then load(), then load the inboxes. Returns false if a row is damaged.
+    // Returns false if a row is damaged. Call these two in order, before the inboxes are loaded.
     bool load_rows();
-    void load(Session& session, std::string_view user);
+    void assign_loaded_session(Session& session, std::string_view user);
 
     // Returns the claim of this device or user to one more session.
-    [[nodiscard]] Claim claim_for(std::string_view device) const;
-    [[nodiscard]] std::uint32_t sessions_of(std::string_view device) const;
+    [[nodiscard]] BudgetClaim claim_for_new_session(std::string_view device) const;
+    [[nodiscard]] std::uint32_t session_count_of(std::string_view device) const;
     // Precondition: the session is attached by this command, and `user` is its user, if any.
     void on_opened(Session& session, const Open& command, std::string_view user);
-    void forget(Session& session);
+    void remove_session(Session& session);
 
 private:
     // ByName serves as both the hash and the equality of tenants, by their names.
     struct ByName {
         using is_transparent = void;  // NOLINT(readability-identifier-naming): the library's name
 
-        static std::string_view of(std::string_view name) { return name; }
-        static std::string_view of(const SessionTenant& tenant) { return tenant.name; }
+        static std::string_view name_of(std::string_view name) { return name; }
+        static std::string_view name_of(const SessionTenant& tenant) { return tenant.name; }
         std::size_t operator()(const auto& one) const {
-            return absl::Hash<std::string_view>()(of(one));
+            return absl::Hash<std::string_view>()(name_of(one));
         }
-        bool operator()(const auto& one, const auto& other) const { return of(one) == of(other); }
+        bool operator()(const auto& one, const auto& other) const {
+            return name_of(one) == name_of(other);
+        }
     };
 
-    [[nodiscard]] std::string_view implied_tenant(const Session& session,
-                                                  std::string_view user) const;
-    void assign(Session& session, std::string_view name);
+    [[nodiscard]] std::string_view default_tenant_of(const Session& session,
+                                                     std::string_view user) const;
+    void assign_tenant(Session& session, std::string_view name);
     void update_ledger(Session& session, bool joins);
 
     Context& context_;
-    SessionTable& table_;
-    absl::node_hash_set<SessionTenant, ByName, ByName> tenants_;
+    SessionTable& session_table_;
+    absl::node_hash_set<SessionTenant, ByName, ByName> tenants_by_name_;
 };
 
 }  // namespace causeway::state

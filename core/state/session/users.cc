@@ -11,67 +11,74 @@ namespace {
 
 bool is_of_other_product(const Session& session, const Opener& opener) {
     return session.holder != nullptr && session.holder->is_member && !opener.device.empty() &&
-           session.holder->account->owner != owner_in(opener.device);
+           session.holder->account->tenant != owner_in(opener.device);
 }
 
 }  // namespace
 
-bool Users::load() {
+bool SessionUsers::load() {
     bool ok = true;
     const std::string prefix = key_of(Table::kUser);
-    context_.kv.scan(prefix, after_prefix(prefix),
-                     [&](std::string_view key, std::string_view value) {
-                         Session* session = table_.stored(ByteReader(key.substr(1)).key_u64());
-                         UserRow row;
-                         ok = session != nullptr && decode(value, row);
-                         if (ok) {
-                             add(*session, std::move(row));
-                         }
-                         return ok;
-                     });
+    context_.kv.scan(
+        prefix, after_prefix(prefix), [&](std::string_view key, std::string_view value) {
+            Session* session =
+                session_table_.find_including_moved_by_split(ByteReader(key.substr(1)).key_u64());
+            SessionUserRow row;
+            ok = session != nullptr && decode(value, row);
+            if (ok) {
+                add_row(*session, std::move(row));
+            }
+            return ok;
+        });
     return ok;
 }
 
-Users::Claim Users::check_claim(const Session* session, const Opener& opener) const {
+SessionUsers::ClientIdClaimVerdict SessionUsers::check_client_id_claim(const Session* session,
+                                                                       const Opener& opener) const {
     if (context_.below_level_12()) {
-        return Claim::kGranted;
+        return ClientIdClaimVerdict::kGranted;
     }
-    Claim claim = Claim::kGranted;
+    ClientIdClaimVerdict claim = ClientIdClaimVerdict::kGranted;
     if (session != nullptr) {
-        if (is_of_former_owner(*session, opener)) {
-            return Claim::kEvictsDeletedDevice;
+        if (is_of_deleted_device(*session, opener)) {
+            return ClientIdClaimVerdict::kEndsSessionOfDeletedDevice;
         }
         if (session->identity == std::max(opener.identity, kAnonymous) ||
             (session->rows.has_user && user_of(*session) == opener.device)) {
-            return Claim::kGranted;
+            return ClientIdClaimVerdict::kGranted;
         }
-        claim = session->identity != 0 ? check_other_identity(*session, opener)
-                                       : check_without_identity(*session, opener);
-        if (claim == Claim::kForeign) {
+        claim = session->identity != 0 ? check_claim_of_other_identity(*session, opener)
+                                       : check_claim_without_stored_identity(*session, opener);
+        if (claim == ClientIdClaimVerdict::kOwnedByOther) {
             return claim;
         }
     }
     const bool is_new = session == nullptr || session->identity != 0;
     const bool counted = opener.user || (!context_.below_level_21() && is_new);
     const bool too_many = counted && opener.sessions_max != 0 &&
-                          tenants_.sessions_of(opener.device) >= opener.sessions_max;
-    return too_many ? Claim::kTooMany : claim;
+                          session_tenants_.session_count_of(opener.device) >= opener.sessions_max;
+    return too_many ? ClientIdClaimVerdict::kTooManySessions : claim;
 }
 
-bool Users::has_expired(const Session& session) const { return has_ended(context_, session); }
+bool SessionUsers::has_expired(const Session& session) const {
+    return has_session_expired(context_, session);
+}
 
 // The registry gives a client id to one device, but several products or CAs may use one name.
-Users::Claim Users::check_other_identity(const Session& session, const Opener& opener) const {
+SessionUsers::ClientIdClaimVerdict SessionUsers::check_claim_of_other_identity(
+    const Session& session, const Opener& opener) const {
     const bool has_better_right = opener.own_id || (opener.named_id && !session.login.by_own_name);
     if (!has_better_right && !has_expired(session)) {
-        return Claim::kForeign;
+        return ClientIdClaimVerdict::kOwnedByOther;
     }
-    return session.identity == kAnonymous ? Claim::kGranted : Claim::kEvicts;
+    return session.identity == kAnonymous ? ClientIdClaimVerdict::kGranted
+                                          : ClientIdClaimVerdict::kEndsOtherSession;
 }
 
-Users::Claim Users::check_without_identity(const Session& session, const Opener& opener) const {
+SessionUsers::ClientIdClaimVerdict SessionUsers::check_claim_without_stored_identity(
+    const Session& session, const Opener& opener) const {
     const bool by_identity = !context_.below_level_22();
-    const auto owner = by_identity ? owner_of(session) : std::nullopt;
+    const auto owner = by_identity ? device_row_of(session) : std::nullopt;
     // The gateway lets only a device, or its certificate, take an id that begins with its key.
     const bool of_other_device =
         owner && owner->device != opener.device && !session.client_id.starts_with(owner->device);
@@ -79,12 +86,12 @@ Users::Claim Users::check_without_identity(const Session& session, const Opener&
         session.rows.has_user || is_of_other_product(session, opener) || of_other_device;
     const bool closed = is_private || (session.login.of_device && opener.user);
     if (closed && !has_expired(session) && !opener.own_id) {
-        return Claim::kForeign;
+        return ClientIdClaimVerdict::kOwnedByOther;
     }
-    return is_private ? Claim::kEvicts : Claim::kGranted;
+    return is_private ? ClientIdClaimVerdict::kEndsOtherSession : ClientIdClaimVerdict::kGranted;
 }
 
-bool Users::on_opened(Session& session, const Opener& opener) {
+bool SessionUsers::on_opened(Session& session, const Opener& opener) {
     if (context_.below_level_12()) {
         return false;
     }
@@ -97,93 +104,96 @@ bool Users::on_opened(Session& session, const Opener& opener) {
     return update_row(session, opener.user ? opener.device : user_of(session), opener.readable);
 }
 
-bool Users::set_readable(Session& session, std::string_view filter) {
+bool SessionUsers::set_read_filter(Session& session, std::string_view filter) {
     return update_row(session, user_of(session), filter);
 }
 
-std::optional<OwnerRow> Users::owner_of(const Session& session) const {
+std::optional<SessionDeviceRow> SessionUsers::device_row_of(const Session& session) const {
     std::string bytes;
-    OwnerRow row;
+    SessionDeviceRow row;
     const bool has_row = (session.login.of_device || session.rows.has_user) && session.inbox &&
                          context_.kv.get(key_of(Table::kOwner, session.id), bytes) &&
                          decode(bytes, row);
     return has_row ? std::optional(std::move(row)) : std::nullopt;
 }
 
-bool Users::is_of_former_owner(const Session& session, const Opener& opener) const {
+bool SessionUsers::is_of_deleted_device(const Session& session, const Opener& opener) const {
     if (opener.incarnation < kFirstIncarnation || session.expiry_s == 0) {
         return false;
     }
-    if (const auto owner = owner_of(session)) {
-        return owner->device == opener.device && owner->incarnation != kUnregistered &&
-               owner->incarnation != opener.incarnation;
+    if (const auto owner = device_row_of(session)) {
+        return owner->device == opener.device && owner->registration_id != kUnregistered &&
+               owner->registration_id != opener.incarnation;
     }
     // The session was last opened below level 21, and so before the device's record was made.
     return session.rows.has_user ? user_of(session) == opener.device
                                  : session.login.of_device && opener.own_id;
 }
 
-void Users::store_owner(const Session& session, const Opener& opener) {
+void SessionUsers::store_device_row(const Session& session, const Opener& opener) {
     if (opener.incarnation == 0 || session.expiry_s == 0) {
         return;
     }
-    const OwnerRow row{std::string(opener.device), opener.incarnation, opener.takes_commands};
-    if (!session.connection.present || owner_of(session) != row) {
+    const SessionDeviceRow row{std::string(opener.device), opener.incarnation,
+                               opener.takes_commands};
+    if (!session.connection.present || device_row_of(session) != row) {
         std::string bytes;
         encode(row, bytes);
         context_.kv.put(key_of(Table::kOwner, session.id), bytes);
     }
 }
 
-void Users::forget_owner(const Session& session) {
+void SessionUsers::erase_device_row(const Session& session) {
     if (session.inbox && (session.login.of_device || session.rows.has_user)) {
         context_.kv.erase(key_of(Table::kOwner, session.id));
     }
 }
 
-void Users::forget(Session& session) { update_row(session, {}, {}); }
+void SessionUsers::remove_session(Session& session) { update_row(session, {}, {}); }
 
-std::string_view Users::user_of(const Session& session) const {
-    return session.rows.has_user ? std::string_view{rows_.at(session.id).user} : std::string_view{};
-}
-
-std::string_view Users::read_filter_of(const Session& session) const {
-    return session.rows.filtered ? std::string_view{rows_.at(session.id).readable}
+std::string_view SessionUsers::user_of(const Session& session) const {
+    return session.rows.has_user ? std::string_view{rows_by_session_id_.at(session.id).user_key}
                                  : std::string_view{};
 }
 
-bool Users::update_row(Session& session, std::string_view user, std::string_view filter) {
+std::string_view SessionUsers::read_filter_of(const Session& session) const {
+    return session.rows.filtered ? std::string_view{rows_by_session_id_.at(session.id).read_filter}
+                                 : std::string_view{};
+}
+
+bool SessionUsers::update_row(Session& session, std::string_view user, std::string_view filter) {
     const bool other_filter = filter != read_filter_of(session);
     if (user == user_of(session) && !other_filter) {
         return false;
     }
     const std::uint64_t tail = session.inbox ? session.inbox->tail : 0;
-    UserRow row{std::string(user), std::string(filter), tail};  // `user` may view the old row
-    remove(session);
+    SessionUserRow row{std::string(user), std::string(filter),
+                       tail};  // `user` may view the old row
+    remove_row(session);
     const std::string key = key_of(Table::kUser, session.id);
-    if (row.user.empty() && row.readable.empty()) {
+    if (row.user_key.empty() && row.read_filter.empty()) {
         context_.kv.erase(key);
         return other_filter;
     }
     std::string value;
     encode(row, value);
     context_.kv.put(key, value);
-    add(session, std::move(row));
+    add_row(session, std::move(row));
     return other_filter;
 }
 
-void Users::add(Session& session, UserRow row) {
-    session.rows.has_user = !row.user.empty();
-    session.rows.filtered = !row.readable.empty();
-    filtered_count_ += session.rows.filtered ? 1 : 0;
-    rows_[session.id] = std::move(row);
+void SessionUsers::add_row(Session& session, SessionUserRow row) {
+    session.rows.has_user = !row.user_key.empty();
+    session.rows.filtered = !row.read_filter.empty();
+    read_filter_count_ += session.rows.filtered ? 1 : 0;
+    rows_by_session_id_[session.id] = std::move(row);
 }
 
-void Users::remove(Session& session) {
-    filtered_count_ -= session.rows.filtered ? 1 : 0;
+void SessionUsers::remove_row(Session& session) {
+    read_filter_count_ -= session.rows.filtered ? 1 : 0;
     session.rows.has_user = false;
     session.rows.filtered = false;
-    rows_.erase(session.id);
+    rows_by_session_id_.erase(session.id);
 }
 
 }  // namespace causeway::state

@@ -31,66 +31,72 @@
 
 namespace causeway::state {
 
-class Users {
+class SessionUsers {
 public:
-    Users(Context& context, SessionTable& table, const SessionTenants& tenants)
-        : context_(context), table_(table), tenants_(tenants) {}
+    SessionUsers(Context& context, SessionTable& table, const SessionTenants& tenants)
+        : context_(context), session_table_(table), session_tenants_(tenants) {}
 
     // Call after the sessions are loaded. Returns false if a row is damaged.
     bool load();
 
-    enum class Claim : std::uint8_t {
+    enum class ClientIdClaimVerdict : std::uint8_t {
         kGranted,
-        kEvicts,               // the session of another identity must end first
-        kEvictsDeletedDevice,  // as kEvicts, for a deleted device with the opener's key
-        kForeign,              // the session is somebody else's
-        kTooMany,              // the user or device has as many sessions as it may
+        kEndsOtherSession,  // The session of another identity must end first.
+        // The session of a deleted device with this key must end first.
+        kEndsSessionOfDeletedDevice,
+        kOwnedByOther,     // The session belongs to somebody else.
+        kTooManySessions,  // The user or device has as many sessions as it may.
     };
     // Returns whether the opener may have the client id. `session` is the id's session, or null.
-    [[nodiscard]] Claim check_claim(const Session* session, const Opener& opener) const;
+    [[nodiscard]] ClientIdClaimVerdict check_client_id_claim(const Session* session,
+                                                             const Opener& opener) const;
     // Precondition: the claim was granted, and the session is marked as changed. on_opened() and
-    // set_readable() return whether the session's read filter has changed.
+    // set_read_filter() return whether the session's read filter has changed.
     bool on_opened(Session& session, const Opener& opener);
-    bool set_readable(Session& session, std::string_view filter);
+    bool set_read_filter(Session& session, std::string_view filter);
     // Stores which device opened the session. Precondition: it has the expiry of this OPEN.
-    void store_owner(const Session& session, const Opener& opener);
-    // Erases what store_owner() wrote. Precondition: the session still has its inbox.
-    void forget_owner(const Session& session);
-    void forget(Session& session);
+    void store_device_row(const Session& session, const Opener& opener);
+    // Erases what store_device_row() wrote. Precondition: the session still has its inbox.
+    void erase_device_row(const Session& session);
+    void remove_session(Session& session);
 
-    [[nodiscard]] std::optional<OwnerRow> owner_of(const Session& session) const;
+    [[nodiscard]] std::optional<SessionDeviceRow> device_row_of(const Session& session) const;
 
     // Returns the key of the session's user, or an empty string if it has none.
     [[nodiscard]] std::string_view user_of(const Session& session) const;
-    [[nodiscard]] bool any_has_read_filter() const { return filtered_count_ != 0; }
+    [[nodiscard]] bool any_has_read_filter() const { return read_filter_count_ != 0; }
     [[nodiscard]] bool may_read(const Session& session, std::string_view topic,
                                 std::uint8_t qos) const {
         return !session.rows.filtered ||
-               read_filter_passes(rows_.at(session.id).readable, topic, qos);
+               read_filter_passes(rows_by_session_id_.at(session.id).read_filter, topic, qos);
     }
     // Returns the number of the last inbox item that was appended under an earlier read filter.
-    [[nodiscard]] std::uint64_t unchecked_upto(const Session& session) const {
-        return session.rows.filtered ? rows_.at(session.id).changed_at : 0;
+    [[nodiscard]] std::uint64_t last_item_under_old_read_filter(const Session& session) const {
+        return session.rows.filtered
+                   ? rows_by_session_id_.at(session.id).inbox_tail_at_filter_change
+                   : 0;
     }
     // Returns the session's read filter, or an empty string if it has none.
     [[nodiscard]] std::string_view read_filter_of(const Session& session) const;
 
 private:
     // Decides the claim to a session whose stored identity differs from the opener's.
-    [[nodiscard]] Claim check_other_identity(const Session& session, const Opener& opener) const;
+    [[nodiscard]] ClientIdClaimVerdict check_claim_of_other_identity(const Session& session,
+                                                                     const Opener& opener) const;
     // Decides the claim to a session that was last opened below level 22, and so has no identity.
-    [[nodiscard]] Claim check_without_identity(const Session& session, const Opener& opener) const;
+    [[nodiscard]] ClientIdClaimVerdict check_claim_without_stored_identity(
+        const Session& session, const Opener& opener) const;
     [[nodiscard]] bool has_expired(const Session& session) const;
-    [[nodiscard]] bool is_of_former_owner(const Session& session, const Opener& opener) const;
-    void add(Session& session, UserRow row);
-    void remove(Session& session);
+    [[nodiscard]] bool is_of_deleted_device(const Session& session, const Opener& opener) const;
+    void add_row(Session& session, SessionUserRow row);
+    void remove_row(Session& session);
     bool update_row(Session& session, std::string_view user, std::string_view filter);
 
     Context& context_;
-    SessionTable& table_;
-    const SessionTenants& tenants_;
-    absl::flat_hash_map<std::uint64_t, UserRow> rows_;  // by session id
-    std::size_t filtered_count_ = 0;
+    SessionTable& session_table_;
+    const SessionTenants& session_tenants_;
+    absl::flat_hash_map<std::uint64_t, SessionUserRow> rows_by_session_id_;
+    std::size_t read_filter_count_ = 0;
 };
 
 }  // namespace causeway::state

@@ -1,4 +1,4 @@
-// Counts the subscriptions of a trie's wide filters, those that have many. A leader estimates from
+// Counts the subscriptions of each filter in a trie that has many of them. A leader estimates from
 // them what a publish will cost (cost.h). Other filters take no memory here. Apply thread only.
 #pragma once
 
@@ -13,49 +13,54 @@
 
 namespace causeway::state {
 
-class WideFilters {
+class FiltersWithManySubscribers {
 public:
-    static constexpr std::int64_t kWidthMin = 8;
+    static constexpr std::int64_t kSubscriptionsMin = 8;
 
-    // Call it after a subscription was inserted. `counts` says which values are subscriptions.
-    template <typename T, typename Counts>
-    void added(TopicTrie<T>& trie, std::string_view filter, Counts counts) {
-        if (const auto wide = widths_.find(filter); wide != widths_.end()) {
+    // Call it after inserting a subscription. `is_subscription` selects the trie's values to count.
+    template <typename T, typename IsSubscription>
+    void on_subscription_added(TopicTrie<T>& trie, std::string_view filter,
+                               IsSubscription is_subscription) {
+        if (const auto wide = subscription_count_by_filter_.find(filter);
+            wide != subscription_count_by_filter_.end()) {
             ++wide->second;
-            ++changes_[wide->first];
+            ++count_changes_since_last_take_[wide->first];
             return;
         }
         std::int64_t width = 0;
-        const auto makes_wide = [&](const T& one) { return counts(one) && ++width == kWidthMin; };
+        const auto makes_wide = [&](const T& one) {
+            return is_subscription(one) && ++width == kSubscriptionsMin;
+        };
         if (trie.find(filter, makes_wide) != nullptr) {
-            widths_.emplace(filter, width);
-            changes_[std::string(filter)] += width;
+            subscription_count_by_filter_.emplace(filter, width);
+            count_changes_since_last_take_[std::string(filter)] += width;
         }
     }
-    void removed(std::string_view filter) {
-        const auto wide = widths_.find(filter);
-        if (wide == widths_.end()) {
+    void on_subscription_removed(std::string_view filter) {
+        const auto wide = subscription_count_by_filter_.find(filter);
+        if (wide == subscription_count_by_filter_.end()) {
             return;
         }
-        const std::int64_t less = wide->second == kWidthMin ? kWidthMin : 1;
-        changes_[wide->first] -= less;
+        const std::int64_t less = wide->second == kSubscriptionsMin ? kSubscriptionsMin : 1;
+        count_changes_since_last_take_[wide->first] -= less;
         wide->second -= less;
         if (wide->second == 0) {
-            widths_.erase(wide);
+            subscription_count_by_filter_.erase(wide);
         }
     }
 
-    // Adds to `out` the changes since the last call, or with `all` the whole widths.
-    void take_changes(bool all, WidthChanges& out) {
-        for (const auto& [filter, change] : all ? widths_ : changes_) {
+    // Adds to `out` the changes since the last call, or with `all` the whole counts.
+    void take_count_changes(bool all, SubscriberCountChanges& out) {
+        for (const auto& [filter, change] :
+             all ? subscription_count_by_filter_ : count_changes_since_last_take_) {
             out[filter] += change;
         }
-        changes_.clear();
+        count_changes_since_last_take_.clear();
     }
 
 private:
-    std::map<std::string, std::int64_t, std::less<>> widths_;
-    std::map<std::string, std::int64_t, std::less<>> changes_;
+    std::map<std::string, std::int64_t, std::less<>> subscription_count_by_filter_;
+    std::map<std::string, std::int64_t, std::less<>> count_changes_since_last_take_;
 };
 
 }  // namespace causeway::state

@@ -9,20 +9,20 @@
 
 namespace causeway::state {
 
-void Wills::arm(const Session& session) {
+void Wills::set_delay_timer(const Session& session) {
     if (session.will_at != 0) {
         context_.timers.insert(Timer{session.will_at, Timer::Kind::kSession, session.id});
     }
 }
 
-void Wills::disarm(Session& session) {
+void Wills::clear_delay_timer(Session& session) {
     context_.timers.erase(Timer{session.will_at, Timer::Kind::kSession, session.id});
     session.will_at = 0;
 }
 
-void Wills::drop(Session& session) {
+void Wills::discard_will(Session& session) {
     if (session.will && session.will->delay_s != 0) {
-        delayed_.erase({session.will->device_hash, session.id});
+        delayed_wills_by_device_hash_.erase({session.will->device_hash, session.id});
     }
     session.will.reset();
 }
@@ -31,36 +31,37 @@ void Wills::index_by_device(Session& session) {
     if (!session.will || session.will->delay_s == 0) {
         return;
     }
-    if (const auto owner = users_.owner_of(session)) {
+    if (const auto owner = session_users_.device_row_of(session)) {
         session.will->device_hash = hash64(owner->device);
-        delayed_.emplace(session.will->device_hash, session.id);
+        delayed_wills_by_device_hash_.emplace(session.will->device_hash, session.id);
     }
 }
 
-void Wills::forget_device(std::string_view device) {
+void Wills::cancel_wills_of_device(std::string_view device) {
     const std::uint64_t hash = hash64(device);
     std::vector<Session*> found;
-    for (auto at = delayed_.lower_bound({hash, 0}); at != delayed_.end() && at->first == hash;
-         ++at) {
-        found.push_back(table_.stored(at->second));
+    for (auto at = delayed_wills_by_device_hash_.lower_bound({hash, 0});
+         at != delayed_wills_by_device_hash_.end() && at->first == hash; ++at) {
+        found.push_back(session_table_.find_including_moved_by_split(at->second));
     }
     for (Session* session : found) {
-        if (const auto owner = users_.owner_of(*session); owner && owner->device == device) {
-            cancel(*session);
+        if (const auto owner = session_users_.device_row_of(*session);
+            owner && owner->device == device) {
+            cancel_will(*session);
         }
     }
 }
 
 void Wills::on_attached(Session& session, const Open& command) {
-    disarm(session);  // [MQTT-3.1.3-9]
-    drop(session);
+    clear_delay_timer(session);  // [MQTT-3.1.3-9]
+    discard_will(session);
     if (command.will) {
         const WillView& will = *command.will;
         session.will =
             std::make_unique<Will>(Will{std::string(will.topic), std::string(will.body),
                                         will.delay_s, will.expiry_s, will.qos, will.retain});
     }
-    table_.mark(session);
+    session_table_.mark_changed(session);
 }
 
 void Wills::on_detached(Session& session, CloseReason reason, SetMs at) {
@@ -68,23 +69,23 @@ void Wills::on_detached(Session& session, CloseReason reason, SetMs at) {
         return;
     }
     if (reason == CloseReason::kNormal) {  // [MQTT-3.1.2-10] [MQTT-3.14.4-3]
-        drop(session);
+        discard_will(session);
     } else if (session.will->delay_s == 0 || session.expiry_s == 0) {  // [MQTT-3.1.2-8]
-        fire(session);
+        fire_will(session);
     } else {
         session.will_at = at + std::uint64_t{session.will->delay_s} * 1000;
-        arm(session);
+        set_delay_timer(session);
     }
-    table_.mark(session);
+    session_table_.mark_changed(session);
 }
 
 void Wills::fire_if_due(Session& session) {
     if (session.will_at != 0 && session.will_at <= context_.now()) {
-        fire(session);
+        fire_will(session);
     }
 }
 
-void Wills::fire(Session& session) {
+void Wills::fire_will(Session& session) {
     if (!session.will) {
         return;
     }
@@ -100,9 +101,9 @@ void Wills::fire(Session& session) {
     item.published = !context_.below_level_3() && !CAUSEWAY_BUG(kWillAfterTheRules);
     if (item.published) {
         Item fired = item;
-        const std::string tenant_member = device_of(session);
-        fired.key = tenant_member;  // for Publisher::publish_will(), and never stored
-        encode(fired, fired_.emplace_back());
+        const std::string tenant_member = device_key_of(session);
+        fired.key = tenant_member;  // Publisher::publish_will() reads the key. It is never stored.
+        encode(fired, fired_wills_.emplace_back());
     }
     if (context_.below_level_12() || !context_.meta.limits.wills_skip_rules) {
         const std::uint64_t n = queues_.send(queues_.open(QueueKind::kSelf, "self"), item, 0);
@@ -115,13 +116,13 @@ void Wills::fire(Session& session) {
                                                     {},
                                                     context_.now()});
     }
-    cancel(session);
+    cancel_will(session);
 }
 
-void Wills::cancel(Session& session) {
-    drop(session);
-    disarm(session);
-    table_.mark(session);
+void Wills::cancel_will(Session& session) {
+    discard_will(session);
+    clear_delay_timer(session);
+    session_table_.mark_changed(session);
 }
 
 }  // namespace causeway::state

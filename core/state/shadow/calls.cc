@@ -17,41 +17,42 @@ using shadow::kRequestLevel;
 using shadow::State;
 using Reported = shadow::Report::Kind;
 
-constexpr std::uint32_t kCallsInAStep = 256;
+constexpr std::uint32_t kCommandsInStep = 256;
 
-const std::string& call_timers() {
+const std::string& command_timers_prefix() {
     static const std::string prefix = key_of(Table::kCommandTimer);
     return prefix;
 }
 
 }  // namespace
 
-bool is_open_request(Kv& kv, std::string_view topic) {
+bool is_topic_of_unfinished_command(Kv& kv, std::string_view topic) {
     const auto address = shadow::address_of(topic);
     const std::string_view id = id_of_request(address);
     std::string bytes;
     shadow::CommandRow row;
     return address && !id.empty() &&
-           kv.get(ShadowTable::key(ShadowTable::Kind::kCommand, address->device, id), bytes) &&
+           kv.get(ShadowTable::row_key(ShadowTable::Kind::kCommand, address->device, id), bytes) &&
            decode(bytes, row) && !is_outcome(row.state);
 }
 
-std::string DeviceCalls::LoadedCommand::topic(std::string_view last) const {
+std::string DeviceCommands::LoadedCommand::topic(std::string_view last) const {
     return shadow::command_topic(device(), id(), last);
 }
 
-DeviceCalls::LoadedCommand DeviceCalls::find(std::string key) const {
+DeviceCommands::LoadedCommand DeviceCommands::load_command(std::string key) const {
     LoadedCommand command{{std::move(key)}};
-    command.exists = uses_.table.find(command.place, command.row);
+    command.exists = uses_.table.load_row(command.stored_row, command.row);
     return command;
 }
 
-DeviceCalls::LoadedCommand DeviceCalls::find(std::string_view device, std::string_view id) const {
-    return find(ShadowTable::key(ShadowTable::Kind::kCommand, device, id));
+DeviceCommands::LoadedCommand DeviceCommands::load_command(std::string_view device,
+                                                           std::string_view id) const {
+    return load_command(ShadowTable::row_key(ShadowTable::Kind::kCommand, device, id));
 }
 
 // This scans the retained messages, since the device's command rows cover a whole day.
-std::vector<DeviceCalls::RetainedRequest> DeviceCalls::retained_requests(
+std::vector<DeviceCommands::RetainedRequest> DeviceCommands::retained_requests(
     std::string_view device) const {
     std::vector<RetainedRequest> all;
     std::size_t looked_at = 0;
@@ -67,15 +68,16 @@ std::vector<DeviceCalls::RetainedRequest> DeviceCalls::retained_requests(
     return all;
 }
 
-std::vector<DeviceCalls::LoadedCommand> DeviceCalls::offered_commands(std::string_view device) {
+std::vector<DeviceCommands::LoadedCommand> DeviceCommands::commands_offered_to(
+    std::string_view device) {
     std::vector<LoadedCommand> offered;
     for (const RetainedRequest& one : retained_requests(device)) {
-        LoadedCommand command = find(device, one.id);
+        LoadedCommand command = load_command(device, one.id);
         if (!command.exists || is_outcome(command.row.state)) {
             continue;
         }
         if (command.is_queued()) {
-            send_report(command.row.job, command, {{}, Reported::kPresent});
+            send_device_progress_to_job(command.row.job, command, {{}, Reported::kPresent});
         } else if (!command.row.held || CAUSEWAY_BUG(kHeldRequestOffered)) {
             offered.push_back(std::move(command));
         }
@@ -84,14 +86,14 @@ std::vector<DeviceCalls::LoadedCommand> DeviceCalls::offered_commands(std::strin
     return offered;
 }
 
-shadow::Answer DeviceCalls::refusal(std::uint16_t status, std::string_view why) const {
+shadow::Answer DeviceCommands::error_answer(std::uint16_t status, std::string_view why) const {
     return shadow::rejection(status, why, {context_.date() / 1000, {}});
 }
 
 // The JSON of a refusal is only its reason.
-shadow::Answer DeviceCalls::check_new_command(const shadow::Request& request,
-                                              const LoadedCommand& command) const {
-    if (request.needs_record && !uses_.table.has_device(request.subject)) {
+shadow::Answer DeviceCommands::check_new_command(const shadow::Request& request,
+                                                 const LoadedCommand& command) const {
+    if (request.needs_record && !uses_.table.has_device_record(request.subject)) {
         return {404, "there is no such device"};
     }
     if (!command.exists &&
@@ -99,7 +101,7 @@ shadow::Answer DeviceCalls::check_new_command(const shadow::Request& request,
         return {429, "64 commands wait for the device: cancel some, or let them expire"};
     }
     const std::uint64_t bytes =
-        command.row.order.payload.size() + (command.exists ? 0 : 2 * command.place.key.size());
+        command.row.order.payload.size() + (command.exists ? 0 : 2 * command.stored_row.key.size());
     if (!uses_.retained.has_room({command.exists ? 0U : 1U, bytes}, request.subject)) {
         return {507, "the set has no room for one more retained message"};
     }
@@ -108,9 +110,9 @@ shadow::Answer DeviceCalls::check_new_command(const shadow::Request& request,
                : shadow::Answer{507, "the set has no room for more commands"};
 }
 
-shadow::Answer DeviceCalls::apply(const shadow::Request& request,
-                                  const shadow::DeviceCommand& call) {
-    LoadedCommand command = find(request.subject, request.name);
+shadow::Answer DeviceCommands::apply(const shadow::Request& request,
+                                     const shadow::DeviceCommand& call) {
+    LoadedCommand command = load_command(request.subject, request.name);
     const LoadedCommand before = command;
     const bool makes = !command.exists || (command.is_queued() && command.row.job == call.job);
     shadow::Answer answer;
@@ -127,14 +129,15 @@ shadow::Answer DeviceCalls::apply(const shadow::Request& request,
         answer = {409, "the device has another command with this id"};
     }
     if (!answer.json.empty()) {
-        shadow::Answer refused = refusal(answer.status, answer.json);
+        shadow::Answer refused = error_answer(answer.status, answer.json);
         if (call.silence_s != 0 && answer.status > 409) {
-            send_report(call.job, command, {{}, Reported::kNoRoom, 0, answer.json});
+            send_device_progress_to_job(call.job, command, {{}, Reported::kNoRoom, 0, answer.json});
         } else if (call.announces) {
-            send_report(call.job, command, {{}, Reported::kRemoved});
+            send_device_progress_to_job(call.job, command, {{}, Reported::kRemoved});
         } else {
-            send_outcome(call.job, command,
-                         answer.status == 404 ? State::kCancelled : State::kFailed, refused.json);
+            send_outcome_to_job(call.job, command,
+                                answer.status == 404 ? State::kCancelled : State::kFailed,
+                                refused.json);
         }
         return refused;
     }
@@ -143,85 +146,87 @@ shadow::Answer DeviceCalls::apply(const shadow::Request& request,
             stop_timer(before);
         }
         start_timer(command);
-        uses_.table.put(command.place, command.row);
+        uses_.table.put_row(command.stored_row, command.row);
         uses_.table.mutable_totals().commands[State::kPending] += call.announces ? 0 : 1;
         retain_request(command);
     } else if (is_outcome(command.row.state)) {
-        send_outcome(call.job, command, command.row.state, command.row.result);
+        send_outcome_to_job(call.job, command, command.row.state, command.row.result);
     }
     answer.json = shadow::waits(request.sender) ? command.json(context_.calendar()) : std::string();
     return answer;
 }
 
-shadow::Answer DeviceCalls::apply(const shadow::Request& request, const shadow::Reply& reply) {
-    LoadedCommand command = find(request.subject, request.name);
+shadow::Answer DeviceCommands::apply(const shadow::Request& request, const shadow::Reply& reply) {
+    LoadedCommand command = load_command(request.subject, request.name);
     shadow::CommandRow& row = command.row;
     if (!command.exists || command.is_queued()) {
-        return refusal(404, "the device has no command with this id");
+        return error_answer(404, "the device has no command with this id");
     }
     if (is_outcome(row.state) && CAUSEWAY_BUG(kLateAnswerReplacesOutcome)) {
         row.state = is_outcome(reply.state) ? reply.state : row.state;
-        uses_.table.put(command.place, row);
+        uses_.table.put_row(command.stored_row, row);
     }
     if (is_outcome(row.state)) {  // At QoS 1 the same answer may well come twice.
         return row.state == reply.state && row.result == reply.result
                    ? shadow::Answer{200, "{}"}
-                   : refusal(409, concat("the command has ended as ", name(row.state)));
+                   : error_answer(409, concat("the command has ended as ", name(row.state)));
     }
     if (is_outcome(reply.state)) {
-        end(command, reply.state, reply.result);
+        end_command(command, reply.state, reply.result);
     } else {
         row.state = reply.state;
         row.result = reply.result;
-        record_contact(command);
+        record_device_contact(command);
     }
     return {200, "{}"};
 }
 
-shadow::Answer DeviceCalls::apply(const shadow::Request& request,
-                                  const shadow::SteerCommand& admin) {
+shadow::Answer DeviceCommands::apply(const shadow::Request& request,
+                                     const shadow::SteerCommand& admin) {
     using Action = shadow::SteerCommand::Action;
-    LoadedCommand command = find(request.subject, request.name);
+    LoadedCommand command = load_command(request.subject, request.name);
     shadow::CommandRow& row = command.row;
     const bool confirms = !context_.below_level_21() || admin.stop != 0;
     if (admin.stop != 0) {
-        send_report(admin.job, command, {{}, Reported::kStopped, admin.stop});
+        send_device_progress_to_job(admin.job, command, {{}, Reported::kStopped, admin.stop});
     }
     if (command.exists && command.is_queued() && request.sender != shadow::Sender::kApp) {
         if (admin.action == Action::kCancel) {
-            // A job that asks for no outcome has already recorded one for the device.
-            remove_queued(command, admin.job.empty() ? Reported::kAbsent : Reported::kRemoved);
+            // If the fleet job asks for no outcome, it has already recorded one for the device.
+            remove_queued_command(command,
+                                  admin.job.empty() ? Reported::kAbsent : Reported::kRemoved);
         }
         return {};
     }
     if (!command.exists) {
         // The command may have been refused for lack of capacity. Its job then sends it again.
         if (!confirms || admin.action == Action::kCancel) {
-            send_outcome(admin.job, command, State::kCancelled, {});
+            send_outcome_to_job(admin.job, command, State::kCancelled, {});
         }
-        return refusal(404, "the device has no command with this id");
+        return error_answer(404, "the device has no command with this id");
     }
     if (is_outcome(row.state)) {
-        send_outcome(admin.job, command, row.state, row.result);
+        send_outcome_to_job(admin.job, command, row.state, row.result);
         return row.state == State::kCancelled
                    ? shadow::Answer{200, command.json(context_.calendar())}
-                   : refusal(409, concat("the command has ended as ", name(row.state)));
+                   : error_answer(409, concat("the command has ended as ", name(row.state)));
     }
     const bool holds = admin.action == Action::kHold && (confirms || row.state == State::kPending);
     if (admin.action == Action::kCancel) {
-        // Its job may be admitting the device just now, so a queued command keeps its outcome too.
+        // The fleet job may be admitting the device to a stage just now, so the outcome of a queued
+        // command is kept too.
         if (command.is_queued()) {
             ++uses_.table.mutable_totals().commands[State::kPending];
-            send_report(row.job, command, {{}, Reported::kRemoved});
+            send_device_progress_to_job(row.job, command, {{}, Reported::kRemoved});
         }
-        end(command, State::kCancelled, row.result);
+        end_command(command, State::kCancelled, row.result);
     } else if (holds != std::exchange(row.held, holds)) {
-        on_hold_changed(command, confirms);
+        on_command_held_or_released(command, confirms);
     }
     return {200, command.json(context_.calendar())};
 }
 
-void DeviceCalls::on_hold_changed(LoadedCommand& command, bool confirms) {
+void DeviceCommands::on_command_held_or_released(LoadedCommand& command, bool confirms) {
     const shadow::CommandRow& row = command.row;
     const bool holds = row.held;
     // A connection may have skipped the held command's number, so the command gets a new one.
@@ -229,16 +234,16 @@ void DeviceCalls::on_hold_changed(LoadedCommand& command, bool confirms) {
         stop_timer(command);
         start_timer(command);
     }
-    uses_.table.put(command.place, row);
+    uses_.table.put_row(command.stored_row, row);
     if (holds && !confirms) {
-        withdraw(command);
+        withdraw_request(command);
     } else {
         retain_request(command, !holds && (!confirms || row.state == State::kPending));
     }
 }
 
-shadow::Answer DeviceCalls::apply(const shadow::Request& request,
-                                  const shadow::ListWaiting& /*list*/) {
+shadow::Answer DeviceCommands::apply(const shadow::Request& request,
+                                     const shadow::ListWaiting& /*list*/) {
     const auto text = [&] {
         std::string json = R"({"commands":[)";
         const char* comma = "";
@@ -254,10 +259,10 @@ shadow::Answer DeviceCalls::apply(const shadow::Request& request,
                                   &RetainedRequest::request);
             return json + "]}";
         }
-        for (LoadedCommand& one : offered_commands(request.subject)) {
+        for (LoadedCommand& one : commands_offered_to(request.subject)) {
             if (add(request_json(one.id(), one.row, context_.calendar())) &&
                 one.row.silence_s != 0 && one.row.heard_at == 0) {
-                record_contact(one);
+                record_device_contact(one);
             }
         }
         return json + "]}";
@@ -265,14 +270,15 @@ shadow::Answer DeviceCalls::apply(const shadow::Request& request,
     if (shadow::waits(request.sender)) {
         return {200, text()};
     }
-    // The list goes at QoS 0, because in an inbox it could outlive a cancellation.
+    // The list of waiting commands is published at QoS 0, because in an inbox it could outlive a
+    // cancellation.
     uses_.notifier.publish(shadow::command_topic(request.subject, "get", "accepted"), text,
                            context_.below_level_21() ? 1 : 0);
     return {};
 }
 
-shadow::Answer DeviceCalls::apply(const shadow::Request& request, const shadow::Take& take) {
-    std::vector<LoadedCommand> offered = offered_commands(request.subject);
+shadow::Answer DeviceCommands::apply(const shadow::Request& request, const shadow::Take& take) {
+    std::vector<LoadedCommand> offered = commands_offered_to(request.subject);
     std::erase_if(offered, [&](const LoadedCommand& one) {
         return request.name.empty() ? one.row.timer <= take.after ||
                                           (one.row.state == State::kRunning && !take.running_too)
@@ -283,10 +289,10 @@ shadow::Answer DeviceCalls::apply(const shadow::Request& request, const shadow::
     }
     LoadedCommand& first = offered.front();
     if (first.row.silence_s != 0 && first.row.heard_at == 0) {
-        record_contact(first);
+        record_device_contact(first);
     }
     if (offered.size() > 1 && take.wants_wake_up) {
-        uses_.notifier.publish(WakeUp(request.subject).message());
+        uses_.notifier.publish(CommandWakeUp(request.subject).message());
     }
     shadow::Answer answer;
     encode(shadow::Offer{first.row.timer, first.id(),
@@ -296,7 +302,7 @@ shadow::Answer DeviceCalls::apply(const shadow::Request& request, const shadow::
     return answer;
 }
 
-void DeviceCalls::retain_request(const LoadedCommand& command, bool publishes) {
+void DeviceCommands::retain_request(const LoadedCommand& command, bool publishes) {
     const std::string topic = command.topic(kRequestLevel);
     const bool waits = command.is_queued() || command.row.held;
     const std::string body =
@@ -316,48 +322,49 @@ void DeviceCalls::retain_request(const LoadedCommand& command, bool publishes) {
     }
 }
 
-void DeviceCalls::record_contact(LoadedCommand& command) {
+void DeviceCommands::record_device_contact(LoadedCommand& command) {
     shadow::CommandRow& row = command.row;
     if (row.silence_s != 0) {
         if (row.heard_at == 0 || row.silent) {
-            send_report(row.job, command, {{}, Reported::kReached});
+            send_device_progress_to_job(row.job, command, {{}, Reported::kReached});
         }
         stop_timer(command);
         row.heard_at = context_.now();
         row.silent = false;
         start_timer(command, false);
     }
-    uses_.table.put(command.place, row);
+    uses_.table.put_row(command.stored_row, row);
 }
 
-void DeviceCalls::remove_queued(const LoadedCommand& command, shadow::Report::Kind why) {
+void DeviceCommands::remove_queued_command(const LoadedCommand& command, shadow::Report::Kind why) {
     uses_.retained.erase(command.topic(kRequestLevel));
-    erase_row(command.place.key);
-    send_report(command.row.job, command, {{}, why});
+    erase_row(command.stored_row.key);
+    send_device_progress_to_job(command.row.job, command, {{}, why});
 }
 
-void DeviceCalls::withdraw(const LoadedCommand& command) {
+void DeviceCommands::withdraw_request(const LoadedCommand& command) {
     const std::string topic = command.topic(kRequestLevel);
     uses_.retained.erase(topic);
     if (context_.below_level_21()) {
-        replay_withdrawal_from_inbox(command, topic);
+        withdraw_from_inbox_below_level_21(command, topic);
     }
 }
 
-// The session under the device's own id loses its copy of the request if it is away.
-void DeviceCalls::replay_withdrawal_from_inbox(const LoadedCommand& command,
-                                               std::string_view topic) {
+// Removes the request from the inbox of the device's session, if the device is disconnected.
+void DeviceCommands::withdraw_from_inbox_below_level_21(const LoadedCommand& command,
+                                                        std::string_view topic) {
     constexpr std::size_t kLookedAtMax = 1'024;
-    Session* session = uses_.sessions.table.of_client(command.device());
+    Session* session = uses_.sessions.table.find_by_client_id(command.device());
     if (session == nullptr || session->connection.attached || !session->inbox) {
         return;
     }
     std::vector<std::uint64_t> numbers;
-    uses_.sessions.store.scan(*session, uses_.sessions.store.before_first(*session->inbox),
-                              [&](std::uint64_t n, std::string_view /*record*/) {
-                                  numbers.push_back(n);
-                                  return numbers.size() < kLookedAtMax;
-                              });
+    uses_.sessions.inbox_store.scan_items(
+        *session, uses_.sessions.inbox_store.number_before_first_item(*session->inbox),
+        [&](std::uint64_t n, std::string_view /*record*/) {
+            numbers.push_back(n);
+            return numbers.size() < kLookedAtMax;
+        });
     std::string record;
     std::string shared;
     for (const std::uint64_t n : numbers) {
@@ -365,144 +372,150 @@ void DeviceCalls::replay_withdrawal_from_inbox(const LoadedCommand& command,
         if (ItemMessage message; uses_.items.get(session->id, n, record, item) && !item.received &&
                                  uses_.items.message_of(item, shared, message) &&
                                  message.topic == topic) {
-            uses_.sessions.inboxes.withdraw(*session, n, item.body_id, held_bytes(item, record));
+            uses_.sessions.inboxes.withdraw_item(*session, n, item.body_id,
+                                                 held_bytes(item, record));
             ++context_.counters().inbox.expired;
         }
     }
 }
 
-void DeviceCalls::end(LoadedCommand& command, State outcome, std::string_view result) {
+void DeviceCommands::end_command(LoadedCommand& command, State outcome, std::string_view result) {
     shadow::CommandRow& row = command.row;
     stop_timer(command);
     row.result = std::string(result);
     row.state = outcome;
     row.ended_at = context_.now();
     start_timer(command);
-    uses_.table.put(command.place, row);
+    uses_.table.put_row(command.stored_row, row);
     --uses_.table.mutable_totals().commands[State::kPending];
     ++uses_.table.mutable_totals().commands[outcome];
     if (!CAUSEWAY_BUG(kEndedCommandStaysRetained)) {
-        withdraw(command);
+        withdraw_request(command);
     }
     const std::string topic = command.topic("ended");
     const auto text = [&] { return command.json(context_.calendar()); };
     uses_.notifier.publish(topic, text);
-    uses_.notifier.emit(EventKind::kCommandEnded, command.device(), topic, text);
+    uses_.notifier.emit_event(EventKind::kCommandEnded, command.device(), topic, text);
     if (row.job.empty()) {
         context_.out->ready_queues.push_back(shadow::news_of(command.device(), command.id()));
     }
-    send_outcome(row.job, command, outcome, row.result);
+    send_outcome_to_job(row.job, command, outcome, row.result);
 }
 
-void DeviceCalls::send_outcome(std::string_view job, const LoadedCommand& command, State outcome,
-                               std::string_view result) {
+void DeviceCommands::send_outcome_to_job(std::string_view job, const LoadedCommand& command,
+                                         State outcome, std::string_view result) {
     constexpr std::size_t kResultBytesMax = 256;
     if (!job.empty()) {
         const bool sends_result = outcome != State::kSucceeded && result.size() <= kResultBytesMax;
-        uses_.notifier.post(
+        uses_.notifier.send_request(
             {shadow::Sender::kSet, shadow::subject_of(job), command.id(),
              shadow::Outcome{command.device(), outcome, sends_result ? result : ""}});
     }
 }
 
-void DeviceCalls::send_report(std::string_view job, const LoadedCommand& command,
-                              shadow::Report what) {
+void DeviceCommands::send_device_progress_to_job(std::string_view job, const LoadedCommand& command,
+                                                 shadow::Report what) {
     what.device = command.device();
-    uses_.notifier.post({shadow::Sender::kSet, shadow::subject_of(job), command.id(), what});
+    uses_.notifier.send_request(
+        {shadow::Sender::kSet, shadow::subject_of(job), command.id(), what});
 }
 
-void DeviceCalls::start_timer(LoadedCommand& command, bool renumber) {
+void DeviceCommands::start_timer(LoadedCommand& command, bool renumber) {
     if (renumber) {
         command.row.timer = context_.meta.next_id++;
     }
-    timers_.put(context_.kv, call_timers(), command.row.due_at(), command.row.timer,
-                command.place.key);
+    timers_.put(context_.kv, command_timers_prefix(), command.row.due_at(), command.row.timer,
+                command.stored_row.key);
     timers_changed_ = true;
 }
 
-void DeviceCalls::stop_timer(const LoadedCommand& command) {
-    timers_.erase(context_.kv, call_timers(), command.row.due_at(), command.row.timer);
+void DeviceCommands::stop_timer(const LoadedCommand& command) {
+    timers_.erase(context_.kv, command_timers_prefix(), command.row.due_at(), command.row.timer);
     timers_changed_ = true;
 }
 
-void DeviceCalls::erase_row(std::string_view key) {
-    if (const LoadedCommand command = find(std::string(key)); command.exists) {
+void DeviceCommands::erase_row(std::string_view key) {
+    if (const LoadedCommand command = load_command(std::string(key)); command.exists) {
         stop_timer(command);
         const bool is_open = !is_outcome(command.row.state) && !command.is_queued();
         uses_.table.mutable_totals().commands[State::kPending] -= is_open ? 1 : 0;
-        uses_.table.erase(command.place);
+        uses_.table.erase_row(command.stored_row);
     }
 }
 
-void DeviceCalls::forget_device(std::string_view device) {
+void DeviceCommands::erase_device_rows(std::string_view device) {
     for (const RetainedRequest& one : retained_requests(device)) {
-        if (LoadedCommand command = find(device, one.id); command.exists && command.is_queued()) {
-            remove_queued(command, Reported::kRemoved);
+        if (LoadedCommand command = load_command(device, one.id);
+            command.exists && command.is_queued()) {
+            remove_queued_command(command, Reported::kRemoved);
         } else if (command.exists && !is_outcome(command.row.state)) {
-            end(command, State::kCancelled, R"("the device was deleted")");
+            end_command(command, State::kCancelled, R"("the device was deleted")");
         }
     }
     for (bool more = !context_.below_level_22(); more;) {
         std::vector<std::string> keys;
-        uses_.table.scan(ShadowTable::Kind::kCommand, device, {}, [&](auto id, auto /*row*/) {
-            keys.push_back(ShadowTable::key(ShadowTable::Kind::kCommand, device, id));
-            return keys.size() < kCallsInAStep;
-        });
+        uses_.table.scan_subject_rows(
+            ShadowTable::Kind::kCommand, device, {}, [&](auto id, auto /*row*/) {
+                keys.push_back(ShadowTable::row_key(ShadowTable::Kind::kCommand, device, id));
+                return keys.size() < kCommandsInStep;
+            });
         std::ranges::for_each(keys, [this](const std::string& key) { erase_row(key); });
-        context_.spend(keys.size() * (kSliceCost / 1'024));
-        more = keys.size() == kCallsInAStep;
+        context_.spend(keys.size() * (kApplyCostPerSlice / 1'024));
+        more = keys.size() == kCommandsInStep;
     }
 }
 
-void DeviceCalls::step() {
+void DeviceCommands::run_due_timers() {
     // A timer that a clock jump has postponed stays in the table when its command ends.
     const Calendar& calendar = context_.calendar();
     const auto has_timers = [&] {
         return uses_.table.totals().rows != 0 || !calendar.changes.empty();
     };
-    for (std::uint32_t done = 0; done < kCallsInAStep && has_timers(); ++done) {
-        const DueRows::Row timer = timers_.next(context_.kv, call_timers());
+    for (std::uint32_t done = 0; done < kCommandsInStep && has_timers(); ++done) {
+        const DueTimeIndex::Row timer = timers_.earliest_row(context_.kv, command_timers_prefix());
         if (timer.at == 0 || timer.at > context_.now()) {
             return;
         }
-        LoadedCommand command = find(timers_.take(context_.kv, call_timers(), timer));
+        LoadedCommand command =
+            load_command(timers_.take_value(context_.kv, command_timers_prefix(), timer));
         timers_changed_ = true;
         shadow::CommandRow& row = command.row;
         const SetMs due =
             calendar.end_of(is_outcome(row.state) ? row.ended_at : row.made_at, row.due_at());
         if (command.exists && !calendar.changes.empty() && due > context_.now()) {
-            timers_.put(context_.kv, call_timers(), due, row.timer, command.place.key);
+            timers_.put(context_.kv, command_timers_prefix(), due, row.timer,
+                        command.stored_row.key);
         } else if (!command.exists || is_outcome(row.state) ||
                    context_.is_ghost(command.device())) {
-            erase_row(command.place.key);
+            erase_row(command.stored_row.key);
         } else if (command.is_queued()) {
-            remove_queued(command, Reported::kAbsent);
+            remove_queued_command(command, Reported::kAbsent);
         } else if (row.due_at() < row.expires_at()) {
             row.silent = true;
             start_timer(command, false);
-            uses_.table.put(command.place, row);
-            send_report(row.job, command, {{}, Reported::kSilent});
+            uses_.table.put_row(command.stored_row, row);
+            send_device_progress_to_job(row.job, command, {{}, Reported::kSilent});
         } else {
             const bool had_it = row.state == State::kRunning || row.heard_at != 0;
-            end(command, had_it ? State::kTimedOut : State::kExpired, row.result);
+            end_command(command, had_it ? State::kTimedOut : State::kExpired, row.result);
         }
     }
 }
 
-void DeviceCalls::end_entry() {
+void DeviceCommands::end_entry() {
     if (std::exchange(timers_changed_, false)) {
-        next_timer_ = timers_.next(context_.kv, call_timers()).at;
+        next_timer_ = timers_.earliest_row(context_.kv, command_timers_prefix()).at;
     }
 }
 
-shadow::Answer DeviceCalls::show(const shadow::Query& query) const {
-    const LoadedCommand command = find(query.subject, query.name);
+shadow::Answer DeviceCommands::show_command(const shadow::Query& query) const {
+    const LoadedCommand command = load_command(query.subject, query.name);
     return command.exists ? shadow::Answer{200, command.json(context_.calendar())}
-                          : refusal(404, "the device has no command with this id");
+                          : error_answer(404, "the device has no command with this id");
 }
 
-shadow::Answer DeviceCalls::list(const shadow::Query& query) const {
-    return uses_.table.page(
+shadow::Answer DeviceCommands::list_commands(const shadow::Query& query) const {
+    return uses_.table.json_page(
         ShadowTable::Kind::kCommand, query, "commands", [&](auto id, std::string_view bytes) {
             shadow::CommandRow row;
             return decode(bytes, row) && query.wants(row.state)

@@ -1,4 +1,4 @@
-// The commands to a set's devices (INV-one-outcome). Each is a row with a timer. While it is open
+// Holds the commands to a set's devices (INV-one-outcome). Each is a row with a timer. While open,
 // its topic also has a retained message, so a device learns of it whenever it subscribes. From
 // level 21 on the device's connection then takes the request from here (INV-stopped-request), and a
 // command that is queued or held retains only a wake-up. Apply thread only.
@@ -18,7 +18,7 @@
 
 namespace causeway::state {
 
-class DeviceCalls {
+class DeviceCommands {
 public:
     struct Uses {
         ShadowTable& table;
@@ -27,7 +27,7 @@ public:
         SessionParts& sessions;
         Items& items;
     };
-    DeviceCalls(Context& context, const Uses& uses) : context_(context), uses_(uses) {}
+    DeviceCommands(Context& context, const Uses& uses) : context_(context), uses_(uses) {}
 
     shadow::Answer apply(const shadow::Request& request, const shadow::DeviceCommand& call);
     shadow::Answer apply(const shadow::Request& request, const shadow::Reply& reply);
@@ -36,25 +36,29 @@ public:
     shadow::Answer apply(const shadow::Request& request, const shadow::Take& take);
 
     // Cancels the commands that wait for the device, and erases all of its commands.
-    void forget_device(std::string_view device);
+    void erase_device_rows(std::string_view device);
     void erase_row(std::string_view key);
     // Expires, marks as silent, or erases (a day after their end) up to 256 due commands.
-    void step();
+    void run_due_timers();
     // Updates next_timer(). Call it after each entry, and after loading.
     void end_entry();
     [[nodiscard]] SetMs next_timer() const { return next_timer_; }
 
-    [[nodiscard]] shadow::Answer show(const shadow::Query& query) const;
-    [[nodiscard]] shadow::Answer list(const shadow::Query& query) const;
+    [[nodiscard]] shadow::Answer show_command(const shadow::Query& query) const;
+    [[nodiscard]] shadow::Answer list_commands(const shadow::Query& query) const;
 
 private:
     struct LoadedCommand {
-        ShadowTable::StoredRow place;
+        ShadowTable::StoredRow stored_row;
         shadow::CommandRow row{};
         bool exists = false;
 
-        [[nodiscard]] std::string_view device() const { return ShadowTable::subject_in(place.key); }
-        [[nodiscard]] std::string_view id() const { return ShadowTable::name_in(place.key); }
+        [[nodiscard]] std::string_view device() const {
+            return ShadowTable::subject_of_key(stored_row.key);
+        }
+        [[nodiscard]] std::string_view id() const {
+            return ShadowTable::name_of_key(stored_row.key);
+        }
         [[nodiscard]] std::string topic(std::string_view last) const;
         [[nodiscard]] std::string json(const Calendar& calendar) const {
             return command_json(device(), id(), row, calendar);
@@ -66,40 +70,41 @@ private:
         std::string request;
     };
 
-    [[nodiscard]] LoadedCommand find(std::string key) const;
-    [[nodiscard]] LoadedCommand find(std::string_view device, std::string_view id) const;
+    [[nodiscard]] LoadedCommand load_command(std::string key) const;
+    [[nodiscard]] LoadedCommand load_command(std::string_view device, std::string_view id) const;
     [[nodiscard]] std::vector<RetainedRequest> retained_requests(std::string_view device) const;
     // Returns the commands that the device may get, in the order in which they were offered.
     // Effect: jobs that wait for the device are told that it is present.
-    std::vector<LoadedCommand> offered_commands(std::string_view device);
-    [[nodiscard]] shadow::Answer refusal(std::uint16_t status, std::string_view why) const;
+    std::vector<LoadedCommand> commands_offered_to(std::string_view device);
+    [[nodiscard]] shadow::Answer error_answer(std::uint16_t status, std::string_view why) const;
     [[nodiscard]] shadow::Answer check_new_command(const shadow::Request& request,
                                                    const LoadedCommand& command) const;
     // Retains the command's request or a wake-up, as its state demands, and may publish it.
     void retain_request(const LoadedCommand& command, bool publishes = true);
-    // `confirms`: connections ask the set before they write a request to their device.
-    void on_hold_changed(LoadedCommand& command, bool confirms);
-    void withdraw(const LoadedCommand& command);
-    void replay_withdrawal_from_inbox(const LoadedCommand& command, std::string_view topic);
+    // With `confirms`, connections ask the set before they write a request to their device.
+    void on_command_held_or_released(LoadedCommand& command, bool confirms);
+    void withdraw_request(const LoadedCommand& command);
+    void withdraw_from_inbox_below_level_21(const LoadedCommand& command, std::string_view topic);
     // Stores the command, and reports to its job that a silent or new device has been reached.
-    void record_contact(LoadedCommand& command);
-    void remove_queued(const LoadedCommand& command, shadow::Report::Kind why);
-    void end(LoadedCommand& command, shadow::State outcome, std::string_view result);
-    void send_outcome(std::string_view job, const LoadedCommand& command, shadow::State outcome,
-                      std::string_view result);
-    void send_report(std::string_view job, const LoadedCommand& command, shadow::Report what);
+    void record_device_contact(LoadedCommand& command);
+    void remove_queued_command(const LoadedCommand& command, shadow::Report::Kind why);
+    void end_command(LoadedCommand& command, shadow::State outcome, std::string_view result);
+    void send_outcome_to_job(std::string_view job, const LoadedCommand& command,
+                             shadow::State outcome, std::string_view result);
+    void send_device_progress_to_job(std::string_view job, const LoadedCommand& command,
+                                     shadow::Report what);
     // Starts the command's timer. With `renumber`, the timer gets a new number.
     void start_timer(LoadedCommand& command, bool renumber = true);
     void stop_timer(const LoadedCommand& command);
 
     Context& context_;
     Uses uses_;
-    DueRows timers_;
+    DueTimeIndex timers_;
     SetMs next_timer_ = 0;
     bool timers_changed_ = true;
 };
 
 // Returns whether the topic retains the request of an open command, which no operator may clear.
-[[nodiscard]] bool is_open_request(Kv& kv, std::string_view topic);
+[[nodiscard]] bool is_topic_of_unfinished_command(Kv& kv, std::string_view topic);
 
 }  // namespace causeway::state

@@ -30,13 +30,13 @@ std::string_view name_of_job(std::string_view subject) {
 
 bool FleetJobs::load() {
     bool ok = true;
-    const std::string prefix =
-        ShadowTable::key(ShadowTable::Kind::kJob, {}, {}).substr(0, ShadowTable::kSubjectAt);
+    const std::string prefix = ShadowTable::row_key(ShadowTable::Kind::kJob, {}, {})
+                                   .substr(0, ShadowTable::kSubjectOffsetInKey);
     context_.kv.scan(prefix, after_prefix(prefix), [&](auto key, std::string_view bytes) {
-        const std::string subject(ShadowTable::subject_in(key));
+        const std::string subject(ShadowTable::subject_of_key(key));
         ok = decode(bytes, jobs_[subject]);
         if (jobs_[subject].due_at != 0) {
-            timed_.insert(subject);
+            job_subjects_with_timer_.insert(subject);
         }
         return ok;
     });
@@ -44,26 +44,27 @@ bool FleetJobs::load() {
 }
 
 void FleetJobs::end_entry() {
-    for (const std::string& subject : std::exchange(changed_, {})) {
-        ShadowTable::StoredRow place{ShadowTable::key(ShadowTable::Kind::kJob, subject, {})};
+    for (const std::string& subject : std::exchange(changed_job_subjects_, {})) {
+        ShadowTable::StoredRow stored_row{
+            ShadowTable::row_key(ShadowTable::Kind::kJob, subject, {})};
         shadow::JobRow before;
-        table_.find(place, before);
-        table_.put(place, jobs_.at(subject));
+        table_.load_row(stored_row, before);
+        table_.put_row(stored_row, jobs_.at(subject));
         if (jobs_.at(subject).due_at == 0) {
-            timed_.erase(subject);
+            job_subjects_with_timer_.erase(subject);
         }
     }
 }
 
 void FleetJobs::erase_row(std::string_view key) {
-    ShadowTable::StoredRow place{std::string(key)};
-    if (context_.kv.get(key, place.bytes)) {
-        table_.erase(place);
+    ShadowTable::StoredRow stored_row{std::string(key)};
+    if (context_.kv.get(key, stored_row.bytes)) {
+        table_.erase_row(stored_row);
     }
-    if (ShadowTable::name_in(key).empty()) {
-        const std::string subject(ShadowTable::subject_in(key));
-        changed_.erase(subject);
-        timed_.erase(subject);
+    if (ShadowTable::name_of_key(key).empty()) {
+        const std::string subject(ShadowTable::subject_of_key(key));
+        changed_job_subjects_.erase(subject);
+        job_subjects_with_timer_.erase(subject);
         jobs_.erase(subject);
     }
 }
@@ -74,12 +75,12 @@ FleetJobs::Job* FleetJobs::find_for_update(const shadow::Request& request) {
         (!request.name.empty() && request.name != found->second.id)) {
         return nullptr;
     }
-    changed_.insert(found->first);
-    timed_.insert(found->first);
+    changed_job_subjects_.insert(found->first);
+    job_subjects_with_timer_.insert(found->first);
     return &*found;
 }
 
-shadow::Answer FleetJobs::refusal(std::uint16_t status, std::string_view why) const {
+shadow::Answer FleetJobs::error_answer(std::uint16_t status, std::string_view why) const {
     return shadow::rejection(status, why, {context_.date() / 1000, {}});
 }
 
@@ -92,7 +93,7 @@ std::string FleetJobs::json_of(const Job& job, bool with_payload) const {
     return job_json(name_of_job(job.first), shown, {with_payload, detailed, detailed});
 }
 
-bool FleetJobs::evict_for_new_job() {
+bool FleetJobs::make_capacity_for_new_job() {
     if (context_.below_level_21()) {
         return jobs_.size() < shadow::kJobsMax;
     }
@@ -121,17 +122,18 @@ bool FleetJobs::evict_for_new_job() {
 shadow::Answer FleetJobs::apply(const shadow::Request& request, const shadow::DefineJob& define) {
     if (const auto found = jobs_.find(request.subject); found != jobs_.end()) {
         if (found->second.phase == JobPhase::kDeleted) {
-            return refusal(409, "a job of this name is still being deleted: try again");
+            return error_answer(409, "a job of this name is still being deleted: try again");
         }
         return found->second.plan == define.plan
                    ? shadow::Answer{200, json_of(*found, true)}
-                   : refusal(409, "there is another job of this name");
+                   : error_answer(409, "there is another job of this name");
     }
     if (!table_.has_capacity(define.plan.order.payload.size())) {
-        return refusal(507, "the set has no room for more jobs: delete some that have ended");
+        return error_answer(507, "the set has no room for more jobs: delete some that have ended");
     }
-    if (!evict_for_new_job()) {
-        return refusal(507, context_.below_level_21()
+    if (!make_capacity_for_new_job()) {
+        return error_answer(507,
+                            context_.below_level_21()
                                 ? "the set has no room for more jobs: delete some that have ended"
                                 : "256 jobs are open in the set of this name: cancel some");
     }
@@ -146,16 +148,16 @@ shadow::Answer FleetJobs::apply(const shadow::Request& request, const shadow::De
 shadow::Answer FleetJobs::apply(const shadow::Request& request, const shadow::Enroll& enroll) {
     Job* job = find_for_update(request);
     if (job == nullptr || job->second.phase != JobPhase::kChoosing) {
-        return refusal(409, "the job chooses no devices any more");
+        return error_answer(409, "the job chooses no devices any more");
     }
     for (const std::string_view device : enroll.devices) {
-        ShadowTable::StoredRow place{
-            ShadowTable::key(ShadowTable::Kind::kJobDevice, job->first, device)};
-        if (!table_.has_capacity(place.key.size())) {
-            return refusal(507, "the set has no room for the job's devices");
+        ShadowTable::StoredRow stored_row{
+            ShadowTable::row_key(ShadowTable::Kind::kJobDevice, job->first, device)};
+        if (!table_.has_capacity(stored_row.key.size())) {
+            return error_answer(507, "the set has no room for the job's devices");
         }
-        if (shadow::JobDeviceRow row; !device.empty() && !table_.find(place, row)) {
-            table_.put(place, row);
+        if (shadow::JobDeviceRow row; !device.empty() && !table_.load_row(stored_row, row)) {
+            table_.put_row(stored_row, row);
             ++job->second.counts[State::kQueued];
         }
     }
@@ -166,7 +168,7 @@ shadow::Answer FleetJobs::apply(const shadow::Request& request, const shadow::Ou
     Job* job = find_for_update(request);
     if (job != nullptr &&
         set_device_state(*job, outcome.device, State::kPending, {outcome.state, outcome.result})) {
-        check_progress(*job);
+        stop_job_or_schedule_stage_check(*job);
     }
     return {};
 }
@@ -179,8 +181,9 @@ shadow::Answer FleetJobs::apply(const shadow::Request& request, const shadow::Re
     }
     shadow::JobRow& row = job->second;
     shadow::Rollout& rollout = row.rollout;
-    const bool admits = row.phase == JobPhase::kRunning && !stages::is_last(row) &&
-                        (stages::free_places(row) != 0 || CAUSEWAY_BUG(kStageOverfilled));
+    const bool admits =
+        row.phase == JobPhase::kRunning && !stages::is_last_stage(row) &&
+        (stages::devices_left_to_admit_in_stage(row) != 0 || CAUSEWAY_BUG(kStageOverfilled));
     const auto skip = [&](State outcome) {
         const bool moved = set_device_state(*job, report.device, State::kQueued, {outcome, {}});
         rollout.skipped += moved ? 1 : 0;
@@ -201,30 +204,32 @@ shadow::Answer FleetJobs::apply(const shadow::Request& request, const shadow::Re
         }
     } else if (report.kind == Kind::kRemoved) {
         skip(State::kCancelled);
-        // An app may have cancelled an announcement that was being withdrawn, as below.
+        // An app may have cancelled the device's queued command while the job was withdrawing it.
         set_device_state(*job, report.device, State::kExpired, {State::kCancelled, {}});
     } else if (report.kind == Kind::kAbsent) {
         // A device counts as absent only while its stage has a free place for it.
         if (admits && report.device <= rollout.cursor && skip(State::kExpired)) {
-            // This report may have crossed a new announcement.
-            notifier_.post({shadow::Sender::kSet, report.device, row.id,
-                            shadow::SteerCommand{shadow::SteerCommand::Action::kCancel, {}}});
+            // The job may have announced the command to the device again while this report was on
+            // its way.
+            notifier_.send_request(
+                {shadow::Sender::kSet, report.device, row.id,
+                 shadow::SteerCommand{shadow::SteerCommand::Action::kCancel, {}}});
         }
     } else if (admits &&
                set_device_state(*job, report.device, State::kQueued, {State::kPending, {}})) {
         rollout.admitted_at = context_.now();
         send_command(*job, report.device, false);
     }
-    check_progress(*job);
+    stop_job_or_schedule_stage_check(*job);
     return {};
 }
 
-void FleetJobs::check_progress(Job& job) {
+void FleetJobs::stop_job_or_schedule_stage_check(Job& job) {
     shadow::JobRow& row = job.second;
     if (row.phase != JobPhase::kRunning) {
         return;
     }
-    if (std::string why = stages::too_many_failures(row, row.plan.answers_min);
+    if (std::string why = stages::failure_stop_reason(row, row.plan.answers_min);
         !why.empty() && row.counts[State::kQueued] + row.counts[State::kPending] != 0) {
         enter_phase(job, JobPhase::kStopped, std::move(why));
     } else if (row.due_at == 0 || row.counts[State::kPending] == row.rollout.silent ||
@@ -237,7 +242,7 @@ shadow::Answer FleetJobs::apply(const shadow::Request& request, const shadow::St
     using Action = shadow::SteerJob::Action;
     Job* job = find_for_update(request);
     if (job == nullptr) {
-        return refusal(404, "there is no such job");
+        return error_answer(404, "there is no such job");
     }
     shadow::JobRow& row = job->second;
     const JobPhase phase = row.phase;
@@ -249,8 +254,8 @@ shadow::Answer FleetJobs::apply(const shadow::Request& request, const shadow::St
     } else if (admin.action == Action::kPause && row.is_stopping() && phase == JobPhase::kStopped) {
         enter_phase(*job, phase, row.reason);  // A recovery may have lost the confirmations.
     } else if (admin.action == Action::kResume && phase == JobPhase::kStopped) {
-        row.excused_answers = stages::answers(row);
-        row.excused_failures = stages::failures(row);
+        row.excused_answers = stages::answered_device_count(row);
+        row.excused_failures = stages::failed_device_count(row);
         row.stage_is_excused = true;
         row.rollout.cursor.clear();
         enter_phase(*job, JobPhase::kRunning, {});
@@ -258,25 +263,25 @@ shadow::Answer FleetJobs::apply(const shadow::Request& request, const shadow::St
         enter_phase(*job, JobPhase::kCancelled, phase == JobPhase::kCancelled ? row.reason : "");
     } else if (admin.action == Action::kDelete) {
         if (phase < JobPhase::kCancelled || row.counts[State::kPending] != 0) {
-            return refusal(409, "the job has not ended: cancel it, and wait for its commands");
+            return error_answer(409, "the job has not ended: cancel it, and wait for its commands");
         }
         enter_phase(*job, JobPhase::kDeleted, {});
     } else if (admin.action != Action::kStart && phase != JobPhase::kRunning &&
                phase != JobPhase::kStopped) {
-        return refusal(409, "the job has ended, or has not begun");
+        return error_answer(409, "the job has ended, or has not begun");
     }
     return {200, json_of(*job, true)};
 }
 
 bool FleetJobs::set_device_state(Job& job, std::string_view device, State from,
                                  const shadow::JobDeviceRow& to) {
-    ShadowTable::StoredRow place{
-        ShadowTable::key(ShadowTable::Kind::kJobDevice, job.first, device)};
+    ShadowTable::StoredRow stored_row{
+        ShadowTable::row_key(ShadowTable::Kind::kJobDevice, job.first, device)};
     shadow::JobDeviceRow before;
-    if (!table_.find(place, before) || before.state != from) {
+    if (!table_.load_row(stored_row, before) || before.state != from) {
         return false;
     }
-    table_.put(place, to);
+    table_.put_row(stored_row, to);
     shadow::JobRow& row = job.second;
     --row.counts[from];
     ++row.counts[to.state];
@@ -284,9 +289,9 @@ bool FleetJobs::set_device_state(Job& job, std::string_view device, State from,
     row.rollout.reached -= before.mark == DeviceMark::kReached ? 1 : 0;
     row.rollout.silent += to.mark == DeviceMark::kSilent ? 1 : 0;
     row.rollout.silent -= before.mark == DeviceMark::kSilent ? 1 : 0;
-    // A silent device that was excused may have come back.
-    row.excused_failures = std::min(row.excused_failures, stages::failures(row));
-    row.excused_answers = std::min(row.excused_answers, stages::answers(row));
+    // A silent device whose failure was excused may have answered since, which lowers the counts.
+    row.excused_failures = std::min(row.excused_failures, stages::failed_device_count(row));
+    row.excused_answers = std::min(row.excused_answers, stages::answered_device_count(row));
     return true;
 }
 
@@ -301,7 +306,7 @@ void FleetJobs::enter_phase(Job& job, JobPhase phase, std::string reason) {
     row.rollout.stops += confirms && phase == JobPhase::kStopped ? 1 : 0;
     row.rollout.unconfirmed = 0;
     if (is_new_phase && phase != JobPhase::kRunning && phase != JobPhase::kDeleted) {
-        notifier_.emit(EventKind::kJobStopped, {}, std::string(name_of_job(job.first)), [&] {
+        notifier_.emit_event(EventKind::kJobStopped, {}, std::string(name_of_job(job.first)), [&] {
             return job_json(name_of_job(job.first), row, {.with_silent = confirms});
         });
     }
@@ -310,17 +315,18 @@ void FleetJobs::enter_phase(Job& job, JobPhase phase, std::string reason) {
 std::vector<FleetJobs::Device> FleetJobs::devices_after(const Job& job, std::string_view after,
                                                         std::uint64_t max) const {
     std::vector<Device> devices;
-    table_.scan(ShadowTable::Kind::kJobDevice, job.first, after, [&](auto key, auto bytes) {
-        shadow::JobDeviceRow row;
-        decode(bytes, row);
-        devices.push_back({std::string(key), row.state, row.mark});
-        return devices.size() < max;
-    });
+    table_.scan_subject_rows(ShadowTable::Kind::kJobDevice, job.first, after,
+                             [&](auto key, auto bytes) {
+                                 shadow::JobDeviceRow row;
+                                 decode(bytes, row);
+                                 devices.push_back({std::string(key), row.state, row.mark});
+                                 return devices.size() < max;
+                             });
     return devices;
 }
 
 // Sends the job's new phase to the next slice of its devices.
-void FleetJobs::propagate_phase(Job& job) {
+void FleetJobs::send_job_phase_to_devices(Job& job) {
     using Action = shadow::SteerCommand::Action;
     shadow::JobRow& row = job.second;
     const bool ends = row.phase >= JobPhase::kCancelled;
@@ -333,19 +339,19 @@ void FleetJobs::propagate_phase(Job& job) {
     const std::vector<Device> devices = devices_after(job, row.swept, kJobSlice);
     for (const Device& device : devices) {
         if (ends && device.state == State::kQueued && device.mark == DeviceMark::kAnnounced) {
-            notifier_.post(
+            notifier_.send_request(
                 {shadow::Sender::kSet, device.key, row.id, shadow::SteerCommand{action, {}}});
         }
         if (row.phase == JobPhase::kDeleted) {
-            erase_row(ShadowTable::key(ShadowTable::Kind::kJobDevice, job.first, device.key));
+            erase_row(ShadowTable::row_key(ShadowTable::Kind::kJobDevice, job.first, device.key));
         } else if (device.state == State::kPending) {
-            if (!is_urgent && notifier_.is_channel_busy(device.key)) {
+            if (!is_urgent && notifier_.is_peer_channel_nearly_full(device.key)) {
                 row.due_at = context_.now() + kBusyPauseMs;
                 return;
             }
             row.rollout.unconfirmed += stop != 0 ? 1 : 0;
-            notifier_.post({shadow::Sender::kSet, device.key, row.id,
-                            shadow::SteerCommand{action, name_of_job(job.first), stop}});
+            notifier_.send_request({shadow::Sender::kSet, device.key, row.id,
+                                    shadow::SteerCommand{action, name_of_job(job.first), stop}});
         } else if (ends) {
             set_device_state(job, device.key, State::kQueued, {State::kCancelled, {}});
         }
@@ -356,7 +362,7 @@ void FleetJobs::propagate_phase(Job& job) {
         return;
     }
     if (row.phase == JobPhase::kDeleted) {
-        erase_row(ShadowTable::key(ShadowTable::Kind::kJob, job.first, {}));
+        erase_row(ShadowTable::row_key(ShadowTable::Kind::kJob, job.first, {}));
     } else if (row.phase != JobPhase::kRunning) {
         row.due_at = 0;
     }
@@ -367,23 +373,24 @@ void FleetJobs::send_command(const Job& job, std::string_view device, bool annou
     shadow::DeviceCommand call{
         {plan.order.name, announces ? "" : plan.order.payload, plan.order.expiry_s},
         name_of_job(job.first),
-        context_.below_level_21() ? 0 : stages::silence_s(plan),
+        context_.below_level_21() ? 0 : stages::silence_timeout_s(plan),
         announces};
-    notifier_.post({shadow::Sender::kSet, device, job.second.id, std::move(call), {}, true});
+    notifier_.send_request(
+        {shadow::Sender::kSet, device, job.second.id, std::move(call), {}, true});
 }
 
-bool FleetJobs::send_next_batch(Job& job) {
+bool FleetJobs::send_to_next_devices(Job& job) {
     shadow::JobRow& row = job.second;
     const bool in_passes = !context_.below_level_21();
-    const bool announces = in_passes && !stages::is_last(row);
+    const bool announces = in_passes && !stages::is_last_stage(row);
     std::string& cursor = in_passes ? row.rollout.cursor : row.sent;
     const std::uint64_t now_us = context_.now() * 1000;
     const std::uint64_t each_us = std::max<std::uint64_t>(1'000'000 / row.plan.rate, 1);
     const std::uint64_t paid_us =
         std::max(row.sent_at_us, now_us - std::min(now_us, kBurstUs + each_us));
-    std::uint64_t left =
-        std::min(announces ? kJobSlice : std::min(stages::free_places(row), kJobSlice),
-                 (now_us - std::min(now_us, paid_us)) / each_us);
+    std::uint64_t left = std::min(
+        announces ? kJobSlice : std::min(stages::devices_left_to_admit_in_stage(row), kJobSlice),
+        (now_us - std::min(now_us, paid_us)) / each_us);
     const std::vector<Device> devices = devices_after(job, cursor, kJobSlice);
     if (devices.empty() && in_passes) {
         return false;
@@ -398,7 +405,7 @@ bool FleetJobs::send_next_batch(Job& job) {
         if (left-- == 0) {
             break;
         }
-        const bool crowded = notifier_.is_channel_busy(device.key);
+        const bool crowded = notifier_.is_peer_channel_nearly_full(device.key);
         if (crowded && (announces || !CAUSEWAY_BUG(kCursorBeforeCommands))) {
             return true;
         }
@@ -416,7 +423,7 @@ bool FleetJobs::send_next_batch(Job& job) {
 }
 
 void FleetJobs::end_stage(Job& job) {
-    using Kind = stages::Verdict::Kind;
+    using Kind = stages::NextStep::Kind;
     shadow::JobRow& row = job.second;
     shadow::Rollout& rollout = row.rollout;
     if (rollout.again_at != 0 && rollout.again_at <= context_.now()) {
@@ -425,28 +432,28 @@ void FleetJobs::end_stage(Job& job) {
         row.reason.clear();
         return;
     }
-    stages::Verdict verdict = stages::decide_next_step(row, context_.now());
+    stages::NextStep verdict = stages::decide_next_step(row, context_.now());
     if (verdict.kind == Kind::kWait) {
-        row.due_at = earlier(verdict.until, rollout.again_at);
+        row.due_at = earlier(verdict.wait_until, rollout.again_at);
     } else if (verdict.kind == Kind::kNextStage) {
-        row.stage = verdict.stage;
+        row.stage = verdict.next_stage;
         row.stage_is_excused = false;
         rollout.cursor.clear();
     } else {
         enter_phase(job, verdict.kind == Kind::kStop ? JobPhase::kStopped : JobPhase::kFinished,
-                    std::move(verdict.why));
+                    std::move(verdict.stop_reason));
     }
 }
 
 SetMs FleetJobs::next_timer() const {
     SetMs first = 0;
-    for (const std::string& subject : timed_) {
+    for (const std::string& subject : job_subjects_with_timer_) {
         first = context_.is_ghost(subject) ? first : earlier(first, jobs_.at(subject).due_at);
     }
     return first;
 }
 
-void FleetJobs::step() {
+void FleetJobs::advance_due_job() {
     const SetMs first = next_timer();
     if (first == 0 || first > context_.now()) {
         return;
@@ -455,18 +462,18 @@ void FleetJobs::step() {
         return one.second.due_at == first && !context_.is_ghost(one.first);
     });
     shadow::JobRow& row = job.second;
-    changed_.insert(job.first);
+    changed_job_subjects_.insert(job.first);
     row.due_at = context_.now();
     if (row.sweeps) {
-        propagate_phase(job);
+        send_job_phase_to_devices(job);
     } else if (row.phase == JobPhase::kChoosing) {
         enter_phase(job, JobPhase::kCancelled, "its devices were not all chosen within an hour");
-    } else if (stages::free_places(row) == 0 || !send_next_batch(job)) {
+    } else if (stages::devices_left_to_admit_in_stage(row) == 0 || !send_to_next_devices(job)) {
         end_stage(job);
     }
 }
 
-void FleetJobs::survey(std::map<std::string, std::string>& stopped) const {
+void FleetJobs::collect_stopped_jobs(std::map<std::string, std::string>& stopped) const {
     for (const auto& [subject, job] : jobs_) {
         if (job.phase == JobPhase::kStopped && job.reason != kPaused &&
             !context_.is_ghost(subject)) {
@@ -475,14 +482,14 @@ void FleetJobs::survey(std::map<std::string, std::string>& stopped) const {
     }
 }
 
-shadow::Answer FleetJobs::show(const shadow::Query& query) const {
+shadow::Answer FleetJobs::show_job(const shadow::Query& query) const {
     const auto found = jobs_.find(query.subject);
     return found == jobs_.end() || found->second.phase == JobPhase::kDeleted
-               ? refusal(404, "there is no such job")
+               ? error_answer(404, "there is no such job")
                : shadow::Answer{200, json_of(*found, true)};
 }
 
-shadow::Answer FleetJobs::list() const {
+shadow::Answer FleetJobs::list_jobs() const {
     std::string json = "[";
     const char* comma = "";
     for (const Job& job : jobs_) {
@@ -494,10 +501,10 @@ shadow::Answer FleetJobs::list() const {
 }
 
 shadow::Answer FleetJobs::list_devices(const shadow::Query& query) const {
-    if (shadow::Answer job = show(query); job.status != 200) {
+    if (shadow::Answer job = show_job(query); job.status != 200) {
         return job;
     }
-    return table_.page(
+    return table_.json_page(
         ShadowTable::Kind::kJobDevice, query, "devices", [&](auto device, std::string_view bytes) {
             shadow::JobDeviceRow row;
             const bool ok = decode(bytes, row);

@@ -1,4 +1,4 @@
-// The fleet jobs whose names belong to this set (INV-job-counts). A job has a row for each of its
+// Runs the fleet jobs whose names are in this set (INV-job-counts). A job has a row for each of its
 // devices, sends its command to their sets at its rate, and is told each outcome. So stages and the
 // share of failures are decided in one place, by apply. From level 21 on, a stage before the last
 // only announces the command, and admits the devices that are reported present. Memory holds the
@@ -32,21 +32,21 @@ public:
     shadow::Answer apply(const shadow::Request& request, const shadow::Report& report);
 
     // Advances the job that is due first by up to 256 devices.
-    void step();
+    void advance_due_job();
     // Writes the jobs that have changed.
     void end_entry();
     [[nodiscard]] SetMs next_timer() const;
     // Erases the row of a job, or of one of its devices.
     void erase_row(std::string_view key);
 
-    void survey(std::map<std::string, std::string>& stopped) const;
-    [[nodiscard]] shadow::Answer show(const shadow::Query& query) const;
-    [[nodiscard]] shadow::Answer list() const;
+    void collect_stopped_jobs(std::map<std::string, std::string>& stopped) const;
+    [[nodiscard]] shadow::Answer show_job(const shadow::Query& query) const;
+    [[nodiscard]] shadow::Answer list_jobs() const;
     [[nodiscard]] shadow::Answer list_devices(const shadow::Query& query) const;
 
 private:
-    using All = std::map<std::string, shadow::JobRow, std::less<>>;  // by subject
-    using Job = All::value_type;
+    using JobsBySubject = std::map<std::string, shadow::JobRow, std::less<>>;
+    using Job = JobsBySubject::value_type;
     struct Device {
         std::string key;
         shadow::State state{};
@@ -55,10 +55,10 @@ private:
 
     // Returns null if there is no such job, or the request is for another job of the same name.
     Job* find_for_update(const shadow::Request& request);
-    [[nodiscard]] shadow::Answer refusal(std::uint16_t status, std::string_view why) const;
+    [[nodiscard]] shadow::Answer error_answer(std::uint16_t status, std::string_view why) const;
     [[nodiscard]] std::string json_of(const Job& job, bool with_payload) const;
     // Deletes the oldest ended job if too many have ended. Returns false if too many are open.
-    bool evict_for_new_job();
+    bool make_capacity_for_new_job();
     [[nodiscard]] std::vector<Device> devices_after(const Job& job, std::string_view after,
                                                     std::uint64_t max) const;
     // Changes the device's state and the job's counts. Returns false if the state is not `from`.
@@ -66,19 +66,19 @@ private:
                           const shadow::JobDeviceRow& to);
     void enter_phase(Job& job, shadow::JobRow::Phase phase, std::string reason);
     // Stops the job if too many devices have failed, or else schedules a check of its stage.
-    void check_progress(Job& job);
-    void propagate_phase(Job& job);
+    void stop_job_or_schedule_stage_check(Job& job);
+    void send_job_phase_to_devices(Job& job);
     void send_command(const Job& job, std::string_view device, bool announces);
     // Sends the command to the next devices. Returns false if the pass has reached its end.
-    bool send_next_batch(Job& job);
+    bool send_to_next_devices(Job& job);
     void end_stage(Job& job);
 
     Context& context_;
     ShadowTable& table_;
     ShadowNotifier& notifier_;
-    All jobs_;
-    std::set<std::string, std::less<>> changed_;
-    std::set<std::string, std::less<>> timed_;  // the jobs that have a timer or have changed
+    JobsBySubject jobs_;
+    std::set<std::string, std::less<>> changed_job_subjects_;
+    std::set<std::string, std::less<>> job_subjects_with_timer_;  // Changed jobs are here too.
 };
 
 }  // namespace causeway::state

@@ -6,13 +6,13 @@
 
 namespace causeway::state {
 
-void ShadowNotifier::publish(const std::string& topic, Text text, std::uint8_t qos) {
-    if (mark_.empty() && !fanout_.is_wanted(topic)) {
+void ShadowNotifier::publish(const std::string& topic, PayloadMaker text, std::uint8_t qos) {
+    if (trace_mark_.empty() && !fanout_.has_subscribers(topic)) {
         return;
     }
-    std::string body = mark_;
+    std::string body = trace_mark_;
     append_body({}, text(), body);
-    steps::note(context_, body, steps::Kind::kRepublished, {{}, topic});
+    steps::trace_step(context_, body, steps::Kind::kRepublished, {{}, topic});
     publish({.topic = topic, .body = body, .client_id = {}, .qos = qos});
 }
 
@@ -20,12 +20,12 @@ void ShadowNotifier::publish(const Outgoing& message) {
     Outgoing own = message;
     own.from_event = context_.from_event;
     if (fanout_.deliver(own) != 0) {
-        count_output(own.body.size());
+        count_output_bytes(own.body.size());
     }
 }
 
-void ShadowNotifier::emit(EventKind kind, std::string_view device, const std::string& topic,
-                          Text text) {
+void ShadowNotifier::emit_event(EventKind kind, std::string_view device, const std::string& topic,
+                                PayloadMaker text) {
     if (!context_.wants(kind)) {
         return;
     }
@@ -39,15 +39,15 @@ void ShadowNotifier::emit(EventKind kind, std::string_view device, const std::st
     queues_.emit(event);
 }
 
-void ShadowNotifier::post(const shadow::Request& request) {
+void ShadowNotifier::send_request(const shadow::Request& request) {
     std::string bytes;
     encode(request, bytes);
-    post(request.subject, bytes);
+    send_request(request.subject, bytes);
 }
 
-void ShadowNotifier::post(std::string_view subject, std::string_view request) {
+void ShadowNotifier::send_request(std::string_view subject, std::string_view request) {
     if (context_.layout.owns(subject)) {
-        own_.emplace_back(request);
+        requests_for_this_set_.emplace_back(request);
         return;
     }
     PeerItem item;
@@ -57,16 +57,16 @@ void ShadowNotifier::post(std::string_view subject, std::string_view request) {
     peers_.append(context_.layout.owner(subject), item);
 }
 
-std::optional<std::string> ShadowNotifier::next_posted() {
-    if (own_.empty()) {
+std::optional<std::string> ShadowNotifier::take_request_for_this_set() {
+    if (requests_for_this_set_.empty()) {
         return std::nullopt;
     }
-    std::string request = std::move(own_.front());
-    own_.pop_front();
+    std::string request = std::move(requests_for_this_set_.front());
+    requests_for_this_set_.pop_front();
     return request;
 }
 
-bool ShadowNotifier::is_channel_busy(std::string_view subject) const {
+bool ShadowNotifier::is_peer_channel_nearly_full(std::string_view subject) const {
     return !context_.layout.owns(subject) && peers_.busy(context_.layout.owner(subject));
 }
 

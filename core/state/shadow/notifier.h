@@ -19,41 +19,45 @@ namespace causeway::state {
 class ShadowNotifier {
 public:
     // Makes a notification's payload. It is called only if there is a receiver.
-    using Text = absl::FunctionRef<std::string()>;
+    using PayloadMaker = absl::FunctionRef<std::string()>;
 
     ShadowNotifier(Context& context, Fanout& fanout, Queues& queues, Peers& peers)
         : context_(context), fanout_(fanout), queues_(queues), peers_(peers) {}
 
     // Makes later notifications belong to the trace of this body, if it has one.
-    void set_trace(std::string_view body) {
-        mark_ = body.substr(0, body.size() - unmarked(body).size());
+    void set_trace_of_body(std::string_view body) {
+        trace_mark_ = body.substr(0, body.size() - unmarked(body).size());
     }
     // The topic must belong to this set.
-    void publish(const std::string& topic, Text text, std::uint8_t qos = 1);
+    void publish(const std::string& topic, PayloadMaker text, std::uint8_t qos = 1);
     void publish(const Outgoing& message);
-    void emit(EventKind kind, std::string_view device, const std::string& topic, Text text);
+    void emit_event(EventKind kind, std::string_view device, const std::string& topic,
+                    PayloadMaker text);
 
-    // Sends the request to its subject's set, once and in order. This set's go to next_posted().
-    void post(const shadow::Request& request);
-    // Posts a request that is already encoded.
-    void post(std::string_view subject, std::string_view request);
-    [[nodiscard]] std::optional<std::string> next_posted();
+    // Sends the request to its subject's set, once and in order. If that is this set, the request
+    // waits for take_request_for_this_set().
+    void send_request(const shadow::Request& request);
+    // Sends a request that is already encoded.
+    void send_request(std::string_view subject, std::string_view request);
+    [[nodiscard]] std::optional<std::string> take_request_for_this_set();
     // Returns whether the peer channel to the subject's set is so full that jobs should wait.
-    [[nodiscard]] bool is_channel_busy(std::string_view subject) const;
+    [[nodiscard]] bool is_peer_channel_nearly_full(std::string_view subject) const;
 
     // Counts the entry's output, since small requests can have large answers that wait in memory.
-    void count_output(std::size_t bytes) { output_bytes_ += bytes; }
-    [[nodiscard]] bool exceeds_output(std::uint64_t bytes) const { return output_bytes_ > bytes; }
-    void end_entry() { output_bytes_ = 0; }
+    void count_output_bytes(std::size_t bytes) { entry_output_bytes_ += bytes; }
+    [[nodiscard]] bool entry_output_exceeds(std::uint64_t bytes) const {
+        return entry_output_bytes_ > bytes;
+    }
+    void end_entry() { entry_output_bytes_ = 0; }
 
 private:
     Context& context_;
     Fanout& fanout_;
     Queues& queues_;
     Peers& peers_;
-    std::string mark_;
-    std::deque<std::string> own_;  // requests to this set: a slice of a job, and what it causes
-    std::uint64_t output_bytes_ = 0;
+    std::string trace_mark_;
+    std::deque<std::string> requests_for_this_set_;  // It holds at most one slice of a job's work.
+    std::uint64_t entry_output_bytes_ = 0;
 };
 
 }  // namespace causeway::state

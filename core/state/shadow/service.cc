@@ -45,11 +45,11 @@ bool has_valid_names(const shadow::Request& request) {
 
 bool ShadowService::load() {
     const bool ok = table_.load() && jobs_.load();
-    calls_.end_entry();
+    commands_.end_entry();
     return ok;
 }
 
-shadow::Answer ShadowService::answer(const shadow::Request& request) {
+shadow::Answer ShadowService::apply_request(const shadow::Request& request) {
     const shadow::Stamp stamp{context_.date() / 1000, request.token};
     if (!has_valid_names(request)) {
         return shadow::rejection(400, "this is not the name of a device, a shadow or a job", stamp);
@@ -57,8 +57,8 @@ shadow::Answer ShadowService::answer(const shadow::Request& request) {
     const auto apply = [&](const auto& action) {
         if constexpr (requires { shadows_.apply(request, action); }) {
             return shadows_.apply(request, action);
-        } else if constexpr (requires { calls_.apply(request, action); }) {
-            return calls_.apply(request, action);
+        } else if constexpr (requires { commands_.apply(request, action); }) {
+            return commands_.apply(request, action);
         } else if constexpr (requires { jobs_.apply(request, action); }) {
             return jobs_.apply(request, action);
         } else {
@@ -66,31 +66,33 @@ shadow::Answer ShadowService::answer(const shadow::Request& request) {
         }
     };
     const bool is_busy = has_action<shadow::GetShadow, shadow::ListWaiting>(request)
-                             ? notifier_.exceeds_output(kOutputBytesForReadsMax)
-                             : shadow::waits(request.sender) && !has_capacity();
+                             ? notifier_.entry_output_exceeds(kOutputBytesForReadsMax)
+                             : shadow::waits(request.sender) && !has_output_capacity();
     shadow::Answer given = is_busy
                                ? shadow::rejection(429, "too many ask at once: try again", stamp)
                                : std::visit(apply, request.action);
     const bool is_rejected = given.status >= 400 && request.sender != shadow::Sender::kSet;
     table_.mutable_totals().rejected += is_rejected ? 1 : 0;
     if (shadow::waits(request.sender)) {
-        notifier_.count_output(given.json.size());
+        notifier_.count_output_bytes(given.json.size());
     } else if (is_rejected) {
         notifier_.publish(topic_of_rejection(request), [&given] { return given.json; });
     }
     return given;
 }
 
-bool ShadowService::has_capacity() const { return !notifier_.exceeds_output(kOutputBytesMax); }
+bool ShadowService::has_output_capacity() const {
+    return !notifier_.entry_output_exceeds(kOutputBytesMax);
+}
 
-void ShadowService::apply_posted() {
-    while (const auto bytes = notifier_.next_posted()) {
+void ShadowService::apply_requests_for_this_set() {
+    while (const auto bytes = notifier_.take_request_for_this_set()) {
         if (shadow::Request request; decode(*bytes, request)) {
-            notifier_.set_trace(*bytes);
-            answer(request);
+            notifier_.set_trace_of_body(*bytes);
+            apply_request(request);
         }
     }
-    notifier_.set_trace({});
+    notifier_.set_trace_of_body({});
 }
 
 ResultCode ShadowService::apply(ByteReader& in, std::string& detail) {
@@ -98,25 +100,25 @@ ResultCode ShadowService::apply(ByteReader& in, std::string& detail) {
     if (!decode(in, request)) {
         return ResultCode::kInvalid;
     }
-    encode(context_.layout.owns(request.subject) ? answer(request)
+    encode(context_.layout.owns(request.subject) ? apply_request(request)
                                                  : shadow::Answer{shadow::Answer::kMoved, {}},
            detail);
-    apply_posted();
+    apply_requests_for_this_set();
     return ResultCode::kOk;
 }
 
 void ShadowService::route_request(std::string_view subject, std::string_view request) {
     shadow::Request read;
     if (!context_.layout.owns(subject)) {
-        notifier_.post(subject, request);
+        notifier_.send_request(subject, request);
     } else if (decode(request, read) && read.subject == subject) {
-        notifier_.set_trace(request);
-        const shadow::Answer given = answer(read);
+        notifier_.set_trace_of_body(request);
+        const shadow::Answer given = apply_request(read);
         if (read.sender == shadow::Sender::kWaitingDevice) {
-            answer_.clear();
-            encode(given, answer_);
+            device_answer_.clear();
+            encode(given, device_answer_);
         }
-        apply_posted();
+        apply_requests_for_this_set();
     }
 }
 
@@ -125,36 +127,38 @@ void ShadowService::receive_from_peer(std::string_view request, bool from_event)
     if (shadow::Request read;
         decode(request, read) && (!context_.half.for_both || context_.layout.owns(read.subject))) {
         context_.from_event = from_event;
-        notifier_.post(read.subject, request);
-        apply_posted();
+        notifier_.send_request(read.subject, request);
+        apply_requests_for_this_set();
         context_.from_event = false;
     }
 }
 
-void ShadowService::forget_device(std::string_view device) {
+void ShadowService::erase_device_rows(std::string_view device) {
     if (totals().rows != 0 && shadow::is_addressable(device)) {
-        shadows_.forget_device(device);
-        calls_.forget_device(device);
-        apply_posted();
+        shadows_.erase_device_rows(device);
+        commands_.erase_device_rows(device);
+        apply_requests_for_this_set();
     }
 }
 
-void ShadowService::step(bool quiet) {
-    calls_.step();
-    if (!quiet) {
-        jobs_.step();
+void ShadowService::run_due_work(bool skips_jobs) {
+    commands_.run_due_timers();
+    if (!skips_jobs) {
+        jobs_.advance_due_job();
     }
-    apply_posted();
+    apply_requests_for_this_set();
 }
 
 void ShadowService::end_entry() {
-    calls_.end_entry();
+    commands_.end_entry();
     jobs_.end_entry();
     notifier_.end_entry();
-    answer_.clear();
+    device_answer_.clear();
 }
 
-SetMs ShadowService::next_timer() const { return earlier(calls_.next_timer(), jobs_.next_timer()); }
+SetMs ShadowService::next_timer() const {
+    return earlier(commands_.next_timer(), jobs_.next_timer());
+}
 
 void ShadowService::apply_split() {
     if (context_.half.child && totals().rows != 0) {
@@ -166,35 +170,37 @@ void ShadowService::apply_split() {
 }
 
 bool ShadowService::erase_orphaned_rows(std::string& cursor) {
-    return erase_orphans_of(context_, Table::kShadow, ShadowTable::kSubjectAt, cursor,
-                            [this](std::string_view key) {
-                                const auto kind = static_cast<ShadowTable::Kind>(key[1]);
-                                kind == ShadowTable::Kind::kShadow    ? shadows_.erase_row(key)
-                                : kind == ShadowTable::Kind::kCommand ? calls_.erase_row(key)
-                                                                      : jobs_.erase_row(key);
-                            });
+    return erase_rows_moved_by_split(context_, Table::kShadow, ShadowTable::kSubjectOffsetInKey,
+                                     cursor, [this](std::string_view key) {
+                                         const auto kind = static_cast<ShadowTable::Kind>(key[1]);
+                                         kind == ShadowTable::Kind::kShadow
+                                             ? shadows_.erase_row(key)
+                                         : kind == ShadowTable::Kind::kCommand
+                                             ? commands_.erase_row(key)
+                                             : jobs_.erase_row(key);
+                                     });
 }
 
-shadow::Answer ShadowService::read(const shadow::Query& query) const {
+shadow::Answer ShadowService::answer_query(const shadow::Query& query) const {
     using Kind = shadow::Query::Kind;
     if (!query.subject.empty() && !context_.layout.owns(query.subject)) {
         return {shadow::Answer::kMoved, {}};
     }
     switch (query.kind) {
         case Kind::kShadows:
-            return shadows_.list(query.subject);
+            return shadows_.list_shadows(query.subject);
         case Kind::kCommand:
-            return calls_.show(query);
+            return commands_.show_command(query);
         case Kind::kCommands:
-            return calls_.list(query);
+            return commands_.list_commands(query);
         case Kind::kJob:
-            return jobs_.show(query);
+            return jobs_.show_job(query);
         case Kind::kJobDevices:
             return jobs_.list_devices(query);
         case Kind::kJobs:
             break;
     }
-    return jobs_.list();
+    return jobs_.list_jobs();
 }
 
 }  // namespace causeway::state

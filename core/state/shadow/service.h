@@ -1,4 +1,4 @@
-// The only interface to a set's shadows, commands and jobs (docs/decisions/0055-shadows.md).
+// This is the interface to a set's shadows, commands and jobs (docs/decisions/0055-shadows.md).
 // Requests exist only once the cluster is at level 12, and every set applies them, whatever its own
 // level. A set that has had none behaves as at the levels below. Apply thread only.
 #pragma once
@@ -28,7 +28,7 @@ public:
           table_(context),
           notifier_(context, uses.sessions.fanout, uses.queues, uses.peers),
           shadows_(context, table_, notifier_),
-          calls_(context, {table_, notifier_, uses.retained, uses.sessions, uses.items}),
+          commands_(context, {table_, notifier_, uses.retained, uses.sessions, uses.items}),
           jobs_(context, table_, notifier_) {}
     // Returns false if a row is damaged.
     bool load();
@@ -37,21 +37,21 @@ public:
     // Applies an app's command. `detail` gets the encoded shadow::Answer.
     ResultCode apply(ByteReader& in, std::string& detail);
     // Returns false if this entry's answers are so large that further requests must be refused.
-    [[nodiscard]] bool has_capacity() const;
+    [[nodiscard]] bool has_output_capacity() const;
     // Applies an output of a publish, or sends it to the set of its subject.
     void route_request(std::string_view subject, std::string_view request);
     void receive_from_peer(std::string_view request, bool from_event);
     // Moves the encoded answer into the empty `detail`, if a device waits for one.
-    void take_answer(std::string& detail) {
-        if (!answer_.empty()) {
-            detail.swap(answer_);
+    void take_device_answer(std::string& detail) {
+        if (!device_answer_.empty()) {
+            detail.swap(device_answer_);
         }
     }
     // Call when the device's record was deleted.
-    void forget_device(std::string_view device);
+    void erase_device_rows(std::string_view device);
 
-    // Runs the due timers of commands and, unless `quiet`, those of jobs.
-    void step(bool quiet);
+    // Runs the due timers of device commands and, unless `skips_jobs`, those of fleet jobs.
+    void run_due_work(bool skips_jobs);
     void end_entry();
     [[nodiscard]] SetMs next_timer() const;
 
@@ -60,27 +60,29 @@ public:
     // Erases some rows that a split gave to the other half. Returns true if none is left.
     bool erase_orphaned_rows(std::string& cursor);
 
-    [[nodiscard]] shadow::Answer read(const shadow::Query& query) const;
+    [[nodiscard]] shadow::Answer answer_query(const shadow::Query& query) const;
     // `devices` are the records that the search asks for.
     [[nodiscard]] shadow::SearchSlice search(const shadow::Search& asked,
                                              RecordsFound devices) const {
         return shadows_.search(asked, std::move(devices));
     }
     // Adds the jobs that have stopped by themselves, with their reasons.
-    void survey(std::map<std::string, std::string>& stopped) const { jobs_.survey(stopped); }
+    void collect_stopped_jobs(std::map<std::string, std::string>& stopped) const {
+        jobs_.collect_stopped_jobs(stopped);
+    }
     [[nodiscard]] const shadow::Totals& totals() const { return table_.totals(); }
 
 private:
-    shadow::Answer answer(const shadow::Request& request);
-    void apply_posted();
+    shadow::Answer apply_request(const shadow::Request& request);
+    void apply_requests_for_this_set();
 
     Context& context_;
     ShadowTable table_;
     ShadowNotifier notifier_;
     Shadows shadows_;
-    DeviceCalls calls_;
+    DeviceCommands commands_;
     FleetJobs jobs_;
-    std::string answer_;
+    std::string device_answer_;
 };
 
 }  // namespace causeway::state

@@ -16,29 +16,29 @@ std::uint64_t admitted(const shadow::JobRow& job) {
 
 }  // namespace
 
-std::uint64_t failures(const shadow::JobRow& job) {
+std::uint64_t failed_device_count(const shadow::JobRow& job) {
     return job.counts[State::kFailed] + job.counts[State::kTimedOut] + job.rollout.silent;
 }
 
-std::uint64_t answers(const shadow::JobRow& job) {
-    return job.counts[State::kSucceeded] + failures(job);
+std::uint64_t answered_device_count(const shadow::JobRow& job) {
+    return job.counts[State::kSucceeded] + failed_device_count(job);
 }
 
-std::uint64_t free_places(const shadow::JobRow& job) {
+std::uint64_t devices_left_to_admit_in_stage(const shadow::JobRow& job) {
     const std::uint64_t share = (job.counts.sum() * job.plan.stages.at(job.stage) + 99) / 100;
     return std::min(share - std::min(share, admitted(job)), job.counts[State::kQueued]);
 }
 
-bool is_last(const shadow::JobRow& job) { return job.stage + 1U == job.plan.stages.size(); }
+bool is_last_stage(const shadow::JobRow& job) { return job.stage + 1U == job.plan.stages.size(); }
 
-std::uint32_t silence_s(const shadow::Plan& plan) {
+std::uint32_t silence_timeout_s(const shadow::Plan& plan) {
     constexpr std::uint32_t kWithoutStageWaitS = 300;
     return plan.stage_wait_s == 0 ? kWithoutStageWaitS : plan.stage_wait_s;
 }
 
-std::string too_many_failures(const shadow::JobRow& job, std::uint64_t answers_min) {
-    const std::uint64_t all = answers(job) - job.excused_answers;
-    const std::uint64_t failed = failures(job) - job.excused_failures;
+std::string failure_stop_reason(const shadow::JobRow& job, std::uint64_t answers_min) {
+    const std::uint64_t all = answered_device_count(job) - job.excused_answers;
+    const std::uint64_t failed = failed_device_count(job) - job.excused_failures;
     return all < answers_min || failed * 100 <= all * job.plan.failures_percent_max
                ? std::string()
                : concat(failed, " of ", all, " devices have failed",
@@ -47,8 +47,8 @@ std::string too_many_failures(const shadow::JobRow& job, std::uint64_t answers_m
 }
 
 std::string wait_reason(const shadow::JobRow& job) {
-    if (free_places(job) != 0) {
-        return concat("its stage has room for ", free_places(job),
+    if (devices_left_to_admit_in_stage(job) != 0) {
+        return concat("its stage has room for ", devices_left_to_admit_in_stage(job),
                       " more, and waits for devices to appear");
     }
     return job.rollout.silent != 0 && job.counts[State::kPending] == job.rollout.silent
@@ -56,25 +56,25 @@ std::string wait_reason(const shadow::JobRow& job) {
                : "";
 }
 
-// A device that has the request is waited for until it has an outcome or is silent. One that was
-// admitted and has not got it holds up nobody, as long as those are the fewer.
-Verdict decide_next_step(const shadow::JobRow& job, SetMs now) {
-    using Kind = Verdict::Kind;
+// A stage waits for each device that has the request, until it has an outcome or is silent.
+// Admitted devices that have not got the request delay nothing, as long as they are the minority.
+NextStep decide_next_step(const shadow::JobRow& job, SetMs now) {
+    using Kind = NextStep::Kind;
     const shadow::Rollout& rollout = job.rollout;
-    if (rollout.reached != 0 || free_places(job) != 0) {
+    if (rollout.reached != 0 || devices_left_to_admit_in_stage(job) != 0) {
         return {Kind::kWait};
     }
     const bool all_admitted = job.counts[State::kQueued] == 0;
     const SetMs waited_at =
         std::max(job.sent_at_us / 1000, rollout.admitted_at) + SetMs{job.plan.stage_wait_s} * 1000;
     if (job.counts[State::kPending] != rollout.silent &&
-        (all_admitted || waited_at > now || 2 * answers(job) < admitted(job))) {
+        (all_admitted || waited_at > now || 2 * answered_device_count(job) < admitted(job))) {
         return {Kind::kWait, !all_admitted && waited_at > now ? waited_at : 0};
     }
     if (all_admitted && job.counts[State::kPending] == 0) {
         return {Kind::kFinish};
     }
-    if (std::string why = too_many_failures(job, 1); !why.empty()) {
+    if (std::string why = failure_stop_reason(job, 1); !why.empty()) {
         return {Kind::kStop, 0, std::move(why)};
     }
     if (all_admitted) {

@@ -9,28 +9,28 @@
 namespace causeway::state::stages {
 
 // A silent device counts as a failure, and so as an answer.
-[[nodiscard]] std::uint64_t failures(const shadow::JobRow& job);
-[[nodiscard]] std::uint64_t answers(const shadow::JobRow& job);
+[[nodiscard]] std::uint64_t failed_device_count(const shadow::JobRow& job);
+[[nodiscard]] std::uint64_t answered_device_count(const shadow::JobRow& job);
 // Returns how many more devices the current stage admits.
-[[nodiscard]] std::uint64_t free_places(const shadow::JobRow& job);
-[[nodiscard]] bool is_last(const shadow::JobRow& job);
+[[nodiscard]] std::uint64_t devices_left_to_admit_in_stage(const shadow::JobRow& job);
+[[nodiscard]] bool is_last_stage(const shadow::JobRow& job);
 // Returns how long a device that has the request may stay silent.
-[[nodiscard]] std::uint32_t silence_s(const shadow::Plan& plan);
+[[nodiscard]] std::uint32_t silence_timeout_s(const shadow::Plan& plan);
 
 // Returns why the job must stop; empty if it may go on.
-[[nodiscard]] std::string too_many_failures(const shadow::JobRow& job, std::uint64_t answers_min);
+[[nodiscard]] std::string failure_stop_reason(const shadow::JobRow& job, std::uint64_t answers_min);
 
 // Returns why a running job without a timer waits, if that may take long. Otherwise empty.
 [[nodiscard]] std::string wait_reason(const shadow::JobRow& job);
 
-struct Verdict {
+struct NextStep {
     enum class Kind : std::uint8_t { kWait, kFinish, kStop, kNextStage };
     Kind kind{};
-    SetMs until = 0;    // when kWait ends; 0: at the next notification
-    std::string why{};  // the reason for kStop
-    std::uint8_t stage = 0;
+    SetMs wait_until = 0;  // kWait ends then; 0: at the next notification.
+    std::string stop_reason{};
+    std::uint8_t next_stage = 0;
 };
 // Decides what a running job does next when it has nothing to send.
-[[nodiscard]] Verdict decide_next_step(const shadow::JobRow& job, SetMs now);
+[[nodiscard]] NextStep decide_next_step(const shadow::JobRow& job, SetMs now);
 
 }  // namespace causeway::state::stages

@@ -1,5 +1,5 @@
-// The rows of shadows, commands and jobs in a set's table, and their totals, which are all that
-// memory holds of shadows and commands. Apply thread only.
+// Reads and writes the rows of shadows, commands and jobs, and keeps their totals, which are all
+// that memory holds of shadows and commands. Apply thread only.
 #pragma once
 
 #include <cstddef>
@@ -16,7 +16,7 @@ class ShadowTable {
 public:
     // The second byte of a key. The subject, a slash and a name follow it.
     enum class Kind : char { kShadow = 's', kCommand = 'c', kJob = 'j', kJobDevice = 'd' };
-    static constexpr std::size_t kSubjectAt = 2;
+    static constexpr std::size_t kSubjectOffsetInKey = 2;
 
     // A row's key and stored bytes. Views of the decoded row point into `bytes`.
     struct StoredRow {
@@ -29,52 +29,52 @@ public:
     bool load();
     void flush();
 
-    [[nodiscard]] static std::string key(Kind kind, std::string_view subject,
-                                         std::string_view name);
-    [[nodiscard]] static std::string_view subject_in(std::string_view key);
-    [[nodiscard]] static std::string_view name_in(std::string_view key);
+    [[nodiscard]] static std::string row_key(Kind kind, std::string_view subject,
+                                             std::string_view name);
+    [[nodiscard]] static std::string_view subject_of_key(std::string_view key);
+    [[nodiscard]] static std::string_view name_of_key(std::string_view key);
 
     // Returns false if there is no such row.
-    bool find(StoredRow& place, auto& row) const {
-        if (!context_.kv.get(place.key, place.bytes)) {
-            place.bytes.clear();
+    bool load_row(StoredRow& stored_row, auto& row) const {
+        if (!context_.kv.get(stored_row.key, stored_row.bytes)) {
+            stored_row.bytes.clear();
         }
-        return !place.bytes.empty() && decode(place.bytes, row);
+        return !stored_row.bytes.empty() && decode(stored_row.bytes, row);
     }
-    // Precondition of put() and erase(): find() has filled `place`, which was not written since.
-    void put(const StoredRow& place, const auto& row) {
-        scratch_.clear();
-        encode(row, scratch_);
-        put_scratch(place);
+    // Precondition of these two: load_row() has filled `stored_row`, which was not written since.
+    void put_row(const StoredRow& stored_row, const auto& row) {
+        encoded_row_.clear();
+        encode(row, encoded_row_);
+        put_encoded_row(stored_row);
     }
-    void erase(const StoredRow& place);
-    // Visits the subject's rows and their names, after the name `after`. Empty: from the first.
-    void scan(Kind kind, std::string_view subject, std::string_view after,
-              Kv::Visitor visitor) const;
-    // Returns {"LIST": […], "next": "…"} for the query. `item` gives a row's JSON, or nothing.
-    using Item = absl::FunctionRef<std::string(std::string_view name, std::string_view row)>;
-    [[nodiscard]] shadow::Answer page(Kind kind, const shadow::Query& query, std::string_view list,
-                                      Item item) const;
+    void erase_row(const StoredRow& stored_row);
+    // Visits the subject's rows whose names come after `after`, or all of them if that is empty.
+    void scan_subject_rows(Kind kind, std::string_view subject, std::string_view after,
+                           Kv::Visitor visitor) const;
+    // Returns {"LIST": […], "next": "…"} for the query. A row whose JSON is empty is left out.
+    using RowToJson = absl::FunctionRef<std::string(std::string_view name, std::string_view row)>;
+    [[nodiscard]] shadow::Answer json_page(Kind kind, const shadow::Query& query,
+                                           std::string_view list, RowToJson row_to_json) const;
 
     // Returns whether the rows may grow by `more_bytes`. The limit is that for the set's records. A
     // device's rows count for its product, and those of jobs have no tenant.
     [[nodiscard]] bool has_capacity(std::uint64_t more_bytes, std::string_view device = {}) const;
-    [[nodiscard]] bool has_device(std::string_view key) const;
+    [[nodiscard]] bool has_device_record(std::string_view key) const;
     [[nodiscard]] const shadow::Totals& totals() const { return totals_; }
     // Returns the totals for a change. The next flush() writes them.
     shadow::Totals& mutable_totals() {
-        dirty_ = true;
+        totals_need_flush_ = true;
         return totals_;
     }
 
 private:
-    void put_scratch(const StoredRow& place);
-    void update_ledger(std::string_view key, Change bytes);
+    void put_encoded_row(const StoredRow& stored_row);
+    void update_ledger(std::string_view key, UsageChange bytes);
 
     Context& context_;
     shadow::Totals totals_;
-    bool dirty_ = false;
-    std::string scratch_;
+    bool totals_need_flush_ = false;
+    std::string encoded_row_;
 };
 
 }  // namespace causeway::state

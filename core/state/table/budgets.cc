@@ -11,8 +11,8 @@
 namespace causeway::state {
 namespace {
 
-// A member whose usage is longer than the claimant's by more bits than this holds over four times
-// as much. Its usage does not count against the claimant.
+// A device, queue or stream whose usage has over this many more bits than the claimant's holds over
+// four times as much. Its usage does not count against the claimant.
 constexpr std::size_t kSimilarSizeBits = 2;
 
 std::int64_t headroom_between(std::uint64_t limit, std::uint64_t used) {
@@ -20,31 +20,33 @@ std::int64_t headroom_between(std::uint64_t limit, std::uint64_t used) {
     return static_cast<std::int64_t>(std::min(limit, kMost)) - static_cast<std::int64_t>(used);
 }
 
-std::uint64_t held_by(const Context& context, const Account& account, Budget budget,
-                      std::uint64_t total) {
-    return account.owner.empty() ? total - std::min(total, context.ledger.owned(budget))
-                                 : account[budget].held;
+std::uint64_t tenant_usage(const Context& context, const TenantAccount& account, Budget budget,
+                           std::uint64_t total) {
+    return account.tenant.empty() ? total - std::min(total, context.ledger.usage_of_tenants(budget))
+                                  : account[budget].used;
 }
 
-// Returns the total usage of the members whose own usage has more bits than `digits`.
-std::uint64_t held_above(const LedgerLine& line, std::size_t digits) {
+// Returns the total usage of the tenant's devices, queues or streams whose own usage has more bits
+// than `digits`.
+std::uint64_t usage_of_larger_members(const BudgetUsage& line, std::size_t digits) {
     std::uint64_t held = 0;
-    for (std::size_t i = digits + 1; i < line.held_by_bit_width.size(); ++i) {
-        held += line.held_by_bit_width[i];
+    for (std::size_t i = digits + 1; i < line.member_usage_by_size_class.size(); ++i) {
+        held += line.member_usage_by_size_class[i];
     }
     return held;
 }
 
 // Returns the total usage of the tenants that hold more than `little`, without the claimant's.
-std::uint64_t held_by_large_owners(const Context& context, const Claim& claim,
-                                   std::uint64_t little) {
+std::uint64_t usage_of_large_tenants(const Context& context, const BudgetClaim& claim,
+                                     std::uint64_t little) {
     std::uint64_t large = 0;
-    const auto add = [&](const Account& account) {
-        const std::uint64_t held = held_by(context, account, claim.budget, claim.total);
+    const auto add = [&](const TenantAccount& account) {
+        const std::uint64_t held =
+            tenant_usage(context, account, claim.budget, claim.whole_set_usage);
         large += held > little && &account != &claim.account ? held : 0;
     };
-    add(context.ledger.find({}));
-    for (const auto& [owner, account] : context.ledger.all()) {
+    add(context.ledger.find_account({}));
+    for (const auto& [owner, account] : context.ledger.accounts()) {
         if (!owner.empty()) {
             add(account);
         }
@@ -52,17 +54,18 @@ std::uint64_t held_by_large_owners(const Context& context, const Claim& claim,
     return large;
 }
 
-OwnerUsage usage_of_owner(const Context& context, const Account& account,
-                          const std::vector<Gauge>& gauges) {
-    OwnerUsage usage{std::string(account.owner), {}, account.allowances()};
+OwnerUsage usage_view_of_tenant(const Context& context, const TenantAccount& account,
+                                const std::vector<Gauge>& gauges) {
+    OwnerUsage usage{std::string(account.tenant), {}, account.allowances()};
     for (std::size_t i = 0; i < kBudgets; ++i) {
         const auto budget = static_cast<Budget>(i);
-        const LedgerLine& line = account[budget];
-        if (const std::uint64_t held = held_by(context, account, budget, gauges[i].total)) {
+        const BudgetUsage& line = account[budget];
+        if (const std::uint64_t held = tenant_usage(context, account, budget, gauges[i].total)) {
             usage.holdings.push_back(
-                {budget, held, line.largest_held == 0 ? std::string() : line.largest,
-                 line.largest_held,
-                 room_for(context, {budget, gauges[i].total, account, line.largest_held})});
+                {budget, held, line.largest_member_usage == 0 ? std::string() : line.largest_member,
+                 line.largest_member_usage,
+                 capacity_left_for(context,
+                                   {budget, gauges[i].total, account, line.largest_member_usage})});
         }
     }
     return usage;
@@ -105,83 +108,88 @@ std::uint64_t limit_of(const Context& context, Budget budget) {
         case Budget::kPartitions:
             return higher ? streaming::kAllPartitionsMax : streaming::kEarlierPartitionsMax;
         case Budget::kBirths:
-            return keyed::kBirthsBudget.keys_max;
+            return keyed::kSparkplugBirthsBudget.keys_max;
         case Budget::kBirthBytes:
-            return keyed::kBirthsBudget.bytes_max;
+            return keyed::kSparkplugBirthsBudget.bytes_max;
     }
     return 0;
 }
 
-std::int64_t headroom_in_share(const Context& context, const Claim& claim, std::uint64_t need) {
+std::int64_t headroom_in_fair_share(const Context& context, const BudgetClaim& claim,
+                                    std::uint64_t need) {
     const std::uint64_t limit = limit_of(context, claim.budget);
     if (context.below_level_21() || limit == kNoLimit) {
-        return headroom_between(limit, claim.total);
+        return headroom_between(limit, claim.whole_set_usage);
     }
-    const LedgerLine& line = claim.account[claim.budget];
+    const BudgetUsage& line = claim.account[claim.budget];
     const std::uint64_t held =
-        std::min(claim.total, held_by(context, claim.account, claim.budget, claim.total));
-    const std::size_t alike = std::bit_width(claim.member_held + need) + kSimilarSizeBits;
-    const std::uint64_t own = held - std::min(held, held_above(line, alike));
-    std::uint64_t others = claim.total - own;
+        std::min(claim.whole_set_usage,
+                 tenant_usage(context, claim.account, claim.budget, claim.whole_set_usage));
+    const std::size_t alike = std::bit_width(claim.claimant_usage + need) + kSimilarSizeBits;
+    const std::uint64_t own = held - std::min(held, usage_of_larger_members(line, alike));
+    std::uint64_t others = claim.whole_set_usage - own;
     // Messages that cannot be refused may have taken large tenants far beyond the limit. That
     // excess is not taken out of the reserve.
     if (const std::uint64_t little = limit / kReserveParts; others > limit && own < little) {
         const std::uint64_t large =
-            held_by_large_owners(context, claim, little) +
-            held_above(line, std::max<std::size_t>(alike, std::bit_width(little)));
+            usage_of_large_tenants(context, claim, little) +
+            usage_of_larger_members(line, std::max<std::size_t>(alike, std::bit_width(little)));
         others -= std::min(others, large - std::min(large, limit));
     }
     return headroom_between(limit, own + others - others / (kReserveParts + 1));
 }
 
-std::int64_t headroom_in_quota(const Claim& claim) {
-    const LedgerLine& line = claim.account[claim.budget];
-    return std::min(
-        headroom_between(line.max, line.held),
-        headroom_between(claim.is_whole ? kNoLimit : line.member_max, claim.member_held));
+std::int64_t headroom_in_quota(const BudgetClaim& claim) {
+    const BudgetUsage& line = claim.account[claim.budget];
+    return std::min(headroom_between(line.tenant_quota, line.used),
+                    headroom_between(claim.is_for_whole_tenant ? kNoLimit : line.member_quota,
+                                     claim.claimant_usage));
 }
 
-std::uint64_t TransientBudget::held_by_member(std::string_view tenant_member) const {
-    const auto found = members_.find(tenant_member);
-    return found == members_.end() ? 0 : found->second;
+std::uint64_t ShortTermFairBudget::units_of_member(std::string_view tenant_member) const {
+    const auto found = units_by_member_.find(tenant_member);
+    return found == units_by_member_.end() ? 0 : found->second;
 }
 
-void TransientBudget::acquire(std::string_view tenant_member) {
-    const std::uint64_t held = held_by_member(tenant_member);
+void ShortTermFairBudget::acquire(std::string_view tenant_member) {
+    const std::uint64_t held = units_of_member(tenant_member);
     update_usage(tenant_member, {held, held + 1});
 }
 
-void TransientBudget::release(std::string_view tenant_member) {
-    const std::uint64_t held = held_by_member(tenant_member);
+void ShortTermFairBudget::release(std::string_view tenant_member) {
+    const std::uint64_t held = units_of_member(tenant_member);
     update_usage(tenant_member, {held, held - 1});
 }
 
-void TransientBudget::update_usage(std::string_view tenant_member, Change change) {
-    const auto owner = owners_.try_emplace(std::string(owner_in(tenant_member))).first;
-    LedgerLine& line = owner->second;
+void ShortTermFairBudget::update_usage(std::string_view tenant_member, UsageChange change) {
+    const auto owner = usage_by_tenant_.try_emplace(std::string(owner_in(tenant_member))).first;
+    BudgetUsage& line = owner->second;
     const auto from = static_cast<std::size_t>(std::bit_width(change.before));
     const auto to = static_cast<std::size_t>(std::bit_width(change.after));
-    line.held_by_bit_width.resize(std::max(line.held_by_bit_width.size(), to + 1));
-    line.held_by_bit_width[from] -= change.before;
-    line.held_by_bit_width[to] += change.after;
-    line.held += change.after - change.before;
-    total_ += change.after - change.before;
-    if (line.held == 0) {
-        owners_.erase(owner);
+    line.member_usage_by_size_class.resize(
+        std::max(line.member_usage_by_size_class.size(), to + 1));
+    line.member_usage_by_size_class[from] -= change.before;
+    line.member_usage_by_size_class[to] += change.after;
+    line.used += change.after - change.before;
+    total_units_ += change.after - change.before;
+    if (line.used == 0) {
+        usage_by_tenant_.erase(owner);
     }
     if (change.after == 0) {
-        members_.erase(members_.find(tenant_member));
+        units_by_member_.erase(units_by_member_.find(tenant_member));
     } else {
-        members_.insert_or_assign(std::string(tenant_member), change.after);
+        units_by_member_.insert_or_assign(std::string(tenant_member), change.after);
     }
 }
 
-bool TransientBudget::has_capacity(std::string_view tenant_member, std::uint64_t limit) const {
-    const auto owner = owners_.find(owner_in(tenant_member));
-    const std::size_t alike = std::bit_width(held_by_member(tenant_member) + 1) + kSimilarSizeBits;
+bool ShortTermFairBudget::has_capacity(std::string_view tenant_member, std::uint64_t limit) const {
+    const auto owner = usage_by_tenant_.find(owner_in(tenant_member));
+    const std::size_t alike = std::bit_width(units_of_member(tenant_member) + 1) + kSimilarSizeBits;
     const std::uint64_t own =
-        owner == owners_.end() ? 0 : owner->second.held - held_above(owner->second, alike);
-    return fair_room({total_, limit}, own) != 0;
+        owner == usage_by_tenant_.end()
+            ? 0
+            : owner->second.used - usage_of_larger_members(owner->second, alike);
+    return fair_capacity({total_units_, limit}, own) != 0;
 }
 
 ResultCode set_quota(Context& context, const SetQuota& command) {
@@ -195,17 +203,18 @@ ResultCode set_quota(Context& context, const SetQuota& command) {
 
 UsageView usage_of(const Context& context, const std::array<std::uint64_t, kBudgets>& totals) {
     UsageView view;
-    view.divided = static_cast<bool>(context.half.other);
+    view.counts_orphaned_rows = static_cast<bool>(context.half.other);
     for (std::size_t i = 0; i < kBudgets; ++i) {
         const auto budget = static_cast<Budget>(i);
         view.gauges.push_back(
-            {std::max(totals[i], context.ledger.entered(budget)), limit_of(context, budget)});
+            {std::max(totals[i], context.ledger.total_usage(budget)), limit_of(context, budget)});
     }
-    std::vector<std::pair<double, const Account*>> ranked{{2, &context.ledger.find({})}};
-    for (const auto& [owner, account] : context.ledger.all()) {
+    std::vector<std::pair<double, const TenantAccount*>> ranked{
+        {2, &context.ledger.find_account({})}};
+    for (const auto& [owner, account] : context.ledger.accounts()) {
         double part = account.allowances().empty() ? 0 : 2;
         for (std::size_t i = 0; i < kBudgets; ++i) {
-            part = std::max(part, static_cast<double>(account.lines[i].held) /
+            part = std::max(part, static_cast<double>(account.lines[i].used) /
                                       static_cast<double>(view.gauges[i].total + 1));
         }
         if (!owner.empty()) {
@@ -215,7 +224,7 @@ UsageView usage_of(const Context& context, const std::array<std::uint64_t, kBudg
     std::ranges::stable_sort(ranked, std::greater(), [](const auto& one) { return one.first; });
     ranked.resize(std::min(ranked.size(), UsageView::kOwnersMax));
     for (const auto& [part, account] : ranked) {
-        if (OwnerUsage usage = usage_of_owner(context, *account, view.gauges);
+        if (OwnerUsage usage = usage_view_of_tenant(context, *account, view.gauges);
             !usage.holdings.empty() || !usage.allowances.empty()) {
             view.owners.push_back(std::move(usage));
         }

@@ -1,5 +1,6 @@
-// Decides whether a tenant or member may have more of a shared budget (INV-fair-share,
-// docs/decisions/0072-owners.md). Below level 21 only the limit counts. Apply thread only.
+// Decides whether a tenant, or a member of it (a device, user, queue or stream), may have more of a
+// shared budget (INV-fair-share, docs/decisions/0072-owners.md). Below level 21 only the limit
+// counts. Apply thread only.
 #pragma once
 
 #include <algorithm>
@@ -14,55 +15,59 @@
 
 namespace causeway::state {
 
-struct Claim {
+struct BudgetClaim {
     Budget budget;
-    std::uint64_t total;  // that the set holds of it
-    const Account& account;
-    std::uint64_t member_held = 0;  // by the device, queue or stream that asks
-    bool is_whole = false;  // The owner asks for all its members, so no member's quota applies.
+    std::uint64_t whole_set_usage;  // The whole set uses this much of the budget.
+    const TenantAccount& account;
+    std::uint64_t claimant_usage = 0;  // The asking device, queue or stream uses this much.
+    bool is_for_whole_tenant = false;  // If this is set, no member's quota applies.
 };
 
 [[nodiscard]] std::uint64_t limit_of(const Context& context, Budget budget);
 
 // These two return how much more the claimant may have, by its share and by its quota. The result
 // is negative if it is beyond that. `need` only decides its size class.
-[[nodiscard]] std::int64_t headroom_in_share(const Context& context, const Claim& claim,
-                                             std::uint64_t need = 0);
-[[nodiscard]] std::int64_t headroom_in_quota(const Claim& claim);
+[[nodiscard]] std::int64_t headroom_in_fair_share(const Context& context, const BudgetClaim& claim,
+                                                  std::uint64_t need = 0);
+[[nodiscard]] std::int64_t headroom_in_quota(const BudgetClaim& claim);
 
-[[nodiscard]] inline std::uint64_t room_for(const Context& context, const Claim& claim) {
+[[nodiscard]] inline std::uint64_t capacity_left_for(const Context& context,
+                                                     const BudgetClaim& claim) {
     return static_cast<std::uint64_t>(std::max<std::int64_t>(
-        std::min(headroom_in_share(context, claim), headroom_in_quota(claim)), 0));
+        std::min(headroom_in_fair_share(context, claim), headroom_in_quota(claim)), 0));
 }
 // Returns whether the claimant may have `need` more, within both its share and its quota.
-[[nodiscard]] inline bool admits(const Context& context, const Claim& claim, std::uint64_t need) {
-    return std::min(headroom_in_share(context, claim, need), headroom_in_quota(claim)) >=
+[[nodiscard]] inline bool is_within_share_and_quota(const Context& context,
+                                                    const BudgetClaim& claim, std::uint64_t need) {
+    return std::min(headroom_in_fair_share(context, claim, need), headroom_in_quota(claim)) >=
            static_cast<std::int64_t>(need);
 }
-// Returns a claim to a budget whose total is in the ledger, and whose tenants have no members.
-[[nodiscard]] inline Claim claim_of(const Context& context, Budget budget,
-                                    std::string_view tenant_member) {
-    return {budget, context.ledger.entered(budget), context.ledger.find(tenant_member)};
+// Returns a claim to a budget whose total is in the ledger, and that is counted only for whole
+// tenants.
+[[nodiscard]] inline BudgetClaim claim_of(const Context& context, Budget budget,
+                                          std::string_view tenant_member) {
+    return {budget, context.ledger.total_usage(budget), context.ledger.find_account(tenant_member)};
 }
 
-// Shares out a budget whose units are held only for seconds. It has no quotas, and so no line in
+// Shares out a budget whose units are held only for seconds. It has no quotas, and so is not in
 // the ledger. The part that holds the units acquires them again when it loads.
-class TransientBudget {
+class ShortTermFairBudget {
 public:
     void acquire(std::string_view tenant_member);
     // Releases one unit. Precondition: the tenant or member has acquired one.
     void release(std::string_view tenant_member);
-    // Returns whether the tenant or member may acquire one more unit, by the rule of fair_room().
+    // Returns whether the tenant or member may acquire one more unit, by the rule of
+    // fair_capacity().
     [[nodiscard]] bool has_capacity(std::string_view tenant_member, std::uint64_t limit) const;
-    [[nodiscard]] std::uint64_t total() const { return total_; }
+    [[nodiscard]] std::uint64_t total_units() const { return total_units_; }
 
 private:
-    [[nodiscard]] std::uint64_t held_by_member(std::string_view tenant_member) const;
-    void update_usage(std::string_view tenant_member, Change change);
+    [[nodiscard]] std::uint64_t units_of_member(std::string_view tenant_member) const;
+    void update_usage(std::string_view tenant_member, UsageChange change);
 
-    std::map<std::string, LedgerLine, std::less<>> owners_;
-    std::map<std::string, std::uint64_t, std::less<>> members_;
-    std::uint64_t total_ = 0;
+    std::map<std::string, BudgetUsage, std::less<>> usage_by_tenant_;
+    std::map<std::string, std::uint64_t, std::less<>> units_by_member_;
+    std::uint64_t total_units_ = 0;
 };
 
 ResultCode set_quota(Context& context, const SetQuota& command);

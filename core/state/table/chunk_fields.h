@@ -11,13 +11,13 @@ namespace causeway::state {
 
 struct ChunkHead {
     std::uint64_t checksum = 0;
-    std::uint64_t number = 0;
+    std::uint64_t chunk_index = 0;
 };
 
 void fields(auto& a, flat::Is<ChunkHead> auto& v) {
     a.fixed("XXH3-64 of all of the chunk behind this field", v.checksum);
     a.constant("version", std::uint8_t{1});
-    a.varint("number of the chunk", v.number);
+    a.varint("number of the chunk", v.chunk_index);
 }
 
 struct ChunkRecord {

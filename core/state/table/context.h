@@ -158,6 +158,7 @@ struct Outputs {
     std::vector<UnloggedPeers> unlogged_peers;
     std::uint64_t unlogged_dropped = 0;        // for other sets, and had no room
     std::vector<std::string> changed_records;  // keys
+    std::vector<std::string> refused_qos0;     // the ids of clients whose publish had no room
     Losses losses;                             // for the program's log
     std::uint64_t late_messages = 0;
     std::string slow_readers;  // as StreamOutputs has them; each entry with commands writes it anew
@@ -206,7 +207,7 @@ struct EntryPushes {
     // What was sent above QoS 0 to each session without an inbox, by its id.
     absl::flat_hash_map<std::uint64_t, std::uint64_t> direct_bytes{};
     absl::btree_set<std::uint64_t> filled_inboxes{};  // of sessions that refuse then
-    std::vector<FullShare> filled_shares{};
+    std::vector<ExhaustedTenantShare> filled_shares{};
 };
 
 // What a half knows of its split, from the end of that entry until its ghosts are erased.
@@ -232,13 +233,13 @@ struct Context {
     SplitRow split{};
     Half half{};
     SpreadRow spread{};
-    PromotionGraceRow grace{};
+    SessionGraceAfterPromotionRow grace{};
     bool repeated = false;                   // the publish at hand was accepted before
     SetMs held_since = 0;                    // when a partner took the message at hand; 0: none did
     bool late = false;                       // and it may have been overtaken
     absl::btree_set<GroupId> with_covers{};  // the peers whose rows have a PeerCover
     ShortageRow shortages{};
-    Ledger ledger{kv};
+    UsageLedger ledger{kv};
 
     // What nobody can refuse any more is kept beyond the limit of its target.
     [[nodiscard]] bool may_exceed_limits() const {
@@ -253,7 +254,9 @@ struct Context {
     }
 
     // The stream was one of the other campus, whose clients still have time to come over.
-    [[nodiscard]] bool is_in_grace(StreamId stream) const { return stream < grace.streams_end; }
+    [[nodiscard]] bool is_in_grace(StreamId stream) const {
+        return stream < grace.first_new_channel_id;
+    }
 
     // What is stored for this client, topic or key belongs to the other half. Nothing acts on it.
     [[nodiscard]] bool is_ghost(std::string_view key) const {
@@ -277,13 +280,13 @@ struct Context {
     // Effect: records that messages ended unread, by an age that somebody wrote.
     void note_expiry(Expiry cause, std::string_view whose, std::uint64_t count = 1) {
         if (count != 0 && !below_level_22()) {
-            meta.expiries.add(cause, whose, count, now());
+            meta.expiries.record_expiry(cause, whose, count, now());
         }
     }
 
     void spend(std::uint64_t cost) const {
         if (out != nullptr && out->meter != nullptr) {
-            out->meter->spend(cost);
+            out->meter->add_cost(cost);
         }
     }
     void count_replay(std::uint64_t bytes) { replay_left -= std::min(replay_left, bytes); }

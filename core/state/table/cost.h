@@ -1,4 +1,4 @@
-// What applying costs, counted in subscriptions and group members that are looked at. The cost
+// Measures the cost of applying, in subscriptions and group members that are looked at. The cost
 // decides only how work is paced, and never its outcome, so replicas may differ in it
 // (docs/decisions/0062-cost-of-a-publish.md). Apply thread only.
 #pragma once
@@ -13,25 +13,26 @@
 namespace causeway::state {
 
 // A leader closes an entry at this cost, and apply attends to other work after as much.
-inline constexpr std::uint64_t kSliceCost = 65'536;
+inline constexpr std::uint64_t kApplyCostPerSlice = 65'536;
 
-// WidthChanges says by how much each filter's number of subscriptions has changed.
-using WidthChanges = std::map<std::string, std::int64_t>;
+// SubscriberCountChanges says by how much each filter's number of subscriptions has changed.
+using SubscriberCountChanges = std::map<std::string, std::int64_t>;
 
-// ItemCosts has the average cost of an item in each other set's last batch.
-using ItemCosts = std::map<GroupId, std::uint64_t>;
+// PeerItemCostBySet has the average cost of an item in each other set's last batch.
+using PeerItemCostBySet = std::map<GroupId, std::uint64_t>;
 
 struct CostMeter {
-    std::uint64_t spent = 0;
-    ItemCosts item_costs;
-    // Called after each kSliceCost, in the middle of a command, so it must change no state machine.
-    std::function<void()> on_slice;
+    std::uint64_t total_cost = 0;
+    PeerItemCostBySet item_costs;
+    // This is called after each kApplyCostPerSlice, within a command, so it must change no state
+    // machine.
+    std::function<void()> on_cost_slice_end;
 
-    void spend(std::uint64_t cost) {
-        const bool ends_slice = spent % kSliceCost + cost >= kSliceCost;
-        spent += cost;
-        if (ends_slice && on_slice) {
-            on_slice();
+    void add_cost(std::uint64_t cost) {
+        const bool ends_slice = total_cost % kApplyCostPerSlice + cost >= kApplyCostPerSlice;
+        total_cost += cost;
+        if (ends_slice && on_cost_slice_end) {
+            on_cost_slice_end();
         }
     }
 };

@@ -13,10 +13,10 @@ struct DiskBytes {
     std::uint64_t covers = 0;
     std::uint64_t peer_channels = 0;
     std::uint64_t parked = 0;
-    std::uint64_t queues = 0;  // with the parked messages
+    std::uint64_t queues = 0;  // This includes the parked messages.
     // This part of `streams` may be deleted when space is short: the records that every group has
     // read, in streams without a configured retention.
-    std::uint64_t spare = 0;
+    std::uint64_t deletable_stream_bytes = 0;
 
     friend bool operator==(const DiskBytes&, const DiskBytes&) = default;
 };

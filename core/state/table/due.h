@@ -21,7 +21,7 @@
 
 namespace causeway::state {
 
-class DueRows {
+class DueTimeIndex {
 public:
     struct Row {
         SetMs at = 0;
@@ -29,29 +29,29 @@ public:
         auto operator<=>(const Row&) const = default;  // NOLINT(modernize-use-nullptr): no pointer
     };
 
-    // `prefix` is that of the rows' keys, and the same in every call.
+    // Stores a row. `prefix` begins the keys of all rows, and must be the same in every call.
     void put(Kv& kv, std::string_view prefix, SetMs at, std::uint64_t n,
              std::string_view value = {});
     void erase(Kv& kv, std::string_view prefix, SetMs at, std::uint64_t n);
     // Erases the row, and returns the value that it was put with.
-    std::string take(Kv& kv, std::string_view prefix, const Row& row);
+    std::string take_value(Kv& kv, std::string_view prefix, const Row& row);
 
     // Returns the first items that are visible by `until`, at most `max` of them, by time.
-    [[nodiscard]] std::vector<std::uint64_t> first(Kv& kv, std::string_view prefix, SetMs until,
-                                                   std::size_t max);
+    [[nodiscard]] std::vector<std::uint64_t> items_due_by(Kv& kv, std::string_view prefix,
+                                                          SetMs until, std::size_t max);
     // Returns the earliest row, or zeros if there is none.
-    [[nodiscard]] Row next(Kv& kv, std::string_view prefix);
-    [[nodiscard]] std::size_t rows_in_memory() const { return head_.size(); }
+    [[nodiscard]] Row earliest_row(Kv& kv, std::string_view prefix);
+    [[nodiscard]] std::size_t cached_row_count() const { return cached_rows_.size(); }
 
 private:
-    static constexpr Row kEnd{std::numeric_limits<SetMs>::max(),
-                              std::numeric_limits<std::uint64_t>::max()};
+    static constexpr Row kAfterLastRow{std::numeric_limits<SetMs>::max(),
+                                       std::numeric_limits<std::uint64_t>::max()};
 
     // Caches up to `max` more rows, all before `to`.
-    void read(Kv& kv, std::string_view prefix, const Row& to, std::size_t max);
+    void fill_cache(Kv& kv, std::string_view prefix, const Row& to, std::size_t max);
 
-    absl::btree_set<Row> head_;  // every row before `known_`
-    Row known_;
+    absl::btree_set<Row> cached_rows_;  // The cache has every row before `first_uncached_row_`.
+    Row first_uncached_row_;
 };
 
 }  // namespace causeway::state

@@ -4,13 +4,15 @@
 
 namespace causeway::state {
 
-void Expiries::add(Expiry cause, std::string_view whose, std::uint64_t count, SetMs now) {
-    constexpr std::size_t kWhoseBytesMax = 128;
+void Expiries::record_expiry(Expiry cause, std::string_view expired_source_name,
+                             std::uint64_t count, SetMs now) {
+    constexpr std::size_t kSubjectNameBytesMax = 128;
     constexpr SetMs kCountedForMs = 86'400'000;
-    whose = whose.substr(0, kWhoseBytesMax);
+    expired_source_name = expired_source_name.substr(0, kSubjectNameBytesMax);
     const bool has_own_row = cause == Expiry::kRetention || cause == Expiry::kStream;
     auto row = std::ranges::find_if(rows, [&](const ExpiryRow& one) {
-        return one.cause == cause && (!has_own_row || one.whose == whose);
+        return one.cause == cause &&
+               (!has_own_row || one.expired_source_name == expired_source_name);
     });
     if (row == rows.end()) {
         if (rows.size() == kRowsMax) {
@@ -18,7 +20,7 @@ void Expiries::add(Expiry cause, std::string_view whose, std::uint64_t count, Se
         }
         row = rows.insert(rows.end(), {cause});
     }
-    row->whose = whose;
+    row->expired_source_name = expired_source_name;
     row->count = count + (row->last_at + kCountedForMs > now ? row->count : 0);
     row->last_at = now;
 }

@@ -13,34 +13,35 @@
 
 namespace causeway::state {
 
-// Causes are stored by number. Each comment says what ExpiryRow::whose names.
+// The causes of an expiry are stored by their numbers.
 enum class Expiry : std::uint8_t {
-    kRetention,  // the queue; each has a row of its own
-    kSession,    // the client of the latest session
-    kMessage,    // the topic of the latest message
-    kStream,     // the stream; each has a row of its own
+    kRetention,  // The row names the queue, and each queue has its own.
+    kSession,    // The row names the client of the latest session.
+    kMessage,    // The row names the topic of the latest message.
+    kStream,     // The row names the stream, and each stream has its own.
 };
 
 struct ExpiryRow {
     Expiry cause{};
-    std::string whose{};
-    std::uint64_t count = 0;  // since the last day without any
+    std::string expired_source_name{};
+    std::uint64_t count = 0;  // The count starts anew after a day without expiries.
     SetMs last_at = 0;
 };
 
 struct Expiries {
-    static constexpr std::size_t kRowsMax = 12;  // The stalest makes way for one more.
+    static constexpr std::size_t kRowsMax = 12;  // A further row replaces the stalest.
 
     std::vector<ExpiryRow> rows;
 
-    void add(Expiry cause, std::string_view whose, std::uint64_t count, SetMs now);
+    void record_expiry(Expiry cause, std::string_view expired_source_name, std::uint64_t count,
+                       SetMs now);
 };
 
 void fields(auto& a, flat::Is<Expiries> auto& v) {
     a.list("expiries", v.rows, Expiries::kRowsMax, [&](auto& row) {
         a.fixed("cause", row.cause);
         a.check("the cause is known", row.cause <= Expiry::kStream);
-        a.string("whose", row.whose);
+        a.string("whose", row.expired_source_name);
         a.varint("count", row.count);
         a.varint("last at", row.last_at);
     });

@@ -57,11 +57,11 @@ bool Interests::admit(std::string_view filter, bool hinted, std::string_view hol
     const auto fits = [&] {
         return std::ranges::all_of(reached, [this](GroupId set) {
             return peers_.has_room_for_control(set) ||
-                   (peers_.reserves().is_open() && peers_.has_room(set, 1, 0));
+                   (peers_.reserves().is_lending() && peers_.has_room(set, 1, 0));
         });
     };
     const std::uint64_t bytes = reached.size() * kItemsOfFilter * (filter.size() + kItemOverhead);
-    return fits() || (fair && peers_.reserves().lend({PeerChannelReserves::kPeerChannels,
+    return fits() || (fair && peers_.reserves().try_lend({PeerChannelReserves::kPeerChannels,
                                                       owner_in(holder), holder, bytes},
                                                      fits));
 }
@@ -120,7 +120,7 @@ void Interests::fit(std::string_view filter) {
     for (const PeerItemRef& one : old) {
         if (!std::binary_search(reached.begin(), reached.end(), one.set)) {
             tell(one.set, filter, PeerItemKind::kInterestDrop, told);
-        } else if (!context_.half.child || one.n > peers_.inherited(one.set)) {
+        } else if (!context_.half.child || one.item_number > peers_.inherited(one.set)) {
             told.push_back(one);
         }
     }
@@ -147,7 +147,8 @@ void Interests::drop(std::string_view filter) {
         tell(one.set, filter, PeerItemKind::kInterestDrop, none);
         // The child has a copy of what its parent was told.
         if (const GroupId child = context_.split.child;
-            context_.split.is_for_both_halves(one.set, one.n) && at_set(old, child) == old.end()) {
+            context_.split.is_for_both_halves(one.set, one.item_number) &&
+            at_set(old, child) == old.end()) {
             tell(child, filter, PeerItemKind::kInterestDrop, none);
         }
     }
@@ -194,7 +195,7 @@ PeerItemRefs Interests::outstanding(std::string_view filter) const {
     const auto found = asked_.find(filter);
     if (found != asked_.end()) {
         for (const PeerItemRef& one : found->second) {
-            if (!peers_.acknowledged(one.set, one.n)) {
+            if (!peers_.acknowledged(one.set, one.item_number)) {
                 left.push_back(one);
             }
         }
@@ -204,7 +205,7 @@ PeerItemRefs Interests::outstanding(std::string_view filter) const {
 
 bool Interests::may_wait(bool subscribe) const {
     const std::size_t alike =
-        subscribe ? subscribes_.total() : waiting_.size() - subscribes_.total();
+        subscribe ? subscribes_.total_units() : waiting_.size() - subscribes_.total_units();
     return (context_.below_level_12() ? waiting_.size() : alike) <
            context_.meta.limits.waiting_subscribes_max;
 }
@@ -222,8 +223,8 @@ void Interests::remember(WaitingSubscribe waiting) {
     context_.timers.insert(Timer{waiting.deadline, Timer::Kind::kSubscribe, id});
     for (const WaitingFilter& filter : waiting.filters) {
         for (const PeerItemRef& on : filter.on) {
-            if (!peers_.acknowledged(on.set, on.n)) {
-                kept.left += waiting_on_.emplace(on.set, on.n, id).second ? 1 : 0;
+            if (!peers_.acknowledged(on.set, on.item_number)) {
+                kept.left += waiting_on_.emplace(on.set, on.item_number, id).second ? 1 : 0;
             }
         }
     }
@@ -239,7 +240,7 @@ WaitingSubscribe Interests::take(std::uint64_t id) {
     waiting_.erase(found);
     for (const WaitingFilter& filter : subscribe.filters) {
         for (const PeerItemRef& on : filter.on) {
-            waiting_on_.erase(std::tuple(on.set, on.n, id));
+            waiting_on_.erase(std::tuple(on.set, on.item_number, id));
         }
     }
     if (is_subscribe(subscribe)) {
@@ -292,15 +293,16 @@ std::uint64_t Interests::items_before(const WaitingSubscribe& waiting) const {
     for (const WaitingFilter& filter : waiting.filters) {
         for (const PeerItemRef& on : filter.on) {
             const Peer* peer = peers_.find(on.set);
-            items += on.n - std::min(on.n, peer == nullptr ? 0 : peer->acked);
+            items += on.item_number - std::min(on.item_number, peer == nullptr ? 0 : peer->acked);
         }
     }
     return items;
 }
 
 bool Interests::applied(const WaitingFilter& filter) const {
-    return std::all_of(filter.on.begin(), filter.on.end(),
-                       [&](const PeerItemRef& on) { return peers_.acknowledged(on.set, on.n); });
+    return std::all_of(filter.on.begin(), filter.on.end(), [&](const PeerItemRef& on) {
+        return peers_.acknowledged(on.set, on.item_number);
+    });
 }
 
 }  // namespace causeway::state

@@ -82,7 +82,7 @@ public:
     [[nodiscard]] bool may_wait(bool subscribe) const;
     // Publishes get only half of the second room, so that they crowd out no OPEN and no barrier.
     [[nodiscard]] bool publish_may_wait() const {
-        return waiting_.size() - subscribes_.total() <
+        return waiting_.size() - subscribes_.total_units() <
                context_.meta.limits.waiting_subscribes_max / 2;
     }
     // Effect: keeps it, sets its timer. `waiting.id` must come from next_id().
@@ -118,7 +118,7 @@ private:
     absl::btree_map<std::string, PeerItemRefs, std::less<>> asked_;
     absl::btree_map<std::uint64_t, Waiting> waiting_;
     absl::btree_set<std::tuple<GroupId, std::uint64_t, std::uint64_t>> waiting_on_;  // set, n, id
-    TransientBudget subscribes_;  // of `waiting_`
+    ShortTermFairBudget subscribes_;  // of `waiting_`
 };
 
 }  // namespace causeway::state

@@ -1,4 +1,4 @@
-// The rows in which a set keeps the keys of rules with memory. Pure; any thread.
+// Defines the rows in which a set keeps the keys of rules with memory. Pure; any thread.
 #pragma once
 
 #include <cstdint>
@@ -9,9 +9,9 @@
 
 namespace causeway::state {
 
-// The rows of one rule's keys are under `storage`, which is never reused once they are forgotten.
+// The rows of one rule's keys are under `storage_id`, which is never used again.
 struct RuleStateRow {
-    std::uint64_t storage = 0;
+    std::uint64_t storage_id = 0;
     keyed::Name name;
     keyed::Totals totals;
 };
@@ -20,8 +20,8 @@ struct RuleStateRow {
 // postpones the deadline writes nothing but this row.
 struct RuleKeyRow {
     SetMs timer_at = 0;
-    std::uint64_t timer = 0;
-    std::string_view row;  // keyed::Row
+    std::uint64_t timer_id = 0;
+    std::string_view encoded_state;  // This is an encoded keyed::Row.
 };
 
 }  // namespace causeway::state

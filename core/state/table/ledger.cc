@@ -14,13 +14,13 @@ template struct RowCodec<DeviceUsageRow>;
 
 namespace {
 
-void set_allowances(Account& account, const std::vector<Allowance>& allowances) {
-    for (LedgerLine& line : account.lines) {
-        line.max = line.member_max = kNoLimit;
+void set_allowances(TenantAccount& account, const std::vector<Allowance>& allowances) {
+    for (BudgetUsage& line : account.lines) {
+        line.tenant_quota = line.member_quota = kNoLimit;
     }
     for (const Allowance& allowance : allowances) {
-        account[allowance.budget].max = allowance.max;
-        account[allowance.budget].member_max = allowance.member_max;
+        account[allowance.budget].tenant_quota = allowance.max;
+        account[allowance.budget].member_quota = allowance.member_max;
     }
 }
 
@@ -28,31 +28,31 @@ bool is_stored(Budget budget) {
     return std::ranges::find(kStoredBudgets, budget) != kStoredBudgets.end();
 }
 
-bool holds_any(const auto& lines) {
-    return std::ranges::any_of(lines, [](const LedgerLine& line) { return line.held != 0; });
+bool has_any_usage(const auto& lines) {
+    return std::ranges::any_of(lines, [](const BudgetUsage& line) { return line.used != 0; });
 }
 
 }  // namespace
 
-std::vector<Allowance> Account::allowances() const {
+std::vector<Allowance> TenantAccount::allowances() const {
     std::vector<Allowance> all;
     for (std::size_t i = 0; i < kBudgets; ++i) {
-        if (lines[i].max != kNoLimit || lines[i].member_max != kNoLimit) {
-            all.push_back({static_cast<Budget>(i), lines[i].max, lines[i].member_max});
+        if (lines[i].tenant_quota != kNoLimit || lines[i].member_quota != kNoLimit) {
+            all.push_back({static_cast<Budget>(i), lines[i].tenant_quota, lines[i].member_quota});
         }
     }
     return all;
 }
 
-bool Ledger::load() {
+bool UsageLedger::load() {
     bool ok = true;
     const std::string prefix = key_of(Table::kAccount);
     kv_.scan(prefix, after_prefix(prefix), [&](std::string_view key, std::string_view value) {
         AccountRow row;
         ok = read_row(value, row);
-        Account& account = open(key.substr(1));
+        TenantAccount& account = open_account(key.substr(1));
         for (std::size_t i = 0; ok && i < row.lines.size(); ++i) {
-            set_held(account, kStoredBudgets[i], row.lines[i].held);
+            set_usage(account, kStoredBudgets[i], row.lines[i].used);
             account[kStoredBudgets[i]] = std::move(row.lines[i]);
         }
         set_allowances(account, ok ? row.allowances : std::vector<Allowance>());
@@ -61,102 +61,106 @@ bool Ledger::load() {
     return ok;
 }
 
-void Ledger::flush() {
-    for (Account* account : std::exchange(listed_, {})) {
-        account->listed = false;
+void UsageLedger::flush() {
+    for (TenantAccount* account : std::exchange(accounts_to_flush_, {})) {
+        account->is_queued_for_flush = false;
         AccountRow row{{}, account->allowances()};
         row.lines.reserve(kStoredBudgets.size());
         for (const Budget budget : kStoredBudgets) {
             row.lines.push_back((*account)[budget]);
         }
-        const std::string key = key_of(Table::kAccount, account->owner);
-        const bool changed = std::exchange(account->changed, false);
-        if (changed && (holds_any(row.lines) || !row.allowances.empty())) {
+        const std::string key = key_of(Table::kAccount, account->tenant);
+        const bool changed = std::exchange(account->is_dirty, false);
+        if (changed && (has_any_usage(row.lines) || !row.allowances.empty())) {
             put_row(kv_, key, row);
         } else if (changed) {
             kv_.erase(key);
         }
-        if (!holds_any(account->lines) && row.allowances.empty()) {
-            accounts_.erase(accounts_.find(account->owner));
+        if (!has_any_usage(account->lines) && row.allowances.empty()) {
+            accounts_by_tenant_.erase(accounts_by_tenant_.find(account->tenant));
         }
     }
 }
 
-Account& Ledger::open(std::string_view tenant_member) {
-    auto at = accounts_.find(owner_in(tenant_member));
-    if (at == accounts_.end()) {
-        at = accounts_.try_emplace(std::string(owner_in(tenant_member))).first;
-        at->second.owner = at->first;
+TenantAccount& UsageLedger::open_account(std::string_view tenant_member) {
+    auto at = accounts_by_tenant_.find(owner_in(tenant_member));
+    if (at == accounts_by_tenant_.end()) {
+        at = accounts_by_tenant_.try_emplace(std::string(owner_in(tenant_member))).first;
+        at->second.tenant = at->first;
         queue_for_flush(at->second);
     }
     return at->second;
 }
 
-const Account& Ledger::find(std::string_view tenant_member) const {
-    static const Account nobody{};
-    static const Account newcomer{.owner = "new", .lines = {}};
-    if (const auto at = accounts_.find(owner_in(tenant_member)); at != accounts_.end()) {
+const TenantAccount& UsageLedger::find_account(std::string_view tenant_member) const {
+    static const TenantAccount nobody{};
+    static const TenantAccount newcomer{.tenant = "new", .lines = {}};
+    if (const auto at = accounts_by_tenant_.find(owner_in(tenant_member));
+        at != accounts_by_tenant_.end()) {
         return at->second;
     }
     return owner_in(tenant_member).empty() ? nobody : newcomer;
 }
 
-void Ledger::queue_for_flush(Account& account) {
-    if (!std::exchange(account.listed, true)) {
-        listed_.push_back(&account);
+void UsageLedger::queue_for_flush(TenantAccount& account) {
+    if (!std::exchange(account.is_queued_for_flush, true)) {
+        accounts_to_flush_.push_back(&account);
     }
 }
 
-void Ledger::set_held(Account& account, Budget budget, std::uint64_t held) {
-    Sum& sum = sums_[static_cast<std::size_t>(budget)];
-    const std::uint64_t before = std::exchange(account[budget].held, held);
-    sum.entered += held - before;
-    sum.owned += account.owner.empty() ? 0 : held - before;
-    sum.users = sum.users + (held != 0 ? 1 : 0) - (before != 0 ? 1 : 0);
+void UsageLedger::set_usage(TenantAccount& account, Budget budget, std::uint64_t held) {
+    BudgetTotals& sum = totals_by_budget_[static_cast<std::size_t>(budget)];
+    const std::uint64_t before = std::exchange(account[budget].used, held);
+    sum.usage_of_all_accounts += held - before;
+    sum.usage_of_tenant_accounts += account.tenant.empty() ? 0 : held - before;
+    sum.accounts_with_usage = sum.accounts_with_usage + (held != 0 ? 1 : 0) - (before != 0 ? 1 : 0);
 }
 
-void Ledger::enter(Account& account, Budget budget, Change change) {
-    LedgerLine& line = account[budget];
-    const std::uint64_t held = line.held + change.after;
-    set_held(account, budget, held - std::min(held, change.before));
+void UsageLedger::record_change(TenantAccount& account, Budget budget, UsageChange change) {
+    BudgetUsage& line = account[budget];
+    const std::uint64_t used = line.used + change.after;
+    set_usage(account, budget, used - std::min(used, change.before));
     if (is_stored(budget)) {
-        account.changed = true;
+        account.is_dirty = true;
         queue_for_flush(account);
-    } else if (line.held == 0 && budget != Budget::kInboxBytes) {  // Its sessions keep it open.
+    } else if (line.used == 0 && budget != Budget::kInboxBytes) {
+        // An account with inboxes stays open because of its sessions.
         queue_for_flush(account);
     }
 }
 
-void Ledger::enter(Account& account, Budget budget, std::string_view member, Change change) {
-    LedgerLine& line = account[budget];
+void UsageLedger::record_change(TenantAccount& account, Budget budget, std::string_view member,
+                                UsageChange change) {
+    BudgetUsage& line = account[budget];
     const auto from = static_cast<std::size_t>(std::bit_width(change.before));
     const auto to = static_cast<std::size_t>(std::bit_width(change.after));
-    if (line.held_by_bit_width.size() <= std::max(from, to)) {
-        line.held_by_bit_width.resize(std::max(from, to) + 1);
+    if (line.member_usage_by_size_class.size() <= std::max(from, to)) {
+        line.member_usage_by_size_class.resize(std::max(from, to) + 1);
     }
-    line.held_by_bit_width[from] -= std::min(line.held_by_bit_width[from], change.before);
-    line.held_by_bit_width[to] += change.after;
-    if (change.after > line.largest_held) {
-        if (line.largest != member) {
-            line.largest = member;
+    line.member_usage_by_size_class[from] -=
+        std::min(line.member_usage_by_size_class[from], change.before);
+    line.member_usage_by_size_class[to] += change.after;
+    if (change.after > line.largest_member_usage) {
+        if (line.largest_member != member) {
+            line.largest_member = member;
         }
-        line.largest_held = change.after;
-    } else if (change.before == line.largest_held && member == line.largest) {
-        line.largest_held = change.after;
+        line.largest_member_usage = change.after;
+    } else if (change.before == line.largest_member_usage && member == line.largest_member) {
+        line.largest_member_usage = change.after;
     }
-    enter(account, budget, change);
+    record_change(account, budget, change);
     // A row must not depend on whether its account was forgotten in between.
-    if (line.held == 0 && is_stored(budget)) {
-        line.held_by_bit_width.clear();
-        line.largest.clear();
-        line.largest_held = 0;
+    if (line.used == 0 && is_stored(budget)) {
+        line.member_usage_by_size_class.clear();
+        line.largest_member.clear();
+        line.largest_member_usage = 0;
     }
 }
 
-void Ledger::set_quota(const SetQuota& quota) {
-    Account& account = open(quota.owner);
+void UsageLedger::set_quota(const SetQuota& quota) {
+    TenantAccount& account = open_account(quota.owner);
     set_allowances(account, quota.allowances);
-    account.changed = true;
+    account.is_dirty = true;
     queue_for_flush(account);
 }
 

@@ -2,11 +2,11 @@
 // quotas. It decides nothing; budgets.h does. Apply thread only.
 //
 // Invariants:
-// - The lines of kStoredBudgets are stored, and so are the allowances. The part that holds what any
-//   other budget counts enters it again when it loads.
-// - A line, but for its largest member, follows from the table alone. So a replica that was
+// - The usage of kStoredBudgets is stored, and so are the quotas. The part that holds what any
+//   other budget counts records it again when it loads.
+// - Usage, but for the largest member, follows from the table alone. So a replica that was
 //   restarted decides like one that was not.
-// - An account stays at one address while any of its lines is not 0.
+// - An account stays at one address while it uses any budget.
 #pragma once
 
 #include <array>
@@ -24,15 +24,16 @@
 
 namespace causeway::state {
 
-struct LedgerLine {
-    std::uint64_t held = 0;
-    // Element i sums the usage of the members whose own usage has i bits. That separates the large
-    // members from the small ones without a list of either.
-    std::vector<std::uint64_t> held_by_bit_width;
-    std::string largest;
-    std::uint64_t largest_held = 0;
-    std::uint64_t max = kNoLimit;
-    std::uint64_t member_max = kNoLimit;
+struct BudgetUsage {
+    std::uint64_t used = 0;
+    // Element i sums the usage of the tenant's members (devices, users, queues or streams) whose
+    // own usage has i bits. That separates the large members from the small ones without a list of
+    // either.
+    std::vector<std::uint64_t> member_usage_by_size_class;
+    std::string largest_member;
+    std::uint64_t largest_member_usage = 0;
+    std::uint64_t tenant_quota = kNoLimit;
+    std::uint64_t member_quota = kNoLimit;
 };
 
 // These budgets are stored, in the order of AccountRow::lines.
@@ -40,73 +41,81 @@ inline constexpr std::array kStoredBudgets = {
     Budget::kRetainedMessages, Budget::kRetainedBytes, Budget::kDevices,   Budget::kDeviceBytes,
     Budget::kShadowBytes,      Budget::kBirths,        Budget::kBirthBytes};
 
-struct Account {
-    std::string_view owner;
-    std::array<LedgerLine, kBudgets> lines;
-    bool listed = false;   // flush() looks at it
-    bool changed = false;  // and writes its row
+struct TenantAccount {
+    std::string_view tenant;
+    std::array<BudgetUsage, kBudgets> lines;
+    bool is_queued_for_flush = false;
+    bool is_dirty = false;
 
-    LedgerLine& operator[](Budget budget) { return lines[static_cast<std::size_t>(budget)]; }
-    const LedgerLine& operator[](Budget budget) const {
+    BudgetUsage& operator[](Budget budget) { return lines[static_cast<std::size_t>(budget)]; }
+    const BudgetUsage& operator[](Budget budget) const {
         return lines[static_cast<std::size_t>(budget)];
     }
     [[nodiscard]] std::vector<Allowance> allowances() const;
 };
 
-// The stored part of an Account.
+// AccountRow is the stored part of a TenantAccount.
 struct AccountRow {
-    std::vector<LedgerLine> lines;
+    std::vector<BudgetUsage> lines;
     std::vector<Allowance> allowances;
 };
 
-// Change is the usage of a member, or a part of its tenant's, before and after an update.
-struct Change {
+// UsageChange is what one device, queue or stream, or a part of a tenant, uses of a budget before
+// and after an update.
+struct UsageChange {
     std::uint64_t before = 0;
     std::uint64_t after = 0;
 };
 
-class Ledger {
+class UsageLedger {
 public:
-    using Accounts = std::map<std::string, Account, std::less<>>;
+    using Accounts = std::map<std::string, TenantAccount, std::less<>>;
 
-    explicit Ledger(Kv& kv) : kv_(kv) {}
+    explicit UsageLedger(Kv& kv) : kv_(kv) {}
     // Returns false if a row is damaged.
     bool load();
     // Writes the rows that have changed, and forgets the accounts that are empty.
     void flush();
 
     // Both return the account of the tenant in `tenant_member`, which is empty if it has none yet.
-    Account& open(std::string_view tenant_member);
-    [[nodiscard]] const Account& find(std::string_view tenant_member) const;
-    [[nodiscard]] const Accounts& all() const { return accounts_; }
+    TenantAccount& open_account(std::string_view tenant_member);
+    [[nodiscard]] const TenantAccount& find_account(std::string_view tenant_member) const;
+    [[nodiscard]] const Accounts& accounts() const { return accounts_by_tenant_; }
 
-    // Both record a change of usage. A line stops at 0, as shadows below level 21 were not entered.
-    void enter(Account& account, Budget budget, Change change);
-    void enter(Account& account, Budget budget, std::string_view member, Change change);
+    // Both record a change. Usage stops at 0, as shadows below level 21 were not counted.
+    void record_change(TenantAccount& account, Budget budget, UsageChange change);
+    void record_change(TenantAccount& account, Budget budget, std::string_view member,
+                       UsageChange change);
     void set_quota(const SetQuota& quota);
 
     // These two return the usage of all accounts, and of the accounts that have a tenant.
-    [[nodiscard]] std::uint64_t entered(Budget budget) const { return sum_of(budget).entered; }
-    [[nodiscard]] std::uint64_t owned(Budget budget) const { return sum_of(budget).owned; }
+    [[nodiscard]] std::uint64_t total_usage(Budget budget) const {
+        return totals_of(budget).usage_of_all_accounts;
+    }
+    [[nodiscard]] std::uint64_t usage_of_tenants(Budget budget) const {
+        return totals_of(budget).usage_of_tenant_accounts;
+    }
     // Returns how many accounts hold something of the budget.
-    [[nodiscard]] std::size_t users(Budget budget) const { return sum_of(budget).users; }
+    [[nodiscard]] std::size_t active_account_count(Budget budget) const {
+        return totals_of(budget).accounts_with_usage;
+    }
 
 private:
-    struct Sum {
-        std::uint64_t entered = 0;
-        std::uint64_t owned = 0;
-        std::size_t users = 0;
+    struct BudgetTotals {
+        std::uint64_t usage_of_all_accounts = 0;
+        std::uint64_t usage_of_tenant_accounts = 0;
+        std::size_t accounts_with_usage = 0;
     };
-    [[nodiscard]] const Sum& sum_of(Budget budget) const {
-        return sums_[static_cast<std::size_t>(budget)];
+    [[nodiscard]] const BudgetTotals& totals_of(Budget budget) const {
+        return totals_by_budget_[static_cast<std::size_t>(budget)];
     }
-    void set_held(Account& account, Budget budget, std::uint64_t held);
-    void queue_for_flush(Account& account);
+    void set_usage(TenantAccount& account, Budget budget, std::uint64_t held);
+    void queue_for_flush(TenantAccount& account);
 
     Kv& kv_;
-    Accounts accounts_;
-    std::array<Sum, kBudgets> sums_{};
-    std::vector<Account*> listed_;
+    Accounts accounts_by_tenant_;
+    std::array<BudgetTotals, kBudgets> totals_by_budget_{};
+    std::vector<TenantAccount*> accounts_to_flush_;
 };
 
 }  // namespace causeway::state

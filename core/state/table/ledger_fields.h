@@ -9,11 +9,11 @@ namespace causeway::state {
 
 void fields(auto& a, flat::Is<AccountRow> auto& v) {
     a.list("budgets 0 to 4, 16 and 17", v.lines, kStoredBudgets.size(), [&](auto& line) {
-        a.varint("held", line.held);
+        a.varint("held", line.used);
         a.list("held by the members, by the binary digits of their holdings",
-               line.held_by_bit_width, 65);
-        a.string("largest member", line.largest);
-        a.varint("held by it", line.largest_held);
+               line.member_usage_by_size_class, 65);
+        a.string("largest member", line.largest_member);
+        a.varint("held by it", line.largest_member_usage);
     });
     a.list("allowances", v.allowances, kBudgets);
 }

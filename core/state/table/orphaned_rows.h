@@ -14,8 +14,8 @@ namespace causeway::state {
 
 // Scans one slice of the table from `cursor` on, and calls erase(key) for each orphaned row. The
 // name that decides a row's half begins at byte `name_at` of its key. Returns true at the end.
-bool erase_orphans_of(Context& context, Table table, std::size_t name_at, std::string& cursor,
-                      auto erase) {
+bool erase_rows_moved_by_split(Context& context, Table table, std::size_t name_at,
+                               std::string& cursor, auto erase) {
     constexpr std::size_t kSliceRows = 1'024;
     constexpr std::size_t kSliceBytes = 4U << 20;
     const std::string from = std::max(cursor, key_of(table));

@@ -16,21 +16,21 @@ namespace {
 
 // Every read of the store pays for each dropped range until the next flush, so few are dropped.
 constexpr std::uint64_t kBacklogItems = 16'384;
-constexpr std::uint64_t kDroppedItemsMin = 64;
+constexpr std::uint64_t kRangeDeleteItemsMin = 64;
 // Each new delivery parks at most this many old ones. Later steps park the rest.
 constexpr std::uint32_t kParkedPerAppendMax = 2;
 // The limit of an outbox can fall, so one with old deliveries is looked at this often.
-constexpr SetMs kOverdueCheckMs = 10'000;
+constexpr SetMs kOldDeliveriesCheckMs = 10'000;
 
 }  // namespace
 
-ResultCode Outboxes::apply_done(const OutboxDone& command) {
+ResultCode Outboxes::apply_delivery_outcome(const OutboxDone& command) {
     Queue* outbox = queues_.find(QueueKind::kOutbox, command.sink);
     if (outbox == nullptr) {
         return ResultCode::kNotFound;
     }
     if (command.fate == OutboxDone::Fate::kOvertaken) {
-        release_awaiting_sets(*outbox, command.n);
+        notify_sets_awaiting_delivery(*outbox, command.n);
         return ResultCode::kOk;
     }
     if (command.delivered && command.following != 0 && !context_.below_level_12()) {
@@ -47,20 +47,20 @@ ResultCode Outboxes::apply_done(const OutboxDone& command) {
         ++outbox->acknowledged;
         ++context_.counters().sink_delivered;
     } else {
-        give_up(*outbox, item, command);
+        give_up_delivery(*outbox, item, command);
     }
     return ResultCode::kOk;
 }
 
-void Outboxes::remove_delivery(Queue& outbox, std::uint64_t n, const Item& item) {
-    queues_.remove(outbox, n, item);
+void Outboxes::remove_delivery(Queue& outbox, std::uint64_t item_number, const Item& item) {
+    queues_.remove(outbox, item_number, item);
     for (OutboxHeir& heir : outbox.heirs) {
-        heir.left -= n <= heir.upto ? 1 : 0;
+        heir.left -= item_number <= heir.upto ? 1 : 0;
     }
     queues_.clear_heirs(outbox);
 }
 
-void Outboxes::give_up(Queue& outbox, Item item, const OutboxDone& command) {
+void Outboxes::give_up_delivery(Queue& outbox, Item item, const OutboxDone& command) {
     std::string request;
     if (!context_.below_level_22()) {
         // Only the first set can be without a layout.
@@ -73,21 +73,24 @@ void Outboxes::give_up(Queue& outbox, Item item, const OutboxDone& command) {
     const std::string_view queue = command.dead_letter;
     if (command.fate == OutboxDone::Fate::kParked && context_.parks() &&
         (queue.empty() || !queues_.has_room(QueueKind::kOperator, queue, 1, item.bytes()))) {
-        steps::given_up(context_, item.message.body, steps::sink(outbox.name),
-                        parking_queue("sink", outbox.name), command.reason);
-        queues_.move_to_dead_letter(outbox, {}, item, command.reason);  // Only the event.
+        steps::trace_given_up(context_, item.message.body, steps::sink_copy(outbox.name),
+                              parking_queue("sink", outbox.name), command.reason);
+        // Without a dead-letter queue, this call only emits the event.
+        queues_.move_to_dead_letter(outbox, {}, item, command.reason);
         queues_.operator_queues().park(outbox.name, item, command.reason);
         return;
     }
     context_.lose(Loss::kSinkGaveUp, outbox.name, queue.empty() ? 1 : 0);
-    steps::given_up(context_, item.message.body, steps::sink(outbox.name), queue, command.reason);
+    steps::trace_given_up(context_, item.message.body, steps::sink_copy(outbox.name), queue,
+                          command.reason);
     queues_.move_to_dead_letter(outbox, queue, item, command.reason);
 }
 
-// A set that may overtake delivery `n` no longer waits, so nothing is counted down for it.
-void Outboxes::release_awaiting_sets(Queue& outbox, std::uint64_t n) {
+// A set that may send its newer deliveries before this one no longer waits, so nothing is counted
+// down for it.
+void Outboxes::notify_sets_awaiting_delivery(Queue& outbox, std::uint64_t item_number) {
     for (OutboxHeir& heir : outbox.heirs) {
-        if (heir.upto <= n) {
+        if (heir.upto <= item_number) {
             heir.upto = heir.left = 0;
             queues_.mark(outbox);
         }
@@ -101,23 +104,25 @@ ResultCode Outboxes::remove_delivered(Queue& outbox, std::uint64_t first, std::u
         return ResultCode::kNotFound;
     }
     const std::uint64_t last = std::min(first + following, outbox.tail);
-    const bool backlog = outbox.messages >= kBacklogItems && following >= kDroppedItemsMin;
+    const bool backlog = outbox.messages >= kBacklogItems && following >= kRangeDeleteItemsMin;
     if (backlog && first > outbox.front + 1) {
-        queues_.scan(outbox, 0,
-                     [](std::uint64_t, std::string_view) { return false; });  // It finds front.
+        // The scan sets `front`.
+        queues_.scan(outbox, 0, [](std::uint64_t, std::string_view) { return false; });
     }
     first = std::max(first, outbox.front + 1);
-    std::vector<std::pair<std::uint64_t, std::uint64_t>> found;  // with their bytes
+    // This lists the number and the size of each delivery.
+    std::vector<std::pair<std::uint64_t, std::uint64_t>> found;
     std::uint64_t next = first;
-    for (; next <= last && outbox.read.has(next); ++next) {
-        found.emplace_back(next, outbox.read.of(next));
+    for (; next <= last && outbox.read.has_size_of(next); ++next) {
+        found.emplace_back(next, outbox.read.size_of(next));
     }
-    queues_.items_.scan(outbox.id, next, last, [&](std::uint64_t n, std::string_view record) {
-        if (Item item; decode(record, item)) {
-            found.emplace_back(n, item.bytes());
-        }
-        return true;
-    });
+    queues_.items_.scan(outbox.id, next, last,
+                        [&](std::uint64_t item_number, std::string_view record) {
+                            if (Item item; decode(record, item)) {
+                                found.emplace_back(item_number, item.bytes());
+                            }
+                            return true;
+                        });
     if (found.empty()) {
         return ResultCode::kNotFound;
     }
@@ -127,18 +132,18 @@ ResultCode Outboxes::remove_delivered(Queue& outbox, std::uint64_t first, std::u
         context_.kv.drop(key_of(Table::kItem, outbox.id, first),
                          key_of(Table::kItem, outbox.id, last + 1));
         outbox.front = last;
-        outbox.read.forget(last);
+        outbox.read.forget_through(last);
         queues_.mark(outbox);
     }
-    for (const auto& [n, bytes] : found) {
+    for (const auto& [item_number, bytes] : found) {
         if (dropped) {
             --outbox.messages;
             outbox.bytes -= std::min(outbox.bytes, bytes);
         } else {
-            queues_.remove(outbox, n, bytes);
+            queues_.remove(outbox, item_number, bytes);
         }
         for (OutboxHeir& heir : outbox.heirs) {
-            heir.left -= n <= heir.upto ? 1 : 0;
+            heir.left -= item_number <= heir.upto ? 1 : 0;
         }
     }
     queues_.clear_heirs(outbox);
@@ -160,8 +165,8 @@ void Outboxes::set_parking_age(std::string_view sink, std::uint32_t age_s) {
     }
     const bool changed = std::exchange(outbox->declared.retention_s, age_s) != age_s;
     // A timer further ahead is that of a delivery which is still too young.
-    if (changed ||
-        (age_s != 0 && outbox->timer_at <= context_.now() + kOverdueCheckMs && is_full(*outbox))) {
+    if (changed || (age_s != 0 && outbox->timer_at <= context_.now() + kOldDeliveriesCheckMs &&
+                    is_full(*outbox))) {
         park_old_deliveries(*outbox, kParkedPerAppendMax);
     }
 }
@@ -171,8 +176,8 @@ void Outboxes::park_old_deliveries(Queue& outbox, std::uint32_t budget) {
     std::string record;
     while (next == 0 && outbox.declared.retention_s != 0 && outbox.messages != 0) {
         std::uint64_t oldest = 0;
-        queues_.scan(outbox, 0, [&](std::uint64_t n, std::string_view bytes) {
-            oldest = n;
+        queues_.scan(outbox, 0, [&](std::uint64_t item_number, std::string_view bytes) {
+            oldest = item_number;
             record = bytes;
             return false;
         });
@@ -185,19 +190,19 @@ void Outboxes::park_old_deliveries(Queue& outbox, std::uint32_t budget) {
         if (due > context_.now()) {
             next = due;
         } else if (!is_full(outbox)) {
-            next = context_.now() + kOverdueCheckMs;
+            next = context_.now() + kOldDeliveriesCheckMs;
         } else if (budget-- == 0) {
             next = context_.now();
         } else {
             remove_delivery(outbox, oldest, item);
-            give_up(outbox, item,
-                    {outbox.name,
-                     oldest,
-                     false,
-                     "too old for a full outbox",
-                     {},
-                     0,
-                     OutboxDone::Fate::kParked});
+            give_up_delivery(outbox, item,
+                             {outbox.name,
+                              oldest,
+                              false,
+                              "too old for a full outbox",
+                              {},
+                              0,
+                              OutboxDone::Fate::kParked});
         }
     }
     queues_.set_timer(outbox, next);
@@ -213,35 +218,36 @@ std::vector<std::string> Outboxes::sinks_with_backlog() const {
     return sinks;
 }
 
-void Outboxes::make_sets_await(const std::vector<GroupId>& sets) {
+void Outboxes::make_sets_await_outbox_backlog(const std::vector<GroupId>& sets) {
     for (std::string& sink : sinks_with_backlog()) {
         Queue& outbox = *queues_.find(QueueKind::kOutbox, sink);
         for (const GroupId set : sets) {
             outbox.heirs.push_back({set, outbox.tail, outbox.messages});
         }
         queues_.mark(outbox);
-        context_.out->ready_sinks.push_back(std::move(sink));  // It may let them be overtaken.
+        // A sink that needs no order lets the other sets deliver without waiting for these.
+        context_.out->ready_sinks.push_back(std::move(sink));
     }
 }
 
-void Outboxes::await(std::string_view sink, GroupId owner) {
+void Outboxes::make_sink_await_owner(std::string_view sink, GroupId owner) {
     Queue& outbox = queues_.open(QueueKind::kOutbox, sink);
     outbox.awaits = owner;
     queues_.mark(outbox);
 }
 
-void Outboxes::await_only(const std::vector<std::string>& sinks, GroupId owner) {
+void Outboxes::pause_only_these_sinks(const std::vector<std::string>& sinks, GroupId owner) {
     for (const auto& [key, queue] : queues_.by_name_) {
         if (std::ranges::find(sinks, queue->name) == sinks.end()) {
             queues_.take_clear(owner, queue->name);
         }
     }
     for (const std::string& sink : sinks) {
-        await(sink, owner);
+        make_sink_await_owner(sink, owner);
     }
 }
 
-std::string_view Outboxes::first_awaiting_sink() const {
+std::string_view Outboxes::first_sink_paused_for_other_set() const {
     for (const auto& [key, queue] : queues_.by_name_) {
         if (queue->awaits) {
             return queue->name;

@@ -15,7 +15,7 @@ class Outboxes {
 public:
     explicit Outboxes(Queues& queues) : queues_(queues), context_(queues.context_) {}
 
-    ResultCode apply_done(const OutboxDone& command);
+    ResultCode apply_delivery_outcome(const OutboxDone& command);
     // Sets the age from which a full outbox parks deliveries to make space. With 0 it parks none.
     // Some are parked at once if they are due.
     void set_parking_age(std::string_view sink, std::uint32_t age_s);
@@ -26,19 +26,19 @@ public:
     // the sinks that have deliveries.
     [[nodiscard]] std::vector<std::string> sinks_with_backlog() const;
     // Has each of `sets` sent a kOutboxClear when the deliveries that a sink has now are ended.
-    void make_sets_await(const std::vector<GroupId>& sets);
+    void make_sets_await_outbox_backlog(const std::vector<GroupId>& sets);
     // Holds this set's deliveries to the sink until the owner's kOutboxClear arrives.
-    void await(std::string_view sink, GroupId owner);
+    void make_sink_await_owner(std::string_view sink, GroupId owner);
     // Makes exactly these sinks wait for the owner's kOutboxClear.
-    void await_only(const std::vector<std::string>& sinks, GroupId owner);
+    void pause_only_these_sinks(const std::vector<std::string>& sinks, GroupId owner);
     // Returns a sink that waits for another set, or an empty string.
-    [[nodiscard]] std::string_view first_awaiting_sink() const;
+    [[nodiscard]] std::string_view first_sink_paused_for_other_set() const;
 
 private:
     ResultCode remove_delivered(Queue& outbox, std::uint64_t first, std::uint64_t following);
-    void remove_delivery(Queue& outbox, std::uint64_t n, const Item& item);
-    void give_up(Queue& outbox, Item item, const OutboxDone& command);
-    void release_awaiting_sets(Queue& outbox, std::uint64_t n);
+    void remove_delivery(Queue& outbox, std::uint64_t item_number, const Item& item);
+    void give_up_delivery(Queue& outbox, Item item, const OutboxDone& command);
+    void notify_sets_awaiting_delivery(Queue& outbox, std::uint64_t item_number);
     [[nodiscard]] bool is_full(const Queue& outbox) const;
 
     Queues& queues_;

@@ -15,7 +15,7 @@ template struct RowCodec<ReserveRow>;
 namespace {
 
 // This is an upper bound on the bytes that an item adds to its message.
-constexpr std::uint64_t kItemHeadBytes = 128;
+constexpr std::uint64_t kPeerItemOverheadBytesMax = 128;
 
 using Borrower = ReserveRow::Borrower;
 
@@ -54,24 +54,24 @@ bool PeerChannelReserves::load() {
     std::string bytes;
     return std::ranges::all_of(kKinds, [&](Kind kind) {
         return !context_.kv.get(key_of(Table::kReserve, kind), bytes) ||
-               read_row(bytes, rows_[kind]);
+               read_row(bytes, rows_by_kind_[kind]);
     });
 }
 
 void PeerChannelReserves::flush() {
     for (const Kind kind : kKinds) {
-        if (!std::exchange(changed_[kind], false)) {
+        if (!std::exchange(dirty_by_kind_[kind], false)) {
             continue;
         }
-        if (has_lent(kind)) {
-            put_row(context_.kv, key_of(Table::kReserve, kind), rows_[kind]);
+        if (has_loans(kind)) {
+            put_row(context_.kv, key_of(Table::kReserve, kind), rows_by_kind_[kind]);
         } else {
             context_.kv.erase(key_of(Table::kReserve, kind));
         }
     }
 }
 
-std::uint64_t PeerChannelReserves::base_limit(Kind kind) const {
+std::uint64_t PeerChannelReserves::limit_without_reserve(Kind kind) const {
     switch (kind) {
         case kPeerChannels:
             return context_.meta.limits.peer.bytes_max;
@@ -85,45 +85,45 @@ std::uint64_t PeerChannelReserves::base_limit(Kind kind) const {
     return 0;
 }
 
-// An owner may have as much as is still free, and a member an eighth of that.
-bool PeerChannelReserves::lend(const Claim& claim, absl::FunctionRef<bool()> fits) {
+// A tenant may borrow as much as is still free, and one of its clients an eighth of that.
+bool PeerChannelReserves::try_lend(const Claim& claim, absl::FunctionRef<bool()> fits) {
     if (context_.below_level_21()) {
         return false;
     }
-    ReserveRow& row = rows_[claim.kind];
-    const std::uint64_t size = base_limit(claim.kind) / kReserveParts;
-    const std::uint64_t free = size - std::min(size, row.lent);
-    const std::uint64_t bytes = claim.bytes + kItemHeadBytes;
-    const std::uint64_t owner = hash64(claim.owner);
+    ReserveRow& row = rows_by_kind_[claim.kind];
+    const std::uint64_t size = limit_without_reserve(claim.kind) / kReserveParts;
+    const std::uint64_t free = size - std::min(size, row.lent_bytes);
+    const std::uint64_t bytes = claim.bytes + kPeerItemOverheadBytesMax;
+    const std::uint64_t owner = hash64(claim.tenant);
     const std::uint64_t member = 3 * owner + hash64(claim.member) + 1;
     if (lent_to(row, owner) + bytes > free || lent_to(row, member) + bytes > free / kReserveParts) {
         return false;
     }
-    open_[claim.kind] = true;
+    is_lending_by_kind_[claim.kind] = true;
     const bool is_lent = fits();
-    open_[claim.kind] = false;
+    is_lending_by_kind_[claim.kind] = false;
     if (is_lent) {
-        row.lent += bytes;
+        row.lent_bytes += bytes;
         count_loan(row.borrowers, {owner, bytes});
         count_loan(row.borrowers, {member, bytes});
-        changed_[claim.kind] = true;
+        dirty_by_kind_[claim.kind] = true;
     }
     return is_lent;
 }
 
-void PeerChannelReserves::refill(Kind kind) {
-    rows_[kind] = {};
-    changed_[kind] = true;
+void PeerChannelReserves::cancel_loans(Kind kind) {
+    rows_by_kind_[kind] = {};
+    dirty_by_kind_[kind] = true;
 }
 
-void PeerChannelReserves::repay(std::uint64_t item_bytes) {
-    const std::uint64_t bytes = item_bytes + kItemHeadBytes;
+void PeerChannelReserves::repay_for_item_seen_by_rules(std::uint64_t item_bytes) {
+    const std::uint64_t bytes = item_bytes + kPeerItemOverheadBytesMax;
     for (const Kind kind : {kDeferredRuns, kEvents}) {
-        if (rows_[kind].lent > bytes) {
-            rows_[kind].lent -= bytes;
-            changed_[kind] = true;
-        } else if (has_lent(kind)) {
-            refill(kind);
+        if (rows_by_kind_[kind].lent_bytes > bytes) {
+            rows_by_kind_[kind].lent_bytes -= bytes;
+            dirty_by_kind_[kind] = true;
+        } else if (has_loans(kind)) {
+            cancel_loans(kind);
         }
     }
 }

@@ -19,20 +19,20 @@
 
 namespace causeway::state {
 
-// What one reserve has lent. The largest borrowers are found by the method of Misra and Gries, so a
-// count is too low by at most a 32nd of `lent`.
+// This row has what one reserve has lent. The method of Misra and Gries finds the largest
+// borrowers, so a count is too low by at most a 32nd of `lent_bytes`.
 struct ReserveRow {
     static constexpr std::size_t kBorrowersMax = 64;
     struct Borrower {
-        std::uint64_t hash = 0;  // of an owner, or of a member with its owner
+        std::uint64_t hash = 0;  // This hashes a tenant, or a member with its tenant.
         std::uint64_t bytes = 0;
     };
-    std::uint64_t lent = 0;
+    std::uint64_t lent_bytes = 0;
     std::vector<Borrower> borrowers;
 };
 
 void fields(auto& a, flat::Is<ReserveRow> auto& v) {
-    a.varint("bytes lent", v.lent);
+    a.varint("bytes lent", v.lent_bytes);
     a.list("largest borrowers", v.borrowers, ReserveRow::kBorrowersMax, [&](auto& one) {
         a.varint("hash of an owner or a member", one.hash);
         a.varint("bytes", one.bytes);
@@ -51,7 +51,7 @@ public:
 
     struct Claim {
         Kind kind;
-        std::string_view owner;
+        std::string_view tenant;
         std::string_view member;
         std::uint64_t bytes;
     };
@@ -65,25 +65,27 @@ public:
     void flush();
 
     // Retries a refused claim from the reserve. If the claimant may borrow, `fits` is called while
-    // is_open() holds for the claim's kind. Returns true if it fits, and the bytes count as lent.
-    bool lend(const Claim& claim, absl::FunctionRef<bool()> fits);
-    // Returns whether lend() is running for peer channels or covers, which lifts their limits.
-    [[nodiscard]] bool is_open() const { return open_[kPeerChannels] || open_[kCovers]; }
-    [[nodiscard]] bool is_open(Kind kind) const { return open_[kind]; }
+    // is_lending() holds for the claim's kind. Returns true if it fits, and counts the loan.
+    bool try_lend(const Claim& claim, absl::FunctionRef<bool()> fits);
+    // Returns whether try_lend() is running for peer channels or covers, which lifts their limits.
+    [[nodiscard]] bool is_lending() const {
+        return is_lending_by_kind_[kPeerChannels] || is_lending_by_kind_[kCovers];
+    }
+    [[nodiscard]] bool is_lending(Kind kind) const { return is_lending_by_kind_[kind]; }
 
-    [[nodiscard]] bool has_lent(Kind kind) const { return rows_[kind].lent != 0; }
-    void refill(Kind kind);
+    [[nodiscard]] bool has_loans(Kind kind) const { return rows_by_kind_[kind].lent_bytes != 0; }
+    void cancel_loans(Kind kind);
     // Lets kDeferredRuns and kEvents lend the bytes of an item that the rules have seen again, so
     // they recover even while a flood keeps the channel above its limits.
-    void repay(std::uint64_t item_bytes);
+    void repay_for_item_seen_by_rules(std::uint64_t item_bytes);
 
 private:
-    [[nodiscard]] std::uint64_t base_limit(Kind kind) const;
+    [[nodiscard]] std::uint64_t limit_without_reserve(Kind kind) const;
 
     Context& context_;
-    std::array<ReserveRow, kKinds.size()> rows_;
-    std::array<bool, kKinds.size()> changed_{};
-    std::array<bool, kKinds.size()> open_{};
+    std::array<ReserveRow, kKinds.size()> rows_by_kind_;
+    std::array<bool, kKinds.size()> dirty_by_kind_{};
+    std::array<bool, kKinds.size()> is_lending_by_kind_{};
 };
 
 }  // namespace causeway::state

@@ -17,29 +17,29 @@ namespace causeway::state {
 
 struct Peer;
 
-// PeerItemRef names item `n` of the peer channel to `set`.
+// PeerItemRef names item `item_number` of the peer channel to `set`.
 struct PeerItemRef {
     GroupId set;
-    std::uint64_t n = 0;
+    std::uint64_t item_number = 0;
 };
 using PeerItemRefs = absl::InlinedVector<PeerItemRef, 2>;
 
-class PeerWills {
+class InFlightWills {
 public:
-    explicit PeerWills(Context& context) : context_(context) {}
+    explicit InFlightWills(Context& context) : context_(context) {}
 
     // Finds the wills in the channel to `peer`, and sets Peer::loaded. It reads only those items
     // that are older than the rows of Table::kPeerWill.
     void load(Peer& peer, const Items& items);
-    void add(const Peer& peer, std::uint64_t n, std::string_view client_id);
-    void forget(GroupId set, std::uint64_t first, std::uint64_t last);
-    [[nodiscard]] PeerItemRefs of(std::string_view client_id) const;
+    void add_will(const Peer& peer, std::uint64_t item_number, std::string_view client_id);
+    void forget_wills_in_item_range(GroupId set, std::uint64_t first, std::uint64_t last);
+    [[nodiscard]] PeerItemRefs wills_of_client(std::string_view client_id) const;
 
 private:
-    void remember(GroupId set, std::uint64_t n, std::string_view client_id);
+    void add_to_indexes(GroupId set, std::uint64_t item_number, std::string_view client_id);
 
     Context& context_;
-    absl::btree_map<std::pair<GroupId, std::uint64_t>, std::string> wills_;
+    absl::btree_map<std::pair<GroupId, std::uint64_t>, std::string> client_id_by_item_;
     absl::btree_map<std::string, PeerItemRefs, std::less<>> wills_by_client_;
 };
 

@@ -12,7 +12,7 @@
 namespace causeway::state {
 namespace {
 
-// These lie below and above the mark of the brake (ExchangeLimits in cluster/sets/node_view.h).
+// These lie below and above the mark of the brake (PeerChannelLimits in cluster/sets/node_view.h).
 constexpr std::uint64_t kBusyItems = 24'576;
 constexpr std::uint64_t kBusyBytes = 12U << 20;
 constexpr std::uint64_t kCrowdedItems = 65'536;
@@ -109,7 +109,7 @@ bool Peers::load() {
 void Peers::acknowledge(Peer& peer, std::uint64_t upto) {
     peer.acked = upto;
     mark(peer);
-    wills_.forget(peer.set, 0, upto);
+    wills_.forget_wills_in_item_range(peer.set, 0, upto);
 }
 
 std::uint64_t Peers::under_way(GroupId set, std::string_view client_id) const {
@@ -164,7 +164,8 @@ const Peer* Peers::find(GroupId set) const {
 }
 
 bool Peers::has_room(GroupId set, std::uint64_t messages, std::uint64_t bytes) const {
-    return way_fits(context_, *this, set, messages, bytes, reserves_.is_open()) && !context_.shortages.of(set).disk;
+    return way_fits(context_, *this, set, messages, bytes, reserves_.is_lending()) &&
+           !context_.shortages.shortage_reported_by(set).is_disk_low;
 }
 
 bool Peers::any_is_full(bool nearly) const {
@@ -220,11 +221,11 @@ std::uint64_t Peers::append(GroupId set, const PeerItem& item) {
             : is_dropped_by_bug(context_, *this, set, item.will, scratch_)) {
         ++counters.peer.evicted;
         lose_on_the_way(context_, scratch_, set);
-        steps::evicted_from_peer_channel(context_, scratch_, set);
+        steps::trace_evicted_from_peer_channel(context_, scratch_, set);
         return n;
     }
     items_.append(peer->queue, n, stored);
-    steps::forwarded(context_, item.body, set);
+    steps::trace_forwarded(context_, item.body, set);
     ++peer->messages;
     peer->bytes += stored.bytes();
     peer->evictable += evictable(scratch_) ? 1 : 0;
@@ -237,7 +238,7 @@ std::uint64_t Peers::append(GroupId set, const PeerItem& item) {
         peer->last_by_client[hash64(item.client_id) % kClientHashes] = n;
     }
     if (item.will) {
-        wills_.add(*peer, n, item.client_id);
+        wills_.add_will(*peer, n, item.client_id);
     }
     auto& ready = context_.out->ready_peers;
     if (std::find(ready.begin(), ready.end(), set) == ready.end()) {
@@ -259,17 +260,17 @@ bool slice_is_full(const Context& context, std::uint64_t made) {
 }
 
 void Peers::end_slice(std::uint64_t made) {
-    context_.split.awaited.clear();
+    context_.split.awaited_items.clear();
     for (const auto& [set, peer] : peers_) {
         // The last item may be evicted, and would then never be acknowledged. A mark is not.
         if (context_.counters().peer.made != made && peer.acked != peer.tail) {
-            context_.split.awaited.emplace_back(set, signal(set, PeerItemKind::kMark));
+            context_.split.awaited_items.emplace_back(set, signal(set, PeerItemKind::kMark));
         }
     }
 }
 
 bool Peers::slice_has_arrived() const {
-    return std::ranges::all_of(context_.split.awaited, [this](const auto& item) {
+    return std::ranges::all_of(context_.split.awaited_items, [this](const auto& item) {
         return acknowledged(item.first, item.second);
     });
 }
@@ -283,7 +284,7 @@ void Peers::release(Peer& peer, std::uint64_t first, std::uint64_t last) {
     for (const auto& [n, record] : done) {
         if (Item item; decode(record, item)) {
             remove(peer, n, item);
-            wills_.forget(peer.set, n, n);
+            wills_.forget_wills_in_item_range(peer.set, n, n);
             ++context_.counters().peer.acknowledged;
         }
     }
@@ -331,9 +332,9 @@ bool Peers::replay_making_room(Peer& peer, std::uint64_t bytes) {
         if (oldest == 0 || !decode(record, item)) {
             return false;  // what may be evicted was applied already and waits to be removed
         }
-        steps::evicted_from_peer_channel(context_, item.message.body, peer.set);
+        steps::trace_evicted_from_peer_channel(context_, item.message.body, peer.set);
         remove(peer, oldest, item);
-        wills_.forget(peer.set, oldest, oldest);
+        wills_.forget_wills_in_item_range(peer.set, oldest, oldest);
         ++context_.counters().peer.evicted;
         lose_on_the_way(context_, item.message.body, peer.set);
     }
@@ -378,10 +379,11 @@ PeerBatch Peers::read(const Peer& peer, std::uint64_t after, std::uint64_t bytes
     std::uint64_t queue = peer.queue;
     std::uint64_t last = peer.tail;
     if (const SplitRow& split = context_.split;
-        peer.set == split.child && std::max(after, split.child_acked) < split.shared_upto) {
+        peer.set == split.child &&
+        std::max(after, split.last_item_acked_by_child) < split.last_item_for_both_halves) {
         queue = find(split.parent)->queue;
-        batch.first = std::max(after, split.child_acked) + 1;
-        last = split.shared_upto;
+        batch.first = std::max(after, split.last_item_acked_by_child) + 1;
+        last = split.last_item_for_both_halves;
     } else if (const std::uint64_t mark = inherited(peer.set); batch.first <= mark) {
         batch.first = last = mark + 1;
     }

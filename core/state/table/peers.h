@@ -6,7 +6,7 @@
 // (INV-nothing-evicted), and whoever can still refuse a message asks has_room() first. Below that
 // level a full stream evicts its oldest messages for subscribers, and their numbers stay holes.
 // The makers of interests ask has_room_for_control(). What a cover holds counts against none of
-// these bounds (covering.h).
+// these bounds (hinted_handoff_holder.h).
 // Apply thread only.
 #pragma once
 
@@ -122,9 +122,9 @@ public:
     std::uint64_t fork(GroupId parent, GroupId child);
     // In a child, the last item for that set that is the parent's; else 0.
     [[nodiscard]] std::uint64_t inherited(GroupId set) const {
-        const SplitPeerChannel* channel =
-            context_.half.child ? context_.split.peer_channel_to(set) : nullptr;
-        return channel == nullptr ? 0 : channel->mark;
+        const SplitObserverProgress* channel =
+            context_.half.child ? context_.split.progress_of_observer(set) : nullptr;
+        return channel == nullptr ? 0 : channel->split_mark_item_number;
     }
     // Effect: the other set has applied items up to `upto`; trim() removes them.
     void acknowledge(Peer& peer, std::uint64_t upto);
@@ -145,7 +145,7 @@ public:
     [[nodiscard]] std::uint64_t under_way(GroupId set, std::string_view client_id) const;
     // The wills of a client that other sets have not applied yet.
     [[nodiscard]] PeerItemRefs wills_of(std::string_view client_id) const {
-        return wills_.of(client_id);
+        return wills_.wills_of_client(client_id);
     }
 
 private:
@@ -158,7 +158,7 @@ private:
     Items& items_;
     std::map<GroupId, Peer> peers_;
     std::vector<GroupId> dirty_;
-    PeerWills wills_{context_};
+    InFlightWills wills_{context_};
     PeerChannelReserves reserves_{context_};
     std::string scratch_;
 };

@@ -15,69 +15,76 @@
 namespace causeway::state {
 
 // Each figure is the highest among the queue's parts.
-struct QueueFigures {
-    std::uint64_t age_ms = 0;        // of the oldest message that is not delayed
-    std::uint64_t full_percent = 0;  // of the limit that is nearer
-    std::uint64_t dead_letters = 0;  // its messages, if dead letters go there
-    std::uint64_t parked = 0;        // its messages, if it is a parking queue
+struct QueueAlarmFigures {
+    std::uint64_t age_ms = 0;        // The oldest message that is not delayed has this age.
+    std::uint64_t full_percent = 0;  // The nearer of the two limits counts.
+    std::uint64_t dead_letters = 0;  // A dead-letter queue has so many messages.
+    std::uint64_t parked = 0;        // A parking queue has so many messages.
 };
 
-// The figures of a peer channel, which carries numbered items from one set to another.
+// These figures describe a peer channel, which carries numbered items from one set to another.
 struct PeerChannelFigures {
-    std::uint64_t newest = 0;  // the number of the newest item
-    std::uint64_t acked = 0;   // the other set has applied the items up to this number
+    std::uint64_t last_item_number = 0;
+    std::uint64_t last_acknowledged_number = 0;
     std::uint64_t items = 0;
     std::uint64_t bytes = 0;
-    std::uint64_t age_ms = 0;  // of the oldest item; only a series of surveys can tell it
+    std::uint64_t age_ms = 0;  // Only a series of surveys can tell the age of the oldest item.
 };
 
-struct AbandonedSessions {
-    static constexpr std::uint64_t kCountedMax = 10'000;
-    static constexpr std::size_t kNamedMax = 3;
+struct AbandonedSessionsSummary {
+    static constexpr std::uint64_t kCountMax = 10'000;
+    static constexpr std::size_t kClientIdsMax = 3;
 
     std::uint64_t sessions = 0;
-    std::vector<std::string> longest_absent{};  // their client ids
-    std::uint64_t absent_ms = 0;                // of the first
+    std::vector<std::string> longest_offline_client_ids{};
+    std::uint64_t longest_offline_ms = 0;
 };
 
-struct SetFigures {
+struct SetAlarmFigures {
     Losses losses{};
-    std::map<std::uint64_t, PeerChannelFigures> peer_channels{};  // by the receiving set
+    // The key is the id of the receiving set.
+    std::map<std::uint64_t, PeerChannelFigures> peer_channels{};
     std::uint64_t ways_full_percent = 0;
     std::uint64_t parking_full_percent = 0;
     SetMs now = 0;
     Expiries expiries{};
-    AbandonedSessions abandoned{};
+    AbandonedSessionsSummary abandoned{};
 };
-using FiguresBySet = std::map<std::uint64_t, SetFigures>;
+using AlarmFiguresBySet = std::map<std::uint64_t, SetAlarmFigures>;
 
 constexpr std::uint64_t percent_full(std::uint64_t used, std::uint64_t max) {
     return used >= max ? 100 : used * 100 / max;
 }
 
 struct QueueSurvey {
-    static constexpr std::size_t kFoundMax = 32;  // for each of the figures
+    static constexpr std::size_t kReportedPerFigureMax = 32;  // Each figure lists at most so many.
 
-    QueueFigures from;                           // thresholds for finding a queue; 0: unused
-    std::vector<std::string> sink_dead_letters;  // where sinks put what they give up
+    QueueAlarmFigures queue_thresholds;          // A threshold of 0 finds no queue.
+    std::vector<std::string> sink_dead_letters;  // Sinks use these dead-letter queues.
     // A queue that is listed here from the start gets its figures, even below the thresholds.
-    std::map<std::string, QueueFigures> found;
-    QueueFigures found_for;  // how many were found for each figure
-    std::uint64_t looked_at = 0;
-    std::map<std::string, std::uint64_t> outboxes_full_percent;   // by sink, in the fullest set
-    std::map<std::uint64_t, std::uint64_t> streams_full_percent;  // by set
-    std::uint64_t inboxes_from_percent = 0;  // an inbox that is this full is found; 0: none is
-    std::map<std::string, std::uint64_t> inboxes_full_percent;  // the fullest, by client id
-    FiguresBySet sets;
-    std::map<std::string, std::string> stopped_jobs;  // their reasons, by name
+    std::map<std::string, QueueAlarmFigures> figures_by_reported_queue;
+    QueueAlarmFigures found_queue_counts;  // So many queues are over each threshold.
+    std::uint64_t scanned_queue_count = 0;
+    // Each sink has the figure of its fullest outbox in any set.
+    std::map<std::string, std::uint64_t> outboxes_full_percent;
+    std::map<std::uint64_t, std::uint64_t> streams_full_percent;  // The key is a set's id.
+    // An inbox that is this full is found. 0 finds none.
+    std::uint64_t inbox_threshold_percent = 0;
+    // This map has the fullest inboxes, by client id.
+    std::map<std::string, std::uint64_t> inboxes_full_percent;
+    AlarmFiguresBySet sets;
+    std::map<std::string, std::string> stopped_jobs;  // This maps each job's name to its reason.
 
     // The remaining members record the progress in the set that is being surveyed.
-    std::uint64_t set = 0;
+    std::uint64_t current_set = 0;
     SetMs now = 0;
-    std::string after;         // the queue where the last slice ended; empty: at the end
-    std::string after_client;  // where the last slice ended in the inboxes, which come first
+    std::string queue_cursor;  // The last slice ended at this queue. It is empty at the end.
+    // The last slice ended at this client id. Inboxes come before queues.
+    std::string inbox_cursor;
 
-    [[nodiscard]] bool set_is_done() const { return after.empty() && after_client.empty(); }
+    [[nodiscard]] bool is_current_set_surveyed() const {
+        return queue_cursor.empty() && inbox_cursor.empty();
+    }
 };
 
 }  // namespace causeway::state

@@ -199,8 +199,8 @@ std::uint64_t Queues::send(Queue& queue, Item item, std::uint32_t delay_s) {
             break;
         case QueueKind::kOutbox:
             ++context_.counters().sink_made;
-            steps::note(context_, item.message.body, steps::Kind::kSinkQueued,
-                        steps::sink(queue.name));
+            steps::trace_step(context_, item.message.body, steps::Kind::kSinkQueued,
+                        steps::sink_copy(queue.name));
             note_once(context_.out->ready_sinks, queue.name);
             break;
         case QueueKind::kSelf:
@@ -222,7 +222,7 @@ void Queues::remove(Queue& queue, std::uint64_t n, std::uint64_t bytes) {
     --queue.messages;
     queue.bytes -= std::min(queue.bytes, bytes);
     if (queue.kind == QueueKind::kOutbox) {  // A drained one may have filled the disk.
-        queue.read.forget(n);
+        queue.read.forget_through(n);
         context_.kv.erase_large(key_of(Table::kItem, queue.id, n), bytes);
     } else {
         items_.erase(queue.id, n);
@@ -241,7 +241,7 @@ bool Queues::keeps_more_for_rules(std::string_view holder, std::string_view clie
     if (self.messages < (2U << 20) && self.bytes < PeerChannelReserves::kEventBytesMax) {
         return !context_.below_level_21();
     }
-    return peers_->reserves().lend(
+    return peers_->reserves().try_lend(
         PeerChannelReserves::claim_for(PeerChannelReserves::kEvents, holder, client_id, bytes),
         [] { return true; });
 }
@@ -251,7 +251,7 @@ void Queues::emit(const Event& event, std::string_view holder) {
         return;
     }
     // One message can make an event for each of its copies, and gateways need beats meanwhile.
-    context_.spend(kSliceCost / 2'048 + event.body.size() / 256);
+    context_.spend(kApplyCostPerSlice / 2'048 + event.body.size() / 256);
     Queue& self = open(QueueKind::kSelf, "self");
     std::string encoded;
     causeway::encode(event, encoded);
@@ -304,7 +304,7 @@ void Queues::move_to_dead_letter(const Queue& from, std::string_view name, const
         ++context_.counters().queue.made;
         ++context_.counters().queue.evicted;
         context_.lose(Loss::kQueueFull, name);
-        steps::dropped(context_, item.message.body, steps::queue(name), "it is full");
+        steps::trace_dropped(context_, item.message.body, steps::queue_copy(name), "it is full");
         return;
     }
     if (handed_over(context_, QueueKind::kOperator)) {
@@ -370,14 +370,15 @@ ResultCode Queues::receive(const QueueReceive& command, std::string& answer) {
     std::uint32_t taken = 0;
     // First what came back or is due, then what was never received.
     for (const std::uint64_t n :
-         queue->due.first(context_.kv, due_key(*queue), context_.now(), max)) {
+         queue->due.items_due_by(context_.kv, due_key(*queue), context_.now(), max)) {
         if (messages.size() < kReceiveBytesMax) {
             taken += lease(*queue, n, visibility_s, messages) ? 1 : 0;
         }
     }
     const bool more = take_fresh(*queue, max - taken, visibility_s, messages);
     ByteWriter writer(answer);
-    const SetMs due = more ? context_.now() : queue->due.next(context_.kv, due_key(*queue)).at;
+    const SetMs due =
+        more ? context_.now() : queue->due.earliest_row(context_.kv, due_key(*queue)).at;
     // As a span: nobody else knows the set's time. Never 0, which says none.
     writer.varint(due == 0 ? 0 : std::max(due, context_.now() + 1) - context_.now());
     writer.raw(messages);
@@ -515,7 +516,7 @@ void Queues::read(Queue& queue, std::uint64_t after, std::uint64_t bytes_max,
         Item item;
         if (decode(record, item)) {
             if (queue.kind == QueueKind::kOutbox) {
-                queue.read.note(n, item.bytes());
+                queue.read.remember_size(n, item.bytes());
             }
             visit(n, item);
             bytes += record.size();

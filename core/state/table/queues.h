@@ -25,7 +25,7 @@
 
 #include "core/state/table/due.h"
 #include "core/state/table/item.h"
-#include "core/state/table/read_sizes.h"
+#include "core/state/table/delivery_size_cache.h"
 
 namespace causeway::state {
 
@@ -65,11 +65,11 @@ struct Queue {
     SetMs timer_at = 0;  // of the retention; 0: not armed
     GroupId awaits{};    // an outbox is not read before this set's kOutboxClear; 0: it is
     std::vector<OutboxHeir> heirs{};  // at most one for each other set
-    ReadSizes read{};
+    DeliverySizeCache read{};
     bool dirty = false;
     // In memory only; both spare the store what was taken out lately.
     std::uint64_t front = 0;  // no item up to here
-    DueRows due;
+    DueTimeIndex due;
 };
 
 struct OutboxItem {

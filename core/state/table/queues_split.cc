@@ -30,7 +30,8 @@ void Queues::divide() {
             leave_to_parent(*queue);
         } else if (queue->messages != 0 || queue->awaits) {
             queue->heirs.push_back({context_.half.other, queue->tail, queue->messages});
-            context_.out->ready_sinks.push_back(queue->name);  // It may let them be overtaken.
+            // A sink that needs no order lets the child deliver without waiting for these.
+            context_.out->ready_sinks.push_back(queue->name);
             mark(*queue);
         }
     }
@@ -75,7 +76,8 @@ void Queues::leave_to_parent(Queue& outbox) {
     mark(outbox);
 }
 
-// An outbox that waits itself releases no heir, since an ancestor still holds older deliveries.
+// An outbox that waits for its parent set does not yet let its child sets deliver, since the parent
+// still holds older deliveries.
 void Queues::clear_heirs(Queue& outbox) {
     while (!outbox.awaits && !outbox.heirs.empty() && outbox.heirs.front().left == 0) {
         PeerItem item;

@@ -11,14 +11,14 @@
 
 namespace causeway::state {
 
-struct ReadPlan {
+struct RecordReadPlan {
     struct Row {
-        std::size_t record = 0;  // index into `found`; the row's value is appended to that record
+        std::size_t record = 0;  // The row's value is appended to the record at this index.
         std::string key;
         std::uint32_t bytes = 0;
     };
     RecordsFound found;
-    std::vector<Row> rows;  // in order; all are in the table as it was when the plan was made
+    std::vector<Row> rows;  // The rows are in order, and existed when the plan was made.
 };
 
 }  // namespace causeway::state

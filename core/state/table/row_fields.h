@@ -16,13 +16,13 @@
 namespace causeway::state {
 
 // The longest list in a row. A row that claims a longer one was not written by the hub.
-inline constexpr std::size_t kRowListMax = 65536;
+inline constexpr std::size_t kRowListLengthMax = 65536;
 
 // --- the set ------------------------------------------------------------------------------------
 
 // The counters that the meta row has at every level, in its order. A new one goes after them, under
 // since(), and into Counters::operator+=.
-void each_counter(auto visit, auto&... all) {
+void for_each_meta_counter(auto visit, auto&... all) {
     visit("inbox made", all.inbox.made...);
     visit("inbox acknowledged", all.inbox.acknowledged...);
     visit("inbox expired", all.inbox.expired...);
@@ -70,8 +70,9 @@ void fields(auto& a, flat::Is<Meta> auto& v) {
     a.varint("retained messages", v.retained_messages);
     a.varint("retained bytes", v.retained_bytes);
     a.embedded("limits (a whole set limits command)", v.limits, encode_limits, decode_limits);
-    each_counter([&](const char* name, auto& value) { a.appended([&] { a.varint(name, value); }); },
-                 v.counters);
+    for_each_meta_counter(
+        [&](const char* name, auto& value) { a.appended([&] { a.varint(name, value); }); },
+        v.counters);
     a.since(9, [&] {
         a.varint("inbox moved", v.counters.inbox.moved);
         a.varint("queue moved", v.counters.queue.moved);
@@ -201,41 +202,47 @@ void fields(auto& a, flat::Is<Subscription> auto& v) {
                [&] { a.varint("newest SUBSCRIBE for it that waits", v.waiting); });
 }
 
-void fields(auto& a, flat::Is<LoginRow> auto& v) {
+void fields(auto& a, flat::Is<SessionLoginRow> auto& v) {
     a.string("username", v.username);
     a.string("peer host", v.peer_host);
     a.trailing("the client is a device, from level 22", !v.device.empty(),
                [&] { a.string("key of the device", v.device); });
 }
 
-void fields(auto& a, flat::Is<UserRow> auto& v) {
-    a.string("key of the user (empty: none)", v.user);
-    a.string("read filter", v.readable);
-    a.varint("tail of the inbox when the filter last changed", v.changed_at);
+void fields(auto& a, flat::Is<SessionUserRow> auto& v) {
+    a.string("key of the user (empty: none)", v.user_key);
+    a.string("read filter", v.read_filter);
+    a.varint("tail of the inbox when the filter last changed", v.inbox_tail_at_filter_change);
 }
 
-void fields(auto& a, flat::Is<OwnerRow> auto& v) {
+void fields(auto& a, flat::Is<SessionDeviceRow> auto& v) {
     a.string("key of the device", v.device);
-    a.varint("its incarnation", v.incarnation);
+    a.varint("its incarnation", v.registration_id);
     a.boolean("it takes commands", v.takes_commands);
 }
 
 void fields(auto& a, flat::Is<FormerOwnerRow> auto& v) {
     a.varint("epoch", v.epoch);
     a.varint("stream", v.stream);
-    a.varint("until", v.until);
+    a.varint("until", v.wait_ends_at);
 }
 
-void fields(auto& a, flat::Is<GroupRow> auto& v) {
-    a.varint("last member chosen (a session id, or another set with bit 63 set)", v.last);
+void fields(auto& a, flat::Is<SharedSubscriptionTurnRow> auto& v) {
+    a.varint("last member chosen (a session id, or another set with bit 63 set)",
+             v.last_chosen_session_or_set);
     a.trailing("any of it is set, from level 6",
-               v.repeats != 0 || v.last_own != 0 || v.told || v.stranded, [&] {
-                   a.varint("how often in a row that set was chosen again", v.repeats);
-                   a.varint("last session chosen for a message from another set", v.last_own);
-                   a.boolean("messages may wait for a member that is away", v.stranded);
-                   bool told = v.told.has_value();
+               v.consecutive_turns_of_remote_set != 0 || v.last_session_chosen_for_forwarded != 0 ||
+                   v.last_sent_subscriber_counts || v.has_backlog_at_offline_member,
+               [&] {
+                   a.varint("how often in a row that set was chosen again",
+                            v.consecutive_turns_of_remote_set);
+                   a.varint("last session chosen for a message from another set",
+                            v.last_session_chosen_for_forwarded);
+                   a.boolean("messages may wait for a member that is away",
+                             v.has_backlog_at_offline_member);
+                   bool told = v.last_sent_subscriber_counts.has_value();
                    a.boolean("other sets were told", told);
-                   a.optional("other sets were told", told, v.told);
+                   a.optional("other sets were told", told, v.last_sent_subscriber_counts);
                });
 }
 
@@ -263,7 +270,7 @@ void fields(auto& a, flat::Is<Item> auto& v) {
              flat::bits<0x08>("received", v.received), flat::bits<0x10>("has group", has_group),
              flat::bits<0x20>("shares body", shares_body), flat::bits<0x40>("queued", queued),
              flat::bits<0x80>("more", more));
-    a.list("subscription identifiers", v.subscription_ids, kRowListMax);
+    a.list("subscription identifiers", v.subscription_ids, kRowListLengthMax);
     a.when("has group", has_group, [&] { a.string("shared subscription it came by", v.group); });
     a.when("shares body", shares_body, [&] { a.varint("body id", v.body_id); });
     a.when("not shares body", !shares_body, [&] { fields(a, v.message); });
@@ -293,21 +300,24 @@ void fields(auto& a, flat::Is<RetainedRow> auto& v) {
     a.varint("expires at", v.expires_at);
     a.string("client id", v.client_id);
     a.string("body", v.body);
-    const bool more = !v.holder.empty() || v.sent_at != 0;
-    a.trailing("it is known, from level 10", v.at != 0 || more, [&] {
-        a.varint("accepted at", v.at);
+    const bool more = !v.tenant_member.empty() || v.next_work_number_when_delivered != 0;
+    a.trailing("it is known, from level 10", v.accepted_at != 0 || more, [&] {
+        a.varint("accepted at", v.accepted_at);
         a.trailing("either is set, from level 17", more, [&] {
-            a.string("holder", v.holder);
-            a.varint("next work when subscribers were sent it (0: they were not)", v.sent_at);
+            a.string("holder", v.tenant_member);
+            a.varint("next work when subscribers were sent it (0: they were not)",
+                     v.next_work_number_when_delivered);
         });
     });
 }
 
-void fields(auto& a, flat::Is<RetainedTimerRow> auto& v) {
-    a.varint("time of the next look", v.at);
+void fields(auto& a, flat::Is<RetainedExpiryTimerRow> auto& v) {
+    a.varint("time of the next look", v.next_check_at);
 }
 
-void fields(auto& a, flat::Is<AnnouncedRow> auto& v) { a.varint("number", v.number); }
+void fields(auto& a, flat::Is<LastAlarmAnnouncementRow> auto& v) {
+    a.varint("number", v.announcement_number);
+}
 
 void fields(auto& a, flat::Is<Queue> auto& v) {
     a.varint("id", v.id);
@@ -365,31 +375,32 @@ void fields(auto& a, flat::Is<Peer> auto& v) {
     });
 }
 
-void fields(auto& a, flat::Is<RefusedRow> auto& v) {
-    a.varint("n", v.n);
-    a.fixed("hash of client id and packet id", v.packet);
-    a.fixed("hash of connection, topic and QoS", v.flow);
-    a.fixed("hash of topic, QoS and body", v.content);
+void fields(auto& a, flat::Is<RefusedPublishRow> auto& v) {
+    a.varint("n", v.refusal_number);
+    a.fixed("hash of client id and packet id", v.client_and_packet_id_hash);
+    a.fixed("hash of connection, topic and QoS", v.connection_topic_qos_hash);
+    a.fixed("hash of topic, QoS and body", v.content_hash);
     a.boolean("a later one was accepted", v.overtaken);
 }
 
-void fields(auto& a, flat::Is<FenceRow> auto& v) {
+void fields(auto& a, flat::Is<PublisherFenceRow> auto& v) {
     a.varint("epoch", v.epoch);
-    a.varint("time of a publish at most 10 s before the last", v.at);
+    a.varint("time of a publish at most 10 s before the last", v.published_at);
 }
 
-void fields(auto& a, flat::Is<FenceLeaderRow> auto& v) {
-    a.varint("time (0: none yet)", v.led_since);
-    a.trailing("one was forgotten, from level 10", v.forgotten_at != 0,
-               [&] { a.varint("time of the newest fence that was forgotten", v.forgotten_at); });
+void fields(auto& a, flat::Is<PublisherFenceAgeRow> auto& v) {
+    a.varint("time (0: none yet)", v.leader_since);
+    a.trailing("one was forgotten, from level 10", v.newest_forgotten_fence_at != 0, [&] {
+        a.varint("time of the newest fence that was forgotten", v.newest_forgotten_fence_at);
+    });
 }
 
 void fields(auto& a, flat::Is<PeerItemRef> auto& v) {
     a.varint("set", v.set);
-    a.varint("n of the item that said so", v.n);
+    a.varint("n of the item that said so", v.item_number);
 }
 
-void fields(auto& a, flat::Is<PeerItemRefs> auto& v) { a.list("sets asked", v, kRowListMax); }
+void fields(auto& a, flat::Is<PeerItemRefs> auto& v) { a.list("sets asked", v, kRowListLengthMax); }
 
 void fields(auto& a, flat::Is<WaitingSubscribe> auto& v) {
     a.varint("session (of a barrier its stream, of a mark the id in its set)", v.session);
@@ -418,38 +429,38 @@ void fields(auto& a, flat::Is<RecordRow> auto& v) {
     a.rest("value", v.value);
 }
 
-void fields(auto& a, flat::Is<LastSeenRow> auto& v) { a.varint("date in s", v.at_s); }
+void fields(auto& a, flat::Is<DeviceLastSeenRow> auto& v) { a.varint("date in s", v.at_s); }
 
 void fields(auto& a, flat::Is<RecordTotalsRow> auto& v) {
     a.varint("next revision", v.next_revision);
     a.varint("records", v.count);
     a.varint("their bytes (key, value and 16 each)", v.bytes);
-    a.trailing("not 0, from level 17", v.first_owned != 0,
-               [&] { a.varint("first revision with an owner", v.first_owned); });
+    a.trailing("not 0, from level 17", v.first_revision_in_ledger != 0,
+               [&] { a.varint("first revision with an owner", v.first_revision_in_ledger); });
 }
 
 // --- rules with memory --------------------------------------------------------------------------
 
 void fields(auto& a, flat::Is<RuleStateRow> auto& v) {
-    a.varint("storage", v.storage);
+    a.varint("storage", v.storage_id);
     fields(a, v.name);
     fields(a, v.totals);
 }
 
 void fields(auto& a, flat::Is<RuleKeyRow> auto& v) {
     a.varint("timer at", v.timer_at);
-    a.varint("number of the timer", v.timer);
-    a.rest("row", v.row);
+    a.varint("number of the timer", v.timer_id);
+    a.rest("row", v.encoded_state);
 }
 
 // --- splits -------------------------------------------------------------------------------------
 
-void fields(auto& a, flat::Is<SplitPeerChannel> auto& v) {
+void fields(auto& a, flat::Is<SplitObserverProgress> auto& v) {
     a.varint("set", v.set);
-    a.varint("n of the mark for it", v.mark);
-    a.varint("its last item before the split", v.accepted);
-    a.varint("n that it must have before ghosts go", v.ready);
-    a.boolean("it tells the halves apart", v.known);
+    a.varint("n of the mark for it", v.split_mark_item_number);
+    a.varint("its last item before the split", v.last_item_received_before_split);
+    a.varint("n that it must have before ghosts go", v.item_awaited_before_erasing_orphans);
+    a.boolean("it tells the halves apart", v.knows_of_split);
 }
 
 void fields(auto& a, flat::Is<SplitRow> auto& v) {
@@ -457,27 +468,28 @@ void fields(auto& a, flat::Is<SplitRow> auto& v) {
     a.varint("parent", v.parent);
     a.varint("child", v.child);
     a.boolean("divided", v.divided);
-    a.varint("the log is kept from (0: it is not)", v.kept_from);
-    a.varint("the entry at which this set ceased to mirror", v.born);
+    a.varint("the log is kept from (0: it is not)", v.log_kept_from);
+    a.varint("the entry at which this set ceased to mirror", v.mirror_end_index);
     a.fixed("phase", v.phase);
-    a.string("cursor of the phase", v.cursor);
-    a.boolean("the interests of the child, or of the other half, have come", v.ready);
-    a.list("items that the next slice waits for", v.awaited, kSlots, [&](auto& item) {
+    a.string("cursor of the phase", v.phase_cursor);
+    a.boolean("the interests of the child, or of the other half, have come",
+              v.has_received_split_interests);
+    a.list("items that the next slice waits for", v.awaited_items, kSlots, [&](auto& item) {
         a.varint("set", item.first);
         a.varint("n", item.second);
     });
-    a.varint("first epoch behind the split", v.first_epoch);
-    a.varint("until when streams may cross", v.loops_until);
-    a.list("streams that have not crossed", v.uncrossed, flat::kAnyCount);
+    a.varint("first epoch behind the split", v.first_epoch_after_split);
+    a.varint("until when streams may cross", v.gateway_layout_switch_deadline);
+    a.list("streams that have not crossed", v.command_channels_on_old_layout, flat::kAnyCount);
     a.list("witnesses", v.peer_channels, kSlots);
-    a.varint("last item for both halves", v.shared_upto);
-    a.varint("acknowledged by the parent", v.parent_acked);
-    a.varint("acknowledged by the child", v.child_acked);
+    a.varint("last item for both halves", v.last_item_for_both_halves);
+    a.varint("acknowledged by the parent", v.last_item_acked_by_parent);
+    a.varint("acknowledged by the child", v.last_item_acked_by_child);
 }
 
 void fields(auto& a, flat::Is<MirrorRow> auto& v) {
     a.varint("child", v.child);
-    a.varint("last entry of the parent that was performed", v.followed);
+    a.varint("last entry of the parent that was performed", v.last_applied_parent_index);
 }
 
 }  // namespace causeway::state

@@ -14,10 +14,11 @@ constexpr flat::Refuse kRowsRefuse = flat::Refuse::kNothingMore;
 
 }  // namespace
 
-template struct RowCodec<LastSeenRow>;
+template struct RowCodec<DeviceLastSeenRow>;
 
 Counters& Counters::operator+=(const Counters& other) {
-    each_counter([](const char*, auto& sum, const auto& more) { sum += more; }, *this, other);
+    for_each_meta_counter([](const char*, auto& sum, const auto& more) { sum += more; }, *this,
+                          other);
     inbox.moved += other.inbox.moved;
     queue.moved += other.queue.moved;
     cover_held += other.cover_held;
@@ -52,10 +53,10 @@ bool decode(std::string_view in, SplitRow& out) { return flat::read<kRowsRefuse>
 void encode(const MirrorRow& row, std::string& out) { flat::write(row, out); }
 bool decode(std::string_view in, MirrorRow& out) { return flat::read<kRowsRefuse>(in, out); }
 
-void encode(const OwnerRow& row, std::string& out) { flat::write(row, out); }
-bool decode(std::string_view in, OwnerRow& out) { return flat::read<kRowsRefuse>(in, out); }
-void encode(const UserRow& row, std::string& out) { flat::write(row, out); }
-bool decode(std::string_view in, UserRow& out) { return flat::read<kRowsRefuse>(in, out); }
+void encode(const SessionDeviceRow& row, std::string& out) { flat::write(row, out); }
+bool decode(std::string_view in, SessionDeviceRow& out) { return flat::read<kRowsRefuse>(in, out); }
+void encode(const SessionUserRow& row, std::string& out) { flat::write(row, out); }
+bool decode(std::string_view in, SessionUserRow& out) { return flat::read<kRowsRefuse>(in, out); }
 
 void encode(const Session& session, std::string& out) { flat::write(session, out); }
 bool decode(std::string_view in, Session& out) { return flat::read<kRowsRefuse>(in, out); }
@@ -90,17 +91,21 @@ bool decode(std::string_view in, PeerItemRefs& out) { return flat::read<kRowsRef
 void encode(const ItemMessage& row, std::string& out) { flat::write(row, out); }
 bool decode(std::string_view in, ItemMessage& out) { return flat::read<kRowsRefuse>(in, out); }
 
-void encode(const RefusedRow& row, std::string& out) { flat::write(row, out); }
-bool decode(std::string_view in, RefusedRow& out) { return flat::read<kRowsRefuse>(in, out); }
+void encode(const RefusedPublishRow& row, std::string& out) { flat::write(row, out); }
+bool decode(std::string_view in, RefusedPublishRow& out) {
+    return flat::read<kRowsRefuse>(in, out);
+}
 
-void encode(const FenceRow& row, std::string& out) { flat::write(row, out); }
-bool decode(std::string_view in, FenceRow& out) { return flat::read<kRowsRefuse>(in, out); }
+void encode(const PublisherFenceRow& row, std::string& out) { flat::write(row, out); }
+bool decode(std::string_view in, PublisherFenceRow& out) {
+    return flat::read<kRowsRefuse>(in, out);
+}
 
 void encode(const FormerOwnerRow& row, std::string& out) { flat::write(row, out); }
 bool decode(std::string_view in, FormerOwnerRow& out) { return flat::read<kRowsRefuse>(in, out); }
 
-void encode(const LoginRow& row, std::string& out) { flat::write(row, out); }
-bool decode(std::string_view in, LoginRow& out) { return flat::read<kRowsRefuse>(in, out); }
+void encode(const SessionLoginRow& row, std::string& out) { flat::write(row, out); }
+bool decode(std::string_view in, SessionLoginRow& out) { return flat::read<kRowsRefuse>(in, out); }
 
 void encode(const RecordTotalsRow& row, std::string& out) { flat::write(row, out); }
 bool decode(std::string_view in, RecordTotalsRow& out) { return flat::read<kRowsRefuse>(in, out); }
@@ -111,17 +116,23 @@ bool decode(std::string_view in, RecordRow& out) { return flat::read<kRowsRefuse
 void encode(const RetainedRow& row, std::string& out) { flat::write(row, out); }
 bool decode(std::string_view in, RetainedRow& out) { return flat::read<kRowsRefuse>(in, out); }
 
-void encode(const RetainedTimerRow& row, std::string& out) { flat::write(row, out); }
-bool decode(std::string_view in, RetainedTimerRow& out) { return flat::read<kRowsRefuse>(in, out); }
+void encode(const RetainedExpiryTimerRow& row, std::string& out) { flat::write(row, out); }
+bool decode(std::string_view in, RetainedExpiryTimerRow& out) {
+    return flat::read<kRowsRefuse>(in, out);
+}
 
-void encode(const AnnouncedRow& row, std::string& out) { flat::write(row, out); }
-bool decode(std::string_view in, AnnouncedRow& out) { return flat::read<kRowsRefuse>(in, out); }
+void encode(const LastAlarmAnnouncementRow& row, std::string& out) { flat::write(row, out); }
+bool decode(std::string_view in, LastAlarmAnnouncementRow& out) {
+    return flat::read<kRowsRefuse>(in, out);
+}
 
-void encode(const GroupRow& row, std::string& out) { flat::write(row, out); }
-bool decode(std::string_view in, GroupRow& out) { return flat::read<kRowsRefuse>(in, out); }
+void encode(const SharedSubscriptionTurnRow& row, std::string& out) { flat::write(row, out); }
+bool decode(std::string_view in, SharedSubscriptionTurnRow& out) {
+    return flat::read<kRowsRefuse>(in, out);
+}
 
-void encode(const FenceLeaderRow& row, std::string& out) { flat::write(row, out); }
-bool decode(std::string_view in, FenceLeaderRow& out) { return flat::read_exactly(in, out); }
+void encode(const PublisherFenceAgeRow& row, std::string& out) { flat::write(row, out); }
+bool decode(std::string_view in, PublisherFenceAgeRow& out) { return flat::read_exactly(in, out); }
 
 void encode(const WorkItem& row, bool parked, std::string& out) {
     flat::Append sink(out);

@@ -20,87 +20,87 @@ struct Stream;
 struct WaitingSubscribe;
 struct WorkItem;
 
-struct FenceRow {
+struct PublisherFenceRow {
     std::uint64_t epoch = 0;
-    SetMs at = 0;  // of a publish at most kRefreshMs (fences.cc) before the last one
+    SetMs published_at = 0;  // The client's last publish came at most kRefreshMs (fences.cc) later.
 };
-struct FenceLeaderRow {
-    SetMs led_since = 0;
-    SetMs forgotten_at = 0;
+struct PublisherFenceAgeRow {
+    SetMs leader_since = 0;
+    SetMs newest_forgotten_fence_at = 0;
 };
-struct LoginRow {
+struct SessionLoginRow {
     std::string_view username;
     std::string_view peer_host;
     std::string_view device{};
 };
-struct UserRow {
-    std::string user;      // the key of a device; empty: none
-    std::string readable;  // core/message/read_filter.h
-    // This was the inbox's tail when `readable` last changed. Items up to it may be unreadable.
-    std::uint64_t changed_at = 0;
+struct SessionUserRow {
+    std::string user_key;     // This is empty if the session has no user.
+    std::string read_filter;  // core/message/read_filter.h has the encoding.
+    // This was the inbox's tail when `read_filter` last changed. Items up to it may be unreadable.
+    std::uint64_t inbox_tail_at_filter_change = 0;
 };
-// The device that last opened a persistent session, as its Opener described it.
-struct OwnerRow {
+// This row names the device that last opened a persistent session, as its Opener described it.
+struct SessionDeviceRow {
     std::string device;
-    std::uint64_t incarnation = 0;
+    std::uint64_t registration_id = 0;
     bool takes_commands = false;
 
-    friend bool operator==(const OwnerRow&, const OwnerRow&) = default;
+    friend bool operator==(const SessionDeviceRow&, const SessionDeviceRow&) = default;
 };
 struct FormerOwnerRow {
     std::uint64_t epoch = 0;
     StreamId stream = 0;
-    SetMs until = 0;
+    SetMs wait_ends_at = 0;
 };
-// The hashes are those of PublishMark.
-struct RefusedRow {
-    std::uint64_t n = 0;
-    std::uint64_t packet = 0;
-    std::uint64_t flow = 0;
-    std::uint64_t content = 0;
+// This row identifies a refused publish by the hashes of its PublishMark.
+struct RefusedPublishRow {
+    std::uint64_t refusal_number = 0;
+    std::uint64_t client_and_packet_id_hash = 0;
+    std::uint64_t connection_topic_qos_hash = 0;
+    std::uint64_t content_hash = 0;
     bool overtaken = false;
 };
-struct GroupRow {
-    std::uint64_t last = 0;
-    std::uint32_t repeats = 0;
-    std::uint64_t last_own = 0;
-    std::optional<Presence> told{};
-    bool stranded = false;
+struct SharedSubscriptionTurnRow {
+    std::uint64_t last_chosen_session_or_set = 0;
+    std::uint32_t consecutive_turns_of_remote_set = 0;
+    std::uint64_t last_session_chosen_for_forwarded = 0;
+    std::optional<Presence> last_sent_subscriber_counts{};
+    bool has_backlog_at_offline_member = false;
 };
 struct RecordRow {
     std::uint64_t revision = 0;
     std::string_view value;
 };
-struct LastSeenRow {
-    std::uint64_t at_s = 0;  // set time
+struct DeviceLastSeenRow {
+    std::uint64_t at_s = 0;  // This is in set time.
 };
 struct RecordTotalsRow {
     std::uint64_t next_revision = 1;
     std::uint64_t count = 0;
     std::uint64_t bytes = 0;
-    std::uint64_t first_owned = 0;  // The records from this revision on are in the ledger; 0: none.
+    std::uint64_t first_revision_in_ledger = 0;  // This is 0 if the ledger counts no record.
 };
 struct RetainedRow {
     std::string_view body;
     std::string_view client_id;
     SetMs expires_at = 0;
     std::uint8_t qos = 0;
-    SetMs at = 0;
-    std::string_view holder{};
+    SetMs accepted_at = 0;
+    std::string_view tenant_member{};
     // This is Meta::next_work when subscribers were sent the message, or 0 if unsent or unknown.
-    std::uint64_t sent_at = 0;
+    std::uint64_t next_work_number_when_delivered = 0;
 };
 // Counts the retained messages, or the Sparkplug births, of one device.
 struct DeviceUsageRow {
     std::uint64_t messages = 0;
     std::uint64_t bytes = 0;
 };
-struct RetainedTimerRow {
-    SetMs at = 0;
+struct RetainedExpiryTimerRow {
+    SetMs next_check_at = 0;
 };
 
-struct AnnouncedRow {
-    std::uint64_t number = 0;
+struct LastAlarmAnnouncementRow {
+    std::uint64_t announcement_number = 0;
 };
 
 void encode(const Stream& row, std::string& out);
@@ -109,23 +109,23 @@ void encode(const Peer& row, std::string& out);
 void encode(const WaitingSubscribe& row, std::string& out);
 void encode(const PeerItemRefs& row, std::string& out);
 void encode(const ItemMessage& row, std::string& out);
-void encode(const RefusedRow& row, std::string& out);
-void encode(const FenceRow& row, std::string& out);
+void encode(const RefusedPublishRow& row, std::string& out);
+void encode(const PublisherFenceRow& row, std::string& out);
 void encode(const FormerOwnerRow& row, std::string& out);
-void encode(const LoginRow& row, std::string& out);
+void encode(const SessionLoginRow& row, std::string& out);
 void encode(const SplitRow& row, std::string& out);
 void encode(const MirrorRow& row, std::string& out);
-void encode(const OwnerRow& row, std::string& out);
-void encode(const UserRow& row, std::string& out);
+void encode(const SessionDeviceRow& row, std::string& out);
+void encode(const SessionUserRow& row, std::string& out);
 void encode(const RecordTotalsRow& row, std::string& out);
 void encode(const RecordRow& row, std::string& out);
 void encode(const RetainedRow& row, std::string& out);
-void encode(const RetainedTimerRow& row, std::string& out);
-void encode(const AnnouncedRow& row, std::string& out);
+void encode(const RetainedExpiryTimerRow& row, std::string& out);
+void encode(const LastAlarmAnnouncementRow& row, std::string& out);
 void encode(const RuleStateRow& row, std::string& out);
 void encode(const RuleKeyRow& row, std::string& out);
-void encode(const GroupRow& row, std::string& out);
-void encode(const FenceLeaderRow& row, std::string& out);
+void encode(const SharedSubscriptionTurnRow& row, std::string& out);
+void encode(const PublisherFenceAgeRow& row, std::string& out);
 void encode(const WorkItem& row, bool parked, std::string& out);
 
 // Each returns false if `in` is damaged. Views point into `in`, and absent members stay unchanged.
@@ -135,23 +135,23 @@ bool decode(std::string_view in, Peer& out);
 bool decode(std::string_view in, WaitingSubscribe& out);
 bool decode(std::string_view in, PeerItemRefs& out);
 bool decode(std::string_view in, ItemMessage& out);
-bool decode(std::string_view in, RefusedRow& out);
-bool decode(std::string_view in, FenceRow& out);
+bool decode(std::string_view in, RefusedPublishRow& out);
+bool decode(std::string_view in, PublisherFenceRow& out);
 bool decode(std::string_view in, FormerOwnerRow& out);
-bool decode(std::string_view in, LoginRow& out);
+bool decode(std::string_view in, SessionLoginRow& out);
 bool decode(std::string_view in, SplitRow& out);
 bool decode(std::string_view in, MirrorRow& out);
-bool decode(std::string_view in, OwnerRow& out);
-bool decode(std::string_view in, UserRow& out);
+bool decode(std::string_view in, SessionDeviceRow& out);
+bool decode(std::string_view in, SessionUserRow& out);
 bool decode(std::string_view in, RecordTotalsRow& out);
 bool decode(std::string_view in, RecordRow& out);
 bool decode(std::string_view in, RetainedRow& out);
-bool decode(std::string_view in, RetainedTimerRow& out);
-bool decode(std::string_view in, AnnouncedRow& out);
+bool decode(std::string_view in, RetainedExpiryTimerRow& out);
+bool decode(std::string_view in, LastAlarmAnnouncementRow& out);
 bool decode(std::string_view in, RuleStateRow& out);
 bool decode(std::string_view in, RuleKeyRow& out);
-bool decode(std::string_view in, GroupRow& out);
-bool decode(std::string_view in, FenceLeaderRow& out);
+bool decode(std::string_view in, SharedSubscriptionTurnRow& out);
+bool decode(std::string_view in, PublisherFenceAgeRow& out);
 bool decode(std::string_view in, WorkItem& out, bool& parked);
 
 // Encodes the rows of queues and streams. A source that instantiates it includes row_codec.h.

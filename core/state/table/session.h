@@ -8,13 +8,15 @@
 //   SessionTable   id, client_id, epoch, stream, nonce, connection.attached, and in rows dirty,
 //                  in_backlog, in_dropped
 //   Sessions       expiry_s, expires_at, receive_maximum, present, refuses_when_full
-//   Users          identity, of_device, by_own_name, has_user, filtered
+//   SessionUsers   identity, of_device, by_own_name, has_user, filtered
 //   SessionTenants holder, has_holder
 //   Wills          will, will_at
 //   Subscriptions  subscriptions; lowered, which Inboxes clears
-//   Incoming       incoming
+//   IncomingQos2Ids incoming
 //   InboxStore     inbox, and in it tail, messages, bytes, charged_bytes, gap, gap_end,
-//   replay_waits InboxRanks     in the inbox rank Replays        page_bytes, to which Inboxes adds
+//                  replay_waits
+//   InboxSizeRanks in the inbox rank
+//   RetainedReplays page_bytes, to which Inboxes adds
 //   Inboxes        direct, pace; in the inbox cursor, pushed, in_flight, in_flight_bytes, pumping,
 //                  read_at_s
 //   DropNotices    in the inbox dropped, told, told_before
@@ -79,8 +81,8 @@ struct Inbox {
     std::uint32_t dropped = 0;          // for want of room, and the client does not know of it yet
     std::uint32_t told = 0;             // of those, it was sent word by this connection
     std::uint32_t told_before = 0;      // what number, its lower half; 0: it wanted no word
-    std::uint32_t read_at_s = 0;        // of set time, as Overflow::is_active_reader() means it; 0: never
-    std::uint16_t rank = 0;             // in InboxRanks; 0: it is not among them
+    std::uint32_t read_at_s = 0;        // of set time, as InboxOverflow::is_active_reader() means it; 0: never
+    std::uint16_t rank = 0;             // in InboxSizeRanks; 0: it is not among them
     std::uint16_t gap = 0;              // how many numbers, as packed in inbox_store.cc
     bool pumping = false;               // a work item will go on pushing
     bool replay_waits = false;          // retained messages wait for room
@@ -138,7 +140,7 @@ struct Session {
         bool in_dropped : 1 = false;
     } rows{};
     std::uint32_t page_bytes = 0;  // of paced deliveries since its client last asked for more
-    SetMs expires_at = 0;          // when detached; session_end_of() says if it ends then
+    SetMs expires_at = 0;          // when detached; session_end_time() says if it ends then
     SetMs will_at = 0;             // 0: no will waits
     Pace pace;
     const SessionTenant* holder = nullptr;

@@ -14,50 +14,53 @@
 
 namespace causeway::state {
 
-// A queue, outbox or stream that a rule with memory has filled beyond its limit.
-struct FullTarget {
+// This names a queue, outbox or stream that a rule with memory has filled beyond its limit.
+struct FullRuleTarget {
     std::string rule;
     std::uint64_t rule_version = 0;
     RouteKind kind{};
     std::string name;
 
-    friend bool operator==(const FullTarget&, const FullTarget&) = default;
+    friend bool operator==(const FullRuleTarget&, const FullRuleTarget&) = default;
 };
 
-// A full inbox that makes publishes fail, by its product's `refuse_when_full` or by Overflow.
+// This names a full inbox that makes publishes fail, by its product's `refuse_when_full` or by
+// overflow.h.
 struct FullInbox {
-    std::uint64_t session = 0;
-    std::string filters;   // { string }, of its subscriptions above QoS 0
-    std::string readable;  // core/message/read_filter.h
+    std::uint64_t session_id = 0;
+    std::string encoded_filters;  // This lists the filters that are subscribed above QoS 0.
+    std::string read_filter;      // core/message/read_filter.h has the encoding.
 
     friend bool operator==(const FullInbox&, const FullInbox&) = default;
 };
 
-// A tenant or member (core/message/usage.h) that has used up its share or quota, from level 21 on.
-struct FullShare {
-    Budget budget{};  // kRetainedMessages, which stands for their bytes too, or kStreamBytes
+// This names a tenant, or one of its devices or streams, that has used up its share or quota, from
+// level 21 on.
+struct ExhaustedTenantShare {
+    Budget budget{};  // This is kStreamBytes, or kRetainedMessages for their count or bytes.
     std::string tenant_member;
 
-    friend bool operator==(const FullShare&, const FullShare&) = default;
+    friend bool operator==(const ExhaustedTenantShare&, const ExhaustedTenantShare&) = default;
 };
 
 struct Shortage {
-    static constexpr std::size_t kSharesMax = 256;  // The oldest makes way for one more.
+    static constexpr std::size_t kExhaustedSharesMax = 256;  // A further share replaces the oldest.
 
-    bool disk = false;           // the disk of the set's leader is nearly full
-    bool peer_channels = false;  // a peer channel to another set is beyond its share
-    bool retained = false;       // the retained messages without an owner are beyond their share
-    bool backlogs = false;       // the inboxes have used up their reserve too; from level 22 on
-    std::vector<FullTarget> targets;
-    std::vector<FullInbox> inboxes;
-    std::vector<FullShare> shares;
+    bool is_disk_low = false;  // The disk of the set's leader is nearly full.
+    bool has_full_peer_channel = false;
+    bool is_retained_table_full = false;  // Retained messages without a tenant exceed their share.
+    bool are_all_inboxes_full = false;    // The inboxes have used up their reserve too.
+    std::vector<FullRuleTarget> full_rule_targets;
+    std::vector<FullInbox> full_inboxes;
+    std::vector<ExhaustedTenantShare> exhausted_tenant_shares;
 
     [[nodiscard]] bool empty() const {
-        return !disk && !peer_channels && !retained && !backlogs && targets.empty() &&
-               inboxes.empty() && shares.empty();
+        return !is_disk_low && !has_full_peer_channel && !is_retained_table_full &&
+               !are_all_inboxes_full && full_rule_targets.empty() && full_inboxes.empty() &&
+               exhausted_tenant_shares.empty();
     }
     [[nodiscard]] bool refuses(Budget budget, std::string_view tenant_member) const {
-        return std::ranges::any_of(shares, [&](const FullShare& full) {
+        return std::ranges::any_of(exhausted_tenant_shares, [&](const ExhaustedTenantShare& full) {
             return full.budget == budget && (full.tenant_member == tenant_member ||
                                              full.tenant_member == owner_in(tenant_member));
         });
@@ -65,19 +68,21 @@ struct Shortage {
 };
 
 struct ShortageRow {
-    struct Reported {
+    struct PeerShortage {
         GroupId set;
         Shortage shortage;
     };
-    Shortage own;
-    std::uint64_t sets_notified = 0;  // how many other sets there were when they were told
-    std::vector<Reported> reported;   // none of them is empty
+    Shortage own_shortage;
+    std::uint64_t notified_set_count = 0;      // So many other sets were sent `own_shortage`.
+    std::vector<PeerShortage> peer_shortages;  // An empty shortage is not listed.
 
-    [[nodiscard]] bool any() const { return !reported.empty() || !own.empty(); }
+    [[nodiscard]] bool has_any_shortage() const {
+        return !peer_shortages.empty() || !own_shortage.empty();
+    }
     // Returns the Shortage that `set` has reported last.
-    [[nodiscard]] const Shortage& of(GroupId set) const {
+    [[nodiscard]] const Shortage& shortage_reported_by(GroupId set) const {
         static const Shortage none;
-        for (const Reported& one : reported) {
+        for (const PeerShortage& one : peer_shortages) {
             if (one.set == set) {
                 return one.shortage;
             }
@@ -87,35 +92,37 @@ struct ShortageRow {
 };
 
 void fields(auto& a, flat::Is<Shortage> auto& v) {
-    bool has_shares = !v.shares.empty();
-    a.packed(flat::bits<0x01>("the disk is nearly full", v.disk),
-             flat::bits<0x02>("a way is full", v.peer_channels),
-             flat::bits<0x04>("the table of retained messages is full", v.retained),
+    bool has_shares = !v.exhausted_tenant_shares.empty();
+    a.packed(flat::bits<0x01>("the disk is nearly full", v.is_disk_low),
+             flat::bits<0x02>("a way is full", v.has_full_peer_channel),
+             flat::bits<0x04>("the table of retained messages is full", v.is_retained_table_full),
              flat::bits<0x08>("has full shares, from level 17", has_shares),
-             flat::bits<0x10>("all inboxes are full, from level 22", v.backlogs));
+             flat::bits<0x10>("all inboxes are full, from level 22", v.are_all_inboxes_full));
     a.when("has full shares", has_shares, [&] {
-        a.list("full shares", v.shares, Shortage::kSharesMax, [&](auto& full) {
-            budget_field(a, full.budget);
-            a.string("holder", full.tenant_member);
-        });
+        a.list("full shares", v.exhausted_tenant_shares, Shortage::kExhaustedSharesMax,
+               [&](auto& full) {
+                   budget_field(a, full.budget);
+                   a.string("holder", full.tenant_member);
+               });
     });
-    a.list("full targets of rules with memory", v.targets, flat::kAnyCount, [&](auto& target) {
-        a.string("rule", target.rule);
-        a.varint("version of the rules", target.rule_version);
-        a.fixed("kind of output", target.kind);
-        a.string("name", target.name);
-    });
-    a.list("full inboxes that refuse", v.inboxes, flat::kAnyCount, [&](auto& inbox) {
-        a.varint("session", inbox.session);
-        a.string("filters (a string each)", inbox.filters);
-        a.string("read filter", inbox.readable);
+    a.list("full targets of rules with memory", v.full_rule_targets, flat::kAnyCount,
+           [&](auto& target) {
+               a.string("rule", target.rule);
+               a.varint("version of the rules", target.rule_version);
+               a.fixed("kind of output", target.kind);
+               a.string("name", target.name);
+           });
+    a.list("full inboxes that refuse", v.full_inboxes, flat::kAnyCount, [&](auto& inbox) {
+        a.varint("session", inbox.session_id);
+        a.string("filters (a string each)", inbox.encoded_filters);
+        a.string("read filter", inbox.read_filter);
     });
 }
 
 void fields(auto& a, flat::Is<ShortageRow> auto& v) {
-    fields(a, v.own);
-    a.varint("sets that were told", v.sets_notified);
-    a.list("other sets", v.reported, flat::kAnyCount, [&](auto& one) {
+    fields(a, v.own_shortage);
+    a.varint("sets that were told", v.notified_set_count);
+    a.list("other sets", v.peer_shortages, flat::kAnyCount, [&](auto& one) {
         a.varint("set", one.set);
         fields(a, one.shortage);
     });

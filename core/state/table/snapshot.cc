@@ -31,7 +31,7 @@ Result<Opened> open_chunk(std::string_view chunk) {
         return fail("a chunk of an unknown version");
     }
     Opened opened;
-    opened.number = head.number;
+    opened.number = head.chunk_index;
     while (!in.at_end()) {
         ChunkRecord record;
         if (!flat::read<flat::Refuse::kOutOfRange>(in, record) ||

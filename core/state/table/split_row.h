@@ -15,86 +15,90 @@ namespace causeway::state {
 
 // The phases of each half of a split, in order. A set that only observes has just the first two.
 enum class SplitPhase : std::uint8_t {
-    kTell,            // the set's interests are fitted to the new layout
-    kAwaitLoops,      // the gateways' command channels cross to the new layout
-    kAwaitObservers,  // the other sets tell the halves apart, and have the child's interests
-    kAwaitOtherHalf,  // the other half gets as far
+    kSendInterests,   // The set sends its interests according to the new layout.
+    kAwaitGateways,   // The gateways' command channels switch to the new layout.
+    kAwaitObservers,  // The other sets learn of the child, and get its interests.
+    kAwaitOtherHalf,  // The other half finishes the phases above.
     // The remaining phases erase orphaned rows.
-    kSessions,
-    kInterests,
-    kRetained,
-    kRecords,
-    kKeys,
-    kQueues,
-    kPartitions,
-    kShadows,  // only in a half that has such rows
+    kEraseSessions,
+    kEraseInterests,
+    kEraseRetained,
+    kEraseRecords,
+    kEraseRuleKeys,
+    kEraseQueues,
+    kErasePartitions,
+    kEraseShadows,  // A half without shadows skips this phase.
 };
 
-// The two peer channels between a half of a split and a set that observes it.
-struct SplitPeerChannel {
+// This tracks the two peer channels between a half of a split and a set that observes it.
+struct SplitObserverProgress {
     GroupId set;
-    std::uint64_t mark = 0;      // the kSplit sent to `set`; the channel is the parent's up to it
-    std::uint64_t accepted = 0;  // the last item from `set` before the split
-    std::uint64_t ready = 0;     // the last item that `set` must have before orphans are erased
-    bool known = false;          // kSplitKnown has come from `set`
-    friend bool operator==(const SplitPeerChannel&, const SplitPeerChannel&) = default;
+    std::uint64_t split_mark_item_number =
+        0;  // The channel is the parent's up to this kSplit item.
+    std::uint64_t last_item_received_before_split = 0;  // `set` sent this item.
+    std::uint64_t item_awaited_before_erasing_orphans =
+        0;                        // Orphaned rows stay until `set` has this item.
+    bool knows_of_split = false;  // kSplitKnown has come from `set`.
+    friend bool operator==(const SplitObserverProgress&, const SplitObserverProgress&) = default;
 };
 
 struct SplitRow {
-    // These six fields are as in SplitStatus. A mirror has its parent's row.
+    // These six fields make up SplitStatus. A mirror has its parent's row.
     SplitStage stage = SplitStage::kSettled;
     GroupId parent;
     GroupId child;
     bool divided = false;
-    Index kept_from;
-    Index born;
+    Index log_kept_from;
+    Index mirror_end_index;
 
-    SplitPhase phase = SplitPhase::kTell;
-    std::string cursor;  // the progress within `phase`
-    bool ready = false;  // kSplitReady has come
+    SplitPhase phase = SplitPhase::kSendInterests;
+    std::string phase_cursor;
+    bool has_received_split_interests = false;  // The peer item kSplitReady has come.
 
     // The last item for each set when the last slice ended. The next slice waits for these items.
-    std::vector<std::pair<GroupId, std::uint64_t>> awaited;
+    std::vector<std::pair<GroupId, std::uint64_t>> awaited_items;
 
-    // The next four members are used only in the parent and the child.
-    std::uint64_t first_epoch = 0;
-    SetMs loops_until = 0;
-    std::vector<StreamId> uncrossed;
-    std::vector<SplitPeerChannel> peer_channels;  // by set
+    // The next four fields are used only in the parent and the child.
+    std::uint64_t first_epoch_after_split = 0;
+    SetMs gateway_layout_switch_deadline = 0;
+    std::vector<StreamId> command_channels_on_old_layout;
+    std::vector<SplitObserverProgress> peer_channels;  // These are sorted by set.
 
     // Only an observer uses these. Until kSplitKnown, its channel to the parent feeds both halves.
-    std::uint64_t shared_upto = 0;
-    std::uint64_t parent_acked = 0;
-    std::uint64_t child_acked = 0;
+    std::uint64_t last_item_for_both_halves = 0;
+    std::uint64_t last_item_acked_by_parent = 0;
+    std::uint64_t last_item_acked_by_child = 0;
 
     friend bool operator==(const SplitRow&, const SplitRow&) = default;
 
-    // Resets the row for a new split. Only `born` stays.
-    void begin(SplitStage at, GroupId of, GroupId into, bool has_divided) {
-        born = std::exchange(*this, {}).born;
-        stage = at;
-        parent = of;
-        child = into;
+    // Resets the row for a new split. Only `mirror_end_index` stays.
+    void reset_for_split(SplitStage new_stage, GroupId parent_set, GroupId child_set,
+                         bool has_divided) {
+        mirror_end_index = std::exchange(*this, {}).mirror_end_index;
+        stage = new_stage;
+        parent = parent_set;
+        child = child_set;
         divided = has_divided;
     }
     // Returns the channels to the observer `set`, or null if it is none or this set is no half.
-    [[nodiscard]] const SplitPeerChannel* peer_channel_to(GroupId set) const {
-        const auto found = std::ranges::lower_bound(peer_channels, set, {}, &SplitPeerChannel::set);
+    [[nodiscard]] const SplitObserverProgress* progress_of_observer(GroupId set) const {
+        const auto found =
+            std::ranges::lower_bound(peer_channels, set, {}, &SplitObserverProgress::set);
         return found != peer_channels.end() && found->set == set ? &*found : nullptr;
     }
     // Returns whether this set observes a split whose parent is `set`.
     [[nodiscard]] bool observes_split_of(GroupId set) const {
-        return stage == SplitStage::kWitness && set == parent;
+        return stage == SplitStage::kObserver && set == parent;
     }
-    [[nodiscard]] bool is_for_both_halves(GroupId set, std::uint64_t n) const {
-        return observes_split_of(set) && n <= shared_upto;
+    [[nodiscard]] bool is_for_both_halves(GroupId set, std::uint64_t item_number) const {
+        return observes_split_of(set) && item_number <= last_item_for_both_halves;
     }
 };
 
 // Only a mirror, a child that still follows its parent's log, has this row.
 struct MirrorRow {
     GroupId child;
-    Index followed;
+    Index last_applied_parent_index;
 };
 
 }  // namespace causeway::state

@@ -1,4 +1,4 @@
-// Holds a set's state of spread prefixes. Every part may read it, and Spreading changes it.
+// Holds a set's state of spread prefixes. Every part may read it, and PrefixSpreading changes it.
 #pragma once
 
 #include <cstdint>
@@ -12,48 +12,51 @@ namespace causeway::state {
 
 // SpreadPhase says how far a set is with the first listed prefix that is not spread yet.
 enum class SpreadPhase : std::uint8_t {
-    kTell,     // its sessions get their hints
-    kConfirm,  // the other sets apply them
-    kReady,    // the owner was told
-    kClosing,  // only in the owner: the other sets apply all that it had for them
+    kSendHints,          // The set sends the hints for its subscriptions.
+    kAwaitHintsApplied,  // The other sets apply those hints.
+    kReady,              // The set has reported to the prefix's owner that it is ready.
+    kClosing,            // The owner waits until the other sets have applied all its items.
 };
 
 struct SpreadRow {
-    struct SetNumber {
+    struct SetAndNumber {
         GroupId set;
-        std::uint64_t n = 0;
+        std::uint64_t number = 0;
     };
-    std::vector<std::string> prefixes{};  // in the order of listing
-    std::uint64_t done = 0;               // so many from the front are spread
-    SpreadPhase phase = SpreadPhase::kTell;
-    std::uint64_t cursor = 0;  // of kTell: the last session
-    std::vector<SetNumber>
-        awaited{};  // of kConfirm and kClosing: the item that each set must apply
-    std::vector<SetNumber>
-        ready{};  // for so many prefixes each set has told this one that it is ready
+    std::vector<std::string> prefixes{};    // The prefixes are in the order of their listing.
+    std::uint64_t spread_prefix_count = 0;  // So many prefixes from the front are spread.
+    SpreadPhase phase = SpreadPhase::kSendHints;
+    std::uint64_t last_hinted_session_id = 0;
+    // In kAwaitHintsApplied and kClosing, each set must apply its item in this list.
+    std::vector<SetAndNumber> awaited_items{};
+    // Each of these sets has reported that it is ready for so many prefixes.
+    std::vector<SetAndNumber> ready_prefix_count_by_set{};
 
-    // The next three members are derived from the others, and are not stored.
-    PrefixSet listed{};
-    PrefixSet spread{};
+    // The next three fields are derived from the others, and are not stored.
+    PrefixSet spread_or_pending_prefixes{};
+    PrefixSet spread_prefixes{};
     SpreadTurn turn = SpreadTurn::kNone;
 
-    [[nodiscard]] bool is_pending() const { return done < prefixes.size(); }
+    [[nodiscard]] bool has_prefix_being_spread() const {
+        return spread_prefix_count < prefixes.size();
+    }
 };
 
 void fields(auto& a, flat::Is<SpreadRow> auto& v) {
     a.list("listed prefixes", v.prefixes, kSpreadPrefixesMax);
-    a.varint("how many are spread", v.done);
-    a.check("at most all", v.done <= v.prefixes.size());
+    a.varint("how many are spread", v.spread_prefix_count);
+    a.check("at most all", v.spread_prefix_count <= v.prefixes.size());
     a.fixed("phase of the next (0 tell, 1 confirm, 2 ready, 3 closing)", v.phase);
-    a.check("0 if all are spread", v.is_pending() || v.phase == SpreadPhase::kTell);
-    a.varint("the last session that has its hints", v.cursor);
-    a.list("items that other sets must apply", v.awaited, kSlots, [&](auto& one) {
+    a.check("0 if all are spread",
+            v.has_prefix_being_spread() || v.phase == SpreadPhase::kSendHints);
+    a.varint("the last session that has its hints", v.last_hinted_session_id);
+    a.list("items that other sets must apply", v.awaited_items, kSlots, [&](auto& one) {
         a.varint("set", one.set);
-        a.varint("n", one.n);
+        a.varint("n", one.number);
     });
-    a.list("sets that were ready", v.ready, kSlots, [&](auto& one) {
+    a.list("sets that were ready", v.ready_prefix_count_by_set, kSlots, [&](auto& one) {
         a.varint("set", one.set);
-        a.varint("for how many prefixes", one.n);
+        a.varint("for how many prefixes", one.number);
     });
 }
 

@@ -13,52 +13,52 @@ namespace causeway::state::steps {
 using Kind = trace::StepKind;
 using trace::Outcome;
 
-inline trace::Copy subscriber(std::string_view id) { return {trace::Branch::kSubscriber, id}; }
-inline trace::Copy queue(std::string_view name) { return {trace::Branch::kQueue, name}; }
-inline trace::Copy sink(std::string_view name) { return {trace::Branch::kSink, name}; }
+inline trace::Copy subscriber_copy(std::string_view id) { return {trace::Branch::kSubscriber, id}; }
+inline trace::Copy queue_copy(std::string_view name) { return {trace::Branch::kQueue, name}; }
+inline trace::Copy sink_copy(std::string_view name) { return {trace::Branch::kSink, name}; }
 
-inline void note(const Context& context, std::string_view body, Kind kind, trace::Copy copy = {},
-                 std::string_view detail = {}) {
+inline void trace_step(const Context& context, std::string_view body, Kind kind,
+                       trace::Copy copy = {}, std::string_view detail = {}) {
     if (is_marked(body)) {
         const bool lost =
             kind == Kind::kExpired || kind == Kind::kDropped || kind == Kind::kDeadLettered;
         context.out->steps.add(body, kind, copy, detail, lost ? Outcome::kFailed : Outcome::kOk);
     }
 }
-inline void dropped(const Context& context, std::string_view body, trace::Copy copy,
-                    std::string_view why) {
-    note(context, body, Kind::kDropped, copy, why);
+inline void trace_dropped(const Context& context, std::string_view body, trace::Copy copy,
+                          std::string_view why) {
+    trace_step(context, body, Kind::kDropped, copy, why);
 }
 // Notes that a copy of the message is dropped, without counting that as a failure.
-inline void spared(const Context& context, std::string_view body, trace::Copy copy,
-                   std::string_view why) {
+inline void trace_skipped_copy(const Context& context, std::string_view body, trace::Copy copy,
+                               std::string_view why) {
     context.out->steps.add(body, Kind::kDropped, copy, why, Outcome::kSkipped);
 }
-inline void refused(const Context& context, std::string_view body, std::string_view why) {
+inline void trace_refused(const Context& context, std::string_view body, std::string_view why) {
     context.out->steps.add(body, Kind::kApplied, {}, why, Outcome::kFailed);
 }
-inline void repeated(const Context& context, std::string_view body) {
+inline void trace_duplicate(const Context& context, std::string_view body) {
     context.out->steps.add(body, Kind::kApplied, {},
                            "it repeats a message that was accepted before", Outcome::kSkipped);
 }
 // Amends the message's step kApplied to say that nobody has subscribed.
-void unwanted(const Context& context, std::string_view body);
+void trace_no_subscribers(const Context& context, std::string_view body);
 
-void forwarded(const Context& context, std::string_view body, GroupId to);
-void arrived(const Context& context, std::string_view body, GroupId from);
+void trace_forwarded(const Context& context, std::string_view body, GroupId to);
+void trace_arrived(const Context& context, std::string_view body, GroupId from);
 // Notes that a full peer channel has dropped `item`, which is an encoded PeerItem.
-void evicted_from_peer_channel(const Context& context, std::string_view item, GroupId to);
+void trace_evicted_from_peer_channel(const Context& context, std::string_view item, GroupId to);
 
 [[nodiscard]] inline bool is_traced(const Item& item) {
     return (item.body_id & kTracedBody) != 0 || is_marked(item.message.body);
 }
 // Notes that an item leaves an inbox undelivered. Call before it is erased, and outside a scan.
-void removed(const Context& context, const Items& items, std::string_view client_id,
-             const Item& item, std::string_view why);
-void removed(const Context& context, const Items& items, const Session& session, std::uint64_t n,
-             std::string_view why);
+void trace_removed_from_inbox(const Context& context, const Items& items,
+                              std::string_view client_id, const Item& item, std::string_view why);
+void trace_removed_from_inbox(const Context& context, const Items& items, const Session& session,
+                              std::uint64_t item_number, std::string_view why);
 // Notes that a copy was given up. `to` is the dead-letter queue, or empty if there is none.
-void given_up(const Context& context, std::string_view body, trace::Copy copy, std::string_view to,
-              std::string_view why);
+void trace_given_up(const Context& context, std::string_view body, trace::Copy copy,
+                    std::string_view to, std::string_view why);
 
 }  // namespace causeway::state::steps

@@ -308,22 +308,45 @@ std::uint64_t until_of(Scheme scheme, const std::string& credential, const Devic
     return 0;
 }
 
+bool ban_applies(const Ban& ban, std::string_view host, std::string_view client_id,
+                 std::string_view device_key, std::uint64_t now_s) {
+    const std::string_view subject =
+        ban.kind == Ban::Kind::kAddress   ? host
+        : ban.kind == Ban::Kind::kDevice  ? device_key
+        : ban.kind == Ban::Kind::kProduct ? device_key.substr(0, device_key.find('/'))
+                                          : client_id;
+    return (ban.until_s == 0 || now_s < ban.until_s) && !subject.empty() && subject == ban.value;
+}
+
 const Ban* find_ban(const Catalogue& catalogue, std::string_view host, std::string_view client_id,
                     std::string_view device_key, std::uint64_t now_s) {
+    struct Named {
+        Ban::Kind kind;
+        std::string_view value;
+    };
     const std::string_view product = device_key.substr(0, device_key.find('/'));
-    for (const Ban& ban : catalogue.bans) {
-        if (ban.until_s != 0 && now_s >= ban.until_s) {
+    for (const Named& named : {Named{Ban::Kind::kAddress, host}, Named{Ban::Kind::kClientId, client_id},
+                               Named{Ban::Kind::kDevice, device_key}, Named{Ban::Kind::kProduct, product}}) {
+        if (named.value.empty()) {
             continue;
         }
-        const std::string_view subject = ban.kind == Ban::Kind::kAddress   ? host
-                                         : ban.kind == Ban::Kind::kDevice  ? device_key
-                                         : ban.kind == Ban::Kind::kProduct ? product
-                                                                           : client_id;
-        if (!subject.empty() && subject == ban.value) {
-            return &ban;
+        for (auto [ban, end] = catalogue.bans.equal_range(named); ban != end; ++ban) {
+            if (ban->until_s == 0 || now_s < ban->until_s) {
+                return &*ban;
+            }
         }
     }
     return nullptr;
+}
+
+bool affects_connections(const Catalogue& before, const Catalogue& after) {
+    const auto is_new = [&before](const Ban& ban) {
+        const auto [first, end] = before.bans.equal_range(ban);
+        return std::find(first, end, ban) == end;
+    };
+    return before.products != after.products || before.quotas != after.quotas ||
+           before.level != after.level || before.is_provisional != after.is_provisional ||
+           std::ranges::any_of(after.bans, is_new);
 }
 
 bool is_client_id_of(std::string_view client_id, std::string_view device_key) {

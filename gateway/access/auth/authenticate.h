@@ -139,10 +139,17 @@ struct Proof {
 [[nodiscard]] std::uint64_t until_of(Scheme scheme, const std::string& credential,
                                      const Device& device);
 
-// Null: nobody of these is banned.
+// Whether the ban is in force and names one of these.
+[[nodiscard]] bool ban_applies(const Ban& ban, std::string_view host, std::string_view client_id,
+                               std::string_view device_key, std::uint64_t now_s);
+// Null: nobody of these is banned. It makes one look-up for each kind of ban.
 [[nodiscard]] const Ban* find_ban(const Catalogue& catalogue, std::string_view host,
                                   std::string_view client_id, std::string_view device_key,
                                   std::uint64_t now_s);
+
+// Whether connections that were checked by `before` must be checked by `after`. They need not be if
+// the only difference is that bans are gone.
+[[nodiscard]] bool affects_connections(const Catalogue& before, const Catalogue& after);
 
 // The client id is the device's by its key alone: the key, either way it is written, or the key
 // with anything behind a further slash.

@@ -69,7 +69,15 @@ bool read_any_permissions(const Json& json, std::vector<Permission>& out) {
     for (Json& entry : list) {
         respell(entry);
     }
-    return read_permissions(list, "", out).empty();
+    RegistryJson document("permissions", list);
+    read_permissions(document.fields(), out);
+    return !document.fields().failed();
+}
+
+bool read_brought_tags(const Json& json, Brought& out) {
+    RegistryJson document("tags", json);
+    read_tags(document.fields(), out.tags);
+    return !document.fields().failed();
 }
 
 // Null: it is not named, not there, or null.
@@ -106,7 +114,7 @@ tl::expected<Brought, std::string_view> read_brought(const Product& product, Sch
                   : "`acl` from auth.http_url is no list of up to 64 valid permissions");
     }
     const Json* tags = member(all, token ? product.tags_claim : "client_attrs");
-    if (tags != nullptr && !read_tags(*tags, brought.tags).empty()) {
+    if (tags != nullptr && !read_brought_tags(*tags, brought)) {
         return tl::unexpected<std::string_view>(
             token ? "its token's tags_claim is no object of up to 50 valid tags"
                   : "`client_attrs` from auth.http_url is no object of up to 50 valid tags");

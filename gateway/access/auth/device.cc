@@ -1,6 +1,7 @@
 #include "gateway/access/auth/device.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "core/base/encoding.h"
@@ -27,27 +28,27 @@ std::string_view check_fingerprint(std::string_view value) {
 }
 
 // Effect: reads the hashes, and the clear password if the caller takes one.
-void read_passwords(ObjectReader& reader, Device& out, std::string* clear) {
+void read_passwords(JsonFields& fields, Device& out, std::string* clear) {
     const auto any = [](std::string_view) { return std::string_view(); };
-    reader.adopt(read_credentials(reader, "passwords", any, out.passwords));
+    read_credentials(fields, "passwords", any, out.passwords);
     for (std::size_t i = 0; i < out.passwords.size(); ++i) {
         if (const auto hash = parse_password_hash(out.passwords[i].value); !hash) {
-            reader.fault("passwords[" + std::to_string(i) + "]", hash.error().message);
+            fields.refuse("passwords[" + std::to_string(i) + "]", hash.error().message);
         }
     }
-    if (clear == nullptr || reader.take("password") == nullptr) {
+    if (clear == nullptr || !fields.names("password")) {
         return;
     }
-    reader.text("password", kPasswordBytesMax, *clear);
+    read_line(fields, "password", kPasswordBytesMax, *clear);
     if (clear->empty()) {
-        reader.fault("password", "is empty: leave it out for a device that has none");
+        fields.refuse("password", "is empty: leave it out for a device that has none");
     } else if (!out.passwords.empty()) {
-        reader.fault("password",
-                     "cannot stand beside the hashes of passwords: give one of the two");
+        fields.refuse("password",
+                      "cannot stand beside the hashes of passwords: give one of the two");
     } else if (parse_password_hash(*clear)) {
-        reader.fault("password",
-                     "is a hash already: put it into the list passwords, or into a table's column "
-                     "password_hash");
+        fields.refuse("password",
+                      "is a hash already: put it into the list passwords, or into a table's column "
+                      "password_hash");
     }
 }
 
@@ -126,36 +127,36 @@ Result<Device> parse_device(std::string_view text, std::string* clear_password) 
         return fail("is not JSON");
     }
     Device device;
-    ObjectReader reader(json, "");
-    reader.require("product");
-    reader.require("name");
-    reader.text("product", kNameBytesMax, device.product);
-    reader.text("name", kDeviceNameBytesMax, device.name);
+    RegistryJson document(json);
+    JsonFields& fields = document.fields();
+    fields.require("product");
+    fields.require("name");
+    read_line(fields, "product", kNameBytesMax, device.product);
+    read_line(fields, "name", kDeviceNameBytesMax, device.name);
     if (!is_name(device.product)) {
-        reader.fault("product", "must be 1 to 64 of [A-Za-z0-9_.:-]");
+        fields.refuse("product", "must be 1 to 64 of [A-Za-z0-9_.:-]");
     }
     if (!is_device_name(device.name)) {
-        reader.fault("name", "must be 1 to 128 bytes without control characters");
+        fields.refuse("name", "must be 1 to 128 bytes without control characters");
     }
-    reader.flag("enabled", device.enabled);
-    reader.adopt(read_credentials(reader, "secrets", check_secret, device.secrets));
-    read_passwords(reader, device, clear_password);
-    reader.adopt(read_credentials(reader, "certificates", check_fingerprint, device.certificates));
-    reader.text("subject", kSubjectBytesMax, device.subject);
-    reader.text("client_id", kClientIdBytesMax, device.client_id);
-    if (const Json* permissions = reader.take("permissions")) {
-        reader.adopt(read_permissions(*permissions, "permissions", device.permissions));
-    }
-    if (const Json* limits = reader.take("limits")) {
-        ObjectReader inner(*limits, "limits");
-        read_device_limits(inner, device.limits);
-        reader.adopt(inner.done());
-    }
-    if (const Json* tags = reader.take("tags")) {
-        reader.adopt(read_tags(*tags, device.tags));
-    }
-    if (std::string fault = reader.done(); !fault.empty()) {
-        return fail(std::move(fault));
+    read_flag(fields, "enabled", device.enabled);
+    read_credentials(fields, "secrets", check_secret, device.secrets);
+    read_passwords(fields, device, clear_password);
+    read_credentials(fields, "certificates", check_fingerprint, device.certificates);
+    read_line(fields, "subject", kSubjectBytesMax, device.subject);
+    read_line(fields, "client_id", kClientIdBytesMax, device.client_id);
+    read_permissions(fields, device.permissions);
+    JsonFields limits = fields.inner("limits");
+    read_device_limits(limits, device.limits);
+    limits.only({"publish_rate_max", "publish_bytes_rate_max"});
+    read_tags(fields, device.tags);
+    // The last key is only for a caller that takes a clear password.
+    constexpr auto kKeys = std::to_array<std::string_view>(
+        {"product", "name", "enabled", "secrets", "passwords", "certificates", "subject",
+         "client_id", "permissions", "limits", "tags", "password"});
+    fields.only_of({kKeys.data(), kKeys.size() - (clear_password == nullptr ? 1 : 0)});
+    if (fields.failed()) {
+        return fail(fields.problem());
     }
     return device;
 }

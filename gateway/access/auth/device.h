@@ -2,6 +2,7 @@
 // its form for people is JSON (docs/devices/devices.md). Pure; any thread.
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -25,6 +26,14 @@ inline constexpr std::size_t kTagsMax = 50;
 [[nodiscard]] bool is_name(std::string_view name);
 // 1 to 128 bytes of UTF-8 without control characters, as user names are.
 [[nodiscard]] bool is_device_name(std::string_view name);
+
+inline constexpr std::array<std::string_view, 7> kInvisibleSpaces = {
+    "\u00A0", "\u200B", "\u200E", "\u200F", "\u202F", "\u3000", "\uFEFF"};
+// Returns "begins with a blank", "ends with a blank" or an empty text. A name that was pasted often
+// has one, and then names something else than was meant.
+[[nodiscard]] std::string outer_blank(std::string_view name);
+// Whether the id has the form of those that the hub gives to clients that send none.
+[[nodiscard]] bool is_assigned_client_id(std::string_view client_id);
 
 // "product/name", split at the first slash. Views into `key`; nullopt: not of this form.
 struct DeviceKey {

@@ -25,6 +25,26 @@ bool is_device_name(std::string_view name) {
     return !name.empty() && name.size() <= kDeviceNameBytesMax && valid_utf8(name);
 }
 
+std::string outer_blank(std::string_view name) {
+    std::vector<std::string_view> blanks{" ", "\t", "\r", "\n"};
+    blanks.insert(blanks.end(), kInvisibleSpaces.begin(), kInvisibleSpaces.end());
+    for (const std::string_view blank : blanks) {
+        if (name.starts_with(blank) || name.ends_with(blank)) {
+            return name.starts_with(blank) ? "begins with a blank" : "ends with a blank";
+        }
+    }
+    return {};
+}
+
+// As make_client_id() in gateway/devices/session/connect.cc makes them.
+bool is_assigned_client_id(std::string_view client_id) {
+    constexpr std::string_view kPrefix = "cw-";
+    constexpr std::size_t kDigits = 24;
+    return client_id.starts_with(kPrefix) && client_id.size() == kPrefix.size() + kDigits &&
+           client_id.find_first_not_of("0123456789abcdefghijklmnopqrstuv", kPrefix.size()) ==
+               std::string_view::npos;
+}
+
 std::optional<DeviceKey> parse_device_key(std::string_view key) {
     const std::size_t slash = key.find('/');
     if (slash == std::string_view::npos) {

@@ -16,70 +16,101 @@ constexpr std::uint64_t kSecondsMax = std::uint64_t{1} << 40;
 constexpr std::size_t kSecretBytesMin = 16;
 constexpr std::size_t kSecretBytesMax = 256;
 constexpr std::size_t kTagValueBytesMax = 256;
+constexpr int kRegistryDepthMax = 4;  // of a topic of a permission of a product
 
 bool has_control(std::string_view text) {
     return std::any_of(text.begin(), text.end(),
                        [](char c) { return static_cast<unsigned char>(c) < 0x20 || c == 0x7F; });
 }
 
-std::string read_qos(ObjectReader& reader, std::uint8_t& out) {
-    const Json* levels = reader.array("qos", 3);
-    if (levels == nullptr) {
-        return "";
+// Lists and objects below `levels` stay empty.
+api::JsonView shallow_view(const Json& json, int levels) {
+    using Kind = api::JsonView::Kind;
+    api::JsonView view;
+    if (json.is_string()) {
+        view.kind = Kind::kText;
+        view.text = json.get_ref<const std::string&>();
+    } else if (json.is_boolean()) {
+        view.kind = json.get<bool>() ? Kind::kTrue : Kind::kFalse;
+    } else if (json.is_number()) {
+        view.kind = Kind::kNumber;
+        if (json.is_number_unsigned()) {
+            view.number = json.get<std::uint64_t>();
+        }
+    } else if (json.is_structured()) {
+        view.kind = json.is_object() ? Kind::kObject : Kind::kList;
+        for (auto one = json.begin(); levels > 0 && one != json.end(); ++one) {
+            view.items.push_back(shallow_view(*one, levels - 1));
+            if (json.is_object()) {
+                view.items.back().key = one.key();
+            }
+        }
+    }
+    return view;
+}
+
+api::JsonView view_under(const char* key, const Json& json) {
+    api::JsonView object;
+    object.kind = api::JsonView::Kind::kObject;
+    object.items.push_back(shallow_view(json, kRegistryDepthMax));
+    object.items.back().key = key;
+    return object;
+}
+
+void read_qos(JsonFields& fields, std::uint8_t& out) {
+    if (!fields.names("qos")) {
+        return;
     }
     out = 0;
-    for (const Json& level : *levels) {
-        if (!level.is_number_unsigned() || level.get<std::uint64_t>() > 2) {
-            return reader.path("qos") + ": must be an array of 0, 1 and 2";
+    for (const api::JsonView& level : fields.list("qos", 0, 3)) {
+        if (!level.number || *level.number > 2) {
+            fields.refuse("qos", "must be an array of 0, 1 and 2");
+            return;
         }
-        out = static_cast<std::uint8_t>(out | 1U << level.get<unsigned>());
+        out = static_cast<std::uint8_t>(out | 1U << *level.number);
     }
-    return out == 0 ? reader.path("qos") + ": must name at least one" : "";
+    if (out == 0) {
+        fields.refuse("qos", "must name at least one");
+    }
 }
 
-std::string read_topics(ObjectReader& reader, std::vector<std::string>& out) {
-    const Json* topics = reader.array("topics", kPermissionTopicsMax);
-    if (topics == nullptr) {
-        return "";
-    }
-    for (const Json& topic : *topics) {
-        const std::string path = reader.path("topics[" + std::to_string(out.size()) + "]");
-        if (!topic.is_string()) {
-            return path + ": must be a string";
+void read_topics(JsonFields& fields, std::vector<std::string>& out) {
+    for (const api::JsonView& topic : fields.list("topics", 0, kPermissionTopicsMax)) {
+        const std::string_view wrong = topic.kind == api::JsonView::Kind::kText
+                                           ? check_topic_template(topic.text)
+                                           : std::string_view("must be a string");
+        if (!wrong.empty()) {
+            fields.refuse(api::item_place("topics", out.size()), wrong);
+            return;
         }
-        std::string text = topic.get<std::string>();
-        if (const std::string_view wrong = check_topic_template(text); !wrong.empty()) {
-            return path + ": " + std::string(wrong);
-        }
-        out.push_back(std::move(text));
+        out.emplace_back(topic.text);
     }
-    return out.empty() ? reader.path("topics") + ": must name at least one" : "";
+    if (out.empty()) {
+        fields.refuse("topics", "must name at least one");
+    }
 }
 
-std::string read_permission(const Json& json, const std::string& path, Permission& out) {
-    ObjectReader reader(json, path);
+void read_permission(JsonFields fields, Permission& out) {
     std::string effect;
     std::string action;
-    reader.text("effect", 8, effect);
-    reader.text("action", 16, action);
-    reader.require("topics");
+    read_line(fields, "effect", 8, effect);
+    read_line(fields, "action", 16, action);
+    fields.require("topics");
     out.allow = effect == "allow";
     if (!out.allow && effect != "deny") {
-        reader.fault("effect", "must be \"allow\" or \"deny\"");
+        fields.refuse("effect", "must be \"allow\" or \"deny\"");
     }
     out.publish = action == "publish" || action == "both";
     out.subscribe = action == "subscribe" || action == "both";
     if (!out.publish && !out.subscribe) {
-        reader.fault("action", "must be \"publish\", \"subscribe\" or \"both\"");
+        fields.refuse("action", "must be \"publish\", \"subscribe\" or \"both\"");
     }
-    bool retain = false;
-    if (reader.take("retain") != nullptr) {
-        reader.flag("retain", retain);
-        out.retain = retain;
+    if (fields.names("retain")) {
+        out.retain = fields.flag("retain");
     }
-    reader.adopt(read_qos(reader, out.qos));
-    reader.adopt(read_topics(reader, out.topics));
-    return reader.done();
+    read_qos(fields, out.qos);
+    read_topics(fields, out.topics);
+    fields.only({"effect", "action", "topics", "retain", "qos"});
 }
 
 }  // namespace
@@ -125,111 +156,32 @@ std::string shown_claim(const Json* claim) {
     return text.empty() ? "none" : first_words(text, kShownBytesMax);
 }
 
-ObjectReader::ObjectReader(const Json& json, std::string path)
-    : json_(json), path_(std::move(path)) {
-    if (!json.is_object()) {
-        fault_ = (path_.empty() ? "" : path_ + ": ") + "must be an object";
+RegistryJson::RegistryJson(const Json& json) : view_(shallow_view(json, kRegistryDepthMax)) {}
+
+RegistryJson::RegistryJson(const char* key, const Json& json) : view_(view_under(key, json)) {}
+
+void read_flag(JsonFields& fields, std::string_view key, bool& out) {
+    if (fields.names(key)) {
+        out = fields.flag(key);
     }
 }
 
-std::string ObjectReader::path(const std::string& key) const {
-    return path_.empty() ? key : path_ + "." + key;
+void read_count(JsonFields& fields, std::string_view key, std::uint32_t& out) {
+    out = fields.number(key, 0, 0xFFFF'FFFF).value_or(out);
 }
 
-const Json* ObjectReader::take(const char* key) {
-    known_.insert(key);
-    if (!json_.is_object()) {
-        return nullptr;
-    }
-    const auto found = json_.find(key);
-    return found == json_.end() ? nullptr : &*found;
-}
-
-void ObjectReader::require(const char* key) {
-    if (take(key) == nullptr) {
-        fault(key, "is missing");
-    }
-}
-
-void ObjectReader::fault(const std::string& key, std::string_view what) {
-    if (fault_.empty()) {
-        fault_ = path(key) + ": " + std::string(what);
-    }
-}
-
-void ObjectReader::adopt(const std::string& inner) {
-    if (fault_.empty()) {
-        fault_ = inner;
-    }
-}
-
-std::string ObjectReader::done() {
-    if (fault_.empty()) {
-        for (const auto& [key, value] : json_.items()) {
-            if (!known_.contains(key)) {
-                // The key itself may be anything, a misplaced secret too.
-                return (path_.empty() ? "" : path_ + ": ") +
-                       "holds a key that is not known; docs/devices/devices.md lists them";
-            }
-        }
-    }
-    return fault_;
-}
-
-void ObjectReader::flag(const char* key, bool& out) {
-    const Json* value = take(key);
+void read_line(JsonFields& fields, std::string_view key, std::size_t bytes_max, std::string& out) {
+    const api::JsonView* value = fields.find(key);
     if (value == nullptr) {
         return;
     }
-    if (!value->is_boolean()) {
-        fault(key, "must be true or false");
+    if (value->kind != api::JsonView::Kind::kText || value->text.size() > bytes_max ||
+        has_control(value->text)) {
+        fields.refuse(key, "must be a string of at most " + std::to_string(bytes_max) +
+                               " bytes without control characters");
         return;
     }
-    out = value->get<bool>();
-}
-
-void ObjectReader::number(const char* key, std::uint64_t max, std::uint64_t& out) {
-    const Json* value = take(key);
-    if (value == nullptr) {
-        return;
-    }
-    if (!value->is_number_unsigned() || value->get<std::uint64_t>() > max) {
-        fault(key, "must be a whole number from 0 to " + std::to_string(max));
-        return;
-    }
-    out = value->get<std::uint64_t>();
-}
-
-void ObjectReader::number(const char* key, std::uint32_t& out) {
-    std::uint64_t wide = out;
-    number(key, 0xFFFF'FFFF, wide);
-    out = static_cast<std::uint32_t>(wide);
-}
-
-void ObjectReader::text(const char* key, std::size_t bytes_max, std::string& out) {
-    const Json* value = take(key);
-    if (value == nullptr) {
-        return;
-    }
-    if (!value->is_string() || value->get_ref<const std::string&>().size() > bytes_max ||
-        has_control(value->get_ref<const std::string&>())) {
-        fault(key, "must be a string of at most " + std::to_string(bytes_max) +
-                       " bytes without control characters");
-        return;
-    }
-    out = value->get<std::string>();
-}
-
-const Json* ObjectReader::array(const char* key, std::size_t count_max) {
-    const Json* value = take(key);
-    if (value == nullptr) {
-        return nullptr;
-    }
-    if (!value->is_array() || value->size() > count_max) {
-        fault(key, "must be an array of at most " + std::to_string(count_max));
-        return nullptr;
-    }
-    return value;
+    out = value->text;
 }
 
 std::string_view check_secret(std::string_view value) {
@@ -240,69 +192,58 @@ std::string_view check_secret(std::string_view value) {
                : "must be 16 to 256 printable ASCII characters without spaces";
 }
 
-std::string read_credentials(ObjectReader& reader, const char* key, CredentialCheck check,
-                             std::vector<Credential>& out) {
-    const Json* list = reader.array(key, kLiveCredentialsMax);
-    if (list == nullptr) {
-        return "";
-    }
-    for (const Json& json : *list) {
-        const std::string path = reader.path(key) + "[" + std::to_string(out.size()) + "]";
+void read_credentials(JsonFields& fields, std::string_view key, CredentialCheck check,
+                      std::vector<Credential>& out) {
+    const auto list = fields.list(key, 0, kLiveCredentialsMax);
+    for (std::size_t i = 0; i < list.size(); ++i) {
         Credential credential;
-        if (json.is_string()) {
-            credential.value = json.get<std::string>();
+        if (list[i].kind == api::JsonView::Kind::kText) {
+            credential.value = list[i].text;
         } else {
-            ObjectReader one(json, path);
+            JsonFields one = fields.item(key, i);
             one.require("value");
-            one.text("value", 512, credential.value);
-            one.number("until", kSecondsMax, credential.until_s);
-            if (std::string fault = one.done(); !fault.empty()) {
-                return fault;
-            }
+            read_line(one, "value", 512, credential.value);
+            credential.until_s = one.wide("until", 0, kSecondsMax).value_or(0);
+            one.only({"value", "until"});
         }
         if (const std::string_view wrong = check(credential.value); !wrong.empty()) {
-            return path + ": " + std::string(wrong);
+            fields.refuse(api::item_place(key, i), wrong);
         }
         out.push_back(std::move(credential));
     }
-    return "";
 }
 
-std::string read_permissions(const Json& json, const std::string& path,
-                             std::vector<Permission>& out) {
-    if (!json.is_array() || json.size() > kPermissionsMax) {
-        return path + ": must be an array of at most " + std::to_string(kPermissionsMax);
+void read_permissions(JsonFields& fields, std::vector<Permission>& out) {
+    const std::size_t count = fields.list("permissions", 0, kPermissionsMax).size();
+    for (std::size_t i = 0; i < count; ++i) {
+        read_permission(fields.item("permissions", i), out.emplace_back());
     }
-    for (const Json& one : json) {
-        const std::string at = path + "[" + std::to_string(out.size()) + "]";
-        if (std::string fault = read_permission(one, at, out.emplace_back()); !fault.empty()) {
-            return fault;
-        }
-    }
-    return "";
 }
 
-std::string read_tags(const Json& json, std::vector<std::pair<std::string, std::string>>& out) {
-    if (!json.is_object() || json.size() > kTagsMax) {
-        return "tags: must be an object of at most " + std::to_string(kTagsMax) + " strings";
+void read_tags(JsonFields& fields, std::vector<std::pair<std::string, std::string>>& out) {
+    const api::JsonView* tags = fields.find("tags");
+    if (tags == nullptr) {
+        return;
     }
-    ObjectReader each(json, "tags");
-    for (const auto& [key, value] : json.items()) {
-        if (!is_name(key)) {
-            return "tags: a key must be 1 to 64 of [A-Za-z0-9_.:-]";
-        }
-        if (!value.is_string()) {
-            return "tags." + key + ": must be a string";
-        }
-        each.text(key.c_str(), kTagValueBytesMax, out.emplace_back(key, "").second);
+    if (tags->kind != api::JsonView::Kind::kObject || tags->items.size() > kTagsMax) {
+        fields.refuse("tags",
+                      "must be an object of at most " + std::to_string(kTagsMax) + " strings");
+        return;
     }
-    return each.done();
+    JsonFields each = fields.inner("tags");
+    for (const api::JsonView& tag : tags->items) {
+        if (!is_name(tag.key)) {
+            fields.refuse("tags", "a key must be 1 to 64 of [A-Za-z0-9_.:-]");
+        } else if (tag.kind != api::JsonView::Kind::kText) {
+            each.refuse(tag.key, "must be a string");
+        }
+        read_line(each, tag.key, kTagValueBytesMax, out.emplace_back(tag.key, "").second);
+    }
 }
 
-std::string read_device_limits(ObjectReader& reader, DeviceLimits& out) {
-    reader.number("publish_rate_max", out.publish_rate_max);
-    reader.number("publish_bytes_rate_max", out.publish_bytes_rate_max);
-    return "";
+void read_device_limits(JsonFields& fields, DeviceLimits& out) {
+    read_count(fields, "publish_rate_max", out.publish_rate_max);
+    read_count(fields, "publish_bytes_rate_max", out.publish_bytes_rate_max);
 }
 
 Json json_of(const std::vector<Credential>& credentials, bool shown) {

@@ -1,9 +1,8 @@
-// Reads the fields of one JSON object; the first fault is kept, with its path, and never holds a
-// value. Internal to gateway/access/auth.
+// The claims of tokens, and the JSON that products and devices have in common. A problem has its
+// path, and never holds a value. Pure.
 #pragma once
 
 #include <cstdint>
-#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -13,6 +12,7 @@
 
 #include "gateway/access/auth/device.h"
 #include "gateway/access/auth/permission.h"
+#include "gateway/json/json_fields.h"
 
 namespace causeway::auth {
 
@@ -32,42 +32,36 @@ inline std::string text_of(const nlohmann::json& object, const char* key) {
 // The strings of a claim, quoted and shortened for one line of a message; "none" if it is null.
 [[nodiscard]] std::string shown_claim(const nlohmann::json* claim);
 
-class ObjectReader {
-public:
-    ObjectReader(const nlohmann::json& json, std::string path);
+using api::JsonFields;
 
-    void flag(const char* key, bool& out);
-    void number(const char* key, std::uint64_t max, std::uint64_t& out);
-    void number(const char* key, std::uint32_t& out);
-    // Valid UTF-8 without control characters, at most `bytes_max`.
-    void text(const char* key, std::size_t bytes_max, std::string& out);
-    // Null: the key is not there.
-    const nlohmann::json* take(const char* key);
-    void require(const char* key);
-    // An array of at most `count_max`; null: not there, or a fault.
-    const nlohmann::json* array(const char* key, std::size_t count_max);
-    void fault(const std::string& key, std::string_view what);
-    void adopt(const std::string& inner);
-    // The fault, also that of a key nobody asked for; empty: none.
-    [[nodiscard]] std::string done();
-    [[nodiscard]] std::string path(const std::string& key) const;
+// A product, a device or a part of one, for JsonFields to read. `json` must outlive it.
+class RegistryJson {
+public:
+    explicit RegistryJson(const nlohmann::json& json);
+    // An object whose only member is `json`.
+    RegistryJson(const char* key, const nlohmann::json& json);
+    RegistryJson(const RegistryJson&) = delete;
+    RegistryJson& operator=(const RegistryJson&) = delete;
+
+    JsonFields& fields() { return fields_; }
 
 private:
-    const nlohmann::json& json_;
-    std::string path_;
-    std::string fault_;
-    std::set<std::string> known_;
+    std::string problem_;
+    api::JsonView view_;
+    JsonFields fields_{view_, {}, problem_, JsonFields::Form::kRegistry};
 };
 
-// Each returns the fault, or an empty string.
+// Each of these leaves `out` alone if the object lacks the key.
+void read_flag(JsonFields& fields, std::string_view key, bool& out);
+void read_count(JsonFields& fields, std::string_view key, std::uint32_t& out);
+// Reads a text without control characters.
+void read_line(JsonFields& fields, std::string_view key, std::size_t bytes_max, std::string& out);
 using CredentialCheck = std::string_view (*)(std::string_view value);  // "" or what is wrong
-std::string read_credentials(ObjectReader& reader, const char* key, CredentialCheck check,
-                             std::vector<Credential>& out);
-std::string read_permissions(const nlohmann::json& json, const std::string& path,
-                             std::vector<Permission>& out);
-std::string read_tags(const nlohmann::json& json,
-                      std::vector<std::pair<std::string, std::string>>& out);
-std::string read_device_limits(ObjectReader& reader, DeviceLimits& out);
+void read_credentials(JsonFields& fields, std::string_view key, CredentialCheck check,
+                      std::vector<Credential>& out);
+void read_permissions(JsonFields& fields, std::vector<Permission>& out);
+void read_tags(JsonFields& fields, std::vector<std::pair<std::string, std::string>>& out);
+void read_device_limits(JsonFields& fields, DeviceLimits& out);
 [[nodiscard]] std::string_view check_secret(std::string_view value);
 
 nlohmann::json json_of(const std::vector<Credential>& credentials, bool shown);

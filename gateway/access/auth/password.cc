@@ -124,11 +124,37 @@ std::string compute_hash(const PasswordHash& hash, std::string_view password) {
 
 std::uint64_t scrypt_rounds_of(PasswordCost cost) { return cost == PasswordCost::kFull ? 14 : 10; }
 
+// Returns the parameters of our own hashes, without a salt.
+PasswordHash scrypt_of(PasswordCost cost) {
+    PasswordHash hash;
+    hash.rounds = scrypt_rounds_of(cost);
+    hash.memory = 8;
+    hash.lanes = 1;
+    return hash;
+}
+
 }  // namespace
 
 bool PasswordHash::is_quick() const {
     return kind == Kind::kGenerated || kind == Kind::kSaltFirst || kind == Kind::kSaltLast ||
            (kind == Kind::kPbkdf2 && rounds <= kQuickIterationsMax);
+}
+
+std::uint64_t PasswordHash::verify_us() const {
+    if (is_quick()) {
+        return 0;
+    }
+    if (kind == Kind::kScrypt) {
+        return ((memory * lanes) << rounds) * 3 / 8;
+    }
+    if (kind == Kind::kBcrypt) {
+        return std::uint64_t{50} << rounds;
+    }
+    return kind == Kind::kPbkdf2 ? rounds / 2 : memory * rounds;
+}
+
+std::uint64_t verify_us_of(PasswordCost cost) {
+    return cost == PasswordCost::kNone ? 0 : scrypt_of(cost).verify_us();
 }
 
 bool verify_password(const PasswordHash& hash, std::string_view password) {
@@ -156,10 +182,7 @@ std::string hash_password(std::string_view password, std::string_view salt, Pass
         return salted_hash_text("sha256", SaltPosition::kPrefix, salt,
                                 crypto::sha256(std::string(salt).append(password)));
     }
-    PasswordHash hash;
-    hash.rounds = scrypt_rounds_of(cost);
-    hash.memory = 8;
-    hash.lanes = 1;
+    PasswordHash hash = scrypt_of(cost);
     hash.salt = salt;
     return "$scrypt$ln=" + std::to_string(hash.rounds) + ",r=8,p=1" +
            salt_and_hash_text(salt, compute_scrypt(hash, password));

@@ -39,6 +39,8 @@ struct PasswordHash {
 
     // Verifying takes well below a millisecond.
     [[nodiscard]] bool is_quick() const;
+    // About how long verifying takes on one core of a server; 0 if it is_quick().
+    [[nodiscard]] std::uint64_t verify_us() const;
 };
 
 // Errors: the text has none of the forms, or costs more than a login may. The message gives cause
@@ -57,6 +59,8 @@ enum class PasswordCost : std::uint8_t {
 // "full", "light" or "none".
 [[nodiscard]] std::optional<PasswordCost> password_cost_of(std::string_view name);
 [[nodiscard]] bool has_cost(const PasswordHash& hash, PasswordCost cost);
+// The verify_us() of a hash that is made at this cost.
+[[nodiscard]] std::uint64_t verify_us_of(PasswordCost cost);
 // `salt`: kPasswordSaltBytes random bytes.
 [[nodiscard]] std::string hash_password(std::string_view password, std::string_view salt,
                                         PasswordCost cost = PasswordCost::kFull);

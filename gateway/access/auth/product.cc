@@ -17,65 +17,61 @@ constexpr std::array<std::string_view, kSchemes> kSchemeNames = {"x509", "psk", 
 constexpr std::size_t kDescriptionBytesMax = 1024;
 constexpr std::size_t kClaimBytesMax = 256;
 
-std::string read_schemes(ObjectReader& reader, SchemeSet& out) {
-    reader.require("auth");
-    const Json* schemes = reader.array("auth", kSchemes);
-    if (schemes == nullptr) {
-        return "";
-    }
-    for (const Json& one : *schemes) {
-        const auto scheme =
-            one.is_string() ? parse_scheme(one.get_ref<const std::string&>()) : std::nullopt;
+void read_schemes(JsonFields& fields, SchemeSet& out) {
+    fields.require("auth");
+    for (const api::JsonView& one : fields.list("auth", 0, kSchemes)) {
+        const auto scheme = parse_scheme(one.text);
         if (!scheme) {
-            return reader.path("auth") +
-                   ": must name some of x509, psk, hmac, password, jwt, http, scram";
+            fields.refuse("auth", "must name some of x509, psk, hmac, password, jwt, http, scram");
+            return;
         }
         out.add(*scheme);
     }
-    return out.empty() ? reader.path("auth") + ": must name at least one" : "";
+    if (out.empty()) {
+        fields.refuse("auth", "must name at least one");
+    }
 }
 
-std::string read_registration(const Json& json, Registration& out) {
-    ObjectReader reader(json, "registration");
-    reader.flag("enabled", out.enabled);
-    reader.flag("create", out.create);
-    reader.adopt(read_credentials(reader, "secrets", check_secret, out.secrets));
+void read_registration(JsonFields fields, Registration& out) {
+    read_flag(fields, "enabled", out.enabled);
+    read_flag(fields, "create", out.create);
+    read_credentials(fields, "secrets", check_secret, out.secrets);
     if (out.enabled && out.secrets.empty()) {
-        reader.fault("secrets", "registration needs a secret of the product");
+        fields.refuse("secrets", "registration needs a secret of the product");
     }
-    return reader.done();
+    fields.only({"enabled", "create", "secrets"});
 }
 
-std::string read_limits(const Json& json, ProductLimits& out) {
-    ObjectReader reader(json, "limits");
-    reader.number("connections_max", out.connections_max);
-    reader.number("inflight_bytes_max", out.inflight_bytes_max);
-    reader.number("coap_idle_s", out.coap_idle_s);
-    reader.flag("refuse_when_full", out.refuse_when_full);
-    if (reader.take("sessions_max") != nullptr) {
-        reader.number("sessions_max", out.sessions_max.emplace());
+void read_limits(JsonFields fields, ProductLimits& out) {
+    read_count(fields, "connections_max", out.connections_max);
+    read_count(fields, "inflight_bytes_max", out.inflight_bytes_max);
+    read_count(fields, "coap_idle_s", out.coap_idle_s);
+    read_flag(fields, "refuse_when_full", out.refuse_when_full);
+    if (fields.names("sessions_max")) {
+        read_count(fields, "sessions_max", out.sessions_max.emplace());
     }
-    read_device_limits(reader, out.device);
-    return reader.done();
+    read_device_limits(fields, out.device);
+    fields.only({"connections_max", "inflight_bytes_max", "coap_idle_s", "refuse_when_full",
+                 "sessions_max", "publish_rate_max", "publish_bytes_rate_max"});
 }
 
 constexpr std::array<std::string_view, 3> kDialects = {"", "aws", "tencent"};
 
-void read_features(ObjectReader& reader, shadow::Features& out) {
-    reader.flag("shadows", out.shadows);
-    reader.flag("commands", out.commands);
+void read_features(JsonFields& fields, shadow::Features& out) {
+    read_flag(fields, "shadows", out.shadows);
+    read_flag(fields, "commands", out.commands);
     std::string dialect;
-    reader.text("dialect", kNameBytesMax, dialect);
+    read_line(fields, "dialect", kNameBytesMax, dialect);
     const auto* known = std::ranges::find(kDialects, dialect);
     if (known == kDialects.end()) {
-        reader.fault("dialect", "must be aws or tencent");
+        fields.refuse("dialect", "must be aws or tencent");
     } else if (!dialect.empty() && !out.shadows && !out.commands) {
-        reader.fault("dialect", R"(needs "shadows": true or "commands": true)");
+        fields.refuse("dialect", R"(needs "shadows": true or "commands": true)");
     } else {
         out.dialect = static_cast<shadow::Dialect>(known - kDialects.begin());
     }
     out.devices_set_desired = out.dialect == shadow::Dialect::kAws;
-    reader.flag("devices_set_desired", out.devices_set_desired);
+    read_flag(fields, "devices_set_desired", out.devices_set_desired);
 }
 
 // Only what is set, because programs up to 1.17 refuse these keys.
@@ -129,35 +125,34 @@ Result<Product> parse_product(std::string_view text) {
         return fail("is not JSON");
     }
     Product product;
-    ObjectReader reader(json, "");
-    reader.require("name");
-    reader.text("name", kNameBytesMax, product.name);
+    RegistryJson document(json);
+    JsonFields& fields = document.fields();
+    fields.require("name");
+    read_line(fields, "name", kNameBytesMax, product.name);
     if (!is_name(product.name)) {
-        reader.fault("name", "must be 1 to 64 of [A-Za-z0-9_.:-]");
+        fields.refuse("name", "must be 1 to 64 of [A-Za-z0-9_.:-]");
     }
-    reader.text("description", kDescriptionBytesMax, product.description);
-    reader.flag("enabled", product.enabled);
-    reader.adopt(read_schemes(reader, product.auth));
-    reader.flag("any_client_id", product.any_client_id);
-    reader.flag("bind_client_ids", product.bind_client_ids);
-    reader.flag("any_certificate", product.any_certificate);
-    reader.flag("outside_logins", product.outside_logins);
-    reader.text("permissions_claim", kClaimBytesMax, product.permissions_claim);
-    reader.text("tags_claim", kClaimBytesMax, product.tags_claim);
-    reader.flag("filter_deliveries", product.filter_deliveries);
-    reader.flag("standby", product.standby);
-    read_features(reader, product.features);
-    if (const Json* permissions = reader.take("permissions")) {
-        reader.adopt(read_permissions(*permissions, "permissions", product.permissions));
-    }
-    if (const Json* limits = reader.take("limits")) {
-        reader.adopt(read_limits(*limits, product.limits));
-    }
-    if (const Json* registration = reader.take("registration")) {
-        reader.adopt(read_registration(*registration, product.registration));
-    }
-    if (std::string fault = reader.done(); !fault.empty()) {
-        return fail(std::move(fault));
+    read_line(fields, "description", kDescriptionBytesMax, product.description);
+    read_flag(fields, "enabled", product.enabled);
+    read_schemes(fields, product.auth);
+    read_flag(fields, "any_client_id", product.any_client_id);
+    read_flag(fields, "bind_client_ids", product.bind_client_ids);
+    read_flag(fields, "any_certificate", product.any_certificate);
+    read_flag(fields, "outside_logins", product.outside_logins);
+    read_line(fields, "permissions_claim", kClaimBytesMax, product.permissions_claim);
+    read_line(fields, "tags_claim", kClaimBytesMax, product.tags_claim);
+    read_flag(fields, "filter_deliveries", product.filter_deliveries);
+    read_flag(fields, "standby", product.standby);
+    read_features(fields, product.features);
+    read_permissions(fields, product.permissions);
+    read_limits(fields.inner("limits"), product.limits);
+    read_registration(fields.inner("registration"), product.registration);
+    fields.only({"name", "description", "enabled", "auth", "any_client_id", "bind_client_ids",
+                 "any_certificate", "outside_logins", "permissions_claim", "tags_claim",
+                 "filter_deliveries", "standby", "shadows", "commands", "dialect",
+                 "devices_set_desired", "permissions", "limits", "registration"});
+    if (fields.failed()) {
+        return fail(fields.problem());
     }
     return product;
 }
@@ -228,8 +223,10 @@ Result<std::vector<Permission>> parse_permissions(std::string_view text) {
         return fail("permissions: is not JSON of at most 64 KiB");
     }
     std::vector<Permission> permissions;
-    if (std::string fault = read_permissions(json, "permissions", permissions); !fault.empty()) {
-        return fail(std::move(fault));
+    RegistryJson document("permissions", json);
+    read_permissions(document.fields(), permissions);
+    if (document.fields().failed()) {
+        return fail(document.fields().problem());
     }
     return permissions;
 }

@@ -7,8 +7,10 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include <absl/container/btree_map.h>
@@ -43,10 +45,21 @@ struct Ban {
     friend bool operator==(const Ban&, const Ban&) = default;
 };
 
+// Orders bans by whom they name. Anything with a `kind` and a `value` can be looked up among them.
+struct BanOrder {
+    using is_transparent = void;
+
+    template <typename One, typename Other>
+    bool operator()(const One& one, const Other& other) const {
+        using Key = std::pair<Ban::Kind, std::string_view>;
+        return Key(one.kind, one.value) < Key(other.kind, other.value);
+    }
+};
+
 // All products, bans and quotas at one time. Replaced as a whole when one changes.
 struct Catalogue {
     absl::btree_map<std::string, std::shared_ptr<const Product>, std::less<>> products;
-    std::vector<Ban> bans;
+    std::multiset<Ban, BanOrder> bans;
     absl::btree_map<std::string, std::shared_ptr<const Quota>, std::less<>> quotas;  // by owner
     std::uint32_t level = kLevel;  // the format level of the cluster
     // The node has just started, and may have missed changes. Bans hold, but nobody can log in.

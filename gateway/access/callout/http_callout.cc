@@ -167,7 +167,8 @@ private:
         }
         const std::uint64_t of_user = request.user_name.empty() ? 0 : count_of(of_user_, request.user_name);
         const std::uint64_t of_host = count_of(of_host_, request.host);
-        return fair_room({under_way_, limit}, std::max(of_user, of_host - std::min(of_host, heavy))) != 0;
+        return fair_capacity({under_way_, limit},
+                             std::max(of_user, of_host - std::min(of_host, heavy))) != 0;
     }
 
     static std::uint64_t count_of(const Counts& counts, const std::string& key) {

@@ -153,6 +153,9 @@ constexpr Words kWords[] = {
     {Cause::kQueueAtQos0, "queue_at_qos0",
      "it subscribed to a queue at QoS 0, which loses messages",
      "subscribe at QoS 1, or give the queue the setting allow_qos0"},
+    {Cause::kQueueName, "queue_name", "it subscribed below $queue/ to what is no queue's name",
+     "use $queue/NAME, with 1 to 128 of A-Z a-z 0-9 - _ . and no wildcard; $share/GROUP/FILTER "
+     "shares a topic filter"},
     {Cause::kPublishDenied, "publish_denied", "it published to a topic that it may not use",
      "change the topic, or allow it in its permissions"},
     {Cause::kSubscribeDenied, "subscribe_denied", "it subscribed to topics that it may not read",

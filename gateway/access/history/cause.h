@@ -79,6 +79,7 @@ enum class Cause : std::uint8_t {
     kSubscribeTimeout,
     kRejected,
     kQueueAtQos0,
+    kQueueName,
     kPublishDenied,
     kSubscribeDenied,
     kNotStored,

@@ -54,7 +54,7 @@ struct Occurrence {
     Text address{};
     Text listener{};
     std::uint64_t epoch = 0;    // 0: it never had the session
-    std::uint64_t time_ms = 0;  // since 1970
+    std::uint64_t time_ms = 0;  // by the boot clock; a date once it has left its node
     Client client{};
     auth::Objection objection{};  // also of a refusal or disconnect that a denial has caused
     Text matched{};               // the filter of the objection's permission; empty: unknown

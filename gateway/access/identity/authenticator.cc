@@ -560,11 +560,15 @@ void Authenticator::on_all_devices_changed() {
 }
 
 void Authenticator::on_catalogue_changed() {
-    if (const auto catalogue = registry_->catalogue()) {
-        passwords_.on_catalogue_changed(*catalogue, now_s());
+    const auto before = std::exchange(last_catalogue_, registry_->catalogue());
+    if (last_catalogue_ == nullptr) {
+        return;
     }
+    passwords_.on_catalogue_changed(*last_catalogue_, now_s());
     memberships_.on_catalogue_changed();
-    host_.on_recheck({}, false, true);
+    if (before == nullptr || auth::affects_connections(*before, *last_catalogue_)) {
+        host_.on_recheck({}, false, true);
+    }
 }
 
 std::string Authenticator::random_text() { return to_base64(crypto::random_bytes(24)); }

@@ -138,6 +138,7 @@ private:
     Memberships memberships_;
     PasswordLogins passwords_;
     std::string pepper_;
+    std::shared_ptr<const auth::Catalogue> last_catalogue_;  // as of the last change
     std::uint64_t generation_ = 0;  // changes of devices so far
 };
 

@@ -23,10 +23,11 @@ namespace causeway::identity {
 // A node's capacity cannot be exceeded, so its reserve is small.
 inline constexpr std::uint64_t kNodeReserveParts = 32;
 
-// Whether an owner with `own` of the `used` places gets another. This is fair_room() with the reserve
-// inside the capacity: an owner that is alone gets 31/32, and one that has nothing gets the last.
+// Whether an owner with `own` of the `used` places gets another. This is fair_capacity() with the
+// reserve inside the capacity: an owner that is alone gets 31/32, and one that has nothing gets the
+// last.
 constexpr bool has_fair_place(std::uint64_t capacity, std::uint64_t used, std::uint64_t own) {
-    return fair_room({used * kNodeReserveParts, capacity * (kNodeReserveParts - 1)},
+    return fair_capacity({used * kNodeReserveParts, capacity * (kNodeReserveParts - 1)},
                      own * kNodeReserveParts, kNodeReserveParts - 1) != 0;
 }
 

@@ -58,7 +58,8 @@ Nonces::Verdict Nonces::admit(std::string_view product, std::string_view timesta
         return Verdict::kReplayed;
     }
     const auto own = of_product_.find(std::string(product));
-    if (fair_room({seen_.size(), count_max_}, own == of_product_.end() ? 0 : own->second) == 0) {
+    if (fair_capacity({seen_.size(), count_max_}, own == of_product_.end() ? 0 : own->second) ==
+        0) {
         return Verdict::kFull;
     }
     ++of_product_[std::string(product)];

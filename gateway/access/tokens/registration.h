@@ -43,7 +43,8 @@ struct SignedRequest {
                              std::uint64_t now_s);
 
 // What was signed before is not taken again while its timestamp is within the window. Bounded: when
-// a product has its fair_room() of it, no more of its requests are taken until the oldest leave.
+// a product has its fair_capacity() of it, no more of its requests are taken until the oldest
+// leave.
 class Nonces {
 public:
     explicit Nonces(std::size_t count_max = 65'536) : count_max_(count_max) {}

@@ -134,8 +134,8 @@ bool Admission::queue_connect(std::uint64_t nonce, std::size_t bytes, std::strin
     const std::uint64_t key = hash64(owner, seed_);
     const auto found = connects_.shares.find(key);
     const QueueShare own = found == connects_.shares.end() ? QueueShare{} : found->second;
-    if (fair_room({count(Standing::kQueued), options_.connect_queue_max}, own.connects) == 0 ||
-        fair_room({connects_.bytes, kConnectQueueBytesMax}, own.bytes) < bytes) {
+    if (fair_capacity({count(Standing::kQueued), options_.connect_queue_max}, own.connects) == 0 ||
+        fair_capacity({connects_.bytes, kConnectQueueBytesMax}, own.bytes) < bytes) {
         return false;
     }
     ++status_.connects_queued;

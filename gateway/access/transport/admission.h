@@ -78,8 +78,8 @@ public:
 
     // Whether a CONNECT may go to the core without being queued.
     [[nodiscard]] bool connect_may_go() const;
-    // False: the queue is full for this owner, by the rule of fair_room(). Else the caller moves
-    // the connection to kQueued.
+    // False: the queue is full for this owner, by the rule of fair_capacity(). Else the caller
+    // moves the connection to kQueued.
     [[nodiscard]] bool queue_connect(std::uint64_t nonce, std::size_t bytes,
                                      std::string_view owner);
     // Effect: counts a CONNECT that is refused because the queue is full, or because it has waited

@@ -85,7 +85,7 @@ void Listeners::tell_unproven(const Listener& listener, const std::string& addre
                     .name = device,
                     .address = host,
                     .listener = listener.name,
-                    .time_ms = io::SystemClock().wall_ms()});
+                    .time_ms = io::boot_ms()});
 }
 
 void Listeners::close() {

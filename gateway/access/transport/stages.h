@@ -64,7 +64,7 @@ struct Admitted {};
 struct Opening {};
 // The client is connected. The protocol fills in the fields.
 struct Online {
-    std::uint64_t since_ms = 0;  // since 1970
+    std::uint64_t since_ms = 0;  // by the boot clock
     std::uint64_t bytes_in = 0;
     std::uint64_t bytes_out = 0;
 };

@@ -9,10 +9,10 @@ namespace causeway::alarms {
 
 std::string expiry_subject(const state::ExpiryRow& row) {
     if (row.cause == state::Expiry::kRetention) {
-        return "queue:" + row.whose;
+        return "queue:" + row.expired_source_name;
     }
     if (row.cause == state::Expiry::kStream) {
-        return "stream:" + row.whose;
+        return "stream:" + row.expired_source_name;
     }
     return row.cause == state::Expiry::kSession ? "sessions" : "publishes";
 }
@@ -29,20 +29,21 @@ std::string expiry_text(const state::ExpiryRow& row) {
                   : "by their Message Expiry Interval, such as on the topic ";
     }
     return concat("At least ", row.count, row.count == 1 ? " message" : " messages",
-                  " expired unread ", how, first_words(row.whose, kNameBytesMax), ".");
+                  " expired unread ", how, first_words(row.expired_source_name, kNameBytesMax),
+                  ".");
 }
 
 // This cause is stored whenever it changes, so it tells the absence in whole days.
-std::string abandoned_text(std::uint64_t set, const state::AbandonedSessions& figures) {
+std::string abandoned_text(std::uint64_t set, const state::AbandonedSessionsSummary& figures) {
     constexpr std::size_t kClientBytesMax = 36;
-    const std::uint64_t days = figures.absent_ms / 86'400'000;
+    const std::uint64_t days = figures.longest_offline_ms / 86'400'000;
     std::string text = concat(
         "Set ", set, " holds ",
-        figures.sessions == state::AbandonedSessions::kCountedMax ? "at least " : "",
+        figures.sessions == state::AbandonedSessionsSummary::kCountMax ? "at least " : "",
         figures.sessions, figures.sessions == 1 ? " abandoned session" : " abandoned sessions",
         days < 2 ? "" : concat(", absent for up to ", days, " days"));
     const char* joint = ". Longest absent: ";
-    for (const std::string& client : figures.longest_absent) {
+    for (const std::string& client : figures.longest_offline_client_ids) {
         append_all(text, joint, first_words(client, kClientBytesMax));
         joint = ", ";
     }

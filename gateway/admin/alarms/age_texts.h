@@ -11,6 +11,6 @@ namespace causeway::alarms {
 [[nodiscard]] std::string expiry_subject(const state::ExpiryRow& row);
 [[nodiscard]] std::string expiry_text(const state::ExpiryRow& row);
 [[nodiscard]] std::string abandoned_text(std::uint64_t set,
-                                         const state::AbandonedSessions& figures);
+                                         const state::AbandonedSessionsSummary& figures);
 
 }  // namespace causeway::alarms

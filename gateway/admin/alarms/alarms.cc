@@ -62,7 +62,7 @@ private:
     Book stored_;
     Clearing clearing_;  // as the keeper of the book said with its last question
     std::uint64_t stored_revision_ = 0;
-    std::shared_ptr<const std::vector<node::Announcement>> announcements_;
+    std::shared_ptr<const std::vector<node::AlarmAnnouncement>> announcements_;
     bool in_round_ = false;  // it asks the nodes, or writes
     MonoMs write_from_ = 0;
     std::string cut_off_;    // why nobody keeps the book
@@ -187,7 +187,8 @@ void Alarms::Keeper::on_documents(const control::Documents& documents) {
     }
     stored_revision_ = found->second.revision;
     stored_ = book_of(found->second.text);
-    announcements_ = std::make_shared<std::vector<node::Announcement>>(announcements_of(stored_));
+    announcements_ =
+        std::make_shared<std::vector<node::AlarmAnnouncement>>(announcements_of(stored_));
     announce();
     show();
 }

@@ -105,8 +105,11 @@ struct Examination {
         const node::Vitals& vitals = facts.vitals;
         const std::uint64_t room =
             vitals.disk_free_bytes - std::min(vitals.disk_free_bytes, vitals.disk_reserve_bytes);
-        const std::string free = StrCat(vitals.disk_free_bytes >> 20U, " MiB are free, and ",
-                                        vitals.disk_reserve_bytes >> 20U, " MiB are the reserve.");
+        const std::string free = StrCat(
+            vitals.disk_free_bytes >> 20U, " MiB are free, and ", vitals.disk_reserve_bytes >> 20U,
+            " MiB are the reserve.",
+            vitals.disk_bytes == 0 ? std::string()
+                                   : StrCat(kBeforeDiskSize, vitals.disk_bytes >> 20U, " MiB."));
         if (vitals.disk_low) {
             add(Severity::kCritical, Kind::kDisk, facts.node, {},
                 StrCat("The disk of ", facts.node, " takes no more messages: ", free));
@@ -125,13 +128,13 @@ struct Examination {
         const node::BacklogCapacity& room = facts.vitals.backlogs;
         const bool is_used_up = room.left_bytes < room.held_bytes / 16;
         const bool ends_soon = room.held_bytes >= room.left_bytes / 3 && room.held_bytes != 0 &&
-                               room.lasts_ms && *room.lasts_ms < options.backlog_room_ms;
+                               room.until_full_ms && *room.until_full_ms < options.backlog_room_ms;
         if (options.backlog_room_ms == 0 || !(is_used_up || ends_soon)) {
             return;
         }
         const auto [bytes, kind] =
             std::ranges::max(room.by_kind(), {}, [](const auto& one) { return one.first; });
-        const MonoMs lasts_ms = is_used_up ? 0 : room.lasts_ms.value_or(0);
+        const MonoMs lasts_ms = is_used_up ? 0 : room.until_full_ms.value_or(0);
         const absl::Time end = absl::FromUnixSeconds(facts.wall_s) + absl::Milliseconds(lasts_ms);
         const std::string lasts =
             is_used_up ? "is used up"
@@ -202,7 +205,7 @@ struct Examination {
         }
     }
 
-    void queue(const std::string& name, const state::QueueFigures& figures) {
+    void queue(const std::string& name, const state::QueueAlarmFigures& figures) {
         add(grade(figures.dead_letters, options.dead_letters), Kind::kDeadLetters, {}, name,
             StrCat("The queue ", name, " holds at least ", figures.dead_letters,
                    figures.dead_letters == 1 ? " dead letter." : " dead letters."));
@@ -265,7 +268,7 @@ struct Examination {
                         expiry_text(row));
                 }
             }
-            if (!figures.abandoned.longest_absent.empty()) {
+            if (!figures.abandoned.longest_offline_client_ids.empty()) {
                 add(grade(figures.abandoned.sessions, options.abandoned_sessions),
                     Kind::kSessionsAbandoned, {}, StrCat(set),
                     abandoned_text(set, figures.abandoned));
@@ -401,17 +404,19 @@ struct Examination {
             return span_text(static_cast<std::uint64_t>(std::abs(ms)));
         };
         std::string cause;
-        for (const node::TimeWarnings& set : facts.vitals.times) {
-            if (set.ahead_ms != 0) {
-                cause = StrCat("The hub's date is ", span(set.ahead_ms),
-                               set.ahead_ms > 0 ? " ahead of" : " behind", " the clock.");
+        for (const node::TimeWarnings& set : facts.vitals.clock_warnings) {
+            if (set.date_ahead_of_clock_ms != 0) {
+                cause =
+                    StrCat("The hub's date is ", span(set.date_ahead_of_clock_ms),
+                           set.date_ahead_of_clock_ms > 0 ? " ahead of" : " behind", " the clock.");
             } else if (set.unconfirmed_gap_ms != 0) {
                 cause =
                     StrCat("By the clock the hub was off for ", span_text(set.unconfirmed_gap_ms),
                            ". What has expired meanwhile is kept for ten minutes.");
-            } else if (set.stepped_ms != 0 && cause.empty()) {
-                cause = StrCat("The clock has gone ", set.stepped_ms > 0 ? "forward" : "back",
-                               " by ", span(set.stepped_ms), ", and the hub's date with it.");
+            } else if (set.recent_date_correction_ms != 0 && cause.empty()) {
+                cause = StrCat(
+                    "The clock has gone ", set.recent_date_correction_ms > 0 ? "forward" : "back",
+                    " by ", span(set.recent_date_correction_ms), ", and the hub's date with it.");
             }
         }
         if (!cause.empty()) {
@@ -446,7 +451,7 @@ struct Examination {
                 leaderless.push_back(id.value());
             }
             // The voters of a new cluster are not recorded at once.
-            if (!group.voters.empty() && heard < facts.vitals.voters_wanted) {
+            if (!group.voters.empty() && heard < facts.vitals.voters_wanted_per_set) {
                 weak.push_back(id.value());
             }
         }
@@ -456,17 +461,17 @@ struct Examination {
         }
         if (!weak.empty()) {
             add(Severity::kWarning, Kind::kSetWeak, {}, {},
-                StrCat("Fewer than ", facts.vitals.voters_wanted, " voters are there for ",
+                StrCat("Fewer than ", facts.vitals.voters_wanted_per_set, " voters are there for ",
                        groups_text(weak), "."));
         }
     }
 
     // Whoever has all nodes in one zone expects nothing of zones.
     void zones() {
-        const placement::Survival& survival = facts.survival;
+        const placement::FailureTolerance& survival = facts.survival;
         std::vector<std::string> fatal;
-        for (const placement::ZoneLoss& loss : survival.zones) {
-            if (!loss.lost.empty()) {
+        for (const placement::ZoneFailureImpact& loss : survival.zones) {
+            if (!loss.groups_losing_majority.empty()) {
                 fatal.push_back(loss.zone);
             }
         }
@@ -474,11 +479,11 @@ struct Examination {
             add(Severity::kWarning, Kind::kZoneRisk, {}, {},
                 StrCat("The cluster is not safe from the loss of zone ",
                        absl::StrJoin(fatal, " or "), "."));
-        } else if (!survival.zoneless.empty()) {
+        } else if (!survival.nodes_without_zone.empty()) {
             add(Severity::kWarning, Kind::kZoneRisk, {}, {},
                 StrCat("The zone of ",
-                       facts.vitals.members.contains(survival.zoneless.front())
-                           ? facts.vitals.members.at(survival.zoneless.front()).name
+                       facts.vitals.members.contains(survival.nodes_without_zone.front())
+                           ? facts.vitals.members.at(survival.nodes_without_zone.front()).name
                            : "a core node",
                        " is not known."));
         }
@@ -487,7 +492,7 @@ struct Examination {
     void late() {
         std::vector<std::uint64_t> sets;
         for (const auto& [id, group] : facts.vitals.groups) {
-            if (group.late_ms_ago.value_or(kLateAlarmMs) < kLateAlarmMs) {
+            if (group.ms_since_last_late_message.value_or(kLateAlarmMs) < kLateAlarmMs) {
                 sets.push_back(id.value());
             }
         }

@@ -27,16 +27,16 @@ struct Facts {
     std::vector<std::string> suspended_rules;
     std::map<std::string, std::uint32_t> failing_rules;
     std::vector<SinkState> sinks;
-    std::map<std::string, state::QueueFigures> queues;
+    std::map<std::string, state::QueueAlarmFigures> queues;
     std::map<std::string, std::uint64_t> outboxes_full_percent;
     std::map<std::string, std::uint64_t> inboxes_full_percent;
-    state::FiguresBySet sets;
+    state::AlarmFiguresBySet sets;
     std::map<std::string, std::string> stopped_jobs;
     StreamsState streams;
     std::map<std::uint64_t, std::uint64_t> streams_full_percent;  // of the sets that are led here
     UsageState usage;  // known only to the control group's leader
     GrowthFacts growth;
-    placement::Survival survival;  // known only to the control group's leader
+    placement::FailureTolerance survival;  // known only to the control group's leader
     CampusState campus;
 };
 
@@ -48,5 +48,8 @@ void find_losses(const LossesBySet& sets, std::vector<Finding>& findings);
 // The second in which the losses began, read from the cause of the finding of find_losses(). It
 // stays the same until an operator clears the losses.
 [[nodiscard]] std::string_view begin_of_losses(std::string_view cause);
+
+// In the cause of the alarm `disk`, the size of the disk in MiB follows these words.
+inline constexpr const char* kBeforeDiskSize = " Its size is ";
 
 }  // namespace causeway::alarms

@@ -239,8 +239,8 @@ std::string metrics_of(const Book& book, bool replicated) {
     return text;
 }
 
-std::vector<node::Announcement> announcements_of(const Book& book) {
-    std::vector<node::Announcement> all;
+std::vector<node::AlarmAnnouncement> announcements_of(const Book& book) {
+    std::vector<node::AlarmAnnouncement> all;
     const auto add = [&all](const Alarm& alarm, bool cleared) {
         all.push_back({cleared ? alarm.cleared_number : alarm.raised_number, cleared,
                        "$SYS/alarms/" + alarm.id(),

@@ -24,6 +24,6 @@ namespace causeway::alarms {
                                      const Clearing& clearing = {});
 [[nodiscard]] std::string metrics_of(const Book& book, bool replicated);
 // An announcement for every change that the book still has, in order.
-[[nodiscard]] std::vector<node::Announcement> announcements_of(const Book& book);
+[[nodiscard]] std::vector<node::AlarmAnnouncement> announcements_of(const Book& book);
 
 }  // namespace causeway::alarms

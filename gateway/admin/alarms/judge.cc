@@ -1,6 +1,7 @@
 #include "gateway/admin/alarms/judge.h"
 
 #include <algorithm>
+#include <charconv>
 #include <utility>
 
 #include "gateway/admin/alarms/conditions.h"
@@ -93,6 +94,35 @@ bool tells_of_cleared_losses(const Alarm& alarm, const Finding& seen) {
            begin_of_losses(alarm.cause) != begin_of_losses(seen.cause);
 }
 
+// 0: the cause names none.
+std::uint64_t disk_size_in(std::string_view cause) {
+    const std::string_view words = kBeforeDiskSize;
+    std::uint64_t size = 0;
+    if (const std::size_t at = cause.rfind(words); at != std::string_view::npos) {
+        std::from_chars(cause.data() + at + words.size(), cause.data() + cause.size(), size);
+    }
+    return size;
+}
+
+// An enlarged disk is no passing state, so its alarm takes the new figures and severity at once.
+// The size of some file systems drifts, which is no enlargement.
+void follow_enlarged_disks(Book& book, const std::map<std::string, Finding>& seen,
+                           const Round& round) {
+    for (auto& [id, alarm] : book.raised) {
+        const auto found = seen.find(id);
+        const std::uint64_t size = alarm.kind == Kind::kDisk ? disk_size_in(alarm.cause) : 0;
+        if (size == 0 || found == seen.end() ||
+            disk_size_in(found->second.cause) <= size + size / 16) {
+            continue;
+        }
+        alarm.cause = found->second.cause;
+        if (const Severity severity = severity_seen(seen, id); severity != alarm.severity) {
+            alarm.severity = severity;
+            alarm.raised_number = next_number(book, round);
+        }
+    }
+}
+
 bool changes_at_once(Kind kind, bool loss, bool worse) {
     return loss || (worse && worsens_at_once(kind));
 }
@@ -156,6 +186,7 @@ Book Judge::next(Book book, const Round& round) {
     before_ = std::exchange(pending_, {});
     clearing_.clear();
     const std::map<std::string, Finding> seen = worst_by_id(book, round);
+    follow_enlarged_disks(book, seen, round);
     revise(book, seen, round);
     for (const Severity severity : {Severity::kCritical, Severity::kWarning}) {
         for (const auto& [id, finding] : seen) {

@@ -59,19 +59,19 @@ void NodeWatcher::ask_gateway() {
 
 void NodeWatcher::ask_queues(const std::vector<std::string>& watched) {
     state::QueueSurvey wanted;
-    wanted.from = {options_.backlog_age_ms, options_.queue_full_percent, 1, 1};
+    wanted.queue_thresholds = {options_.backlog_age_ms, options_.queue_full_percent, 1, 1};
     // An alarm stays raised down to three quarters of its threshold.
-    wanted.inboxes_from_percent = options_.inbox_full_percent - options_.inbox_full_percent / 4;
+    wanted.inbox_threshold_percent = options_.inbox_full_percent - options_.inbox_full_percent / 4;
     wanted.sink_dead_letters = sources_.sink_dead_letters();
     for (const std::string& queue : watched) {
-        wanted.found.try_emplace(queue);
+        wanted.figures_by_reported_queue.try_emplace(queue);
     }
     parts_.node.survey_queues(
         parts_.loop, wanted,
         [this](const state::QueueSurvey& survey, const std::vector<GroupId>& sets) {
             asked_.queues = false;
-            next_survey_at_ = parts_.loop.now_ms() + survey.looked_at / kQueuesPerMs;
-            facts_.queues = survey.found;
+            next_survey_at_ = parts_.loop.now_ms() + survey.scanned_queue_count / kQueuesPerMs;
+            facts_.queues = survey.figures_by_reported_queue;
             facts_.outboxes_full_percent = survey.outboxes_full_percent;
             facts_.streams_full_percent = survey.streams_full_percent;
             facts_.inboxes_full_percent = survey.inboxes_full_percent;

@@ -10,19 +10,20 @@ constexpr MonoMs kSightingsPerAge = 16;
 
 }  // namespace
 
-void WayAges::judge(state::FiguresBySet& sets, MonoMs now) {
+void WayAges::judge(state::AlarmFiguresBySet& sets, MonoMs now) {
     auto before = std::exchange(seen_, {});
     for (auto& [from, set] : sets) {
         for (auto& [to, way] : set.peer_channels) {
             way.age_ms = 0;
-            if (way.items == 0 || way.acked == way.newest) {
+            if (way.items == 0 || way.last_acknowledged_number == way.last_item_number) {
                 continue;
             }
             std::vector<Seen>& seen = seen_[{from, to}] = std::move(before[{from, to}]);
-            std::erase_if(seen,
-                          [acked = way.acked](const Seen& one) { return one.newest <= acked; });
+            std::erase_if(seen, [acked = way.last_acknowledged_number](const Seen& one) {
+                return one.newest <= acked;
+            });
             if (seen.empty() || now - seen.back().at > (now - seen.front().at) / kSightingsPerAge) {
-                seen.push_back({way.newest, now});
+                seen.push_back({way.last_item_number, now});
             }
             way.age_ms = now - seen.front().at;
         }
@@ -30,7 +31,7 @@ void WayAges::judge(state::FiguresBySet& sets, MonoMs now) {
 }
 
 // There is a way for each pair of sets, so the empty ones get no series.
-std::string way_metrics(const state::FiguresBySet& sets) {
+std::string way_metrics(const state::AlarmFiguresBySet& sets) {
     using state::PeerChannelFigures;
     std::string text;
     const auto gauge = [&](const char* name, const char* help,

@@ -16,7 +16,7 @@ namespace causeway::alarms {
 class WayAges {
 public:
     // Effect: sets the age of each peer channel, and forgets those that are empty or not in `sets`.
-    void judge(state::FiguresBySet& sets, MonoMs now);
+    void judge(state::AlarmFiguresBySet& sets, MonoMs now);
 
 private:
     struct Seen {
@@ -28,6 +28,6 @@ private:
 };
 
 // Returns the length, bytes and age of each peer channel in the Prometheus text format.
-[[nodiscard]] std::string way_metrics(const state::FiguresBySet& sets);
+[[nodiscard]] std::string way_metrics(const state::AlarmFiguresBySet& sets);
 
 }  // namespace causeway::alarms

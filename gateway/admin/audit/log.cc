@@ -228,7 +228,8 @@ bool Log::Writer::take_place(const Event& event) {
         return true;
     }
     const auto own = counted_of_.find(event.who);
-    if (fair_room({counted_, options_.waiting_max}, own == counted_of_.end() ? 0 : own->second) == 0) {
+    if (fair_capacity({counted_, options_.waiting_max},
+                      own == counted_of_.end() ? 0 : own->second) == 0) {
         return false;
     }
     ++counted_;

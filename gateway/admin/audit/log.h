@@ -23,8 +23,8 @@ struct LogOptions {
     std::string node;
     std::uint64_t file_bytes_max = 64U << 20;
     std::uint32_t files_max = 16;
-    // Appended and not yet written. Callers share it by fair_room(). Results do not count and are
-    // always taken, since their changes are made and each had a record before.
+    // Appended and not yet written. Callers share it by fair_capacity(). Results do not count and
+    // are always taken, since their changes are made and each had a record before.
     std::size_t waiting_max = 4'096;
 };
 

@@ -7,6 +7,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "core/io/http_message.h"
 #include "gateway/admin/audit/files.h"
 #include "gateway/admin/audit/record.h"
 
@@ -24,21 +25,45 @@ bool holds(std::string_view text, std::string_view part) {
     return text.find(part) != std::string_view::npos;
 }
 
-// As it stands in a line.
-std::string escaped(const std::string& text) {
-    const std::string quoted = Json(text).dump(-1, ' ', true, Json::error_handler_t::replace);
-    return quoted.substr(1, quoted.size() - 2);
+// For the letters that take two bytes in UTF-8.
+unsigned small_letter_of(unsigned code) {
+    const auto within = [code](unsigned first, unsigned last) {
+        return code >= first && code <= last;
+    };
+    if ((within(0xC0, 0xDE) && code != 0xD7) || within(0x391, 0x3AB) || within(0x410, 0x42F)) {
+        return code + 0x20;
+    }
+    if (within(0x100, 0x137) || within(0x14A, 0x177)) {
+        return code | 1U;
+    }
+    if (within(0x139, 0x148) || within(0x179, 0x17E)) {
+        return code + code % 2;
+    }
+    return within(0x400, 0x40F) ? code + 0x50 : code;
 }
 
-// What can be told without parsing. The texts of `raw` are escaped.
-bool may_match(std::string_view line, const Filter& raw) {
+// A line with an escape or percent-encoding may have the text in another spelling.
+bool may_hold(std::string_view line, const Wanted& wanted) {
+    constexpr std::string_view kWho = "\"who\":\"";
+    if (wanted.folded.empty() || holds(line, "\\") || holds(line, "%")) {
+        return true;
+    }
+    const std::size_t at = line.find(kWho);
+    const std::string_view rest = line.substr(at == std::string_view::npos ? 0 : at + kWho.size());
+    return wanted.callers.contains(rest.substr(0, rest.find('"'))) ||
+           holds(case_folded(line), wanted.folded);
+}
+
+// What can be told without parsing.
+bool may_match(std::string_view line, const Filter& filter) {
     constexpr std::string_view kTime = "\"at_ms\":";
     std::uint64_t at_ms = 0;
     if (const std::size_t at = line.find(kTime); at != std::string_view::npos) {
         std::from_chars(line.data() + at + kTime.size(), line.data() + line.size(), at_ms);
     }
-    return at_ms >= raw.since_ms && at_ms <= raw.until_ms && holds(line, raw.who) &&
-           holds(line, raw.text) && (raw.rule.empty() || holds(line, "\"rules_"));
+    return at_ms >= filter.since_ms && at_ms <= filter.until_ms &&
+           (filter.rule.empty() || holds(line, "\"rules_")) && may_hold(line, filter.who) &&
+           may_hold(line, filter.text);
 }
 
 std::string text_at(const Json& object, const char* key) {
@@ -48,8 +73,11 @@ std::string text_at(const Json& object, const char* key) {
 
 bool matches(std::string_view line, const Filter& filter) {
     const Json record = Json::parse(line, nullptr, false);
-    if (!record.contains(filter.announcements ? "seq" : "status") ||
-        !holds(text_at(record, "who"), filter.who)) {
+    const std::string who = text_at(record, "who");
+    const auto names_caller = [&who](const Wanted& wanted) {
+        return holds(case_folded(who), wanted.folded) || wanted.callers.contains(who);
+    };
+    if (!record.contains(filter.announcements ? "seq" : "status") || !names_caller(filter.who)) {
         return false;
     }
     const Json details = record.value("details", Json::object());
@@ -58,18 +86,18 @@ bool matches(std::string_view line, const Filter& filter) {
         return holds(" " + list + " ", " " + filter.rule + " ") || list.ends_with(kListGoesOn);
     };
     const auto has_text = [&](const Json& value) {
-        return value.is_string() && holds(value.get<std::string>(), filter.text);
+        return value.is_string() &&
+               holds(case_folded(value.get<std::string>()), filter.text.folded);
     };
+    const std::string action = text_at(record, "action");
     return (filter.rule.empty() || std::any_of(kRuleLists.begin(), kRuleLists.end(), names_rule)) &&
-           (holds(text_at(record, "action"), filter.text) ||
+           (names_caller(filter.text) || has_text(Json(action)) ||
+            has_text(Json(io::percent_decode(action).value_or(""))) ||
             std::any_of(details.begin(), details.end(), has_text));
 }
 
 // `lines` are whole, and the first one is at `begin`.
 Slice search_lines(std::string_view lines, Position begin, const Filter& filter, std::size_t max) {
-    Filter raw = filter;
-    raw.who = escaped(filter.who);
-    raw.text = escaped(filter.text);
     Slice slice;
     for (std::size_t parsed = 0;
          !lines.empty() && parsed < kParsedMax && slice.hits.size() < max;) {
@@ -77,7 +105,7 @@ Slice search_lines(std::string_view lines, Position begin, const Filter& filter,
         lines.remove_suffix(1);
         const std::string_view line = lines.substr(lines.rfind('\n') + 1);
         lines.remove_suffix(line.size());
-        if (may_match(line, raw)) {
+        if (may_match(line, filter)) {
             ++parsed;
             if (matches(line, filter)) {
                 slice.hits.push_back({std::string(line), behind});
@@ -89,6 +117,22 @@ Slice search_lines(std::string_view lines, Position begin, const Filter& filter,
 }
 
 }  // namespace
+
+std::string case_folded(std::string_view text) {
+    std::string folded(text);
+    for (std::size_t i = 0; i < folded.size(); ++i) {
+        const unsigned byte = static_cast<unsigned char>(folded[i]);
+        const unsigned next = static_cast<unsigned char>(folded[i + 1]);
+        if (byte >= 'A' && byte <= 'Z') {
+            folded[i] = static_cast<char>(byte + 0x20);
+        } else if ((byte & 0xE0U) == 0xC0 && (next & 0xC0U) == 0x80) {
+            const unsigned code = small_letter_of((byte & 0x1FU) << 6U | (next & 0x3FU));
+            folded[i] = static_cast<char>(0xC0U | code >> 6U);
+            folded[i + 1] = static_cast<char>(0x80U | (code & 0x3FU));
+        }
+    }
+    return folded;
+}
 
 Slice search_slice(const std::string& directory, const Filter& filter, Position before,
                    std::size_t max) {

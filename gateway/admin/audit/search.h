@@ -4,16 +4,29 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
+#include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace causeway::audit {
 
-// What a record must match. An empty text matches every record.
+// Returns the text in lower case, for the letters of the Latin, Greek and Cyrillic alphabets.
+[[nodiscard]] std::string case_folded(std::string_view text);
+
+// A text that is searched for in any letter case. The empty one matches every record.
+struct Wanted {
+    std::string folded;  // by case_folded()
+    // The callers whose names have the text. Their records match, though they hold only an id.
+    std::set<std::string, std::less<>> callers;
+};
+
+// What a record must match.
 struct Filter {
-    std::string rule;  // a rule that is, or may be, in one of the record's kRuleLists
-    std::string who;   // a substring of the record's "who"
-    std::string text;  // a substring of the action or of a detail
+    std::string rule;  // a rule that is, or may be, in one of the record's kRuleLists; empty: any
+    Wanted who;        // in the record's "who"
+    Wanted text;       // there, in a detail, or in the action with or without its percent-encoding
     std::uint64_t since_ms = 0;
     std::uint64_t until_ms = ~std::uint64_t{0};
     bool announcements = false;  // also matches announcements

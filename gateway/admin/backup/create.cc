@@ -101,7 +101,7 @@ void date_after_the_others(const CreateOptions& options, node::Cut& cut) {
 // Error: no program would restore a backup with this head.
 Result<> settle_head(const CreateOptions& options, const Head& base, Head& head) {
     std::string whole;
-    for (const node::CutSet& set : head.cut.sets) {
+    for (const node::SetInBackupCut& set : head.cut.sets) {
         if (set.since != 0) {
             head.base = base.cut.id;
         } else if (set.set != 0 && node::find_set(base.cut, set.set) != nullptr) {

@@ -79,8 +79,9 @@ Result<Head> parse_head(std::string_view text) {
                     ": use causeway " + head.program + " or later");
     }
     const node::Cut& cut = head.cut;
-    const bool has_logs = std::any_of(cut.sets.begin(), cut.sets.end(),
-                                      [](const node::CutSet& set) { return set.since != 0; });
+    const bool has_logs =
+        std::any_of(cut.sets.begin(), cut.sets.end(),
+                    [](const node::SetInBackupCut& set) { return set.since != 0; });
     const bool plain = std::all_of(cut.files.begin(), cut.files.end(), [](const auto& file) {
         return file.name.starts_with("nodes/") && is_plain_path(file.name);
     });
@@ -95,18 +96,18 @@ std::vector<std::string> parts_of(const Head& head) {
     if (head.certificates) {
         parts.emplace_back(kCertificatesPart);
     }
-    for (const node::CutFile& file : head.cut.files) {
+    for (const node::NodeFileInCut& file : head.cut.files) {
         parts.push_back(file.name);
     }
-    for (const node::CutSet& set : head.cut.sets) {
+    for (const node::SetInBackupCut& set : head.cut.sets) {
         parts.push_back(node::part_name_of(set));
     }
     return parts;
 }
 
-node::CutContent totals_of(const node::Cut& cut) {
-    node::CutContent all;
-    for (const node::CutSet& set : cut.sets) {
+node::CutContentCounts totals_of(const node::Cut& cut) {
+    node::CutContentCounts all;
+    for (const node::SetInBackupCut& set : cut.sets) {
         all.level = std::max(all.level, set.content.level);
         all.sessions += set.content.sessions;
         all.subscriptions += set.content.subscriptions;
@@ -130,8 +131,8 @@ Result<> check_level(const Head& head, std::uint32_t known) {
 }
 
 bool follows(const Head& head, const Head& base) {
-    return std::ranges::all_of(head.cut.sets, [&base](const node::CutSet& set) {
-        const node::CutSet* before = node::find_set(base.cut, set.set);
+    return std::ranges::all_of(head.cut.sets, [&base](const node::SetInBackupCut& set) {
+        const node::SetInBackupCut* before = node::find_set(base.cut, set.set);
         return set.since == 0 || (before != nullptr && set.since == before->index);
     });
 }

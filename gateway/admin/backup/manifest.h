@@ -60,7 +60,7 @@ Result<Head> parse_head(std::string_view text);
 // The names of the backup's parts, in their order.
 std::vector<std::string> parts_of(const Head& head);
 // The sums over the cut's sets, with the highest format level.
-node::CutContent totals_of(const node::Cut& cut);
+node::CutContentCounts totals_of(const node::Cut& cut);
 // Error: the backup's format level is above `known`, the highest that the program knows.
 Result<> check_level(const Head& head, std::uint32_t known);
 // Whether every log in `head` begins where that set ends in `base`.

@@ -188,7 +188,7 @@ private:
     Result<> judge_sets() {
         const auto& groups = survivors_.model().groups;
         for (const GroupId id : slots_.sets()) {
-            if (has_grown() && !state::can_reach_layout(*sets_.at(id).machine, slots_)) {
+            if (has_grown() && !state::can_finish_split_to_layout(*sets_.at(id).machine, slots_)) {
                 if (!options_.empty_missing_sets) {
                     return fail(survivors_lack(options_) + "set " + std::to_string(id.value()) +
                                 " that has followed the last splits" + std::string(kWithoutSets));

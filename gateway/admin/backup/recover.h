@@ -34,7 +34,7 @@ struct Findings {
     bool control_whole = false;  // as Set::whole
     std::string other_campus;    // Not empty: this campus did not serve, and is promoted.
     std::vector<Set> sets;
-    std::vector<state::MissedItems> missed;
+    std::vector<state::LostPeerItems> missed;
 };
 
 struct RecoverOptions {

@@ -43,7 +43,7 @@ private:
     }
 
     Result<> read_control() {
-        const auto machine = node::stored_control(files_);
+        const auto machine = node::read_stored_control_state(files_);
         if (!machine) {
             return not_of_one_set(data_ + "/control cannot be read");
         }
@@ -80,7 +80,8 @@ private:
     // What the store has of a set that the log does not know is half erased, or half copied.
     Result<> examine() {
         for (const wal::GroupSummary& held : log_->groups()) {
-            if (held.group && held.group != node::Departures::record_group_of(held.group)) {
+            if (held.group &&
+                held.group != node::Departures::departure_record_group_of(held.group)) {
                 kept_.push_back(held.group);
             }
         }

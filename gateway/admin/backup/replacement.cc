@@ -24,7 +24,7 @@ bool is_there(const fs::path& path) {
 
 }  // namespace
 
-bool Replacement::is_committed() const { return is_there(data_ / node::kRecoveredFolder); }
+bool Replacement::is_committed() const { return is_there(data_ / node::kUnfinishedRecoveryFolder); }
 
 // A mount point cannot be renamed, and in the place of a link the data would change its disk.
 Result<> Replacement::check_movable(std::string_view name) const {
@@ -66,12 +66,12 @@ void Replacement::abandon() {
 }
 
 Result<> Replacement::commit() {
-    return move(data_ / kBuiltFolder, data_ / node::kRecoveredFolder);
+    return move(data_ / kBuiltFolder, data_ / node::kUnfinishedRecoveryFolder);
 }
 
 // While a new part waits in its folder, whatever has its name in the data directory is old.
 Result<> Replacement::finish() {
-    const fs::path fresh = data_ / node::kRecoveredFolder;
+    const fs::path fresh = data_ / node::kUnfinishedRecoveryFolder;
     const fs::path previous = data_ / kPreviousFolder;
     const auto keep = [&](std::string_view name) {
         return is_there(data_ / name) ? move(data_ / name, previous / name) : Result<>();

@@ -111,10 +111,10 @@ private:
     // Of the earlier backups only states and logs count, unless a later one has the set whole.
     Result<> take(std::vector<Stored>::const_iterator backup, const std::string& part,
                   std::string_view piece, bool last) {
-        for (const node::CutSet& set : backup->head.cut.sets) {
+        for (const node::SetInBackupCut& set : backup->head.cut.sets) {
             if (set.set != 0 && node::part_name_of(set) == part) {
                 const bool replaced = std::any_of(backup + 1, chain_.end(), [&](const Stored& one) {
-                    const node::CutSet* later = node::find_set(one.head.cut, set.set);
+                    const node::SetInBackupCut* later = node::find_set(one.head.cut, set.set);
                     return later == nullptr || later->since == 0;
                 });
                 return replaced ? Result<>() : sets_.add(set, piece, last);
@@ -169,7 +169,7 @@ private:
         if (!control_.restore(snapshot) || control::founding_sets(control_.model()) == 0) {
             return fail("this program cannot read the control group in the backup");
         }
-        if (const auto opens = keys_.follow(node::agreement_in(control_.model())); !opens) {
+        if (const auto opens = keys_.follow(node::key_agreement_in(control_.model())); !opens) {
             return fail("the backup " + opens.error().message + "; then restore it again");
         }
         return {};
@@ -199,7 +199,7 @@ private:
     // Those of the node's namesake, else those of the first node that had some.
     Result<> hand_over_rules() {
         std::string from;
-        for (const node::CutFile& file : chain_.back().head.cut.files) {
+        for (const node::NodeFileInCut& file : chain_.back().head.cut.files) {
             const std::string node = file.name.substr(0, file.name.find('/', sizeof("nodes")));
             if (file.name.starts_with(node + "/rules/") &&
                 (from.empty() || node == node::folder_of_node(options_.node))) {

@@ -8,10 +8,12 @@
 namespace causeway::backup {
 namespace {
 
-GroupId group_of(const node::CutSet& set) { return GroupId(static_cast<std::uint32_t>(set.set)); }
+GroupId group_of(const node::SetInBackupCut& set) {
+    return GroupId(static_cast<std::uint32_t>(set.set));
+}
 
 // Skipping numbers is a step of its own.
-std::uint64_t restored_index(const node::CutSet& set) { return set.index + 1; }
+std::uint64_t restored_index(const node::SetInBackupCut& set) { return set.index + 1; }
 
 }  // namespace
 
@@ -23,7 +25,7 @@ std::string origin_at(std::uint64_t index, std::size_t nodes) {
     return replica::encode(meta);
 }
 
-Result<> SetsRestorer::add(const node::CutSet& set, std::string_view piece, bool last) {
+Result<> SetsRestorer::add(const node::SetInBackupCut& set, std::string_view piece, bool last) {
     auto done = store_.check_space();
     if (done && set.since != 0 && !machine_) {
         done = load(set);
@@ -42,7 +44,8 @@ Result<> SetsRestorer::add(const node::CutSet& set, std::string_view piece, bool
     });
 }
 
-Result<> SetsRestorer::add_state(const node::CutSet& set, std::string_view piece, bool last) {
+Result<> SetsRestorer::add_state(const node::SetInBackupCut& set, std::string_view piece,
+                                 bool last) {
     if (!installer_) {
         installer_ = store_->snapshot_installer(group_of(set));
     }
@@ -71,7 +74,7 @@ Result<> SetsRestorer::add_log(std::string_view piece) {
     return store_.commit(*machine_, *kv_);
 }
 
-Result<> SetsRestorer::load(const node::CutSet& set) {
+Result<> SetsRestorer::load(const node::SetInBackupCut& set) {
     machine_.reset();
     kv_ = store_->kv(group_of(set));
     machine_ = std::make_unique<state::Machine>(*kv_);

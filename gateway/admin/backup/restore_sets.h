@@ -24,7 +24,7 @@ public:
 
     Result<> open(const Fatal& fatal) { return store_.open(fatal); }
     // Effect: takes the next piece of the set's state, or of a log that continues that state.
-    Result<> add(const node::CutSet& set, std::string_view piece, bool last);
+    Result<> add(const node::SetInBackupCut& set, std::string_view piece, bool last);
     // Effect: the sets are ready for a new cluster, and durable. Error: one does not hold what the
     // backup says.
     Result<> finish(std::optional<std::uint64_t> offset_leap);
@@ -32,9 +32,9 @@ public:
     [[nodiscard]] const std::optional<SlotMap>& slots() const { return slots_; }
 
 private:
-    Result<> add_state(const node::CutSet& set, std::string_view piece, bool last);
+    Result<> add_state(const node::SetInBackupCut& set, std::string_view piece, bool last);
     Result<> add_log(std::string_view piece);
-    Result<> load(const node::CutSet& set);
+    Result<> load(const node::SetInBackupCut& set);
 
     NewStore store_;
     const node::Cut& last_;

@@ -25,13 +25,16 @@ Position target_of(const CampusStatus& status, Position recorded) {
     if (status.awaits_chunks || !status.staged.index) {
         return {};
     }
-    if (status.staged.era == recorded.era && recorded.index >= status.staged_from) {
-        const Position target{recorded.era, std::min(recorded.index, status.staged.index)};
-        const bool passed =
-            status.performed.era == target.era && status.performed.index > target.index;
+    if (status.staged.serving_period == recorded.serving_period &&
+        recorded.index >= status.staged_from) {
+        const Position target{recorded.serving_period,
+                              std::min(recorded.index, status.staged.index)};
+        const bool passed = status.applied.serving_period == target.serving_period &&
+                            status.applied.index > target.index;
         return passed ? Position{} : target;
     }
-    return status.performed.index ? Position{} : Position{status.staged.era, status.staged_from};
+    return status.applied.index ? Position{}
+                                : Position{status.staged.serving_period, status.staged_from};
 }
 
 }  // namespace
@@ -47,16 +50,16 @@ Result<> promote_offline(GroupId id, state::Machine& set, OfflinePromotion& prom
         target_of(set.campus(), {promotion.cut.era, is_in_cut ? in_cut->index : Index{}});
     // Each order goes a slice further. Only a table that is being replaced shows no progress.
     for (bool goes_on = static_cast<bool>(target.index); goes_on;) {
-        const Position before = set.campus().performed;
+        const Position before = set.campus().applied;
         give_order(set, {.cut = target});
         if (auto committed = commit(); !committed) {
             return committed;
         }
-        goes_on = set.campus().performed != target &&
-                  (set.campus().holder != 0 || set.campus().performed != before);
+        goes_on = set.campus().applied != target &&
+                  (set.campus().table_sender_node != 0 || set.campus().applied != before);
     }
-    const Position end = set.campus().performed;
-    if (is_in_cut && end.era == promotion.cut.era) {
+    const Position end = set.campus().applied;
+    if (is_in_cut && end.serving_period == promotion.cut.era) {
         in_cut->index = end.index;
     }
     give_order(set,

@@ -146,7 +146,7 @@ Result<> Survivor::read_log(GroupId group, Index applied, std::string_view origi
 // refilled lacks what it once confirmed.
 bool Survivor::holds(GroupId set) const {
     const auto summary = replica::summary_of(*log_, set);
-    const auto erased = node::Departures::erased_end(set, log_->groups());
+    const auto erased = node::Departures::erased_log_end(set, log_->groups());
     return summary && (summary->last || store_->flushed_applied(set)) && erased &&
            end_of(set) >= std::pair(erased->term, erased->index);
 }

@@ -27,8 +27,8 @@ Json side_json(const Heartbeat& word) {
             {"generation", word.generation},
             {"level", word.level},
             {"server_reference", word.reference},
-            {"doing", word.progress.doing},
-            {"trouble", word.progress.trouble}};
+            {"doing", word.progress.current_task},
+            {"trouble", word.progress.obstacle}};
 }
 
 std::string summary_of(const Status& status) {
@@ -66,11 +66,11 @@ Json campus_json(const Status& status) {
               {"promoted_to", nullptr},
               {"against_promote", status.promotion_obstacles},
               {"against_switch", status.switch_obstacles},
-              {"remarks", status.remarks}};
+              {"remarks", status.warnings}};
     if (own.role != Role::kAlone) {
         json["other"] =
             status.other.name.empty() ? Json{{"name", status.other_name}} : side_json(status.other);
-        json["other"]["silent_ms"] = status.silent_ms;
+        json["other"]["silent_ms"] = status.ms_since_other_heartbeat;
     }
     if (own.origin.generation != 0 && own.role != Role::kSecond) {
         json["promoted_to"] = api::time_text(own.origin.at_ms);
@@ -134,7 +134,7 @@ void CampusApi::look() {
     node_.campus(loop_, {.step = Step::kStatus}, [this](const Result<std::string>& answer) {
         asking_ = false;
         const MonoMs passed_ms = loop_.now_ms() - std::exchange(heard_at_, loop_.now_ms());
-        if (Result<Status> status = decoded<Status>(answer); status && timer_.active()) {
+        if (Result<Status> status = decode_answer<Status>(answer); status && timer_.active()) {
             status_ = std::move(*status);
         } else {
             status_.own.progress.lag_ms += passed_ms;
@@ -168,7 +168,7 @@ std::string CampusApi::metrics() const {
 void CampusApi::show(api::Call& call) {
     node_.campus(call.loop, {.step = Step::kStatus},
                  [to = std::move(call.responder)](const Result<std::string>& answer) mutable {
-                     const Result<Status> status = decoded<Status>(answer);
+                     const Result<Status> status = decode_answer<Status>(answer);
                      to.respond(status ? api::ok(campus_json(*status))
                                        : api::error(503, status.error().message));
                  });
@@ -206,7 +206,7 @@ void CampusApi::export_page(api::Call& call, api::JsonFields& body) {
     }
     node_.campus(call.loop, {.step = Step::kExport, .set = GroupId(set), .after = Index(index)},
                  [to = std::move(call.responder)](const Result<std::string>& answer) mutable {
-                     const Result<Tail> page = decoded<Tail>(answer);
+                     const Result<Tail> page = decode_answer<Tail>(answer);
                      to.respond(page ? api::ok(exported(*page)) : campus_refusal(page.error()));
                  });
 }

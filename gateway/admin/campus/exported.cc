@@ -144,12 +144,12 @@ Json record_json(std::uint32_t partition, const streaming::BatchRecord& record) 
 class ExportedLines {
 public:
     explicit ExportedLines(const Tail& page) : page_(page) {
-        for_each_applied(page, [this](const AppliedCommand& command) { add(command); });
+        for_each_applied_command(page, [this](const AppliedTailCommand& command) { add(command); });
     }
     [[nodiscard]] Json take() { return std::move(lines_); }
 
 private:
-    void add(const AppliedCommand& command) {
+    void add(const AppliedTailCommand& command) {
         at_ = command.at;
         ByteReader in(command.fields);
         if (const auto address = shadow::address_of(command.publish.topic);
@@ -164,7 +164,7 @@ private:
             lines_.back()["client_id"] = command.publish.client_id;
             lines_.back()["sender"] = sender_json(command.publish);
         } else if (mq::Command queue; command.kind == CommandKind::kQueue && decode(in, queue)) {
-            add_of_queue(queue, command.failed);
+            add_of_queue(queue, command.failed_outcome_indexes);
         } else if (streaming::Command stream;
                    command.kind == CommandKind::kStreaming && decode(in, stream)) {
             add_of_stream(stream);
@@ -271,7 +271,7 @@ private:
 Json exported(const Tail& page) {
     const GroupId set = page.next ? page.set : page.set.next();
     return {{"lines", ExportedLines(page).take()},
-            {"gaps", page.gaps},
+            {"gaps", page.missing_entries_warnings},
             {"next", page.set ? Json(absl::StrCat(set.value(), ":", page.next.value())) : Json()}};
 }
 

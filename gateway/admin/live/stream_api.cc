@@ -83,7 +83,7 @@ bool StreamApi::has_room_for(const access::Principal& who) const {
         of_apps += stream.who.role == access::Role::kApp ? 1 : 0;
     }
     return streams_.size() < kStreamsMax &&
-           (app ? fair_room({of_apps, kStreamsOfAppsMax}, own) != 0 : own < kStreamsOfOneMax);
+           (app ? fair_capacity({of_apps, kStreamsOfAppsMax}, own) != 0 : own < kStreamsOfOneMax);
 }
 
 void StreamApi::open(Stream opened) {

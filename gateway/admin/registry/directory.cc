@@ -75,11 +75,11 @@ void Directory::read_tokens(const control::Documents& before,
 std::vector<std::string> Directory::update(
     const std::shared_ptr<const control::Documents>& documents) {
     const auto before = documents_ != nullptr ? documents_ : std::make_shared<control::Documents>();
-    const auto changed = documents->changed_since(*before);
+    const auto changed = documents->keys_changed_since(*before);
     documents_ = documents;
     std::vector<std::string> problems;
     read_tokens(*before, changed, problems);
-    // A new catalogue has every connection checked again.
+    // A new catalogue can have every connection checked again.
     if (catalogue_ != nullptr && std::ranges::none_of(changed, is_of_catalogue)) {
         return problems;
     }
@@ -101,7 +101,7 @@ std::vector<std::string> Directory::update(
             products.emplace(name, std::move(read));
         } else if (kind == kBanDocuments) {
             if (auto ban = parse_ban(document.text)) {
-                catalogue->bans.push_back(std::move(ban->ban));
+                catalogue->bans.insert(std::move(ban->ban));
             } else {
                 refuse(ban.error().message);
             }

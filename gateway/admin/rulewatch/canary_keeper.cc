@@ -4,6 +4,8 @@
 
 #include "cluster/members/vitals.h"
 #include "cluster/node/node.h"
+#include "core/base/concat.h"
+#include "gateway/admin/api/rules/rule_changes.h"
 
 namespace causeway::rulewatch {
 namespace {
@@ -18,6 +20,7 @@ CanaryKeeper::CanaryKeeper(Uses uses)
     uses_.questions.add(kCanaryQuestion, [this](std::string_view, api::Questions::Reply reply) {
         reply(own_canary_counts(trying_, fault_, uses_.router.canary_counts()));
     });
+    uses_.node.watch_level(uses_.loop, [this](std::uint32_t level) { level_ = level; });
     uses_.node.watch_documents(uses_.loop, [this](const node::Node::SharedDocuments& documents) {
         canary_ = api::canary_in(*documents);
         follow();
@@ -122,11 +125,11 @@ void CanaryKeeper::judge() {
 // The decision to promote is written down first, so that it cannot cross a withdrawal.
 void CanaryKeeper::act(const api::Canary& judged, const CanaryVerdict& verdict) {
     const auto done = [this](const api::Canary&, const std::string&) { judging_ = false; };
-    if (judged.manual || !runs() || judged.revision != canary_.revision ||
-        (verdict.kind == CanaryVerdict::Kind::kGoOn && !judged.promoting)) {
+    const bool undecided = judged.manual || verdict.kind == CanaryVerdict::Kind::kGoOn;
+    if (!runs() || judged.revision != canary_.revision || (undecided && !judged.promoting)) {
         judging_ = false;
     } else if (judged.promoting) {
-        uses_.node.propose(uses_.loop, control::ActivateRules{judged.version},
+        uses_.node.propose(uses_.loop, api::activation_of(judged.version, judged.base, level_),
                            [this, judged, done](const node::Answer& answer) {
                                if (answer.ok) {
                                    end(judged, true, judged.reason, done);
@@ -165,6 +168,7 @@ void CanaryKeeper::end(api::Canary canary, bool promoted, std::string reason, En
 }
 
 void CanaryKeeper::answer(const io::HttpRequest& request, io::HttpResponder responder) {
+    const auto meant = api::number_of(request, "version", canary_.version);
     if (request.method == "GET" && !runs()) {
         responder.respond(api::ok(api::json_of(canary_)));
     } else if (request.method == "GET") {
@@ -178,6 +182,16 @@ void CanaryKeeper::answer(const io::HttpRequest& request, io::HttpResponder resp
                                     whole["reason"] = verdict.reason;
                                     responder.respond(api::ok(whole));
                                 });
+    } else if (!meant) {
+        responder.respond(api::error(400, "version must be a number"));
+    } else if (runs() && *meant != canary_.version) {
+        responder.respond(
+            api::error(409, concat("version ", canary_.version, " is being tried, and not version ",
+                                   *meant, ", so nothing was done; look at the canary again")));
+    } else if (!canary_.runs() && !canary_.state.empty()) {
+        responder.respond(
+            api::error(409, concat("no canary runs; that of version ", canary_.version, " was ",
+                                   canary_.state, " already")));
     } else if (canary_.promoting) {
         responder.respond(
             api::error(409, "the canary is being promoted; `causeway rules rollback` undoes that"));

@@ -44,6 +44,7 @@ private:
 
     Uses uses_;
     api::Canary canary_;
+    std::uint32_t level_ = 0;  // the cluster's format level
     std::uint64_t active_ = 0;
     std::uint64_t trying_ = 0;  // the version that the router has, or is about to get
     std::string fault_;         // why the router does not have it

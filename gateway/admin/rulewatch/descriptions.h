@@ -81,8 +81,11 @@ Answer:
 # DELETE /v1/rules/canary
 Withdraws the canary. To promote it instead, activate its version.
 
+Request:
+- `?version`: The version that you mean to withdraw.
+
 Statuses:
-- 409: No canary runs, or it is being promoted.
+- 409: No canary runs, it is being promoted, or it is not that of `version`.
 
 # GET /v1/sink-kinds
 Lists the settings of each kind of sink, with their types and defaults. The console makes its forms
@@ -98,6 +101,7 @@ Shows the state and the backlog of a sink in the whole cluster, with `missing_se
 
 Answer:
 - `id`, `kind`, `dead_letter`: They are as in the rule file.
+- `parking_queue`: The queue that takes what is given up, if `dead_letter` is unset or full.
 - `target`: The file, or the URL without its user, its query and the long parts of its path. Of a
   secret URL, only its file or variable is named.
 - `state`, `failing_for_s`: The state is `failing` while deliveries wait after a failed or refused
@@ -133,16 +137,18 @@ or for the breaker. That counts as an attempt. The answer has the `nodes` that d
 
 Statuses:
 - 404: There is no such sink.
+- 409: The sink is paused.
 
 # POST /v1/sinks/{id}/pause
 Pauses a sink on every node, also across restarts and changes of the rules. Deliveries in flight
-still end, and rules go on filling the sink's outbox. Pausing a paused sink succeeds.
+still end, and rules go on filling the sink's outbox. Pausing a paused sink succeeds, and
+`changed` is then false.
 
 Statuses:
 - 404: There is no such sink.
 
 # POST /v1/sinks/{id}/resume
-Lets a paused sink deliver again.
+Lets a paused sink deliver again. If it was not paused, `changed` is false.
 )md";
 
 inline constexpr std::string_view kBackfillDescriptions = R"md(

@@ -138,6 +138,10 @@ void RuleWatch::Parts::show_sinks(api::Call& call) {
 }
 
 void RuleWatch::Parts::retry_sink(api::Call& call) const {
+    if (control::paused_sinks(*documents).contains(call.names[0])) {
+        return call.responder.respond(api::error(
+            409, "the sink " + call.names[0] + " is paused, so it tries nothing; resume it first"));
+    }
     questions->ask_all("sink-retry", call.names[0],
                        [id = call.names[0], to = std::move(call.responder)](
                            const AllSay& said) mutable { to.respond(retried(id, said)); });
@@ -149,7 +153,7 @@ void RuleWatch::Parts::pause_sink(api::Call& call) {
 }
 
 void RuleWatch::Parts::resume_sink(api::Call& call) {
-    change_sink(call, control::DeleteDocument{control::kPauseDocuments,
+    change_sink(call, control::DeleteDocument{control::kPauseDocumentKind,
                                               control::pause_document_name(call.names[0])});
 }
 
@@ -164,16 +168,17 @@ void RuleWatch::Parts::change_sink(api::Call& call, control::Command command) {
                                      [&](const Json& sink) { return sink["id"] == id; })) {
                 return to.respond(unknown_sink(id, whole["missing_nodes"]));
             }
-            const Json answer{{"id", id},
-                              {"paused", std::holds_alternative<control::PutDocument>(command)},
-                              {"missing_nodes", whole["missing_nodes"]}};
-            node->propose(loop, std::move(command),
-                          [answer, to = std::move(to)](const node::Answer& done) mutable {
-                              // A sink that is paused already keeps by whom and since when.
-                              const bool good =
-                                  done.ok || done.outcome.code == control::Code::kStale;
-                              to.respond(good ? api::ok(answer) : api::refusal_of(done));
-                          });
+            const bool pauses = std::holds_alternative<control::PutDocument>(command);
+            const bool may_change = pauses || control::paused_sinks(*documents).contains(id);
+            Json answer{{"id", id}, {"paused", pauses}, {"missing_nodes", whole["missing_nodes"]}};
+            node->propose(
+                loop, std::move(command),
+                [answer, may_change, to = std::move(to)](const node::Answer& done) mutable {
+                    answer["changed"] = may_change && done.ok;
+                    // A sink that is paused already keeps by whom and since when.
+                    const bool good = done.ok || done.outcome.code == control::Code::kStale;
+                    to.respond(good ? api::ok(answer) : api::refusal_of(done));
+                });
         });
 }
 
@@ -191,7 +196,7 @@ void RuleWatch::Parts::add_routes(api::Routes& routes) {
          "Make a rule forget", "{forgotten!:int}"},
         {"GET /v1/rules/canary", kReader, by(&*canary, &CanaryKeeper::answer), "Show the canary",
          "{state!}"},
-        {"DELETE /v1/rules/canary", kEdit, by(&*canary, &CanaryKeeper::answer),
+        {"DELETE /v1/rules/canary?version:int", kEdit, by(&*canary, &CanaryKeeper::answer),
          "Withdraw the canary", "{state!}"},
         {"GET /v1/sink-kinds?limit", kReader,
          [](api::Call& call) { call.responder.respond(api::ok(sink_kinds_json())); },

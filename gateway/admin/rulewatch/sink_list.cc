@@ -9,6 +9,7 @@
 
 #include "cluster/control/paused_sinks.h"
 #include "core/curl/url.h"
+#include "core/queue/parking.h"
 
 namespace causeway::rulewatch {
 namespace {
@@ -205,6 +206,7 @@ Json whole_sinks(const std::vector<api::NodeSays>& said, std::span<const GroupId
         const bool paused = !sink["paused"].is_null();  // so every sink has the member
         if (paused || !sink.value("kind", "").empty() || sink["backlog"] != 0) {
             choose_texts(for_operator, sink);
+            sink["parking_queue"] = parking_queue("sink", id);
             whole["sinks"].push_back(std::move(sink));
         }
     }

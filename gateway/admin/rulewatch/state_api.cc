@@ -28,10 +28,10 @@ struct StateReading {
     api::Json missing = api::Json::array();
 
     void add(keyed::View& view) {
-        for (const keyed::View::Kept& kept : view.kept) {
+        for (const keyed::View::RuleTotals& kept : view.rule_totals) {
             totals[kept.name] += kept.totals;
         }
-        if (view.more && !view.keys.empty()) {
+        if (view.has_more_keys && !view.keys.empty()) {
             complete_to =
                 std::min(complete_to.value_or(view.keys.back().key), view.keys.back().key);
         }
@@ -46,8 +46,8 @@ api::Json totals_json(const std::string& rule, const keyed::Totals& totals) {
             {"in_use", false},
             {"keys", totals.keys},
             {"bytes", totals.bytes},
-            {"timers", totals.timers},
-            {"held_back", totals.held_back},
+            {"timers", totals.fired_timers},
+            {"held_back", totals.suppressed_by_once_per},
             {"late", totals.late},
             {"repeated", totals.repeated},
             {"refused", totals.refused},
@@ -74,12 +74,12 @@ api::Json rules_json(StateReading& reading) {
         reading.totals.erase(name);
     }
     for (const auto& [name, totals] : reading.totals) {
-        if (name.rule == rules::kBirthsId) {
+        if (name.rule == rules::kSparkplugBirthsRuleId) {
             all.emplace_back(totals_json(name.rule, totals))
                 .update({{"in_use", true},
                          {"key", "edge node, device"},
-                         {"max_keys", rules::kBirthsBudget.keys_max},
-                         {"max_bytes", rules::kBirthsBudget.bytes_max}});
+                         {"max_keys", rules::kSparkplugBirthsBudget.keys_max},
+                         {"max_bytes", rules::kSparkplugBirthsBudget.bytes_max}});
         } else if (totals.keys != 0) {
             all.push_back(totals_json(name.rule, totals));
         }
@@ -158,7 +158,7 @@ void StateApi::list(api::Call& call) {
         if (const rules::RuleInfo& rule = all->set->rules()[i];
             rule.state && rule.id == query.name.rule) {
             all->rule = i;
-            all->query.name.grouping = rule.state->grouping;
+            all->query.name.key_expression_hash = rule.state->grouping;
             all->query.max = static_cast<std::uint32_t>(*limit);
         }
     }

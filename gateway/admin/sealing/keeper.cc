@@ -170,7 +170,7 @@ void Keeper::look() {
 }
 
 void Keeper::lead(const control::Model& stored, const Reports& nodes) {
-    const keyring::Agreement agreement = node::agreement_in(stored);
+    const keyring::Agreement agreement = node::key_agreement_in(stored);
     const Progress progress = progress_of(agreement, nodes);
     tell(progress.waits);
     if (progress.next) {
@@ -229,7 +229,7 @@ void Keeper::on_swept(const control::Model& stored, const Swept& swept) {
 }
 
 void Keeper::agree(const control::Model& stored, const keyring::Agreement& agreement) {
-    parts_.node.propose(parts_.loop, node::put_agreement(stored, agreement),
+    parts_.node.propose(parts_.loop, node::put_key_agreement_command(stored, agreement),
                         [this](const node::Answer& answer) {
                             if (answer.ok) {
                                 round_ = {};

@@ -28,7 +28,7 @@ void Sweep::start(const control::Model& stored, std::function<void(const Swept&)
     set_at_ = 0;
     table_ = Table::kRecords;
     after_.clear();
-    if (auto commands = node::commands_to_seal(node_.keys(), stored)) {
+    if (auto commands = node::commands_to_reseal_secrets(node_.keys(), stored)) {
         commands_ = std::move(*commands);
         swept_.stale = commands_.size();
     } else {

@@ -4,6 +4,7 @@
 
 #include "cluster/node/node.h"
 #include "core/queue/name.h"
+#include "gateway/access/auth/authenticate.h"
 #include "gateway/admin/api/documents/documents_api.h"
 #include "gateway/admin/registry/ban.h"
 #include "gateway/admin/sessions/request.h"
@@ -12,9 +13,9 @@ namespace causeway::sessions {
 namespace {
 
 using api::Json;
-using Action = steer::Command::Action;
+using Action = session_admin::Command::Action;
 
-void perform_at_home(const SharedRequest& request, const steer::Command& command,
+void perform_at_home(const SharedRequest& request, const session_admin::Command& command,
                      const SetsLink::Done& then) {
     SetsLink& sets = request->context.sets;
     sets.perform(slot_of(request->name), command, [request, then](const Steered& steered) {
@@ -24,17 +25,38 @@ void perform_at_home(const SharedRequest& request, const steer::Command& command
     });
 }
 
-void clear_slices(const SharedRequest& request, const steer::Command& command,
+void clear_slices(const SharedRequest& request, const session_admin::Command& command,
                   std::uint64_t cleared) {
     perform_at_home(request, command, [request, command, cleared](const Steered& steered) {
-        const steer::Answer answer = steered.answer.value_or(steer::Answer{0, 0, command.after});
+        const session_admin::Answer answer =
+            steered.answer.value_or(session_admin::Answer{0, 0, command.after});
         if (steered.code == ResultCode::kOk && (!steered.answer || answer.after != 0)) {
-            steer::Command next = command;
+            session_admin::Command next = command;
             next.after = answer.after;
             return clear_slices(request, next, cleared + answer.removed);
         }
         request->body = Json{{"cleared", cleared + answer.removed}, {"left", answer.left}};
         request->answer();
+    });
+}
+
+void store_ban(const SharedRequest& request, const registry::BanDocument& document) {
+    const std::string text = registry::to_json(document);
+    if (!registry::parse_ban(text)) {
+        return request->refuse(400,
+                               "a ban takes a client id of at most 256 bytes: ban its address or "
+                               "its device with `causeway ban add`");
+    }
+    request->body = api::parse_json(text);
+    const control::PutDocument put{std::string(registry::kBanDocuments),
+                                   registry::name_of(document.ban), control::kAnyDocument, text};
+    const ClientsApi::Parts& parts = request->context.parts;
+    parts.node.propose(parts.loop, put, [request](const node::Answer& done) {
+        if (done.ok) {
+            request->answer();
+        } else {
+            request->responder.respond(api::refusal_of(done));
+        }
     });
 }
 
@@ -55,31 +77,27 @@ void ban_client(const SharedRequest& request) {
     if (given.failed()) {
         return request->refuse(400, given.problem());
     }
-    const ClientsApi::Parts& parts = request->context.parts;
-    const std::uint64_t until_s = for_s ? parts.node.clock().wall_ms() / 1000 + *for_s : 0;
-    const registry::BanDocument document{{auth::Ban::Kind::kClientId, request->name, until_s},
-                                         reason};
-    const std::string text = registry::to_json(document);
-    if (!registry::parse_ban(text)) {
-        return request->refuse(400,
-                               "a ban takes a client id of at most 256 bytes: ban its address or "
-                               "its device with `causeway ban add`");
-    }
-    request->body = api::parse_json(text);
-    const control::PutDocument put{std::string(registry::kBanDocuments),
-                                   registry::name_of(document.ban), control::kAnyDocument, text};
-    parts.node.propose(parts.loop, put, [request](const node::Answer& done) {
-        if (done.ok) {
-            request->answer();
+    const std::uint64_t until_s =
+        for_s ? request->context.parts.node.clock().wall_ms() / 1000 + *for_s : 0;
+    request->context.presence.why(request->name, {}, [request, until_s, reason](const Json& said) {
+        const std::string& id = request->name;
+        const std::string device = api::text_under(said, "device");
+        const bool assigned = auth::is_assigned_client_id(id);
+        if (!device.empty() && (assigned || auth::is_client_id_of(id, device))) {
+            store_ban(request, {{auth::Ban::Kind::kDevice, device, until_s}, reason});
+        } else if (assigned) {
+            request->refuse(409,
+                            "the client sends no id, and would get another one when it returns: "
+                            "ban its address with `causeway ban add address`");
         } else {
-            request->responder.respond(api::refusal_of(done));
+            store_ban(request, {{auth::Ban::Kind::kClientId, id, until_s}, reason});
         }
     });
 }
 
 // The set would close the connection too, but could only say that it was taken over.
 void end_session(const SharedRequest& request) {
-    find_session(request, false, [request](const steer::SessionView& session) {
+    find_session(request, false, [request](const session_admin::SessionView& session) {
         const auto end = [request, id = session.id, held = session.inbox_messages](const Json&) {
             perform_at_home(
                 request, {Action::kEndSession, id}, [request, held](const Steered& done) {
@@ -99,7 +117,7 @@ void end_session(const SharedRequest& request) {
 }
 
 void clear_inbox(const SharedRequest& request) {
-    find_session(request, false, [request](const steer::SessionView& session) {
+    find_session(request, false, [request](const session_admin::SessionView& session) {
         clear_slices(request, {Action::kClearInbox, session.id, 0, session.inbox_tail}, 0);
     });
 }
@@ -120,7 +138,7 @@ void unsubscribe(const SharedRequest& request) {
             request->answer();
         }
     };
-    find_session(request, false, [request, finish](const steer::SessionView& session) {
+    find_session(request, false, [request, finish](const session_admin::SessionView& session) {
         perform_at_home(request, {Action::kUnsubscribe, session.id, 0, 0, {request->filter}},
                         finish);
     });

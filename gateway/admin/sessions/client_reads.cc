@@ -28,17 +28,17 @@ bool is_asked_for(const ConnectedQuery& where, const Json& connection) {
             connection.value("identity", Json::object()).value("product", "") == where.product);
 }
 
-void add_connections(const SharedRequest& request, std::vector<steer::SessionView> found,
+void add_connections(const SharedRequest& request, std::vector<session_admin::SessionView> found,
                      const std::optional<ConnectedQuery>& where) {
     std::vector<std::string> ids;
-    for (const steer::SessionView& session : found) {
+    for (const session_admin::SessionView& session : found) {
         if (session.connected) {
             ids.push_back(session.client_id);
         }
     }
     auto finish = [request, where, rows = std::move(found)](Json said) {
         std::size_t next = 0;
-        for (const steer::SessionView& session : rows) {
+        for (const session_admin::SessionView& session : rows) {
             Json connection = session.connected ? std::move(said["connections"][next++]) : Json();
             if (!where || is_asked_for(*where, connection)) {
                 request->body["clients"].push_back(joined(*request, request->show.row(session),
@@ -63,14 +63,14 @@ void add_sessions(const SharedRequest& request, Json said) {
     if (said.value("more", false) && !connections.empty()) {
         request->set_next(connections.back().value("client_id", ""));
     }
-    steer::Query query{steer::Query::Kind::kNamed};
+    session_admin::Query query{session_admin::Query::Kind::kNamed};
     for (const Json& connection : connections) {
         query.names.push_back(connection.value("client_id", ""));
     }
     auto finish = [request, all = std::move(connections)](const Reading& reading) mutable {
-        std::map<std::string_view, const steer::SessionView*> by_id;
-        for (const steer::View& view : reading.parts) {
-            for (const steer::SessionView& session : view.sessions) {
+        std::map<std::string_view, const session_admin::SessionView*> by_id;
+        for (const session_admin::View& view : reading.parts) {
+            for (const session_admin::SessionView& session : view.sessions) {
                 by_id.emplace(session.client_id, &session);
             }
         }
@@ -99,7 +99,7 @@ Presence::Done pass_on_to(const SharedRequest& request) {
 }  // namespace
 
 void list_clients(const SharedRequest& request) {
-    steer::Query& page = request->page;
+    session_admin::Query& page = request->page;
     bool connected = false;
     for (const auto& [key, flag] :
          {std::pair("connected", &connected), std::pair("backlog", &page.backlog),
@@ -109,7 +109,7 @@ void list_clients(const SharedRequest& request) {
             return request->refuse(400, std::string(key) + ": must be true, or be left out");
         }
     }
-    page.kind = steer::Query::Kind::kSessions;
+    page.kind = session_admin::Query::Kind::kSessions;
     page.text = request->query("prefix");
     request->body["clients"] = Json::array();
     std::optional where = ConnectedQuery{request->query("node"), request->query("product"),
@@ -128,7 +128,7 @@ void list_clients(const SharedRequest& request) {
 }
 
 void show_client(const SharedRequest& request) {
-    find_session(request, true, [request](const steer::SessionView& session) {
+    find_session(request, true, [request](const session_admin::SessionView& session) {
         auto finish = [request, row = request->show.whole(session)](Json said) {
             request->body = joined(*request, row, request->name, std::move(said["connections"][0]));
             if (!request->user.empty()) {
@@ -153,14 +153,15 @@ void show_history(const SharedRequest& request) {
 }
 
 void show_why(const SharedRequest& request) {
-    const steer::Query query{.kind = steer::Query::Kind::kNamed, .names = {request->name}};
+    const session_admin::Query query{.kind = session_admin::Query::Kind::kNamed,
+                                     .names = {request->name}};
     SetsLink& sets = request->context.sets;
     sets.read(query, [request](const Reading& reading) {
         SessionFacts facts;
         facts.known = !reading.parts.empty();
         facts.exists = facts.known && !reading.parts.front().sessions.empty();
         if (facts.exists) {
-            const steer::SessionView& session = reading.parts.front().sessions.front();
+            const session_admin::SessionView& session = reading.parts.front().sessions.front();
             facts.connected = session.connected;
             facts.inbox_messages = session.inbox_messages;
             facts.user = reading.parts.front().user;

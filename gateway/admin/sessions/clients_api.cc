@@ -80,7 +80,7 @@ void follow_route(const SharedRequest& request, const api::Call& call, Operation
         return request->refuse(400, fault);
     }
     const auto limit = api::number_of(request->http, "limit", request->page.max);
-    if (!limit || *limit == 0 || *limit > steer::kPageMax) {
+    if (!limit || *limit == 0 || *limit > session_admin::kPageMax) {
         return request->refuse(400, "limit: must be a number from 1 to 1000");
     }
     request->page.max = static_cast<std::uint32_t>(*limit);
@@ -119,7 +119,7 @@ void add_client_routes(Context& context) {
         {"GET /v1/clients/{id}/history?limit", kReader, use(show_history), "Show a client's history",
          "{events!:[{}]}"},
         {"GET /v1/clients/{id}/why", kReader, use(show_why), "Tell why a client is away",
-         "{why! cause connected:bool connections:[{}] denial:{}}"},
+         "{why! cause connected:bool connections:[{}] denial:{} device assigned_id:bool}"},
         {"POST /v1/clients/{id}/kick", kSteer, use(kick_client), "Kick a client", "{kicked!:bool}"},
         {"POST /v1/clients/{id}/ban", api::changes(api::Area::kBans), use(ban_client),
          "Ban a client",
@@ -161,7 +161,9 @@ void add_client_routes(Context& context) {
 }  // namespace
 
 Context::Context(const ClientsApi::Parts& given)
-    : parts(given), sets(given.sets), presence(given.loop, given.questions, given.gateway) {}
+    : parts(given),
+      sets(given.sets),
+      presence(given.loop, given.questions, given.gateway, given.qos0_refusals) {}
 
 ClientsApi::ClientsApi(const Parts& parts) : context_(std::make_unique<Context>(parts)) {
     Context& context = *context_;

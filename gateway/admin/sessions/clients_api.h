@@ -21,6 +21,9 @@ class Gateway;
 namespace causeway::node {
 class Node;
 }
+namespace causeway::router {
+class Qos0Refusals;
+}
 namespace causeway::rules {
 class RuleSet;
 }
@@ -40,6 +43,7 @@ public:
         api::Questions& questions;
         std::function<std::shared_ptr<const rules::RuleSet>()> active_rules;  // null: none
         std::function<SetClient&()> sets;  // of the API, and called only for its requests
+        const router::Qos0Refusals& qos0_refusals;
     };
     // Construct before the loop runs.
     explicit ClientsApi(const Parts& parts);

@@ -99,6 +99,8 @@ Answer:
 - `connected`: Whether there is any such connection.
 - `denial`: The event of a current denial, as in the history. It is absent once the client has
   connected again.
+- `device`: The key of the device that the client has logged in as, or whose own id this is.
+- `assigned_id`: True if the hub has made this id, for a client that sent none.
 
 # POST /v1/clients/{id}/kick
 Closes the connection of a client, which may connect again.
@@ -107,11 +109,16 @@ Answer:
 - `kicked`: Whether there was a connection.
 
 # POST /v1/clients/{id}/ban
-Bans a client id, and answers with the ban.
+Bans a client, and answers with the ban. A device could return under another id, so its key, an id
+that begins with its key, and an id that the hub has assigned to it all ban the device. Any other id
+is banned itself. `POST /v1/bans` lets you choose.
 
 Request:
 - `for_s`: How long the ban lasts. By default it does not end.
 - `reason`: A note for operators, of up to 256 bytes.
+
+Statuses:
+- 409: The hub has assigned this id to a client that is no device. Ban its address instead.
 
 # DELETE /v1/clients/{id}/session
 Ends a client's session, with its subscriptions and the messages in its inbox.
@@ -177,6 +184,7 @@ Answer:
 
 # GET /v1/retained
 Lists retained messages, each with its `handle`. A page may be short or empty and still have `next`.
+The open commands of devices are not among them, and cannot be cleared here.
 
 Request:
 - `?filter`: Only messages whose topic matches this filter. Write `#` as `%23`, and `+` as `%2B`.

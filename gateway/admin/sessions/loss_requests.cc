@@ -28,7 +28,7 @@ void show_losses(api::Json& body, GroupId set, const Losses& losses) {
 
 std::uint64_t count_losses(const Reading& reading) {
     std::uint64_t count = 0;
-    for (const steer::View& view : reading.parts) {
+    for (const session_admin::View& view : reading.parts) {
         count += view.losses.count();
     }
     return count;
@@ -65,14 +65,15 @@ void clear_what_was_read(const SharedRequest& request, const Reading& reading) {
         };
         all->expect_another();
         request->context.sets.perform(
-            set, {.action = steer::Command::Action::kClearLosses, .upto = losses.count()}, done);
+            set, {.action = session_admin::Command::Action::kClearLosses, .upto = losses.count()},
+            done);
     }
     all->arrive();
 }
 
 void read_all_losses(const SharedRequest& request, const SetsLink::Read& take) {
     request->body["losses"] = api::Json::array();
-    request->context.sets.read_all({.kind = steer::Query::Kind::kLosses}, take);
+    request->context.sets.read_all({.kind = session_admin::Query::Kind::kLosses}, take);
 }
 
 }  // namespace

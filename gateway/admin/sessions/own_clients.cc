@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <limits>
 #include <memory>
 #include <utility>
 
@@ -12,6 +13,7 @@
 #include "gateway/admin/sessions/events.h"
 #include "gateway/devices/server/gateway.h"
 #include "gateway/http/json_body.h"
+#include "gateway/routing/router/qos0_refusals.h"
 
 namespace causeway::sessions {
 namespace {
@@ -32,7 +34,8 @@ struct ClientQuestion {
     std::string after;
     std::size_t limit = 0;
     std::string own_node;
-    std::uint64_t started_ms = 0;
+    MonoMs started_ms = 0;
+    Events of_sets;  // what the sets that this node leads add to the events of its loops
 };
 
 bool read_client_question(std::string_view details, ClientQuestion& out) {
@@ -113,7 +116,7 @@ LiveFacts live_facts(net::Connection& connection) {
     return facts;
 }
 
-Json live_json(const LiveFacts& facts, const std::string& node) {
+Json live_json(const LiveFacts& facts, const std::string& node, std::uint64_t boot_date_ms) {
     Json json;
     json["client_id"] = facts.client_id;
     json["epoch"] = facts.epoch;
@@ -131,7 +134,7 @@ Json live_json(const LiveFacts& facts, const std::string& node) {
                                                               : "3.1";
     json["tls"] = facts.tls;
     json["websocket"] = facts.websocket;
-    json["connected_ms"] = facts.online.since_ms;
+    json["connected_ms"] = boot_date_ms + facts.online.since_ms;
     json["keep_alive_s"] = facts.keep_alive_s;
     if (facts.certificate_end_s != 0) {
         json["certificate_end_ms"] = facts.certificate_end_s * 1000;
@@ -218,6 +221,20 @@ LoopSays loop_kicks(net::Connections& all, const ClientQuestion& asked) {
     return says;
 }
 
+LoopSays loop_kicks_devices(net::Connections& all, const ClientQuestion& asked) {
+    LoopSays says = loop_finds_devices(all, asked);
+    for (const std::string& key : asked.ids) {
+        // Ids, since closing one connection changes the roster.
+        ClientQuestion of_device;
+        for (net::Connection* one :
+             all.roster().of_device(key, std::numeric_limits<std::size_t>::max())) {
+            of_device.ids.emplace_back(one->session().client_id());
+        }
+        loop_kicks(all, of_device);
+    }
+    return says;
+}
+
 LoopSays loop_remembers(net::Connections& all, const ClientQuestion& asked) {
     LoopSays says = loop_finds(all, asked);
     if (!asked.ids.empty()) {
@@ -246,7 +263,7 @@ LoopSays loop_denied(net::Connections& all, const ClientQuestion& asked) {
 std::string node_answer(std::vector<LoopSays> loops, const ClientQuestion& asked) {
     std::vector<ConnectedPage<LiveFacts>> pages;
     std::vector<ConnectedPage<LiveFacts>> of_device;
-    Events events;
+    Events events = asked.of_sets;
     std::uint64_t forgotten_ms = 0;
     Json devices = Json::object();
     for (LoopSays& one : loops) {
@@ -262,24 +279,38 @@ std::string node_answer(std::vector<LoopSays> loops, const ClientQuestion& asked
     }
     events = folded(std::move(events));
     events.resize(std::min(events.size(), asked.limit));
+    const std::uint64_t boot_date_ms = io::boot_date_ms();
+    for (history::Event& one : events) {
+        one.first_ms += boot_date_ms;
+        one.time_ms += boot_date_ms;
+    }
     const auto page = merge_connected(std::move(pages), asked.limit);
     Json answer{{"connections", Json::array()},
                 {"devices", std::move(devices)},
                 {"more", page.more},
                 {"events", pack_events(events)},
-                {"forgotten_ms", forgotten_ms},
-                {"started_ms", asked.started_ms}};
+                {"forgotten_ms", forgotten_ms == 0 ? 0 : boot_date_ms + forgotten_ms},
+                {"started_ms", boot_date_ms + asked.started_ms}};
     for (const LiveFacts& facts : page.rows) {
-        answer["connections"].push_back(live_json(facts, asked.own_node));
+        answer["connections"].push_back(live_json(facts, asked.own_node, boot_date_ms));
     }
     const auto device_page = merge_connected(std::move(of_device), kDeviceConnectionsMax);
     for (const LiveFacts& facts : device_page.rows) {
-        answer["device_connections"].push_back(live_json(facts, asked.own_node));
+        answer["device_connections"].push_back(live_json(facts, asked.own_node, boot_date_ms));
     }
     return api::compact_json(answer);
 }
 
 using LoopAnswerer = LoopSays (*)(net::Connections&, const ClientQuestion&);
+
+Events events_of_sets(const router::Qos0Refusals& refusals, LoopAnswerer answerer,
+                      const ClientQuestion& asked) {
+    if (answerer == loop_denied) {
+        return refusals.denials(asked.prefix, asked.limit);
+    }
+    return answerer == loop_remembers && !asked.ids.empty() ? refusals.of(asked.ids.front())
+                                                            : Events{};
+}
 
 void ask_loops(io::Loop& loop, net::Gateway& gateway, LoopAnswerer answerer, ClientQuestion asked,
                api::Questions::Reply reply) {
@@ -303,15 +334,17 @@ void ask_loops(io::Loop& loop, net::Gateway& gateway, LoopAnswerer answerer, Cli
 
 }  // namespace
 
-void answer_about_clients(io::Loop& loop, api::Questions& questions, net::Gateway& gateway) {
+void answer_about_clients(io::Loop& loop, api::Questions& questions, net::Gateway& gateway,
+                          const router::Qos0Refusals& qos0_refusals) {
     ClientQuestion blank;
     blank.own_node = questions.node_name();
-    blank.started_ms = io::SystemClock().wall_ms();
+    blank.started_ms = io::boot_ms();
     const auto add = [&](const char* word, LoopAnswerer answerer) {
-        questions.add(word, [&loop, &gateway, answerer, blank](std::string_view details,
-                                                               api::Questions::Reply reply) {
+        questions.add(word, [&loop, &gateway, &qos0_refusals, answerer, blank](
+                                std::string_view details, api::Questions::Reply reply) {
             ClientQuestion asked = blank;
             if (read_client_question(details, asked)) {
+                asked.of_sets = events_of_sets(qos0_refusals, answerer, asked);
                 ask_loops(loop, gateway, answerer, std::move(asked), std::move(reply));
             } else {
                 reply("{}");
@@ -322,6 +355,7 @@ void answer_about_clients(io::Loop& loop, api::Questions& questions, net::Gatewa
     add("device-find", loop_finds_devices);
     add("client-list", loop_lists);
     add("client-kick", loop_kicks);
+    add("device-kick", loop_kicks_devices);
     add("client-history", loop_remembers);
     add("client-refusals", loop_refused);
     add("client-denials", loop_denied);

@@ -9,15 +9,15 @@ namespace {
 constexpr std::size_t kPageRoundsMax = 4;
 constexpr std::size_t kPageNamesBytesMax = 512U << 10;
 
-const std::string& page_key(const steer::SessionView& row) { return row.client_id; }
-const std::string& page_key(const steer::MessageView& row) { return row.topic; }
+const std::string& page_key(const session_admin::SessionView& row) { return row.client_id; }
+const std::string& page_key(const session_admin::MessageView& row) { return row.topic; }
 
-std::size_t page_bytes(const steer::MessageView& row) {
+std::size_t page_bytes(const session_admin::MessageView& row) {
     return row.topic.size() + row.publisher.size();
 }
-std::size_t page_bytes(const steer::SessionView& row) {
+std::size_t page_bytes(const session_admin::SessionView& row) {
     std::size_t bytes = row.client_id.size();
-    for (const steer::SubscriptionView& one : row.subscriptions) {
+    for (const session_admin::SubscriptionView& one : row.subscriptions) {
         bytes += row.client_id.size() + one.filter.size();  // each is shown with its client
     }
     return bytes;
@@ -27,12 +27,12 @@ std::size_t page_bytes(const steer::SessionView& row) {
 
 bool Page::full() const { return rows_ >= query_.max || bytes_ >= kPageNamesBytesMax; }
 
-std::optional<steer::Query> Page::next_round(std::size_t sets) const {
+std::optional<session_admin::Query> Page::next_round(std::size_t sets) const {
     if (sets == 0 || full() || rounds_ == kPageRoundsMax ||
         (rounds_ != 0 && view_.stopped_at.empty())) {
         return std::nullopt;
     }
-    steer::Query query = query_;
+    session_admin::Query query = query_;
     if (rounds_ == 0) {
         query.max = std::min(query.max, static_cast<std::uint32_t>(query.max / sets * 2 + 8));
     } else {
@@ -43,9 +43,10 @@ std::optional<steer::Query> Page::next_round(std::size_t sets) const {
 }
 
 template <typename Row>
-void Page::merge(std::vector<steer::View>& parts, std::vector<Row> steer::View::*list) {
+void Page::merge(std::vector<session_admin::View>& parts,
+                 std::vector<Row> session_admin::View::*list) {
     std::vector<Row*> rows;
-    for (steer::View& part : parts) {
+    for (session_admin::View& part : parts) {
         for (Row& row : part.*list) {
             if (view_.stopped_at.empty() || page_key(row) <= view_.stopped_at) {
                 rows.push_back(&row);
@@ -66,17 +67,17 @@ void Page::merge(std::vector<steer::View>& parts, std::vector<Row> steer::View::
     }
 }
 
-void Page::add(std::vector<steer::View> parts) {
+void Page::add(std::vector<session_admin::View> parts) {
     ++rounds_;
     std::string& first = view_.stopped_at;
     first.clear();
-    for (const steer::View& part : parts) {
+    for (const session_admin::View& part : parts) {
         if (!part.stopped_at.empty() && (first.empty() || part.stopped_at < first)) {
             first = part.stopped_at;
         }
     }
-    merge(parts, &steer::View::sessions);
-    merge(parts, &steer::View::retained);
+    merge(parts, &session_admin::View::sessions);
+    merge(parts, &session_admin::View::retained);
 }
 
 }  // namespace causeway::sessions

@@ -7,27 +7,28 @@
 #include <utility>
 #include <vector>
 
-#include "core/message/steer.h"
+#include "core/message/session_admin.h"
 
 namespace causeway::sessions {
 
 class Page {
 public:
-    explicit Page(steer::Query query) : query_(std::move(query)) {}
+    explicit Page(session_admin::Query query) : query_(std::move(query)) {}
 
     // What to ask each of so many sets. Nothing: the page is full, the list has ended, or enough
     // work was done for one request.
-    [[nodiscard]] std::optional<steer::Query> next_round(std::size_t sets) const;
-    void add(std::vector<steer::View> parts);
-    [[nodiscard]] steer::View take() { return std::move(view_); }
+    [[nodiscard]] std::optional<session_admin::Query> next_round(std::size_t sets) const;
+    void add(std::vector<session_admin::View> parts);
+    [[nodiscard]] session_admin::View take() { return std::move(view_); }
 
 private:
     template <typename Row>
-    void merge(std::vector<steer::View>& parts, std::vector<Row> steer::View::*list);
+    void merge(std::vector<session_admin::View>& parts,
+               std::vector<Row> session_admin::View::*list);
     [[nodiscard]] bool full() const;
 
-    steer::Query query_;
-    steer::View view_;
+    session_admin::Query query_;
+    session_admin::View view_;
     std::size_t rounds_ = 0;
     std::size_t rows_ = 0;
     std::size_t bytes_ = 0;

@@ -182,6 +182,12 @@ void explain_with_registry(net::Shard& shard, io::Loop& loop, Evidence evidence,
                       {"connected", all.is_connected()},
                       {"cause", said.cause},
                       {"why", said.sentence}};
+            if (const std::string device = device_behind(all); !device.empty()) {
+                body["device"] = device;
+            }
+            if (auth::is_assigned_client_id(all.client_id)) {
+                body["assigned_id"] = true;
+            }
             if (said.denial) {
                 body["denial"] = event_in_words(*said.denial);
             }
@@ -197,9 +203,10 @@ void explain_with_registry(net::Shard& shard, io::Loop& loop, Evidence evidence,
 
 }  // namespace
 
-Presence::Presence(io::Loop& loop, api::Questions& questions, net::Gateway& gateway)
+Presence::Presence(io::Loop& loop, api::Questions& questions, net::Gateway& gateway,
+                   const router::Qos0Refusals& qos0_refusals)
     : loop_(loop), questions_(questions), gateway_(gateway) {
-    answer_about_clients(loop, questions, gateway);
+    answer_about_clients(loop, questions, gateway, qos0_refusals);
 }
 
 void Presence::connections(std::vector<std::string> ids, Done done) {

@@ -15,6 +15,9 @@
 namespace causeway::net {
 class Gateway;
 }
+namespace causeway::router {
+class Qos0Refusals;
+}
 
 namespace causeway::sessions {
 
@@ -39,7 +42,8 @@ public:
     using Done = absl::AnyInvocable<void(nlohmann::json)>;
 
     // Effect: this node answers the others. The loop must not run after any argument is destroyed.
-    Presence(io::Loop& loop, api::Questions& questions, net::Gateway& gateway);
+    Presence(io::Loop& loop, api::Questions& questions, net::Gateway& gateway,
+             const router::Qos0Refusals& qos0_refusals);
 
     // {"connections"}: one or null for each id.
     void connections(std::vector<std::string> ids, Done done);
@@ -53,7 +57,8 @@ public:
     void refusals(const RefusalsQuery& query, Done done);
     // {"denials"}
     void denials(const RefusalsQuery& query, Done done);
-    // {"client_id", "connected", "cause", "why", "connections"}, and perhaps "denial"
+    // {"client_id", "connected", "cause", "why", "connections"}, and perhaps "denial", "device" and
+    // "assigned_id"
     void why(const std::string& id, SessionFacts session, Done done);
 
 private:

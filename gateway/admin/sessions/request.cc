@@ -58,12 +58,14 @@ void Request::note_missing_nodes(const api::Json& said) {
 }
 
 void find_session(const SharedRequest& request, bool whole,
-                  const std::function<void(const steer::SessionView&)>& take) {
+                  const std::function<void(const session_admin::SessionView&)>& take) {
     constexpr std::uint32_t kInboxShown = 20;
-    using Kind = steer::Query::Kind;
-    const steer::Query query =
-        whole ? steer::Query{.kind = Kind::kSession, .text = request->name, .max = kInboxShown}
-              : steer::Query{.kind = Kind::kNamed, .names = {request->name}};
+    using Kind = session_admin::Query::Kind;
+    const session_admin::Query query =
+        whole ? session_admin::Query{.kind = Kind::kSession,
+                                     .text = request->name,
+                                     .max = kInboxShown}
+              : session_admin::Query{.kind = Kind::kNamed, .names = {request->name}};
     SetsLink& sets = request->context.sets;
     sets.read(query, [request, take](const Reading& reading) {
         if (!request->take_all(reading)) {

@@ -32,7 +32,7 @@ struct Request {
     ViewJson show;
     std::string name{};                    // the client id or topic in the path
     std::string filter{};                  // in the path or the query
-    steer::Query page{};                   // has `after` and `limit`
+    session_admin::Query page{};           // has `after` and `limit`
     api::Json body = api::Json::object();  // of the answer, so far
     // What find_session() has found beside the session.
     std::string user{};
@@ -61,7 +61,7 @@ using SharedRequest = std::shared_ptr<Request>;
 
 // Effect: calls `take` with the session of `name`, or refuses the request.
 void find_session(const SharedRequest& request, bool whole,
-                  const std::function<void(const steer::SessionView&)>& take);
+                  const std::function<void(const session_admin::SessionView&)>& take);
 
 // client_reads.cc
 void list_clients(const SharedRequest& request);

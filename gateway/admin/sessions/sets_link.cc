@@ -12,13 +12,15 @@ struct SetsLink::Paging {
     Reading reading{};
 };
 
-void SetsLink::ask(std::function<std::optional<steer::Query>(GroupId)> query_for, Read take) {
-    using Part = std::optional<steer::View>;
+void SetsLink::ask(std::function<std::optional<session_admin::Query>(GroupId)> query_for,
+                   Read take) {
+    using Part = std::optional<session_admin::View>;
     SetClient& sets = client_();
     const auto ask_one = [&sets, choose = std::move(query_for)](GroupId set,
                                                                 SetClient::Tell<Part> tell) {
         if (const auto query = choose(set)) {
-            sets.read_view<steer::View>(set, steer::record_key_of(*query), std::move(tell));
+            sets.read_view<session_admin::View>(set, session_admin::record_key_of(*query),
+                                                std::move(tell));
         } else {
             tell(Part());
         }
@@ -35,12 +37,12 @@ void SetsLink::ask(std::function<std::optional<steer::Query>(GroupId)> query_for
     });
 }
 
-void SetsLink::read(const steer::Query& query, const Read& take) {
+void SetsLink::read(const session_admin::Query& query, const Read& take) {
     const auto query_for = [this, query](GroupId set) {
-        if (query.kind != steer::Query::Kind::kNamed) {
+        if (query.kind != session_admin::Query::Kind::kNamed) {
             return home(query.text) == set ? std::optional(query) : std::nullopt;
         }
-        steer::Query part{query.kind};
+        session_admin::Query part{query.kind};
         std::ranges::copy_if(query.names, std::back_inserter(part.names),
                              [&](const std::string& name) { return home(name) == set; });
         return part.names.empty() ? std::nullopt : std::optional(part);
@@ -48,11 +50,11 @@ void SetsLink::read(const steer::Query& query, const Read& take) {
     ask(query_for, take);
 }
 
-void SetsLink::read_all(const steer::Query& query, const Read& take) {
+void SetsLink::read_all(const session_admin::Query& query, const Read& take) {
     ask([query](GroupId) { return query; }, take);
 }
 
-void SetsLink::read_page(const steer::Query& query, const Read& take) {
+void SetsLink::read_page(const session_admin::Query& query, const Read& take) {
     go_on(std::make_shared<Paging>(Paging{Page(query), take}));
 }
 
@@ -74,7 +76,7 @@ void SetsLink::go_on(const std::shared_ptr<Paging>& paging) {
     });
 }
 
-void SetsLink::perform(Where where, const steer::Command& command, Done done) {
+void SetsLink::perform(Where where, const session_admin::Command& command, Done done) {
     SetClient& sets = client_();
     if (!sets.submitter.has_room(sets.set_of(where))) {
         done({std::nullopt, std::nullopt, false});
@@ -83,7 +85,7 @@ void SetsLink::perform(Where where, const steer::Command& command, Done done) {
     std::string bytes;
     encode(CommandHeader{}, command, bytes);
     sets.call(where, std::move(bytes), [told = std::move(done)](const CallResult& result) {
-        steer::Answer answer;
+        session_admin::Answer answer;
         const bool has_answer = result.code && decode(result.detail, answer);
         told({result.code, has_answer ? std::optional(answer) : std::nullopt, result.sent});
     });

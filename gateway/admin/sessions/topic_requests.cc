@@ -13,7 +13,8 @@ namespace {
 using api::Json;
 
 constexpr std::string_view kNoTopicFilter =
-    "filter: must be a topic filter, with # as %23 and + as %2B in a URL";
+    "filter: must be a topic filter such as plant/+/state, in which + and # are whole levels and # "
+    "is the last";
 
 Json rules_that_read(const rules::RuleSet* set, std::string_view topic) {
     Json names = Json::array();
@@ -33,7 +34,7 @@ void read_retained_page(const SharedRequest& request, const SetsLink::Read& take
     if (!request->filter.empty() && !valid_topic_filter(request->filter)) {
         return request->refuse(400, kNoTopicFilter);
     }
-    request->page.kind = steer::Query::Kind::kRetained;
+    request->page.kind = session_admin::Query::Kind::kRetained;
     request->page.text = request->filter;
     request->context.sets.read_page(request->page, [request, take](Reading& reading) {
         request->set_next(reading.parts.front().stopped_at);
@@ -41,13 +42,13 @@ void read_retained_page(const SharedRequest& request, const SetsLink::Read& take
     });
 }
 
-void find_retained(const SharedRequest& request, steer::Query::Kind kind,
-                   const std::function<void(const steer::MessageView&)>& take) {
+void find_retained(const SharedRequest& request, session_admin::Query::Kind kind,
+                   const std::function<void(const session_admin::MessageView&)>& take) {
     if (!valid_topic_name(request->name)) {
         return request->refuse(400, "a topic has no + or #; give a filter as ?filter=");
     }
     SetsLink& sets = request->context.sets;
-    const steer::Query query{kind, request->name};
+    const session_admin::Query query{kind, request->name};
     sets.read(query, [request, take](const Reading& reading) {
         if (!request->take_all(reading)) {
             return;
@@ -63,10 +64,10 @@ void find_retained(const SharedRequest& request, steer::Query::Kind kind,
 // `left` counts the topics of the request that are not forgotten yet.
 void forget_topics(const SharedRequest& request, const std::vector<std::string>& topics,
                    const std::shared_ptr<std::size_t>& left) {
-    std::map<GroupId, steer::Command> commands;
+    std::map<GroupId, session_admin::Command> commands;
     for (const std::string& topic : topics) {
-        steer::Command& command = commands[request->context.sets.home(topic)];
-        command.action = steer::Command::Action::kForgetRetained;
+        session_admin::Command& command = commands[request->context.sets.home(topic)];
+        command.action = session_admin::Command::Action::kForgetRetained;
         command.names.push_back(topic);
     }
     for (const auto& [set, command] : commands) {
@@ -81,20 +82,21 @@ void forget_topics(const SharedRequest& request, const std::vector<std::string>&
     }
 }
 
-void forget_retained(const SharedRequest& request, const std::vector<steer::MessageView>& found) {
+void forget_retained(const SharedRequest& request,
+                     const std::vector<session_admin::MessageView>& found) {
     request->body["cleared"] = found.size();
     if (found.empty()) {
         return request->answer();
     }
     std::vector<std::string> topics(found.size());
-    std::ranges::transform(found, topics.begin(), &steer::MessageView::topic);
+    std::ranges::transform(found, topics.begin(), &session_admin::MessageView::topic);
     forget_topics(request, topics, std::make_shared<std::size_t>(found.size()));
 }
 
 }  // namespace
 
 void list_subscribers(const SharedRequest& request) {
-    request->page.kind = steer::Query::Kind::kSubscribers;
+    request->page.kind = session_admin::Query::Kind::kSubscribers;
     request->page.text = request->query("topic");
     if (!valid_topic_name(request->page.text)) {
         return request->refuse(400, "topic: must be a topic as it is published, without + or #");
@@ -112,7 +114,7 @@ void list_subscribers(const SharedRequest& request) {
 void list_retained(const SharedRequest& request) {
     read_retained_page(request, [request](const Reading& reading) {
         Json& all = request->body["retained"] = Json::array();
-        for (const steer::MessageView& message : reading.parts.front().retained) {
+        for (const session_admin::MessageView& message : reading.parts.front().retained) {
             all.push_back(request->show.message(message));
             all.back()["handle"] = request->context.handles.show(message.topic);
         }
@@ -122,23 +124,24 @@ void list_retained(const SharedRequest& request) {
 }
 
 void show_retained(const SharedRequest& request) {
-    const auto finish = [request](const steer::MessageView& message) {
+    const auto finish = [request](const session_admin::MessageView& message) {
         request->body = request->show.message(message);
         request->body["topic"] = message.topic;
         request->body.erase("topic_cut");
         request->answer();
     };
-    find_retained(request, steer::Query::Kind::kRetainedOne, finish);
+    find_retained(request, session_admin::Query::Kind::kRetainedOne, finish);
 }
 
 void clear_retained(const SharedRequest& request) {
-    find_retained(request, steer::Query::Kind::kRetained,
-                  [request](const steer::MessageView& one) { forget_retained(request, {one}); });
+    find_retained(
+        request, session_admin::Query::Kind::kRetained,
+        [request](const session_admin::MessageView& one) { forget_retained(request, {one}); });
 }
 
 void clear_retained_page(const SharedRequest& request) {
     if (request->filter.empty()) {
-        return request->refuse(400, kNoTopicFilter);
+        return request->refuse(400, "filter: is required, with # as %23 and + as %2B in a URL");
     }
     read_retained_page(request, [request](const Reading& reading) {
         if (request->take_all(reading)) {

@@ -41,7 +41,7 @@ Json ViewJson::named(const std::string& key, std::string_view text) const {
     return json;
 }
 
-Json ViewJson::row(const steer::SessionView& session) const {
+Json ViewJson::row(const session_admin::SessionView& session) const {
     Json json = named("client_id", session.client_id);
     json["connected"] = session.connected;
     json["subscription_count"] = session.subscription_count;
@@ -54,14 +54,14 @@ Json ViewJson::row(const steer::SessionView& session) const {
     return json;
 }
 
-Json ViewJson::whole(const steer::SessionView& session) const {
+Json ViewJson::whole(const session_admin::SessionView& session) const {
     Json json = row(session);
     json["client_id"] = session.client_id;
     json.erase("client_id_cut");
     json["receive_maximum"] = session.receive_maximum;
     json["incoming_qos2"] = session.incoming;
     json["subscriptions"] = Json::array();
-    for (const steer::SubscriptionView& one : session.subscriptions) {
+    for (const session_admin::SubscriptionView& one : session.subscriptions) {
         Json& shown = json["subscriptions"].emplace_back(named("filter", one.filter));
         shown["qos"] = one.qos;
         shown["no_local"] = one.no_local;
@@ -69,7 +69,7 @@ Json ViewJson::whole(const steer::SessionView& session) const {
         put_unless_zero(shown, "identifier", one.identifier);
     }
     json["inbox"] = Json::array();
-    for (const steer::MessageView& one : session.inbox) {
+    for (const session_admin::MessageView& one : session.inbox) {
         Json& shown = json["inbox"].emplace_back(message(one));
         shown["number"] = one.n;
         shown["state"] = one.received ? "received" : one.in_flight ? "in_flight" : "waiting";
@@ -83,11 +83,11 @@ Json ViewJson::whole(const steer::SessionView& session) const {
     return json;
 }
 
-Json ViewJson::subscribers(const steer::View& view) const {
+Json ViewJson::subscribers(const session_admin::View& view) const {
     Json all = Json::array();
-    for (const steer::SessionView& session : view.sessions) {
+    for (const session_admin::SessionView& session : view.sessions) {
         const Json client = named("client_id", session.client_id);
-        for (const steer::SubscriptionView& one : session.subscriptions) {
+        for (const session_admin::SubscriptionView& one : session.subscriptions) {
             Json& shown = all.emplace_back(client);
             shown["connected"] = session.connected;
             shown["qos"] = one.qos;
@@ -100,7 +100,7 @@ Json ViewJson::subscribers(const steer::View& view) const {
     return all;
 }
 
-Json ViewJson::message(const steer::MessageView& view) const {
+Json ViewJson::message(const session_admin::MessageView& view) const {
     Json json{{"qos", view.qos}, {"retain", view.retain}, {"payload_bytes", view.payload_bytes}};
     put_short(json, "topic", view.topic);
     put_short(json, "publisher", view.publisher);

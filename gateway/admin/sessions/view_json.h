@@ -1,10 +1,10 @@
-// The views of core/message/steer.h as the API shows them (docs/operate/clients.md). Pure.
+// The views of core/message/session_admin.h as the API shows them (docs/operate/clients.md). Pure.
 #pragma once
 
 #include <string>
 #include <string_view>
 
-#include "core/message/steer.h"
+#include "core/message/session_admin.h"
 #include "gateway/admin/sessions/handles.h"
 #include "gateway/http/json_body.h"
 
@@ -16,10 +16,10 @@ struct ViewJson {
 
     // An object with the text under `key`, cut if it is long, and with its handle.
     [[nodiscard]] api::Json named(const std::string& key, std::string_view text) const;
-    [[nodiscard]] api::Json row(const steer::SessionView& session) const;
-    [[nodiscard]] api::Json whole(const steer::SessionView& session) const;
-    [[nodiscard]] api::Json subscribers(const steer::View& view) const;
-    [[nodiscard]] api::Json message(const steer::MessageView& view) const;
+    [[nodiscard]] api::Json row(const session_admin::SessionView& session) const;
+    [[nodiscard]] api::Json whole(const session_admin::SessionView& session) const;
+    [[nodiscard]] api::Json subscribers(const session_admin::View& view) const;
+    [[nodiscard]] api::Json message(const session_admin::MessageView& view) const;
 };
 
 }  // namespace causeway::sessions

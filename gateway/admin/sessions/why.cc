@@ -253,7 +253,13 @@ private:
             history::remedy(*last_));
     }
 
-    [[nodiscard]] Explanation banned(const auth::Ban& ban) const {
+    struct Obstacle {
+        std::string_view cause;
+        std::string what;
+        std::string command;  // that removes it
+    };
+
+    [[nodiscard]] Obstacle obstacle_of(const auth::Ban& ban) const {
         constexpr std::array<const char*, 4> kBanned = {"address", "device", "product",
                                                         "client_id"};
         const std::string kind = kBanned[static_cast<std::size_t>(ban.kind)];
@@ -264,8 +270,38 @@ private:
                              : " for another " + time_between(known_.now_ms, ban.until_s * 1000);
         const std::string word = ban.kind == auth::Ban::Kind::kDevice ? key_for_shell(ban.value)
                                                                       : word_for_shell(ban.value);
-        return say("banned", "cannot connect because its " + what + " is banned" + until,
-                   "`causeway ban remove " + kind + " " + word + "` lets it in");
+        return {"banned", "its " + what + " is banned" + until,
+                "causeway ban remove " + kind + " " + word};
+    }
+
+    // All of them, since removing only one would not let the client in.
+    [[nodiscard]] std::vector<Obstacle> obstacles(const auth::Product* product) const {
+        const bool other_id = last_ != nullptr && under_other_id(*last_) &&
+                              !auth::is_assigned_client_id(last_->client_id);
+        const std::string client_id = other_id ? last_->client_id : known_.client_id;
+        const std::string address = last_ == nullptr ? "" : last_->address;
+        std::vector<Obstacle> all;
+        for (const auth::Ban& ban : known_.catalogue->bans) {
+            if (auth::ban_applies(ban, address, client_id, device_, known_.now_ms / 1000)) {
+                all.push_back(obstacle_of(ban));
+            }
+        }
+        if (product != nullptr && !product->enabled) {
+            all.push_back({"disabled", "its product is disabled",
+                           "causeway product enable " + product->name});
+        }
+        if (known_.device.device != nullptr && !known_.device.device->enabled) {
+            all.push_back({"disabled", "the device is disabled",
+                           "causeway device enable " + key_for_shell(device_)});
+        }
+        return all;
+    }
+
+    // Null: the client is no device, or that is not known.
+    [[nodiscard]] std::shared_ptr<const auth::Product> its_product() const {
+        return known_.catalogue == nullptr
+                   ? nullptr
+                   : known_.catalogue->product(device_.substr(0, device_.find('/')));
     }
 
     // What would refuse it now, whether it has tried or not.
@@ -273,23 +309,19 @@ private:
         if (known_.catalogue == nullptr) {
             return std::nullopt;
         }
-        if (const auth::Ban* ban = auth::find_ban(
-                *known_.catalogue, last_ == nullptr ? "" : last_->address,
-                last_ == nullptr || !under_other_id(*last_) ? known_.client_id : last_->client_id,
-                device_, known_.now_ms / 1000)) {
-            return banned(*ban);
+        const auto product = its_product();
+        if (const std::vector<Obstacle> all = obstacles(product.get()); !all.empty()) {
+            std::vector<std::string> reasons;
+            std::vector<std::string> commands;
+            for (const Obstacle& one : all) {
+                reasons.push_back(one.what);
+                commands.push_back("`" + one.command + "`");
+            }
+            return say(all.front().cause, "cannot connect because " + joined_by_and(reasons),
+                       "run " + joined_by_and(commands));
         }
-        const auto product = known_.catalogue->product(device_.substr(0, device_.find('/')));
         if (product == nullptr) {
             return std::nullopt;
-        }
-        if (!product->enabled) {
-            return say("disabled", "cannot connect because its product is disabled",
-                       "run `causeway product enable " + product->name + "`");
-        }
-        if (known_.device.device != nullptr && !known_.device.device->enabled) {
-            return say("disabled", "cannot connect because the device is disabled",
-                       "run `causeway device enable " + key_for_shell(device_) + "`");
         }
         if (known_.device.status == Status::kNone && !product->any_certificate &&
             !product->outside_logins &&
@@ -353,8 +385,23 @@ private:
         return text.empty() ? text : "(" + text + ") ";
     }
 
+    // Says why no password could have been right, or returns an empty text.
+    [[nodiscard]] std::string_view lack_of_password(const history::Event& end) const {
+        const auto product = its_product();
+        const auth::Device* device = known_.device.device.get();
+        if (end.cause != Cause::kBadCredentials || !end.detail.empty() || product == nullptr ||
+            device == nullptr) {
+            return {};
+        }
+        if (!product->auth.has(auth::Scheme::kPassword)) {
+            return ", and its product takes no passwords";
+        }
+        return device->passwords.empty() ? ", and the device has no password" : "";
+    }
+
     [[nodiscard]] Explanation ended(const history::Event& end) const {
         std::string state = who_it_was(end) + end_in_words(end);
+        state += lack_of_password(end);
         if (end.cause == Cause::kForeignSession && !under_other_id(end) &&
             !known_.session.user.empty()) {
             state += ", namely " + known_.session.user;
@@ -443,6 +490,20 @@ std::string device_in_question(const Evidence& evidence) {
         }
     }
     return {};
+}
+
+std::string device_behind(const Evidence& evidence) {
+    if (evidence.live) {
+        return evidence.live->device;
+    }
+    if (std::string key = device_in_question(evidence);
+        auth::is_client_id_of(evidence.client_id, key)) {
+        return key;
+    }
+    const auto login = std::ranges::find_if(evidence.events, [](const history::Event& one) {
+        return one.kind != history::Kind::kRefused;
+    });
+    return login == evidence.events.end() ? evidence.session.user : std::string(login->device());
 }
 
 Explanation explain(const Evidence& evidence) {

@@ -58,6 +58,9 @@ struct Explanation {
 // The key of the device of a known product that the client id or its last event names, or
 // else the user of its session; else empty.
 [[nodiscard]] std::string device_in_question(const Evidence& evidence);
+// The key of the device that the client has logged in as, or whose own id it has; else empty. A
+// name that a refused client has only claimed does not count.
+[[nodiscard]] std::string device_behind(const Evidence& evidence);
 [[nodiscard]] Explanation explain(const Evidence& evidence);
 
 }  // namespace causeway::sessions

@@ -19,6 +19,26 @@ using trace::StepKind;
 
 constexpr std::size_t kClausesMax = 8;
 
+// Returns the queues out of which redrives have taken all copies of the message.
+std::set<std::string> queues_sent_back(const Story& story) {
+    std::map<std::string, int> left;
+    for (const Event& event : story.events) {
+        const trace::Step& step = event.step;
+        if (step.kind == StepKind::kQueued && step.outcome == Outcome::kOk) {
+            ++left[step.subject];
+        } else if (step.kind == StepKind::kDropped && step.detail == trace::kMovedOnByRedrive) {
+            --left[step.subject];
+        }
+    }
+    std::set<std::string> queues;
+    for (const auto& [queue, copies] : left) {
+        if (copies <= 0) {
+            queues.insert(queue);
+        }
+    }
+    return queues;
+}
+
 // What one subscriber, queue, sink or stream has got. Rules can give it several copies.
 struct Fate {
     int open = 0;
@@ -26,7 +46,8 @@ struct Fate {
     const trace::Step* loss = nullptr;
     const trace::Step* last = nullptr;
 
-    void take(const trace::Step& step) {
+    // `made_good`: the step is that of a dead letter which was sent back later.
+    void take(const trace::Step& step, bool made_good) {
         using enum trace::StepKind;
         const StepKind kind = step.kind;
         const bool ok = step.outcome == Outcome::kOk;
@@ -36,7 +57,7 @@ struct Fate {
             loss = step.outcome == Outcome::kFailed ? &step : loss;
         } else if (kind == kExpired || kind == kDropped || kind == kDeadLettered) {
             open = std::max(open - 1, 0);
-            loss = step.outcome == Outcome::kFailed ? &step : loss;
+            loss = step.outcome == Outcome::kFailed && !made_good ? &step : loss;
         } else if (kind == kAcknowledged || kind == kQueueAcknowledged || kind == kAppended ||
                    (kind == kDelivered && step.qos == 0 && step.branch == Branch::kSubscriber) ||
                    (kind == kSinkAttempt && ok && step.branch == Branch::kSink)) {
@@ -55,14 +76,17 @@ std::string with_reason(const std::string& what, const trace::Step& step) {
 
 class Judge {
 public:
-    explicit Judge(const Story& story) : story_(story), whole_(story.gaps.empty()) {}
+    explicit Judge(const Story& story)
+        : story_(story), sent_back_(queues_sent_back(story)), whole_(story.gaps.empty()) {}
 
     Verdict verdict() {
         const std::string_view answer = of_publisher();
+        failed_ = failed_ && sent_back_.empty();  // A rejected publish is parked, too.
         std::map<std::pair<Branch, std::string>, Fate> fates;
         for (const Event& event : story_.events) {
             if (event.step.branch != Branch::kNone) {
-                fates[{event.step.branch, event.step.subject}].take(event.step);
+                fates[{event.step.branch, event.step.subject}].take(event.step,
+                                                                    is_made_good(event));
             }
         }
         of_subscribers(fates);
@@ -87,6 +111,23 @@ public:
     }
 
 private:
+    // Whether the step is a failure that has parked the message, and a redrive has undone that.
+    [[nodiscard]] bool is_made_good(const Event& event) const {
+        const trace::Step& step = event.step;
+        if (step.kind == StepKind::kDeadLettered) {
+            return std::ranges::any_of(sent_back_, [&step](const std::string& queue) {
+                return step.detail.starts_with(std::string(trace::kToTheQueue) + queue + ":");
+            });
+        }
+        const auto is_good_rerun = [&event](const Event& other) {
+            return &other > &event && other.step.kind == StepKind::kRule &&
+                   other.step.subject == event.step.subject &&
+                   other.step.outcome != Outcome::kFailed;
+        };
+        return step.kind == StepKind::kRule && !sent_back_.empty() &&
+               std::ranges::any_of(story_.events, is_good_rerun);
+    }
+
     std::string_view of_publisher() {
         const Event* answered = story_.first(StepKind::kAnswered);
         const Event* applied = story_.first(StepKind::kApplied);
@@ -159,6 +200,8 @@ private:
             const std::string clause = (whole_ ? "waits" : "was last seen waiting") + where;
             clauses_.push_back(last.outcome == Outcome::kFailed ? with_reason(clause, last)
                                                                 : clause);
+        } else if (queue && sent_back_.contains(last.subject)) {
+            clauses_.push_back("sent back from queue " + last.subject);
         } else if (last.kind == StepKind::kAppended) {
             clauses_.push_back(with_reason("appended to stream " + last.subject, last));
         } else if (fate.loss == nullptr && !fate.arrived && queue) {
@@ -176,7 +219,7 @@ private:
                 &event == told_) {
                 continue;
             }
-            if (step.outcome == Outcome::kFailed) {
+            if (step.outcome == Outcome::kFailed && !is_made_good(event)) {
                 fail(step.kind == StepKind::kRule ? absl::StrCat("rule ", step.subject, " failed")
                                                   : "dropped",
                      step);
@@ -223,6 +266,7 @@ private:
     }
 
     const Story& story_;
+    std::set<std::string> sent_back_;
     bool whole_;
     bool waits_ = false;
     bool failed_ = false;

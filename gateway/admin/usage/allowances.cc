@@ -18,7 +18,7 @@ const OwnerUsage& owner_of_view(const UsageView& view, const std::string& owner)
 // A divided set cannot say how much of what it counts is its own.
 Amounts surely_held(const UsageView& view, const std::string& owner) {
     Amounts held{};
-    if (!view.divided) {
+    if (!view.counts_orphaned_rows) {
         for (const Holding& one : owner_of_view(view, owner).holdings) {
             held.at(static_cast<std::size_t>(one.budget)) = one.held;
         }
@@ -68,7 +68,8 @@ struct Reckoning {
 }  // namespace
 
 bool is_whole(const Views& views) {
-    return views.missing.empty() && std::ranges::none_of(views.parts, &UsageView::divided);
+    return views.missing.empty() &&
+           std::ranges::none_of(views.parts, &UsageView::counts_orphaned_rows);
 }
 
 std::vector<Order> orders_for(const Quotas& quotas, const Owners& changed, const Views& views) {

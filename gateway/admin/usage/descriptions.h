@@ -57,6 +57,7 @@ Deletes a quota.
 
 Statuses:
 - 404: The owner has no quota.
+- 409: The quota has another revision.
 )md";
 
 }  // namespace causeway::usage

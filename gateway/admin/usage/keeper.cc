@@ -114,7 +114,7 @@ void Keeper::take(const Views& views) {
     }
     keep_ticking(!quotas_.empty() || std::ranges::any_of(views.parts, has_allowances));
     // Divided sets count some rows twice, which must raise no alarm.
-    if (looked_ && std::ranges::none_of(views.parts, &UsageView::divided)) {
+    if (looked_ && std::ranges::none_of(views.parts, &UsageView::counts_orphaned_rows)) {
         looked_ = false;
         const Summary summary = summary_of(views, quotas_);
         state_ = state_of(views, summary);

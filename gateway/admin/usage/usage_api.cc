@@ -183,7 +183,9 @@ struct UsageRoutes {
         // The limits that stay must be those of the revision that is replaced.
         const bool any = *expected == control::kAnyDocument;
         if (!any && held != nullptr && *expected != held->revision) {
-            call.responder.respond(api::error(409, "it has another revision: read it again"));
+            call.responder.respond(api::error(
+                409, *expected == 0 ? owner + " has a quota already: read it, and send its revision"
+                                    : "the quota has another revision: read it again"));
             return;
         }
         store(call, *quota, held != nullptr ? held->revision : any ? 0 : *expected);
@@ -278,7 +280,7 @@ struct UsageRoutes {
         return {{"owners", std::move(owners)},
                 {"more", summary.owners.size() > limit},
                 {"budgets", budgets_json(summary)},
-                {"splitting", std::ranges::any_of(views.parts, &UsageView::divided)},
+                {"splitting", std::ranges::any_of(views.parts, &UsageView::counts_orphaned_rows)},
                 {"missing_nodes", connected.missing_nodes},
                 {"missing_sets", api::missing_sets(views.missing)}};
     }

@@ -38,7 +38,7 @@ std::uint64_t received_bytes(Connection& connection, const Connection::Holding& 
 
 // What is due from a client that the hub does not read is not that client's fault.
 std::uint64_t output_due(Connection& connection, const Connection::Holding& holding) {
-    const session::Waiting waiting = connection.session().waiting();
+    const session::WaitingDeliveries waiting = connection.session().waiting();
     const std::uint64_t unacknowledged = connection.paused() ? 0 : waiting.unacknowledged_bytes();
     return std::max<std::uint64_t>(holding.unsent, unacknowledged) +
            (unacknowledged != 0 ? waiting.held_bytes() : 0);
@@ -93,7 +93,7 @@ void ClientMemory::close_account(std::uint64_t nonce) {
 }
 
 void ClientMemory::charge(Connection& connection) {
-    const std::uint64_t made = bodies_.made_bytes();
+    const std::uint64_t made = bodies_.total_copied_bytes();
     const std::uint64_t bytes = made - std::exchange(charged_bytes_, made);
     if (connection.open()) {
         account_of(connection).brought_bytes += bytes;
@@ -107,16 +107,16 @@ void ClientMemory::measure(Connection& connection) {
     }
     const Marks marks = marks_[transport::slot_of(connection.nonce())];
     const Connection::Holding holding = connection.holding();
-    const session::Waiting waiting = connection.session().waiting();
+    const session::WaitingDeliveries waiting = connection.session().waiting();
     const std::size_t output = holding.unsent + waiting.held_bytes();
     const std::size_t input = std::max(holding.input, marks.starves ? 0 : holding.packet);
     if (!marks.has_account && output + input + waiting.deferred_bytes() <= memory::kFreeBytes &&
-        !waiting.wanted_reread()) {
+        !waiting.deferred_messages_to_reread()) {
         return;
     }
     Account& account = account_of(connection);
     const std::size_t own = connection.channel().stream().buffer_bytes() + holding.translated +
-                            waiting.own_bytes() + input;
+                            waiting.unshared_bytes() + input;
     own_bytes_ += own - std::exchange(account.own_bytes, own);
     account.brought_bytes = std::min(account.brought_bytes, output);
     if (!waiting.is_rereading()) {
@@ -133,7 +133,7 @@ void ClientMemory::measure(Connection& connection) {
 }
 
 void ClientMemory::end_turn() {
-    bodies_.end_turn();
+    bodies_.end_loop_turn();
     measuring_.swap(noted_);
     for (const std::uint64_t nonce : measuring_) {
         if (Connection* connection = connections_.slots().find(nonce)) {
@@ -150,7 +150,7 @@ void ClientMemory::end_turn() {
 // --- granting ------------------------------------------------------------------------------------
 
 memory::Demand ClientMemory::output_demand(Connection& connection, std::size_t bytes) const {
-    const session::Waiting waiting = connection.session().waiting();
+    const session::WaitingDeliveries waiting = connection.session().waiting();
     const auto account = accounts_.find(connection.nonce());
     return {bytes, connection.holding().unsent + waiting.held_bytes() + waiting.deferred_bytes(),
             marks_[transport::slot_of(connection.nonce())].output_pace,
@@ -177,8 +177,8 @@ bool ClientMemory::grants(const memory::Demand& demand, bool in_turn) {
 bool ClientMemory::admits_if_short(Connection& connection, const Message& message) {
     const memory::Demand demand =
         output_demand(connection, message.topic.size() + message.body.size());
-    const bool is_shared =
-        message.body.size() > session::SharedBodies::kCopyMax && bodies_.has(message.body);
+    const bool is_shared = message.body.size() > session::SharedBodies::kCopiedBodyBytesMax &&
+                           bodies_.contains(message.body);
     return demand.has_bytes + (is_shared ? 0 : demand.bytes) <= memory::kFreeBytes ||
            grants(demand, false);
 }
@@ -216,13 +216,14 @@ void ClientMemory::note_queue_message(const Connection& connection, std::size_t 
 }
 
 bool ClientMemory::try_reread(Connection& connection, bool in_turn) {
-    const auto wanted = connection.session().waiting().wanted_reread();
+    const auto wanted = connection.session().waiting().deferred_messages_to_reread();
     if (!wanted) {
         return true;
     }
     memory::Demand demand = output_demand(connection, 0);
     const std::size_t allowed = std::max(memory::bytes_of(demand.pace), memory::kSmallBytes);
-    if (connection.holding().unsent > allowed || !core_->available(core_->home(wanted->key))) {
+    if (connection.holding().unsent > allowed ||
+        !core_->available(core_->home(wanted->routing_key))) {
         return true;  // It does not wait for memory.
     }
     const std::size_t portion = bytes() <= share_ / 2 ? kRereadBytesMax : allowed;
@@ -237,7 +238,7 @@ bool ClientMemory::try_reread(Connection& connection, bool in_turn) {
     account_of(connection).asked_bytes += demand.bytes;
     asked_bytes_ += demand.bytes;
     connections_.step(connection, [&demand](session::Session& session, session::Effects& out) {
-        session.waiting().reread(demand.bytes, out);
+        session.waiting().request_reread(demand.bytes, out);
     });
     return true;
 }
@@ -296,7 +297,7 @@ void ClientMemory::tick() {
         marks.input_pace = account.input.tick(received_bytes(*connection, holding),
                                               input_due(*connection, holding), marks.input_pace) &
                            0xFU;
-        session::Waiting waiting = connection->session().waiting();
+        session::WaitingDeliveries waiting = connection->session().waiting();
         waiting.copy_held_messages();
         if (due + waiting.held_bytes() + holding.input == 0 && !account.in_line) {
             idle.push_back(nonce);
@@ -345,7 +346,7 @@ void ClientMemory::close_slow(std::size_t bytes, std::uint64_t still_ms) {
             freed += holds;
             const bool flush = connection->holding().unsent == 0;
             connections_.step(*connection, [flush](auto& session, auto& out) {
-                session.waiting().close_for_memory(flush, out);
+                session.waiting().disconnect_to_free_memory(flush, out);
             });
         }
     }

@@ -47,7 +47,7 @@ public:
             marks.noted = true;
             noted_.push_back(connection.nonce());
         }
-        if (bodies_.made_bytes() != charged_bytes_) {
+        if (bodies_.total_copied_bytes() != charged_bytes_) {
             charge(connection);
         }
     }

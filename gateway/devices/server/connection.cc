@@ -28,21 +28,21 @@ session::Admission admission_of(identity::Grant grant, identity::Authenticator& 
     admission.access = std::move(grant.access);
     admission.client_id = std::move(grant.client_id);
     if (grant.scram != nullptr) {
-        admission.methods = std::make_unique<DeviceScram>(authenticator, std::move(*grant.scram));
+        admission.auth_methods = std::make_unique<DeviceScram>(authenticator, std::move(*grant.scram));
     }
     admission.publish_rate_max = grant.limits.publish_rate_max;
     admission.publish_bytes_rate_max = grant.limits.publish_bytes_rate_max;
     admission.expires_at = grant.expires_at;
-    admission.device = std::move(grant.device);
+    admission.device_facts = std::move(grant.device);
     admission.ends_with_connection = grant.ends_with_connection;
-    admission.checks_resumed_groups = grant.checks_resumed_groups;
-    admission.user = grant.user;
-    admission.own_id = grant.own_id;
+    admission.checks_resumed_shared_filters = grant.checks_resumed_groups;
+    admission.is_user = grant.user;
+    admission.id_is_device_key = grant.own_id;
     admission.refuse_when_full = grant.refuse_when_full;
     admission.sessions_max = grant.sessions_max;
-    admission.incarnation = grant.incarnation;
+    admission.device_registration_id = grant.incarnation;
     admission.identity = grant.name.identity;
-    admission.named_id = grant.name.is_client_id;
+    admission.id_is_login_name = grant.name.is_client_id;
     admission.ignores_user_name = grant.name.identity != kAnonymous && !grant.name.is_user_name;
     return admission;
 }

@@ -49,6 +49,8 @@ mqtt::ReasonCode code_of(history::Cause cause) {
             return kPayloadFormatInvalid;
         case history::Cause::kTopicLimit:
             return kTopicNameInvalid;
+        case history::Cause::kQueueName:
+            return kTopicFilterInvalid;
         case history::Cause::kTakesTooLittle:
             return kPacketTooLarge;
         case history::Cause::kQueueAtQos0:
@@ -82,7 +84,7 @@ history::Note completed(history::Note note, Connection& connection) {
     note.address = session.host();
     note.listener = listener.name;
     note.epoch = session.epoch();
-    note.time_ms = io::SystemClock().wall_ms();
+    note.time_ms = io::boot_ms();
     return note;
 }
 

@@ -139,7 +139,7 @@ void Shard::refuse(const transport::Lobby::Guest& guest, history::Cause cause) {
     connections_.past().add({.cause = cause,
                              .address = guest.host,
                              .listener = guest.listener->name,
-                             .time_ms = io::SystemClock().wall_ms()});
+                             .time_ms = io::boot_ms()});
 }
 
 transport::Channel* Shard::channel(std::uint64_t nonce) const {

@@ -16,19 +16,19 @@ constexpr std::uint8_t kStepsMax = 16;
 }  // namespace
 
 bool begin_authentication(Context& c, std::string_view method) {
-    const AuthMethods* own = c.admission ? c.admission->methods.get() : nullptr;
+    const AuthMethods* own = c.admission ? c.admission->auth_methods.get() : nullptr;
     const AuthMethods* methods = own != nullptr ? own : c.limits->authentication;
-    Extras& extra = c.extras();
-    extra.exchange = methods == nullptr ? nullptr : methods->begin(method);
-    extra.auth_steps = 0;
-    return extra.exchange != nullptr;
+    LazyState& extra = c.ensure_lazy_state();
+    extra.auth_exchange = methods == nullptr ? nullptr : methods->begin(method);
+    extra.auth_step_count = 0;
+    return extra.auth_exchange != nullptr;
 }
 
-void authenticate(Context& c, std::string_view data, Effects& out) {
-    Extras& extra = c.extras();
+void continue_authentication(Context& c, std::string_view data, Effects& out) {
+    LazyState& extra = c.ensure_lazy_state();
     AuthExchange::Step step;
-    if (++extra.auth_steps <= kStepsMax) {
-        step = extra.exchange->next(data);
+    if (++extra.auth_step_count <= kStepsMax) {
+        step = extra.auth_exchange->next(data);
     }
     mqtt::Auth answer;
     answer.properties.authentication_method = extra.auth_method;  // [MQTT-4.12.0-5]
@@ -45,7 +45,7 @@ void authenticate(Context& c, std::string_view data, Effects& out) {
                 // [MQTT-4.12.1-2] DISCONNECT has not all codes of CONNACK, as 0x86 (§3.14.2.1).
                 const bool carried = mqtt::may_carry(mqtt::PacketType::kDisconnect, step.reason,
                                                      mqtt::Sender::kServer);
-                c.fail(carried ? step.reason : ReasonCode::kNotAuthorized,
+                c.disconnect_with_error(carried ? step.reason : ReasonCode::kNotAuthorized,
                        "re-authentication failed", out, step.cause);
             } else {
                 refuse_connect(c, step.reason, out, step.cause);  // [MQTT-4.12.0-4]
@@ -54,12 +54,12 @@ void authenticate(Context& c, std::string_view data, Effects& out) {
         case AuthExchange::Outcome::kSuccess:
             break;
     }
-    extra.exchange.reset();
+    extra.auth_exchange.reset();
     if (c.phase == Phase::kOnline) {
         c.send(answer, out);
         return;
     }
-    if (will_denied(c)) {
+    if (is_will_denied(c)) {
         report_denied_will(c, out);
         refuse_connect(c, ReasonCode::kNotAuthorized, out, Cause::kWillDenied);
         return;
@@ -67,28 +67,30 @@ void authenticate(Context& c, std::string_view data, Effects& out) {
     extra.auth_data = std::move(step.data);
     c.phase = Phase::kOpening;
     out.deadline_changed = true;
-    const std::string open = std::exchange(extra.pending_open, {});
+    const std::string open = std::exchange(extra.encoded_open_command, {});
     c.submit_encoded(make_token(Ticket::kOpen, 0), open, out);
 }
 
 void on_auth(Context& c, const mqtt::Auth& packet, Effects& out) {
-    Extras* extra = c.rare.get();
+    LazyState* extra = c.lazy_state.get();
     if (extra == nullptr || extra->auth_method.empty()) {
-        c.fail(ReasonCode::kProtocolError, "MQTT-4.12.0-7", out);
+        c.disconnect_with_error(ReasonCode::kProtocolError, "MQTT-4.12.0-7", out);
         return;
     }
     if (packet.properties.authentication_method != extra->auth_method) {
-        c.fail(ReasonCode::kProtocolError, "MQTT-4.12.1-1", out);
+        c.disconnect_with_error(ReasonCode::kProtocolError, "MQTT-4.12.1-1", out);
         return;
     }
     const bool again = packet.reason_code == ReasonCode::kReauthenticate;
-    const bool due = again ? c.phase == Phase::kOnline && extra->exchange == nullptr
-                           : extra->exchange != nullptr;  // [MQTT-4.12.0-3]
+    const bool due = again ? c.phase == Phase::kOnline && extra->auth_exchange == nullptr
+                           : extra->auth_exchange != nullptr;  // [MQTT-4.12.0-3]
     if (!due || (again && !begin_authentication(c, extra->auth_method))) {
-        c.fail(ReasonCode::kProtocolError, "§4.12: AUTH that nobody asked for", out);
+        c.disconnect_with_error(ReasonCode::kProtocolError, "§4.12: AUTH that nobody asked for",
+                                out);
         return;
     }
-    authenticate(c, packet.properties.authentication_data.value_or(std::string_view{}), out);
+    continue_authentication(c, packet.properties.authentication_data.value_or(std::string_view{}),
+                            out);
 }
 
 }  // namespace causeway::session

@@ -45,7 +45,7 @@ WillView view_of(const mqtt::Will& will, std::string_view body) {
     view.topic = will.topic;
     view.body = body;
     view.delay_s = will.properties.will_delay_interval_s;
-    view.expiry_s = expiry_of(will.properties.message_expiry_interval_s);
+    view.expiry_s = core_expiry_s_of(will.properties.message_expiry_interval_s);
     view.qos = will.qos;
     view.retain = will.retain;  // [MQTT-3.1.2-14] [MQTT-3.1.2-15]
     return view;
@@ -88,7 +88,7 @@ std::optional<ReasonCode> refusal(const Context& c, const mqtt::Connect& packet,
     // What the client may not publish it may not leave behind either. One that has not proven yet
     // who it is hears that behind its proof: else it could tell whom there is.
     const bool proven = !packet.properties.authentication_method;
-    if (packet.will && !bridge_of(packet.will->topic) &&
+    if (packet.will && !bridge_client_id_of(packet.will->topic) &&
         (proven ? !may_publish(c, packet.will->topic, packet.will->qos, packet.will->retain)
                 : is_own_topic(packet.will->topic)) &&
         !filters_deliveries(c.access())) {
@@ -120,7 +120,7 @@ void refuse_open(Context& c, ResultCode code, std::string_view detail, Effects& 
 
 void on_connect(Context& c, const mqtt::Connect& packet, bool core_available, Effects& out) {
     c.terms.version = packet.version;
-    c.terms.bridge = packet.bridge;
+    c.terms.is_bridge = packet.bridge;
     const bool v5 = c.terms.version == Version::k5;
     c.terms.packet_bytes_max = packet.properties.maximum_packet_size.value_or(0);
     c.terms.no_problem_information = !packet.properties.request_problem_information;
@@ -144,7 +144,7 @@ void on_connect(Context& c, const mqtt::Connect& packet, bool core_available, Ef
     }
     if (c.client_id.empty()) {
         c.client_id = make_client_id(c.random, c.nonce);  // [MQTT-3.1.3-6] [MQTT-3.2.2-16]
-        c.extras().assigned_client_id = c.client_id;
+        c.ensure_lazy_state().assigned_client_id = c.client_id;
     }
     c.terms.keep_alive_s = packet.keep_alive_s;  // [MQTT-3.2.2-22]
     const std::uint16_t keep_alive_max = c.limits->keep_alive_max_s;
@@ -154,9 +154,9 @@ void on_connect(Context& c, const mqtt::Connect& packet, bool core_available, Ef
     }
     c.terms.receive_maximum = packet.properties.receive_maximum;
     // [MQTT-3.1.2-27]
-    c.outbound.allow_aliases(
+    c.outbound.set_topic_alias_maximum(
         std::min(packet.properties.topic_alias_maximum, c.limits->topic_alias_maximum));
-    c.terms.asked_expiry_s =
+    c.terms.requested_session_expiry_s =
         v5 ? packet.properties.session_expiry_interval_s : (packet.clean_start ? 0 : kNeverExpires);
     if (packet.user_name && !(c.admission && c.admission->ignores_user_name)) {
         c.username = std::string(*packet.user_name);
@@ -168,14 +168,14 @@ void on_connect(Context& c, const mqtt::Connect& packet, bool core_available, Ef
     open.peer_host = c.peer.host;
     open.nonce = c.nonce;
     open.session_expiry_interval_s =
-        c.admission && c.admission->ends_with_connection ? 0 : c.terms.asked_expiry_s;
-    open.receive_maximum = c.window();  // [MQTT-4.9.0-1]
+        c.admission && c.admission->ends_with_connection ? 0 : c.terms.requested_session_expiry_s;
+    open.receive_maximum = c.in_flight_max();  // [MQTT-4.9.0-1]
     open.clean_start = packet.clean_start;
     std::string readable;
-    open.opener = opener(c, readable);
+    open.opener = make_opener(c, readable);
     std::string will_body;
     if (packet.will &&
-        ((!bridge_of(packet.will->topic) && readable.empty()) ||
+        ((!bridge_client_id_of(packet.will->topic) && readable.empty()) ||
          may_publish(c, packet.will->topic, packet.will->qos, packet.will->retain))) {
         will_body = body_of(*packet.will);
         open.will = view_of(*packet.will, will_body);  // [MQTT-3.1.2-7]
@@ -184,13 +184,15 @@ void on_connect(Context& c, const mqtt::Connect& packet, bool core_available, Ef
                 RegisteredWill{std::string(packet.will->topic), packet.will->qos, packet.will->retain});
         }
     } else if (packet.will) {
-        c.extras().dropped_will = std::make_unique<Denied>(explain_will(c, *packet.will));
+        c.ensure_lazy_state().dropped_will =
+            std::make_unique<Denied>(explain_will(c, *packet.will));
     }
     if (packet.properties.authentication_method) {
-        c.extras().auth_method = std::string(*packet.properties.authentication_method);
-        encode(CommandHeader{}, open, c.extras().pending_open);
+        c.ensure_lazy_state().auth_method = std::string(*packet.properties.authentication_method);
+        encode(CommandHeader{}, open, c.ensure_lazy_state().encoded_open_command);
         c.phase = Phase::kAuthenticating;
-        authenticate(c, packet.properties.authentication_data.value_or(std::string_view{}), out);
+        continue_authentication(
+            c, packet.properties.authentication_data.value_or(std::string_view{}), out);
         return;
     }
     c.phase = Phase::kOpening;
@@ -198,7 +200,7 @@ void on_connect(Context& c, const mqtt::Connect& packet, bool core_available, Ef
     c.submit(make_token(Ticket::kOpen, 0), open, {}, out);
 }
 
-void opened(Context& c, ResultCode code, std::string_view detail, Effects& out) {
+void on_open_result(Context& c, ResultCode code, std::string_view detail, Effects& out) {
     OpenAnswer answer;
     const bool ok = code == ResultCode::kOk && decode(detail, answer);
     c.epoch = answer.epoch;
@@ -216,20 +218,20 @@ void opened(Context& c, ResultCode code, std::string_view detail, Effects& out) 
     mqtt::Connack packet;
     packet.session_present = answer.session_present;  // [MQTT-3.2.2-2] [MQTT-3.2.2-3]
     mqtt::ConnackProperties& properties = packet.properties;
-    if (answer.session_expiry_interval_s != c.terms.asked_expiry_s) {
+    if (answer.session_expiry_interval_s != c.terms.requested_session_expiry_s) {
         properties.session_expiry_interval_s = answer.session_expiry_interval_s;
     }
     properties.receive_maximum = c.limits->receive_maximum;
     properties.maximum_packet_size = c.limits->packet_bytes_max;
     properties.topic_alias_maximum = c.limits->topic_alias_maximum;
-    if (c.rare && !c.rare->auth_method.empty()) {  // [MQTT-4.12.0-6]
-        properties.authentication_method = c.rare->auth_method;
-        if (!c.rare->auth_data.empty()) {
-            properties.authentication_data = c.rare->auth_data;
+    if (c.lazy_state && !c.lazy_state->auth_method.empty()) {  // [MQTT-4.12.0-6]
+        properties.authentication_method = c.lazy_state->auth_method;
+        if (!c.lazy_state->auth_data.empty()) {
+            properties.authentication_data = c.lazy_state->auth_data;
         }
     }
-    if (c.rare && !c.rare->assigned_client_id.empty()) {
-        properties.assigned_client_identifier = c.rare->assigned_client_id;  // [MQTT-3.1.3-7]
+    if (c.lazy_state && !c.lazy_state->assigned_client_id.empty()) {
+        properties.assigned_client_identifier = c.lazy_state->assigned_client_id;  // [MQTT-3.1.3-7]
     }
     if (c.limits->keep_alive_max_s != 0) {
         properties.server_keep_alive_s = c.terms.keep_alive_s;
@@ -238,7 +240,7 @@ void opened(Context& c, ResultCode code, std::string_view detail, Effects& out) 
     if (!c.send(packet, out)) {  // [MQTT-3.1.2-24]
         ++c.counters->connects_refused;
         c.submit_close(CloseReason::kLost, std::nullopt, out);
-        c.finish(End::kNow, "the client takes no packet as large as CONNACK", out,
+        c.end_connection(End::kNow, "the client takes no packet as large as CONNACK", out,
                  Cause::kTakesTooLittle);
         return;
     }
@@ -246,18 +248,19 @@ void opened(Context& c, ResultCode code, std::string_view detail, Effects& out) 
     ++c.counters->connects_ok;
     c.inbound.charge_rate_limits(c, 0, 0, out);
     send_read_permissions(c, out);
-    check_resumed_groups(c, detail, out);
-    open_queues(c, c.terms.asked_expiry_s != 0 || answer.session_present, detail, out);
-    if (c.rare) {
-        if (const auto will = std::move(c.rare->dropped_will)) {
+    check_resumed_shared_filters(c, detail, out);
+    resume_queue_subscriptions(c, c.terms.requested_session_expiry_s != 0 || answer.session_present,
+                               detail, out);
+    if (c.lazy_state) {
+        if (const auto will = std::move(c.lazy_state->dropped_will)) {
             out.report.denials.push_back(*will);
         }
-        c.rare->assigned_client_id = {};
-        c.drop_idle_extras();
+        c.lazy_state->assigned_client_id = {};
+        c.free_lazy_state_if_empty();
     }
 }
 
-void on_refused(Context& c, const mqtt::Connect& packet, mqtt::ReasonCode code,
+void refuse_connect_with_retry_hint(Context& c, const mqtt::Connect& packet, mqtt::ReasonCode code,
                 std::uint32_t retry_after_s, Effects& out) {
     c.terms.version = packet.version;
     c.terms.packet_bytes_max = packet.properties.maximum_packet_size.value_or(0);
@@ -272,7 +275,7 @@ void on_refused(Context& c, const mqtt::Connect& packet, mqtt::ReasonCode code,
     refuse_connect(c, code, out, cause_of_refusal(code), properties);
 }
 
-void on_elsewhere(Context& c, const mqtt::Connect& packet, std::string_view reference,
+void refer_to_other_campus(Context& c, const mqtt::Connect& packet, std::string_view reference,
                   Effects& out) {
     c.terms.version = packet.version;
     c.terms.packet_bytes_max = packet.properties.maximum_packet_size.value_or(0);
@@ -296,30 +299,31 @@ void refuse_connect(Context& c, mqtt::ReasonCode code, Effects& out, Cause cause
         c.send(packet, out);
     }
     out.report.code = code;
-    c.finish(End::kFlush, "CONNECT refused", out, cause);  // [MQTT-3.2.2-7] [MQTT-4.13.2-1]
+    c.end_connection(End::kFlush, "CONNECT refused", out, cause);  // [MQTT-3.2.2-7] [MQTT-4.13.2-1]
 }
 
 void on_disconnect(Context& c, const mqtt::Disconnect& packet, Effects& out) {
     const auto expiry = packet.properties.session_expiry_interval_s;
-    if (expiry && *expiry != 0 && c.terms.asked_expiry_s == 0) {
-        c.fail(ReasonCode::kProtocolError, "§3.14.2.2.2: Session Expiry Interval", out);
+    if (expiry && *expiry != 0 && c.terms.requested_session_expiry_s == 0) {
+        c.disconnect_with_error(ReasonCode::kProtocolError, "§3.14.2.2.2: Session Expiry Interval",
+                                out);
         return;
     }
     // Only 0x00 discards the will [MQTT-3.14.4-3].
     const bool normal = packet.reason_code == ReasonCode::kSuccess;
     c.submit_close(normal ? CloseReason::kNormal : CloseReason::kWithWill, expiry, out);
     out.report.code = packet.reason_code;
-    c.finish(End::kNow, "DISCONNECT", out, Cause::kDisconnect);
+    c.end_connection(End::kNow, "DISCONNECT", out, Cause::kDisconnect);
 }
 
 void on_shutdown(Context& c, mqtt::ReasonCode code, Effects& out, Cause cause) {
     if (c.phase == Phase::kOnline) {
-        c.fail(code, "closed by the server", out, cause);
+        c.disconnect_with_error(code, "closed by the server", out, cause);
     } else if (c.phase != Phase::kEnded) {
         if (c.phase == Phase::kOpening) {
             out.withdraw = make_token(Ticket::kOpen, 0);
         }
-        if (c.peer.translated) {  // A request of its protocol waits for a response.
+        if (c.peer.is_translated_to_mqtt) {  // A request of its protocol waits for a response.
             const bool denied =
                 code == ReasonCode::kAdministrativeAction || code == ReasonCode::kNotAuthorized;
             c.terms.version = Version::k5;
@@ -327,7 +331,7 @@ void on_shutdown(Context& c, mqtt::ReasonCode code, Effects& out, Cause cause) {
                 c, denied ? ReasonCode::kNotAuthorized : ReasonCode::kServerUnavailable, out,
                 cause);
         }
-        c.finish(End::kNow, "closed by the server", out, cause);
+        c.end_connection(End::kNow, "closed by the server", out, cause);
     }
 }
 

@@ -9,38 +9,39 @@ namespace causeway::session {
 using mqtt::ReasonCode;
 using mqtt::Version;
 
-bool Extras::idle() const {
-    return unread.empty() && aliases.empty() && sent_aliases.empty() && held == nullptr &&
-           subscribes.empty() && unsubscribes.empty() && consumer == nullptr && shared.empty() &&
-           receiving.empty() && assigned_client_id.empty() && auth_method.empty() &&
-           exchange == nullptr && paid.latest_ns() == 0 && traced.empty() &&
-           dropped_will == nullptr;
+bool LazyState::is_empty() const {
+    return qos0_inbox_acks_awaiting_drain.empty() && received_topic_aliases.empty() &&
+           sent_topic_aliases.empty() && held_deliveries == nullptr && pending_subscribes.empty() &&
+           pending_unsubscribes.empty() && consumer == nullptr && shared_filters.empty() &&
+           incoming_qos2.empty() && assigned_client_id.empty() && auth_method.empty() &&
+           auth_exchange == nullptr && rate_limit_state.latest_ns() == 0 &&
+           traced_messages.empty() && dropped_will == nullptr;
 }
 
-Extras& Context::extras() {
-    if (!rare) {
-        rare = std::make_unique<Extras>();
+LazyState& Context::ensure_lazy_state() {
+    if (!lazy_state) {
+        lazy_state = std::make_unique<LazyState>();
     }
-    return *rare;
+    return *lazy_state;
 }
 
-void Context::drop_idle_extras() {
-    if (rare && rare->idle()) {
-        rare.reset();
+void Context::free_lazy_state_if_empty() {
+    if (lazy_state && lazy_state->is_empty()) {
+        lazy_state.reset();
     }
 }
 
-std::uint16_t Context::window() const {
+std::uint16_t Context::in_flight_max() const {
     return std::min(terms.receive_maximum, limits->inflight_max);
 }
 
 void Context::submit_close(CloseReason reason, std::optional<std::uint32_t> expiry, Effects& out) {
-    if (commands.stale) {
+    if (commands.session_is_detached) {
         return;
     }
     Close close;
     close.epoch = epoch;
-    close.reason = will_denied(*this) ? CloseReason::kNormal : reason;  // drops the will
+    close.reason = is_will_denied(*this) ? CloseReason::kNormal : reason;  // drops the will
     close.session_expiry_interval_s = expiry;
     submit(make_token(Ticket::kClose, 0), close, {}, out);
 }
@@ -48,14 +49,16 @@ void Context::submit_close(CloseReason reason, std::optional<std::uint32_t> expi
 // A 5.0 client that exceeds Receive Maximum must be told so [MQTT-3.3.4-7], so the hub must read
 // that far. Each PUBREL, PUBREC and SUBSCRIBE is a command too, hence twice the limit. Results need
 // nothing from the client, so they arrive even while its packets are not read.
-std::uint32_t Context::commands_max() const {
-    return (terms.version == Version::k5 && !peer.translated ? 2U : 1U) * limits->receive_maximum;
+std::uint32_t Context::unanswered_commands_max() const {
+    return (terms.version == Version::k5 && !peer.is_translated_to_mqtt ? 2U : 1U) *
+           limits->receive_maximum;
 }
 
-void Context::count_command() {
-    ++commands.due;
-    if (phase == Phase::kOnline && !commands.at_limit && commands.due >= commands_max()) {
-        commands.at_limit = true;
+void Context::count_unanswered_command() {
+    ++commands.unanswered_count;
+    if (phase == Phase::kOnline && !commands.too_many_unanswered &&
+        commands.unanswered_count >= unanswered_commands_max()) {
+        commands.too_many_unanswered = true;
         ++counters->limits.receive_maximum;
     }
 }
@@ -67,11 +70,11 @@ void Context::submit_encoded(std::uint64_t token, std::string_view command, Effe
     submission.size = command.size();
     out.commands.append(command);
     out.submissions.push_back(submission);
-    count_command();
+    count_unanswered_command();
 }
 
-void Context::fail(mqtt::ReasonCode code, std::string_view why, Effects& out, Cause cause,
-                   std::string_view reference) {
+void Context::disconnect_with_error(mqtt::ReasonCode code, std::string_view why, Effects& out,
+                                    Cause cause, std::string_view reference) {
     if (phase == Phase::kEnded) {
         return;
     }
@@ -99,19 +102,20 @@ void Context::fail(mqtt::ReasonCode code, std::string_view why, Effects& out, Ca
     if (cause == Cause::kProtocolError) {
         out.report.detail = why;
     }
-    finish(End::kFlush, why, out, cause);  // [MQTT-3.14.4-1] [MQTT-3.14.4-2] [MQTT-4.13.2-1]
+    end_connection(End::kFlush, why, out,
+                   cause);  // [MQTT-3.14.4-1] [MQTT-3.14.4-2] [MQTT-4.13.2-1]
 }
 
-void Context::finish(End end, std::string_view why, Effects& out, Cause cause) {
+void Context::end_connection(End end, std::string_view why, Effects& out, Cause cause) {
     if (phase == Phase::kEnded) {
         return;
     }
     phase = Phase::kEnded;
-    counters->publishes_unanswered += inbound.end();
-    outbound.end();
-    trace_end(*this, why, out);
-    return_queue_messages(*this, out);
-    rare.reset();
+    counters->publishes_unanswered += inbound.abandon_unanswered_publishes();
+    outbound.clear_in_flight();
+    trace_connection_end(*this, why, out);
+    release_queue_leases(*this, out);
+    lazy_state.reset();
     out.end = end;
     out.why = why;
     out.report.cause = cause;

@@ -1,4 +1,4 @@
-// What the parts of one connection's state machine share: who the client is, what CONNECT has
+// Holds what the parts of one connection's state machine share: who the client is, what CONNECT has
 // settled, and the functions to send, submit and end. The parts get it as an argument, so none
 // needs a pointer back and an idle connection stays small. Inside this module.
 #pragma once
@@ -26,74 +26,75 @@
 
 namespace causeway::session {
 
-// What the transport knows about the client.
+// Holds what the transport knows about the client.
 struct Peer {
-    std::string host;         // address without port
-    bool may_connect = true;  // the listener lets this peer in
-    bool translated = false;  // It speaks another protocol, and knows no Receive Maximum.
+    std::string host;                    // It has no port.
+    bool may_connect = true;             // The listener admits this address.
+    bool is_translated_to_mqtt = false;  // Such a client, of HTTP or CoAP, has no Receive Maximum.
 };
 
-// What a client that has proven who it is may do. The driver hands it over before the CONNECT.
+// Says what an authenticated client may do. The driver hands it over before the CONNECT.
 struct Admission {
-    std::unique_ptr<auth::Access> access;  // null: everything
-    std::string client_id;                 // replaces the id in CONNECT, unless empty
-    std::unique_ptr<AuthMethods> methods;  // the allowed methods; null: those in Limits
+    std::unique_ptr<auth::Access> access;  // If it is null, everything is allowed.
+    std::string client_id;                 // It replaces the id in CONNECT, unless it is empty.
+    std::unique_ptr<AuthMethods> auth_methods;  // If it is null, those in Limits apply.
     // The client's own rate limits. The lower of these and those in Limits applies. 0: none.
     std::uint32_t publish_rate_max = 0;
     std::uint32_t publish_bytes_rate_max = 0;
-    MonoMs expires_at = 0;  // the connection ends then; 0: it need not
+    MonoMs expires_at = 0;  // The connection ends then; 0: never.
     // The session ends with its connection, whatever the client asks for.
     bool ends_with_connection = false;
-    bool checks_resumed_groups = false;  // from level 22 on; see check_resumed_groups()
-    bool ignores_user_name = false;      // the one in CONNECT is not the name that was proven
-    // These have the same meaning as in Opener (core/message/command.h).
-    bool user = false;
-    bool own_id = false;
+    bool checks_resumed_shared_filters = false;  // It is set from level 22 on.
+    bool ignores_user_name = false;  // The name in CONNECT is not the authenticated one.
+    // OPEN carries the next seven fields to the core, in an Opener (core/message/command.h).
+    bool is_user = false;
+    bool id_is_device_key = false;
     bool refuse_when_full = false;
-    bool named_id = false;
+    bool id_is_login_name = false;
     std::uint32_t sessions_max = 0;
-    std::uint64_t incarnation = 0;
+    std::uint64_t device_registration_id = 0;
     std::uint64_t identity = kAnonymous;
-    std::string device{};  // core/message/device_facts.h; empty: it is no registered device
-    Offers offers{};       // kept here because only a device has offers
+    std::string device_facts{};  // It is empty unless the client is a registered device.
+    CommandRequestOffers command_request_offers{};  // Only a registered device uses it.
 };
 
 enum class Phase : std::uint8_t { kNew, kAuthenticating, kOpening, kOnline, kEnded };
 
-// What a subscription to a queue is for this client.
-enum class QueueUse : std::uint8_t {
-    kOfConnection,  // the session lasts just for this connection, so the core need not know
-    kOfSession,
+// Says how long the client's subscriptions to queues last.
+enum class QueueSubscriptionScope : std::uint8_t {
+    kConnection,  // The session ends with this connection, so the core need not know them.
+    kSession,
 };
 
-// What CONNECT and its answer have settled.
-struct ConnectTerms {
+// Holds what CONNECT and its answer have settled.
+struct NegotiatedConnectSettings {
     std::uint32_t packet_bytes_max = 0;  // the client's Maximum Packet Size; 0: no limit
-    std::uint32_t asked_expiry_s = 0;
+    std::uint32_t requested_session_expiry_s = 0;
     std::uint16_t keep_alive_s = 0;
     std::uint16_t receive_maximum = 65'535;
     mqtt::Version version = mqtt::Version::k311;
-    QueueUse queue_use = QueueUse::kOfConnection;
+    QueueSubscriptionScope queue_subscription_scope = QueueSubscriptionScope::kConnection;
     bool no_problem_information : 1 = false;  // The client wants no reason texts.
-    bool bridge : 1 = false;                  // mqtt::Connect::bridge
+    bool is_bridge : 1 = false;               // CONNECT has the flag of a mosquitto bridge.
 };
 
-// The connection's commands to the core.
-struct Commands {
-    std::uint32_t due = 0;            // commands without a result yet
-    bool at_limit : 1 = false;        // Too many commands lack a result.
-    bool waits_for_will : 1 = false;  // OPEN was answered kLater, and not again yet.
-    bool refused : 1 = false;  // a 3.1.1 client is closed when its publishes have their results
-    bool stale : 1 = false;    // The core has detached the session already, so no CLOSE is due.
-    bool readable_changed : 1 = false;  // The core is yet to be told what the client may read.
+// Tracks the connection's commands to the core.
+struct CoreCommandFlowState {
+    std::uint32_t unanswered_count = 0;
+    bool too_many_unanswered : 1 = false;
+    bool open_waits_for_previous_will : 1 = false;  // OPEN was answered kLater, and not again yet.
+    bool closes_after_refusal : 1 = false;      // A 3.1.1 client is closed once all results are in.
+    bool session_is_detached : 1 = false;       // The core then needs no CLOSE command.
+    bool read_permissions_changed : 1 = false;  // The core has not been sent them yet.
 };
 
-struct PendingFilters {
+struct PendingSubscriptionChange {
     std::uint16_t packet_id = 0;
-    std::vector<std::optional<mqtt::ReasonCode>> codes;  // nullopt: the core decides
-    std::vector<std::string> queues;  // of a SUBSCRIBE, unless a later packet has decided
+    std::vector<std::optional<mqtt::ReasonCode>> codes;  // The core decides where one is nullopt.
+    std::vector<std::string> queues;  // A later packet may remove a SUBSCRIBE's queues.
 };
-// A will and shared subscriptions, which the core acts on alone. Rechecked when permissions change.
+// The core publishes a will and serves shared subscriptions without asking the gateway. So the
+// connection remembers both, and checks them again when the client's permissions change.
 struct RegisteredWill {
     std::string topic;
     std::uint8_t qos = 0;
@@ -103,42 +104,43 @@ struct SharedFilter {
     std::string filter;
     std::uint8_t qos = 0;
 };
-// The state of a client that consumes queues. It is made with the first subscription to one.
-struct Consumer {
-    explicit Consumer(std::uint64_t random) : flight(random) {}
+// Holds the state of a client that consumes queues. It is made with the first such subscription.
+struct QueueConsumer {
+    explicit QueueConsumer(std::uint64_t random) : in_flight(random) {}
 
     std::vector<QueueSubscription> queues;
-    std::vector<QueueSubscription> denied;  // subscribed, but no longer permitted
-    QueueInFlight flight;
+    std::vector<QueueSubscription> denied_queues;  // They are subscribed, but no longer permitted.
+    QueueInFlight in_flight;
 };
-// A traced message that waits for an answer, the core's or the client's.
-struct Traced {
+// Tracks a traced message that waits for the answer of the core or the client.
+struct TracedMessage {
     trace::Mark mark;
-    std::uint64_t n = 0;          // the number of a traced delivery
-    std::uint16_t packet_id = 0;  // the id of the client's own traced publish
+    std::uint64_t delivery_number = 0;  // It is 0 for the client's own publish.
+    std::uint16_t packet_id = 0;        // It is 0 for a delivery.
 };
-// Holds state that is rare or short-lived. An idle connection has none (drop_idle_extras).
-struct Extras {
-    std::vector<std::string> aliases;       // the client's topic aliases, by alias - 1
-    std::vector<std::string> sent_aliases;  // the hub's topic aliases for the client
-    std::unique_ptr<HeldBack> held;         // null: nothing waits
-    std::vector<std::uint64_t> unread;      // inbox numbers at QoS 0 that found the output full
-    std::vector<PendingFilters> subscribes;
-    std::vector<PendingFilters> unsubscribes;
-    std::unique_ptr<Consumer> consumer;
-    std::vector<SharedFilter> shared;  // subscribed on this connection, if it has permissions
-    std::vector<Receiving> receiving;  // sorted by packet id
-    std::string assigned_client_id;    // kept until CONNACK is sent
-    std::string auth_method;           // the method named in CONNECT
-    std::string auth_data;             // the data to send in CONNACK
-    std::string pending_open;          // the command, until the client is authenticated
-    std::unique_ptr<AuthExchange> exchange;
-    std::vector<Traced> traced;
-    std::unique_ptr<Denied> dropped_will;  // kept until CONNACK is sent
-    std::uint8_t auth_steps = 0;
-    auth::RateTimes paid;  // rate state of a client that is not in the RateBook
+// Holds state that is rare or short-lived. It is allocated on demand, and freed when empty.
+struct LazyState {
+    std::vector<std::string> received_topic_aliases;  // The index is the alias - 1.
+    std::vector<std::string> sent_topic_aliases;
+    std::unique_ptr<HeldDeliveries> held_deliveries;  // It is null if nothing waits.
+    // The output was full when they came.
+    std::vector<std::uint64_t> qos0_inbox_acks_awaiting_drain;
+    std::vector<PendingSubscriptionChange> pending_subscribes;
+    std::vector<PendingSubscriptionChange> pending_unsubscribes;
+    std::unique_ptr<QueueConsumer> consumer;
+    std::vector<SharedFilter> shared_filters;        // Only a client with permissions has any.
+    std::vector<IncomingQos2Publish> incoming_qos2;  // It is sorted by packet id.
+    std::string assigned_client_id;                  // It is kept until CONNACK is sent.
+    std::string auth_method;                         // CONNECT has named it.
+    std::string auth_data;                           // CONNACK will carry it.
+    std::string encoded_open_command;                // It waits until the client is authenticated.
+    std::unique_ptr<AuthExchange> auth_exchange;
+    std::vector<TracedMessage> traced_messages;
+    std::unique_ptr<Denied> dropped_will;  // It is kept until CONNACK is sent.
+    std::uint8_t auth_step_count = 0;
+    auth::RateTimes rate_limit_state;  // It is for a client that is not in the RateBook.
 
-    [[nodiscard]] bool idle() const;
+    [[nodiscard]] bool is_empty() const;
 };
 
 struct Context {
@@ -148,8 +150,9 @@ struct Context {
     }
     [[nodiscard]] bool takes_packets() const {
         return half_open() ||
-               (online() && inbound.throttled_until() == 0 && !commands.at_limit &&
-                !commands.waits_for_will && !commands.refused && !packet_order.waits());
+               (online() && inbound.throttled_until() == 0 && !commands.too_many_unanswered &&
+                !commands.open_waits_for_previous_will && !commands.closes_after_refusal &&
+                !packet_order.is_next_packet_blocked());
     }
     [[nodiscard]] std::string_view client_id_for(std::string_view connect_client_id) const {
         return admission && !admission->client_id.empty() ? admission->client_id
@@ -159,11 +162,12 @@ struct Context {
     [[nodiscard]] const auth::Access* access() const {
         return admission ? admission->access.get() : nullptr;
     }
-    [[nodiscard]] Consumer* consumer() const { return rare ? rare->consumer.get() : nullptr; }
-    // Returns how many deliveries may be in flight.
-    [[nodiscard]] std::uint16_t window() const;
-    Extras& extras();
-    void drop_idle_extras();
+    [[nodiscard]] QueueConsumer* consumer() const {
+        return lazy_state ? lazy_state->consumer.get() : nullptr;
+    }
+    [[nodiscard]] std::uint16_t in_flight_max() const;
+    LazyState& ensure_lazy_state();
+    void free_lazy_state_if_empty();
 
     // Returns false if the packet is larger than the client takes; nothing was sent, and unless it
     // was CONNACK or DISCONNECT the connection has been failed. A handler calls it last.
@@ -173,15 +177,15 @@ struct Context {
     void submit(std::uint64_t token, const Command& command, std::string_view topic, Effects& out);
     void submit_encoded(std::uint64_t token, std::string_view command, Effects& out);
     void submit_close(CloseReason reason, std::optional<std::uint32_t> expiry, Effects& out);
-    // Counts one more command that waits for its result.
-    void count_command();
+    void count_unanswered_command();
     // Returns how many commands may await results. Reading then pauses until half have theirs.
-    [[nodiscard]] std::uint32_t commands_max() const;
+    [[nodiscard]] std::uint32_t unanswered_commands_max() const;
 
     // Ends the connection with DISCONNECT (5.0) and the reason. The will is published.
-    void fail(mqtt::ReasonCode code, std::string_view why, Effects& out,
-              Cause cause = Cause::kProtocolError, std::string_view reference = {});
-    void finish(End end, std::string_view why, Effects& out, Cause cause);
+    void disconnect_with_error(mqtt::ReasonCode code, std::string_view why, Effects& out,
+                               Cause cause = Cause::kProtocolError,
+                               std::string_view reference = {});
+    void end_connection(End end, std::string_view why, Effects& out, Cause cause);
 
     const Limits* limits = nullptr;
     Counters* counters = nullptr;
@@ -192,15 +196,15 @@ struct Context {
     std::uint64_t epoch = 0;
     std::string client_id{};
     std::string username{};
-    std::unique_ptr<Admission> admission{};  // null: a client that needs none
-    std::unique_ptr<RegisteredWill> will{};  // null: there is none, or any will is allowed
-    std::unique_ptr<Extras> rare{};
+    std::unique_ptr<Admission> admission{};  // It is null for a client that needs none.
+    std::unique_ptr<RegisteredWill> will{};  // It is null if there is no will to recheck.
+    std::unique_ptr<LazyState> lazy_state{};
     Tally tally{};
-    Commands commands{};
+    CoreCommandFlowState commands{};
     Inbound inbound{};
     Outbound outbound{};
     PacketOrder packet_order{};
-    [[no_unique_address]] ConnectTerms terms{};
+    [[no_unique_address]] NegotiatedConnectSettings terms{};
     Phase phase = Phase::kNew;
 };
 
@@ -216,7 +220,8 @@ bool Context::send(const Packet& packet, Effects& out) {
     constexpr bool kFirstOrLast =
         std::is_same_v<Packet, mqtt::Connack> || std::is_same_v<Packet, mqtt::Disconnect>;
     if constexpr (!kFirstOrLast) {
-        fail(mqtt::ReasonCode::kPacketTooLarge, "MQTT-3.1.2-24", out, Cause::kTakesTooLittle);
+        disconnect_with_error(mqtt::ReasonCode::kPacketTooLarge, "MQTT-3.1.2-24", out,
+                              Cause::kTakesTooLittle);
     }
     return false;
 }
@@ -231,7 +236,7 @@ void Context::submit(std::uint64_t token, const Command& command, std::string_vi
     encode(CommandHeader{}, command, out.commands);
     submission.size = out.commands.size() - submission.begin;
     out.submissions.push_back(submission);
-    count_command();
+    count_unanswered_command();
 }
 
 }  // namespace causeway::session

@@ -30,26 +30,29 @@ std::uint32_t window_bytes(const Message& message) {
                                       unmarked(message.body.view()).size());
 }
 
-std::uint32_t window_bytes(const Held& one) {
+std::uint32_t window_bytes(const HeldDelivery& one) {
     return one.deferred != nullptr ? static_cast<std::uint32_t>(one.deferred->largest_bytes)
                                    : window_bytes(one.message);
 }
 
 // Of the first that is held. A window that the hub has chosen must not cost a client its
 // connection.
-bool has_bytes_for(const Context& c, const ByteWindow& window, const Held& one, MonoMs now) {
+bool has_bytes_for(const Context& c, const ByteWindow& window, const HeldDelivery& one,
+                   MonoMs now) {
     return window.has_capacity(window_bytes(one), now) ||
-           (window.adapts() && c.rare->held->bytes > c.limits->waiting_bytes_max / 2);
+           (window.is_adaptive() &&
+            c.lazy_state->held_deliveries->bytes > c.limits->waiting_bytes_max / 2);
 }
 
 // A client that falls behind needs an inbox before memory runs out. It is asked for at each 16th of
 // the limit, by an acknowledgement of number 0.
 void ask_for_inbox(const Context& c, const Message& message, const Arrival& arrival, Effects& out) {
     const std::uint64_t behind =
-        c.outbound.unacknowledged_bytes() + (c.rare && c.rare->held ? c.rare->held->bytes : 0);
+        c.outbound.unacknowledged_bytes() +
+        (c.lazy_state && c.lazy_state->held_deliveries ? c.lazy_state->held_deliveries->bytes : 0);
     const std::uint64_t step = c.limits->waiting_bytes_max / 16 + 1;
     if (arrival.lacks_memory ||
-        (behind != 0 && behind % step + sizeof(Held) + window_bytes(message) >= step)) {
+        (behind != 0 && behind % step + sizeof(HeldDelivery) + window_bytes(message) >= step)) {
         out.acknowledged.push_back(Effects::Acknowledged{AckRange{c.epoch, 0, 0}, true});
     }
 }
@@ -59,7 +62,7 @@ void send_pubrel(Context& c, std::uint16_t packet_id, mqtt::ReasonCode code, Eff
 }
 
 bool is_for_keeping(const Context& c, const SharedBytes& body) {
-    return body.size() > SharedBodies::kCopyMax && c.limits->memory.bodies != nullptr;
+    return body.size() > SharedBodies::kCopiedBodyBytesMax && c.limits->memory.bodies != nullptr;
 }
 
 }  // namespace
@@ -67,14 +70,14 @@ bool is_for_keeping(const Context& c, const SharedBytes& body) {
 Message with_shared_body(const Context& c, Message message) {
     if (is_for_keeping(c, message.body)) {
         message.topic = SharedBytes::copy(message.topic.view());
-        message.body = c.limits->memory.bodies->keep(message.body);
+        message.body = c.limits->memory.bodies->intern(message.body);
     }
     return message;
 }
 
-void release_held_back(Context& c, Effects& out) {
-    c.rare->held.reset();
-    c.drop_idle_extras();
+void free_held_deliveries(Context& c, Effects& out) {
+    c.lazy_state->held_deliveries.reset();
+    c.free_lazy_state_if_empty();
     out.queues.room = out.queues.room || c.consumer() != nullptr;
 }
 
@@ -87,22 +90,22 @@ void Outbound::on_delivery(Context& c, const Delivery& delivery, const Message& 
         return;
     }
     if (delivery.ends_page) {
-        c.packet_order.end_page();
+        c.packet_order.on_retained_page_end();
     }
     // A subscription outlives the connection that made it, and the permission it was made under.
     if (c.access() != nullptr && !c.access()->may_receive(message.topic.view(), delivery.qos)) {
         ++c.counters->denied.deliveries;
         trace_loss(c, message.body.view(), kMayNotReceive, out);
         if (delivery.n != 0) {
-            acknowledge(c, delivery.n, out);
+            acknowledge_to_inbox(c, delivery.n, out);
         }
         return;
     }
     if (message.topic.view().ends_with("/request") && !(arrival.output_full && delivery.n == 0) &&
-        hold_placeholder(c, delivery, message, arrival, out)) {
+        hold_command_placeholder(c, delivery, message, arrival, out)) {
         return;
     }
-    if (arrival.lacks_memory && defer(c, delivery, message, arrival, out)) {
+    if (arrival.lacks_memory && defer_delivery(c, delivery, message, arrival, out)) {
         return;
     }
     if (arrival.output_full && delivery.n == 0) {
@@ -114,27 +117,29 @@ void Outbound::on_delivery(Context& c, const Delivery& delivery, const Message& 
     }
     if (arrival.output_full && delivery.n == 0) {
         ++c.counters->slow_closed;
-        c.fail(ReasonCode::kQuotaExceeded, "the client does not read what it is sent", out,
-               Cause::kNotReading);
+        c.disconnect_with_error(ReasonCode::kQuotaExceeded,
+                                "the client does not read what it is sent", out,
+                                Cause::kNotReading);
         return;
     }
     if (delivery.n == 0 && !delivery.paced) {
         ask_for_inbox(c, message, arrival, out);
     }
-    if ((!c.rare || c.rare->held == nullptr) && may_send(c, delivery) &&
+    if ((!c.lazy_state || c.lazy_state->held_deliveries == nullptr) && may_send(c, delivery) &&
         byte_window_.has_capacity(window_bytes(message), arrival.now)) {
-        send_numbered(c, delivery, message, arrival, out);
+        send_with_packet_id(c, delivery, message, arrival, out);
         return;
     }
     // only deliveries wait [MQTT-3.3.4-10] [MQTT-4.9.0-3]
-    hold(c, Held{delivery, message, arrival.set_now, arrival.now, nullptr});
-    send_held(c, arrival.now, out);
+    hold_delivery(c, HeldDelivery{delivery, message, arrival.set_now, arrival.now, nullptr});
+    send_held_deliveries(c, arrival.now, out);
     // The core bounds what it pushes from an inbox, and a page.
-    if (delivery.n == 0 && !delivery.paced && c.rare && c.rare->held &&
-        c.rare->held->bytes > c.limits->waiting_bytes_max) {
+    if (delivery.n == 0 && !delivery.paced && c.lazy_state && c.lazy_state->held_deliveries &&
+        c.lazy_state->held_deliveries->bytes > c.limits->waiting_bytes_max) {
         ++c.counters->slow_closed;
-        c.fail(ReasonCode::kQuotaExceeded, "the client does not acknowledge what it is sent", out,
-               Cause::kNotAcknowledging);
+        c.disconnect_with_error(ReasonCode::kQuotaExceeded,
+                                "the client does not acknowledge what it is sent", out,
+                                Cause::kNotAcknowledging);
     }
 }
 
@@ -143,12 +148,13 @@ void Outbound::on_delivery(Context& c, const Delivery& delivery, const Message& 
 // the output is full it stays unacknowledged instead, which closes the core's window.
 void Outbound::deliver_qos0(Context& c, const Delivery& delivery, const Message& message,
                             const Arrival& arrival, Effects& out) {
-    if (c.rare && !c.rare->unread.empty() && !arrival.output_full && !delivery.paced) {
-        on_drained(c, out);  // Under a flood of QoS 0 the output never runs empty.
+    if (c.lazy_state && !c.lazy_state->qos0_inbox_acks_awaiting_drain.empty() &&
+        !arrival.output_full && !delivery.paced) {
+        on_output_drained(c, out);  // Under a flood of QoS 0 the output never runs empty.
     }
-    HeldBack* held = c.rare ? c.rare->held.get() : nullptr;
+    HeldDeliveries* held = c.lazy_state ? c.lazy_state->held_deliveries.get() : nullptr;
     const bool waits =
-        held != nullptr && (held->waits_for_window || held->qos0_count != 0 ||
+        held != nullptr && (held->waits_for_byte_window || held->qos0_count != 0 ||
                             held->deferred_bytes != 0 || delivery.keeps_place || delivery.n != 0);
     // The core counts a notice of dropped messages as told.
     const bool lacks_memory = arrival.lacks_memory && !delivery.paced &&
@@ -166,78 +172,81 @@ void Outbound::deliver_qos0(Context& c, const Delivery& delivery, const Message&
         }
     } else if (waits) {
         ++held->qos0_count;
-        hold(c, Held{delivery, message, arrival.set_now, arrival.now, nullptr});
-        send_held(c, arrival.now, out);
+        hold_delivery(c, HeldDelivery{delivery, message, arrival.set_now, arrival.now, nullptr});
+        send_held_deliveries(c, arrival.now, out);
     } else {
         write_publish(c, delivery, 0, message, arrival.set_now, out);
         if (delivery.n != 0 && !arrival.output_full) {
-            acknowledge(c, delivery.n, out);
+            acknowledge_to_inbox(c, delivery.n, out);
         } else if (delivery.n != 0) {
-            c.extras().unread.push_back(delivery.n);
-            c.packet_order.end_page();  // The driver then watches the output.
+            c.ensure_lazy_state().qos0_inbox_acks_awaiting_drain.push_back(delivery.n);
+            c.packet_order.on_retained_page_end();  // The driver then watches the output.
         }
     }
 }
 
-void Outbound::on_drained(Context& c, Effects& out) {
-    if (c.rare) {
-        for (const std::uint64_t n : std::exchange(c.rare->unread, {})) {
-            acknowledge(c, n, out);
+void Outbound::on_output_drained(Context& c, Effects& out) {
+    if (c.lazy_state) {
+        for (const std::uint64_t n : std::exchange(c.lazy_state->qos0_inbox_acks_awaiting_drain, {})) {
+            acknowledge_to_inbox(c, n, out);
         }
-        c.drop_idle_extras();
+        c.free_lazy_state_if_empty();
     }
 }
 
-void Outbound::limit_inflight(Context& c, std::uint32_t bytes_max) {
+void Outbound::limit_in_flight_bytes(Context& c, std::uint32_t bytes_max) {
     const bool named = c.terms.receive_maximum != mqtt::ConnectProperties{}.receive_maximum;
-    const std::uint32_t unset = named ? ByteWindow::kWidest : ByteWindow::kAdapting;
-    byte_window_.set(bytes_max != 0 ? bytes_max : unset);
+    const std::uint32_t unset = named ? ByteWindow::kUnlimited : ByteWindow::kAdaptive;
+    byte_window_.set_bytes_max(bytes_max != 0 ? bytes_max : unset);
 }
 
-MonoMs Outbound::held_deadline(const Context& c) const {
-    if (!c.rare || !c.rare->held || !c.rare->held->waits_for_window) {
+MonoMs Outbound::byte_window_opens_at(const Context& c) const {
+    if (!c.lazy_state || !c.lazy_state->held_deliveries ||
+        !c.lazy_state->held_deliveries->waits_for_byte_window) {
         return 0;
     }
-    return byte_window_.opens_at(window_bytes(c.rare->held->deliveries.front()));
+    return byte_window_.has_capacity_at(
+        window_bytes(c.lazy_state->held_deliveries->deliveries.front()));
 }
 
 bool Outbound::may_send(const Context& c, const Delivery& delivery) const {
     // [MQTT-3.3.4-9] [MQTT-4.9.0-2]
-    if (in_flight_.size() >= c.window() && !CAUSEWAY_BUG(kReceiveMaximumExceeded)) {
+    if (in_flight_.size() >= c.in_flight_max() && !CAUSEWAY_BUG(kReceiveMaximumExceeded)) {
         return false;
     }
-    const std::uint64_t n = direct_count_ + std::max<std::uint64_t>(delivery.n, 1);
-    if (in_flight_.size() != 0 && n >= in_flight_.oldest() + kPacketIds) {
+    const std::uint64_t n = sent_before_inbox_count_ + std::max<std::uint64_t>(delivery.n, 1);
+    if (in_flight_.size() != 0 && n >= in_flight_.oldest_number() + kPacketIdCount) {
         return false;  // The oldest one must keep its packet id to itself.
     }
     return c.consumer() == nullptr ||
-           (shared_window_left(c) != 0 && !is_queue_message(c, packet_id_of(n)));
+           (free_in_flight_slots(c) != 0 && !is_queue_message(c, packet_id_of(n)));
 }
 
-void Outbound::hold(Context& c, Held one) {
-    std::unique_ptr<HeldBack>& held = c.extras().held;
+void Outbound::hold_delivery(Context& c, HeldDelivery one) {
+    std::unique_ptr<HeldDeliveries>& held = c.ensure_lazy_state().held_deliveries;
     if (held == nullptr) {
-        held = std::make_unique<HeldBack>();
+        held = std::make_unique<HeldDeliveries>();
     }
-    if (one.message.body.size() > SharedBodies::kCopyMax) {
+    if (one.message.body.size() > SharedBodies::kCopiedBodyBytesMax) {
         one.message = with_shared_body(c, std::move(one.message));
     }
-    held->add(one);
+    held->count_bytes_of(one);
     held->deliveries.push_back(std::move(one));
 }
 
-void Outbound::send_numbered(Context& c, const Delivery& delivery, const Message& message,
+void Outbound::send_with_packet_id(Context& c, const Delivery& delivery, const Message& message,
                              const Arrival& at, Effects& out) {
-    const std::uint64_t n = delivery.n != 0 ? direct_count_ + delivery.n : ++direct_count_;
+    const std::uint64_t n =
+        delivery.n != 0 ? sent_before_inbox_count_ + delivery.n : ++sent_before_inbox_count_;
     if (write_publish(c, delivery, packet_id_of(n), message, at.set_now, out)) {
         const std::uint32_t bytes = window_bytes(message);
         in_flight_.add(n, delivery.qos).bytes = bytes;
-        byte_window_.sent(bytes, at.now);
+        byte_window_.on_sent(bytes, at.now);
     } else if (delivery.n != 0) {
-        acknowledge(c, delivery.n, out);
+        acknowledge_to_inbox(c, delivery.n, out);
     }
-    if (Consumer* own = c.consumer()) {
-        own->flight.passed(n);
+    if (QueueConsumer* own = c.consumer()) {
+        own->in_flight.on_delivery_number_sent(n);
     }
 }
 
@@ -245,7 +254,7 @@ bool Outbound::write_publish(Context& c, const Delivery& delivery, std::uint16_t
                              const Message& own, SetMs now, Effects& out) {
     std::unique_ptr<const Message> spoken;  // On the stack it would cost every delivery.
     if (c.access() != nullptr) {
-        if (auto other = in_dialect(c, own)) {
+        if (auto other = translate_to_dialect(c, own)) {
             if (other->topic.size() == 0) {
                 return false;
             }
@@ -267,7 +276,7 @@ bool Outbound::write_publish(Context& c, const Delivery& delivery, std::uint16_t
     head.body_properties_bytes = body.properties.size();
     head.payload_bytes = body.payload.size();
     if (client_alias_maximum_ != 0 && head.topic.size() >= kAliasedTopicMin) {
-        choose_alias(c, head);
+        choose_topic_alias(c, head);
     }
     // A packet the client would not take is not sent and counts as done [MQTT-3.1.2-24, -25].
     std::size_t size = mqtt::publish_size(head, c.terms.version);
@@ -286,7 +295,7 @@ bool Outbound::write_publish(Context& c, const Delivery& delivery, std::uint16_t
         return false;
     }
     if (head.topic_alias && !head.topic.empty()) {
-        c.extras().sent_aliases.emplace_back(head.topic);
+        c.ensure_lazy_state().sent_topic_aliases.emplace_back(head.topic);
     }
     ++c.counters->deliveries_sent[delivery.qos];
     ++c.tally.messages_out;
@@ -294,19 +303,19 @@ bool Outbound::write_publish(Context& c, const Delivery& delivery, std::uint16_t
         trace_delivery(c, delivery, message, out);
     }
     const std::string_view tail = c.terms.version == Version::k5 ? body.both : body.payload;
-    if (tail.size() <= SharedBodies::kCopyMax) {
+    if (tail.size() <= SharedBodies::kCopiedBodyBytesMax) {
         out.bytes.append(tail);
     } else {
         const SharedBytes whole = is_for_keeping(c, message.body)
-                                      ? c.limits->memory.bodies->keep(message.body)
+                                      ? c.limits->memory.bodies->intern(message.body)
                                       : message.body;
         out.pieces.push_back({out.bytes.size(), whole.slice(whole.size() - tail.size())});
     }
     return true;
 }
 
-void Outbound::choose_alias(Context& c, mqtt::PublishHead& head) {
-    const auto& known = c.extras().sent_aliases;
+void Outbound::choose_topic_alias(Context& c, mqtt::PublishHead& head) {
+    const auto& known = c.ensure_lazy_state().sent_topic_aliases;
     const auto at = std::find(known.begin(), known.end(), head.topic);
     if (at != known.end()) {
         head.topic_alias = static_cast<std::uint16_t>(at - known.begin() + 1);
@@ -316,73 +325,77 @@ void Outbound::choose_alias(Context& c, mqtt::PublishHead& head) {
     }
 }
 
-void Outbound::acknowledge(Context& c, std::uint64_t n, Effects& out) {
+void Outbound::acknowledge_to_inbox(Context& c, std::uint64_t n, Effects& out) {
     // While the core has pushed far ahead, fewer and larger commands keep the client as busy.
-    const std::size_t held = c.rare && c.rare->held ? c.rare->held->deliveries.size() : 0;
-    const bool urgent = ++unflushed_acks_ >= std::max<std::size_t>((c.window() + 1U) / 2, held / 4);
+    const std::size_t held = c.lazy_state && c.lazy_state->held_deliveries
+                                 ? c.lazy_state->held_deliveries->deliveries.size()
+                                 : 0;
+    const bool urgent =
+        ++unflushed_ack_count_ >= std::max<std::size_t>((c.in_flight_max() + 1U) / 2, held / 4);
     if (urgent) {
-        unflushed_acks_ = 0;
+        unflushed_ack_count_ = 0;
     }
     out.acknowledged.push_back(Effects::Acknowledged{AckRange{c.epoch, n, n}, urgent});
 }
 
-void Outbound::complete(Context& c, Outstanding& item, Effects& out) {
-    if (const std::uint64_t n = inbox_number(item.n); n != 0) {
-        acknowledge(c, n, out);
+void Outbound::complete_delivery(Context& c, InFlightDelivery& item, Effects& out) {
+    if (const std::uint64_t n = inbox_number(item.number); n != 0) {
+        acknowledge_to_inbox(c, n, out);
     }
     // This is called while a packet is handled, so last_packet_at_ is now.
-    byte_window_.acknowledged(item.bytes, c.timers.last_packet_at());
+    byte_window_.on_acknowledged(item.bytes, c.timers.last_packet_at());
     in_flight_.erase(item);
-    send_held(c, c.timers.last_packet_at(), out);
+    send_held_deliveries(c, c.timers.last_packet_at(), out);
     out.queues.room = out.queues.room || c.consumer() != nullptr;
 }
 
-void Outbound::send_held(Context& c, MonoMs now, Effects& out) {
+void Outbound::send_held_deliveries(Context& c, MonoMs now, Effects& out) {
     // By extras_ each time: a delivery may end the session, and extras_ with it.
-    while (c.rare && c.rare->held) {
-        HeldBack& held = *c.rare->held;
-        const Held& front = held.deliveries.front();
-        const bool numbered = !front.source && front.delivery.qos != 0;
-        const bool lacks_id =
-            front.source ? shared_window_left(c) == 0 : numbered && !may_send(c, front.delivery);
-        const bool lacks_bytes = numbered && !lacks_id && front.kind <= Held::Kind::kPlaceholder &&
+    while (c.lazy_state && c.lazy_state->held_deliveries) {
+        HeldDeliveries& held = *c.lazy_state->held_deliveries;
+        const HeldDelivery& front = held.deliveries.front();
+        const bool numbered = !front.queue_lease && front.delivery.qos != 0;
+        const bool lacks_id = front.queue_lease ? free_in_flight_slots(c) == 0
+                                                : numbered && !may_send(c, front.delivery);
+        const bool lacks_bytes = numbered && !lacks_id &&
+                                 front.kind <= HeldDelivery::Kind::kPlaceholder &&
                                  !has_bytes_for(c, byte_window_, front, now);
         if (lacks_id || lacks_bytes) {
             out.deadline_changed = out.deadline_changed || lacks_bytes;
-            held.waits_for_window = lacks_bytes;
+            held.waits_for_byte_window = lacks_bytes;
             return;
         }
         if (front.deferred != nullptr) {
-            held.waits_for_window = false;
-            held.reread_state = std::max(held.reread_state, HeldBack::RereadState::kDue);
+            held.waits_for_byte_window = false;
+            held.reread_state = std::max(held.reread_state, HeldDeliveries::RereadState::kDue);
             return;
         }
-        if (front.kind == Held::Kind::kPlaceholder) {
-            held.waits_for_window = false;
-            if (const auto question = c.admission->offers.make_query(front.message, now)) {
+        if (front.kind == HeldDelivery::Kind::kPlaceholder) {
+            held.waits_for_byte_window = false;
+            if (const auto question = c.admission->command_request_offers.make_query(front.message, now)) {
                 c.submit(make_token(Ticket::kOffer, 0), *question, c.access()->device_key(), out);
             }
             return;
         }
-        Held next = std::move(held.deliveries.front());
+        HeldDelivery next = std::move(held.deliveries.front());
         held.deliveries.pop_front();
-        held.subtract(next);
-        held.qos0_count -= numbered || next.source ? 0 : 1;
+        held.uncount_bytes_of(next);
+        held.qos0_count -= numbered || next.queue_lease ? 0 : 1;
         if (held.deliveries.empty()) {
-            release_held_back(c, out);
+            free_held_deliveries(c, out);
         }
-        if (next.source) {
+        if (next.queue_lease) {
             send_queue_message(c, next, out);
-        } else if (next.kind != Held::Kind::kVoid) {
+        } else if (next.kind != HeldDelivery::Kind::kDroppedPlaceholder) {
             send_held_delivery(c, next, now, out);
         } else if (next.delivery.n != 0) {
-            acknowledge(c, next.delivery.n, out);
+            acknowledge_to_inbox(c, next.delivery.n, out);
         }
     }
 }
 
-void Outbound::send_held_delivery(Context& c, const Held& one, MonoMs now, Effects& out) {
-    const SetMs set_now = one.set_now + (now - std::min(one.since, now));
+void Outbound::send_held_delivery(Context& c, const HeldDelivery& one, MonoMs now, Effects& out) {
+    const SetMs set_now = one.set_time_at_arrival + (now - std::min(one.held_since, now));
     // The permission may have gone while it waited.
     const bool denied = c.access() != nullptr &&
                         !c.access()->may_receive(one.message.topic.view(), one.delivery.qos);
@@ -399,94 +412,98 @@ void Outbound::send_held_delivery(Context& c, const Held& one, MonoMs now, Effec
     } else if (one.delivery.qos == 0) {
         write_publish(c, one.delivery, 0, one.message, set_now, out);
     } else {
-        send_numbered(c, one.delivery, one.message, {set_now, now, false}, out);
+        send_with_packet_id(c, one.delivery, one.message, {set_now, now, false}, out);
         return;
     }
     if (one.delivery.n != 0) {
-        acknowledge(c, one.delivery.n, out);
+        acknowledge_to_inbox(c, one.delivery.n, out);
     }
 }
 
-std::size_t Held::bytes() const {
-    return sizeof(Held) + unmarked(message.body.view()).size() + message.topic.size() +
+std::size_t HeldDelivery::bytes() const {
+    return sizeof(HeldDelivery) + unmarked(message.body.view()).size() + message.topic.size() +
            delivery.subscription_ids.size() * sizeof(std::uint32_t) +
            (deferred != nullptr ? deferred->bytes : 0);
 }
 
-std::size_t Held::shared_bytes() const {
-    return message.body.size() > SharedBodies::kCopyMax ? unmarked(message.body.view()).size() : 0;
+std::size_t HeldDelivery::shared_bytes() const {
+    return message.body.size() > SharedBodies::kCopiedBodyBytesMax
+               ? unmarked(message.body.view()).size()
+               : 0;
 }
 
 void Outbound::on_puback(Context& c, const mqtt::Puback& packet, Effects& out) {
-    Outstanding* item = in_flight_.find(packet.packet_id);
+    InFlightDelivery* item = in_flight_.find(packet.packet_id);
     if (item == nullptr) {
-        queue_message_answered(c, packet, out);
+        on_queue_message_puback(c, packet, out);
         return;
     }
     if (item->qos != 1) {  // [MQTT-4.3.3-3]
-        c.fail(ReasonCode::kProtocolError, "PUBACK for a QoS 2 message", out);
+        c.disconnect_with_error(ReasonCode::kProtocolError, "PUBACK for a QoS 2 message", out);
         return;
     }
-    trace_acknowledgement(c, item->n, "PUBACK", packet.reason_code, out);
-    complete(c, *item, out);
+    trace_acknowledgement(c, item->number, "PUBACK", packet.reason_code, out);
+    complete_delivery(c, *item, out);
 }
 
 void Outbound::on_pubrec(Context& c, const mqtt::Pubrec& packet, Effects& out) {
-    Outstanding* item = in_flight_.find(packet.packet_id);
+    InFlightDelivery* item = in_flight_.find(packet.packet_id);
     if (item == nullptr && !is_queue_message(c, packet.packet_id)) {
         // The client may have it from its last connection while it waits here to be sent again.
         // After a PUBREL it would take that copy for a new message.
-        const bool may_follow = direct_count_ == 0 && c.rare && c.rare->held;
+        const bool may_follow =
+            sent_before_inbox_count_ == 0 && c.lazy_state && c.lazy_state->held_deliveries;
         if (!mqtt::is_error(packet.reason_code) && !may_follow) {  // else nothing to release
             send_pubrel(c, packet.packet_id, ReasonCode::kPacketIdentifierNotFound, out);
         }
         return;
     }
     if (item == nullptr || item->qos != 2) {
-        c.fail(ReasonCode::kProtocolError, "PUBREC for a QoS 1 message", out);
+        c.disconnect_with_error(ReasonCode::kProtocolError, "PUBREC for a QoS 1 message", out);
         return;
     }
-    trace_acknowledgement(c, item->n, "PUBREC", packet.reason_code, out);
+    trace_acknowledgement(c, item->number, "PUBREC", packet.reason_code, out);
     if (mqtt::is_error(packet.reason_code)) {  // [MQTT-4.4.0-2] [MQTT-4.8.2-6]
-        complete(c, *item, out);               // the client has discarded it («MQTT 5.0 §4.3.3»)
+        complete_delivery(c, *item, out);      // the client has discarded it («MQTT 5.0 §4.3.3»)
         return;
     }
-    if (item->received) {
-        if (item->released) {
+    if (item->got_pubrec) {
+        if (item->sent_pubrel) {
             send_pubrel(c, packet.packet_id, ReasonCode::kSuccess, out);
         }
         return;
     }
-    item->received = true;
-    if (inbox_number(item->n) == 0) {
-        item->released = true;
+    item->got_pubrec = true;
+    if (inbox_number(item->number) == 0) {
+        item->sent_pubrel = true;
         send_pubrel(c, packet.packet_id, ReasonCode::kSuccess, out);
         return;
     }
     if (CAUSEWAY_BUG(kPubrelBeforePubrecApplied)) {
-        item->released = true;
+        item->sent_pubrel = true;
         send_pubrel(c, packet.packet_id, ReasonCode::kSuccess, out);
     }
     causeway::Received received;
     received.epoch = c.epoch;
-    received.n = inbox_number(item->n);
-    c.submit(make_token(Ticket::kReceived, item->n), received, {}, out);
+    received.n = inbox_number(item->number);
+    c.submit(make_token(Ticket::kReceived, item->number), received, {}, out);
 }
 
 // PUBREL only now: a gateway that takes over must not send the message again after it.
 void Outbound::on_pubrec_result(Context& c, std::uint64_t n, ResultCode code, Effects& out) {
-    Outstanding* item = in_flight_.find(packet_id_of(n));
-    if (item == nullptr || item->n != n) {
+    InFlightDelivery* item = in_flight_.find(packet_id_of(n));
+    if (item == nullptr || item->number != n) {
         return;  // the client has refused it meanwhile
     }
     if (code != ResultCode::kOk && code != ResultCode::kNotFound) {  // [MQTT-4.3.3-6]
-        c.fail(ReasonCode::kQuotaExceeded, "a PUBREC could not be noted", out, Cause::kNotStored);
+        c.disconnect_with_error(ReasonCode::kQuotaExceeded, "a PUBREC could not be noted", out,
+                                Cause::kNotStored);
         return;
     }
     if (CAUSEWAY_BUG(kPubrelBeforePubrecApplied)) {
         return;
     }
-    item->released = true;  // [MQTT-4.3.3-4]
+    item->sent_pubrel = true;  // [MQTT-4.3.3-4]
     send_pubrel(
         c, packet_id_of(n),
         code == ResultCode::kOk ? ReasonCode::kSuccess : ReasonCode::kPacketIdentifierNotFound,
@@ -494,24 +511,24 @@ void Outbound::on_pubrec_result(Context& c, std::uint64_t n, ResultCode code, Ef
 }
 
 void Outbound::on_pubcomp(Context& c, const mqtt::Pubcomp& packet, Effects& out) {
-    Outstanding* item = in_flight_.find(packet.packet_id);
+    InFlightDelivery* item = in_flight_.find(packet.packet_id);
     if (item == nullptr && !is_queue_message(c, packet.packet_id)) {
         return;
     }
-    if (item == nullptr || item->qos != 2 || !item->released) {
-        c.fail(ReasonCode::kProtocolError, "PUBCOMP without PUBREL", out);
+    if (item == nullptr || item->qos != 2 || !item->sent_pubrel) {
+        c.disconnect_with_error(ReasonCode::kProtocolError, "PUBCOMP without PUBREL", out);
         return;
     }
-    complete(c, *item, out);
+    complete_delivery(c, *item, out);
 }
 
 void Outbound::on_release(Context& c, const Delivery& delivery, Effects& out) {
     if (c.phase != Phase::kOnline || delivery.epoch != c.epoch) {
         return;
     }
-    Outstanding& item = in_flight_.add(delivery.n, 2);
-    item.received = true;
-    item.released = true;
+    InFlightDelivery& item = in_flight_.add(delivery.n, 2);
+    item.got_pubrec = true;
+    item.sent_pubrel = true;
     send_pubrel(c, packet_id_of(delivery.n), ReasonCode::kSuccess, out);  // [MQTT-4.3.3-5]
 }
 

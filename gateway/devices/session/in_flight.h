@@ -1,4 +1,4 @@
-// The deliveries at QoS 1 or 2 that a client has not finished with, by their numbers.
+// Tracks the deliveries at QoS 1 or 2 that a client has not finished with, by their numbers.
 #pragma once
 
 #include <cstddef>
@@ -7,32 +7,36 @@
 
 namespace causeway::session {
 
-inline constexpr std::uint64_t kPacketIds = 65'535;
+inline constexpr std::uint64_t kPacketIdCount = 65'535;
 
-struct Outstanding {
-    std::uint64_t n = 0;
+struct InFlightDelivery {
+    std::uint64_t number = 0;
     std::uint8_t qos = 0;
-    bool received = false;    // PUBREC came
-    bool released = false;    // PUBREL was sent
-    std::uint32_t bytes = 0;  // its size in the ByteWindow
+    bool got_pubrec = false;
+    bool sent_pubrel = false;
+    std::uint32_t bytes = 0;  // The ByteWindow counts this size for it.
 };
 
-// Holds the unacknowledged deliveries, whose numbers span less than kPacketIds.
+// Holds the unacknowledged deliveries, whose numbers span less than kPacketIdCount.
 class InFlight {
 public:
-    Outstanding& add(std::uint64_t n, std::uint8_t qos);
+    InFlightDelivery& add(std::uint64_t number, std::uint8_t qos);
     // Returns null if no delivery in flight has this packet id.
-    Outstanding* find(std::uint16_t packet_id);
-    void erase(const Outstanding& item);
+    InFlightDelivery* find(std::uint16_t packet_id);
+    void erase(const InFlightDelivery& item);
 
-    [[nodiscard]] std::size_t size() const { return items_.size() - head_; }
-    // oldest() and newest() are 0 if nothing is in flight.
-    [[nodiscard]] std::uint64_t oldest() const { return size() == 0 ? 0 : items_[head_].n; }
-    [[nodiscard]] std::uint64_t newest() const { return size() == 0 ? 0 : items_.back().n; }
+    [[nodiscard]] std::size_t size() const { return deliveries_.size() - first_unfinished_index_; }
+    // These two return 0 if nothing is in flight.
+    [[nodiscard]] std::uint64_t oldest_number() const {
+        return size() == 0 ? 0 : deliveries_[first_unfinished_index_].number;
+    }
+    [[nodiscard]] std::uint64_t newest_number() const {
+        return size() == 0 ? 0 : deliveries_.back().number;
+    }
 
 private:
-    std::vector<Outstanding> items_;  // Sorted by n. Those before head_ are done.
-    std::uint32_t head_ = 0;
+    std::vector<InFlightDelivery> deliveries_;  // They are sorted by number.
+    std::uint32_t first_unfinished_index_ = 0;
 };
 
 }  // namespace causeway::session

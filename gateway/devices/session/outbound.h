@@ -1,5 +1,5 @@
-// What a client is sent, and its acknowledgements. deliver.cc has the packets, requests.cc the
-// placeholders for command requests (offers.h), and waiting.cc those for deferred deliveries.
+// Sends a client its deliveries, and takes its acknowledgements. deliver.cc has the packets,
+// requests.cc the placeholders for command requests, and waiting.cc those for deferred deliveries.
 #pragma once
 
 #include <cstdint>
@@ -18,27 +18,27 @@ namespace causeway::session {
 
 struct Context;
 
-// The messages that a placeholder stands for, which the core has (waiting.h).
-struct Deferred {
-    std::uint64_t last = 0;  // They have the numbers from that of the placeholder to this one.
-    std::size_t bytes = 0;   // the memory that the messages would take
+// Describes the messages that a placeholder stands for. Only the core has them (waiting.h).
+struct DeferredMessages {
+    std::uint64_t last_number = 0;  // The placeholder has the first number.
+    std::size_t bytes = 0;          // The messages would take this much memory.
     std::size_t largest_bytes = 0;
-    std::uint64_t hash = 0;  // of the body of a retained message, which has no number
+    std::uint64_t retained_body_hash = 0;  // It identifies a message that has no number.
 };
 
-// A delivery that waits until the client's Receive Maximum and the window of bytes allow it, and
+// Holds a delivery until the client's Receive Maximum and the window of bytes allow it, and
 // its packet id is free.
-struct Held {
+struct HeldDelivery {
     Delivery delivery;
     Message message;
-    SetMs set_now = 0;  // set_now and since: when the delivery came
-    MonoMs since = 0;
-    std::unique_ptr<QueueDelivery> source;  // null: from a subscription
-    // A placeholder for a request (offers.h) becomes kOffer or kVoid when the set answers.
-    enum class Kind : std::uint8_t { kMessage, kPlaceholder, kOffer, kVoid };
+    SetMs set_time_at_arrival = 0;
+    MonoMs held_since = 0;
+    std::unique_ptr<QueueDelivery> queue_lease;  // It is null unless the message is from a queue.
+    // A placeholder for a request (offers.h) becomes one of the last two when the set answers.
+    enum class Kind : std::uint8_t { kMessage, kPlaceholder, kOffer, kDroppedPlaceholder };
     Kind kind = Kind::kMessage;
-    bool is_copy = false;                  // Its message is no slice of an entry or a frame.
-    std::unique_ptr<Deferred> deferred{};  // null: the message is here
+    bool has_own_copy_of_message = false;  // Its message is no slice of an entry or a frame.
+    std::unique_ptr<DeferredMessages> deferred{};  // It is null if the message is in memory.
 
     // Returns the delivery's size, including the deferred messages that it stands for.
     [[nodiscard]] std::size_t bytes() const;
@@ -46,24 +46,24 @@ struct Held {
     [[nodiscard]] std::size_t shared_bytes() const;
 };
 
-struct HeldBack {
-    std::deque<Held> deliveries;
+struct HeldDeliveries {
+    std::deque<HeldDelivery> deliveries;
     std::size_t bytes = 0;
     std::size_t shared_bytes = 0;  // These two are parts of `bytes`.
     std::size_t deferred_bytes = 0;
-    std::size_t qos0_count = 0;     // QoS 0 deliveries of subscriptions
-    bool waits_for_window = false;  // the first delivery waits for the ByteWindow
+    std::size_t qos0_count = 0;          // Messages of queues do not count.
+    bool waits_for_byte_window = false;  // The ByteWindow holds back the first delivery.
     // Tracks the Reread for the first delivery. kNone: it is not deferred, or cannot be sent yet.
     enum class RereadState : std::uint8_t { kNone, kDue, kAsked, kFailed };
     RereadState reread_state = RereadState::kNone;
 
-    // add() and subtract() update only the byte counts.
-    void add(const Held& one);
-    void subtract(const Held& one);
+    // These two update only the byte counts.
+    void count_bytes_of(const HeldDelivery& one);
+    void uncount_bytes_of(const HeldDelivery& one);
 };
 
-// Forgets the HeldBack, which is empty.
-void release_held_back(Context& c, Effects& out);
+// Precondition: no delivery is held.
+void free_held_deliveries(Context& c, Effects& out);
 // Returns the message with its body in SharedBodies, if that is large.
 [[nodiscard]] Message with_shared_body(const Context& c, Message message);
 
@@ -75,59 +75,61 @@ public:
     void on_puback(Context& c, const mqtt::Puback& packet, Effects& out);
     void on_pubrec(Context& c, const mqtt::Pubrec& packet, Effects& out);
     void on_pubcomp(Context& c, const mqtt::Pubcomp& packet, Effects& out);
-    // The core has noted the client's PUBREC of number n.
-    void on_pubrec_result(Context& c, std::uint64_t n, ResultCode code, Effects& out);
-    // The device's set has answered the query for the first held placeholder (offers.h).
-    void on_offer_result(Context& c, std::string_view detail, MonoMs now, Effects& out);
-    // The core has answered a Reread. An empty `detail` says that it could not.
-    void reread(Context& c, std::string_view detail, MonoMs now, Effects& out);
-    // Is called when the socket's output buffer has drained.
-    void on_drained(Context& c, Effects& out);
-    void limit_inflight(Context& c, std::uint32_t bytes_max);
-    [[nodiscard]] std::uint64_t unacknowledged_bytes() const { return byte_window_.in_flight(); }
-    void allow_aliases(std::uint16_t count) { client_alias_maximum_ = count; }
-    void end() { in_flight_ = {}; }
+    // Sends PUBREL, now that the core has stored the client's PUBREC.
+    void on_pubrec_result(Context& c, std::uint64_t number, ResultCode code, Effects& out);
+    // Takes the answer of the device's set to the query for the first held placeholder (offers.h).
+    void on_command_offer_result(Context& c, std::string_view detail, MonoMs now, Effects& out);
+    // Takes the core's answer to a Reread. An empty `detail` says that the core could not read.
+    void on_reread_result(Context& c, std::string_view detail, MonoMs now, Effects& out);
+    // Acknowledges the inbox's QoS 0 messages that had found the socket's output buffer full.
+    void on_output_drained(Context& c, Effects& out);
+    void limit_in_flight_bytes(Context& c, std::uint32_t bytes_max);
+    [[nodiscard]] std::uint64_t unacknowledged_bytes() const {
+        return byte_window_.unacknowledged_bytes();
+    }
+    void set_topic_alias_maximum(std::uint16_t count) { client_alias_maximum_ = count; }
+    void clear_in_flight() { in_flight_ = {}; }
 
     // Writes a PUBLISH. Returns false if it exceeds the client's Maximum Packet Size.
     bool write_publish(Context& c, const Delivery& delivery, std::uint16_t packet_id,
                        const Message& own, SetMs now, Effects& out);
-    void hold(Context& c, Held one);
-    void send_held(Context& c, MonoMs now, Effects& out);
+    void hold_delivery(Context& c, HeldDelivery one);
+    void send_held_deliveries(Context& c, MonoMs now, Effects& out);
     // Returns when the held deliveries go on without an acknowledgement; 0: never.
-    [[nodiscard]] MonoMs held_deadline(const Context& c) const;
+    [[nodiscard]] MonoMs byte_window_opens_at(const Context& c) const;
 
     [[nodiscard]] const InFlight& in_flight() const { return in_flight_; }
     // Returns how many deliveries above QoS 0 were sent before the session had an inbox.
-    [[nodiscard]] std::uint64_t direct_count() const { return direct_count_; }
-    // Returns the inbox's number for the delivery that was sent as `n`; 0 if it has none.
-    [[nodiscard]] std::uint64_t inbox_number(std::uint64_t n) const {
-        return n > direct_count_ ? n - direct_count_ : 0;
+    [[nodiscard]] std::uint64_t sent_before_inbox_count() const { return sent_before_inbox_count_; }
+    // Returns the inbox's number for the delivery that was sent as `number`; 0 if it has none.
+    [[nodiscard]] std::uint64_t inbox_number(std::uint64_t number) const {
+        return number > sent_before_inbox_count_ ? number - sent_before_inbox_count_ : 0;
     }
 
 private:
     void deliver_qos0(Context& c, const Delivery& delivery, const Message& message,
                       const Arrival& arrival, Effects& out);
     // Sends at QoS 1 or 2, under the core's number or the next of this connection.
-    void send_numbered(Context& c, const Delivery& delivery, const Message& message,
-                       const Arrival& at, Effects& out);
-    // Returns whether send_numbered() may send the delivery now, if none waits before it.
+    void send_with_packet_id(Context& c, const Delivery& delivery, const Message& message,
+                             const Arrival& at, Effects& out);
+    // Returns whether send_with_packet_id() may send the delivery now, if none waits before it.
     [[nodiscard]] bool may_send(const Context& c, const Delivery& delivery) const;
-    void send_held_delivery(Context& c, const Held& one, MonoMs now, Effects& out);
+    void send_held_delivery(Context& c, const HeldDelivery& one, MonoMs now, Effects& out);
     // Holds a placeholder (waiting.h). Returns false if the core has no copy, and nothing was done.
-    bool defer(Context& c, const Delivery& delivery, const Message& message, const Arrival& arrival,
-               Effects& out);
+    bool defer_delivery(Context& c, const Delivery& delivery, const Message& message,
+                        const Arrival& arrival, Effects& out);
     // Names a known topic by its alias, and gives a new topic one as long as there are any.
-    void choose_alias(Context& c, mqtt::PublishHead& head);
+    void choose_topic_alias(Context& c, mqtt::PublishHead& head);
     // Holds a placeholder (offers.h). Returns false, and does nothing, for ordinary deliveries.
-    bool hold_placeholder(Context& c, const Delivery& delivery, const Message& message,
-                          const Arrival& arrival, Effects& out);
-    void acknowledge(Context& c, std::uint64_t n, Effects& out);
-    void complete(Context& c, Outstanding& item, Effects& out);
+    bool hold_command_placeholder(Context& c, const Delivery& delivery, const Message& message,
+                                  const Arrival& arrival, Effects& out);
+    void acknowledge_to_inbox(Context& c, std::uint64_t number, Effects& out);
+    void complete_delivery(Context& c, InFlightDelivery& item, Effects& out);
 
-    std::uint64_t direct_count_ = 0;
+    std::uint64_t sent_before_inbox_count_ = 0;
     ByteWindow byte_window_;
     [[no_unique_address]] InFlight in_flight_;
-    std::uint16_t unflushed_acks_ = 0;
+    std::uint16_t unflushed_ack_count_ = 0;
     std::uint16_t client_alias_maximum_ = 0;
 };
 

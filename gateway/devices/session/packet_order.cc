@@ -13,11 +13,12 @@ namespace {
 
 // The next page of retained messages is requested when at most this much is unsent or held.
 constexpr std::size_t kPageRestBytes = 128U << 10;
-// So many commands of a client may wait for its covered home beyond the window of the stream.
+// While a client's home set has no leader, this many of its commands may wait beyond the window of
+// the command channel.
 constexpr std::size_t kForCoveredHomeMax = 16;
 
 // Returns the sets, other than the client's home, that have topics of the filter.
-CrossSetTraffic::Sets sets_of(std::string_view filter, const Submitter& core, GroupId home) {
+CrossSetTraffic::SetMask sets_of(std::string_view filter, const Submitter& core, GroupId home) {
     if (is_queue_filter(filter)) {
         return 0;
     }
@@ -47,8 +48,8 @@ std::uint8_t blocking_readers_version(const Context& c, const mqtt::Publish& pub
 
 }  // namespace
 
-bool PacketOrder::may_process(Context& c, const mqtt::Packet& packet, const Submitter& core,
-                              Effects& out) {
+bool PacketOrder::may_process_packet(Context& c, const mqtt::Packet& packet, const Submitter& core,
+                                     Effects& out) {
     if (c.phase != Phase::kOnline || CAUSEWAY_BUG(kPublishPassesSubscribe)) {
         return true;
     }
@@ -58,102 +59,115 @@ bool PacketOrder::may_process(Context& c, const mqtt::Packet& packet, const Subm
     }
     if (publish != nullptr) {
         const GroupId set = logging_set_of(c, *publish, core);
-        braked_by_ = core.is_braked(standby_ ? core.taker_of(set) : set) ? set : GroupId();
-        slow_readers_version_ = blocking_readers_version(c, *publish, core);
-        if (braked_by_ || slow_readers_version_ != 0) {
+        braking_set_ =
+            core.is_braked(standby_in_effect_ ? core.taker_of(set) : set) ? set : GroupId();
+        awaited_slow_readers_version_ = blocking_readers_version(c, *publish, core);
+        if (braking_set_ || awaited_slow_readers_version_ != 0) {
             return false;
         }
     }
     // A barrier could take as long as the outage, and a client whose pings go unread disconnects.
-    if (standby_ && !core.all_available()) {
-        record_packet(c, packet, core);
+    if (standby_in_effect_ && !core.all_available()) {
+        record_packet_unless_overtaking(c, packet, core);
         return true;
     }
-    if (publish != nullptr && c.rare &&
-        !(c.rare->subscribes.empty() && c.rare->unsubscribes.empty())) {
+    if (publish != nullptr && c.lazy_state &&
+        !(c.lazy_state->pending_subscribes.empty() && c.lazy_state->pending_unsubscribes.empty())) {
         // A publish, and any reply to it, must see the pending subscription changes. A hint goes to
         // all sets, whichever owns the filter.
-        waits_for_result_ = (traffic_ && traffic_->has_subscribed()) || !core.spread().empty() ||
+        waits_for_result_ = (cross_set_traffic_ && cross_set_traffic_->has_subscribed()) ||
+                            !core.spread().empty() ||
                             core.home(c.inbound.topic_of(c, *publish)) != core.home(c.client_id);
     }
     if (waits_for_split_ && publish != nullptr) {  // QoS 0 would overtake held commands
-        waits_for_split_ = c.commands.due != 0;
+        waits_for_split_ = c.commands.unanswered_count != 0;
         waits_for_result_ = waits_for_result_ || waits_for_split_;
     }
-    while (c.takes_packets() && !record_packet(c, packet, core) && !CAUSEWAY_BUG(kNoBarrier)) {
+    while (c.takes_packets() && !record_packet_unless_overtaking(c, packet, core) &&
+           !CAUSEWAY_BUG(kNoBarrier)) {
         submit_barriers(c, core, out);
     }
     return c.takes_packets();
 }
 
 void PacketOrder::on_split(Context& c, GroupId parent, GroupId child, const Submitter& core) {
-    if (traffic_) {
-        traffic_->split(CrossSetTraffic::bit_of(parent), CrossSetTraffic::bit_of(child));
+    if (cross_set_traffic_) {
+        cross_set_traffic_->on_split(CrossSetTraffic::bit_of(parent),
+                                     CrossSetTraffic::bit_of(child));
     }
-    if (!c.online() || (c.commands.due == 0 && !page_ended_)) {
+    if (!c.online() || (c.commands.unanswered_count == 0 && !retained_page_ended_)) {
         return;
     }
     const GroupId home = core.home(c.client_id);
     const bool at_home = home == parent || home == child;
-    const auto halves = static_cast<CrossSetTraffic::Sets>(CrossSetTraffic::bit_of(parent) |
-                                                           CrossSetTraffic::bit_of(child));
-    if (barriers_due_ != 0) {  // the barriers were for the old layout
-        traffic().assume(at_home ? CrossSetTraffic::kAllSets : halves, {true, true, true});
+    const auto halves = static_cast<CrossSetTraffic::SetMask>(CrossSetTraffic::bit_of(parent) |
+                                                              CrossSetTraffic::bit_of(child));
+    if (unanswered_barriers_ != 0) {  // the barriers were for the old layout
+        ensure_cross_set_traffic().assume_in_flight(at_home ? CrossSetTraffic::kAllSets : halves,
+                                                    {true, true, true});
     }
     if (!at_home) {
         return;
     }
     // Traffic inside the home set was not recorded, so it is derived from the pending packets.
-    CrossSetTraffic::Kinds kinds{c.inbound.unanswered() != 0, false, page_ended_};
-    if (c.rare) {
+    CrossSetTraffic::PacketKinds kinds{c.inbound.unanswered_publishes() != 0, false,
+                                       retained_page_ended_};
+    if (c.lazy_state) {
         const auto at_qos2 = static_cast<std::uint32_t>(
-            c.rare->receiving.size() -
-            static_cast<std::size_t>(
-                std::ranges::count(c.rare->receiving, Stage::kReceived, &Receiving::stage)));
-        kinds.direct = c.inbound.unanswered() > at_qos2;
-        kinds.forwarded = at_qos2 != 0;
-        kinds.filters = page_ended_ || !c.rare->subscribes.empty() || !c.rare->unsubscribes.empty();
+            c.lazy_state->incoming_qos2.size() -
+            static_cast<std::size_t>(std::ranges::count(
+                c.lazy_state->incoming_qos2, Qos2Stage::kReceived, &IncomingQos2Publish::stage)));
+        kinds.direct_publishes = c.inbound.unanswered_publishes() > at_qos2;
+        kinds.publishes_via_home = at_qos2 != 0;
+        kinds.subscription_changes = retained_page_ended_ ||
+                                     !c.lazy_state->pending_subscribes.empty() ||
+                                     !c.lazy_state->pending_unsubscribes.empty();
     }
-    kinds.forwarded = kinds.forwarded || (kinds.direct && !core.spread().empty());
-    traffic().assume(halves, kinds);
-    waits_for_split_ = waits_for_split_ || kinds.filters || (kinds.direct && kinds.forwarded);
+    kinds.publishes_via_home =
+        kinds.publishes_via_home || (kinds.direct_publishes && !core.spread().empty());
+    ensure_cross_set_traffic().assume_in_flight(halves, kinds);
+    waits_for_split_ = waits_for_split_ || kinds.subscription_changes ||
+                       (kinds.direct_publishes && kinds.publishes_via_home);
 }
 
-CrossSetTraffic& PacketOrder::traffic() {
-    if (!traffic_) {
-        traffic_ = std::make_unique<CrossSetTraffic>();
+CrossSetTraffic& PacketOrder::ensure_cross_set_traffic() {
+    if (!cross_set_traffic_) {
+        cross_set_traffic_ = std::make_unique<CrossSetTraffic>();
     }
-    return *traffic_;
+    return *cross_set_traffic_;
 }
 
-bool PacketOrder::record_packet(Context& c, const mqtt::Packet& packet, const Submitter& core) {
+bool PacketOrder::record_packet_unless_overtaking(Context& c, const mqtt::Packet& packet,
+                                                  const Submitter& core) {
     if (const auto* publish = std::get_if<mqtt::Publish>(&packet)) {
         const std::string_view topic = c.inbound.topic_of(c, *publish);
         const GroupId set = core.home(topic);
         if (set == core.home(c.client_id)) {
             return true;
         }
-        if (publish->qos == 0 && traffic().awaits_retained(CrossSetTraffic::bit_of(set), topic)) {
+        if (publish->qos == 0 && ensure_cross_set_traffic().may_overtake_retained_message(
+                                     CrossSetTraffic::bit_of(set), topic)) {
             return false;
         }
         if (core.spread().covers(topic)) {
-            traffic().publish_at_home(CrossSetTraffic::bit_of(set));
+            ensure_cross_set_traffic().record_publish_via_home(CrossSetTraffic::bit_of(set));
             return true;
         }
-        return traffic().publish(CrossSetTraffic::bit_of(set), topic, publish->qos);
+        return ensure_cross_set_traffic().try_record_publish(CrossSetTraffic::bit_of(set), topic,
+                                                             publish->qos);
     }
-    const CrossSetTraffic before = traffic_ ? *traffic_ : CrossSetTraffic{};
+    const CrossSetTraffic before = cross_set_traffic_ ? *cross_set_traffic_ : CrossSetTraffic{};
     if (const auto* subscribe = std::get_if<mqtt::Subscribe>(&packet)) {
         CrossSetTraffic next = before;
         for (const mqtt::Subscription& one : subscribe->subscriptions) {
-            const CrossSetTraffic::Sets sets = sets_of(one.filter, core, core.home(c.client_id));
+            const CrossSetTraffic::SetMask sets = sets_of(one.filter, core, core.home(c.client_id));
             if (!before.may_subscribe(sets, one.filter)) {
                 return false;
             }
-            next.subscribe(sets, one.filter);
+            next.record_subscribe(sets, one.filter);
         }
         if (next.has_subscribed()) {
-            traffic() = next;
+            ensure_cross_set_traffic() = next;
         }
         return true;
     }
@@ -166,19 +180,21 @@ bool PacketOrder::record_packet(Context& c, const mqtt::Packet& packet, const Su
 
 std::string_view Inbound::topic_of(const Context& c, const mqtt::Publish& packet) const {
     const std::size_t alias = packet.properties.topic_alias.value_or(0);
-    const bool known = c.rare && alias != 0 && alias <= c.rare->aliases.size();
-    return packet.topic.empty() && known ? c.rare->aliases[alias - 1] : packet.topic;
+    const bool known =
+        c.lazy_state && alias != 0 && alias <= c.lazy_state->received_topic_aliases.size();
+    return packet.topic.empty() && known ? c.lazy_state->received_topic_aliases[alias - 1]
+                                         : packet.topic;
 }
 
 void PacketOrder::submit_barriers(Context& c, const Submitter& core, Effects& out) {
     const GroupId home = core.home(c.client_id);
-    traffic().on_spread_count(core.spread().all().size());
-    const CrossSetTraffic::Barriers next = traffic().take_barriers();
+    ensure_cross_set_traffic().on_spread_prefix_count(core.spread().all().size());
+    const CrossSetTraffic::Barriers next = ensure_cross_set_traffic().take_next_barriers();
     Barrier from_home{c.client_id, {}};
     const auto submit_at = [&](GroupId set, const Barrier& barrier) {
         c.submit(make_token(Ticket::kBarrier, 0), barrier, {}, out);
         out.submissions.back().set = set;
-        ++barriers_due_;
+        ++unanswered_barriers_;
     };
     for (const GroupId set : core.sets()) {
         // A set without a leader would keep the client waiting for as long as that lasts.
@@ -197,38 +213,45 @@ void PacketOrder::submit_barriers(Context& c, const Submitter& core, Effects& ou
     }
 }
 
-// A publish without a standby may wait for a set that is away, and later ones must not pass it.
-bool PacketOrder::update_standby(Context& c, Submitter& core) {
-    if (standby_ != wants_standby_ && (c.inbound.unanswered() == 0 || core.all_available())) {
-        standby_ = wants_standby_;
+// Turns the standby on or off once that keeps the order. A publish without a standby may wait for
+// an unavailable set, and later publishes must not pass it.
+bool PacketOrder::apply_wanted_standby_if_safe(Context& c, Submitter& core) {
+    if (standby_in_effect_ != wants_standby_ &&
+        (c.inbound.unanswered_publishes() == 0 || core.all_available())) {
+        standby_in_effect_ = wants_standby_;
     }
     core.want_covers();
-    return standby_;
+    return standby_in_effect_;
 }
 
-bool PacketOrder::set_has_capacity(const Context& c, const Submitter& core) const {
-    if (braked_by_ && core.is_braked(standby_ ? core.taker_of(braked_by_) : braked_by_)) {
+bool PacketOrder::next_set_has_capacity(const Context& c, const Submitter& core) const {
+    if (braking_set_ &&
+        core.is_braked(standby_in_effect_ ? core.taker_of(braking_set_) : braking_set_)) {
         return false;
     }
-    if (slow_readers_version_ != 0 && slow_readers_version_ == core.slow_readers().version) {
+    if (awaited_slow_readers_version_ != 0 &&
+        awaited_slow_readers_version_ == core.slow_readers().version) {
         return false;
     }
     const GroupId home = core.home(c.client_id);
-    if (!standby_) {
+    if (!standby_in_effect_) {
         return core.has_room(home);
     }
-    const std::size_t at_qos2 = c.rare ? c.rare->receiving.size() : 0;
-    const bool few_wait = c.commands.due + at_qos2 < c.inbound.unanswered() + kForCoveredHomeMax;
+    const std::size_t at_qos2 = c.lazy_state ? c.lazy_state->incoming_qos2.size() : 0;
+    const bool few_wait = c.commands.unanswered_count + at_qos2 <
+                          c.inbound.unanswered_publishes() + kForCoveredHomeMax;
     return core.has_room(few_wait ? core.taker_of(home) : home);
 }
 
-bool PacketOrder::ask_next_page(Context& c, std::size_t unsent_bytes, Effects& out) {
-    const std::size_t held = c.rare && c.rare->held ? c.rare->held->bytes : 0;
-    if (!page_ended_ || !c.online() || unsent_bytes > kPageRestBytes || held > kPageRestBytes) {
+bool PacketOrder::request_next_retained_page(Context& c, std::size_t unsent_bytes, Effects& out) {
+    const std::size_t held =
+        c.lazy_state && c.lazy_state->held_deliveries ? c.lazy_state->held_deliveries->bytes : 0;
+    if (!retained_page_ended_ || !c.online() || unsent_bytes > kPageRestBytes ||
+        held > kPageRestBytes) {
         return false;
     }
-    page_ended_ = false;
-    c.outbound.on_drained(c, out);
+    retained_page_ended_ = false;
+    c.outbound.on_output_drained(c, out);
     c.submit(make_token(Ticket::kNextPage, 0), NextPage{c.epoch}, {}, out);
     return true;
 }

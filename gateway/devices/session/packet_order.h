@@ -1,4 +1,4 @@
-// Which packets wait for earlier ones when there are several sets (INV-in-turn) or for a set that
+// Decides which packets wait for earlier ones in other sets (INV-in-turn) or for a set that
 // is covered or brakes (INV-brake), and when the next page of retained messages is asked for
 // (INV-paced-replay). session.h explains the functions that the driver calls.
 #pragma once
@@ -17,41 +17,46 @@ struct Context;
 
 class PacketOrder {
 public:
-    bool may_process(Context& c, const mqtt::Packet& packet, const Submitter& core, Effects& out);
-    [[nodiscard]] bool set_has_capacity(const Context& c, const Submitter& core) const;
+    bool may_process_packet(Context& c, const mqtt::Packet& packet, const Submitter& core,
+                            Effects& out);
+    [[nodiscard]] bool next_set_has_capacity(const Context& c, const Submitter& core) const;
     void on_split(Context& c, GroupId parent, GroupId child, const Submitter& core);
-    [[nodiscard]] bool waits() const { return waits_for_result_ || barriers_due_ != 0; }
+    [[nodiscard]] bool is_next_packet_blocked() const {
+        return waits_for_result_ || unanswered_barriers_ != 0;
+    }
     // With `waits`, holds the next packet until a result has come. Otherwise releases it.
-    void wait_for_result(bool waits) { waits_for_result_ = waits; }
-    void barrier_passed() { --barriers_due_; }
+    void set_waits_for_result(bool waits) { waits_for_result_ = waits; }
+    void on_barrier_result() { --unanswered_barriers_; }
 
     void want_standby(bool wanted) { wants_standby_ = wanted; }
-    [[nodiscard]] bool standby() const { return standby_; }
+    [[nodiscard]] bool is_standby_in_effect() const { return standby_in_effect_; }
     [[nodiscard]] bool has_standby(Context& c, Submitter& core) {
-        return (standby_ || wants_standby_) && update_standby(c, core);
+        return (standby_in_effect_ || wants_standby_) && apply_wanted_standby_if_safe(c, core);
     }
 
-    void end_page() { page_ended_ = true; }
-    [[nodiscard]] bool page_ended() const { return page_ended_; }
-    bool ask_next_page(Context& c, std::size_t unsent_bytes, Effects& out);
+    void on_retained_page_end() { retained_page_ended_ = true; }
+    [[nodiscard]] bool retained_page_ended() const { return retained_page_ended_; }
+    bool request_next_retained_page(Context& c, std::size_t unsent_bytes, Effects& out);
 
 private:
-    CrossSetTraffic& traffic();
+    CrossSetTraffic& ensure_cross_set_traffic();
     // Records the packet as in flight. Returns false instead if it would overtake an earlier one.
-    bool record_packet(Context& c, const mqtt::Packet& packet, const Submitter& core);
+    bool record_packet_unless_overtaking(Context& c, const mqtt::Packet& packet,
+                                         const Submitter& core);
     void submit_barriers(Context& c, const Submitter& core, Effects& out);
-    bool update_standby(Context& c, Submitter& core);
+    bool apply_wanted_standby_if_safe(Context& c, Submitter& core);
 
-    std::unique_ptr<CrossSetTraffic> traffic_;  // null: the client has used only its home set
-    GroupId braked_by_;  // the set for which its next packet, a PUBLISH, waits; 0: none
-    std::uint16_t barriers_due_ = 0;
-    std::uint8_t slow_readers_version_ =
-        0;  // the version of the slow readers for which it waits; 0: none
+    // It is null while the client has used only its home set.
+    std::unique_ptr<CrossSetTraffic> cross_set_traffic_;
+    GroupId braking_set_;  // The next packet, a PUBLISH, waits for it; 0: for none.
+    std::uint16_t unanswered_barriers_ = 0;
+    // The next packet waits for that list of slow readers; 0: for none.
+    std::uint8_t awaited_slow_readers_version_ = 0;
     bool waits_for_result_ : 1 = false;
-    bool waits_for_split_ : 1 = false;  // After a split, some of its commands may be held back.
-    bool page_ended_ : 1 = false;       // The next page was not asked for yet.
+    bool waits_for_split_ : 1 = false;      // After a split, some of its commands may be held back.
+    bool retained_page_ended_ : 1 = false;  // The next page was not asked for yet.
     bool wants_standby_ : 1 = false;
-    bool standby_ : 1 = false;
+    bool standby_in_effect_ : 1 = false;
 };
 
 }  // namespace causeway::session

@@ -23,7 +23,7 @@ constexpr std::size_t kDeniedTopicBytesMax = history::kIdBytesMax + 1;
 // filter is too large for that.
 bool send_read_filter(Context& c, Effects& out) {
     c.admission->access->want_read_filter();
-    c.commands.readable_changed = true;
+    c.commands.read_permissions_changed = true;
     send_read_permissions(c, out);
     return !c.access()->read_filter().empty();
 }
@@ -31,12 +31,12 @@ bool send_read_filter(Context& c, Effects& out) {
 }  // namespace
 
 bool may_publish(const Context& c, std::string_view topic, std::uint8_t qos, bool retain) {
-    return (!is_own_topic(topic) || bridge_of(topic) == c.client_id) &&
+    return (!is_own_topic(topic) || bridge_client_id_of(topic) == c.client_id) &&
            !shadow::is_reserved(topic, c.limits->features_of) &&
            (c.access() == nullptr || c.access()->may_publish(topic, qos, retain));
 }
 
-bool will_denied(const Context& c) {
+bool is_will_denied(const Context& c) {
     return c.will != nullptr && !may_publish(c, c.will->topic, c.will->qos, c.will->retain);
 }
 
@@ -46,7 +46,7 @@ Denied explain_denial(const Context& c, Cause cause, std::string_view topic, std
     Denied denied{cause,
                   {.kind = Kind::kHubTopic, .qos = qos, .retain = retain},
                   std::string(topic.substr(0, kDeniedTopicBytesMax))};
-    if (is_own_topic(topic) && bridge_of(topic) != c.client_id) {
+    if (is_own_topic(topic) && bridge_client_id_of(topic) != c.client_id) {
         return denied;
     }
     const auth::Access* access = c.access();
@@ -91,10 +91,10 @@ void report_refusal(Cause cause, std::string_view detail, Effects& out) {
     }
 }
 
-Opener opener(const Context& c, std::string& readable) {
+Opener make_opener(const Context& c, std::string& readable) {
     if (c.access() == nullptr) {
         return c.admission ? Opener{.identity = c.admission->identity,
-                                    .named_id = c.admission->named_id}
+                                    .named_id = c.admission->id_is_login_name}
                            : Opener{};
     }
     readable = c.access()->read_filter();
@@ -104,25 +104,25 @@ Opener opener(const Context& c, std::string& readable) {
     return {key,
             readable,
             c.admission->sessions_max,
-            c.admission->user,
-            c.admission->own_id,
+            c.admission->is_user,
+            c.admission->id_is_device_key,
             c.admission->refuse_when_full,
-            c.admission->incarnation,
+            c.admission->device_registration_id,
             takes_commands,
             c.admission->identity,
-            c.admission->named_id};
+            c.admission->id_is_login_name};
 }
 
 void send_read_permissions(Context& c, Effects& out) {
-    if (c.commands.readable_changed && c.online()) {
-        c.commands.readable_changed = false;
+    if (c.commands.read_permissions_changed && c.online()) {
+        c.commands.read_permissions_changed = false;
         const std::string filter = c.access()->read_filter();
         c.submit(make_token(Ticket::kReadable, 0), Readable{c.epoch, filter}, {}, out);
     }
 }
 
 bool record_shared_filter(Context& c, const mqtt::Subscription& subscription) {
-    std::vector<SharedFilter>& shared = c.extras().shared;
+    std::vector<SharedFilter>& shared = c.ensure_lazy_state().shared_filters;
     const auto known = std::find_if(shared.begin(), shared.end(), [&](const SharedFilter& one) {
         return one.filter == subscription.filter;
     });
@@ -139,7 +139,7 @@ bool record_shared_filter(Context& c, const mqtt::Subscription& subscription) {
 
 // The set has already pushed the session's backlog. The read filter makes it give each message
 // that is dropped here to another member, also at QoS 2, so the connection can stay.
-void check_resumed_groups(Context& c, std::string_view detail, Effects& out) {
+void check_resumed_shared_filters(Context& c, std::string_view detail, Effects& out) {
     const auto kept = c.access() == nullptr ? std::nullopt : queues_of_open(detail);
     if (!kept) {
         return;
@@ -147,7 +147,7 @@ void check_resumed_groups(Context& c, std::string_view detail, Effects& out) {
     causeway::Unsubscribe denied;
     for (const auto& [filter, qos] : kept->shared) {
         if (c.access()->may_subscribe(filter, qos)) {
-            c.extras().shared.push_back(SharedFilter{std::string(filter), qos});
+            c.ensure_lazy_state().shared_filters.push_back(SharedFilter{std::string(filter), qos});
         } else {
             denied.filters.push_back(filter);
             report_denied_filter(c, filter, qos, out);
@@ -155,17 +155,17 @@ void check_resumed_groups(Context& c, std::string_view detail, Effects& out) {
     }
     if (!denied.filters.empty()) {
         send_read_filter(c, out);
-        leave_groups(c, denied, out);
+        leave_shared_subscriptions(c, denied, out);
     }
 }
 
-void leave_groups(Context& c, const causeway::Unsubscribe& groups, Effects& out) {
+void leave_shared_subscriptions(Context& c, const causeway::Unsubscribe& groups, Effects& out) {
     if (groups.filters.empty()) {
         return;
     }
     causeway::Unsubscribe command = groups;
     command.epoch = c.epoch;
-    c.extras().unsubscribes.emplace_back();  // no packet asks for the answer
+    c.ensure_lazy_state().pending_unsubscribes.emplace_back();  // no packet asks for the answer
     c.submit(make_token(Ticket::kUnsubscribe, 0), command, {}, out);
 }
 
@@ -178,18 +178,18 @@ void on_policy(Context& c, std::shared_ptr<const auth::Policy> policy, Effects& 
         on_shutdown(c, ReasonCode::kNotAuthorized, out, Cause::kPermissionsChanged);
         return;
     }
-    c.commands.readable_changed =
-        c.commands.readable_changed || c.access()->read_filter() != readable;
+    c.commands.read_permissions_changed =
+        c.commands.read_permissions_changed || c.access()->read_filter() != readable;
     send_read_permissions(c, out);
     if (c.half_open()) {
         return;  // what it asks for is checked behind its proof
     }
-    if (will_denied(c)) {
+    if (is_will_denied(c)) {
         report_denied_will(c, out);
     }
     causeway::Unsubscribe denied;
-    if (c.rare) {
-        for (const SharedFilter& one : c.rare->shared) {
+    if (c.lazy_state) {
+        for (const SharedFilter& one : c.lazy_state->shared_filters) {
             if (!c.access()->may_subscribe(one.filter, one.qos)) {
                 denied.filters.push_back(one.filter);
                 report_denied_filter(c, one.filter, one.qos, out);
@@ -197,17 +197,17 @@ void on_policy(Context& c, std::shared_ptr<const auth::Policy> policy, Effects& 
         }
     }
     // Closed, because the core may have a message for it on the way, which others get then.
-    if (!denied.filters.empty() || will_denied(c)) {
+    if (!denied.filters.empty() || is_will_denied(c)) {
         // Only a member hands over what is in flight to it. So it leaves when it returns.
         if (!denied.filters.empty() &&
-            !(c.admission->checks_resumed_groups && send_read_filter(c, out))) {
-            leave_groups(c, denied, out);
+            !(c.admission->checks_resumed_shared_filters && send_read_filter(c, out))) {
+            leave_shared_subscriptions(c, denied, out);
         }
         on_shutdown(c, ReasonCode::kNotAuthorized, out, Cause::kPermissionsChanged);
         return;
     }
-    check_queues_again(c, out);
-    c.drop_idle_extras();
+    recheck_queue_permissions(c, out);
+    c.free_lazy_state_if_empty();
 }
 
 }  // namespace causeway::session

@@ -27,9 +27,11 @@ std::uint64_t rate_account_of(const Context& c, std::uint32_t rate, std::uint32_
     if (c.limits->rates == nullptr || access == nullptr || access->device_key().empty()) {
         return 0;
     }
-    const std::uint64_t device = hash64(access->device_key(), (std::uint64_t{rate} << 32U | bytes_rate) ^ c.admission->incarnation);
-    const bool alone =
-        c.admission->own_id || c.admission->named_id || c.admission->ends_with_connection;
+    const std::uint64_t device =
+        hash64(access->device_key(),
+               (std::uint64_t{rate} << 32U | bytes_rate) ^ c.admission->device_registration_id);
+    const bool alone = c.admission->id_is_device_key || c.admission->id_is_login_name ||
+                       c.admission->ends_with_connection;
     return (alone ? device : hash64(c.client_id, device)) | 1U;
 }
 
@@ -49,7 +51,7 @@ MonoMs charge(Context& c, auth::Traffic sent) {
         if (const std::uint64_t account = rate_account_of(c, rate, bytes_rate); account != 0) {
             wait_ms = c.limits->rates->pay(account, cost, now);
         } else if (sent.messages != 0 || c.inbound.throttled_until() != 0) {
-            wait_ms = c.extras().paid.pay(cost, now);
+            wait_ms = c.ensure_lazy_state().rate_limit_state.pay(cost, now);
         }
     }
     if (c.limits->quotas != nullptr && c.access() != nullptr) {
@@ -64,19 +66,19 @@ MonoMs charge(Context& c, auth::Traffic sent) {
 }
 
 // The client's QoS 2 messages with this packet id, the oldest first.
-std::span<Receiving> with_packet_id(Context& c, std::uint16_t packet_id) {
-    if (!c.rare) {
+std::span<IncomingQos2Publish> with_packet_id(Context& c, std::uint16_t packet_id) {
+    if (!c.lazy_state) {
         return {};
     }
-    auto& all = c.rare->receiving;
-    return {std::ranges::lower_bound(all, packet_id, {}, &Receiving::packet_id),
-            std::ranges::upper_bound(all, packet_id, {}, &Receiving::packet_id)};
+    auto& all = c.lazy_state->incoming_qos2;
+    return {std::ranges::lower_bound(all, packet_id, {}, &IncomingQos2Publish::packet_id),
+            std::ranges::upper_bound(all, packet_id, {}, &IncomingQos2Publish::packet_id)};
 }
 
 // The one of them that has had no PUBREL; null: there is none.
-Receiving* find_unreleased(Context& c, std::uint16_t packet_id) {
-    const std::span<Receiving> all = with_packet_id(c, packet_id);
-    return all.empty() || all.back().stage == Stage::kReleasedEarly ? nullptr : &all.back();
+IncomingQos2Publish* find_unreleased(Context& c, std::uint16_t packet_id) {
+    const std::span<IncomingQos2Publish> all = with_packet_id(c, packet_id);
+    return all.empty() || all.back().stage == Qos2Stage::kPubrelBeforePubrec ? nullptr : &all.back();
 }
 
 // A reason that the client does not want or cannot take is left out [MQTT-3.4.2-2] [MQTT-3.1.2-29].
@@ -93,11 +95,11 @@ mqtt::AckProperties with_reason(const Context& c, std::string_view why) {
 
 }  // namespace
 
-void Inbound::erase_receiving(Context& c, const Receiving& item) {
-    auto& all = c.rare->receiving;
+void Inbound::erase_incoming_qos2(Context& c, const IncomingQos2Publish& item) {
+    auto& all = c.lazy_state->incoming_qos2;
     all.erase(all.begin() + (&item - all.data()));
-    --receiving_;
-    c.drop_idle_extras();
+    --receive_quota_used_;
+    c.free_lazy_state_if_empty();
 }
 
 // The topic of the packet, by its alias if need be. False: the connection has been failed.
@@ -110,10 +112,10 @@ bool Inbound::resolve_alias(Context& c, const mqtt::Publish& packet, std::string
     const std::uint16_t alias = *packet.properties.topic_alias;
     // [MQTT-3.2.2-17] [MQTT-3.2.2-18]
     if (alias > c.limits->topic_alias_maximum) {  // [MQTT-3.3.2-9]
-        c.fail(ReasonCode::kTopicAliasInvalid, "MQTT-3.3.2-9", out);
+        c.disconnect_with_error(ReasonCode::kTopicAliasInvalid, "MQTT-3.3.2-9", out);
         return false;
     }
-    auto& aliases = c.extras().aliases;  // [MQTT-3.3.2-7] [MQTT-3.3.2-12]
+    auto& aliases = c.ensure_lazy_state().received_topic_aliases;  // [MQTT-3.3.2-7] [MQTT-3.3.2-12]
     if (aliases.size() < alias) {
         aliases.resize(alias);
     }
@@ -121,7 +123,8 @@ bool Inbound::resolve_alias(Context& c, const mqtt::Publish& packet, std::string
     if (!topic.empty()) {
         known.assign(topic);
     } else if (known.empty()) {
-        c.fail(ReasonCode::kProtocolError, "a topic alias that was never set", out);  // §3.3.2.3.4
+        c.disconnect_with_error(ReasonCode::kProtocolError, "a topic alias that was never set",
+                                out);  // §3.3.2.3.4
         return false;
     }
     topic = known;
@@ -139,20 +142,21 @@ void Inbound::on_publish(Context& c, const mqtt::Publish& packet, Effects& out) 
     }
     const bool v5 = c.terms.version == Version::k5;
     if (packet.qos == 2) {
-        if (const Receiving* known = find_unreleased(c, packet.packet_id)) {
+        if (const IncomingQos2Publish* known = find_unreleased(c, packet.packet_id)) {
             ++c.counters->publishes_repeated;
-            if (known->stage == Stage::kReceived) {  // [MQTT-4.3.3-10]
+            if (known->stage == Qos2Stage::kReceived) {  // [MQTT-4.3.3-10]
                 c.send(mqtt::Pubrec{packet.packet_id, ReasonCode::kSuccess, {}}, out);
             }
             return;
         }
     }
-    const std::optional<trace::Mark> mark = mark_publish(c, packet, topic, out);
-    if (packet.qos != 0 && v5 && receiving_ >= c.limits->receive_maximum) {
+    const std::optional<trace::Mark> mark = start_trace_of_publish(c, packet, topic, out);
+    if (packet.qos != 0 && v5 && receive_quota_used_ >= c.limits->receive_maximum) {
         ++c.counters->publishes_refused;
         ++c.counters->limits.receive_maximum;
         trace_refusal(c, mark, "the client has exceeded the hub's Receive Maximum", out);
-        c.fail(ReasonCode::kReceiveMaximumExceeded, "MQTT-3.3.4-7", out, Cause::kReceiveMaximum);
+        c.disconnect_with_error(ReasonCode::kReceiveMaximumExceeded, "MQTT-3.3.4-7", out,
+                                Cause::kReceiveMaximum);
         return;
     }
     if (out.run.is_repeated_by(packet, topic)) {
@@ -169,7 +173,7 @@ void Inbound::on_publish(Context& c, const mqtt::Publish& packet, Effects& out) 
         return;
     }
     const bool is_plain = topic.find('$') == std::string_view::npos;  // so none of the hub's own
-    if (!is_plain && handle_request(c, packet, topic, mark, out)) {
+    if (!is_plain && handle_shadow_or_command_request(c, packet, topic, mark, out)) {
         return;
     }
     if (is_plain
@@ -232,7 +236,7 @@ void Inbound::refuse_topic(Context& c, const mqtt::Publish& packet, ReasonCode c
             code == ReasonCode::kNotAuthorized ? Cause::kPublishDenied : Cause::kTopicLimit;
         out.report.detail = packet.topic;
         // There is no negative answer in 3.1.1 [MQTT-3.3.5-2]
-        c.fail(code, "a topic clients may not publish to", out, cause);
+        c.disconnect_with_error(code, "a topic clients may not publish to", out, cause);
     } else if (packet.qos == 1) {
         c.send(mqtt::Puback{packet.packet_id, code, {}}, out);
     } else {
@@ -258,7 +262,7 @@ void Inbound::submit_publish(Context& c, const mqtt::Publish& packet, std::strin
         CW_CHECK(mqtt::append_forward_properties(packet.properties.forward, encoded));
         append_body(encoded, packet.payload, out.body);
     }
-    if (packet.qos == 1 && !mark && request.empty() && join_run(c, packet, topic, out)) {
+    if (packet.qos == 1 && !mark && request.empty() && add_publish_to_run(c, packet, topic, out)) {
         return;
     }
     causeway::Publish publish;
@@ -266,7 +270,7 @@ void Inbound::submit_publish(Context& c, const mqtt::Publish& packet, std::strin
     publish.client_id = c.client_id;
     publish.topic = topic;
     publish.body = out.body;
-    publish.expiry_s = expiry_of(packet.properties.message_expiry_interval_s);
+    publish.expiry_s = core_expiry_s_of(packet.properties.message_expiry_interval_s);
     publish.qos = packet.qos;
     publish.retain = packet.retain && request.empty();
     publish.outputs = request;
@@ -275,14 +279,14 @@ void Inbound::submit_publish(Context& c, const mqtt::Publish& packet, std::strin
     publish.username = c.username;
     publish.peer_host = c.peer.host;
     if (c.admission) {
-        publish.device = c.admission->device;
+        publish.device = c.admission->device_facts;
     }
     if (packet.qos == 0) {
         ++c.counters->unlogged_passed;
         out.has_unlogged = request.empty();
         out.unlogged = publish;
         if (!request.empty()) {
-            c.submit(make_token(Ticket::kRequest, kRequestAtQos0), publish, topic, out);
+            c.submit(make_token(Ticket::kRequest, kPacketIdOfQos0Request), publish, topic, out);
         }
         return;
     }
@@ -292,16 +296,16 @@ void Inbound::submit_publish(Context& c, const mqtt::Publish& packet, std::strin
     }
     if (packet.qos == 2) {
         publish.packet_id = packet.packet_id;
-        auto& all = c.extras().receiving;
-        const auto at =
-            std::upper_bound(all.begin(), all.end(), packet.packet_id,
-                             [](std::uint16_t a, const Receiving& b) { return a < b.packet_id; });
-        all.insert(at, Receiving{packet.packet_id, Stage::kUnanswered});
+        auto& all = c.ensure_lazy_state().incoming_qos2;
+        const auto at = std::upper_bound(
+            all.begin(), all.end(), packet.packet_id,
+            [](std::uint16_t a, const IncomingQos2Publish& b) { return a < b.packet_id; });
+        all.insert(at, IncomingQos2Publish{packet.packet_id, Qos2Stage::kUnanswered});
     }
-    ++receiving_;
-    ++unanswered_;
+    ++receive_quota_used_;
+    ++unanswered_publishes_;
     if (mark) {
-        c.extras().traced.push_back({*mark, 0, packet.packet_id});
+        c.ensure_lazy_state().traced_messages.push_back({*mark, 0, packet.packet_id});
     }
     if (packet.qos == 2) {
         c.submit(make_token(Ticket::kPublish, packet.packet_id | kQos2Bit), publish, {}, out);
@@ -314,16 +318,16 @@ void Inbound::submit_publish(Context& c, const mqtt::Publish& packet, std::strin
 }
 
 // PUBACK or PUBREC: apply has decided.
-void Inbound::on_publish_result(Context& c, std::uint64_t what, ResultCode code, Effects& out,
-                        std::string_view why) {
-    const auto packet_id = static_cast<std::uint16_t>(what);
-    const bool qos2 = (what & kQos2Bit) != 0;
-    --unanswered_;
+void Inbound::on_publish_result(Context& c, std::uint64_t token_payload, ResultCode code,
+                                Effects& out, std::string_view why) {
+    const auto packet_id = static_cast<std::uint16_t>(token_payload);
+    const bool qos2 = (token_payload & kQos2Bit) != 0;
+    --unanswered_publishes_;
     const bool ok = code == ResultCode::kOk || code == ResultCode::kNoSubscribers;
     ++(ok ? c.counters->publishes_ok : c.counters->publishes_refused);
     // 3.1.1 cannot be told of a rejection, and would send the message again for ever.
     const bool taken = ok || (code == ResultCode::kRejected && c.terms.version != Version::k5);
-    trace_answer(c, packet_id, qos2, taken, out);
+    trace_publish_answer(c, packet_id, qos2, taken, out);
     ReasonCode reason = ReasonCode::kSuccess;
     if (code == ResultCode::kNoSubscribers) {
         reason = ReasonCode::kNoMatchingSubscribers;
@@ -338,45 +342,46 @@ void Inbound::on_publish_result(Context& c, std::uint64_t what, ResultCode code,
                                                     : ReasonCode::kUnspecifiedError;
     }
     if (!taken && c.terms.version != Version::k5) {
-        c.commands.refused = true;
+        c.commands.closes_after_refusal = true;
     } else if (!qos2) {
-        --receiving_;  // [MQTT-4.3.2-5]
+        --receive_quota_used_;  // [MQTT-4.3.2-5]
         // [MQTT-3.3.4-1] [MQTT-4.3.2-4] [MQTT-2.2.1-5]
         c.send(mqtt::Puback{packet_id, reason, with_reason(c, why)}, out);
     } else {
-        const std::span<Receiving> all = with_packet_id(c, packet_id);
-        if (!all.empty() && taken && all.front().stage != Stage::kReleasedEarly) {
-            all.front().stage = Stage::kReceived;
+        const std::span<IncomingQos2Publish> all = with_packet_id(c, packet_id);
+        if (!all.empty() && taken && all.front().stage != Qos2Stage::kPubrelBeforePubrec) {
+            all.front().stage = Qos2Stage::kReceived;
         } else if (!all.empty()) {
-            erase_receiving(c, all.front());  // [MQTT-4.3.3-9]
+            erase_incoming_qos2(c, all.front());  // [MQTT-4.3.3-9]
         }
         c.send(mqtt::Pubrec{packet_id, reason, with_reason(c, why)}, out);  // [MQTT-4.3.3-8]
     }
     // 3.1.1 cannot say no, and silence would stall the client: it sends again after connecting.
     // Under a spread prefix earlier answers may still be due, and without them it would never get on.
-    if (c.commands.refused &&
-        (unanswered_ == 0 || out.run.core == nullptr || out.run.core->spread().empty())) {
-        c.fail(taken ? ReasonCode::kQuotaExceeded : reason, "a publish was refused: quota exceeded",
-               out, Cause::kNotStored);
+    if (c.commands.closes_after_refusal &&
+        (unanswered_publishes_ == 0 || out.run.core == nullptr || out.run.core->spread().empty())) {
+        c.disconnect_with_error(taken ? ReasonCode::kQuotaExceeded : reason,
+                                "a publish was refused: quota exceeded", out, Cause::kNotStored);
     }
 }
 
-void Inbound::on_publish_rejected(Context& c, std::uint64_t what, std::string_view detail, Effects& out) {
-    if (what == 0) {  // It was part of a run.
-        what = ByteReader(detail).u16();
+void Inbound::on_publish_rejected(Context& c, std::uint64_t token_payload, std::string_view detail,
+                                  Effects& out) {
+    if (token_payload == 0) {  // It was part of a run.
+        token_payload = ByteReader(detail).u16();
         detail.remove_prefix(2);
     }
     report_refusal(Cause::kRejected, reason_in(detail), out);
-    on_publish_result(c, what, ResultCode::kRejected, out, reason_in(detail));
+    on_publish_result(c, token_payload, ResultCode::kRejected, out, reason_in(detail));
 }
 
 // The core performs this before a PUBLISH that follows it, so the id is free [MQTT-4.3.3-12].
 void Inbound::on_pubrel(Context& c, const mqtt::Pubrel& packet, Effects& out) {
-    if (Receiving* item = find_unreleased(c, packet.packet_id)) {
-        if (item->stage == Stage::kReceived) {
-            erase_receiving(c, *item);
+    if (IncomingQos2Publish* item = find_unreleased(c, packet.packet_id)) {
+        if (item->stage == Qos2Stage::kReceived) {
+            erase_incoming_qos2(c, *item);
         } else {
-            item->stage = Stage::kReleasedEarly;
+            item->stage = Qos2Stage::kPubrelBeforePubrec;
         }
     }
     if (CAUSEWAY_BUG(kPubcompBeforeRelease)) {
@@ -395,7 +400,8 @@ void Inbound::on_pubrel_result(Context& c, std::uint16_t packet_id, ResultCode c
     if (code != ResultCode::kOk && code != ResultCode::kNotFound) {
         // The core still has the packet id: after PUBCOMP it would take the next message for a
         // repetition of this one.
-        c.fail(ReasonCode::kQuotaExceeded, "a PUBREL could not be noted", out, Cause::kNotStored);
+        c.disconnect_with_error(ReasonCode::kQuotaExceeded, "a PUBREL could not be noted", out,
+                                Cause::kNotStored);
         return;
     }
     const ReasonCode reason = code == ResultCode::kNotFound ? ReasonCode::kPacketIdentifierNotFound

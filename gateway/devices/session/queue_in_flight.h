@@ -1,8 +1,8 @@
-// The messages of queues that one client was sent and has not answered, and their packet ids.
+// Tracks the messages of queues that one client was sent and has not answered, by packet id.
 //
 // The packet id of any other delivery follows from its number (packet_id_of). So queue messages
 // take ids that no such number can have now, far from the next numbers. If the numbers still reach
-// one of these ids, that delivery must wait: see uses(). Pure.
+// one of these ids, that delivery must wait until the id is free. Pure.
 #pragma once
 
 #include <cstddef>
@@ -20,19 +20,23 @@ class QueueInFlight {
 public:
     // A client may acknowledge on this connection a message that it got on the previous one.
     // `random` makes it unlikely that another message now has that packet id.
-    explicit QueueInFlight(std::uint64_t random) : id_cursor_(random >> 32U) {}
+    explicit QueueInFlight(std::uint64_t random) : packet_id_search_cursor_(random >> 32U) {}
 
-    // The client may hold the ids of these numbers, though this connection has not sent them.
-    void reserve(std::uint64_t first, std::uint64_t last);
-    // Number n was sent, so every lower one is either done or outstanding on this connection.
-    void passed(std::uint64_t n) { reserve(n + 1, n); }
+    // Reserves the ids of these numbers, which the client may hold from an earlier connection.
+    void reserve_ids_of_delivery_numbers(std::uint64_t first, std::uint64_t last);
+    // Notes that this number was sent, so every lower one is done or in flight on this connection.
+    void on_delivery_number_sent(std::uint64_t number) {
+        reserve_ids_of_delivery_numbers(number + 1, number);
+    }
 
     // Returns how many packet ids are free. `oldest` is the lowest number in flight, or 0.
-    [[nodiscard]] std::size_t ids_left(std::uint64_t oldest) const;
-    // Returns a free packet id. Precondition: ids_left() is not 0.
-    [[nodiscard]] std::uint16_t next_id(std::uint64_t oldest);
-    [[nodiscard]] bool uses(std::uint16_t packet_id) const { return sent_.contains(packet_id); }
-    [[nodiscard]] std::size_t size() const { return sent_.size(); }
+    [[nodiscard]] std::size_t free_id_count(std::uint64_t oldest) const;
+    // Returns a free packet id. Precondition: free_id_count() is not 0.
+    [[nodiscard]] std::uint16_t next_free_id(std::uint64_t oldest);
+    [[nodiscard]] bool uses_packet_id(std::uint16_t packet_id) const {
+        return deliveries_by_packet_id_.contains(packet_id);
+    }
+    [[nodiscard]] std::size_t size() const { return deliveries_by_packet_id_.size(); }
 
     void add(std::uint16_t packet_id, QueueDelivery delivery);
     std::optional<QueueDelivery> take(std::uint16_t packet_id);
@@ -42,13 +46,13 @@ public:
     [[nodiscard]] bool has_expiring_lease(std::string_view queue, MonoMs now) const;
 
 private:
-    // Returns how many numbers after `last_` have an id that the client cannot be holding.
-    [[nodiscard]] std::uint64_t gap(std::uint64_t oldest) const;
+    // Returns how many numbers after the reserved ones have an id that the client cannot hold.
+    [[nodiscard]] std::uint64_t free_number_span(std::uint64_t oldest) const;
 
-    std::map<std::uint16_t, QueueDelivery> sent_;
-    std::uint64_t first_ = 1;
-    std::uint64_t last_ = 0;
-    std::uint64_t id_cursor_;
+    std::map<std::uint16_t, QueueDelivery> deliveries_by_packet_id_;
+    std::uint64_t first_reserved_number_ = 1;
+    std::uint64_t last_reserved_number_ = 0;
+    std::uint64_t packet_id_search_cursor_;
 };
 
 }  // namespace causeway::session

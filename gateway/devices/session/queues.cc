@@ -96,33 +96,33 @@ void add_trace_context(const LeasedMessage& leased, std::size_t room, std::strin
 }
 
 const QueueSubscription* find_queue(const Context& c, std::string_view name) {
-    const auto all = queues(c);
+    const auto all = queue_subscriptions(c);
     const auto found = std::find_if(all.begin(), all.end(), is_named(name));
     return found == all.end() ? nullptr : &*found;
 }
 
-Consumer& provide_consumer(Context& c) {
-    std::unique_ptr<Consumer>& own = c.extras().consumer;
+QueueConsumer& provide_consumer(Context& c) {
+    std::unique_ptr<QueueConsumer>& own = c.ensure_lazy_state().consumer;
     if (own == nullptr) {
-        own = std::make_unique<Consumer>(c.random);
-        own->flight.passed(c.outbound.direct_count());
-        if (c.terms.queue_use != QueueUse::kOfSession &&
+        own = std::make_unique<QueueConsumer>(c.random);
+        own->in_flight.on_delivery_number_sent(c.outbound.sent_before_inbox_count());
+        if (c.terms.queue_subscription_scope != QueueSubscriptionScope::kSession &&
             c.outbound.in_flight().size() != 0) {  // else the core tells
-            own->flight.passed(c.outbound.in_flight().newest());
+            own->in_flight.on_delivery_number_sent(c.outbound.in_flight().newest_number());
         }
     }
     return *own;
 }
 
 void add_queue(Context& c, QueueSubscription queue, Effects& out) {
-    Consumer& own = provide_consumer(c);
+    QueueConsumer& own = provide_consumer(c);
     std::erase_if(own.queues, is_named(queue.queue));  // [MQTT-3.8.4-3]
-    std::erase_if(own.denied, is_named(queue.queue));
+    std::erase_if(own.denied_queues, is_named(queue.queue));
     if (c.access() == nullptr ||
         c.access()->may_subscribe(std::string(kQueuePrefix).append(queue.queue), queue.qos)) {
         own.queues.push_back(std::move(queue));
-    } else if (c.terms.queue_use == QueueUse::kOfSession) {
-        own.denied.push_back(std::move(queue));
+    } else if (c.terms.queue_subscription_scope == QueueSubscriptionScope::kSession) {
+        own.denied_queues.push_back(std::move(queue));
     }
     out.queues.changed = true;
 }
@@ -131,27 +131,28 @@ void add_queue(Context& c, QueueSubscription queue, Effects& out) {
 
 // --- subscriptions -----------------------------------------------------------------------------
 
-std::span<const QueueSubscription> queues(const Context& c) {
+std::span<const QueueSubscription> queue_subscriptions(const Context& c) {
     return c.consumer() != nullptr ? std::span<const QueueSubscription>(c.consumer()->queues)
                                    : std::span<const QueueSubscription>();
 }
 
-void open_queues(Context& c, bool lasts, std::string_view detail, Effects& out) {
-    c.terms.queue_use = lasts ? QueueUse::kOfSession : QueueUse::kOfConnection;
+void resume_queue_subscriptions(Context& c, bool lasts, std::string_view detail, Effects& out) {
+    c.terms.queue_subscription_scope =
+        lasts ? QueueSubscriptionScope::kSession : QueueSubscriptionScope::kConnection;
     const std::optional<SessionQueues> kept = queues_of_open(detail);
     if (!kept) {
         return;
     }
     for (const SessionQueues::Queue& one : kept->queues) {
-        provide_consumer(c).flight.reserve(kept->first, kept->last);
+        provide_consumer(c).in_flight.reserve_ids_of_delivery_numbers(kept->first, kept->last);
         add_queue(c, {std::string(one.name), one.identifier, one.qos}, out);
     }
 }
 
-void check_queues_again(Context& c, Effects& out) {
-    if (Consumer* own = c.consumer()) {
+void recheck_queue_permissions(Context& c, Effects& out) {
+    if (QueueConsumer* own = c.consumer()) {
         std::vector<QueueSubscription> all = own->queues;
-        all.insert(all.end(), own->denied.begin(), own->denied.end());
+        all.insert(all.end(), own->denied_queues.begin(), own->denied_queues.end());
         for (QueueSubscription& one : all) {
             add_queue(c, std::move(one), out);
         }
@@ -160,10 +161,11 @@ void check_queues_again(Context& c, Effects& out) {
 
 std::optional<ReasonCode> subscribe_queue(Context& c, const mqtt::Subscription& subscription,
                                           std::uint32_t identifier, causeway::Subscribe& command,
-                                          PendingFilters& pending, Effects& out) {
+                                          PendingSubscriptionChange& pending, Effects& out) {
     const std::string_view name = queue_of_filter(subscription.filter);
     const auto qos = std::min<std::uint8_t>(subscription.qos, 1);
     if (!is_queue_name(name)) {
+        report_refusal(Cause::kQueueName, subscription.filter, out);
         return ReasonCode::kTopicFilterInvalid;
     }
     if (qos == 0 && !(c.limits->allows_qos0 && c.limits->allows_qos0(name))) {
@@ -173,13 +175,13 @@ std::optional<ReasonCode> subscribe_queue(Context& c, const mqtt::Subscription& 
         }
         return ReasonCode::kImplementationSpecificError;
     }
-    if (c.terms.queue_use == QueueUse::kOfSession) {
+    if (c.terms.queue_subscription_scope == QueueSubscriptionScope::kSession) {
         provide_consumer(c);  // now: the answer may come behind deliveries that it knows nothing of
         command.filters.push_back(SubscriptionRequest{subscription.filter, identifier, qos});
         pending.queues.emplace_back(name);
         return std::nullopt;
     }
-    if (find_queue(c, name) == nullptr && queues(c).size() >= kSessionQueuesMax) {
+    if (find_queue(c, name) == nullptr && queue_subscriptions(c).size() >= kSessionQueuesMax) {
         report_refusal(Cause::kGroupsFull, {}, out);
         return ReasonCode::kQuotaExceeded;
     }
@@ -187,20 +189,20 @@ std::optional<ReasonCode> subscribe_queue(Context& c, const mqtt::Subscription& 
     return qos == 0 ? ReasonCode::kSuccess : ReasonCode::kGrantedQos1;
 }
 
-void queues_subscribed(Context& c, const PendingFilters& pending, std::size_t overtaken,
+void on_queue_subscribe_result(Context& c, const PendingSubscriptionChange& pending, std::size_t earlier_subscribe_count,
                        std::string_view record, Effects& out) {
     SessionQueues kept;
     if (pending.queues.empty() || !decode(record, kept)) {
         return;
     }
-    c.consumer()->flight.reserve(kept.first, kept.last);
+    c.consumer()->in_flight.reserve_ids_of_delivery_numbers(kept.first, kept.last);
     for (const SessionQueues::Queue& one : kept.queues) {
         if (std::count(pending.queues.begin(), pending.queues.end(), one.name) == 0) {
             continue;
         }
         add_queue(c, {std::string(one.name), one.identifier, one.qos}, out);
-        for (std::size_t i = 0; i < overtaken; ++i) {
-            std::erase(c.extras().subscribes[i].queues, one.name);
+        for (std::size_t i = 0; i < earlier_subscribe_count; ++i) {
+            std::erase(c.ensure_lazy_state().pending_subscribes[i].queues, one.name);
         }
     }
 }
@@ -208,15 +210,15 @@ void queues_subscribed(Context& c, const PendingFilters& pending, std::size_t ov
 std::optional<ReasonCode> unsubscribe_queue(Context& c, std::string_view filter, Effects& out) {
     const std::string_view name = queue_of_filter(filter);
     bool known = false;
-    if (Consumer* own = c.consumer()) {
+    if (QueueConsumer* own = c.consumer()) {
         known = std::erase_if(own->queues, is_named(name)) != 0;
-        std::erase_if(own->denied, is_named(name));
-        for (PendingFilters& pending : c.rare->subscribes) {
+        std::erase_if(own->denied_queues, is_named(name));
+        for (PendingSubscriptionChange& pending : c.lazy_state->pending_subscribes) {
             std::erase(pending.queues, name);
         }
     }
     out.queues.changed = out.queues.changed || known;
-    if (c.terms.queue_use == QueueUse::kOfSession) {
+    if (c.terms.queue_subscription_scope == QueueSubscriptionScope::kSession) {
         return std::nullopt;
     }
     return known ? ReasonCode::kSuccess : ReasonCode::kNoSubscriptionExisted;
@@ -224,22 +226,25 @@ std::optional<ReasonCode> unsubscribe_queue(Context& c, std::string_view filter,
 
 // --- messages ----------------------------------------------------------------------------------
 
-std::uint32_t queue_room(const Context& c) {
-    if (c.phase != Phase::kOnline || queues(c).empty() || c.rare->held != nullptr) {
+std::uint32_t queue_message_capacity(const Context& c) {
+    if (c.phase != Phase::kOnline || queue_subscriptions(c).empty() ||
+        c.lazy_state->held_deliveries != nullptr) {
         return 0;
     }
     return static_cast<std::uint32_t>(
-        std::min({shared_window_left(c),
-                  c.consumer()->flight.ids_left(c.outbound.in_flight().oldest()), kQueueRoomMax}));
+        std::min({free_in_flight_slots(c),
+                  c.consumer()->in_flight.free_id_count(c.outbound.in_flight().oldest_number()),
+                  kQueueRoomMax}));
 }
 
-bool stands_back(const Context& c, std::string_view queue, MonoMs now) {
-    return c.consumer() != nullptr && c.consumer()->flight.has_expiring_lease(queue, now);
+bool has_expiring_queue_lease(const Context& c, std::string_view queue, MonoMs now) {
+    return c.consumer() != nullptr && c.consumer()->in_flight.has_expiring_lease(queue, now);
 }
 
-std::size_t shared_window_left(const Context& c) {
-    return c.window() - std::min<std::size_t>(c.window(), c.outbound.in_flight().size() +
-                                                              c.consumer()->flight.size());
+std::size_t free_in_flight_slots(const Context& c) {
+    return c.in_flight_max() -
+           std::min<std::size_t>(c.in_flight_max(),
+                                 c.outbound.in_flight().size() + c.consumer()->in_flight.size());
 }
 
 void on_queue_message(Context& c, const LeasedMessage& leased, MonoMs now, Effects& out) {
@@ -248,7 +253,7 @@ void on_queue_message(Context& c, const LeasedMessage& leased, MonoMs now, Effec
         out.queues.returned.push_back(leased.source());
         return;
     }
-    Held one{{}, {}, 0, now, std::make_unique<QueueDelivery>(leased.source())};
+    HeldDelivery one{{}, {}, 0, now, std::make_unique<QueueDelivery>(leased.source())};
     one.delivery.qos = queue->qos;
     if (queue->identifier != 0) {
         one.delivery.subscription_ids.push_back(queue->identifier);
@@ -264,58 +269,58 @@ void on_queue_message(Context& c, const LeasedMessage& leased, MonoMs now, Effec
     }
     one.message.topic = SharedBytes::copy(std::string(kQueuePrefix).append(leased.queue));
     one.message.body = SharedBytes::take(make_body(properties, body.payload));
-    const HeldBack* held = c.rare->held.get();
-    if (held == nullptr && shared_window_left(c) != 0) {
+    const HeldDeliveries* held = c.lazy_state->held_deliveries.get();
+    if (held == nullptr && free_in_flight_slots(c) != 0) {
         send_queue_message(c, one, out);
     } else if ((held == nullptr ? 0 : held->bytes) + one.bytes() <= c.limits->waiting_bytes_max) {
-        c.outbound.hold(c,
+        c.outbound.hold_delivery(c,
                         std::move(one));  // other deliveries took the room for which it was leased
     } else {
-        out.queues.returned.push_back(std::move(*one.source));
+        out.queues.returned.push_back(std::move(*one.queue_lease));
     }
 }
 
-void send_queue_message(Context& c, Held& one, Effects& out) {
-    QueueInFlight& flight = c.consumer()->flight;
-    if (find_queue(c, one.source->queue) == nullptr ||
-        flight.ids_left(c.outbound.in_flight().oldest()) == 0) {
-        out.queues.returned.push_back(std::move(*one.source));
+void send_queue_message(Context& c, HeldDelivery& one, Effects& out) {
+    QueueInFlight& in_flight = c.consumer()->in_flight;
+    if (find_queue(c, one.queue_lease->queue) == nullptr ||
+        in_flight.free_id_count(c.outbound.in_flight().oldest_number()) == 0) {
+        out.queues.returned.push_back(std::move(*one.queue_lease));
         return;
     }
-    const std::uint16_t packet_id = flight.next_id(c.outbound.in_flight().oldest());
+    const std::uint16_t packet_id = in_flight.next_free_id(c.outbound.in_flight().oldest_number());
     if (!c.outbound.write_publish(c, one.delivery, packet_id, one.message, 0, out)) {
         return;  // too large for the client: its lease runs out, or it would be here again at once
     }
     if (one.delivery.qos == 0) {
-        out.queues.done.push_back(std::move(*one.source));  // at most once
+        out.queues.done.push_back(std::move(*one.queue_lease));  // at most once
     } else {
-        flight.add(packet_id, std::move(*one.source));
+        in_flight.add(packet_id, std::move(*one.queue_lease));
     }
 }
 
-void queue_message_answered(Context& c, const mqtt::Puback& packet, Effects& out) {
+void on_queue_message_puback(Context& c, const mqtt::Puback& packet, Effects& out) {
     auto source =
-        c.consumer() != nullptr ? c.consumer()->flight.take(packet.packet_id) : std::nullopt;
+        c.consumer() != nullptr ? c.consumer()->in_flight.take(packet.packet_id) : std::nullopt;
     if (!source) {
         return;  // a late answer to an earlier connection's packet
     }
     if (!mqtt::is_error(packet.reason_code)) {  // else its lease runs out
         out.queues.done.push_back(std::move(*source));
     }
-    c.outbound.send_held(c, c.timers.last_packet_at(), out);
+    c.outbound.send_held_deliveries(c, c.timers.last_packet_at(), out);
     out.queues.room = true;
 }
 
-void return_queue_messages(Context& c, Effects& out) {
+void release_queue_leases(Context& c, Effects& out) {
     if (c.consumer() == nullptr) {
         return;
     }
     out.queues.changed = true;
-    c.consumer()->flight.take_all(out.queues.returned);
-    if (c.rare->held != nullptr) {
-        for (Held& one : c.rare->held->deliveries) {
-            if (one.source) {
-                out.queues.returned.push_back(std::move(*one.source));
+    c.consumer()->in_flight.take_all(out.queues.returned);
+    if (c.lazy_state->held_deliveries != nullptr) {
+        for (HeldDelivery& one : c.lazy_state->held_deliveries->deliveries) {
+            if (one.queue_lease) {
+                out.queues.returned.push_back(std::move(*one.queue_lease));
             }
         }
     }

@@ -1,4 +1,4 @@
-// A device's shadows and commands: its requests, the topics that are not its to publish to, and the
+// Handles a device's requests for shadows and commands, guards their topics, and translates the
 // dialect of its product.
 #include "gateway/devices/dialect/requests.h"
 #include "core/base/seeded_bug.h"
@@ -25,9 +25,9 @@ std::optional<dialect::Speaker> dialect_of_device(const auth::Access* access,
 
 }  // namespace
 
-void translate_names(const Context& c, mqtt::Packet& packet, Effects& out) {
+void translate_topics_from_dialect(const Context& c, mqtt::Packet& packet, Effects& out) {
     const auto speaker =
-        c.peer.translated ? std::nullopt : dialect_of_device(c.access(), *c.limits);
+        c.peer.is_translated_to_mqtt ? std::nullopt : dialect_of_device(c.access(), *c.limits);
     if (!speaker || speaker->features.dialect == shadow::Dialect::kNone) {
         return;
     }
@@ -50,10 +50,11 @@ void translate_names(const Context& c, mqtt::Packet& packet, Effects& out) {
     }
 }
 
-std::optional<Message> in_dialect(const Context& c, const Message& message) {
+std::optional<Message> translate_to_dialect(const Context& c, const Message& message) {
     const auto address = shadow::address_of(message.topic.view());
-    const auto speaker =
-        address && !c.peer.translated ? dialect_of_device(c.access(), *c.limits) : std::nullopt;
+    const auto speaker = address && !c.peer.is_translated_to_mqtt
+                             ? dialect_of_device(c.access(), *c.limits)
+                             : std::nullopt;
     if (!address || !speaker) {
         return std::nullopt;
     }
@@ -69,15 +70,17 @@ std::optional<Message> in_dialect(const Context& c, const Message& message) {
                    message.expires_at};
 }
 
-bool Inbound::handle_request(Context& c, const mqtt::Publish& packet, std::string_view topic,
-                             const std::optional<trace::Mark>& mark, Effects& out) {
+bool Inbound::handle_shadow_or_command_request(Context& c, const mqtt::Publish& packet,
+                                               std::string_view topic,
+                                               const std::optional<trace::Mark>& mark,
+                                               Effects& out) {
     const auto address = shadow::address_of(topic);
     const shadow::Features features = address && c.limits->features_of
                                           ? c.limits->features_of(address->product)
                                           : shadow::Features();
     if (!address || !features.has(address->area)) {
-        const bool only_reads =
-            c.peer.translated && packet.properties.forward.response_topic == shadow::kAnswerTopic;
+        const bool only_reads = c.peer.is_translated_to_mqtt &&
+                                packet.properties.forward.response_topic == shadow::kAnswerTopic;
         if (only_reads) {
             refuse_topic(c, packet, mqtt::ReasonCode::kImplementationSpecificError, out);
         }
@@ -98,51 +101,57 @@ bool Inbound::handle_request(Context& c, const mqtt::Publish& packet, std::strin
         }
         submit_publish(
             c, packet, topic, mark, out,
-            dialect::output_of({*address, packet.payload, marked, c.peer.translated}, features));
-        c.packet_order.wait_for_result(c.commands.due >= kRequestsInFlightMax);
+            dialect::output_of({*address, packet.payload, marked, c.peer.is_translated_to_mqtt},
+                               features));
+        c.packet_order.set_waits_for_result(c.commands.unanswered_count >= kRequestsInFlightMax);
     }
     return true;
 }
 
-bool Outbound::hold_placeholder(Context& c, const Delivery& delivery, const Message& message,
-                                const Arrival& arrival, Effects& out) {
-    const Offers::Use use = Offers::use_of(
+bool Outbound::hold_command_placeholder(Context& c, const Delivery& delivery,
+                                        const Message& message, const Arrival& arrival,
+                                        Effects& out) {
+    const CommandRequestOffers::Handling use = CommandRequestOffers::handling_of(
         message, c.access() == nullptr ? std::string_view() : c.access()->device_key(),
         c.limits->features_of);
-    if (use != Offers::Use::kMessage && use != Offers::Use::kPlaceholder && delivery.n != 0) {
-        acknowledge(c, delivery.n, out);
+    if (use != CommandRequestOffers::Handling::kMessage &&
+        use != CommandRequestOffers::Handling::kPlaceholder && delivery.n != 0) {
+        acknowledge_to_inbox(c, delivery.n, out);
     }
-    if (use == Offers::Use::kAll) {
-        c.admission->offers.take_all();
-    } else if (use == Offers::Use::kPlaceholder) {
-        c.admission->offers.add_placeholder(message);
-        hold(c, Held{delivery, message, arrival.set_now, arrival.now, nullptr,
-                     Held::Kind::kPlaceholder});
-        c.rare->held->qos0_count += delivery.qos == 0 ? 1 : 0;
-        send_held(c, arrival.now, out);
+    if (use == CommandRequestOffers::Handling::kAcceptAllCommandRequests) {
+        c.admission->command_request_offers.accept_all_command_requests();
+    } else if (use == CommandRequestOffers::Handling::kPlaceholder) {
+        c.admission->command_request_offers.add_placeholder(message);
+        hold_delivery(c, HeldDelivery{delivery, message, arrival.set_now, arrival.now, nullptr,
+                                      HeldDelivery::Kind::kPlaceholder});
+        c.lazy_state->held_deliveries->qos0_count += delivery.qos == 0 ? 1 : 0;
+        send_held_deliveries(c, arrival.now, out);
     }
-    return use != Offers::Use::kMessage;
+    return use != CommandRequestOffers::Handling::kMessage;
 }
 
-void Outbound::on_offer_result(Context& c, std::string_view detail, MonoMs now, Effects& out) {
-    HeldBack& held = *c.rare->held;
-    Held& place = held.deliveries.front();
+void Outbound::on_command_offer_result(Context& c, std::string_view detail, MonoMs now,
+                                       Effects& out) {
+    HeldDeliveries& held = *c.lazy_state->held_deliveries;
+    HeldDelivery& place = held.deliveries.front();
     const bool can_send = place.delivery.qos == 0 || may_send(c, place.delivery);
-    Offers::Answer answer = c.admission->offers.on_answer(place.message, detail, now, can_send);
+    CommandRequestOffers::Answer answer =
+        c.admission->command_request_offers.on_answer(place.message, detail, now, can_send);
     if (!answer.asks_again) {
-        held.subtract(place);
-        place.kind = answer.request ? Held::Kind::kOffer : Held::Kind::kVoid;
+        held.uncount_bytes_of(place);
+        place.kind =
+            answer.request ? HeldDelivery::Kind::kOffer : HeldDelivery::Kind::kDroppedPlaceholder;
         place.delivery.dup = place.delivery.dup && answer.request &&
                              answer.request->topic.view() == place.message.topic.view();
         place.message = with_shared_body(c, std::move(answer.request).value_or(Message{}));
-        held.add(place);
+        held.count_bytes_of(place);
     }
-    send_held(c, std::max(now, place.since), out);
+    send_held_deliveries(c, std::max(now, place.held_since), out);
 }
 
-void Inbound::on_request_result(Context& c, std::uint64_t what, ResultCode code,
-                                std::string_view answer, Effects& out) {
-    if (what == kRequestAtQos0) {
+void Inbound::on_shadow_or_command_result(Context& c, std::uint64_t token_payload, ResultCode code,
+                                          std::string_view answer, Effects& out) {
+    if (token_payload == kPacketIdOfQos0Request) {
         if (code == ResultCode::kQuotaExceeded) {
             report_refusal(Cause::kNotStored, {}, out);
         }
@@ -150,7 +159,7 @@ void Inbound::on_request_result(Context& c, std::uint64_t what, ResultCode code,
     }
     // A new leader may know only the result's code, which is the same for a rejected request.
     std::string lost;
-    if (c.peer.translated && answer.empty() &&
+    if (c.peer.is_translated_to_mqtt && answer.empty() &&
         (code == ResultCode::kOk || code == ResultCode::kNoSubscribers)) {
         encode(shadow::Answer{504, R"({"code":504,"message":"the answer was lost: ask again"})"},
                lost);
@@ -159,7 +168,7 @@ void Inbound::on_request_result(Context& c, std::uint64_t what, ResultCode code,
     if (!answer.empty()) {
         c.send(mqtt::Publish{.topic = shadow::kAnswerTopic, .payload = answer}, out);
     }
-    on_publish_result(c, what, code, out);
+    on_publish_result(c, token_payload, code, out);
 }
 
 }  // namespace causeway::session

@@ -8,8 +8,8 @@
 
 namespace causeway::session {
 
-bool Inbound::join_run(Context& c, const mqtt::Publish& packet, std::string_view topic,
-                       Effects& out) {
+bool Inbound::add_publish_to_run(Context& c, const mqtt::Publish& packet, std::string_view topic,
+                                 Effects& out) {
     Effects::Run& run = out.run;
     if (run.core == nullptr) {
         return false;
@@ -27,7 +27,7 @@ bool Inbound::join_run(Context& c, const mqtt::Publish& packet, std::string_view
         run.topic = topic;
     }
     message.body = out.body;
-    message.expiry_s = expiry_of(packet.properties.message_expiry_interval_s);
+    message.expiry_s = core_expiry_s_of(packet.properties.message_expiry_interval_s);
     message.packet_id = packet.packet_id;
     message.retain = run.retain = packet.retain;
     message.resent = packet.duplicate;
@@ -38,9 +38,9 @@ bool Inbound::join_run(Context& c, const mqtt::Publish& packet, std::string_view
     const bool ends = submission.size >= kRunBytesMax || out.submissions.size() > 1;
     run.room = ends ? 0 : run.room - 1;
     run.waits = run.room != 0;
-    ++receiving_;
-    ++unanswered_;
-    c.count_command();
+    ++receive_quota_used_;
+    ++unanswered_publishes_;
+    c.count_unanswered_command();
     return true;
 }
 
@@ -58,7 +58,7 @@ bool Inbound::begin_run(Context& c, GroupId set, std::string_view topic, Effects
     command.username = c.username;
     command.peer_host = c.peer.host;
     if (c.admission) {
-        command.device = c.admission->device;
+        command.device = c.admission->device_facts;
     }
     out.submissions.push_back({make_token(Ticket::kPublish, 0), out.commands.size(), 0, {}, set});
     encode(CommandHeader{}, command, out.commands);
@@ -66,14 +66,14 @@ bool Inbound::begin_run(Context& c, GroupId set, std::string_view topic, Effects
 }
 
 // After one successful PUBACK, the others of its range are copies with another packet id.
-void Inbound::on_run_result(Context& c, std::string_view packet_ids, ResultCode code,
-                            Effects& out) {
+void Inbound::on_publish_run_result(Context& c, std::string_view packet_ids, ResultCode code,
+                                    Effects& out) {
     ByteReader in(packet_ids);
     const bool ok = code == ResultCode::kOk || code == ResultCode::kNoSubscribers;
     const std::size_t first = out.bytes.size();
     do {
         on_publish_result(c, in.u16(), code, out);
-    } while ((!ok || c.commands.refused) && c.online() && !in.at_end());
+    } while ((!ok || c.commands.closes_after_refusal) && c.online() && !in.at_end());
     const std::size_t count = in.rest().size() / 2;
     if (!c.online() || count == 0) {
         return;
@@ -88,8 +88,8 @@ void Inbound::on_run_result(Context& c, std::string_view packet_ids, ResultCode 
         puback[3] = static_cast<char>(packet_id);
     }
     c.counters->publishes_ok += count;
-    unanswered_ -= static_cast<std::uint32_t>(count);
-    receiving_ -= static_cast<std::uint32_t>(count);
+    unanswered_publishes_ -= static_cast<std::uint32_t>(count);
+    receive_quota_used_ -= static_cast<std::uint32_t>(count);
 }
 
 }  // namespace causeway::session

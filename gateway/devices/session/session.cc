@@ -57,7 +57,8 @@ void Session::on_packet(const mqtt::Packet& packet, MonoMs now, bool core_availa
             session::on_connect(context_, *connect, core_available, out);
         } else {
             ++context_.counters->protocol_errors;  // [MQTT-3.1.0-1]
-            context_.finish(End::kNow, "the first packet was not CONNECT", out, Cause::kNotMqtt);
+            context_.end_connection(End::kNow, "the first packet was not CONNECT", out,
+                                    Cause::kNotMqtt);
         }
         return;
     }
@@ -65,10 +66,10 @@ void Session::on_packet(const mqtt::Packet& packet, MonoMs now, bool core_availa
         if (const auto* auth = std::get_if<mqtt::Auth>(&packet)) {
             session::on_auth(context_, *auth, out);
         } else if (std::holds_alternative<mqtt::Disconnect>(packet)) {
-            context_.finish(End::kNow, "DISCONNECT", out, Cause::kGaveUp);
+            context_.end_connection(End::kNow, "DISCONNECT", out, Cause::kGaveUp);
         } else {
-            context_.fail(ReasonCode::kProtocolError, "§3.1.2.11.9: neither AUTH nor DISCONNECT",
-                          out);
+            context_.disconnect_with_error(ReasonCode::kProtocolError,
+                                           "§3.1.2.11.9: neither AUTH nor DISCONNECT", out);
         }
         return;
     }
@@ -77,7 +78,8 @@ void Session::on_packet(const mqtt::Packet& packet, MonoMs now, bool core_availa
         if constexpr (std::is_same_v<T, mqtt::Pingreq>) {
             context_.send(mqtt::Pingresp{}, out);  // [MQTT-3.12.4-1]
         } else if constexpr (std::is_same_v<T, mqtt::Connect>) {
-            context_.fail(ReasonCode::kProtocolError, "a second CONNECT", out);  // [MQTT-3.1.0-2]
+            context_.disconnect_with_error(ReasonCode::kProtocolError, "a second CONNECT",
+                                           out);  // [MQTT-3.1.0-2]
         } else if constexpr (std::is_same_v<T, mqtt::Publish>) {
             context_.inbound.on_publish(context_, received, out);
         } else if constexpr (std::is_same_v<T, mqtt::Puback>) {
@@ -97,7 +99,8 @@ void Session::on_packet(const mqtt::Packet& packet, MonoMs now, bool core_availa
         } else if constexpr (std::is_same_v<T, mqtt::Auth>) {
             session::on_auth(context_, received, out);
         } else {
-            context_.fail(ReasonCode::kProtocolError, "a packet clients do not send", out);
+            context_.disconnect_with_error(ReasonCode::kProtocolError,
+                                           "a packet clients do not send", out);
         }
     };
     std::visit(visitor, packet);
@@ -124,7 +127,7 @@ void Session::on_decode_error(const mqtt::DecodeError& error, Effects& out) {
             session::refuse_connect(context_, error.reason_code, out, cause);
             return;
         }
-        context_.finish(End::kNow, "malformed bytes before CONNECT", out, cause);
+        context_.end_connection(End::kNow, "malformed bytes before CONNECT", out, cause);
         return;
     }
     // A second CONNECT is one also when it cannot be read [MQTT-3.1.0-2].
@@ -134,58 +137,60 @@ void Session::on_decode_error(const mqtt::DecodeError& error, Effects& out) {
         ++context_.counters->malformed;
     }
     context_.counters->limits.packet_bytes += code == ReasonCode::kPacketTooLarge ? 1 : 0;
-    context_.fail(code, error.statement, out, cause);
+    context_.disconnect_with_error(code, error.statement, out, cause);
 }
 
 void Session::on_result(std::uint64_t token, ResultCode code, std::string_view detail, Effects& out,
                         MonoMs now) {
-    if (context_.commands.due == 0) {
+    if (context_.commands.unanswered_count == 0) {
         return;  // of a stream that was lost
     }
     if (ticket_of(token) == Ticket::kOpen && code == ResultCode::kLater) {
         // It is performed; another result follows. Without the detail that one is the answer.
         if (!detail.empty()) {
-            context_.commands.waits_for_will = true;
-            session::opened(context_, ResultCode::kOk, detail, out);
+            context_.commands.open_waits_for_previous_will = true;
+            session::on_open_result(context_, ResultCode::kOk, detail, out);
         }
         return;
     }
     const std::size_t answers =
         code == ResultCode::kRejected ? 1 : commands_answered(ticket_of(token), detail);
-    context_.commands.due -=
-        static_cast<std::uint32_t>(std::min<std::size_t>(context_.commands.due, answers));
-    context_.packet_order.wait_for_result(false);
-    context_.commands.at_limit =
-        context_.commands.at_limit && context_.commands.due > context_.commands_max() / 2;
+    context_.commands.unanswered_count -= static_cast<std::uint32_t>(
+        std::min<std::size_t>(context_.commands.unanswered_count, answers));
+    context_.packet_order.set_waits_for_result(false);
+    context_.commands.too_many_unanswered =
+        context_.commands.too_many_unanswered &&
+        context_.commands.unanswered_count > context_.unanswered_commands_max() / 2;
     if (ticket_of(token) == Ticket::kBarrier) {  // whatever became of it, the client goes on
-        context_.packet_order.barrier_passed();
+        context_.packet_order.on_barrier_result();
         return;
     }
     if (ticket_of(token) == Ticket::kOpen) {
-        if (!context_.commands.waits_for_will) {
-            session::opened(context_, code, detail, out);
+        if (!context_.commands.open_waits_for_previous_will) {
+            session::on_open_result(context_, code, detail, out);
         }
-        context_.commands.waits_for_will = false;
+        context_.commands.open_waits_for_previous_will = false;
         return;
     }
     if (context_.phase != Phase::kOnline) {
         return;
     }
     if (ticket_of(token) == Ticket::kReread && code != ResultCode::kStale) {  // It may be repeated.
-        context_.outbound.reread(context_, code == ResultCode::kOk ? detail : "", now, out);
+        context_.outbound.on_reread_result(context_, code == ResultCode::kOk ? detail : "", now,
+                                           out);
         return;
     }
     if (code == ResultCode::kDuplicate || code == ResultCode::kDead ||
         code == ResultCode::kResync) {
         // Apply has not said what became of it, so nobody may.
-        context_.fail(ReasonCode::kServerBusy, "a command without an outcome", out,
+        context_.disconnect_with_error(ReasonCode::kServerBusy, "a command without an outcome", out,
                       Cause::kNoLeader);
         return;
     }
     if (code == ResultCode::kStale) {
         ++context_.counters->takeovers;
-        context_.fail(ReasonCode::kSessionTakenOver, "the session has another owner", out,
-                      Cause::kTakenOver);
+        context_.disconnect_with_error(ReasonCode::kSessionTakenOver,
+                                       "the session has another owner", out, Cause::kTakenOver);
         return;
     }
     switch (ticket_of(token)) {
@@ -195,25 +200,25 @@ void Session::on_result(std::uint64_t token, ResultCode code, std::string_view d
             } else if (detail.empty()) {
                 context_.inbound.on_publish_result(context_, what_of(token), code, out);
             } else {
-                context_.inbound.on_run_result(context_, detail, code, out);
+                context_.inbound.on_publish_run_result(context_, detail, code, out);
             }
             break;
         case Ticket::kRequest:
-            context_.inbound.on_request_result(context_, what_of(token), code, detail, out);
+            context_.inbound.on_shadow_or_command_result(context_, what_of(token), code, detail, out);
             break;
         case Ticket::kOffer:
-            context_.outbound.on_offer_result(context_, detail, now, out);
+            context_.outbound.on_command_offer_result(context_, detail, now, out);
             break;
         case Ticket::kRelease:
             context_.inbound.on_pubrel_result(context_, static_cast<std::uint16_t>(what_of(token)), code,
                                       out);
             break;
         case Ticket::kSubscribe:
-            session::subscribed(context_, static_cast<std::uint16_t>(what_of(token)), code, detail,
-                                out);
+            session::on_subscribe_result(context_, static_cast<std::uint16_t>(what_of(token)), code,
+                                         detail, out);
             break;
         case Ticket::kUnsubscribe:
-            session::unsubscribed(context_, code, detail, out);
+            session::on_unsubscribe_result(context_, code, detail, out);
             break;
         case Ticket::kReceived:
             context_.outbound.on_pubrec_result(context_, what_of(token), code, out);
@@ -249,26 +254,27 @@ void Session::on_takeover(std::uint64_t epoch, Effects& out) {
     }
     ++context_.counters->takeovers;
     // With CLOSE: the new owner waits for the last word of this one.
-    context_.fail(ReasonCode::kSessionTakenOver, "session taken over", out,
+    context_.disconnect_with_error(ReasonCode::kSessionTakenOver, "session taken over", out,
                   Cause::kTakenOver);  // [MQTT-3.1.4-3]
 }
 
 void Session::on_stream_lost(Effects& out, const std::string* elsewhere) {
     // What became of an OPEN is told by on_result_lost(), which follows.
-    context_.commands.due = context_.phase == Phase::kOpening ? 1 : 0;
+    context_.commands.unanswered_count = context_.phase == Phase::kOpening ? 1 : 0;
     if (context_.phase == Phase::kOnline) {
-        context_.commands.stale = true;  // the core has detached the session already
-        context_.fail(ReasonCode::kUseAnotherServer, "this gateway lost its stream to the core",
-                      out, elsewhere != nullptr ? Cause::kOtherCampus : Cause::kNoLeader,
-                      elsewhere != nullptr ? std::string_view(*elsewhere) : std::string_view());
+        context_.commands.session_is_detached = true;  // the core has detached the session already
+        context_.disconnect_with_error(
+            ReasonCode::kUseAnotherServer, "this gateway lost its stream to the core", out,
+            elsewhere != nullptr ? Cause::kOtherCampus : Cause::kNoLeader,
+            elsewhere != nullptr ? std::string_view(*elsewhere) : std::string_view());
     }
 }
 
 void Session::on_home_covered(Effects& out) {
-    context_.packet_order.wait_for_result(false);
-    if (context_.phase == Phase::kOnline && !context_.packet_order.standby()) {
-        context_.fail(ReasonCode::kUseAnotherServer, "the session's set has no leader", out,
-                      Cause::kNoLeader);
+    context_.packet_order.set_waits_for_result(false);
+    if (context_.phase == Phase::kOnline && !context_.packet_order.is_standby_in_effect()) {
+        context_.disconnect_with_error(ReasonCode::kUseAnotherServer,
+                                       "the session's set has no leader", out, Cause::kNoLeader);
     }
 }
 
@@ -277,24 +283,24 @@ void Session::on_result_lost(std::uint64_t token, bool sent, Effects& out) {
         on_result(token, ResultCode::kDead, {}, out);
         return;
     }
-    context_.commands.due -= context_.commands.due == 0 ? 0 : 1;
+    context_.commands.unanswered_count -= context_.commands.unanswered_count == 0 ? 0 : 1;
     if (context_.phase == Phase::kOpening && !sent) {
         session::refuse_connect(context_, ReasonCode::kServerUnavailable, out, Cause::kNoLeader);
         return;
     }
-    context_.fail(ReasonCode::kUseAnotherServer, "the core lost track of a command", out,
-                  Cause::kNoLeader);
+    context_.disconnect_with_error(ReasonCode::kUseAnotherServer,
+                                   "the core lost track of a command", out, Cause::kNoLeader);
 }
 
 void Session::on_withdrawn(bool never, Effects& out) {
-    context_.commands.due -= never && context_.commands.due != 0 ? 1 : 0;
+    context_.commands.unanswered_count -= never && context_.commands.unanswered_count != 0 ? 1 : 0;
     if (context_.phase != Phase::kOpening) {
         return;
     }
     if (never) {
         session::refuse_connect(context_, ReasonCode::kServerUnavailable, out, Cause::kNoLeader);
     } else {  // an unknown outcome is never answered
-        context_.finish(End::kNow, "no answer of the core to CONNECT in time", out,
+        context_.end_connection(End::kNow, "no answer of the core to CONNECT in time", out,
                         Cause::kNoLeader);
     }
 }
@@ -305,7 +311,7 @@ void Session::on_closed(Effects& out) {
     } else if (context_.phase == Phase::kOpening) {
         out.withdraw = make_token(Ticket::kOpen, 0);
     }
-    context_.finish(End::kNow, "the peer closed the connection", out, Cause::kClosed);
+    context_.end_connection(End::kNow, "the peer closed the connection", out, Cause::kClosed);
 }
 
 void Session::on_last_word(std::string_view fault, Effects& out) {
@@ -316,7 +322,7 @@ void Session::on_last_word(std::string_view fault, Effects& out) {
     }
     context_.counters->protocol_errors += fault.empty() ? 0 : 1;
     out.report.detail = fault;
-    context_.finish(End::kFlush, "the last response is sent", out,
+    context_.end_connection(End::kFlush, "the last response is sent", out,
                     fault.empty() ? Cause::kDisconnect : Cause::kBadRequest);
 }
 

@@ -42,7 +42,7 @@ public:
     // Effect: rules see this of the device in its next publishes.
     void set_device(std::string device) {
         if (context_.admission) {
-            context_.admission->device = std::move(device);
+            context_.admission->device_facts = std::move(device);
         }
     }
     // Under which client id a CONNECT with this one opens its session.
@@ -82,20 +82,22 @@ public:
     // to try again; 0: that would not help. Instead of on_packet().
     void on_refused(const mqtt::Connect& packet, mqtt::ReasonCode code, std::uint32_t retry_after_s,
                     Effects& out) {
-        session::on_refused(context_, packet, code, retry_after_s, out);
+        session::refuse_connect_with_retry_hint(context_, packet, code, retry_after_s, out);
     }
     // The client has sent the begin of a packet. Each time more of it is there.
-    void on_partial(MonoMs now, Effects& out) { context_.timers.on_partial(context_, now, out); }
+    void on_partial(MonoMs now, Effects& out) {
+        context_.timers.on_partial_packet(context_, now, out);
+    }
     // The driver did not read for a while, for reasons of its own: what the client sent meanwhile
     // was not seen. Its keep alive, and what is missing of a packet, have their time again.
-    void on_not_read(MonoMs now) { context_.timers.on_not_read(context_, now); }
+    void on_not_read(MonoMs now) { context_.timers.restart_timeouts(context_, now); }
     // The driver stops reading: the client leaves too much of what it was sent unread. It has
     // Limits::unread_timeout_s to take it; what it sends meanwhile is not seen, so its keep alive
     // does not run.
-    void on_unread(MonoMs now, Effects& out) { context_.timers.on_unread(now, out); }
+    void on_unread(MonoMs now, Effects& out) { context_.timers.on_reading_paused(now, out); }
     // The driver reads again after on_unread().
     void on_read_again(MonoMs now, Effects& out) {
-        context_.timers.on_read_again(context_, now, out);
+        context_.timers.on_reading_resumed(context_, now, out);
     }
     // Close from our side, e.g. kServerShuttingDown. The will is published («MQTT 5.0 §3.1.2.5»).
     void on_shutdown(mqtt::ReasonCode code, Effects& out, Cause cause = Cause::kStopping) {
@@ -119,7 +121,7 @@ public:
     // The bytes that it may have unacknowledged from now on. With 0 the window adapts
     // (byte_window.h), unless the client has named a Receive Maximum. Once it is online.
     void limit_inflight(std::uint32_t bytes_max) {
-        context_.outbound.limit_inflight(context_, bytes_max);
+        context_.outbound.limit_in_flight_bytes(context_, bytes_max);
     }
     // The core lost this loop's stream: what was submitted has no result.
     // `elsewhere`: as Submitter::elsewhere().
@@ -131,7 +133,7 @@ public:
     void want_standby(bool wanted) { context_.packet_order.want_standby(wanted); }
     // Effect: refuses the CONNECT, because the other campus serves.
     void on_elsewhere(const mqtt::Connect& packet, std::string_view reference, Effects& out) {
-        session::on_elsewhere(context_, packet, reference, out);
+        session::refer_to_other_campus(context_, packet, reference, out);
     }
     // `child` has taken slots of `parent`, so the packets in flight may now be in other sets.
     void on_split(GroupId parent, GroupId child, const Submitter& core) {
@@ -163,7 +165,7 @@ public:
     }
     // Whoever would take its next command has room for it.
     [[nodiscard]] bool finds_room(const Submitter& core) const {
-        return context_.packet_order.set_has_capacity(context_, core);
+        return context_.packet_order.next_set_has_capacity(context_, core);
     }
     // First of all. Effect: topics and filters in the dialect of its product become ours, which
     // live in `out` until the next packet.
@@ -171,7 +173,7 @@ public:
         const auto* publish = std::get_if<mqtt::Publish>(&packet);
         if (publish != nullptr ? publish->topic.starts_with('$')
                                : !std::holds_alternative<mqtt::Puback>(packet)) {
-            session::translate_names(context_, packet, out);
+            session::translate_topics_from_dialect(context_, packet, out);
         }
     }
     // With several sets or a brake, before on_packet(). False: the packet could pass an earlier
@@ -179,25 +181,29 @@ public:
     // offer it again when takes_packets() and finds_room().
     [[nodiscard]] bool has_its_turn(const mqtt::Packet& packet, const Submitter& core,
                                     Effects& out) {
-        return context_.packet_order.may_process(context_, packet, core, out);
+        return context_.packet_order.may_process_packet(context_, packet, core, out);
     }
     // The core sends no more retained messages until the client has taken those that it was sent.
-    [[nodiscard]] bool awaits_room() const { return context_.packet_order.page_ended() && online(); }
+    [[nodiscard]] bool awaits_room() const {
+        return context_.packet_order.retained_page_ended() && online();
+    }
     // While it does, after each step and whenever the socket has taken something. True: it has
     // asked, and there are effects.
     bool ask_next_page(std::size_t unsent_bytes, Effects& out) {
-        return context_.packet_order.ask_next_page(context_, unsent_bytes, out);
+        return context_.packet_order.request_next_retained_page(context_, unsent_bytes, out);
     }
     // Valid until the next event.
-    [[nodiscard]] Waiting waiting() { return Waiting(context_); }
+    [[nodiscard]] WaitingDeliveries waiting() { return WaitingDeliveries(context_); }
     // The queues it consumes, and how many messages of them it can be sent now.
     [[nodiscard]] std::span<const QueueSubscription> queues() const {
-        return session::queues(context_);
+        return session::queue_subscriptions(context_);
     }
-    [[nodiscard]] std::uint32_t queue_room() const { return session::queue_room(context_); }
+    [[nodiscard]] std::uint32_t queue_room() const {
+        return session::queue_message_capacity(context_);
+    }
     // It has left a message of this queue unanswered, which others are to find first.
     [[nodiscard]] bool stands_back(std::string_view queue, MonoMs now) const {
-        return session::stands_back(context_, queue, now);
+        return session::has_expiring_queue_lease(context_, queue, now);
     }
     [[nodiscard]] bool online() const { return context_.online(); }
     // No CONNECT was accepted yet.
@@ -206,15 +212,15 @@ public:
     [[nodiscard]] bool opening() const { return context_.phase == Phase::kOpening; }
     // Ended, and no result is owed to it.
     [[nodiscard]] bool finished() const {
-        return context_.phase == Phase::kEnded && context_.commands.due == 0;
+        return context_.phase == Phase::kEnded && context_.commands.unanswered_count == 0;
     }
     // Every publish of the client so far has its PUBACK or PUBREC.
     [[nodiscard]] bool answered() const {
-        return context_.inbound.unanswered() == 0 && context_.phase != Phase::kOpening;
+        return context_.inbound.unanswered_publishes() == 0 && context_.phase != Phase::kOpening;
     }
     [[nodiscard]] std::uint64_t epoch() const { return context_.epoch; }
     [[nodiscard]] const std::string& client_id() const { return context_.client_id; }
-    [[nodiscard]] const ConnectTerms& terms() const { return context_.terms; }
+    [[nodiscard]] const NegotiatedConnectSettings& terms() const { return context_.terms; }
     [[nodiscard]] const std::string& username() const { return context_.username; }
     [[nodiscard]] const Tally& tally() const { return context_.tally; }
 

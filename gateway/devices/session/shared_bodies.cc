@@ -27,13 +27,13 @@ struct SharedBodies::Body {
     std::string bytes;
 };
 
-SharedBytes SharedBodies::keep(std::string_view body) {
+SharedBytes SharedBodies::intern(std::string_view body) {
     const std::shared_ptr<const Body> kept = find_or_make(body, hash64(body));
     return SharedBytes::owned_by(kept, kept->bytes);
 }
 
-SharedBytes SharedBodies::keep(const SharedBytes& body) {
-    Seen& seen = hash_once(body);
+SharedBytes SharedBodies::intern(const SharedBytes& body) {
+    HashedBody& seen = hash_once(body);
     std::shared_ptr<const Body> kept = seen.kept.lock();
     if (kept == nullptr) {
         kept = find_or_make(body.view(), seen.hash);
@@ -42,18 +42,18 @@ SharedBytes SharedBodies::keep(const SharedBytes& body) {
     return SharedBytes::owned_by(kept, kept->bytes);
 }
 
-bool SharedBodies::has(const SharedBytes& body) {
-    Seen& seen = hash_once(body);
+bool SharedBodies::contains(const SharedBytes& body) {
+    HashedBody& seen = hash_once(body);
     if (seen.kept.expired()) {
         seen.kept = find(body.view(), seen.hash);
     }
     return !seen.kept.expired();
 }
 
-SharedBodies::Seen& SharedBodies::hash_once(const SharedBytes& body) {
-    Seen& seen = seen_[body.view().data()];
+SharedBodies::HashedBody& SharedBodies::hash_once(const SharedBytes& body) {
+    HashedBody& seen = bodies_hashed_this_turn_[body.view().data()];
     if (seen.source.size() != body.size()) {
-        seen = Seen{body, hash64(body.view()), {}};
+        seen = HashedBody{body, hash64(body.view()), {}};
     }
     return seen;
 }
@@ -71,7 +71,7 @@ std::shared_ptr<const SharedBodies::Body> SharedBodies::find_or_make(std::string
     if (kept == nullptr) {
         kept = std::make_shared<const Body>(table_, body, hash);
         table_->by_hash.try_emplace(hash, kept);
-        made_bytes_ += body.size();
+        total_copied_bytes_ += body.size();
     }
     return kept;
 }

@@ -1,4 +1,4 @@
-// The large bodies that wait for the clients of one gateway loop. Equal bodies are kept once,
+// Holds the large bodies that wait for the clients of one gateway loop. Equal bodies are kept once,
 // whichever entry, set or node they came from. Each is a copy, because a slice would keep its whole
 // entry or frame alive, and so bytes() is what they really take. Pure; one thread, on which the
 // bytes must also be let go. They may outlive this object.
@@ -18,24 +18,24 @@ namespace causeway::session {
 class SharedBodies {
 public:
     // A body up to this size is not worth sharing. It is copied for each client.
-    static constexpr std::size_t kCopyMax = 1024;
+    static constexpr std::size_t kCopiedBodyBytesMax = 1024;
 
     // Returns the one copy of these bytes.
-    [[nodiscard]] SharedBytes keep(std::string_view body);
+    [[nodiscard]] SharedBytes intern(std::string_view body);
     // Returns the one copy too, but hashes the bytes only once in a turn of the loop.
-    [[nodiscard]] SharedBytes keep(const SharedBytes& body);
-    // Returns whether keep() would take no further memory.
-    [[nodiscard]] bool has(const SharedBytes& body);
-    // Releases the references to the arguments of keep() and has().
-    void end_turn() {
-        if (!seen_.empty()) {
-            seen_.clear();
+    [[nodiscard]] SharedBytes intern(const SharedBytes& body);
+    // Returns whether intern() would take no further memory.
+    [[nodiscard]] bool contains(const SharedBytes& body);
+    // Releases the references to the arguments of intern() and contains().
+    void end_loop_turn() {
+        if (!bodies_hashed_this_turn_.empty()) {
+            bodies_hashed_this_turn_.clear();
         }
     }
 
     [[nodiscard]] std::size_t bytes() const { return table_->bytes; }
     // Returns the bytes of all copies that were ever made.
-    [[nodiscard]] std::uint64_t made_bytes() const { return made_bytes_; }
+    [[nodiscard]] std::uint64_t total_copied_bytes() const { return total_copied_bytes_; }
 
 private:
     struct Body;
@@ -44,20 +44,21 @@ private:
         absl::flat_hash_map<std::uint64_t, std::weak_ptr<const Body>> by_hash;
         std::size_t bytes = 0;
     };
-    struct Seen {
+    struct HashedBody {
         SharedBytes source;  // While it lives, no other bytes have its address.
         std::uint64_t hash = 0;
         std::weak_ptr<const Body> kept;
     };
 
-    Seen& hash_once(const SharedBytes& body);
+    HashedBody& hash_once(const SharedBytes& body);
     [[nodiscard]] std::shared_ptr<const Body> find(std::string_view body, std::uint64_t hash) const;
     [[nodiscard]] std::shared_ptr<const Body> find_or_make(std::string_view body,
                                                            std::uint64_t hash);
 
     std::shared_ptr<Table> table_ = std::make_shared<Table>();
-    absl::flat_hash_map<const char*, Seen> seen_;  // in this turn, by the address of the source
-    std::uint64_t made_bytes_ = 0;
+    // The key is the address.
+    absl::flat_hash_map<const char*, HashedBody> bodies_hashed_this_turn_;
+    std::uint64_t total_copied_bytes_ = 0;
 };
 
 }  // namespace causeway::session

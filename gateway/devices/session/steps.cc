@@ -1,4 +1,4 @@
-// What a connection tells of traced messages (docs/operate/trace-steps.md).
+// Records a connection's trace steps for traced messages (docs/operate/trace-steps.md).
 #include <algorithm>
 #include <string>
 
@@ -16,26 +16,26 @@ using trace::StepKind;
 namespace {
 
 std::optional<trace::Mark> take_traced(Context& c, std::uint64_t n, std::uint16_t packet_id) {
-    if (!c.rare) {
+    if (!c.lazy_state) {
         return std::nullopt;
     }
-    auto& all = c.rare->traced;
-    const auto at = std::find_if(all.begin(), all.end(), [&](const Traced& one) {
-        return one.n == n && one.packet_id == packet_id;
+    auto& all = c.lazy_state->traced_messages;
+    const auto at = std::find_if(all.begin(), all.end(), [&](const TracedMessage& one) {
+        return one.delivery_number == n && one.packet_id == packet_id;
     });
     if (at == all.end()) {
         return std::nullopt;
     }
     const trace::Mark mark = at->mark;
     all.erase(at);
-    c.drop_idle_extras();
+    c.free_lazy_state_if_empty();
     return mark;
 }
 
 }  // namespace
 
-std::optional<trace::Mark> mark_publish(Context& c, const mqtt::Publish& packet,
-                                        std::string_view topic, Effects& out) {
+std::optional<trace::Mark> start_trace_of_publish(Context& c, const mqtt::Publish& packet,
+                                                  std::string_view topic, Effects& out) {
     const auto& properties = packet.properties.forward.user_properties;
     if (!out.marker.looks(!properties.empty())) {
         return std::nullopt;
@@ -64,7 +64,7 @@ void trace_denial(Context& c, const std::optional<trace::Mark>& mark, std::strin
         return;
     }
     std::string_view why = "its permissions do not allow this topic";
-    if (is_own_topic(topic) && bridge_of(topic) != c.client_id) {
+    if (is_own_topic(topic) && bridge_client_id_of(topic) != c.client_id) {
         why = "only the hub publishes to this topic";
     } else if (shadow::is_reserved(topic, c.limits->features_of)) {
         why =
@@ -86,7 +86,8 @@ void trace_denial(Context& c, const std::optional<trace::Mark>& mark, std::strin
     }
 }
 
-void trace_answer(Context& c, std::uint16_t packet_id, bool qos2, bool accepted, Effects& out) {
+void trace_publish_answer(Context& c, std::uint16_t packet_id, bool qos2, bool accepted,
+                          Effects& out) {
     const auto mark = take_traced(c, 0, packet_id);
     if (!accepted) {
         trace_refusal(c, mark,
@@ -107,7 +108,8 @@ void trace_delivery(Context& c, const Delivery& delivery, const Message& message
     step->qos = delivery.qos;
     step->detail = "QoS " + std::to_string(delivery.qos) + (delivery.dup ? ", DUP" : "");
     if (delivery.qos != 0) {
-        c.extras().traced.push_back({step->mark, c.outbound.direct_count() + delivery.n});
+        c.ensure_lazy_state().traced_messages.push_back(
+            {step->mark, c.outbound.sent_before_inbox_count() + delivery.n});
     }
 }
 
@@ -129,22 +131,23 @@ void trace_acknowledgement(Context& c, std::uint64_t n, std::string_view packet,
 }
 
 // A delivery from an inbox is not traced as lost, since the inbox still has it.
-void trace_end(Context& c, std::string_view why, Effects& out) {
-    if (!c.rare || (c.rare->traced.empty() && !c.rare->held)) {
+void trace_connection_end(Context& c, std::string_view why, Effects& out) {
+    if (!c.lazy_state ||
+        (c.lazy_state->traced_messages.empty() && !c.lazy_state->held_deliveries)) {
         return;
     }
     const std::string detail = std::string("the connection ended first: ").append(why);
-    for (const Traced& one : c.rare->traced) {
-        if (one.n == 0) {
+    for (const TracedMessage& one : c.lazy_state->traced_messages) {
+        if (one.delivery_number == 0) {
             out.steps.add(one.mark, StepKind::kAnswered, {{}, c.client_id}, detail,
                           Outcome::kSkipped);
-        } else if (c.outbound.inbox_number(one.n) == 0) {
+        } else if (c.outbound.inbox_number(one.delivery_number) == 0) {
             out.steps.add(one.mark, StepKind::kDropped, {Branch::kSubscriber, c.client_id}, detail,
                           Outcome::kFailed);
         }
     }
-    if (c.rare->held) {
-        for (const Held& one : c.rare->held->deliveries) {
+    if (c.lazy_state->held_deliveries) {
+        for (const HeldDelivery& one : c.lazy_state->held_deliveries->deliveries) {
             if (one.delivery.n == 0) {
                 trace_loss(c, one.message.body.view(), detail, out);
             }

@@ -25,7 +25,7 @@ void on_subscribe(Context& c, const mqtt::Subscribe& packet, Effects& out) {
     causeway::Subscribe command;
     command.epoch = c.epoch;
     causeway::Unsubscribe denied_groups;
-    PendingFilters pending;
+    PendingSubscriptionChange pending;
     pending.packet_id = packet.packet_id;
     for (const mqtt::Subscription& subscription : packet.subscriptions) {
         if (subscription.filter.size() > c.limits->topic_bytes_max ||
@@ -41,7 +41,7 @@ void on_subscribe(Context& c, const mqtt::Subscribe& packet, Effects& out) {
             report_denied_filter(c, subscription.filter, subscription.qos, out);
             pending.codes.push_back(ReasonCode::kNotAuthorized);
             // An earlier connection may have joined.
-            if (c.terms.asked_expiry_s != 0 && is_shared_filter(subscription.filter)) {
+            if (c.terms.requested_session_expiry_s != 0 && is_shared_filter(subscription.filter)) {
                 denied_groups.filters.push_back(subscription.filter);
             }
             continue;
@@ -60,7 +60,7 @@ void on_subscribe(Context& c, const mqtt::Subscribe& packet, Effects& out) {
         }
         pending.codes.push_back(std::nullopt);
         if (c.access() != nullptr) {
-            c.admission->offers.on_subscribe(
+            c.admission->command_request_offers.on_subscribe(
                 subscription.filter, c.access()->device_key(),
                 static_cast<std::uint8_t>(subscription.retain_handling) == 0);
         }
@@ -70,12 +70,12 @@ void on_subscribe(Context& c, const mqtt::Subscribe& packet, Effects& out) {
         request.qos = subscription.qos;
         // A shared subscription cannot be No Local [MQTT-3.8.3-4].
         request.no_local =
-            subscription.no_local || (c.terms.bridge && !is_shared_filter(subscription.filter));
-        request.retain_as_published = subscription.retain_as_published || c.terms.bridge;
+            subscription.no_local || (c.terms.is_bridge && !is_shared_filter(subscription.filter));
+        request.retain_as_published = subscription.retain_as_published || c.terms.is_bridge;
         request.retain_handling = static_cast<std::uint8_t>(subscription.retain_handling);
         command.filters.push_back(request);  // [MQTT-3.8.4-5]
     }
-    leave_groups(c, denied_groups, out);
+    leave_shared_subscriptions(c, denied_groups, out);
     if (command.filters.empty()) {  // nothing to ask the core
         mqtt::Suback answer;
         answer.packet_id = packet.packet_id;
@@ -85,22 +85,22 @@ void on_subscribe(Context& c, const mqtt::Subscribe& packet, Effects& out) {
         send_suback(c, answer, out);
         return;
     }
-    c.extras().subscribes.push_back(std::move(pending));
+    c.ensure_lazy_state().pending_subscribes.push_back(std::move(pending));
     c.submit(make_token(Ticket::kSubscribe, packet.packet_id), command, {}, out);
 }
 
 // Not in the order of asking: a filter that other sets must know first takes longer.
-void subscribed(Context& c, std::uint16_t packet_id, ResultCode code, std::string_view detail,
-                Effects& out) {
-    auto& subscribes = c.extras().subscribes;
+void on_subscribe_result(Context& c, std::uint16_t packet_id, ResultCode code,
+                         std::string_view detail, Effects& out) {
+    auto& subscribes = c.ensure_lazy_state().pending_subscribes;
     const auto asked =
         std::find_if(subscribes.begin(), subscribes.end(),
-                     [packet_id](const PendingFilters& one) { return one.packet_id == packet_id; });
+                     [packet_id](const PendingSubscriptionChange& one) { return one.packet_id == packet_id; });
     CW_CHECK(asked != subscribes.end(), "a result belongs to a SUBSCRIBE");
-    const PendingFilters pending = std::move(*asked);
-    const auto overtaken = static_cast<std::size_t>(asked - subscribes.begin());
+    const PendingSubscriptionChange pending = std::move(*asked);
+    const auto earlier_subscribe_count = static_cast<std::size_t>(asked - subscribes.begin());
     subscribes.erase(asked);
-    c.drop_idle_extras();
+    c.free_lazy_state_if_empty();
     const ReasonCode refused = code == ResultCode::kQuotaExceeded ? ReasonCode::kQuotaExceeded
                                                                   : ReasonCode::kUnspecifiedError;
     mqtt::Suback packet;
@@ -119,7 +119,7 @@ void subscribed(Context& c, std::uint16_t packet_id, ResultCode code, std::strin
         }
         packet.reason_codes.push_back(*reason);  // [MQTT-3.8.4-6]
     }
-    queues_subscribed(c, pending, overtaken, detail.substr(next), out);
+    on_queue_subscribe_result(c, pending, earlier_subscribe_count, detail.substr(next), out);
     send_suback(c, packet, out);
 }
 
@@ -141,7 +141,7 @@ void send_suback(Context& c, mqtt::Suback& packet, Effects& out) {
 void on_unsubscribe(Context& c, const mqtt::Unsubscribe& packet, Effects& out) {
     causeway::Unsubscribe command;
     command.epoch = c.epoch;
-    PendingFilters pending;
+    PendingSubscriptionChange pending;
     pending.packet_id = packet.packet_id;
     for (const std::string_view filter : packet.filters) {
         pending.codes.push_back(is_queue_filter(filter) ? unsubscribe_queue(c, filter, out)
@@ -150,8 +150,8 @@ void on_unsubscribe(Context& c, const mqtt::Unsubscribe& packet, Effects& out) {
             continue;
         }
         command.filters.push_back(filter);
-        if (c.rare) {
-            std::erase_if(c.rare->shared,
+        if (c.lazy_state) {
+            std::erase_if(c.lazy_state->shared_filters,
                           [filter](const auto& one) { return one.filter == filter; });
         }
     }
@@ -164,18 +164,18 @@ void on_unsubscribe(Context& c, const mqtt::Unsubscribe& packet, Effects& out) {
         c.send(answer, out);
         return;
     }
-    c.extras().unsubscribes.push_back(std::move(pending));
+    c.ensure_lazy_state().pending_unsubscribes.push_back(std::move(pending));
     c.submit(make_token(Ticket::kUnsubscribe, packet.packet_id), command, {}, out);
 }
 
-void unsubscribed(Context& c, ResultCode code, std::string_view detail, Effects& out) {
-    auto& unsubscribes = c.extras().unsubscribes;
+void on_unsubscribe_result(Context& c, ResultCode code, std::string_view detail, Effects& out) {
+    auto& unsubscribes = c.ensure_lazy_state().pending_unsubscribes;
     CW_CHECK(!unsubscribes.empty(), "a result belongs to an UNSUBSCRIBE");
-    const PendingFilters pending = std::move(unsubscribes.front());
+    const PendingSubscriptionChange pending = std::move(unsubscribes.front());
     unsubscribes.erase(unsubscribes.begin());
-    c.drop_idle_extras();
+    c.free_lazy_state_if_empty();
     if (pending.packet_id == 0) {
-        return;  // leave_groups()
+        return;  // leave_shared_subscriptions()
     }
     mqtt::Unsuback packet;
     packet.packet_id = pending.packet_id;  // [MQTT-3.10.4-4] [MQTT-3.10.4-5]

@@ -28,8 +28,9 @@ MonoMs Timers::online_deadline(const Context& c) const {
         return a == 0 || b == 0 ? std::max(a, b) : std::min(a, b);
     };
     // While the client is not read, its keep alive and its packet timeout do not run.
-    if (unread_since_ != 0) {
-        return first(unread_since_ + std::uint64_t{c.limits->unread_timeout_s} * 1000, expiry);
+    if (reading_paused_since_ != 0) {
+        return first(reading_paused_since_ + std::uint64_t{c.limits->unread_timeout_s} * 1000,
+                     expiry);
     }
     if (c.inbound.throttled_until() != 0) {
         return first(c.inbound.throttled_until(), expiry);
@@ -38,36 +39,37 @@ MonoMs Timers::online_deadline(const Context& c) const {
     const MonoMs silent = c.terms.keep_alive_s == 0
                               ? 0
                               : last_packet_at_ + std::uint64_t{c.terms.keep_alive_s} * 1500;
-    const MonoMs partial = partial_deadline(c);
-    return first(first(silent, partial), first(expiry, c.outbound.held_deadline(c)));
+    const MonoMs partial = partial_packet_deadline(c);
+    return first(first(silent, partial), first(expiry, c.outbound.byte_window_opens_at(c)));
 }
 
-MonoMs Timers::partial_deadline(const Context& c) const {
-    return partial_since_ == 0 || c.limits->packet_timeout_s == 0
+MonoMs Timers::partial_packet_deadline(const Context& c) const {
+    return partial_packet_since_ == 0 || c.limits->packet_timeout_s == 0
                ? 0
-               : partial_since_ + std::uint64_t{c.limits->packet_timeout_s} * 1000;
+               : partial_packet_since_ + std::uint64_t{c.limits->packet_timeout_s} * 1000;
 }
 
-void Timers::on_partial(Context& c, MonoMs now, Effects& out) {
-    if (c.phase == Phase::kOnline && partial_since_ == 0 && c.limits->packet_timeout_s != 0) {
-        partial_since_ = now;
+void Timers::on_partial_packet(Context& c, MonoMs now, Effects& out) {
+    if (c.phase == Phase::kOnline && partial_packet_since_ == 0 &&
+        c.limits->packet_timeout_s != 0) {
+        partial_packet_since_ = now;
         out.deadline_changed = true;
     }
 }
 
-void Timers::on_unread(MonoMs now, Effects& out) {
-    unread_since_ = now;
+void Timers::on_reading_paused(MonoMs now, Effects& out) {
+    reading_paused_since_ = now;
     out.deadline_changed = true;
 }
 
-void Timers::on_read_again(Context& c, MonoMs now, Effects& out) {
-    unread_since_ = 0;
-    on_not_read(c, now);
+void Timers::on_reading_resumed(Context& c, MonoMs now, Effects& out) {
+    reading_paused_since_ = 0;
+    restart_timeouts(c, now);
     out.deadline_changed = true;
 }
 
-void Timers::on_not_read(Context& c, MonoMs now) {
-    partial_since_ = partial_since_ == 0 ? 0 : now;
+void Timers::restart_timeouts(Context& c, MonoMs now) {
+    partial_packet_since_ = partial_packet_since_ == 0 ? 0 : now;
     if (c.phase == Phase::kOnline) {  // earlier, it times the CONNECT
         last_packet_at_ = now;
     }
@@ -79,7 +81,7 @@ void Timers::on_timer(Context& c, MonoMs now, Effects& out) {
         return;
     }
     if (c.phase == Phase::kNew) {
-        c.finish(End::kNow, "no CONNECT in time", out, Cause::kNoConnect);
+        c.end_connection(End::kNow, "no CONNECT in time", out, Cause::kNoConnect);
         return;
     }
     if (c.phase == Phase::kOpening) {
@@ -92,35 +94,38 @@ void Timers::on_timer(Context& c, MonoMs now, Effects& out) {
     }
     if (c.admission && c.admission->expires_at != 0 && c.admission->expires_at <= now) {
         ++c.counters->denied.credentials_expired;
-        c.fail(ReasonCode::kNotAuthorized, "the credentials have expired", out, Cause::kExpired);
+        c.disconnect_with_error(ReasonCode::kNotAuthorized, "the credentials have expired", out,
+                                Cause::kExpired);
         return;
     }
-    if (unread_since_ != 0) {
+    if (reading_paused_since_ != 0) {
         ++c.counters->slow_closed;
-        c.fail(ReasonCode::kQuotaExceeded, "the client does not read what it is sent", out,
-               Cause::kNotReading);
+        c.disconnect_with_error(ReasonCode::kQuotaExceeded,
+                                "the client does not read what it is sent", out,
+                                Cause::kNotReading);
         return;
     }
     if (c.inbound.throttled_until() != 0) {
-        c.inbound.resume();
+        c.inbound.end_throttle();
         last_packet_at_ = now;
         out.deadline_changed = true;
         return;
     }
-    if (const MonoMs held = c.outbound.held_deadline(c); held != 0 && held <= now) {
-        c.outbound.send_held(c, now, out);
+    if (const MonoMs held = c.outbound.byte_window_opens_at(c); held != 0 && held <= now) {
+        c.outbound.send_held_deliveries(c, now, out);
         out.deadline_changed = true;
         return;
     }
-    if (const MonoMs partial = partial_deadline(c); partial != 0 && partial <= now) {
+    if (const MonoMs partial = partial_packet_deadline(c); partial != 0 && partial <= now) {
         ++c.counters->packet_timeouts;
-        c.fail(ReasonCode::kImplementationSpecificError, "a packet was not complete in time", out,
-               Cause::kPacketTimeout);
+        c.disconnect_with_error(ReasonCode::kImplementationSpecificError,
+                                "a packet was not complete in time", out, Cause::kPacketTimeout);
         return;
     }
     ++c.counters->keep_alive_timeouts;
     out.report.detail = std::to_string(c.terms.keep_alive_s) + " s";
-    c.fail(ReasonCode::kKeepAliveTimeout, "keep alive timeout", out, Cause::kKeepAlive);
+    c.disconnect_with_error(ReasonCode::kKeepAliveTimeout, "keep alive timeout", out,
+                            Cause::kKeepAlive);
 }
 
 }  // namespace causeway::session

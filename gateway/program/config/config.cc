@@ -253,26 +253,45 @@ Config::Config() {
     // An inbox is bound by its bytes: an app may be away for minutes, and comes back to every
     // message.
     node.limits.inbox.messages_max = 1'000'000'000;
-    node.limits.inbox.bytes_max = node::kByDisk;
-    node.limits.all_inboxes_bytes_max = node::kByDisk;
+    node.limits.inbox.bytes_max = node::kLimitFromDiskSize;
+    node.limits.all_inboxes_bytes_max = node::kLimitFromDiskSize;
     // So is an outbox, which may have to bear a day without its receiver.
     node.limits.outbox.messages_max = 1'000'000'000'000;
-    node.limits.outbox.bytes_max = node::kByDisk;
+    node.limits.outbox.bytes_max = node::kLimitFromDiskSize;
     // One queue has no limit of its own. All together have their share of the disk.
     node.limits.queue = {.messages_max = 1'000'000'000'000, .bytes_max = std::uint64_t{1} << 50U};
     node.limits.session_expiry_max_s = kNeverExpires;
-    node.limits.streams_bytes_max = node::kByDisk;
-    node.limits.cover_bytes_max = node::kByDisk;
-    node.limits.parked_bytes_max = node::kByDisk;
-    node.limits.peer.bytes_max = node::kByDisk;
-    node.limits.peer.messages_max = node::kByDisk;
+    node.limits.streams_bytes_max = node::kLimitFromDiskSize;
+    node.limits.cover_bytes_max = node::kLimitFromDiskSize;
+    node.limits.parked_bytes_max = node::kLimitFromDiskSize;
+    node.limits.peer.bytes_max = node::kLimitFromDiskSize;
+    node.limits.peer.messages_max = node::kLimitFromDiskSize;
     node.lanes = 0;
     gateway.loops = 0;
+    gateway.shard.auth.slow_threads = 0;
     gateway.shard.auth.flapping.out_ms = 300'000;
 }
 
 // A lane has two threads, and the gateway loops need processors too.
 std::uint32_t lanes_for(unsigned processors) { return std::clamp(processors / 2, 1U, 16U); }
+
+// Anybody who guesses can keep them all busy, so their hashes must fit a small container too.
+unsigned password_threads_for(unsigned processors, std::uint64_t memory_bytes) {
+    constexpr std::uint64_t kBytesPerThread = std::uint64_t{256} << 20U;
+    const auto fitting = std::min<std::uint64_t>(processors / 2, memory_bytes / kBytesPerThread);
+    return std::clamp(static_cast<unsigned>(fitting), 1U, kPasswordThreadsMax);
+}
+
+net::GatewayOptions sized_for_machine(net::GatewayOptions options, unsigned processors,
+                                      std::uint64_t memory_bytes) {
+    if (options.loops == 0) {
+        options.loops = processors;
+    }
+    if (options.shard.auth.slow_threads == 0) {
+        options.shard.auth.slow_threads = password_threads_for(processors, memory_bytes);
+    }
+    return options;
+}
 
 bool Endpoint::is_loopback() const { return io::is_loopback(host); }
 
@@ -301,12 +320,12 @@ Result<Endpoint> parse_endpoint(const std::string& text) {
     return endpoint;
 }
 
-node::DiskPlan disk_plan_of(const Config& config) {
+node::NodeDiskBudget disk_plan_of(const Config& config) {
     std::error_code unknown;
     const std::filesystem::space_info space = std::filesystem::space(config.node.data_dir, unknown);
-    node::DiskPlan plan = config.node.disk_plan;
+    node::NodeDiskBudget plan = config.node.disk_plan;
     plan.disk_bytes = unknown ? 0 : space.capacity;
-    plan.kept_bytes = config.node.log.bytes_max + config.node.disk_reserve_bytes;
+    plan.log_and_reserve_bytes = config.node.log.bytes_max + config.node.disk_reserve_bytes;
     return plan;
 }
 

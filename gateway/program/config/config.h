@@ -183,10 +183,18 @@ struct Config {
 Config default_config(const std::string& data_dir);
 
 // What the node divides among its sets. It asks for the size of the data directory's file system.
-node::DiskPlan disk_plan_of(const Config& config);
+node::NodeDiskBudget disk_plan_of(const Config& config);
 
 // The lanes that fit a machine, and so the fewest sets with which a hub makes full use of it.
 [[nodiscard]] std::uint32_t lanes_for(unsigned processors);
+
+inline constexpr unsigned kPasswordThreadsMax = 64;
+// The threads that check passwords on a machine, unless auth.password_threads is set.
+[[nodiscard]] unsigned password_threads_for(unsigned processors, std::uint64_t memory_bytes);
+// Returns the options with a number of threads wherever the configuration leaves it to the machine.
+[[nodiscard]] net::GatewayOptions sized_for_machine(net::GatewayOptions options,
+                                                    unsigned processors,
+                                                    std::uint64_t memory_bytes);
 
 // Effect: parses and checks, without the variables that load_config() adds. The error is one line:
 // "FILE: path.of.key: what is wrong and what to do".

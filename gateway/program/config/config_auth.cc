@@ -46,8 +46,10 @@ void read_jwks_url(Section& section, AuthConfig& out) {
 }
 
 void read_login_limits(Section& section, net::AuthOptions& loop) {
-    section.number("password_threads", loop.slow_threads, 1, 64,
-                   "The number of threads that check passwords and derive SCRAM keys. A [slow "
+    section.number("password_threads", loop.slow_threads, 0, kPasswordThreadsMax,
+                   "The number of threads that check passwords and derive SCRAM keys. 0 means one "
+                   "for every two processors that the process may use, but no more than one for "
+                   "each 256 MiB of its memory. A [slow "
                    "hash](../devices/passwords.md#when-a-fleet-returns) takes 16 MiB, or up to "
                    "256 MiB if it was imported.");
     section.number("password_queue_max", loop.slow_queue_max, 1, 65'536,

@@ -72,7 +72,7 @@ std::unique_ptr<alarms::Alarms> open_alarms(const alarms::Parts& parts,
         const bool paired = own.role == campus::Role::kFirst || own.role == campus::Role::kSecond;
         return alarms::CampusState{
             status.other_name, paired ? own.progress.lag_ms : 0,
-            own.progress.trouble.empty() ? status.other.progress.trouble : own.progress.trouble,
+            own.progress.obstacle.empty() ? status.other.progress.obstacle : own.progress.obstacle,
             own.role == campus::Role::kSealed};
     };
     return std::make_unique<alarms::Alarms>(

@@ -110,7 +110,7 @@ private:
     [[nodiscard]] api::EvaluatedRules evaluated() {
         return {[this] { return router_.active(); }, [this] { return router_.statistics(); },
                 reach(false), [this] { return own_rules_.named_sources(); },
-                [this] { return own_rules_.newest(); }};
+                [this] { return own_rules_.newest(); }, [this] { reload_rules(true); }};
     }
     void take_rules(const control::RuleVersion& version);
     void try_canary(const std::shared_ptr<const rules::RuleSet>& set, std::uint32_t share);
@@ -267,7 +267,8 @@ Result<> Hub::open() {
                        routes_);
     const auto sets = [this]() -> SetClient& { return api_->served().streams().sets; };
     clients_.emplace(sessions::ClientsApi::Parts{admin_, *node_, *gateway_, routes_, *questions_,
-                                                 evaluated().active, sets});
+                                                 evaluated().active, sets,
+                                                 router_.qos0_refusals()});
     live_ = std::make_unique<live::Live>(admin_, *node_, *gateway_, *questions_, recent_log());
     tracing_.emplace(config_.trace,
                      tracing::Parts{admin_, *node_, ring_, routes_, *questions_,
@@ -348,6 +349,7 @@ Result<> Hub::open_node(const std::string& restored_from) {
     options.keys = keys_.ring();
     options.recorder = &ring_;
     router_.set_recorder(&ring_);
+    router_.qos0_refusals().start(config_.gateway.shard.history_events_max, seed_);
     router_.set_features(std::bind_front(&registry::Directory::features_of, &directory_));
     options.version = program_version();
     options.level = program_level();
@@ -383,10 +385,8 @@ Result<> Hub::open_node(const std::string& restored_from) {
 }
 
 Result<> Hub::open_gateway() {
-    net::GatewayOptions options = config_.gateway;
-    if (options.loops == 0) {
-        options.loops = io::usable_processors();
-    }
+    net::GatewayOptions options = sized_for_machine(config_.gateway, io::usable_processors(),
+                                                    io::usable_memory_bytes(io::cgroup_limits()));
     options.shard.core_wait_ms = core_wait_ms(config_);
     options.shard.random = seed_;
     options.shard.recorder = &ring_;

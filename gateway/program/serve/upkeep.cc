@@ -18,13 +18,13 @@ public:
     Worker(node::Node& node, const Config& config, const router::RulesRouter& rules)
         : node_(node),
           rules_(rules),
-          router_(config.node.name, crypto::random_number(), config.rules.limits),
+          router_(config.node.name, crypto::random_number(), config.rules.limits,
+                  {.features_of = rules.features_of()}),
           link_(loop_, node),
           client_(link_.sets()),
           keeper_(client_,
                   {std::bind_front(&Worker::leads, this), std::bind_front(&Worker::rule_of, this),
                    config.gateway.shard.limits.packet_bytes_max}) {
-        router_.set_features(rules.features_of());
         link_.submitter().records()->watch(
             [this](GroupId set, const auto& keys) { keeper_.on_changed(set, keys); });
         node.watch_queues(loop_, client_.news.waiters(),

@@ -228,7 +228,7 @@ Deletes a queue with its messages and transactions, and needs the right `manage`
 or dead letter creates the queue again, with the default settings.
 
 Statuses:
-- 409: An active rule file declares the queue.
+- 409: The queue has another revision, or an active rule file declares it.
 
 # GET /v1/queues/{queue}/messages
 Shows messages in the order of their times without leasing them, and needs the right `receive`. A
@@ -244,6 +244,18 @@ Request:
 Answer:
 - `messages`: They are as in a receive. In place of a receipt each has a `state`: `ready`, `leased`,
   `delayed`, `behind` another message of its key, or `kept` for a rewind.
+
+# DELETE /v1/queues/{queue}/messages
+Deletes one message, even if it is leased or delayed, and needs the right `manage`. It counts as
+purged, and is not kept for a rewind. The answer is 202 with a job of the kind `drop`, which is
+usually `done` already.
+
+Request:
+- `?id`: The message, as `SET.ID`.
+
+Statuses:
+- 404: The queue has no such message, or no longer.
+- 409: Another job runs on the queue.
 
 # POST /v1/queues/{queue}/purge
 Removes all messages, including those that are leased or kept for a rewind, and needs the right
@@ -281,8 +293,8 @@ Request:
   it stays parked.
 
 # GET /v1/queues/{queue}/jobs
-Lists the last ten rewinds and redrives of a queue, oldest first. A queue runs one job at a time,
-which survives restarts. Any right on the queue is enough, and the role read-only may ask too.
+Lists the last ten rewinds, redrives and drops of a queue, oldest first. A queue runs one job at a
+time, which survives restarts. Any right on the queue is enough, and the role read-only may ask too.
 
 # GET /v1/queues/{queue}/jobs/{id}
 Shows one rewind or redrive. Any right on the queue is enough, and the role read-only may ask too.

@@ -1,4 +1,4 @@
-// Work on what a queue holds in all sets: browse, purge, and the jobs that rewind and redrive.
+// Work on what a queue holds in all sets: browse, purge, and jobs that rewind, redrive and drop.
 #include <algorithm>
 #include <array>
 #include <iterator>
@@ -287,6 +287,17 @@ void purge(const QueueRequestPtr& request) {
         response.notes = {{"purged", "nothing: only counted"}};
         request->responder.respond(std::move(response));
     });
+}
+
+void drop(const QueueRequestPtr& request) {
+    JsonFields query = request->query();
+    query.require("id");
+    mq::JobOrder order;
+    order.kind = mq::JobOrder::Kind::kDrop;
+    const GroupId only = read_message_id(query, request->client.sets.all(), order.filter);
+    if (!request->refuse_problem()) {
+        start_job(request, order, only);
+    }
 }
 
 void rewind(const QueueRequestPtr& request) {

@@ -86,7 +86,8 @@ std::optional<Error> QueueChange::check_held() const {
         return request->lacks(queue, queues::kMayManage);
     }
     if (expected != kAnyRevision && expected != held.revision.number) {
-        return queue_error(mq::Fault::kConflict, queue);
+        const bool wants_new = expected == 0 && request->http.method == "PUT";
+        return wants_new ? Error::exists(queue) : Error::conflict(queue);
     }
     if (creates() && !similar.empty()) {
         return Error{409, "similar_name",
@@ -166,6 +167,14 @@ void QueueChange::answer(const queues::Definition& stored) const {
     }
 }
 
+void erase_queue(const QueueRequestPtr& request) {
+    request->client.catalog.erase(request->queue, [request](mq::Fault fault) {
+        if (!request->refuse_fault(fault)) {
+            request->responder.respond(ok(Json{{"deleted", request->queue}}));
+        }
+    });
+}
+
 }  // namespace
 
 void describe(const QueueRequestPtr& request) {
@@ -226,7 +235,7 @@ void define(const QueueRequestPtr& request) {
 }
 
 void erase(const QueueRequestPtr& request) {
-    request->query();
+    const auto expected = request->query().wide("revision", 0, kAnyRevision);
     if (request->refuse_problem()) {
         return;
     }
@@ -236,11 +245,18 @@ void erase(const QueueRequestPtr& request) {
                                    ": take it out there first, or purge the queue"})});
         return;
     }
-    request->client.catalog.erase(request->queue, [request](mq::Fault fault) {
-        if (!request->refuse_fault(fault)) {
-            request->responder.respond(ok(Json{{"deleted", request->queue}}));
-        }
-    });
+    if (!expected) {
+        erase_queue(request);
+        return;
+    }
+    request->client.catalog.describe(
+        request->queue, [request, revision = *expected](const queues::Description& found) {
+            const bool changed =
+                found.fault == mq::Fault::kNone && found.revision.number != revision;
+            if (!request->refuse_fault(changed ? mq::Fault::kConflict : found.fault)) {
+                erase_queue(request);
+            }
+        });
 }
 
 }  // namespace causeway::api::queue_operations

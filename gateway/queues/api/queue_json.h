@@ -12,7 +12,8 @@
 
 #include "core/base/tagged.h"
 #include "core/queue/command.h"
-#include "gateway/http/json_fields.h"
+#include "gateway/http/fast_json.h"
+#include "gateway/json/json_fields.h"
 #include "gateway/queues/client/settings.h"
 
 namespace causeway::api {

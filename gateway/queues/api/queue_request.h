@@ -92,6 +92,7 @@ void erase(const QueueRequestPtr& request);
 // queue_backlog.cc
 void browse(const QueueRequestPtr& request);
 void purge(const QueueRequestPtr& request);
+void drop(const QueueRequestPtr& request);
 void rewind(const QueueRequestPtr& request);
 void redrive(const QueueRequestPtr& request);
 void show_jobs(const QueueRequestPtr& request);

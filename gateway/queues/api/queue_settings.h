@@ -7,8 +7,9 @@
 #include <string>
 #include <string_view>
 
+#include "gateway/http/fast_json.h"
 #include "gateway/http/json_body.h"
-#include "gateway/http/json_fields.h"
+#include "gateway/json/json_fields.h"
 #include "gateway/queues/client/catalog.h"
 #include "rules/engine/rule_set.h"
 

@@ -114,8 +114,15 @@ void erase_emptied_topic(const QueueRequestPtr& asked) {
 bool refuse_other_topic_revision(TopicRequest& request, std::optional<std::uint64_t> in_body) {
     const auto in_query = request.query().wide("revision", 0, kAnyRevision);
     const std::uint64_t held = request.topic.revision.number;
-    return request.refuse_problem() || (in_query.value_or(in_body.value_or(held)) != held &&
-                                        request.refuse_topic_fault(mq::Fault::kConflict));
+    const std::uint64_t expected = in_query.value_or(in_body.value_or(held));
+    if (request.refuse_problem()) {
+        return true;
+    }
+    if (expected == 0 && held != 0) {
+        request.refuse(Error::exists("the topic " + request.queue));
+        return true;
+    }
+    return expected != held && request.refuse_topic_fault(mq::Fault::kConflict);
 }
 
 // True: the subscription's queues are known, and the caller may end it if it exists. False: the
@@ -146,6 +153,17 @@ bool is_binding_key(std::string_view key) {
     return true;
 }
 
+std::vector<std::string> read_selectors(JsonFields& body, std::string_view key) {
+    std::vector<std::string> selectors;
+    for (const std::string_view text : body.texts(key, mq::kTagsMax, mq::kIdBytesMax)) {
+        if (const std::string problem = outer_blank_problem(text); !problem.empty()) {
+            body.refuse(key, problem);
+        }
+        selectors.emplace_back(text);
+    }
+    return selectors;
+}
+
 mq::Subscription read_subscription(JsonFields& body, const TopicRequest& request) {
     mq::Subscription wanted{request.id, std::string(body.queue_name("queue")), {}, {}};
     if (wanted.queue.empty() == (body.find("url") == nullptr)) {
@@ -156,14 +174,10 @@ mq::Subscription read_subscription(JsonFields& body, const TopicRequest& request
     } else {
         body.only({"queue", "tags", "binding_keys"});
     }
-    for (const std::string_view tag : body.texts("tags", mq::kTagsMax, mq::kIdBytesMax)) {
-        wanted.tags.emplace_back(tag);
-    }
-    for (const std::string_view key : body.texts("binding_keys", mq::kTagsMax, mq::kIdBytesMax)) {
-        wanted.binding_keys.emplace_back(key);
-        if (!is_binding_key(key)) {
-            body.refuse("binding_keys", "may have * and # only as whole words, as in eu.*.paris");
-        }
+    wanted.tags = read_selectors(body, "tags");
+    wanted.binding_keys = read_selectors(body, "binding_keys");
+    if (!std::ranges::all_of(wanted.binding_keys, is_binding_key)) {
+        body.refuse("binding_keys", "may have * and # only as whole words, as in eu.*.paris");
     }
     return wanted;
 }

@@ -115,8 +115,13 @@ LaneRouter::InUse::InUse(Set rules) : set(std::move(rules)) {
     }
 }
 
-LaneRouter::LaneRouter(std::string node_id, std::uint64_t seed, const rules::EvalLimits& limits)
-    : node_id_(std::move(node_id)), random_(seed), ids_(new_incarnation()), evaluator_(limits) {}
+LaneRouter::LaneRouter(std::string node_id, std::uint64_t seed, const rules::EvalLimits& limits,
+                       NodeParts parts)
+    : node_id_(std::move(node_id)),
+      random_(seed),
+      ids_(new_incarnation()),
+      evaluator_(limits),
+      parts_(std::move(parts)) {}
 
 void LaneRouter::activate(Set rules) {
     const std::lock_guard lock(mutex_);
@@ -393,7 +398,7 @@ std::uint64_t LaneRouter::run(InUse& rules, const rules::MessageView& message,
                               const keyed::DeferredRun* recall, rules::EvalContext context,
                               std::string& outputs, const rules::RunAgain* again) {
     context.only_rule = only_rule_;
-    context.features_of = &features_of_;
+    context.features_of = &parts_.features_of;
     // A birth of the past must not replace today's.
     context.knows_births = only_rule_ == rules::EvalContext::kAllRules;
     context.level = level_;

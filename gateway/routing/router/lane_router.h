@@ -19,6 +19,7 @@
 #include "core/base/random.h"
 #include "core/message/router.h"
 #include "gateway/routing/router/failure_sampler.h"
+#include "gateway/routing/router/qos0_refusals.h"
 #include "gateway/routing/router/rule_steps.h"
 #include "rules/engine/evaluator.h"
 #include "rules/engine/rule_set.h"
@@ -36,15 +37,20 @@ struct CanaryCounts {
     std::vector<rules::RuleStatistics> active;
 };
 
+// What the routers of one node share. It is used on the lanes' loops.
+struct NodeParts {
+    shadow::FeaturesOf features_of{};
+    Qos0Refusals* refusals = nullptr;  // outlives the routers; null: none are remembered
+};
+
 class LaneRouter final : public Router {
 public:
     using Set = std::shared_ptr<const rules::RuleSet>;
 
-    LaneRouter(std::string node_id, std::uint64_t seed, const rules::EvalLimits& limits = {});
+    LaneRouter(std::string node_id, std::uint64_t seed, const rules::EvalLimits& limits = {},
+               NodeParts parts = {});
     // Before the first message. It outlives the last one.
     void set_recorder(trace::Recorder* recorder) { steps_.set_recorder(recorder); }
-    // Likewise. It is called on the lane's loop.
-    void set_features(shadow::FeaturesOf features_of) { features_of_ = std::move(features_of); }
 
     // Effect: the next message is evaluated by `rules`; null: by none. Counters start at zero, and
     // a canary ends.
@@ -76,6 +82,12 @@ public:
     std::uint64_t route_recall(std::string_view recall, SetMs now, std::string& outputs) override;
     std::uint64_t route_again(std::string_view bytes, std::string_view body, SetMs now,
                               std::string& outputs) override;
+    void note_refused_qos0(std::string_view client_id, std::string_view outputs,
+                           MonoMs now) override {
+        if (parts_.refusals != nullptr) {
+            parts_.refusals->add(client_id, outputs, now);
+        }
+    }
     void keep_to_level(std::uint32_t level) override { level_ = level; }
     [[nodiscard]] std::vector<std::string> declarations() const override;
     [[nodiscard]] std::uint64_t generation() const override;
@@ -118,7 +130,7 @@ private:
     rules::Evaluator evaluator_;
     rules::Evaluation evaluation_;
     std::function<void(FailedRule)> tell_;
-    shadow::FeaturesOf features_of_;
+    NodeParts parts_;
     // So that a message allocates nothing.
     struct {
         std::string body;

@@ -120,7 +120,8 @@ std::uint64_t LaneRouter::route_again(std::string_view bytes, std::string_view b
     const auto found = rules::find_enabled(rules.set.get(), original.rule);
     // A rule that asks for no birth any more simply runs.
     const bool recalled = found && !original.recall.empty() && rules.set->rule_for(recall);
-    if (!found || (!recalled && !original.recall.empty() && recall.name.rule != rules::kBirthsId)) {
+    if (!found || (!recalled && !original.recall.empty() &&
+                   recall.name.rule != rules::kSparkplugBirthsRuleId)) {
         append_route_output(
             {.kind = RouteKind::kParked,
              .target = original.rule,

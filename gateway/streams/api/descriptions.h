@@ -33,7 +33,8 @@ Answer:
 # PUT /v1/streams/{stream}
 Creates a stream (201) or changes it (200). A setting that the body does not name keeps its value,
 and has its default in a new stream. You can send back what a GET gave you. An app needs the
-right to write the stream, and also to read it if it exists.
+right to write the stream, and also to read it if it exists. A new filter in `captures` or a new
+`publish_topic` must not begin or end with a blank.
 
     PUT /v1/streams/plant {"partitions": 8, "captures": ["plant/#"]}
 
@@ -61,7 +62,7 @@ An app needs the rights to read and to write the stream.
 
 Statuses:
 - 403: An app may not delete a stream that captures or publishes.
-- 409: An active rule file declares the stream.
+- 409: The stream has another revision, or an active rule file declares it.
 
 # POST /v1/streams/{stream}/truncate
 Removes the oldest records. A batch keeps its space, and its records count as `retained`, until the

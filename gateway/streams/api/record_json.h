@@ -10,7 +10,8 @@
 #include <vector>
 
 #include "core/streaming/batch.h"
-#include "gateway/http/json_fields.h"
+#include "gateway/http/fast_json.h"
+#include "gateway/json/json_fields.h"
 
 namespace causeway::api {
 

@@ -139,8 +139,8 @@ void Appending::answer() {
 void append_to_stream(const StreamRequestPtr& request) {
     StreamsApi& api = request->api;
     const auto own = api.appending_of.find(request->who.id);
-    if (fair_room({api.appending_bytes, kAppendingBytesMax},
-                  own == api.appending_of.end() ? 0 : own->second) == 0) {
+    if (fair_capacity({api.appending_bytes, kAppendingBytesMax},
+                      own == api.appending_of.end() ? 0 : own->second) == 0) {
         request->refuse(
             {503, "unavailable", "nothing was done: too many records wait already; try again"});
         return;

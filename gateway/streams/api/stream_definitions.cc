@@ -1,4 +1,5 @@
 // Streams as objects: list, describe, create, change, truncate and delete.
+#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -61,6 +62,20 @@ bool contradicts_declaration(const StreamRequest& request, const streaming::Sett
     return declared != nullptr &&
            (after == before ||
             after != declared_over(before, declared->settings, declared->left_out));
+}
+
+// Only what is new is refused, so that a stream that has such a blank can still be changed.
+std::string new_blank_problem(const streaming::Settings& before, const streaming::Settings& after) {
+    for (const std::string& filter : after.captures) {
+        const std::string problem = outer_blank_problem(filter);
+        if (!problem.empty() && std::ranges::count(before.captures, filter) == 0) {
+            return "captures " + problem;
+        }
+    }
+    const std::string problem = outer_blank_problem(after.publish_topic);
+    return problem.empty() || after.publish_topic == before.publish_topic
+               ? ""
+               : "publish_topic " + problem;
 }
 
 Json definition_json(const StreamRequest& request, const streaming::Definition& stream) {
@@ -149,6 +164,8 @@ bool StreamChange::edit(streaming::Settings& settings) {
         refusal = Error::invalid(std::move(problem));
     } else if (held ? contradicts_declaration(*request, before, settings) : is_declared(*request)) {
         refusal = declared_error(*request);
+    } else if (std::string blank = new_blank_problem(before, settings); !blank.empty()) {
+        refusal = Error::invalid(std::move(blank));
     } else if (held && settings.partitions < before.partitions) {
         refusal = Error::invalid(sentence({"partitions cannot be lowered, and ", request->name,
                                            " has ", std::to_string(before.partitions)}));
@@ -169,7 +186,7 @@ void StreamChange::begin(Fault fault, const StreamPtr& found) {
     }
     streaming::Settings settings;
     if (expected && *expected != (creates ? 0 : found->revision)) {
-        request->refuse_fault(Fault::kConflict);
+        request->refuse_fault(*expected == 0 ? Fault::kExists : Fault::kConflict);
     } else if (!creates) {
         change_unless_deleting(*found);
     } else if (!edit(settings)) {
@@ -284,6 +301,19 @@ void erase_stream(const StreamRequestPtr& request) {
     });
 }
 
+void erase_found_stream(const StreamRequestPtr& request) {
+    const auto expected = request->query().wide("revision", 0, UINT64_MAX);
+    if (!access::may_link_streams(request->who) && is_linked(request->stream->settings)) {
+        request->refuse(request->forbidden(
+            "the stream captures or publishes MQTT's topics, which would end with it: truncate "
+            "it, or ask an operator who may publish to delete it"));
+    } else if (expected && *expected != request->stream->revision) {
+        request->refuse_fault(Fault::kConflict);
+    } else {
+        erase_stream(request);
+    }
+}
+
 Json list_json(const access::Principal& who, const std::vector<StreamPtr>& streams,
                const Survey& survey) {
     auto counts = partitions::counts_by_stream(survey);
@@ -339,23 +369,17 @@ void define(const StreamRequestPtr& request) {
 }
 
 void erase(const StreamRequestPtr& request) {
+    const bool conditional = request->query().wide("revision", 0, UINT64_MAX).has_value();
+    if (request->refuse_problem()) {
+        return;
+    }
     if (is_declared(*request)) {
         request->refuse(declared_error(*request));
-        return;
-    }
-    if (access::may_link_streams(request->who)) {
+    } else if (access::may_link_streams(request->who) && !conditional) {
         erase_stream(request);
-        return;
+    } else {
+        request->find_stream(true, erase_found_stream);
     }
-    request->find_stream(true, [](const StreamRequestPtr& found) {
-        if (is_linked(found->stream->settings)) {
-            found->refuse(found->forbidden(
-                "the stream captures or publishes MQTT's topics, which would end with it: truncate "
-                "it, or ask an operator who may publish to delete it"));
-        } else {
-            erase_stream(found);
-        }
-    });
 }
 
 void truncate(const StreamRequestPtr& request) { request->find_stream(true, truncate_stream); }

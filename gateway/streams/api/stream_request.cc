@@ -15,6 +15,7 @@ Error stream_error(streaming::Fault fault, std::string_view stream) {
             return {404, "not_found",
                     sentence({"no such stream: ", stream, "; create it, or let a rule fill it"})};
         case F::kExists:
+            return Error::exists(stream);
         case F::kConflict:
             return Error::conflict(stream);
         case F::kInvalid:

@@ -111,7 +111,7 @@ void add_stream_routes(StreamsApi& api, Routes& routes) {
          with(kCreateStream, does::define), "Create or replace a stream", "Stream", "Stream"},
         {"PATCH /v1/streams/{stream}?revision:int confirm:bool", kStreamUser,
          with(kManageStream, does::define), "Change a stream", "Stream", "Stream"},
-        {"DELETE /v1/streams/{stream}", kStreamUser, with(kManageStream, does::erase),
+        {"DELETE /v1/streams/{stream}?revision:int", kStreamUser, with(kManageStream, does::erase),
          "Delete a stream", "{deleted!}"},
         {"POST /v1/streams/{stream}/truncate", kStreamUser, with(kManageStream, does::truncate),
          "Truncate a stream", "{truncated!:bool offsets!:[{partition!:int start!:int}]}",

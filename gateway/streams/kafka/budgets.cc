@@ -27,7 +27,7 @@ Room::Account Room::account_of(const std::string& owner) {
 }
 
 bool Room::ask(const Share& share, std::size_t bytes) {
-    const bool fits = bytes <= fair_room({*held_, bytes_max_}, *share.account());
+    const bool fits = bytes <= fair_capacity({*held_, bytes_max_}, *share.account());
     if (!fits && alarm_ == kNoAlarm) {
         alarm_ = calls_.sets.after(kCrowdedEveryMs, [this] { tell_tenants(); });
     }

@@ -14,7 +14,8 @@
 
 namespace causeway::broker {
 
-// The memory budget of a loop for requests and unsent responses. Owners share it by fair_room().
+// The memory budget of a loop for requests and unsent responses. Owners share it by
+// fair_capacity().
 class Room {
 public:
     // While memory is short, a client has this long to send a request or to read a response.

@@ -225,11 +225,11 @@ private:
 
 keyed::Observation about_birth(std::string key, keyed::Input input) {
     keyed::Observation observation;
-    observation.name.rule = kBirthsId;
+    observation.name.rule = kSparkplugBirthsRuleId;
     observation.key = std::move(key);
-    observation.budget = kBirthsBudget;
+    observation.budget = kSparkplugBirthsBudget;
     input.function = keyed::Function::kCatalog;
-    input.given = true;
+    input.has_argument = true;
     observation.inputs.push_back(std::move(input));
     return observation;
 }
@@ -263,7 +263,7 @@ keyed::Observation birth_observation(std::string key, std::string_view payload,
     std::map<std::uint64_t, std::string> entries;
     std::size_t bytes = 0;
     const auto add = [&](std::uint64_t id, std::string shape) {
-        bytes += keyed::kCatalogEntryBytes + shape.size();
+        bytes += keyed::kIdMapIndexEntryBytes + shape.size();
         if (bytes <= bytes_max) {
             entries.emplace(id, std::move(shape));
         }
@@ -283,7 +283,7 @@ keyed::Observation birth_observation(std::string key, std::string_view payload,
     });
     keyed::Input input;
     input.flag = true;
-    input.value = keyed::encode_catalog(entries);
+    input.value = keyed::encode_id_map(entries);
     return about_birth(std::move(key), std::move(input));
 }
 
@@ -301,7 +301,7 @@ keyed::Observation birth_question(std::string key, std::string_view payload, std
 std::string completed_by_birth(Machine& machine, std::string_view payload,
                                std::string_view answer) {
     return BirthReader(machine).members(
-        payload, [answer](std::uint64_t id) { return keyed::find_in_catalog(answer, id); });
+        payload, [answer](std::uint64_t id) { return keyed::find_in_id_map(answer, id); });
 }
 
 }  // namespace causeway::rules

@@ -16,8 +16,8 @@ namespace causeway::rules {
 
 class Machine;
 
-using keyed::kBirthsBudget;
-using keyed::kBirthsId;
+using keyed::kSparkplugBirthsBudget;
+using keyed::kSparkplugBirthsRuleId;
 inline constexpr std::string_view kSparkplugPrefix = "spBv1.0/";
 
 // A parsed topic of the form spBv1.0/GROUP/TYPE/NODE[/DEVICE].

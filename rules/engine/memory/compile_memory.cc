@@ -39,14 +39,14 @@ constexpr std::array<KeptFunction, 16> kKeptFunctions = {{
     {"absent_for", "absent_for([x, ]'10m')", Kept::kAbsentFor, Reading::kFlag, 1, 2},
     {"back_after", "back_after([x, ]'10m')", Kept::kBackAfter, Reading::kFlag, 1, 2},
     {"count", "count(*) or count(x)", Kept::kCount, Reading::kCount, 0, 1},
-    {"sum", "sum(x)", Kept::kNumbers, Reading::kSum, 1, 1},
-    {"avg", "avg(x)", Kept::kNumbers, Reading::kAverage, 1, 1},
-    {"min", "min(x)", Kept::kNumbers, Reading::kMin, 1, 1},
-    {"max", "max(x)", Kept::kNumbers, Reading::kMax, 1, 1},
-    {"first", "first(x)", Kept::kEnds, Reading::kFirst, 1, 1},
-    {"last", "last(x)", Kept::kEnds, Reading::kLast, 1, 1},
-    {"median", "median(x)", Kept::kSpread, Reading::kPercentile, 1, 1},
-    {"percentile", "percentile(x, 95)", Kept::kSpread, Reading::kPercentile, 2, 2},
+    {"sum", "sum(x)", Kept::kNumericAggregates, Reading::kSum, 1, 1},
+    {"avg", "avg(x)", Kept::kNumericAggregates, Reading::kAverage, 1, 1},
+    {"min", "min(x)", Kept::kNumericAggregates, Reading::kMin, 1, 1},
+    {"max", "max(x)", Kept::kNumericAggregates, Reading::kMax, 1, 1},
+    {"first", "first(x)", Kept::kFirstAndLast, Reading::kFirst, 1, 1},
+    {"last", "last(x)", Kept::kFirstAndLast, Reading::kLast, 1, 1},
+    {"median", "median(x)", Kept::kPercentiles, Reading::kPercentile, 1, 1},
+    {"percentile", "percentile(x, 95)", Kept::kPercentiles, Reading::kPercentile, 2, 2},
 }};
 
 bool is_window(const sql::Expr& expr) {
@@ -374,9 +374,9 @@ std::uint32_t Compiler::cell(const sql::Expr& call, const KeptFunction& spec) {
         }
         cell.id += cells[i].id == cell.id ? 1 : 0;
     }
-    if (cells.size() == keyed::kCellsMax) {
-        fail(call.offset,
-             "a rule remembers at most " + std::to_string(keyed::kCellsMax) + " things");
+    if (cells.size() == keyed::kStatefulFunctionsPerRuleMax) {
+        fail(call.offset, "a rule remembers at most " +
+                              std::to_string(keyed::kStatefulFunctionsPerRuleMax) + " things");
         return 0;
     }
     cells.push_back(std::move(cell));
@@ -431,7 +431,7 @@ std::optional<Compiled> Compiler::call_with_memory(const sql::Expr& call) {
                                     [&](const KeptFunction& one) { return one.name == name; });
     // first() and last() are also functions of arrays.
     if (spec == kKeptFunctions.end() ||
-        (spec->function == Kept::kEnds &&
+        (spec->function == Kept::kFirstAndLast &&
          (!has_window() || !input_of_.empty() || !elements_.empty()))) {
         return std::nullopt;
     }

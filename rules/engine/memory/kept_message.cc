@@ -20,12 +20,12 @@ keyed::Message keep_message(const MessageView& message, bool with_payload) {
         kept.failures.assign(failures.begin(), failures.end());
     }
     keyed::Message out{std::string(message.topic), std::string(message.clientid), {}};
-    flat::write(kept, out.rest);
+    flat::write(kept, out.encoded_for_rules);
     return out;
 }
 
 bool read_kept_message(const keyed::Message& message, KeptMessage& out) {
-    ByteReader in(message.rest);
+    ByteReader in(message.encoded_for_rules);
     flat::Reader<flat::Refuse::kNothingMore> reader(in);
     fields(reader, out);
     out.view.topic = message.topic;

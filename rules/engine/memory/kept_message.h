@@ -10,7 +10,8 @@
 
 namespace causeway::rules {
 
-// What keyed::Message::rest holds. `view` points into the other members, so it is not copied.
+// What keyed::Message::encoded_for_rules holds. `view` points into the other members, so it is not
+// copied.
 struct KeptMessage {
     KeptMessage() = default;
     KeptMessage(const KeptMessage&) = delete;

@@ -107,7 +107,7 @@ SetMs period_of(Machine& machine, const Period& period, bool needed) {
 void fill_counter(Machine& machine, const KeptCell& cell, const Value& amount,
                   keyed::Input& input) {
     input.flag = cell.second && truth_for(machine, *cell.second, machine.argument(*cell.second));
-    input.given = input.given || input.flag;
+    input.has_argument = input.has_argument || input.flag;
     input.number = amount.absent() || amount.is(Type::kBoolean)
                        ? keyed::Number::of(std::int64_t{amount.is_true() ? 1 : 0})
                        : number_for(machine, *cell.value, amount);
@@ -118,20 +118,21 @@ keyed::Input input_of(Machine& machine, const KeptCell& cell) {
     const Value value = cell.value ? machine.argument(*cell.value) : Value::boolean(true);
     const bool takes_null = cell.function == Function::kChanged;
     keyed::Input input{cell.id, cell.function, 0, {}, {}, {}, {}};
-    input.given = takes_null ? !value.undefined() : !value.absent();
+    input.has_argument = takes_null ? !value.undefined() : !value.absent();
     if (cell.function == Function::kCounter) {
         fill_counter(machine, cell, value, input);
-    } else if (!input.given) {
+    } else if (!input.has_argument) {
         return input;
     } else if (cell.function == Function::kChanged) {
         input.value = comparable_value(machine, value);
         const Value initial = cell.second ? machine.evaluate(*cell.second) : Value{};
         input.flag = initial.undefined() || comparable_value(machine, initial) != input.value;
-    } else if (cell.function == Function::kPrevious || cell.function == Function::kEnds) {
+    } else if (cell.function == Function::kPrevious || cell.function == Function::kFirstAndLast) {
         input.value = kept_value(machine, value);
     } else if (cell.function == Function::kHeldFor || cell.function == Function::kEndedAfter) {
         input.flag = truth_for(machine, *cell.value, value);
-    } else if (cell.function == Function::kNumbers || cell.function == Function::kSpread) {
+    } else if (cell.function == Function::kNumericAggregates ||
+               cell.function == Function::kPercentiles) {
         input.number = number_for(machine, *cell.value, value);
     }
     return input;
@@ -165,7 +166,7 @@ Observed ask_once_per(Machine& machine, const Rule& rule, keyed::DeferredRun wai
                       keyed::Observation& out) {
     address(rule, waiting.key, waiting.at, out);
     out.once_per = period_of(machine, rule.program.keeping->once_per, true);
-    out.waiting = std::move(waiting);
+    out.run_awaiting_once_per = std::move(waiting);
     return machine.failed() ? Observed::kNothing : Observed::kObservation;
 }
 
@@ -174,9 +175,10 @@ void observe_inputs(Machine& machine, const Keeping& keeping, keyed::Observation
         keyed::Input& input = out.inputs.emplace_back(input_of(machine, cell));
         // A condition that is false starts no period.
         const bool starts = input.flag || cell.function >= keyed::Function::kAbsentFor;
-        input.period = period_of(machine, cell.period, input.given && starts);
+        input.period = period_of(machine, cell.period, input.has_argument && starts);
         if (cell.period.node) {
-            out.budget.expire = std::max(out.budget.expire, keeping.budget.expire + input.period);
+            out.budget.key_expiry_ms =
+                std::max(out.budget.key_expiry_ms, keeping.budget.key_expiry_ms + input.period);
         }
     }
 }
@@ -228,9 +230,9 @@ Observed observe_message(Machine& machine, const Rule& rule, keyed::Observation&
     }
     const bool says_something =
         out.identity || std::any_of(out.inputs.begin(), out.inputs.end(),
-                                    [](const keyed::Input& input) { return input.given; });
+                                    [](const keyed::Input& input) { return input.has_argument; });
     if (keeping.time && says_something) {
-        out.own_time = own_time_of(machine, *keeping.time);
+        out.event_time = own_time_of(machine, *keeping.time);
         out.runs_rule_if_late = true;
     }
     if (machine.failed()) {
@@ -240,8 +242,8 @@ Observed observe_message(Machine& machine, const Rule& rule, keyed::Observation&
         follow_zone(*keeping.zone, out.at, out.window);
     }
     out.message = keep_message(message, keeping.needs_payload);
-    out.cuts_windows = machine.context().level >= kLevelOfKeptFailures;
-    const bool parks = out.cuts_windows && machine.context().parks;
+    out.rule_edit_closes_windows = machine.context().level >= kLevelOfKeptFailures;
+    const bool parks = out.rule_edit_closes_windows && machine.context().parks;
     const std::string_view payload = keeping.needs_payload ? "" : message.payload;
     if (only_once_per) {
         const Observed asked = ask_once_per(
@@ -252,8 +254,10 @@ Observed observe_message(Machine& machine, const Rule& rule, keyed::Observation&
         return asked;
     }
     out.payload = parks ? std::optional(payload) : std::nullopt;
-    out.always = keeping.window.size == 0 && may_fire_without_a_flag(machine, keeping);
-    return says_something || out.always ? Observed::kObservation : Observed::kNothing;
+    out.runs_rule_for_every_message =
+        keeping.window.size == 0 && may_fire_without_a_flag(machine, keeping);
+    return says_something || out.runs_rule_for_every_message ? Observed::kObservation
+                                                             : Observed::kNothing;
 }
 
 void fail_if_late(Machine& machine, const Rule& rule, const keyed::Observation& observation) {

@@ -51,7 +51,7 @@ void Rehearsal::go_round(std::vector<keyed::DeferredRun> recalls, const EvalCont
         EvalContext then = context;
         then.now_ms = recall.at;
         evaluator_.recall(set_, {*rule, recall, message.view}, then, counters_, one);
-        std::size_t bytes = recall.message.rest.size();
+        std::size_t bytes = recall.message.encoded_for_rules.size();
         for (const Output& output : one.outputs) {
             bytes += output.body.size() + output.key.size();
         }

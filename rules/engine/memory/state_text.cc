@@ -59,19 +59,19 @@ std::string cell_json(const Keeping& keeping, const keyed::Row& row, const keyed
                               ? Value::null()
                               : Value::string(strings ? known->text : masked_sql(known->text)));
     if (!cell.panes.empty()) {
-        const SetMs end = keyed::next_window_end(row).value_or(row.at);
+        const SetMs end = keyed::next_window_end(row).value_or(row.last_message_at);
         describe_window(keyed::window_summary(cell, row.window, end), out);
-    } else if (cell.since) {
-        out.number("since_ms", *cell.since);
+    } else if (cell.condition_or_silence_since) {
+        out.number("since_ms", *cell.condition_or_silence_since);
         if (const auto at = keyed::timer_due_at(row, cell)) {
             out.number("fires_at_ms", *at);
-        } else if (cell.fired) {
+        } else if (cell.has_fired) {
             out.raw("fired", "true");
         }
-    } else if (cell.held.has_numbers) {
-        out.value("value", value_of_number(cell.held.sum));
+    } else if (cell.kept_value.has_numbers) {
+        out.value("value", value_of_number(cell.kept_value.sum));
     } else {
-        out.raw("value", json_of_kept(cell.held.last));
+        out.raw("value", json_of_kept(cell.kept_value.last));
     }
     return out.text();
 }
@@ -86,22 +86,23 @@ std::string key_json(const RuleSet& set, std::size_t rule, std::string_view key,
     if (!decode(row_bytes, row)) {
         return out.raw("functions", "[]").text();
     }
-    if (!row.cells.empty() || !row.recent.empty() || row.own_time) {
-        out.number("last_message_at_ms", row.at).number("expires_at_ms", row.at + row.expire);
+    if (!row.cells.empty() || !row.recent_ids_for_deduplication.empty() || row.event_time) {
+        out.number("last_message_at_ms", row.last_message_at)
+            .number("expires_at_ms", row.last_message_at + row.key_expiry_ms);
     }
-    if (row.own_time) {
-        out.number("own_time_ms", *row.own_time);
+    if (row.event_time) {
+        out.number("own_time_ms", *row.event_time);
     }
     if (row.once_per != 0) {
-        out.number("held_back_until_ms", row.let_through_at + row.once_per);
+        out.number("held_back_until_ms", row.once_per_passed_at + row.once_per);
     }
     if (const auto end = keyed::next_window_end(row)) {
-        const SetMs at = keyed::date_of_local(row.window, *end);
+        const SetMs at = keyed::date_of_zone_local_time(row.window, *end);
         out.number("window_end_ms", at).number("window_closes_at_ms", at + row.window.late);
     }
     std::string cells = "[";
     for (const keyed::Cell& cell : row.cells) {
-        if (row.has_all_cells && cell.panes.empty()) {
+        if (row.covers_all_rule_functions && cell.panes.empty()) {
             continue;
         }
         cells.append(cells.size() > 1 ? "," : "")

@@ -23,7 +23,7 @@ void follow_zone(const Zone& zone, SetMs at, keyed::Window& window) {
     window.shifts = {{0, offset_at(time)}};
     while (const auto next = zone.next_change(static_cast<std::int64_t>(time / 1000))) {
         time = static_cast<SetMs>(*next) * 1000;
-        if (time > at + reach || window.shifts.size() == keyed::kShiftsMax) {
+        if (time > at + reach || window.shifts.size() == keyed::kZoneShiftsMax) {
             break;
         }
         window.shifts.push_back({time, offset_at(time)});

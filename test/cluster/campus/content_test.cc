@@ -14,7 +14,7 @@ struct Content : testing::Test {
         return {version, {{"a.json", text}}, {}, {}, 0, {}};
     }
     void expect_adopted(const std::vector<control::Command>& commands) const {
-        const auto adopted = adoptions(own, first);
+        const auto adopted = commands_to_copy_rules_and_documents(own, first);
         ASSERT_EQ(adopted.size(), commands.size());
         for (std::size_t at = 0; at < commands.size(); ++at) {
             EXPECT_EQ(adopted[at].command, control::encode(commands[at])) << at;
@@ -46,13 +46,13 @@ TEST_F(Content, AReturnToTheFoldersIsFollowed) {
 }
 
 TEST_F(Content, AlarmsStayInTheirCampus) {
-    const std::uint64_t digest = content_digest(first);
+    const std::uint64_t digest = rules_and_documents_digest(first);
     put(own, "alarms", "here", "1");
     put(first, "alarms", "there", "2");
     expect_adopted({});
-    EXPECT_EQ(content_digest(first), digest);
+    EXPECT_EQ(rules_and_documents_digest(first), digest);
     put(first, "product", "new", "3");
-    EXPECT_NE(content_digest(first), digest);
+    EXPECT_NE(rules_and_documents_digest(first), digest);
 }
 
 }  // namespace

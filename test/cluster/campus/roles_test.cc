@@ -25,13 +25,13 @@ Heartbeat word_of(const control::Campus& from, const control::Campus& to) {
             .generation = from.generation,
             .forced = from.forced,
             .era = from.era,
-            .refused = from.refused,
+            .era_of_refused_switch = from.refused,
             .origin = from.origin};
 }
 
 struct Roles : testing::Test {
     static void tell(const control::Campus& from, control::Campus& to) {
-        react_to_heartbeat(word_of(from, to), kNewEra, to);
+        update_role_from_heartbeat(word_of(from, to), kNewEra, to);
     }
     control::Campus east{.role = Role::kFirst, .generation = 1, .era = kEra, .other = "west"};
     control::Campus west{.role = Role::kSecond, .other = "east", .follows = kEra, .cut = cut_at(7)};
@@ -88,7 +88,7 @@ TEST_F(Roles, ASwitchIsCalledOffOnlyOnceTheSecondHasRenouncedIt) {
     EXPECT_EQ(east.role, Role::kSealed);
     Heartbeat back = word_of(east, west);
     back.intent = Heartbeat::Intent::kResume;
-    react_to_heartbeat(back, kNewEra, west);
+    update_role_from_heartbeat(back, kNewEra, west);
     tell(west, east);
     EXPECT_EQ(east.role, Role::kPromoting);
     EXPECT_EQ(east.era, kNewEra);
@@ -97,7 +97,7 @@ TEST_F(Roles, ASwitchIsCalledOffOnlyOnceTheSecondHasRenouncedIt) {
 
 TEST_F(Roles, NeitherAStrangerNorACampusThatWasLetGoSealsAnother) {
     promote(true, 5, west);
-    react_to_heartbeat(word_of(west, {.other = "north"}), kNewEra, east);
+    update_role_from_heartbeat(word_of(west, {.other = "north"}), kNewEra, east);
     EXPECT_EQ(east.role, Role::kFirst);
     east.role = Role::kAlone;
     tell(west, east);
@@ -113,7 +113,7 @@ TEST_F(Roles, ACopyIsNotOverwrittenByACampusOfAnotherHistory) {
     EXPECT_THAT(following_obstacle(model, first), HasSubstr("restored"));
     first.origin = cut_at(8);
     EXPECT_EQ(following_obstacle(model, first), "");
-    ++first.sets.founded;
+    ++first.sets.founding_count;
     EXPECT_THAT(following_obstacle(model, first), HasSubstr("cluster.sets"));
     ++first.level;
     EXPECT_THAT(following_obstacle(model, first), HasSubstr("upgrade this campus first"));
@@ -139,7 +139,7 @@ TEST_F(Roles, ACampusHasOneSecondAndOnlyWhileItServes) {
 TEST_F(Roles, ACampusSealsItsSetsBeforeItFollows) {
     const control::Model model;
     Heartbeat first = word_of(east, west);
-    first.sets.founded = control::founding_sets(model);
+    first.sets.founding_count = control::founding_sets(model);
     control::Campus alone;
     ASSERT_TRUE(begin_following(first, model, kNewEra, alone));
     EXPECT_EQ(alone.role, Role::kSealed);
@@ -167,12 +167,12 @@ struct Objections : Roles {
 auto only(const char* words) { return testing::ElementsAre(HasSubstr(words)); }
 
 TEST_F(Objections, ASwitchWaitsForAFreshWordAndAFreshCut) {
-    at_east.silent_ms = at_east.other.progress.lag_ms = 3'000;
+    at_east.ms_since_other_heartbeat = at_east.other.progress.lag_ms = 3'000;
     EXPECT_THAT(switch_obstacles(model, at_east), IsEmpty());
     EXPECT_THAT(switch_obstacles(model, at_west), IsEmpty());
     ++at_east.other.progress.lag_ms;
     EXPECT_THAT(switch_obstacles(model, at_east), only("west has not caught up"));
-    ++at_east.silent_ms;
+    ++at_east.ms_since_other_heartbeat;
     EXPECT_THAT(switch_obstacles(model, at_east), only("west does not answer"));
 }
 
@@ -208,7 +208,7 @@ TEST_F(Objections, ForceIsRefusedWhileASwitchWouldLoseNothing) {
     EXPECT_THAT(forced_promotion_obstacles(west, at_west, "", false), IsEmpty());
     at_west.other.role = Role::kAlone;
     EXPECT_THAT(forced_promotion_obstacles(west, at_west, "", false), only("stop it first"));
-    at_west.silent_ms = kAliveWithinMs + 1;
+    at_west.ms_since_other_heartbeat = kHeartbeatTimeoutMs + 1;
     EXPECT_THAT(forced_promotion_obstacles(west, at_west, "", false), IsEmpty());
 }
 

@@ -25,7 +25,8 @@ std::string entry_of(StreamId stream, const std::vector<std::uint64_t>& numbers)
 
 std::string exported(const Tail& page) {
     std::string topics;
-    for_each_applied(page, [&](const AppliedCommand& one) { topics += one.publish.topic; });
+    for_each_applied_command(page,
+                             [&](const AppliedTailCommand& one) { topics += one.publish.topic; });
     return topics;
 }
 
@@ -33,7 +34,7 @@ TEST(CampusTail, RefusalsRepeatsAndTheLeadersOwnCommandsAreLeftOut) {
     Tail page;
     page.entries = {{Index(1), entry_of(7, {1, 2, 3, 3})}, {Index(2), entry_of(0, {4})}};
     for (const state::UnappliedCommand& one : {state::UnappliedCommand{7, 2}, {7, 3}, {8, 1}}) {
-        flat::write(one, page.entries.front().undone);
+        flat::write(one, page.entries.front().unapplied_commands);
     }
     EXPECT_EQ(exported(page), "13");
 }
@@ -49,7 +50,7 @@ TEST(CampusTail, WhatWasLoggedUnderASealIsLeftOut) {
     status.base = Index(4);
     for (const Index end : {Index(5), Index(6)}) {
         Tail page;
-        fill_tail(status, entries, end, page);
+        fill_tail_page(status, entries, end, page);
         EXPECT_EQ(exported(page), "145");
         EXPECT_EQ(page.next, end == Index(5) ? Index{} : Index(5));
     }

@@ -87,7 +87,7 @@ protected:
     void cover() {
         streams_.want_covers();
         silent_.insert(kAway);
-        pass(Covers::kSilentMs);
+        pass(Covers::kSetSilenceTimeoutMs);
         EXPECT_THAT(sent(kPartner), ElementsAre("ask"));
         answer(kPartner, ResultCode::kOk, kCover);
     }
@@ -184,11 +184,11 @@ TEST_F(LoopCovers, TheStreamIsKeptWhileThePartnerConfirms) {
     cover();
     heard();
     for (int i = 0; i < 100; ++i) {
-        pass(Covers::kAskEveryMs);
+        pass(Covers::kCoverRequestIntervalMs);
         answer(kPartner, ResultCode::kOk, kCover);
     }
     EXPECT_THAT(heard(), IsEmpty());
-    pass(Covers::kAskEveryMs);
+    pass(Covers::kCoverRequestIntervalMs);
     answer(kPartner, ResultCode::kOk, 0);
     pass(options_.give_up_ms);
     EXPECT_THAT(heard(), ElementsAre("home lost"));
@@ -224,7 +224,7 @@ TEST_F(LoopCovers, NoOtherPartnerIsUsedBeforeTheSetHasAnswered) {
     cover();
     publish("a");
     silent_.insert(kPartner);
-    pass(Covers::kSilentMs + Covers::kAskEveryMs);
+    pass(Covers::kSetSilenceTimeoutMs + Covers::kCoverRequestIntervalMs);
     EXPECT_EQ(streams_.taker_of(kAway), kAway);
     EXPECT_THAT(sent(kThird), ElementsAre("ask")) << "for the partner itself";
     come_back();
@@ -293,7 +293,7 @@ TEST_F(LoopCovers, ASendDoesNotWaitForACoverThatNeverComes) {
     pass(options_.give_up_ms);
     heard();
     submit(mq::Command{"q", mq::Send{}}, 1);
-    pass(2 * Covers::kAskEveryMs);
+    pass(2 * Covers::kCoverRequestIntervalMs);
     EXPECT_THAT(heard(), ElementsAre("lost 1"));
 }
 

@@ -292,7 +292,7 @@ TEST_F(Division, UnsentQos0KeepsItsPlaceOrIsCountedAsDropped) {
 
 TEST_F(Division, ALoopSleepsThroughTwoSplits) {
     open();
-    tell(PeerReset{kLeader});
+    tell(PeerLinkReset{kLeader});
     publish(stays);
     publish(moves_next);
     int answers = 0;
@@ -316,13 +316,13 @@ TEST_F(Division, ALoopSleepsThroughTwoSplits) {
 }
 
 TEST_F(Division, ANewStreamLearnsOfItsOwnSetsSlotsAlone) {
-    tell(LayoutIs{std::make_shared<SlotMap>(layout_of({kChild}))});
+    tell(SlotMapUpdate{std::make_shared<SlotMap>(layout_of({kChild}))});
     publish(stays);
     publish(moves_next);
     SlotMap newer = layout_of({kChild, kNext});
     newer.divide(kChild, GroupId(5));
     open(kParent, kSplitLeap, bytes_of(SetLayout{kParent, newer}));
-    tell(LayoutIs{std::make_shared<SlotMap>(layout_of({}))});
+    tell(SlotMapUpdate{std::make_shared<SlotMap>(layout_of({}))});
     EXPECT_THAT(streams.sets(), ElementsAre(kParent, kChild, kNext));
     EXPECT_EQ(seen[kParent].commands.at(0).seq, kSplitLeap + 1);
     EXPECT_THAT(perform(kParent), ElementsAre(Kind::kPublish, Kind::kCrossed));
@@ -333,7 +333,7 @@ TEST_F(Division, ANewStreamLearnsOfItsOwnSetsSlotsAlone) {
 
 TEST_F(Division, TheControlGroupsWordCountsOnlyOnceTheStreamIsLost) {
     open();
-    tell(LayoutIs{std::make_shared<SlotMap>(layout_of({kChild}))});
+    tell(SlotMapUpdate{std::make_shared<SlotMap>(layout_of({kChild}))});
     EXPECT_EQ(streams.home(moves), kParent);
     streams.on_tick(now += 5'000);
     EXPECT_EQ(streams.home(moves), kChild);
@@ -427,7 +427,7 @@ protected:
     static constexpr GroupId kOwner = kChild;
 
     SpreadPrefix() {
-        tell(LayoutIs{std::make_shared<SlotMap>(layout_of({kChild}))});
+        tell(SlotMapUpdate{std::make_shared<SlotMap>(layout_of({kChild}))});
         while (streams.home(prefix) != kOwner) {
             prefix += "k";
         }
@@ -539,7 +539,7 @@ TEST_F(SpreadPrefix, ALoopThatWasDetachedHearsOfItBehindItsWelcome) {
     open_both();
     submit(topic, saying("a"));
     streams.flush();
-    tell(PeerReset{kLeader});
+    tell(PeerLinkReset{kLeader});
     welcome(kHome, 0);
     welcome(kOwner, kSplitLeap);
     EXPECT_THAT(seen[kOwner].bodies, ElementsAre("a")) << "it is not sent again";

@@ -22,21 +22,22 @@ protected:
 };
 
 TEST_F(Backlog, QoS0WaitsOnlyForQoS0OfItsSetAndOnlyWhileTheLoopMoves) {
-    const NotificationBacklog::Weight slice{one, NotificationBacklog::kTurnBytes + 1, true};
-    backlog.admit({one, NotificationBacklog::kHoldBytes}, 1);
-    EXPECT_FALSE(backlog.unlogged_waits(one));
+    const NotificationBacklog::NotificationSize slice{
+        one, NotificationBacklog::kBytesPerLoopTurn + 1, true};
+    backlog.admit({one, NotificationBacklog::kPauseApplyBytes}, 1);
+    EXPECT_FALSE(backlog.must_pause_qos0(one));
     backlog.admit(slice, 1);
-    EXPECT_TRUE(backlog.unlogged_waits(one));
-    EXPECT_FALSE(backlog.unlogged_waits(two));
-    EXPECT_TRUE(look(NotificationBacklog::kStalledChecks));
-    EXPECT_FALSE(backlog.unlogged_waits(one));
+    EXPECT_TRUE(backlog.must_pause_qos0(one));
+    EXPECT_FALSE(backlog.must_pause_qos0(two));
+    EXPECT_TRUE(look(NotificationBacklog::kChecksUntilStalled));
+    EXPECT_FALSE(backlog.must_pause_qos0(one));
     EXPECT_EQ(backlog.bytes(one), 0U);
     EXPECT_TRUE(backlog.on_taken(slice));
-    EXPECT_EQ(backlog.bytes(one), NotificationBacklog::kHoldBytes);
+    EXPECT_EQ(backlog.bytes(one), NotificationBacklog::kPauseApplyBytes);
 }
 
 TEST_F(Backlog, SaysWhenEntriesMayGoOn) {
-    backlog.admit({one, NotificationBacklog::kHoldBytes + 2}, 1);
+    backlog.admit({one, NotificationBacklog::kPauseApplyBytes + 2}, 1);
     EXPECT_FALSE(backlog.on_taken({one, 1}));
     EXPECT_TRUE(backlog.on_taken({one, 1}));
     EXPECT_FALSE(backlog.on_taken({one, 1}));
@@ -45,7 +46,7 @@ TEST_F(Backlog, SaysWhenEntriesMayGoOn) {
 TEST_F(Backlog, NothingFollowsAGapUntilTheLoopHasAttachedAgain) {
     backlog.admit({one, NotificationBacklog::kStalledBytesMax + 1}, 1);
     EXPECT_EQ(backlog.admit({one, 1}, 1), Verdict::kPass);
-    look(NotificationBacklog::kStalledChecks);
+    look(NotificationBacklog::kChecksUntilStalled);
     EXPECT_EQ(backlog.admit({one, 1}, 1), Verdict::kCut);
     EXPECT_EQ(backlog.admit({two, 1}, 2), Verdict::kPass);
     backlog.on_taken({one, NotificationBacklog::kStalledBytesMax + 1});
@@ -54,10 +55,11 @@ TEST_F(Backlog, NothingFollowsAGapUntilTheLoopHasAttachedAgain) {
 }
 
 TEST_F(Backlog, IsBoundedInBytesAndInTime) {
-    look(NotificationBacklog::kGoneChecks);  // a loop that has nothing to take does not stand still
+    look(NotificationBacklog::kChecksUntilLoopAbandoned);  // a loop that has nothing to take does
+                                                           // not stand still
     EXPECT_EQ(backlog.admit({one, NotificationBacklog::kBytesMax + 1}, 1), Verdict::kPass);
     EXPECT_EQ(backlog.admit({one, 1}, 1), Verdict::kCut);
-    look(NotificationBacklog::kGoneChecks);
+    look(NotificationBacklog::kChecksUntilLoopAbandoned);
     EXPECT_EQ(backlog.admit({two, 1}, 2), Verdict::kCut);
 }
 

@@ -13,7 +13,7 @@
 namespace causeway::node::pacer_test {
 
 // The number is the connection's slot and its epoch.
-Pacer::Held command(CommandKind kind, std::uint32_t number) {
+Pacer::HeldCommand command(CommandKind kind, std::uint32_t number) {
     std::string bytes(1, static_cast<char>(kind));
     ByteWriter(bytes).varint(number);
     return {CommandTag{number, 1, static_cast<std::uint64_t>(kind)}, bytes};
@@ -21,7 +21,7 @@ Pacer::Held command(CommandKind kind, std::uint32_t number) {
 
 Pacing figures_of(const Pacer& pacer) {
     Pacing figures;
-    pacer.add_to(figures);
+    pacer.add_statistics_to(figures);
     return figures;
 }
 
@@ -33,13 +33,13 @@ struct Storm {
         MonoMs longest = 0;
         for (const MonoMs end = now + ms; now < end; ++now) {
             for (; !due.empty() && due.front() <= now; due.pop_front()) {
-                pacer.answered(now);
+                pacer.on_command_answered(now);
             }
             while (figures_of(pacer).closes < 2'000 && pacer.must_wait(now)) {
-                pacer.hold(command(CommandKind::kClose, 1));
+                pacer.hold_command(command(CommandKind::kClose, 1));
             }
-            while (pacer.next() || !pacer.must_wait(now)) {
-                pacer.sent(now);
+            while (pacer.take_next_sendable() || !pacer.must_wait(now)) {
+                pacer.on_command_sent(now);
                 busy_until_us = std::max(busy_until_us, now * 1000) + each_us;
                 due.push_back(busy_until_us / 1000 + base_ms);
                 longest = std::max(longest, due.back() - now);
@@ -70,7 +70,7 @@ TEST(Pacer, ManyGatewaysShareTheSmallestWindow) {
         {0, 16}, {4, 16}, {8, 8}, {54, 1}, {512, 1}};
     for (const auto& [gateways, window] : smallest) {
         Storm storm;
-        storm.pacer.share_among_gateways(gateways);
+        storm.pacer.scale_window_to_gateway_count(gateways);
         EXPECT_EQ(figures_of(storm.pacer).window, 2 * window) << gateways;
         storm.run(500, 1, 2);
         EXPECT_EQ(figures_of(storm.pacer).window, 1024U) << gateways;
@@ -124,12 +124,13 @@ public:
         if (dice < 5) {
             submit();
         } else if (dice == 5) {
-            take_out(pacer_.take_of_connection({number, 1, 0}), number, CommandKind::kOpen);
+            take_out(pacer_.take_held_command_of_connection({number, 1, 0}), number,
+                     CommandKind::kOpen);
         } else if (dice == 6) {
-            take_out(pacer_.take_of_epoch(number), number, CommandKind::kSubscribe);
+            take_out(pacer_.take_held_subscribe_of_epoch(number), number, CommandKind::kSubscribe);
         } else if (under_way_ != 0) {
             --under_way_;
-            dice == 7 ? pacer_.withdrawn() : pacer_.answered(now_);
+            dice == 7 ? pacer_.on_command_withdrawn() : pacer_.on_command_answered(now_);
         }
         go_on();
     }
@@ -141,7 +142,7 @@ private:
         const CommandKind kind = kKinds[random_.below(3)];
         if (pacer_.must_wait(now_)) {
             lines_[kind].push_back(next_);
-            pacer_.hold(command(kind, next_++));
+            pacer_.hold_command(command(kind, next_++));
             bytes_ += command(kind, next_ - 1).command.size();
         } else {
             EXPECT_EQ(bytes_, 0U);
@@ -149,11 +150,12 @@ private:
         }
     }
     void send() {
-        pacer_.sent(now_);
+        pacer_.on_command_sent(now_);
         ++under_way_;
     }
     // A SUBSCRIBE is found in either way.
-    void take_out(const std::optional<Pacer::Held>& held, std::uint32_t number, CommandKind kind) {
+    void take_out(const std::optional<Pacer::HeldCommand>& held, std::uint32_t number,
+                  CommandKind kind) {
         const auto erased =
             std::erase(lines_[kind], number) + std::erase(lines_[CommandKind::kSubscribe], number);
         ASSERT_EQ(held.has_value(), erased == 1);
@@ -164,7 +166,7 @@ private:
         }
     }
     void go_on() {
-        while (const auto held = pacer_.next()) {
+        while (const auto held = pacer_.take_next_sendable()) {
             EXPECT_TRUE(under_way_ < figures_of(pacer_).window || bytes_ > options_.bytes_max);
             auto& line = lines_[static_cast<CommandKind>(held->tag.token)];
             ASSERT_FALSE(line.empty());

@@ -276,7 +276,7 @@ TEST_F(StreamsTest, ALostStreamTellsWhatWasNeverSent) {
     open();
     submit(1);
     streams->flush();
-    tell(PeerReset{kFirst});
+    tell(PeerLinkReset{kFirst});
     submit(2);
     now += options.give_up_ms;
     streams->give_up_silent(now);
@@ -523,7 +523,7 @@ TEST_F(StreamsTest, HearsNothingFromAnAttachmentThatANewerOneReplaced) {
     submit(1);
     streams->flush();
     const auto before = sent_frame<wire::Commands>(0).attachment;
-    tell(PeerReset{kFirst});
+    tell(PeerLinkReset{kFirst});
     EXPECT_EQ(attachment(), before + 1);
     tell(news(before, 11, {1}));
     EXPECT_THAT(events.take(), IsEmpty());

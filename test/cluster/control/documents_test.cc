@@ -46,7 +46,7 @@ TEST(Documents, ACopyStaysAsItWasAndTellsWhatHasChanged) {
         }
         ASSERT_EQ(Plain(copy.begin(), copy.end()), plain_copy);
         ASSERT_EQ(Plain(documents.begin(), documents.end()), plain);
-        ASSERT_EQ(documents.changed_since(copy), changed_keys(plain_copy, plain));
+        ASSERT_EQ(documents.keys_changed_since(copy), changed_keys(plain_copy, plain));
     }
 }
 

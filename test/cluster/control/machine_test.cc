@@ -194,6 +194,18 @@ TEST(ControlMachine, RulesAreVersionsThatFollowEachOther) {
     EXPECT_EQ(rig.model().active_rules, 1U);
 }
 
+TEST(ControlMachine, ActivatesOnlyOverTheBase) {
+    Rig rig = created();
+    rig.apply(RaiseLevel{22, true});
+    rig.apply(rules(1));
+    rig.apply(rules(2));
+    EXPECT_EQ(rig.code(ActivateRules{1, 0}), Code::kOk);
+    EXPECT_EQ(rig.code(ActivateRules{1, 0}), Code::kOk) << "the same again";
+    EXPECT_EQ(rig.code(ActivateRules{2, 0}), Code::kStale);
+    EXPECT_EQ(rig.model().active_rules, 1U);
+    EXPECT_EQ(rig.code(ActivateRules{2, 1}), Code::kOk);
+}
+
 TEST(ControlMachine, ReturnsToTheFoldersFromLevel22On) {
     Rig rig = created();
     rig.apply(rules(1));

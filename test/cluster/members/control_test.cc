@@ -159,7 +159,7 @@ TEST(Control, ANodeThatWasDownHasCaughtUpWhenItKnowsWhatItMissed) {
         const MonoMs started = world.now();
         Control& control = *world.node(at).control;
         std::optional<bool> knew;
-        control.waits().await_leader([&] {
+        control.waits().await_catch_up_with_leader([&] {
             knew = control.model().documents.contains({"token", name});
         });
         ASSERT_TRUE(world.until([&] { return knew.has_value(); }));
@@ -175,7 +175,7 @@ TEST(Control, WithoutAMajorityANodeStopsCatchingUpAfterFiveSeconds) {
     }
     world.node(3).start();
     bool done = false;
-    world.node(3).control->waits().await_leader([&] { done = true; });
+    world.node(3).control->waits().await_catch_up_with_leader([&] { done = true; });
     world.run(4'900);
     EXPECT_FALSE(done);
     world.run(200);
@@ -476,8 +476,8 @@ TEST(Control, ANodeThatJoinedDoesNotTrustItsClockAlone) {
     world.node(4).stop();
     ASSERT_TRUE(world.until([&] { return world.agreed(); }));
     world.node(4).start();
-    EXPECT_EQ(world.node(4).lane->view().wall.at_boot_ms, 0U);
-    EXPECT_TRUE(world.until([&] { return world.node(4).lane->view().wall.at_boot_ms != 0; }));
+    EXPECT_EQ(world.node(4).lane->view().agreed_wall_clock.date_at_boot_ms, 0U);
+    EXPECT_TRUE(world.until([&] { return world.node(4).lane->view().agreed_wall_clock.date_at_boot_ms != 0; }));
 }
 
 TEST(Control, AWipedDiskIsNotTheOldNode) {
@@ -518,9 +518,9 @@ TEST(Control, EmptyFoundersFoundNothingBesideAMemberThatTheyHear) {
     }
     Founding& founding = world.node(2).control->founding();
     founding.on_cluster_exists(member.id);
-    EXPECT_TRUE(founding.due_log_line().value_or("").starts_with(
+    EXPECT_TRUE(founding.problem_line_due_for_log().value_or("").starts_with(
         "this directory is empty, but the cluster exists: mount the volume, or repair"));
-    EXPECT_EQ(founding.due_log_line(), std::nullopt) << "not again within a minute";
+    EXPECT_EQ(founding.problem_line_due_for_log(), std::nullopt) << "not again within a minute";
     EXPECT_EQ(world.ask(2, control::RemoveNode{NodeId(2)}).message, founding.problem());
 
     // An operator who empties the last one too means to begin anew.

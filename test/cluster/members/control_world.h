@@ -399,7 +399,7 @@ inline void TestNode::mind_level() {
         stop();
         return;
     }
-    level_marked = disk_full ? level_marked : level_to_mark(control->model(), id, level_marked);
+    level_marked = disk_full ? level_marked : level_for_level_file(control->model(), id, level_marked);
     control->set_level_marked(level_marked);
 }
 

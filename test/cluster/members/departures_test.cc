@@ -53,7 +53,7 @@ struct LeftNode final : DeparturePorts {
         replica::ReplicaOptions options;
         options.group = kMoved;
         options.raft.id = NodeId(1);
-        options.erased = departures->erased_end(kMoved);
+        options.erased = departures->erased_log_end(kMoved);
         lane->add_set(options, start, *entries, state::Machine(kv));
     }
     void look(const std::function<void()>& meanwhile = [] {}) {
@@ -72,9 +72,9 @@ struct LeftNode final : DeparturePorts {
         }
     }
     void come_back() {
-        EXPECT_FALSE(departures->prepare_empty_replica(kMoved));
+        EXPECT_FALSE(departures->start_state_for_empty_replica(kMoved));
         finish();
-        const auto start = departures->prepare_empty_replica(kMoved);
+        const auto start = departures->start_state_for_empty_replica(kMoved);
         ASSERT_TRUE(start);
         EXPECT_EQ(start->hard_state, (raft::HardState{Term(5), NodeId(2), Index{}}));
         open(*start);
@@ -177,8 +177,9 @@ TEST(Departures, AVoterThatIsGivenUpComesBackEmptyWithItsVoteAndItsMembers) {
     node.finish();
     EXPECT_FALSE(node.holds() || node.has_state);
     node.come_back();
-    EXPECT_EQ(node.departures->prepare_empty_replica(kMoved)->configurations.at(0).configuration,
-              founders);
+    EXPECT_EQ(
+        node.departures->start_state_for_empty_replica(kMoved)->configurations.at(0).configuration,
+        founders);
     EXPECT_EQ(node.log[kMoved].configuration, raft::encode(founders).view());
     EXPECT_FALSE(node.votes_for(39));
     EXPECT_TRUE(node.votes_for(40));
@@ -189,10 +190,10 @@ TEST(Departures, ACandidateCallsBackOnlyAReplicaThatWasErasedHere) {
     LeftNode node;
     node.look();
     node.finish();
-    EXPECT_FALSE(node.departures->prepare_empty_replica(GroupId(2), true));
-    EXPECT_FALSE(node.departures->prepare_empty_replica(kMoved, true));
+    EXPECT_FALSE(node.departures->start_state_for_empty_replica(GroupId(2), true));
+    EXPECT_FALSE(node.departures->start_state_for_empty_replica(kMoved, true));
     node.finish();
-    node.open(node.departures->prepare_empty_replica(kMoved, true).value());
+    node.open(node.departures->start_state_for_empty_replica(kMoved, true).value());
     EXPECT_FALSE(node.votes_for(39));
     EXPECT_TRUE(node.votes_for(40));
     node.leader.term = Term(6);
@@ -246,7 +247,7 @@ TEST(Departures, AVoterMakesRoomForASnapshotAndKeepsItsVoteThroughACrashAtAnySte
         node.finish();
         EXPECT_FALSE(node.holds() || node.has_state || node.log.contains(kMoved));
         node.come_back();
-        EXPECT_EQ(node.departures->prepare_empty_replica(kMoved)
+        EXPECT_EQ(node.departures->start_state_for_empty_replica(kMoved)
                       ->configurations.at(0)
                       .configuration.voters.size(),
                   3U);
@@ -283,7 +284,7 @@ TEST(Departures, ASnapshotThatDidFitCostsTheTableOnlyWhenItsChunksWait) {
     node.room_bytes = 1'100;
     node.look();
     EXPECT_TRUE(node.holds());
-    node.lane->view().snapshot_capacity.accepts_chunks = false;
+    node.lane->view().disk_pressure.has_space_for_snapshot_chunks = false;
     node.look();
     EXPECT_FALSE(node.holds());
 }
@@ -293,7 +294,7 @@ TEST(Departures, AReplicaComesBackOnlyWhenItsOldStateIsGone) {
     node.disk_full = true;
     node.look();
     node.finish();
-    EXPECT_FALSE(node.departures->prepare_empty_replica(kMoved));
+    EXPECT_FALSE(node.departures->start_state_for_empty_replica(kMoved));
     EXPECT_TRUE(node.disk.empty());
     node.disk_full = false;
     node.look();

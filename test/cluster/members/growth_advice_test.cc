@@ -116,7 +116,7 @@ TEST(AutomaticSpread, OnlyALastingLoadFromManyClientsIsSpread) {
     AutoSpread spread(30'000);
     const auto due = [&](MonoMs now, std::uint32_t per_s) {
         cluster.groups.at(kSecond).prefixes = {{"a/b", per_s, 20, 64}, {"a/few", 9'000, 80, 63}};
-        return spread.due_prefixes(cluster.model(), cluster.reports(), now).size();
+        return spread.prefixes_to_spread(cluster.model(), cluster.reports(), now).size();
     };
     EXPECT_EQ(due(0, 2'000), 0U);
     EXPECT_EQ(due(20'000, 1'999), 0U);
@@ -191,7 +191,7 @@ TEST(ByLoad, LeadersAreSpreadSoonAfterASplit) {
 
 TEST(ByLoad, ABusySetAndALargeOneGetNodesOfTheirOwn) {
     Cluster cluster(6, 3);
-    cluster.round_ms = kUpdateWeightsMs / 10;
+    cluster.round_ms = kSetWeightsUpdateAfterMs / 10;
     GroupReport& busy = cluster.groups.at(kFirst);
     GroupReport& large = cluster.groups.at(GroupId(3));
     ASSERT_EQ(busy.voters, large.voters);

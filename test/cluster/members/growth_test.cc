@@ -297,7 +297,7 @@ TEST(Growth, ThePlanIsWhatHappensAndProgressCountsDown) {
     EXPECT_TRUE(cluster.slots == planned);
     cluster.down = {NodeId(3)};
     cluster.round();
-    EXPECT_THAT(plan_growth(cluster.model(), cluster.reports(), 6, 0).warnings,
+    EXPECT_THAT(plan_growth(cluster.model(), cluster.reports(), 6, 0).first_split_blockers,
                 testing::ElementsAre(HasSubstr("n3 does not answer")));
 }
 

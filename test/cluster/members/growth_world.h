@@ -208,7 +208,7 @@ private:
         for (const GroupId set : slots.sets()) {
             SplitStatus& split = groups.at(set).split;
             EXPECT_TRUE(split.child == child.group || split.stage == SplitStage::kSettled);
-            split.stage = split.child == child.group ? SplitStage::kHalf : SplitStage::kWitness;
+            split.stage = split.child == child.group ? SplitStage::kHalf : SplitStage::kObserver;
             split.child = child.group;
             split.divided = true;
             ++split.sets;

@@ -26,7 +26,7 @@ protected:
     }
 
     Reports reports_;
-    TransferPace pace_;
+    SnapshotTransferThrottle pace_;
     MonoMs now_ = 100'000;
 };
 
@@ -42,7 +42,7 @@ TEST_F(PacedTransfer, SpendsTheRoomInStepAndNeverAllOfIt) {
 
 TEST_F(PacedTransfer, BrakesNobodyWhileItStandsStillAndThenBeginsWithTheRoomThatIsLeft) {
     EXPECT_TRUE(is_braked(1'000, 4'000));
-    EXPECT_FALSE(is_braked(1'000, 4'000, TransferPace::kStalledMs));
+    EXPECT_FALSE(is_braked(1'000, 4'000, SnapshotTransferThrottle::kStalledMs));
     EXPECT_FALSE(is_braked(1'000, 2'000));
     EXPECT_FALSE(is_braked(1'100, 1'800));
     EXPECT_TRUE(is_braked(1'200, 1'500));
@@ -53,7 +53,7 @@ TEST_F(PacedTransfer, IsForgottenSoonAfterItsEnd) {
     set().members.clear();
     EXPECT_TRUE(is_braked(10'000, 1'000));
     EXPECT_TRUE(pace_.needs_reports(0, 1'000'000, now_));
-    EXPECT_FALSE(is_braked(10'000, 1'000, TransferPace::kStalledMs));
+    EXPECT_FALSE(is_braked(10'000, 1'000, SnapshotTransferThrottle::kStalledMs));
     EXPECT_FALSE(pace_.needs_reports(100, 1'000'000, now_));
     EXPECT_TRUE(pace_.needs_reports(10'000, 1'000'000, now_));
 }

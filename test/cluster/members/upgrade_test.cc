@@ -40,8 +40,9 @@ public:
     }
     Upgrade seen() {
         std::optional<Upgrade> upgrade;
-        node(1).control->view(
-            [&](const ClusterView& view) { upgrade = upgrade_of(view.model, view.reports); });
+        node(1).control->view([&](const ClusterView& view) {
+            upgrade = upgrade_status_of(view.model, view.reports);
+        });
         EXPECT_TRUE(until([&] { return upgrade.has_value(); }));
         return upgrade.value_or(Upgrade{});
     }

@@ -28,10 +28,12 @@ protected:
             found_ = found;
             tell(found.records[0].value + "|" + found.records[1].value);
         };
-        made.plan_again = [this](GroupId, const replica::ReadRecords&) { tell("again"); };
+        made.replan_after_batch_removed = [this](GroupId, const replica::ReadRecords&) {
+            tell("again");
+        };
         return made;
     }
-    void fetch(NodeId from, std::vector<state::ReadPlan::Row> rows) {
+    void fetch(NodeId from, std::vector<state::RecordReadPlan::Row> rows) {
         reader_.add(kSet, {{{from, 0}, 1}, 1, {}},
                     {{Index(5), false, std::vector<Record>(2)}, std::move(rows)});
     }
@@ -75,7 +77,7 @@ TEST_F(BatchReads, ABatchThatIsGoneLeavesNoGap) {
 
 TEST_F(BatchReads, ACrowdedLinkHoldsOnlyItsOwnFetchesUpToABound) {
     fetch(kFar, {{0, "far"}});
-    fetch(kNear, std::vector<state::ReadPlan::Row>(BatchReader::kWaitingRowsMax));
+    fetch(kNear, std::vector<state::RecordReadPlan::Row>(BatchReader::kQueuedFetchRowsMax));
     fetch(kNear, {{0, "near"}});
     EXPECT_EQ(next(), "near|");
     far_has_room_ = true;
@@ -83,8 +85,8 @@ TEST_F(BatchReads, ACrowdedLinkHoldsOnlyItsOwnFetchesUpToABound) {
 }
 
 TEST_F(BatchReads, LargeFetchesLeaveRoomForSmallOnes) {
-    fetch(kFar, std::vector<state::ReadPlan::Row>(BatchReader::kWaitingRowsMax));
-    fetch(kNear, std::vector<state::ReadPlan::Row>(BatchReader::kSmallFetchRowsMax + 1));
+    fetch(kFar, std::vector<state::RecordReadPlan::Row>(BatchReader::kQueuedFetchRowsMax));
+    fetch(kNear, std::vector<state::RecordReadPlan::Row>(BatchReader::kSmallFetchRowsMax + 1));
     fetch(kNear, {{0, "small"}});
     EXPECT_EQ(next(), "small|");
 }

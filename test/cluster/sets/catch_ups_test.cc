@@ -4,11 +4,11 @@
 
 namespace causeway::node::catch_ups_test {
 
-constexpr MonoMs kPatience = CatchUps::kStalledMs;
+constexpr MonoMs kPatience = SnapshotCatchUps::kStalledFollowerTimeoutMs;
 
 class BehindASnapshot : public ::testing::Test {
 protected:
-    BehindASnapshot() { all_.begin(NodeId(2), Index(100), 0); }
+    BehindASnapshot() { all_.add_follower(NodeId(2), Index(100), 0); }
     // How far the log may be compacted then.
     std::uint64_t look(std::uint64_t match, std::uint64_t applied, MonoMs now) {
         raft::PeerStatus peer;
@@ -17,7 +17,7 @@ protected:
         all_.update_progress({&peer, 1}, Index(applied), now);
         return all_.compaction_limit(Index(applied)).value();
     }
-    CatchUps all_;
+    SnapshotCatchUps all_;
 };
 
 TEST_F(BehindASnapshot, TheLogIsKeptWhileTheFollowerGains) {

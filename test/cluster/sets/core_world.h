@@ -156,7 +156,7 @@ protected:
     }
     // What the set's time would begin with, against a clock that is right; nullopt: not known.
     std::optional<std::int64_t> time() {
-        const std::uint64_t at_boot = lane->view().wall.at_boot_ms;
+        const std::uint64_t at_boot = lane->view().agreed_wall_clock.date_at_boot_ms;
         if (at_boot == 0) {
             return std::nullopt;
         }

@@ -156,7 +156,7 @@ TEST_F(LeaderCovers, NorDoesItCountThatTimeAsTheSilenceOfGateways) {
     const auto lives = [this] {
         state::LiveStream stream = state_->machine().live_streams().at(0);
         stream.node = 2;  // Those of its own node are not watched.
-        lane->on_streams(kSet, {stream});
+        lane->on_command_channels_listed(kSet, {stream});
         run(10);
         return !state_->machine().live_streams().empty();
     };

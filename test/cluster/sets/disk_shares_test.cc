@@ -15,15 +15,17 @@ constexpr std::uint64_t kGiB = 1U << 30;
 StateLimits by_default(std::uint32_t level = kLevel) {
     StateLimits limits;
     limits.level = level;
-    limits.inbox.bytes_max = limits.all_inboxes_bytes_max = limits.outbox.bytes_max = kByDisk;
-    limits.streams_bytes_max = limits.cover_bytes_max = limits.parked_bytes_max = kByDisk;
-    limits.peer.bytes_max = limits.peer.messages_max = kByDisk;
+    limits.inbox.bytes_max = limits.all_inboxes_bytes_max = limits.outbox.bytes_max =
+        kLimitFromDiskSize;
+    limits.streams_bytes_max = limits.cover_bytes_max = limits.parked_bytes_max =
+        kLimitFromDiskSize;
+    limits.peer.bytes_max = limits.peer.messages_max = kLimitFromDiskSize;
     return limits;
 }
 
 struct Disk {
     Disk(std::uint64_t bytes, std::uint32_t count)
-        : plan{.disk_bytes = bytes, .kept_bytes = kGiB + 256 * kMiB} {
+        : plan{.disk_bytes = bytes, .log_and_reserve_bytes = kGiB + 256 * kMiB} {
         for (std::uint32_t set = 1; set <= count; ++set) {
             used(set) = {};
         }
@@ -31,7 +33,8 @@ struct Disk {
     state::DiskBytes& used(std::uint32_t set) { return sets[GroupId(set)].used; }
     const StateLimits& log(std::uint32_t set, const StateLimits& wanted = by_default()) {
         divide_disk(plan, sets);
-        return logged[set] = limits_by_disk(wanted, logged[set], sets.at(GroupId(set)));
+        return logged[set] =
+                   fill_in_limits_from_disk_share(wanted, logged[set], sets.at(GroupId(set)));
     }
     // Effect: each kind, and each of three sinks and covers, grows by a step if its limit allows.
     bool grow(std::uint32_t set) {
@@ -55,8 +58,8 @@ struct Disk {
         return total != before;
     }
 
-    DiskPlan plan;
-    SetsOnDisk sets;
+    NodeDiskBudget plan;
+    DiskUsageBySet sets;
     std::map<std::uint32_t, StateLimits> logged;
     std::map<std::pair<std::uint32_t, int>, state::DiskBytes> each;
     std::uint64_t total = 0;
@@ -71,7 +74,8 @@ TEST(DiskShares, AllFitTogetherWhetherTheSetsFillAtOnceOrInTurn) {
                     idle = disk.grow(set) ? 0 : idle + 1;
                     set = in_turn && idle == 0 ? set : set % sets + 1;
                 }
-                EXPECT_LE(disk.total + disk.plan.kept_bytes, bytes) << sets << " " << in_turn;
+                EXPECT_LE(disk.total + disk.plan.log_and_reserve_bytes, bytes)
+                    << sets << " " << in_turn;
                 EXPECT_GE(disk.total, bytes / 2) << sets << " " << in_turn;
             }
         }
@@ -86,7 +90,7 @@ TEST(DiskShares, EachKindAloneGetsMostOfTheRoom) {
              {limits.all_inboxes_bytes_max, limits.outbox.bytes_max, limits.streams_bytes_max,
               limits.queues_bytes_max, limits.cover_bytes_max, limits.parked_bytes_max,
               limits.peer.bytes_max}) {
-            EXPECT_GE(limit, (bytes - disk.plan.kept_bytes) / 100 * 74) << bytes;
+            EXPECT_GE(limit, (bytes - disk.plan.log_and_reserve_bytes) / 100 * 74) << bytes;
         }
     }
 }
@@ -132,7 +136,7 @@ TEST(DiskShares, TheSetWithTheLargestInboxesMakesWayForAnother) {
 TEST(DiskShares, SpareRecordsTakeNothingFromOthersAndGiveWay) {
     Disk disk(64 * kGiB, 2);
     const std::uint64_t pool = disk.log(1).streams_bytes_max;
-    disk.used(1) = {.streams = pool, .spare = pool};
+    disk.used(1) = {.streams = pool, .deletable_stream_bytes = pool};
     EXPECT_EQ(disk.log(1).streams_bytes_max, pool);
     EXPECT_EQ(disk.log(2).queues_bytes_max, pool);
     disk.used(2).queues = pool / 4 * 3;
@@ -142,7 +146,7 @@ TEST(DiskShares, SpareRecordsTakeNothingFromOthersAndGiveWay) {
 
 TEST(DiskShares, ADiskThatOthersHaveFilledHoldsBackOnlyWhatCanRefuse) {
     Disk disk(64 * kGiB, 1);
-    disk.plan.scarce_bytes = kGiB;
+    disk.plan.backlog_bytes_max_in_shortage = kGiB;
     const StateLimits& limits = disk.log(1);
     EXPECT_EQ(limits.queues_bytes_max, kGiB);
     EXPECT_EQ(limits.streams_bytes_max, kGiB);
@@ -152,8 +156,11 @@ TEST(DiskShares, ADiskThatOthersHaveFilledHoldsBackOnlyWhatCanRefuse) {
 TEST(DiskShares, OrdinaryTrafficChangesNoLimit) {
     Disk disk(2 * kGiB, 3);
     const StateLimits idle = disk.log(1);
-    disk.used(1) = {
-        .inboxes = 9'000, .outboxes = 500, .streams = 900, .peer_channels = 70, .spare = 800};
+    disk.used(1) = {.inboxes = 9'000,
+                    .outboxes = 500,
+                    .streams = 900,
+                    .peer_channels = 70,
+                    .deletable_stream_bytes = 800};
     disk.used(2).queues = kMiB;
     EXPECT_EQ(disk.log(1), idle);
 }
@@ -167,7 +174,7 @@ TEST(DiskForecast, TheRoomLastsByTheGrowthOfTheLastTwoMinutes) {
             held.queues += bytes_a_second;
             forecast.measure(held, 1'000 * kMiB, free_bytes, now += 1'000);
         }
-        return forecast.capacity().lasts_ms;
+        return forecast.capacity().until_full_ms;
     };
     EXPECT_EQ(pass(600, 0, kGiB), std::nullopt);
     EXPECT_NEAR(pass(200, kMiB, kGiB).value_or(0), 700'000, 1);
@@ -179,7 +186,7 @@ TEST(DiskShares, TheCopyThatASplitMakesTakesNothingFromTheParent) {
     Disk disk(256 * kGiB, 1);
     const std::uint64_t alone = disk.log(1).all_inboxes_bytes_max;
     disk.used(1).inboxes = 20 * kGiB;
-    disk.sets[GroupId(2)] = {.used = disk.used(1), .copied = true};
+    disk.sets[GroupId(2)] = {.used = disk.used(1), .duplicates_other_set = true};
     EXPECT_EQ(disk.log(1).all_inboxes_bytes_max, alone);
 }
 

@@ -43,7 +43,7 @@ TEST_F(Mirror, AFoundingThatFailedOrCrashedBeginsAgain) {
     found();
     EXPECT_FALSE(child().mirror().founding || child().replica().term());
     host(2).store_refuses = false;
-    host(2).lane->view().follow.copy_bytes_per_s = 20'000;
+    host(2).lane->view().mirror_limits.copy_bytes_per_s = 20'000;
     found();
     ASSERT_TRUE(child().mirror().founding);
     host(2).open(kChild);
@@ -54,7 +54,7 @@ TEST_F(Mirror, AFoundingThatFailedOrCrashedBeginsAgain) {
 
 TEST_F(Mirror, CopiesKeepToTheLimit) {
     put(100);
-    host(2).lane->view().follow.copy_bytes_per_s =
+    host(2).lane->view().mirror_limits.copy_bytes_per_s =
         2'000;  // a chunk takes longer than a sender's patience
     order(Action::kPrepare);
     found();
@@ -87,7 +87,7 @@ protected:
         EXPECT_TRUE(parent().replica().propose_configuration(next));
         settle();
         if (voter_is_away) {
-            host(1).lane->view().levels.erase(NodeId(2));
+            host(1).lane->view().level_by_linked_peer.erase(NodeId(2));
         }
         for (int ticks = 0; ticks < 100 && parent().snapshots().copied_bytes() == 0; ++ticks) {
             run(10);
@@ -99,7 +99,7 @@ protected:
 
 TEST_F(MovedReplica, IsCopiedAtALimitedRate) {
     EXPECT_NEAR(static_cast<double>(copied_to_learner(false)),
-                SnapshotExchange::kMoveBytesPerS / 10.0, 1U << 20U);
+                SnapshotExchange::kReplicaMoveBytesPerS / 10.0, 1U << 20U);
     run(1'000);
     EXPECT_EQ(host(3).table(kParent), host(1).table(kParent));
 }

@@ -90,12 +90,14 @@ struct Host final : test::OneLane, replica::SetSink {
     }
     void open_parent_snapshot(GroupId child, GroupId parent) override {
         const Index at = held[child].reader.emplace(held[parent].kv).applied();
-        due.emplace_back([this, child, at] { set(child).snapshots().on_opened(at); });
+        due.emplace_back(
+            [this, child, at] { set(child).snapshots().on_snapshot_reader_opened(at); });
     }
     void read_snapshot(GroupId group, NodeId to, replica::TransferId transfer,
                        const replica::SnapshotRead& read) override {
         due.emplace_back([=, this] {
-            set(group).snapshots().on_pieces(to, transfer, read_pieces(*held[group].reader, read));
+            set(group).snapshots().on_snapshot_chunks_read(to, transfer,
+                                                           read_pieces(*held[group].reader, read));
         });
     }
     void take_snapshot(GroupId group, bool) override {
@@ -104,7 +106,9 @@ struct Host final : test::OneLane, replica::SetSink {
     void add_snapshot(GroupId group, replica::TransferId transfer, std::uint64_t number,
                       const SharedBytes& bytes) override {
         const bool added = !store_refuses && held[group].installer->add(bytes.view());
-        due.emplace_back([=, this] { set(group).snapshots().on_added(transfer, number, added); });
+        due.emplace_back([=, this] {
+            set(group).snapshots().on_received_chunk_stored(transfer, number, added);
+        });
     }
     void install_snapshot(GroupId group, const raft::SnapshotMeta& meta) override {
         due.emplace_back([this, group, meta] {

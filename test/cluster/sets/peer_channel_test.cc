@@ -21,7 +21,7 @@ protected:
     }
     // Reads as apply does. Returns how many frames are sent.
     std::size_t pump(bool pipelined = true) {
-        const auto asked = way_.next_read(pipelined);
+        const auto asked = way_.next_items_to_read(pipelined);
         if (!asked) {
             return 0;
         }
@@ -31,7 +31,7 @@ protected:
              n += state::kBatchItemsMax) {
             read.batches.push_back({n + 1, std::min(n + state::kBatchItemsMax, status_.made), "x"});
         }
-        way_.on_read(read, now_);
+        way_.on_items_read(read, now_);
         return read.batches.size();
     }
     void ack(std::uint64_t upto, bool behind = false) {
@@ -42,7 +42,7 @@ protected:
         way_.tick(now_);
     }
 
-    ExchangeLimits limits_;
+    PeerChannelLimits limits_;
     PeerChannel way_{GroupId(2), limits_};
     state::PeerStatus status_;
     std::uint64_t item_bytes_ = 100;
@@ -87,36 +87,36 @@ TEST_F(WayTest, GoesBackToOneFrameAndThenWaitsLonger) {
 
 TEST_F(WayTest, IsLongAboveItsMarkOfItems) {
     append(32'767);
-    EXPECT_FALSE(way_.is_above_threshold(now_));
+    EXPECT_FALSE(way_.is_above_brake_threshold(now_));
     append(1);
-    EXPECT_TRUE(way_.is_above_threshold(now_));
+    EXPECT_TRUE(way_.is_above_brake_threshold(now_));
     pump();
     ack(1'024);
-    EXPECT_FALSE(way_.is_above_threshold(now_));
+    EXPECT_FALSE(way_.is_above_brake_threshold(now_));
 }
 
 TEST_F(WayTest, IsLongAboveItsMarkOfBytes) {
     item_bytes_ = 1U << 20;
     append(14);
-    EXPECT_FALSE(way_.is_above_threshold(now_));
+    EXPECT_FALSE(way_.is_above_brake_threshold(now_));
     append(4);
-    EXPECT_TRUE(way_.is_above_threshold(now_));
+    EXPECT_TRUE(way_.is_above_brake_threshold(now_));
 }
 
 TEST_F(WayTest, BrakesNobodyForASetThatIsAwayAndByHalfWhenItIsBack) {
     append(40'000);
     pump();
     pass(1'999);
-    EXPECT_TRUE(way_.is_above_threshold(now_));
+    EXPECT_TRUE(way_.is_above_brake_threshold(now_));
     append(1'000'000);
     pass(1);
-    EXPECT_FALSE(way_.is_above_threshold(now_));
+    EXPECT_FALSE(way_.is_above_brake_threshold(now_));
     pump();
     ack(1'024);
     append(512);
-    EXPECT_FALSE(way_.is_above_threshold(now_));
+    EXPECT_FALSE(way_.is_above_brake_threshold(now_));
     append(1);
-    EXPECT_TRUE(way_.is_above_threshold(now_));
+    EXPECT_TRUE(way_.is_above_brake_threshold(now_));
 }
 
 TEST_F(WayTest, ForgetsThatASilentReceiverWasBehind) {

@@ -19,7 +19,7 @@ protected:
             Publish publish = form;
             publish.client_id = client;
             publish.topic = topic;
-            sampler.count(publish);
+            sampler.count_publish(publish);
         }
         sampler.tick(now += PrefixSampler::kWindowMs);
     }
@@ -55,7 +55,7 @@ TEST_F(Sampling, ABusyPrefixNeedsBothTheRateAndTheClients) {
 
 TEST_F(Sampling, ASlowSetStillShowsItsClients) {
     window(250, 40);
-    EXPECT_TRUE(first().is_dominant());
+    EXPECT_TRUE(first().dominates_its_set());
     EXPECT_EQ(first().clients, 40U);
     window(150, 40);
     EXPECT_TRUE(sampler.hot_prefixes().empty());

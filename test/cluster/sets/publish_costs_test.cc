@@ -84,7 +84,7 @@ protected:
     void expect_bounded_entries() {
         run(100);
         EXPECT_EQ(delivered, kSessions * kMessages);
-        EXPECT_EQ(most_in_entry, state::kSliceCost);
+        EXPECT_EQ(most_in_entry, state::kApplyCostPerSlice);
     }
 
     std::uint64_t sessions = kSessions;
@@ -112,7 +112,7 @@ TEST_F(WideTopic, BrakesItsPublishersOnceAndThenWhileABurstWaitsForApply) {
     ASSERT_EQ(brakes.size(), 2U);
     EXPECT_EQ(brakes[0], std::pair(Brake::kShut, std::uint64_t{0}));
     EXPECT_EQ(brakes[1].first, Brake::kOpen);
-    EXPECT_GE(brakes[1].second + state::kSliceCost / 4, kSessions * kMessages);
+    EXPECT_GE(brakes[1].second + state::kApplyCostPerSlice / 4, kSessions * kMessages);
 }
 
 TEST_F(WideTopic, ARunAtALeaderThatWasElectedAgain) {
@@ -134,7 +134,7 @@ TEST_F(WideTopic, ItemsOfAnotherSet) {
     send_items(1, kMessages, false);
     run(100);
     EXPECT_EQ(delivered, kSessions * kMessages);
-    EXPECT_EQ(most_in_entry, state::kSliceCost / 2);
+    EXPECT_EQ(most_in_entry, state::kApplyCostPerSlice / 2);
     EXPECT_GT(acks_sent_, 1) << "the sender hears of progress within the frame";
 }
 
@@ -145,7 +145,7 @@ TEST_F(WideTopic, TheSetsOwnClientsPassTheFramesThatAnotherSetSendsAhead) {
     }
     publish_all(topic + "/other");
     run(100);
-    EXPECT_EQ(delivered_at_answer, state::kSliceCost / 2);
+    EXPECT_EQ(delivered_at_answer, state::kApplyCostPerSlice / 2);
     EXPECT_EQ(delivered, 4 * kSessions * kFrameItems);
 }
 
@@ -156,7 +156,7 @@ TEST_F(WideTopic, TheSetsOwnClientsPassTheFramesThatAnotherSetRepeats) {
     }
     publish_all(topic + "/other");
     run(100);
-    EXPECT_EQ(delivered_at_answer, state::kSliceCost / 2);
+    EXPECT_EQ(delivered_at_answer, state::kApplyCostPerSlice / 2);
     EXPECT_EQ(delivered, 300 * kSessions);
 }
 
@@ -191,7 +191,7 @@ protected:
 };
 
 TEST_F(EightSubscribers, MakeAFilterWide) {
-    EXPECT_LE(copies_before_a_command(1), state::kSliceCost / 2);
+    EXPECT_LE(copies_before_a_command(1), state::kApplyCostPerSlice / 2);
     EXPECT_FALSE(brakes.empty());
 }
 
@@ -208,20 +208,20 @@ protected:
 
 TEST_F(NarrowFilters, ItemsOfAnotherSetArePacedByWhatTheLastOnesCost) {
     EXPECT_EQ(copies_before_a_command(1), 4'096 * sessions);
-    EXPECT_LT(copies_before_a_command(kItems + 1), state::kSliceCost / 2 + sessions);
+    EXPECT_LT(copies_before_a_command(kItems + 1), state::kApplyCostPerSlice / 2 + sessions);
     EXPECT_TRUE(brakes.empty()) << "no filter is wide";
 }
 
 TEST(PublishCosts, AddUpOverFiltersAndRepublishes) {
     PublishCosts costs;
-    costs.update({{"a/#", 100}, {"+/b", 40}}, true);
+    costs.update_subscription_counts({{"a/#", 100}, {"+/b", 40}}, true);
     RouteOutput republish;
     republish.kind = RouteKind::kRepublish;
     republish.target = "c/b";
     std::string outputs;
     append_route_output(republish, outputs);
     EXPECT_EQ(costs.cost_of("a/b", outputs), 180U);
-    costs.update({{"a/#", -100}, {"+/b", 1}}, false);
+    costs.update_subscription_counts({{"a/#", -100}, {"+/b", 1}}, false);
     EXPECT_EQ(costs.cost_of("a/b"), 41U);
 }
 

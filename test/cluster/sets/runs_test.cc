@@ -32,13 +32,13 @@ public:
 // A line for each part, and in it "number-behind topic=payload:outputs" for each message.
 std::vector<std::string> logged(Router& rules, std::string_view messages) {
     const PublishCosts costs;
-    RunRouter router(rules, costs, {CommandKind::kRun, 7, 10, 2},
-                     PublishRun{1, "c", true, "t", "ann", "host", "facts", {}, messages});
+    RunRuleEvaluator router(rules, costs, {CommandKind::kRun, 7, 10, 2},
+                            PublishRun{1, "c", true, "t", "ann", "host", "facts", {}, messages});
     std::vector<std::string> parts;
     std::string scratch;
-    while (!router.done() && router.route_part(1, scratch) != 0) {
+    while (!router.done() && router.evaluate_rules_for_next_part(1, scratch) != 0) {
         std::string command;
-        router.append_part(command);
+        router.append_command_for_part(command);
         ByteReader in(command);
         CommandHeader header;
         PublishRun run;
@@ -57,7 +57,7 @@ std::vector<std::string> logged(Router& rules, std::string_view messages) {
     return parts;
 }
 
-TEST(RunRouter, EachMessageKeepsItsOwnOutputsAndATopicIsLookedAtOnce) {
+TEST(RunRuleEvaluator, EachMessageKeepsItsOwnOutputsAndATopicIsLookedAtOnce) {
     TellingRouter rules;
     EXPECT_THAT(logged(rules, run_messages({"", "", "r", "", "u", "r", "u"})),
                 ElementsAre("10-2 t=1: 11-3 t=2: 12-4 r=3:ann3 13-5 r=4:ann4 14-6 u=5: "
@@ -65,7 +65,7 @@ TEST(RunRouter, EachMessageKeepsItsOwnOutputsAndATopicIsLookedAtOnce) {
     EXPECT_EQ(rules.asked, 5);
 }
 
-TEST(RunRouter, LargeOutputsCutTheRun) {
+TEST(RunRuleEvaluator, LargeOutputsCutTheRun) {
     TellingRouter rules;
     rules.padding = kRunBytesMax / 2;
     EXPECT_THAT(logged(rules, run_messages({"r", "", "", "u", "r", ""})),

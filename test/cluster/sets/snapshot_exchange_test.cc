@@ -17,7 +17,7 @@ protected:
         voter_ = NodeId(2);
         lead_the_set();
         send_chunk(1, 40, true);
-        lane->find_set(kSet)->snapshots().on_added(1, 0, true);
+        lane->find_set(kSet)->snapshots().on_received_chunk_stored(1, 0, true);
         ASSERT_THAT(std::exchange(asked_, {}), ElementsAre("begin"));
     }
     [[nodiscard]] raft::SnapshotMeta meta_at(std::uint64_t index) const {

@@ -15,10 +15,10 @@ using WaitAndPause = std::pair<MonoMs, MonoMs>;
 // How long after `now` a pause begins, and how long it lasts in vain. `now` becomes its end.
 WaitAndPause pause_in_vain(SpreadPause& pause, MonoMs& now, bool is_stuck = false) {
     WaitAndPause lengths;
-    for (; !pause.try_begin(now) && lengths.first < 100'000; ++now) {
+    for (; !pause.try_begin_pause(now) && lengths.first < 100'000; ++now) {
         ++lengths.first;
     }
-    for (; !pause.try_end(now, is_stuck) && lengths.second < 100'000; ++now) {
+    for (; !pause.try_end_pause(now, is_stuck) && lengths.second < 100'000; ++now) {
         ++lengths.second;
     }
     return lengths;
@@ -26,30 +26,30 @@ WaitAndPause pause_in_vain(SpreadPause& pause, MonoMs& now, bool is_stuck = fals
 
 TEST(PauseRule, BeginsWhenItIsTheSetsTurnAndEndsWithTheSpreading) {
     SpreadPause pause;
-    EXPECT_FALSE(pause.try_begin(1'000));
-    EXPECT_FALSE(pause.try_end(1'000, false));
-    pause.set_turn(SpreadTurn::kDue);
-    EXPECT_TRUE(pause.try_begin(1'000));
-    pause.set_turn(SpreadTurn::kClosing);
-    EXPECT_FALSE(pause.try_begin(1'001));
-    EXPECT_FALSE(pause.try_end(1'001, false));
+    EXPECT_FALSE(pause.try_begin_pause(1'000));
+    EXPECT_FALSE(pause.try_end_pause(1'000, false));
+    pause.update_spread_turn(SpreadTurn::kDue);
+    EXPECT_TRUE(pause.try_begin_pause(1'000));
+    pause.update_spread_turn(SpreadTurn::kClosing);
+    EXPECT_FALSE(pause.try_begin_pause(1'001));
+    EXPECT_FALSE(pause.try_end_pause(1'001, false));
     EXPECT_TRUE(pause.is_paused());
-    pause.set_turn(SpreadTurn::kNone);
-    EXPECT_TRUE(pause.try_end(1'002, false));
+    pause.update_spread_turn(SpreadTurn::kNone);
+    EXPECT_TRUE(pause.try_end_pause(1'002, false));
     EXPECT_FALSE(pause.is_paused());
-    EXPECT_FALSE(pause.try_end(1'003, false));
+    EXPECT_FALSE(pause.try_end_pause(1'003, false));
 }
 
 TEST(PauseRule, ANewLeaderGoesOnWithAClosing) {
     SpreadPause pause;
-    pause.set_turn(SpreadTurn::kClosing);
-    EXPECT_TRUE(pause.try_begin(1'000));
+    pause.update_spread_turn(SpreadTurn::kClosing);
+    EXPECT_TRUE(pause.try_begin_pause(1'000));
 }
 
 TEST(PauseRule, PausesAndWaitsTwiceAsLongAfterEachOneInVainUntilOneSucceeds) {
     SpreadPause pause;
     MonoMs now = 1'000;
-    pause.set_turn(SpreadTurn::kDue);
+    pause.update_spread_turn(SpreadTurn::kDue);
     EXPECT_EQ(pause_in_vain(pause, now), WaitAndPause(0, 500));
     for (const MonoMs ms : {1'000U, 2'000U, 4'000U, 8'000U}) {
         EXPECT_EQ(pause_in_vain(pause, now), WaitAndPause(ms, ms));
@@ -57,10 +57,10 @@ TEST(PauseRule, PausesAndWaitsTwiceAsLongAfterEachOneInVainUntilOneSucceeds) {
     EXPECT_EQ(pause_in_vain(pause, now), WaitAndPause(16'000, 8'000));
     EXPECT_EQ(pause_in_vain(pause, now), WaitAndPause(16'000, 8'000));
     EXPECT_EQ(pause_in_vain(pause, now, true), WaitAndPause(16'000, 500));
-    EXPECT_TRUE(pause.try_begin(now += SpreadPause::kRetryMsMax));
-    pause.set_turn(SpreadTurn::kNone);
-    EXPECT_TRUE(pause.try_end(now, false));
-    pause.set_turn(SpreadTurn::kDue);
+    EXPECT_TRUE(pause.try_begin_pause(now += SpreadPause::kRetryMsMax));
+    pause.update_spread_turn(SpreadTurn::kNone);
+    EXPECT_TRUE(pause.try_end_pause(now, false));
+    pause.update_spread_turn(SpreadTurn::kDue);
     EXPECT_EQ(pause_in_vain(pause, now), WaitAndPause(0, 500));
     EXPECT_EQ(pause_in_vain(pause, now), WaitAndPause(1'000, 1'000));
 }
@@ -120,7 +120,7 @@ TEST_F(PausingLeader, WhatItHasHeldIsBehindTheLeap) {
     publish();
     go_on(100);
     acknowledge_all();
-    EXPECT_EQ(row().done, 1U);
+    EXPECT_EQ(row().spread_prefix_count, 1U);
     EXPECT_EQ(publishes(), 0U);
     seq_ += kSplitLeap - 1;
     publish();
@@ -139,7 +139,7 @@ TEST_F(PausingLeader, LetsGoAfterHalfASecondAndTriesAgain) {
     go_on(SpreadPause::kRetryMsMin);
     EXPECT_EQ(row().turn, SpreadTurn::kClosing);
     acknowledge_all();
-    EXPECT_EQ(row().done, 1U);
+    EXPECT_EQ(row().spread_prefix_count, 1U);
 }
 
 TEST_F(PausingLeader, SucceedsThoughTheOtherSetAlwaysTakesOverHalfASecond) {
@@ -151,7 +151,7 @@ TEST_F(PausingLeader, SucceedsThoughTheOtherSetAlwaysTakesOverHalfASecond) {
     publish();
     go_on(600);
     acknowledge_all();
-    EXPECT_EQ(row().done, 1U);
+    EXPECT_EQ(row().spread_prefix_count, 1U);
 }
 
 TEST_F(PausingLeader, KeepsItsPausesShortWhileTheOtherSetTakesNothing) {
@@ -160,7 +160,7 @@ TEST_F(PausingLeader, KeepsItsPausesShortWhileTheOtherSetTakesNothing) {
         go_on(700);
         EXPECT_EQ(publishes(), sent);
     }
-    EXPECT_EQ(row().done, 0U);
+    EXPECT_EQ(row().spread_prefix_count, 0U);
 }
 
 }  // namespace

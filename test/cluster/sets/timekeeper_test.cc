@@ -11,15 +11,15 @@ constexpr SetMs kTime = 20'000 * kDay;
 
 Timekeeper having_seen(DateMs clock, std::uint32_t level = kLevelOfTwoTimes) {
     Timekeeper keeper(0);
-    keeper.observe(kTime, {}, level, {0, clock});
+    keeper.observe_applied_state(kTime, {}, level, {0, clock});
     return keeper;
 }
 
 TEST(Timekeeper, WhoSawTheSetRunTakesAClockAheadForACorrection) {
     Timekeeper keeper = having_seen(kTime);
     const ClockReading clock{1'000, kTime + kDay};
-    ASSERT_EQ(keeper.estimate(clock), kTime + 1'000);
-    EXPECT_EQ(keeper.begin_to_lead(kTime + 1'000, clock), std::nullopt);
+    ASSERT_EQ(keeper.estimate_set_time(clock), kTime + 1'000);
+    EXPECT_EQ(keeper.correction_for_new_leader(kTime + 1'000, clock), std::nullopt);
     EXPECT_EQ(keeper.tick(kTime + 1'000, clock), std::nullopt);
     EXPECT_EQ(keeper.tick(kTime + 4'000, {4'000, kTime + 4'000 + kDay}), (SetClock{0, kDay}));
     EXPECT_EQ(keeper.date(kTime + 5'000), kTime + 5'000 + kDay);
@@ -27,8 +27,9 @@ TEST(Timekeeper, WhoSawTheSetRunTakesAClockAheadForACorrection) {
 
 TEST(Timekeeper, WhoDidNotTakesItForAGap) {
     Timekeeper keeper = having_seen(kTime + kDay);
-    ASSERT_EQ(keeper.estimate({0, kTime + kDay}), kTime + kDay);
-    EXPECT_EQ(keeper.begin_to_lead(kTime + kDay, {0, kTime + kDay}), (SetClock{kTime, 0}));
+    ASSERT_EQ(keeper.estimate_set_time({0, kTime + kDay}), kTime + kDay);
+    EXPECT_EQ(keeper.correction_for_new_leader(kTime + kDay, {0, kTime + kDay}),
+              (SetClock{kTime, 0}));
 }
 
 TEST(Timekeeper, NeitherAMomentNorTheErrorOfTheClocksIsCorrected) {
@@ -51,9 +52,9 @@ TEST(Timekeeper, AnIdleSetHasAnEntryEveryFiveMinutes) {
 TEST(Timekeeper, ASetThatAnOlderProgramLeftAheadIsToldOfAndHealedAtItsLevel) {
     const DateMs date = kTime - 365 * kDay;
     Timekeeper keeper = having_seen(date, kLevelOfTwoTimes - 1);
-    EXPECT_EQ(keeper.begin_to_lead(kTime, {0, date}), std::nullopt);
-    EXPECT_EQ(keeper.warnings(kTime, {0, date}).ahead_ms, 365 * kDay);
-    keeper.observe(kTime, {}, kLevelOfTwoTimes, {0, date});
+    EXPECT_EQ(keeper.correction_for_new_leader(kTime, {0, date}), std::nullopt);
+    EXPECT_EQ(keeper.warnings(kTime, {0, date}).date_ahead_of_clock_ms, 365 * kDay);
+    keeper.observe_applied_state(kTime, {}, kLevelOfTwoTimes, {0, date});
     EXPECT_EQ(keeper.tick(kTime, {0, date}), std::nullopt);
     EXPECT_EQ(keeper.tick(kTime + 3'000, {3'000, date + 3'000}), (SetClock{0, date - kTime}));
 }

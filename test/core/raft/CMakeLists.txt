@@ -17,4 +17,5 @@ causeway_compile_as(test_core_raft_seeded hot)
 target_include_directories(test_core_raft_seeded PUBLIC ${PROJECT_SOURCE_DIR})
 target_compile_definitions(test_core_raft_seeded PUBLIC CAUSEWAY_SEEDED_BUGS=1)
 target_link_libraries(test_core_raft_seeded PUBLIC core_base absl::inlined_vector absl::span)
-causeway_test(core_raft_seeded_bugs OPTIMIZED LONG simulation SECONDS 60 SOURCES seeded_bugs.cc DEPS test_core_raft_seeded)
+causeway_test(core_raft_seeded_bugs OPTIMIZED LONG simulation SECONDS 60 BACKGROUND SOURCES seeded_bugs.cc
+  DEPS test_core_raft_seeded)

@@ -43,7 +43,7 @@ protected:
     }
     std::string slice_of_publishes() {
         std::string frames;
-        for (std::uint64_t cost = 0; cost < state::kSliceCost; cost += kSessions) {
+        for (std::uint64_t cost = 0; cost < state::kApplyCostPerSlice; cost += kSessions) {
             append_frame(rig.publish_command("a", "x", 0), frames);
         }
         return frames;

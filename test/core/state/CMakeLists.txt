@@ -33,7 +33,7 @@ causeway_test(core_state_written_ages_test SECONDS 5 SOURCES written_ages_test.c
 causeway_test(core_state_last_seen_test SOURCES last_seen_test.cc DEPS core_state state_rig)
 causeway_test(core_state_clock_test SOURCES clock_test.cc DEPS core_state state_rig)
 causeway_test(core_state_covers_test SOURCES covers_test.cc DEPS core_state state_rig)
-causeway_test(core_state_users_test SOURCES session/narrowed_index_test.cc session/users_test.cc DEPS core_state state_rig)
+causeway_test(core_state_users_test SOURCES session/permitted_filter_index_test.cc session/users_test.cc DEPS core_state state_rig)
 causeway_test(core_state_queue_test
   SOURCES queue/queue_model.cc queue/queue_model_test.cc queue/queue_operations_test.cc queue/queue_storage_test.cc
   DEPS core_state state_rig)

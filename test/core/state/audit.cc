@@ -230,8 +230,8 @@ void audit_partitions(Kv& kv, Report& report) {
     for (const Partition& partition : partitions) {
         report.require(partition.start <= partition.end,
                        "INV-true-end: a partition starts behind its end");
-        kv.scan(key_of(Table::kBatchIndex, partition.storage, partition.end),
-                key_of(Table::kBatchIndex, partition.storage + 1),
+        kv.scan(key_of(Table::kBatchIndex, partition.storage_id, partition.end),
+                key_of(Table::kBatchIndex, partition.storage_id + 1),
                 [&](std::string_view, std::string_view) {
                     report.require(false,
                                    "INV-one-offset: a batch lies behind its partition's end");
@@ -265,7 +265,7 @@ void audit_ledger(Kv& kv, const Machine& machine, Report& report) {
     scan_table(kv, Table::kRetained, [&](std::string_view, std::string_view value) {
         RetainedRow row;
         decode(value, row);
-        ++rows[std::string(owner_in(row.holder)) + " retained_messages"];
+        ++rows[std::string(owner_in(row.tenant_member)) + " retained_messages"];
         return true;
     });
     for (const auto& [whose, count] : rows) {
@@ -293,9 +293,9 @@ bool stands_for(std::string_view hint, std::string_view filter) {
 std::string audit_hint_rows(Kv& kv, const Machine& machine) {
     const SpreadRow& spread = machine.spread();
     std::set<std::string> filters;
-    if (!spread.listed.empty()) {
+    if (!spread.spread_or_pending_prefixes.empty()) {
         scan_table(kv, Table::kSubscription, [&](std::string_view key, std::string_view) {
-            if (spread.listed.covers(key.substr(9))) {
+            if (spread.spread_or_pending_prefixes.covers(key.substr(9))) {
                 filters.emplace(key.substr(9));
             }
             return true;
@@ -312,7 +312,7 @@ std::string audit_hint_rows(Kv& kv, const Machine& machine) {
         return true;
     });
     for (const std::string& filter : filters) {
-        if (spread.spread.covers(filter) && machine.split().stage != SplitStage::kHalf) {
+        if (spread.spread_prefixes.covers(filter) && machine.split().stage != SplitStage::kHalf) {
             faults += "the filter " + filter + " has no hint\n";
         }
     }

@@ -71,7 +71,7 @@ protected:
         observation.key = in_a;
         observation.budget = {1'000, 1U << 20, 60'000};
         observation.at = a.now();
-        observation.always = true;
+        observation.runs_rule_for_every_message = true;
         std::string bytes;
         encode(observation, bytes);
         std::string outputs;

@@ -16,9 +16,9 @@ namespace {
 
 keyed::Observation birth_by(std::string holder, std::string key, std::size_t bytes = 20) {
     keyed::Observation birth;
-    birth.name.rule = keyed::kBirthsId;
+    birth.name.rule = keyed::kSparkplugBirthsRuleId;
     birth.key = std::move(key);
-    birth.budget = keyed::kBirthsBudget;
+    birth.budget = keyed::kSparkplugBirthsBudget;
     birth.inputs = {{0, keyed::Function::kCatalog, 0, true, true, {}, std::string(bytes, 'x')}};
     birth.device_key = std::move(holder);
     return birth;
@@ -31,17 +31,17 @@ protected:
 
     // Returns the new row, which is empty if the birth is refused.
     std::string send(keyed::Observation birth, const std::string& row = {}) {
-        std::string after = observe_birth(context, row, birth, totals).row;
+        std::string after = store_sparkplug_birth_within_quota(context, row, birth, totals).row;
         const auto bytes = [&](const std::string& of) {
             return of.empty() ? 0 : birth.key.size() + of.size();
         };
-        update_birth_usage(context, key_of(Table::kKeptKey, birth.key), {bytes(row), bytes(after)},
-                           birth.device_key);
+        update_sparkplug_birth_usage(context, key_of(Table::kKeptKey, birth.key),
+                                     {bytes(row), bytes(after)}, birth.device_key);
         return after;
     }
     std::uint64_t fill(const std::string& holder, std::size_t bytes) {
         std::uint64_t count = 0;
-        while (count <= keyed::kBirthsBudget.keys_max &&
+        while (count <= keyed::kSparkplugBirthsBudget.keys_max &&
                !send(birth_by(holder, std::to_string(++next), bytes)).empty()) {
             ++count;
         }
@@ -56,7 +56,7 @@ protected:
 
 // test/e2e/budgets_core_test.py sends them all.
 TEST_F(BirthsAtTheLimit, ThoseWithoutAnOwnerLeaveTheReserveToo) {
-    totals.keys = keyed::kBirthsBudget.keys_max - 10;
+    totals.keys = keyed::kSparkplugBirthsBudget.keys_max - 10;
     EXPECT_EQ(fill("", 1), 10);
     EXPECT_NE(send(birth_by("blue/d1", "small")), "");
     EXPECT_EQ(totals.refused, 1);
@@ -66,8 +66,8 @@ TEST_F(BirthsAtTheLimit, OneDeviceGetsTheBytesAndOthersTheReserve) {
     constexpr std::size_t kLarge = 700'000;
     const std::string small = send(birth_by("red/d1", "grows"));
     const std::uint64_t count = fill("red/d1", kLarge);
-    EXPECT_LE(totals.bytes, keyed::kBirthsBudget.bytes_max);
-    EXPECT_GT(totals.bytes + kLarge, keyed::kBirthsBudget.bytes_max - 100);
+    EXPECT_LE(totals.bytes, keyed::kSparkplugBirthsBudget.bytes_max);
+    EXPECT_GT(totals.bytes + kLarge, keyed::kSparkplugBirthsBudget.bytes_max - 100);
     EXPECT_GT(send(birth_by("red/d1", "grows", kLarge), small).size(), kLarge);
     EXPECT_NEAR(static_cast<double>(fill("blue/d1", kLarge)), static_cast<double>(count) / 9, 2);
     EXPECT_EQ(fill("red/d1", kLarge), 0);
@@ -171,13 +171,13 @@ TEST_P(BirthsInSets, WhatIsForgottenOrExpiresCountsNoMore) {
     for (int i = 0; i < 300; ++i) {
         send(birth_by("red/d1", std::to_string(i)));
     }
-    sets.lead(1, Forget{keyed::kBirthsId, "7"});
+    sets.lead(1, Forget{keyed::kSparkplugBirthsRuleId, "7"});
     EXPECT_EQ(holdings(), "red=299 ");
-    sets.lead(1, Forget{keyed::kBirthsId, {}});
+    sets.lead(1, Forget{keyed::kSparkplugBirthsRuleId, {}});
     send(birth_by("red/d1", "8"));
     sets.pump();
     EXPECT_EQ(holdings(), "red=1 ");
-    sets.pass_s(keyed::kBirthsBudget.expire / 1'000 + 1);
+    sets.pass_s(keyed::kSparkplugBirthsBudget.key_expiry_ms / 1'000 + 1);
     expect_nothing_left();
 }
 

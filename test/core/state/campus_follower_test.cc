@@ -47,7 +47,7 @@ public:
         for (int i = 0; i < 3; ++i) {
             give({.number = {coordinator, ++orders_}, .cut = cut});
         }
-        return status.performed;
+        return status.applied;
     }
     Position stage_table(const sim::MemoryKv& first) {
         const Position at{kEra, first.applied()};
@@ -117,7 +117,7 @@ TEST_F(StandbyTest, ALargeTableIsReplacedInSlicesAndOnlyForARecordedCut) {
     const Position at = second.stage_table(first.kv());
     EXPECT_TRUE(shared_rows(second.kv) == shared_rows(other.kv()));
     int orders = 0;
-    while (second.give({.cut = at}).performed != at && ++orders < 100) {
+    while (second.give({.cut = at}).applied != at && ++orders < 100) {
         EXPECT_TRUE(second.give({.action = Action::kForce, .cut = at}).standby);
     }
     EXPECT_GE(orders, 4);

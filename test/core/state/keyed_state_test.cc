@@ -106,7 +106,7 @@ TEST_P(KeyedState, ATimerFiresOnceAndAClosedDoorLeavesNothing) {
     observe({door("a", false, rig.now())});
     EXPECT_EQ(rows_of(rig, Table::kKeptKey) + rows_of(rig, Table::kKeptTimer), 0U);
     EXPECT_EQ(rig.machine().next_timer(), 0U);
-    EXPECT_EQ(view_of(rig, {}).kept.at(0).totals.bytes, 0U);
+    EXPECT_EQ(view_of(rig, {}).rule_totals.at(0).totals.bytes, 0U);
 }
 
 TEST_P(KeyedState, ARefusedPublishIsNotObserved) {
@@ -131,8 +131,8 @@ TEST_P(KeyedState, TheBudgetRefusesNewKeysUntilOthersExpire) {
     EXPECT_EQ(refused[0].message.topic, "k2");
     rig.pass_s(60);
     observe({three[2]});
-    const keyed::Totals totals = view_of(rig, {}).kept.at(0).totals;
-    EXPECT_THAT((std::array{totals.keys, totals.refused, totals.expired, totals.timers}),
+    const keyed::Totals totals = view_of(rig, {}).rule_totals.at(0).totals;
+    EXPECT_THAT((std::array{totals.keys, totals.refused, totals.expired, totals.fired_timers}),
                 ElementsAre(1, 1, 2, 2));
 }
 
@@ -151,7 +151,7 @@ TEST_P(KeyedState, IsListedInPagesAndForgotten) {
     const keyed::View page = view_of(rig, {{"door", 7}, "k59", "k590", 3});
     ASSERT_EQ(page.keys.size(), 3U);
     EXPECT_EQ(page.keys[0].key, "k591");
-    EXPECT_TRUE(page.more);
+    EXPECT_TRUE(page.has_more_keys);
     EXPECT_EQ(rig.run(0, Forget{"door", "k1"}).detail, "\1");
     EXPECT_EQ(rig.run(0, Forget{"doo", {}}).detail, std::string(1, '\0'));
     EXPECT_EQ(ByteReader(rig.run(0, Forget{"door", {}}).detail).varint(), 599U);
@@ -169,7 +169,7 @@ TEST_P(KeyedState, AKeyOfAnotherSetIsKeptThereOnce) {
     keyed::Observation counted = door(sets.key_in(2), true, sets.rig(1).now());
     counted.inputs = {
         {1, Function::kCounter, 0, true, false, keyed::Number::of(std::int64_t{1}), {}}};
-    counted.always = true;
+    counted.runs_rule_for_every_message = true;
     sets.lead(1, publish_with(sets.key_in(1), as_outputs({counted, counted})));
     sets.send();
     sets.change_leader(1);
@@ -185,7 +185,7 @@ TEST_P(KeyedState, AKeyOfAnotherSetIsKeptThereOnce) {
 keyed::Observation random_observation(Random& random, SetMs at) {
     keyed::Observation one = door("k" + std::to_string(random.below(4)), random.chance(3, 4), at);
     const auto number = keyed::Number::of(static_cast<std::int64_t>(random.below(9)));
-    one.budget.expire = 8'000;
+    one.budget.key_expiry_ms = 8'000;
     if (random.chance(1, 2)) {
         one.inputs.push_back({2, Function::kAbsentFor, 1'500, true, false, {}, {}});
         one.inputs.push_back({3, Function::kCounter, 0, true, false, number, {}});
@@ -193,9 +193,9 @@ keyed::Observation random_observation(Random& random, SetMs at) {
     }
     one.name.rule = "window";
     one.window = {2'000, 1'000, 300, 700};
-    one.own_time = at + 1'200 - random.below(4'500);
+    one.event_time = at + 1'200 - random.below(4'500);
     one.inputs = {{1, Function::kCount, 0, true, false, {}, {}},
-                  {2, Function::kSpread, 0, true, false, number, {}}};
+                  {2, Function::kPercentiles, 0, true, false, number, {}}};
     return one;
 }
 
@@ -229,7 +229,7 @@ TEST_P(KeyedState, DamagedObservationsKeepTheTablesConsistent) {
         take_recalls();
     }
     std::uint64_t keys = 0;
-    for (const keyed::View::Kept& kept : view_of(rig, {}).kept) {
+    for (const keyed::View::RuleTotals& kept : view_of(rig, {}).rule_totals) {
         keys += kept.totals.keys;
     }
     EXPECT_GT(keys, 0U);

@@ -400,7 +400,7 @@ TEST_P(OwnersInSets, ManyDevicesBeyondTheirOwnQuotaStopNoOther) {
     limits.retained.messages_max = 1'000;
     sets.limits(limits);
     sets.lead(2, SetQuota{"red", {{Budget::kRetainedMessages, kNoLimit, 0}}});
-    for (std::size_t i = 0; i < Shortage::kSharesMax + 2; ++i) {
+    for (std::size_t i = 0; i < Shortage::kExhaustedSharesMax + 2; ++i) {
         ASSERT_EQ(successes([&] { return republishes("red/d" + std::to_string(i)); }), 1);
     }
     EXPECT_TRUE(republishes("blue/d1"));

@@ -344,8 +344,8 @@ TEST(RefusedPublishes, TheOldestMakesWay) {
         refusals.on_refused(mark(packet));
     }
     refusals.on_accepted(later);
-    EXPECT_FALSE(refusals.is_overtaken(mark(1)));
-    EXPECT_TRUE(refusals.is_overtaken(mark(2)));
+    EXPECT_FALSE(refusals.is_retry_after_later_publish(mark(1)));
+    EXPECT_TRUE(refusals.is_retry_after_later_publish(mark(2)));
 }
 
 TEST_P(Refusals, WhatIsBehindARefusedPublishIsRefusedUntilItIsKnown) {

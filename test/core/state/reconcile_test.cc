@@ -44,7 +44,7 @@ protected:
         frozen_.push_back(set);
     }
 
-    std::vector<MissedItems> recover() {
+    std::vector<LostPeerItems> recover() {
         std::vector<Machine*> machines;
         for (std::uint32_t set = 1; set <= sets.count(); ++set) {
             if (std::count(frozen_.begin(), frozen_.end(), set) == 0) {
@@ -131,7 +131,7 @@ TEST_F(Reconcile, AReceiverThatIsBehindDoesNotWaitForDeletedItems) {
     publish_in(1, "lost too");
     sets.pump();
     publish_in(1, "kept");
-    EXPECT_THAT(recover(), ElementsAre(MissedItems{GroupId(1), GroupId(2), 2}));
+    EXPECT_THAT(recover(), ElementsAre(LostPeerItems{GroupId(1), GroupId(2), 2}));
     publish_in(1, "new");
     sets.pump();
     EXPECT_THAT(delivered[2], ElementsAre("kept", "new"));

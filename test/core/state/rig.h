@@ -88,7 +88,7 @@ public:
 
     [[nodiscard]] const Outputs& out() const { return out_; }
     // Of all entries so far (core/state/table/cost.h).
-    [[nodiscard]] std::uint64_t cost() const { return meter_.spent; }
+    [[nodiscard]] std::uint64_t cost() const { return meter_.total_cost; }
     // The deliveries of the last entry to a stream, as text.
     [[nodiscard]] std::vector<std::string> delivered(StreamId stream) const;
     [[nodiscard]] const StreamOutputs& outputs(StreamId stream) const;

@@ -41,7 +41,7 @@ std::string observation_of(const Rig& rig, const std::string& key, const std::st
     observation.key = key;
     observation.budget = {1'000, kMebibyte, 60'000};
     observation.at = rig.now();
-    observation.always = true;
+    observation.runs_rule_for_every_message = true;
     observation.message.client_id = client;
     std::string bytes;
     encode(observation, bytes);

@@ -8,7 +8,7 @@
 #include <gtest/gtest.h>
 
 #include "core/keyed/model.h"
-#include "core/message/steer.h"
+#include "core/message/session_admin.h"
 #include "core/state/broken_split.h"
 #include "core/state/reconcile.h"
 #include "core/state/table/tables.h"
@@ -384,17 +384,18 @@ TEST_P(SplitParts, GhostsAreNeverShownAndAllAreErased) {
     sets.subscribe(moves, sets.open(moves, 1), moves);
     observe(kParent, moves);
     sets.split(kParent);
-    using Kind = steer::Query::Kind;
+    using Kind = session_admin::Query::Kind;
     for (const Kind kind : {Kind::kSessions, Kind::kSubscribers, Kind::kRetained}) {
         for (const std::uint32_t half : {kParent, kChild}) {
-            const auto view = read<steer::View>(half, steer::Query{kind, moves});
+            const auto view = read<session_admin::View>(half, session_admin::Query{kind, moves});
             EXPECT_EQ(view.sessions.size() + view.retained.size(), half == kChild ? 1 : 0);
         }
     }
     EXPECT_THAT(find(kParent, moves).records, IsEmpty());
     EXPECT_EQ(sets.lead(kParent, RecordPut{moves, kAnyRevision, "w"}).code, ResultCode::kMoved);
     EXPECT_EQ(sets.lead(kParent, RecordDelete{moves, kAnyRevision}).code, ResultCode::kMoved);
-    const steer::Command forget{steer::Command::Action::kForgetRetained, 0, 0, 0, {moves}};
+    const session_admin::Command forget{
+        session_admin::Command::Action::kForgetRetained, 0, 0, 0, {moves}};
     EXPECT_EQ(sets.lead(kParent, forget).code, ResultCode::kMoved);
     settle();
     EXPECT_EQ(sets.rig(kParent).statistics().records, staying);
@@ -403,7 +404,7 @@ TEST_P(SplitParts, GhostsAreNeverShownAndAllAreErased) {
         EXPECT_EQ(rows(kParent, table), 0);
         EXPECT_EQ(rows(kChild, table), 1);
     }
-    EXPECT_EQ(read<keyed::View>(kParent, keyed::Query{}).kept.at(0).totals.bytes, 0);
+    EXPECT_EQ(read<keyed::View>(kParent, keyed::Query{}).rule_totals.at(0).totals.bytes, 0);
 }
 
 // The last node has each set as it was at one of five moments of the split.
@@ -436,7 +437,7 @@ void recover_from(const std::array<int, 3>& moments) {
     for (const std::uint32_t set : {kParent, kOther, kChild}) {
         sets.rig(set).crash();
         machines.push_back(&sets.rig(set).machine());
-        ASSERT_TRUE(can_reach_layout(*machines.back(), hub.slots));
+        ASSERT_TRUE(can_finish_split_to_layout(*machines.back(), hub.slots));
     }
     const auto missed = reconcile(machines, 1'000'000, &hub.slots);
     sets.start_anew();
@@ -481,7 +482,7 @@ TEST(RecoveredSplit, AMirrorDividesAndALostSetKeepsTheNewLayout) {
     hub.sets.split(kParent);
     SlotMap later = hub.slots;
     later.divide(GroupId(kOther), GroupId(9));
-    EXPECT_FALSE(can_reach_layout(mirror.machine(), later));
+    EXPECT_FALSE(can_finish_split_to_layout(mirror.machine(), later));
     reconcile({&hub.sets.rig(kParent).machine(), &lost.machine(), &mirror.machine()}, 1,
               &hub.slots);
     for (Rig* rig : {&mirror, &lost}) {

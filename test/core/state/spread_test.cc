@@ -144,7 +144,7 @@ protected:
         close();
         sets.pump();
         for (std::uint32_t set = 1; set <= sets.count(); ++set) {
-            EXPECT_TRUE(row(set).spread.covers(topic)) << set;
+            EXPECT_TRUE(row(set).spread_prefixes.covers(topic)) << set;
         }
     }
     void spread() {
@@ -257,7 +257,7 @@ CAUSEWAY_STATE_TESTS_OF(Switch, ThreeSets);
 
 TEST_P(Switch, EachSetGetsReadyWhenTheOthersHaveItsHints) {
     EXPECT_EQ(sets.lead(kLister, listing(prefix)).code, ResultCode::kOk);
-    EXPECT_FALSE(row(kHome).is_pending());
+    EXPECT_FALSE(row(kHome).has_prefix_being_spread());
     pass(kLister, kHome);
     EXPECT_THAT(view_of(sets.rig(kHome)).listed, ElementsAre(prefix));
     EXPECT_EQ(waits_for(kHome), "the hints for its subscriptions");
@@ -267,7 +267,7 @@ TEST_P(Switch, EachSetGetsReadyWhenTheOthersHaveItsHints) {
     EXPECT_EQ(waits_for(kHome), "set 1 to take what it was sent");
     pass(kHome, kLister);
     EXPECT_EQ(waits_for(kHome), "set 2 to take what it was sent");
-    EXPECT_EQ(row(kHome).phase, SpreadPhase::kConfirm);
+    EXPECT_EQ(row(kHome).phase, SpreadPhase::kAwaitHintsApplied);
     pass(kHome, kOwner);
     EXPECT_EQ(row(kHome).phase, SpreadPhase::kReady);
     EXPECT_EQ(row(kHome).turn, SpreadTurn::kNone);
@@ -285,7 +285,8 @@ TEST_P(Switch, TheOwnerClosesOnlyWhenAllAreReady) {
     pass(kLister, kHome);
     tell_hints(kHome);
     pass(kHome, kOwner);
-    EXPECT_FALSE(row(kOwner).is_pending()) << "it hears who is ready before it hears for what";
+    EXPECT_FALSE(row(kOwner).has_prefix_being_spread())
+        << "it hears who is ready before it hears for what";
     pass(kLister, kOwner);
     tell_hints(kOwner);
     tell_hints(kLister);
@@ -312,7 +313,7 @@ TEST_P(Switch, TheOwnerSpreadsWhenAllHaveWhatItHadForThem) {
     EXPECT_THAT(got[1], ElementsAre("a"));
     EXPECT_THAT(leaps, ElementsAre(prefix));
     EXPECT_EQ(row(kOwner).turn, SpreadTurn::kNone);
-    EXPECT_TRUE(row(kHome).is_pending());
+    EXPECT_TRUE(row(kHome).has_prefix_being_spread());
     sets.pump();
     for (const std::uint32_t set : {kLister, kOwner, kHome}) {
         EXPECT_EQ(view_of(sets.rig(set)).spread, 1U) << set;
@@ -380,11 +381,11 @@ TEST_P(Switch, PrefixesTakeTheirTurnsInTheOrderOfTheList) {
     finish();
     EXPECT_EQ(row(kOwner).turn, SpreadTurn::kNone);
     EXPECT_EQ(row(kHome).turn, SpreadTurn::kDue);
-    EXPECT_FALSE(row(kLister).spread.covers(second));
+    EXPECT_FALSE(row(kLister).spread_prefixes.covers(second));
     sets.lead(kHome, kClosingOrder);
     sets.pump();
     EXPECT_THAT(leaps, ElementsAre(prefix, second));
-    EXPECT_TRUE(row(kLister).spread.covers(second));
+    EXPECT_TRUE(row(kLister).spread_prefixes.covers(second));
 }
 
 // The test is the gateway, and the owner's leader that holds its commands.
@@ -541,7 +542,7 @@ TEST_P(Switch, ItWaitsForASplitThatHasBegunAndIncludesTheChild) {
 
 TEST_P(Switch, OnlyTheSetOfSlot0ListsAPrefix) {
     EXPECT_EQ(sets.lead(kOwner, listing(prefix)).code, ResultCode::kInvalid);
-    EXPECT_FALSE(row(kOwner).is_pending());
+    EXPECT_FALSE(row(kOwner).has_prefix_being_spread());
 }
 
 // --- publishes at home ---------------------------------------------------------------------------
@@ -734,7 +735,7 @@ TEST_P(Hinting, TheFormStandsForAllBut64FiltersAndEndsWithTheLastOfThem) {
     const std::string app = sets.key_in(kLister);
     const std::uint64_t its = sets.open(app, 1);
     Texts filters;
-    for (std::uint64_t i = 0; i < Hints::kExactHintsPerFormMax + 2; ++i) {
+    for (std::uint64_t i = 0; i < RoutingHints::kExactHintsPerFilterPatternMax + 2; ++i) {
         filters.push_back(prefix + "/dev" + std::to_string(i) + "/down");
     }
     sets.run(kLister, subscribe_to(its, filters));
@@ -842,7 +843,7 @@ TEST_P(Hinting, EachHalfOfASplitEndsWithItsOwnHints) {
     EXPECT_EQ(sets.interests_differ(), "");
     for (const std::uint32_t half : {kLister, child}) {
         EXPECT_EQ(sets.rig(half).machine().split().stage, SplitStage::kSettled);
-        EXPECT_TRUE(row(half).spread.covers(topic));
+        EXPECT_TRUE(row(half).spread_prefixes.covers(topic));
         EXPECT_THAT(hints_of(sets.rig(half)), ElementsAre(Pair(filter_of(half), 1U)));
         EXPECT_THAT(got[half], ElementsAre("a", "b", "c"));
     }
@@ -928,7 +929,7 @@ TEST_P(Outages, ALostSetLearnsThePrefixesAndTheHintsOfTheOthers) {
     listen(kLister, 1, topic);
     spread();
     recover(kHome);
-    EXPECT_TRUE(row(kHome).spread.covers(topic));
+    EXPECT_TRUE(row(kHome).spread_prefixes.covers(topic));
     EXPECT_EQ(at_home("a"), ResultCode::kOk);
     EXPECT_EQ(at_home("b", {.topic = prefix + "/17/other"}), ResultCode::kNoSubscribers);
     sets.pump();
@@ -941,7 +942,7 @@ TEST_P(Outages, ASetThatEndsBeforeTheListingGetsItsHintsAtOnce) {
     sets.rig(kLister).kv().flush();
     spread();
     recover(kLister);
-    EXPECT_FALSE(row(kLister).is_pending());
+    EXPECT_FALSE(row(kLister).has_prefix_being_spread());
     EXPECT_EQ(hint_for(sets.rig(kLister), topic), topic);
     EXPECT_EQ(sets.interests_differ(), "");
     EXPECT_EQ(at_home("a"), ResultCode::kOk);
@@ -950,11 +951,11 @@ TEST_P(Outages, ASetThatEndsBeforeTheListingGetsItsHintsAtOnce) {
 TEST_P(Outages, APendingPrefixBeginsAnewAndOldNoticesDoNoHarm) {
     sets.lead(kLister, listing(prefix));
     recover();
-    EXPECT_TRUE(row(kHome).is_pending());
+    EXPECT_TRUE(row(kHome).has_prefix_being_spread());
     sets.pump();
     close();
     recover();
-    EXPECT_EQ(row(kOwner).phase, SpreadPhase::kTell);
+    EXPECT_EQ(row(kOwner).phase, SpreadPhase::kSendHints);
     sets.pump();
     EXPECT_THAT(leaps, IsEmpty());
     finish();
@@ -1030,7 +1031,7 @@ TEST_P(Alone, SessionsGetTheirHintsInSlices) {
     rig.run(stream, subscribe_to(rig.open(stream, "one", 2), {"a/b/t", "a/c/t"}));
     rig.run(0, listing("a/b"));
     rig.step();
-    EXPECT_EQ(rig.machine().spread().phase, SpreadPhase::kTell);
+    EXPECT_EQ(rig.machine().spread().phase, SpreadPhase::kSendHints);
     EXPECT_EQ(hint_for(rig, "a/b/t"), "");
     rig.step();
     EXPECT_EQ(rig.machine().spread().turn, SpreadTurn::kDue);
@@ -1039,7 +1040,7 @@ TEST_P(Alone, SessionsGetTheirHintsInSlices) {
 }
 
 TEST_P(Alone, WithManyHintsOnlyFormsAreAddedAndThenOnlyTheWholePrefix) {
-    constexpr std::size_t kNarrow = Hints::kExactHintsMax;
+    constexpr std::size_t kNarrow = RoutingHints::kExactHintsMax;
     const auto form_of = [](const std::string& filter) {
         return filter.substr(0, filter.size() - 1) + "+";
     };

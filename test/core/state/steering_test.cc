@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "core/message/steer.h"
+#include "core/message/session_admin.h"
 #include "test/core/state/rig.h"
 
 namespace causeway::state {
@@ -15,8 +15,8 @@ using ::testing::IsEmpty;
 
 class SteeringTest : public StateTest {
 protected:
-    using Kind = steer::Query::Kind;
-    using Action = steer::Command::Action;
+    using Kind = session_admin::Query::Kind;
+    using Action = session_admin::Command::Action;
 
     SteeringTest() { rig.limits(at_level(5)); }
 
@@ -26,23 +26,23 @@ protected:
         limits.inbox.messages_max = 2000;
         return limits;
     }
-    RecordsFound ask(const steer::Query& query) {
-        return rig.machine().read_records({steer::record_key_of(query), false, {}, 1});
+    RecordsFound ask(const session_admin::Query& query) {
+        return rig.machine().read_records({session_admin::record_key_of(query), false, {}, 1});
     }
-    steer::View read(const steer::Query& query) {
-        steer::View view;
+    session_admin::View read(const session_admin::Query& query) {
+        session_admin::View view;
         EXPECT_TRUE(decode(ask(query).records.at(0).value, view));
         return view;
     }
     // The names of a page, and "more" behind them if it stopped early.
-    std::vector<std::string> names(const steer::Query& query) {
-        const steer::View view = read(query);
+    std::vector<std::string> names(const session_admin::Query& query) {
+        const session_admin::View view = read(query);
         std::vector<std::string> all;
         all.reserve(query.max + 1);
-        for (const steer::SessionView& one : view.sessions) {
+        for (const session_admin::SessionView& one : view.sessions) {
             all.push_back(one.client_id);
         }
-        for (const steer::MessageView& one : view.retained) {
+        for (const session_admin::MessageView& one : view.retained) {
             all.push_back(one.topic);
         }
         if (!view.stopped_at.empty()) {
@@ -50,7 +50,7 @@ protected:
         }
         return all;
     }
-    steer::SessionView session(const std::string& client) {
+    session_admin::SessionView session(const std::string& client) {
         return read({Kind::kSession, client}).sessions.at(0);
     }
     std::uint64_t join(std::string_view client, std::string_view filter = "t") {
@@ -65,9 +65,9 @@ protected:
         }
         return epoch;
     }
-    steer::Answer perform(const steer::Command& command) {
+    session_admin::Answer perform(const session_admin::Command& command) {
         const CommandResult result = rig.run(0, command);
-        steer::Answer answer;
+        session_admin::Answer answer;
         EXPECT_TRUE(result.code == ResultCode::kOk && decode(result.detail, answer));
         return answer;
     }
@@ -113,7 +113,7 @@ TEST_P(Operators, ClearingLeavesWhatAConnectionHoldsAndDeliveryGoesOn) {
     for (const char* payload : {"1", "2", "3", "4"}) {
         rig.publish("t", payload);
     }
-    const steer::Answer answer = perform({Action::kClearInbox, session("c").id, 0, 4});
+    const session_admin::Answer answer = perform({Action::kClearInbox, session("c").id, 0, 4});
     EXPECT_EQ(answer.removed, 2U);
     EXPECT_EQ(answer.left, 2U);
     rig.ack(s, {{epoch, 1, 2}});
@@ -144,7 +144,7 @@ TEST_P(Operators, ALargeInboxIsClearedInSlicesAndWhatCameLaterStays) {
 
 TEST_P(Operators, EndingClosesTheConnectionAndSparesTheNextSession) {
     join("c");
-    const steer::Command end{Action::kEndSession, session("c").id};
+    const session_admin::Command end{Action::kEndSession, session("c").id};
     perform(end);
     EXPECT_EQ(rig.outputs(s).takeovers.size(), 1U);
     EXPECT_EQ(rig.statistics().subscriptions, 0U);
@@ -177,7 +177,7 @@ TEST_P(Operators, APageOfRetainedMessagesStopsWhenItHasLookedAtMuch) {
 
 TEST_P(Operators, BelowTheLevelASetBehavesLikeAnOlderProgram) {
     join("c");
-    const steer::Command end{Action::kEndSession, session("c").id};
+    const session_admin::Command end{Action::kEndSession, session("c").id};
     rig.limits(at_level(3));
     EXPECT_TRUE(ask({}).records.empty());
     EXPECT_EQ(rig.run(0, end).code, ResultCode::kInvalid);

@@ -150,11 +150,12 @@ TEST_P(Storms, StepsEndTheConnectionsOfAFleetThatDisconnectsAtOnce) {
     come_and_leave(1'000);
     EXPECT_EQ(rig.statistics().sessions, 0U);
     set_level(kLevelServedMin);
-    come_and_leave(PacedDisconnects::kUndeferredMax);
+    come_and_leave(PacedDisconnects::kImmediateDisconnectsPerEntryMax);
     EXPECT_EQ(rig.statistics().sessions, 0U);
     come_and_leave(1'000);
     EXPECT_THAT(rig.outputs(s).results, SizeIs(1'000));
-    EXPECT_EQ(rig.statistics().sessions, 1'000 - PacedDisconnects::kUndeferredMax);
+    EXPECT_EQ(rig.statistics().sessions,
+              1'000 - PacedDisconnects::kImmediateDisconnectsPerEntryMax);
     EXPECT_GE(steps_until_done(), 15) << "a step ends 64";
     EXPECT_EQ(rig.statistics().sessions, 0U);
     EXPECT_EQ(rig.counters().self_made, 0U);

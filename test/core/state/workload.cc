@@ -9,7 +9,7 @@
 #include "core/message/run.h"
 #include "core/message/seen.h"
 #include "core/message/spread.h"
-#include "core/message/steer.h"
+#include "core/message/session_admin.h"
 #include "test/core/trace/traced.h"
 
 namespace causeway::state {
@@ -154,7 +154,7 @@ void Workload::publish(std::string& out) {
     command.outputs_only = command.qos == 0;
     command.outputs = routed;
     command.holder = std::array{"", "red/d1", "red/d2", "@app"}.at(command.packet_id % 4U);
-    command.at_home = command.epoch != 0 && machine_->spread().spread.covers(command.topic);
+    command.at_home = command.epoch != 0 && machine_->spread().spread_prefixes.covers(command.topic);
     encode(header(connection.stream), command, out);
 }
 
@@ -342,12 +342,14 @@ void Workload::record(std::string& out) {
 }
 
 void Workload::steering(std::string& out) {
-    const steer::Query query{steer::Query::Kind::kSession, std::string(any(kClients))};
-    const auto held = machine_->read_records({steer::record_key_of(query), false, {}, 1}).records;
-    steer::View view;
+    const session_admin::Query query{session_admin::Query::Kind::kSession,
+                                     std::string(any(kClients))};
+    const auto held =
+        machine_->read_records({session_admin::record_key_of(query), false, {}, 1}).records;
+    session_admin::View view;
     const bool found = !held.empty() && decode(held.front().value, view) && !view.sessions.empty();
-    steer::Command command;
-    command.action = static_cast<steer::Command::Action>(random_.below(4));
+    session_admin::Command command;
+    command.action = static_cast<session_admin::Command::Action>(random_.below(4));
     command.session = found ? view.sessions.front().id : random_.below(30);
     command.after = random_.below(3);
     command.upto = random_.below(600);

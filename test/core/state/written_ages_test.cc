@@ -60,7 +60,7 @@ protected:
     QueueSurvey survey() {
         QueueSurvey found;
         found.now = rig.now();
-        found.from.full_percent = 80;
+        found.queue_thresholds.full_percent = 80;
         rig.machine().survey_queues(found);
         return found;
     }
@@ -68,7 +68,8 @@ protected:
         Names rows;
         const QueueSurvey found = survey();
         for (const ExpiryRow& row : found.sets.at(0).expiries.rows) {
-            rows.push_back(concat(static_cast<int>(row.cause), " ", row.whose, " ", row.count));
+            rows.push_back(
+                concat(static_cast<int>(row.cause), " ", row.expired_source_name, " ", row.count));
         }
         return rows;
     }
@@ -191,7 +192,7 @@ TEST_P(Declaring, TheShareOfAllQueuesWarnsAndThenHoldsNewQueuesToo) {
     const std::string body(968, 'x');
     int queues = 0;
     for (; queues < 200; ++queues) {
-        EXPECT_EQ(survey().found.empty(), queues < 80) << queues;
+        EXPECT_EQ(survey().figures_by_reported_queue.empty(), queues < 80) << queues;
         if (QueueApp(rig, concat("q", queues)).send({.body = body}) != mq::Fault::kNone) {
             break;
         }
@@ -205,12 +206,12 @@ TEST_P(Absent, ASessionStaysWhileThereIsRoom) {
     visit("second");
     rig.publish("first", "x");
     rig.pass_s(kWeekS - 1);
-    EXPECT_EQ(survey().sets.at(0).abandoned.longest_absent, Names{"first"});
+    EXPECT_EQ(survey().sets.at(0).abandoned.longest_offline_client_ids, Names{"first"});
     rig.pass_s(SetMs{200} * 366 * kDayS);
     EXPECT_EQ(survey().sets.at(0).abandoned.sessions, 2U);
     open("first");
     EXPECT_EQ(rig.delivered(stream).size(), 1U);
-    EXPECT_EQ(survey().sets.at(0).abandoned.longest_absent, Names{"second"});
+    EXPECT_EQ(survey().sets.at(0).abandoned.longest_offline_client_ids, Names{"second"});
 }
 
 TEST_P(Absent, TheLongestAbsentGivesWayAndNeverOneThatWasBrieflyAway) {
@@ -308,7 +309,7 @@ TEST_P(Absent, TheFormerCapEndsNoSessionAfterTheRise) {
     visit("asks", {}, kWeekS);
     rig.pass_s(kWeekS + 1);
     EXPECT_EQ(rig.statistics().sessions, 1U);
-    EXPECT_EQ(survey().sets.at(0).abandoned.longest_absent, Names{"cut"});
+    EXPECT_EQ(survey().sets.at(0).abandoned.longest_offline_client_ids, Names{"cut"});
     open("cut");
     EXPECT_TRUE(opened.session_present);
 }

@@ -42,7 +42,7 @@ const overflows = () =>
   );
 
 const commands = {
-  async launch(executablePath) {
+  async launch(executablePath, flags) {
     // No name is resolved, so the browser reaches nothing but the loopback addresses that it is given.
     const args = [
       "--disable-background-networking",
@@ -50,6 +50,7 @@ const commands = {
       "--no-proxy-server",
       "--disable-gpu",
       "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.*",
+      ...flags,
     ];
     browser = await chromium.launch({ executablePath, args, timeout: 300_000 });
   },
@@ -83,6 +84,21 @@ const commands = {
     else await field.fill(text);
   },
   withhold: (url, on) => (on ? page.route(url, (route) => route.fulfill({ status: 404 })) : page.unroute(url)).then(() => {}),
+  // The next change at that URL reaches the hub, and its answer does not reach the page.
+  async loseAnswer(url) {
+    const lose = async (route) => {
+      if (route.request().method() === "GET") return route.continue();
+      await route.fetch();
+      await route.abort();
+      await page.unroute(url, lose);
+    };
+    await page.route(url, lose);
+  },
+  async download(link, folder) {
+    const [file] = await Promise.all([page.waitForEvent("download"), commands.click(link)]);
+    await file.saveAs(`${folder}/${file.suggestedFilename()}`);
+  },
+  reload: () => page.reload().then(painted),
   focus: (label) => page.getByLabel(label, { exact: true }).focus(),
   press: (key) => page.keyboard.press(key),
   type: (text) => page.keyboard.insertText(text),

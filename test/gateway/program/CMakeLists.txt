@@ -8,5 +8,6 @@ causeway_test(causeway_root_test
           serve/files/kept_files_test.cc serve/check/missing_rights_test.cc serve/process/program_log_test.cc config/rules_directory_test.cc
           config/known_keys_test.cc config/variables_test.cc serve/cluster/orchestration_test.cc
           cli/shared/terminal_text_test.cc cli/cluster/upgrade_plan_test.cc cli/watch/status_report_test.cc
+          cli/devices/login_estimate_test.cc
           ${PROJECT_SOURCE_DIR}/gateway/program/serve/process/program.cc
   DEPS gateway_program state_rig OpenSSL::SSL)

@@ -144,10 +144,10 @@ TEST(Births, LastWhileTheyAreUsed) {
     Plant plant(rule_of(kEachMetric));
     plant.send("g/NBIRTH/n", kBorn);
     for (int year = 0; year < 3; ++year) {
-        plant.wait(kBirthsBudget.expire - 1);
+        plant.wait(kSparkplugBirthsBudget.key_expiry_ms - 1);
         EXPECT_THAT(plant.send("g/NDATA/n", kMinus12), ElementsAre(kNamed));
     }
-    plant.wait(kBirthsBudget.expire);
+    plant.wait(kSparkplugBirthsBudget.key_expiry_ms);
     EXPECT_THAT(plant.send("g/NDATA/n", kMinus12), ElementsAre(kUnnamed));
 }
 
@@ -209,13 +209,12 @@ TEST(Births, OneThatIsRefusedLeavesNoOutdatedOne) {
 }
 
 TEST(Births, ADamagedCatalogGivesNothingFromOutside) {
-    const std::string catalog = keyed::encode_catalog({{1, "a"}, {5, "bc"}, {9, "d"}});
-    EXPECT_EQ(keyed::find_in_catalog(catalog, 5), "bc");
-    EXPECT_EQ(keyed::find_in_catalog(catalog, 6), "");
+    const std::string catalog = keyed::encode_id_map({{1, "a"}, {5, "bc"}, {9, "d"}});
+    EXPECT_EQ(keyed::find_in_id_map(catalog, 5), "bc");
+    EXPECT_EQ(keyed::find_in_id_map(catalog, 6), "");
     for (std::size_t at = 0; at < catalog.size(); ++at) {
-        EXPECT_EQ(keyed::find_in_catalog(catalog.substr(0, at), 9), "");
-        EXPECT_LE(keyed::find_in_catalog(std::string(catalog).replace(at, 1, "\xFF"), 5).size(),
-                  4U);
+        EXPECT_EQ(keyed::find_in_id_map(catalog.substr(0, at), 9), "");
+        EXPECT_LE(keyed::find_in_id_map(std::string(catalog).replace(at, 1, "\xFF"), 5).size(), 4U);
     }
 }
 

@@ -353,7 +353,7 @@ TEST(Memory, ManyValuesAreRoundedWithinTheirBounds) {
 TEST(Memory, TheSameKeyAndFunctionKeepTheirState) {
     const keyed::Observation one =
         observation_for("SELECT qos FROM '#' WHERE held_for(payload.a AND qos IN (0, 1.5), '2m')");
-    EXPECT_EQ(one.name.grouping, 10543812197678714912U);
+    EXPECT_EQ(one.name.key_expression_hash, 10543812197678714912U);
     EXPECT_EQ(one.inputs.at(0).cell, 2047045030128432587U);
     const keyed::Observation same = observation_for(
         "SELECT payload.a AS x, changed(x) FROM 'a/+' WHERE HELD_FOR(x and (qos in (0,1.5)), '3m') "

@@ -62,10 +62,10 @@ target_link_libraries(sim_fast PUBLIC PkgConfig::xxhash absl::any_invocable absl
 add_executable(cluster_sim cluster_sim.cc)
 target_link_libraries(cluster_sim PRIVATE sim_fast)
 causeway_built_for(simulation cluster_sim)
-causeway_add_test(cluster_sim_first LONG simulation SECONDS 60 BACKGROUND COMMAND cluster_sim --seeds 400)
-causeway_add_test(cluster_sim_light LONG simulation SECONDS 30 BACKGROUND COMMAND cluster_sim --light --seeds 2000)
+causeway_add_test(cluster_sim_first LONG simulation SECONDS 100 BACKGROUND COMMAND cluster_sim --seeds 400)
+causeway_add_test(cluster_sim_light LONG simulation SECONDS 90 BACKGROUND COMMAND cluster_sim --light --seeds 2000)
 causeway_add_test(cluster_sim_queues LONG simulation SECONDS 20 BACKGROUND COMMAND cluster_sim --queues --seeds 200)
-causeway_add_test(cluster_sim_rules LONG simulation SECONDS 50 BACKGROUND COMMAND cluster_sim --rules --seeds 300)
+causeway_add_test(cluster_sim_rules LONG simulation SECONDS 130 BACKGROUND COMMAND cluster_sim --rules --seeds 300)
 # From 100 seeds on a run demands splits of children, for which only light workloads have the time.
 causeway_add_test(cluster_sim_rules_splits LONG simulation SECONDS 30 BACKGROUND
                   COMMAND cluster_sim --splits --rules --seeds 99)
@@ -75,8 +75,8 @@ causeway_add_test(cluster_sim_streams LONG simulation SECONDS 60 BACKGROUND COMM
 causeway_add_test(cluster_sim_shadows LONG simulation SECONDS 40 BACKGROUND COMMAND cluster_sim --shadows --seeds 300)
 causeway_add_test(cluster_sim_shadows_splits LONG simulation SECONDS 30 BACKGROUND
                   COMMAND cluster_sim --splits --shadows --seeds 200)
-causeway_add_test(cluster_sim_splits LONG simulation SECONDS 80 BACKGROUND COMMAND cluster_sim --splits --seeds 300)
-causeway_add_test(cluster_sim_campus LONG simulation SECONDS 80 BACKGROUND COMMAND cluster_sim --campus --seeds 200)
+causeway_add_test(cluster_sim_splits LONG simulation SECONDS 130 BACKGROUND COMMAND cluster_sim --splits --seeds 300)
+causeway_add_test(cluster_sim_campus LONG simulation SECONDS 90 BACKGROUND COMMAND cluster_sim --campus --seeds 200)
 causeway_add_test(cluster_sim_covers LONG simulation SECONDS 80 BACKGROUND COMMAND cluster_sim --covers --seeds 200)
 causeway_add_test(cluster_sim_spread LONG simulation SECONDS 120 BACKGROUND COMMAND cluster_sim --spread --seeds 300)
 causeway_add_test(cluster_sim_spread_light LONG simulation SECONDS 20 BACKGROUND

@@ -57,7 +57,7 @@ PayloadSizes draw_payloads(Random& random, std::size_t high, const Bounds& bound
                     bounds.streams.window_bytes,
                     bounds.streams.frame_bytes,
                     bounds.exchange.batch_bytes,
-                    bounds.exchange.from_peers_bytes_max};
+                    bounds.exchange.peer_qos0_bytes_max};
     std::erase_if(sizes.limits, [high](std::size_t limit) { return limit > high; });
     sizes.long_one_in = random.chance(1, 4) ? 0 : draw_size(random, 2, 64);
     sizes.seed = random.next();
@@ -147,7 +147,7 @@ Bounds draw_bounds(Random& random, bool light, std::size_t command_bytes) {
     }
     shrink(random, bounds.streams.frame_bytes, 32, high);
     bounds.exchange.batch_bytes = draw_size(random, 64, 2 * high);
-    shrink(random, bounds.exchange.from_peers_bytes_max, 32, high);
+    shrink(random, bounds.exchange.peer_qos0_bytes_max, 32, high);
     shrink(random, bounds.exchange.window_frames, 1, 16);
     shrink(random, bounds.exchange.window_bytes, 256, 8 * high);
     shrink(random, bounds.exchange.brake_backlog_items, 2, 64);
@@ -165,8 +165,8 @@ Bounds draw_bounds(Random& random, bool light, std::size_t command_bytes) {
     if (random.chance(2, 3)) {
         node::BatcherOptions& batcher = bounds.streams.batcher;
         batcher.beat_ms = random.between(1, 11);
-        batcher.recent_ms = random.chance(1, 2) ? 0 : random.below(50);
-        batcher.busy_publishes = static_cast<std::uint32_t>(draw_size(random, 1, 16));
+        batcher.frequent_publisher_gap_ms = random.chance(1, 2) ? 0 : random.below(50);
+        batcher.publishes_to_begin_batching = static_cast<std::uint32_t>(draw_size(random, 1, 16));
         shrink(random, batcher.commands_max, 2, 32);
     }
     return bounds;

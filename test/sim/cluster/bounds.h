@@ -45,7 +45,7 @@ struct Bounds {
     std::uint64_t kept_entries = 0;  // in the log, behind what is flushed
     replica::RingLimits ring;
     node::StreamsOptions streams;
-    node::ExchangeLimits exchange;
+    node::PeerChannelLimits exchange;
     PayloadSizes payloads;
     // A round trip to a follower may carry as little as one entry, or one row of a snapshot.
     bool narrow = false;

@@ -118,17 +118,17 @@ void CampusCheck::perform(std::size_t side, GroupId set, const raft::Entry& entr
         fail("INV-standby-silent", side, set, "performs an entry of its own log");
     } else if (before.standby && !now.standby && order) {
         check_promotion(side, set, own, *order);
-    } else if (before.standby && now.performed != before.performed && now.performed.index) {
-        totals_.copies += before.holder != 0 ? 1 : 0;
+    } else if (before.standby && now.applied != before.applied && now.applied.index) {
+        totals_.copies += before.table_sender_node != 0 ? 1 : 0;
         check_copy(side, set, own);
     }
 }
 
 void CampusCheck::check_copy(std::size_t side, GroupId set, const Reference& own) {
-    const Position at = own.machine.campus().performed;
+    const Position at = own.machine.campus().applied;
     const campus::Cut& recorded = truths_.at(side)->campus.cut;
     const control::SetInCut* in_cut = control::find_set(recorded, set);
-    if (in_cut == nullptr || recorded.era != at.era || in_cut->index < at.index) {
+    if (in_cut == nullptr || recorded.era != at.serving_period || in_cut->index < at.index) {
         fail("INV-one-cut", side, set, absl::StrCat("performs ", at.index.value(), " too early"));
         return;
     }
@@ -213,11 +213,11 @@ void CampusCheck::exported(std::size_t side, const std::vector<campus::Tail>& pa
     check_epochs(side);
     std::set<std::uint64_t> saved;
     for (const campus::Tail& page : pages) {
-        if (!page.gaps.empty()) {
+        if (!page.missing_entries_warnings.empty()) {
             ++totals_.exports_with_gaps;
             return;
         }
-        for_each_applied(page, [&](const campus::AppliedCommand& one) {
+        for_each_applied_command(page, [&](const campus::AppliedTailCommand& one) {
             const auto at = one.publish.body.find(kIdMark);
             const std::uint64_t id =
                 at == std::string_view::npos ? 0 : id_of(one.publish.body.substr(at));

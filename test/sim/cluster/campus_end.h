@@ -16,7 +16,8 @@ public:
     // any copy.
     [[nodiscard]] virtual bool has_room() const = 0;
     // `answered` is called once, outside of any node.
-    virtual void call_other_campus(const campus::Request& request, campus::Answered answered) = 0;
+    virtual void call_other_campus(const campus::Request& request,
+                                   campus::AnswerCallback answered) = 0;
 
     // Some replica knows that. It is told before the entries have any effect.
     virtual void committed(GroupId set, Index index) = 0;

@@ -8,13 +8,14 @@ namespace causeway::sim {
 struct CampusLink::Call {
     std::size_t to = 0;
     campus::Request request;
-    campus::Answered answered;
+    campus::AnswerCallback answered;
 };
 
 CampusLink::CampusLink(World& world)
     : world_(world), delay_max_(world.random.chance(1, 3) ? 25 * kMs : 2 * kMs) {}
 
-void CampusLink::call(std::size_t to, const campus::Request& request, campus::Answered answered) {
+void CampusLink::call(std::size_t to, const campus::Request& request,
+                      campus::AnswerCallback answered) {
     const auto call = std::make_shared<Call>(Call{to, {}, std::move(answered)});
     CW_CHECK(decode(encode(request), call->request) && request.is_allowed_from_other_campus());
     world_.after(world_.delay(500 * kMs, 10 * kSecond),

@@ -17,7 +17,7 @@ public:
 
     void join(SimCluster& one, SimCluster& other) { sides_ = {&one, &other}; }
     // `to` is 0 or 1. `answered` is called once.
-    void call(std::size_t to, const campus::Request& request, campus::Answered answered);
+    void call(std::size_t to, const campus::Request& request, campus::AnswerCallback answered);
     // Effect: all that would arrive in this time is lost.
     void cut(TimeUs span) { cut_until_ = std::max(cut_until_, world_.now() + span); }
     // Effect: it is fast, too, since the drawn pieces are small.

@@ -21,7 +21,8 @@ public:
 
     [[nodiscard]] const campus::Options& options() const override { return options_; }
     [[nodiscard]] bool has_room() const override { return both_.healed_; }
-    void call_other_campus(const campus::Request& request, campus::Answered answered) override {
+    void call_other_campus(const campus::Request& request,
+                           campus::AnswerCallback answered) override {
         both_.link_.call(1 - side_, request, std::move(answered));
     }
     void committed(GroupId set, Index index) override { both_.check_.committed(side_, set, index); }
@@ -40,7 +41,7 @@ Campuses::Campuses(World& world, Fleet& fleet, Workload workload) : world_(world
     Random& random = world.random;
     campus::Options options;
     options.grace_ms = random.below(6'000);
-    options.round_ms = random.chance(1, 3) ? options.round_ms : 150;
+    options.cut_interval_ms = random.chance(1, 3) ? options.cut_interval_ms : 150;
     options.piece_bytes = random.between(2'000, 8'000);
     for (std::size_t side = 0; side < ends_.size(); ++side) {
         ends_.at(side) = std::make_unique<End>(*this, side, options);
@@ -117,12 +118,12 @@ CampusTotals Campuses::totals() const {
 bool Campuses::cannot_follow() const {
     const control::Model& first = serving().truth();
     campus::Heartbeat word{.sets = {control::founding_sets(first)},
-                           .has_own_rules = first.active_rules == 0};
+                           .nodes_read_own_rule_folders = first.active_rules == 0};
     for (const GroupId set : first.slots.sets()) {
         word.cut.sets.push_back({set, {}, control::first_slot_of(first.slots, set)});
     }
     return exported_ &&
-           !campus::incompatibility(sides_.at(1 - serving_side())->truth(), word).empty();
+           !campus::incompatibility_reason(sides_.at(1 - serving_side())->truth(), word).empty();
 }
 
 std::string Campuses::unfinished() const {
@@ -146,7 +147,7 @@ std::string Campuses::unfinished() const {
                                           campus::name_of(campus(1).role), ")");
 }
 
-void Campuses::ask(std::size_t side, campus::Request request, campus::Answered answered) {
+void Campuses::ask(std::size_t side, campus::Request request, campus::AnswerCallback answered) {
     const Step step = request.step;
     sides_.at(side)->faults.any_node().ask_campus(
         std::move(request),
@@ -254,7 +255,7 @@ void Campuses::export_from(std::size_t side) {
     }
     asked_at_ = world_.now();
     ask(side, request, [this, side, have = pages_.size()](const Result<std::string>& answer) {
-        const Result<campus::Tail> page = campus::decoded<campus::Tail>(answer);
+        const Result<campus::Tail> page = campus::decode_answer<campus::Tail>(answer);
         if (have != pages_.size()) {
             return;
         }

@@ -49,7 +49,7 @@ private:
     [[nodiscard]] bool cannot_follow() const;
     void act();
     void note_generation();
-    void ask(std::size_t side, campus::Request request, campus::Answered answered = nullptr);
+    void ask(std::size_t side, campus::Request request, campus::AnswerCallback answered = nullptr);
     void begin_switch(std::size_t side);
     void force();
     void export_from(std::size_t side);

@@ -26,7 +26,7 @@ session::Admission admission_of_device(std::string_view key) {
     session::Admission admission;
     admission.access =
         auth::Access::bind(auth::Policy::compile(lists), {std::string(key), {}, {}, {}});
-    admission.incarnation = kUnnumbered;
+    admission.device_registration_id = kUnnumbered;
     return admission;
 }
 

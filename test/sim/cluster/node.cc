@@ -296,7 +296,7 @@ void SimNode::watch_disk() {
     log.log = process_->log->status();
     log.stalled = process_->stalled;
     (void)process_->disk_watch->measure(*disk_->free_bytes(), log, world_.now() / 1000);
-    process_->core->set_disk_low(process_->disk_watch->low());
+    process_->core->set_disk_low(process_->disk_watch->is_disk_low());
 }
 
 void SimNode::fill_disk(bool full) {
@@ -446,7 +446,7 @@ void SimNode::finish_commit() {
     std::vector<Append> done;
     done.swap(process_->committing);
     for (const Append& append : done) {
-        if (append.group.value() < node::kRecordGroupBit) {  // else it is the record of a departure
+        if (append.group.value() < node::kDepartureRecordBit) {  // else it is the record of a departure
             checker_.durable(id_, append.batch);
         }
         if (append.done) {

@@ -194,7 +194,7 @@ public:
     // Its data directory says that there is a cluster.
     [[nodiscard]] bool remembers_cluster() const { return remembers_cluster_; }
     // Effect: as with_control(). `answered` may never be called.
-    void ask_campus(campus::Request request, campus::Answered answered);
+    void ask_campus(campus::Request request, campus::AnswerCallback answered);
     // Only while it is alive.
     [[nodiscard]] const control::Model& model() const { return process_->control->model(); }
     [[nodiscard]] std::uint64_t rules_active() const { return process_->rules_active; }
@@ -351,7 +351,7 @@ private:
         std::size_t staged = 0;  // the first so many of them are in the log's hands
         bool stalled = false;    // for lack of space
         std::optional<node::DiskWatch> disk_watch;
-        node::TransferPace pace;
+        node::SnapshotTransferThrottle pace;
         bool chunk_refused = false;  // for lack of room, since the last look
         bool turn_pending = false;
         Lane appended;

@@ -66,7 +66,7 @@ void SimNode::list_streams(GroupId group) {
     ask(group, [this, group] {
         tell_lane(group,
                   [this, group, streams = process_->states.at(group)->machine().live_streams()] {
-                      lane_of(group).lane->on_streams(group, streams);
+                      lane_of(group).lane->on_command_channels_listed(group, streams);
                   });
     });
 }
@@ -142,7 +142,7 @@ void SimNode::read_table(GroupId of, GroupId reader) {
     process_->held[reader].logged_before = process_->log->status().bytes_written;
     process_->held[reader].snapshot = std::make_unique<MemorySnapshotReader>(kv);
     tell_exchange(reader,
-                  [applied = kv.applied()](auto& exchange) { exchange.on_opened(applied); });
+                  [applied = kv.applied()](auto& exchange) { exchange.on_snapshot_reader_opened(applied); });
     step(SnapshotStep::kOpened);
 }
 
@@ -171,7 +171,7 @@ void SimNode::read_snapshot(GroupId group, NodeId to, replica::TransferId transf
         auto pieces = replica::read_pieces(*held.snapshot, read);
         totals.slow_ways.count_if(!pieces.back().last, SlowWay::kSnapshotWindowFull);
         tell_exchange(group, [to, transfer, pieces = std::move(pieces)](auto& exchange) {
-            exchange.on_pieces(to, transfer, pieces);
+            exchange.on_snapshot_chunks_read(to, transfer, pieces);
         });
         step(SnapshotStep::kRead);
     });
@@ -198,7 +198,7 @@ void SimNode::add_snapshot(GroupId group, replica::TransferId transfer, std::uin
         const bool added = held.installer && has_room_for(group, bytes.size()) &&
                            held.installer->add(bytes.view()).has_value();
         tell_exchange(group, [transfer, number, added](auto& exchange) {
-            exchange.on_added(transfer, number, added);
+            exchange.on_received_chunk_stored(transfer, number, added);
         });
         step(SnapshotStep::kAdded);
     });

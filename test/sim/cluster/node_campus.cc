@@ -10,10 +10,11 @@ public:
     CampusPart(SimNode& node, const campus::Options& options)
         : node_(node), campus(options, *node.process_->core, *node.process_->control, *this) {}
 
-    void call_other_campus(const campus::Request& request, campus::Answered answered) override {
+    void call_other_campus(const campus::Request& request,
+                           campus::AnswerCallback answered) override {
         node_.campus_->call_other_campus(request, on_core(std::move(answered)));
     }
-    void read_set_state(GroupId set, Reading reading, campus::Answered answered) override {
+    void read_set_state(GroupId set, StateRead reading, campus::AnswerCallback answered) override {
         node_.process_->core->tell_lane(set, [this, set, read = std::move(reading),
                                               then = on_core(std::move(answered))](
                                                  node::Lane& lane) mutable {
@@ -26,14 +27,14 @@ public:
             });
         });
     }
-    void run_on_reader(Work work, campus::Answered answered) override {
+    void run_on_reader_thread(ReaderTask work, campus::AnswerCallback answered) override {
         World& world = node_.world_;
         node_.later(reader_.next(world.now(), world.delay(10, 2 * kMs)),
                     [work = std::move(work), then = on_core(std::move(answered))]() mutable {
                         then(work());
                     });
     }
-    std::unique_ptr<state::SnapshotReader> open_table(GroupId set) override {
+    std::unique_ptr<state::SnapshotReader> open_table_snapshot(GroupId set) override {
         return std::make_unique<MemorySnapshotReader>(node_.kvs_.at(set));
     }
     [[nodiscard]] std::string missing_sealing_keys(const control::Model&) const override {
@@ -42,7 +43,7 @@ public:
     void note(const std::string& line) override { node_.note(line); }
 
 private:
-    campus::Answered on_core(campus::Answered answered) {
+    campus::AnswerCallback on_core(campus::AnswerCallback answered) {
         return guard([this, then = std::move(answered)](Result<std::string> answer) mutable {
             node_.to_core([then = std::move(then), answer = std::move(answer)](
                               node::Core&) mutable { then(std::move(answer)); });
@@ -82,7 +83,7 @@ void SimNode::tell_of_campus() {
     }
 }
 
-void SimNode::ask_campus(campus::Request request, campus::Answered answered) {
+void SimNode::ask_campus(campus::Request request, campus::AnswerCallback answered) {
     with_control(
         [this, asked = std::move(request), then = std::move(answered)](node::Control&) mutable {
             process_->campus->campus.handle_request(std::move(asked),

@@ -48,7 +48,7 @@ void SimNode::control_changed(const node::SharedModel& model) {
     for (const NodeId peer : process_->gate->former_members()) {
         network_.reset(peer, id_);
     }
-    for (const NodeId peer : process_->gate->forget_newcomers()) {
+    for (const NodeId peer : process_->gate->forget_unknown_peers_now_known()) {
         network_.reset(id_, peer);
     }
     for (const control::RemovedNode& removed : model->removed) {
@@ -74,7 +74,8 @@ void SimNode::open_group(GroupId group, bool to_vote) {
         if (lane.find_set(group) != nullptr) {
             return;
         }
-        if (const auto start = lane_of(group).departures->prepare_empty_replica(group, to_vote)) {
+        if (const auto start =
+                lane_of(group).departures->start_state_for_empty_replica(group, to_vote)) {
             open_reader();
             add_set(group, *start);
         }
@@ -119,8 +120,8 @@ void SimNode::append_durably(wal::Batch batch, std::function<void()> done) {
 }
 
 void SimNode::close_set(GroupId set) {
-    lane_of(set).departures->is_refilled_here(set) ? control_check_.makes_room(id_, set)
-                                                   : control_check_.erases(id_, set);
+    lane_of(set).departures->is_erased_for_refill(set) ? control_check_.makes_room(id_, set)
+                                                       : control_check_.erases(id_, set);
     process_->told_of.erase(set);
     ask(set, [this, set] {
         process_->held.erase(set);
@@ -170,7 +171,7 @@ void SimNode::read_level_mark() {
 
 void SimNode::update_level_mark() {
     process_->control->set_level_marked(level_marked_);
-    const std::uint32_t level = node::level_to_mark(model(), id_, level_marked_);
+    const std::uint32_t level = node::level_for_level_file(model(), id_, level_marked_);
     if (level <= level_marked_) {
         return;
     }
@@ -242,7 +243,7 @@ void SimNode::on_peer_up(const node::PeerHandshake& peer) {
         world_.fail(absl::StrCat("INV-no-strangers: node ", id_.value(), " hears node ",
                                  peer.id.value(), ", whose disk was emptied"));
     }
-    process_->gate->admit(peer);
+    process_->gate->admit_peer(peer);
     turn();
 }
 
@@ -251,7 +252,7 @@ bool SimNode::dials(NodeId peer) const {
 }
 
 void SimNode::on_unknown(const node::PeerHandshake& peer) {
-    process_->gate->on_unknown(peer);
+    process_->gate->on_unknown_peer(peer);
     turn();
 }
 
@@ -336,7 +337,7 @@ bool SimNode::is_member(const node::PeerHandshake& peer) const {
 }
 
 void SimNode::on_call(const node::PeerHandshake& from, const wire::Call& call, Replied replied) {
-    if (const auto why = process_->gate->why_too_old(from)) {
+    if (const auto why = process_->gate->why_program_too_old(from)) {
         replied(wire::Reply{call.id, false, *why});
         return;
     }

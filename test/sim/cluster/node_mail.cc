@@ -162,7 +162,7 @@ void SimNode::tell_loop(wire::LoopId loop, node::ToLoop message) {
         return;
     }
     // The control group's word comes by another way than that of the sets, and may pass it.
-    if (process_->dozed && !std::holds_alternative<node::LayoutIs>(message)) {
+    if (process_->dozed && !std::holds_alternative<node::SlotMapUpdate>(message)) {
         process_->dozed->emplace_back(
             [this, kept = std::move(message)]() mutable { tell_loop(0, std::move(kept)); });
         return;

@@ -99,16 +99,18 @@ void SimNode::watch_room() {
     const std::uint64_t room = free_room();
     const bool takes = !std::exchange(process_->chunk_refused, false) &&
                        room > settings_.small_disks->capacity(id_) / 16;
-    process_->core->tell_lanes(
-        [takes](node::Lane& lane) { lane.view().snapshot_capacity.accepts_chunks = takes; });
+    process_->core->tell_lanes([takes](node::Lane& lane) {
+        lane.view().disk_pressure.has_space_for_snapshot_chunks = takes;
+    });
     if (!process_->pace.needs_reports(process_->log->status().bytes_written, room, mono_ms())) {
         return;
     }
     process_->control->view([this](const node::ClusterView& view) {
         const std::set<NodeId> pressed = process_->pace.nodes_to_throttle(view.reports, mono_ms());
         totals.paced_for_snapshots += pressed.size();
-        process_->core->tell_lanes(
-            [pressed](node::Lane& lane) { lane.view().snapshot_capacity.filling_nodes = pressed; });
+        process_->core->tell_lanes([pressed](node::Lane& lane) {
+            lane.view().disk_pressure.nodes_with_filling_disk = pressed;
+        });
     });
 }
 

@@ -15,7 +15,7 @@ wal::LogOptions SimNode::log_options() const {
 replica::ReplicaOptions SimNode::replica_options(GroupId group) {
     replica::ReplicaOptions options = settings_.bounds.replica;
     options.group = group;
-    options.erased = lane_of(group).departures->erased_end(group);
+    options.erased = lane_of(group).departures->erased_log_end(group);
     options.raft.id = id_;
     options.raft.seed = world_.random.next();
     return options;
@@ -144,7 +144,7 @@ bool SimNode::open_groups() {
         view.limits.streams_bytes_max = settings_.streams_bytes_max;
         view.limits.peer.unfolded_filters_max = settings_.unfolded_filters_max;
         view.limits.cover_bytes_max = settings_.cover_bytes_max;
-        view.exchange = settings_.bounds.exchange;
+        view.peer_channel_limits = settings_.bounds.exchange;
         one.lane = std::make_unique<node::Lane>(options, index, std::move(view), *this);
         one.departures = std::make_unique<node::Departures>(*one.lane, *this);
         CW_CHECK(one.departures->recover(process_->log->groups()).has_value());

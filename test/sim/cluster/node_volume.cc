@@ -103,7 +103,8 @@ bool SimNode::lose_last_batch(absl::FunctionRef<bool(GroupId, replica::LogEnd)> 
             continue;
         }
         // A node whose state is ahead of its log knows of the loss, and refuses to start.
-        if (was.group.value() >= node::kRecordGroupBit || after[i].last < stored_end(was.group) ||
+        if (was.group.value() >= node::kDepartureRecordBit ||
+            after[i].last < stored_end(was.group) ||
             !checker_.ends_at(id_, was.group, {was.last_term, was.last}) ||
             !may_lose(was.group, {was.last_term, was.last})) {
             return false;

@@ -27,7 +27,7 @@ std::vector<state::OutboxItem> drain_outboxes(const Surroundings& around, const 
                                  [after = last](const auto& item) { return item.n > after; });
             last = items.empty() ? last : std::max(last, items.back().n);
             // Any set may wait for the owner of a spread prefix, also one that is read later.
-            const bool awaited = unread != 0 || machine.spread().done != 0;
+            const bool awaited = unread != 0 || machine.spread().spread_prefix_count != 0;
             if (SimNode* leader = faults.leader(set); leader != nullptr && awaited) {
                 leader->end_deliveries(set, sink, items);
             }

@@ -34,10 +34,10 @@ std::vector<keyed::Observation> observations_of(const std::string& key, SetMs at
     all[1].name.rule = "window";
     all[1].window = {1'000, 500, 0, 0};
     all[1].inputs = {{1, Function::kCount, 0, true, false, {}, {}},
-                     {2, Function::kNumbers, 0, true, false, number, {}}};
+                     {2, Function::kNumericAggregates, 0, true, false, number, {}}};
     all[2].name.rule = "count";
     all[2].key = "all";
-    all[2].always = true;
+    all[2].runs_rule_for_every_message = true;
     all[2].inputs = {
         {1, Function::kCounter, 0, true, false, keyed::Number::of(std::int64_t{1}), {}}};
     return all;
@@ -54,7 +54,7 @@ std::optional<keyed::Observation> once_per(const keyed::DeferredRun& recall) {
     asking.budget = kRoomy;
     asking.at = recall.at;
     asking.once_per = 200;
-    asking.waiting = recall;
+    asking.run_awaiting_once_per = recall;
     return asking;
 }
 

@@ -176,7 +176,7 @@ void SplitCheck::check_items(const Reference& set) {
     if (row.child != split.child && set.peer(split.child).accepted != 0) {
         fail("INV-items-cross", set.id, "takes items of the child before the parent's mark");
     }
-    if (std::min(set.peer(split.parent).acked, row.shared_upto) >
+    if (std::min(set.peer(split.parent).acked, row.last_item_for_both_halves) >
         child->second->peer(set.id).accepted) {
         fail("INV-items-cross", set.id, "lets go of an item that the child lacks");
     }
@@ -217,7 +217,7 @@ void SplitCheck::watch_voters(const Reference& set, std::size_t voters) {
 void SplitCheck::watch_stage(Reference& set, const SplitStatus& before) {
     const SplitStage stage = set.machine.split().stage;
     const bool erases =
-        stage == SplitStage::kHalf && set.row().phase >= state::SplitPhase::kSessions;
+        stage == SplitStage::kHalf && set.row().phase >= state::SplitPhase::kEraseSessions;
     if (!std::exchange(set.erases, erases) && erases) {
         reach(SplitMoment::kErasing, set);
     }
@@ -227,7 +227,7 @@ void SplitCheck::watch_stage(Reference& set, const SplitStatus& before) {
     if (stage == SplitStage::kPrepared) {
         ++totals.prepared;
         reach(SplitMoment::kPrepared, set);
-    } else if (stage == SplitStage::kWitness) {
+    } else if (stage == SplitStage::kObserver) {
         reach(SplitMoment::kWitnessed, set);
     } else if (stage == SplitStage::kSettled) {
         world_.note(absl::StrCat("split: set ", set.id.value(), " is settled"));

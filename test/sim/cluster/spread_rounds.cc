@@ -73,7 +73,7 @@ void SpreadRounds::hint_round() {
 
 // The last two filters share a hint, and one of them ends.
 void SpreadRounds::crowd_round() {
-    constexpr std::uint64_t kLast = state::Hints::kExactHintsPerFormMax + 1;
+    constexpr std::uint64_t kLast = state::RoutingHints::kExactHintsPerFilterPatternMax + 1;
     const auto topic = [](std::uint64_t n) { return absl::StrCat(kPrefix, "/crowd/", n); };
     Probe& watcher = add_probe(name());
     const std::vector<Probe*> writers = connect(watcher);

@@ -109,7 +109,7 @@ void Spreads::read(const state::Machine& machine, const CommandHeader& header,
     const bool is_new = header.seq > *position;
     if (publish.at_home) {
         totals_.at_home += is_new ? 1 : 0;
-    } else if (publish.qos == 1 && machine.spread().spread.covers(publish.topic)) {
+    } else if (publish.qos == 1 && machine.spread().spread_prefixes.covers(publish.topic)) {
         ++totals_.rerouted;
         if (is_new) {
             world_.fail(absl::StrCat("INV-spread-switch: the owner takes a direct publish to ",
@@ -134,7 +134,7 @@ void Spreads::look(GroupId set, const state::Machine& machine) {
     constexpr std::array kWords{"tells its hints", "awaits their confirmation", "is ready",
                                 "closes"};
     const state::SpreadRow& row = machine.spread();
-    const Progress now{row.prefixes.size(), row.done, row.phase, row.turn};
+    const Progress now{row.prefixes.size(), row.spread_prefix_count, row.phase, row.turn};
     const Progress before = std::exchange(progress_[set], now);
     if (now == before || machine.split().stage == SplitStage::kMirror) {
         return;
@@ -143,12 +143,14 @@ void Spreads::look(GroupId set, const state::Machine& machine) {
                                 now.phase == state::SpreadPhase::kReady
                             ? 1
                             : 0;
-    world_.note(absl::StrCat(
-        "spread: set ", set.value(), " has ", row.done, " of ", row.prefixes.size(), " prefixes",
-        row.is_pending() ? absl::StrCat(", and for ", row.prefixes[row.done], " it ",
+    world_.note(
+        absl::StrCat("spread: set ", set.value(), " has ", row.spread_prefix_count, " of ",
+                     row.prefixes.size(), " prefixes",
+                     row.has_prefix_being_spread()
+                         ? absl::StrCat(", and for ", row.prefixes[row.spread_prefix_count], " it ",
                                         kWords.at(static_cast<std::size_t>(row.phase)))
                          : "",
-        row.turn == SpreadTurn::kDue ? ", as are all others" : ""));
+                     row.turn == SpreadTurn::kDue ? ", as are all others" : ""));
     if (!fleet_.finishing) {
         hinder(set, machine);
     }
@@ -158,9 +160,9 @@ void Spreads::hinder(GroupId set, const state::Machine& machine) {
     Random& random = world_.random;
     const state::SpreadRow& row = machine.spread();
     // An owner that waits for the others still takes direct publishes, which then fill its ways.
-    const bool owner_waits = row.phase == state::SpreadPhase::kReady &&
-                             row.turn == SpreadTurn::kNone &&
-                             cluster_.truth().slots.set_of(row.prefixes[row.done]) == set;
+    const bool owner_waits =
+        row.phase == state::SpreadPhase::kReady && row.turn == SpreadTurn::kNone &&
+        cluster_.truth().slots.set_of(row.prefixes[row.spread_prefix_count]) == set;
     for (const GroupId to : cluster_.around.sets()) {
         if (to != set && random.chance(owner_waits ? 3 : 1, 5)) {
             const TimeUs held = world_.delay(20 * kMs, 1'500 * kMs);
@@ -192,14 +194,14 @@ std::string Spreads::unfinished(const SimCluster& serving) const {
         }
         const state::Machine& machine = leader->machine(set);
         const auto lacking = std::ranges::find_if(orders_, [&](const Order& order) {
-            return !machine.spread().spread.covers(order.prefix);
+            return !machine.spread().spread_prefixes.covers(order.prefix);
         });
         if (lacking == orders_.end()) {
             continue;
         }
         absl::StrAppend(&text, text.empty() ? "" : "; ", "set ", set.value(), " does not spread ",
                         lacking->prefix);
-        if (SpreadView view; machine.spread().is_pending()) {
+        if (SpreadView view; machine.spread().has_prefix_being_spread()) {
             const RecordsFound found =
                 machine.read_records({std::string(kSpreadQuery), false, {}, 1});
             if (!found.records.empty() && decode(found.records.front().value, view)) {
@@ -217,7 +219,7 @@ std::string Spreads::judge(const SimCluster& serving, bool sinks_called) {
         SimNode& node = *serving.faults.find(serving.around.checker.members(set).voters.front());
         HashedKv& kv = tables.emplace_back(node.kv(set).committed(), Index());
         sets.push_back({set, kv, node.machine(set)});
-        totals_.spread = node.machine(set).spread().done;
+        totals_.spread = node.machine(set).spread().spread_prefix_count;
         for (const auto& [key, value] : kv.rows()) {
             state::Queue outbox;
             if (sinks_called && key.starts_with(key_of(state::Table::kQueue)) &&

@@ -51,7 +51,7 @@ void RollingUpgrade::next() {
 void RollingUpgrade::finish() {
     nodes_[world_.random.below(nodes_.size())]->with_control([](node::Control& control) {
         control.view([&control](const node::ClusterView& view) {
-            const node::Upgrade upgrade = node::upgrade_of(view.model, view.reports);
+            const node::Upgrade upgrade = node::upgrade_status_of(view.model, view.reports);
             if (upgrade.stage == node::UpgradeStage::kReady) {
                 control.propose(control::RaiseLevel{upgrade.target, false},
                                 [](const node::Answer&) {});

@@ -33,15 +33,28 @@ std::string audit_slice_text(const audit::Slice& slice) {
                         : R"({"hits":[)" + hits + R"(],"rest":)" + std::to_string(slice.rest) + "}";
 }
 
-void search_own_audit(io::Loop& loop, audit::Log* log, const std::string& node, Json asked,
-                      Questions::Reply reply) {
+audit::Wanted wanted_in_audit(const std::string& text, const registry::Directory& directory) {
+    audit::Wanted wanted{audit::case_folded(text), {}};
+    if (!text.empty()) {
+        for (const auto& [id, token] : directory.tokens().all()) {
+            if (audit::case_folded(token->description).find(wanted.folded) != std::string::npos) {
+                wanted.callers.insert("token:" + id);
+            }
+        }
+    }
+    return wanted;
+}
+
+void search_own_audit(io::Loop& loop, audit::Log* log, const registry::Directory& directory,
+                      const std::string& node, Json asked, Questions::Reply reply) {
     const audit::Position before = asked["before"].value(node, audit::kBehindNewest);
     const std::string only = asked.value("node", "");
     if (log == nullptr || before == 0 || (!only.empty() && only != node)) {
         return reply(audit_slice_text({}));
     }
-    log->search({asked["rule"], asked["who"], asked["text"], asked["since_ms"], asked["until_ms"],
-                 asked["all"]},
+    log->search({asked["rule"], wanted_in_audit(asked.value("who", ""), directory),
+                 wanted_in_audit(asked.value("text", ""), directory), asked["since_ms"],
+                 asked["until_ms"], asked["all"]},
                 before, asked["limit"],
                 [&loop, reply = std::move(reply)](const audit::Slice& slice) mutable {
                     loop.post([reply = std::move(reply), text = audit_slice_text(slice)]() mutable {
@@ -201,9 +214,10 @@ private:
 
 void add_audit_search(io::Loop& loop, Routes& routes, Questions& questions,
                       const registry::Directory& directory, std::function<audit::Log*()> log) {
-    questions.add(kAuditQuestion, [&loop, &questions, log = std::move(log)](
+    questions.add(kAuditQuestion, [&loop, &questions, &directory, log = std::move(log)](
                                       std::string_view details, Questions::Reply reply) {
-        search_own_audit(loop, log(), questions.node_name(), parse_json(details), std::move(reply));
+        search_own_audit(loop, log(), directory, questions.node_name(), parse_json(details),
+                         std::move(reply));
     });
     const auto search = [&questions, &directory](Call& call) {
         auto asked = read_audit_query(call.request);

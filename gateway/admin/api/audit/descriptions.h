@@ -41,9 +41,9 @@ The logs are not replicated, so the records of nodes that have left the cluster 
 Request:
 - `?rule`: Only records that add, change or remove this rule, and those whose list of rules was too
   long to tell.
-- `?who`: Only records with this text in the caller. A token appears there by its id, and not by its
-  description.
-- `?text`: Only records with this text in the request or its details.
+- `?who`: Only records with this text in the caller, or in the description of a token that still
+  exists. Letter case does not matter.
+- `?text`: The same, but the text may also be in the request or its details.
 - `?node`, `?since_ms`, `?until_ms`: Only records of this node, and of this time.
 - `?all`: If true, the records that announce a change are included.
 - `?limit`, `?after`: The size of a page, and the `next` of the previous page.

@@ -15,9 +15,9 @@ tl::expected<node::CutRequest, io::HttpResponse> cut_request_of(const Call& call
     const io::HttpRequest& request = call.request;
     constexpr std::size_t kCutIdBytes = 8;
     node::CutRequest asked;
-    asked.keep_log = request.query_value("keep_log").has_value();
+    asked.keep_log_for_incremental = request.query_value("keep_log").has_value();
     if (request.method == "POST") {
-        asked.step = node::CutStep::kOpen;
+        asked.step = node::CutRequestKind::kOpen;
         asked.id = to_hex(crypto::random_bytes(kCutIdBytes));
         asked.base = request.query_value("base").value_or("");
         if (JsonBody body(call); body.fields().failed()) {
@@ -27,7 +27,7 @@ tl::expected<node::CutRequest, io::HttpResponse> cut_request_of(const Call& call
     }
     asked.id = call.names[0];
     if (request.method == "DELETE") {
-        asked.step = node::CutStep::kEnd;
+        asked.step = node::CutRequestKind::kEnd;
         return asked;
     }
     const auto part = request.query_value("part");
@@ -35,24 +35,24 @@ tl::expected<node::CutRequest, io::HttpResponse> cut_request_of(const Call& call
     if (!part || !at) {
         return tl::unexpected(error(400, "say which piece: ?part=NAME&at=NUMBER"));
     }
-    asked.step = node::CutStep::kRead;
+    asked.step = node::CutRequestKind::kRead;
     asked.part = *part;
     asked.at = *at;
     return asked;
 }
 
-io::HttpResponse cut_response(node::CutStep step, Result<std::string> answer) {
+io::HttpResponse cut_response(node::CutRequestKind step, Result<std::string> answer) {
     if (!answer) {
         const std::string& why = answer.error().message;
         const int status = why == control::text_of(control::Code::kStandby) ? 409 : 503;
-        return error(step == node::CutStep::kEnd ? 404 : status, why);
+        return error(step == node::CutRequestKind::kEnd ? 404 : status, why);
     }
     io::HttpResponse response = ok(Json::object());
-    if (step == node::CutStep::kRead) {
+    if (step == node::CutRequestKind::kRead) {
         response.content_type = "application/octet-stream";
         response.headers.emplace_back("Cache-Control", "no-store");
         response.body = std::move(*answer);
-    } else if (node::Cut cut; step == node::CutStep::kOpen && node::decode(*answer, cut)) {
+    } else if (node::Cut cut; step == node::CutRequestKind::kOpen && node::decode(*answer, cut)) {
         response.status = 201;
         response.body = backup::json_of(cut);
         response.notes.emplace_back("backup", cut.id);

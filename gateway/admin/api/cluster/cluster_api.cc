@@ -209,11 +209,11 @@ Json under_way(const node::ClusterView& view) {
     return lines;
 }
 
-Json survival_json(const placement::Survival& survival) {
+Json survival_json(const placement::FailureTolerance& survival) {
     Json zones = Json::array();
-    for (const placement::ZoneLoss& loss : survival.zones) {
+    for (const placement::ZoneFailureImpact& loss : survival.zones) {
         Json lost = Json::array();
-        for (const GroupId group : loss.lost) {
+        for (const GroupId group : loss.groups_losing_majority) {
             lost.push_back(group.value());
         }
         zones.push_back({{"zone", loss.zone}, {"survives", lost.empty()}, {"lost_sets", lost}});
@@ -304,7 +304,7 @@ void ClusterApi::show(io::HttpResponder responder) {
             sets.push_back(set_json(view, group, members));
         }
         const Json wrong = node::problems_of(view);
-        const node::Upgrade upgrade = node::upgrade_of(view.model, view.reports);
+        const node::Upgrade upgrade = node::upgrade_status_of(view.model, view.reports);
         responder.respond(ok(Json{{"cluster", view.name},
                                   {"asked", view.self.value()},
                                   {"control_leader", view.control_leader.value()},
@@ -390,7 +390,7 @@ void ClusterApi::move_address(Call& call, JsonFields& body) {
 void ClusterApi::finish_upgrade(Call& call, JsonFields& /*body*/) {
     node_.view(loop_, [this, responder =
                                  std::move(call.responder)](const node::ClusterView& view) mutable {
-        const node::Upgrade upgrade = node::upgrade_of(view.model, view.reports);
+        const node::Upgrade upgrade = node::upgrade_status_of(view.model, view.reports);
         if (upgrade.stage == node::UpgradeStage::kReplacing) {
             std::string why = "level " + std::to_string(upgrade.target) + " needs every node";
             for (const std::string& line : upgrade.waits_for) {

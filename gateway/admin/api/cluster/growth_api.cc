@@ -74,7 +74,7 @@ Json growth_json(const node::ClusterView& view) {
               {"summary", growth_line(now)},
               {"bytes_per_s", view.model.growth.bytes_per_s},
               {"left_bytes", now.left_bytes},
-              {"left_s", (now.left_ms + 999) / 1000},
+              {"left_s", (now.estimated_remaining_ms + 999) / 1000},
               {"blocked", now.blocked},
               {"split", nullptr},
               {"waits_for", Json::array()},
@@ -117,7 +117,7 @@ io::HttpResponse plan_answer(const node::ClusterView& view, const control::Grow&
                    {"bytes", plan.bytes},
                    {"bytes_per_s", grow.bytes_per_s},
                    {"seconds", (plan.duration_ms + 999) / 1000},
-                   {"warnings", plan.warnings}});
+                   {"warnings", plan.first_split_blockers}});
 }
 
 // The answer to a request. With a command, it is given once the control group has applied that.

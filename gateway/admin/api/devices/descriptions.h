@@ -25,6 +25,7 @@ Request:
   a tag, such as `lyon` or `site=lyon`. The case of A to Z does not matter.
 - `?tag`, `?reported`, `?desired`: Only devices whose tags, or that part of whose shadow, meet a
   condition. They may be repeated, up to 16 conditions of 512 bytes in all, and all must hold.
+  Of several values for the same tag, a device needs one.
 - `?shadow`: The name of the shadow that `reported` and `desired` search. By default it is the
   unnamed shadow.
 - `?enabled`: Only devices whose own record is enabled, or disabled.
@@ -116,8 +117,10 @@ Request:
   docs/devices/passwords.md.
 
 Statuses:
-- 409: The device has another revision, another device has its `client_id`, or a key needs an
-  upgrade to be finished.
+- 400: The body is malformed, or the name of a new device begins or ends with a blank. An import
+  takes such a name.
+- 409: The device has another revision, it exists though the revision is 0, another device has its
+  `client_id`, or a key needs an upgrade to be finished.
 - 413: The stored device would be larger than 64 KiB.
 - 507: The set holds as many devices as it may, the disk is full, or the product has reached its
   share or quota.
@@ -132,8 +135,21 @@ Statuses:
 # POST /v1/devices/{product}/{device}/enable
 Lets a disabled device in again. The rest of its record stays as it is.
 
+Statuses:
+- 409: The device is disabled, and has another revision.
+
 # POST /v1/devices/{product}/{device}/disable
 Shuts a device out. The rest of its record stays as it is.
+
+Statuses:
+- 409: The device is enabled, and has another revision.
+
+# POST /v1/devices/{product}/{device}/kick
+Closes all connections of a device, whatever their client ids. It may connect again.
+
+Answer:
+- `kicked`: Whether there was a connection.
+- `missing_nodes`: The nodes that did not answer. The device may still be connected to them.
 
 # POST /v1/devices/{product}/{device}/rotate
 Gives a device a new secret or password, and shows a generated one once. The previous one stays
@@ -168,7 +184,63 @@ Answer:
 
 Statuses:
 - 409: An earlier rotation is still in its grace period, so the device may be using either secret.
-  With `"needs": "password"`, the device has a password and its product takes no secrets.
+  With `"needs": "password"`, the device has a password and its product takes no secrets. The
+  device may also have another revision.
+)md";
+
+inline constexpr std::string_view kBulkDescriptions = R"md(
+# POST /v1/devices/disable
+Disables the devices that a search finds. One request takes a page of up to 1,000 devices, and
+answers when their changes are durable. Repeat it with `after` until there is no `next`. It does no
+harm to repeat a page whose answer was lost.
+
+    POST /v1/devices/disable?product=thermo&tag=site%3Dnorth
+    200 {"matched":1000,"changed":998,"unchanged":2,"failed":0,"failures":[],"next":"thermo/d2071"}
+
+Request:
+- `?product`, `?prefix`, `?search`, `?tag`, `?reported`, `?desired`, `?shadow`, `?enabled`,
+  `?online`, `?seen`, `?seen_since`, `?not_seen_since`: They select devices as in
+  `GET /v1/devices`. Here a parameter that is unknown or empty is refused.
+- `?all`: It must be true if nothing else selects devices, and then means the whole fleet.
+- `?max`, `?after`: The size of a page, which is 1,000 by default, and the `next` of the previous
+  page.
+
+Answer:
+- `matched`: How many devices of this page the search has found. The next three add up to it.
+- `changed`, `unchanged`: How many were changed, and how many already were as they should be.
+- `failed`, `failures`: How many were not changed or have an unknown outcome, and up to 100 of them
+  with the reason. A device that somebody changes after the search has read it is left alone.
+
+Statuses:
+- 503: Nothing was done, because a set does not answer. A search by presence or last seen also needs
+  the answers of all nodes.
+
+# POST /v1/devices/enable
+Enables the devices that a search finds. It works like `POST /v1/devices/disable`.
+
+Request:
+- `?product`, `?prefix`, `?search`, `?tag`, `?reported`, `?desired`, `?shadow`, `?enabled`,
+  `?online`, `?seen`, `?seen_since`, `?not_seen_since`, `?all`, `?max`, `?after`: As for
+  `POST /v1/devices/disable`.
+
+# POST /v1/devices/tag
+Changes some tags of the devices that a search finds, and keeps their other tags. It works like
+`POST /v1/devices/disable`.
+
+Request:
+- `tags`: The tags to set. A tag whose value is `null` is removed.
+- `?product`, `?prefix`, `?search`, `?tag`, `?reported`, `?desired`, `?shadow`, `?enabled`,
+  `?online`, `?seen`, `?seen_since`, `?not_seen_since`, `?all`, `?max`, `?after`: As for
+  `POST /v1/devices/disable`.
+
+# POST /v1/devices/delete
+Deletes the devices that a search finds, together with their shadows, and frees their client ids.
+It works like `POST /v1/devices/disable`.
+
+Request:
+- `?product`, `?prefix`, `?search`, `?tag`, `?reported`, `?desired`, `?shadow`, `?enabled`,
+  `?online`, `?seen`, `?seen_since`, `?not_seen_since`, `?all`, `?max`, `?after`: As for
+  `POST /v1/devices/disable`.
 )md";
 
 inline constexpr std::string_view kRegisterDescriptions = R"md(

@@ -9,6 +9,7 @@
 #include "gateway/admin/api/devices/client_ids.h"
 #include "gateway/admin/api/devices/descriptions.h"
 #include "gateway/admin/api/devices/devices_list.h"
+#include "gateway/admin/api/documents/dead_permissions.h"
 #include "gateway/admin/api/documents/documents_api.h"
 #include "gateway/admin/api/documents/secrets.h"
 #include "gateway/http/authorizer.h"
@@ -71,6 +72,7 @@ struct DevicesApi::Edit {
     io::HttpResponder responder;
     Change change;
     io::HttpResponse answer;
+    std::uint64_t expected = kAnyRevision;
     int tries = 0;
 };
 
@@ -78,6 +80,9 @@ Json device_json(const Record& record) {
     const auto device = auth::decode_device(record.key, record.value);
     Json json = device ? Json::parse(auth::to_json(*device, auth::Secrets::kHidden))
                        : Json{{"problem", "of a version this program cannot read"}};
+    if (device) {
+        warn_of_dead_permission(device->permissions, json);
+    }
     json["key"] = record.key;
     json["revision"] = record.revision;
     return json;
@@ -136,6 +141,7 @@ DevicesApi::DevicesApi(const registry::Directory& directory, RecordClient& recor
     : directory_(directory),
       records_(records),
       questions_(questions),
+      authorizer_(authorizer),
       offload_(std::move(offload)) {
     const auto use = [this](auto method) {
         return with_documents(directory_, [this, method](Call& call) {
@@ -150,23 +156,16 @@ DevicesApi::DevicesApi(const registry::Directory& directory, RecordClient& recor
             }
         });
     };
-    const Handler list = with_documents(directory_, [this, authorizer](Call& call) {
-        auto filter = device_filter_of(call.request, call.who, *directory_.catalogue(),
-                                       io::SystemClock().wall_ms());
-        if (filter) {
+    const Handler list = with_documents(directory_, [this](Call& call) {
+        if (auto filter = filter_of(call)) {
             list_devices(records_, questions_, std::move(*filter), call);
-            return;
         }
-        if (filter.error().status == 403 && authorizer != nullptr) {
-            authorizer->note_forbidden(call.request, call.who, call.peer, filter.error().text);
-        }
-        call.responder.respond(filter.error().response());
     });
     constexpr Right kEdit = changes(Area::kDevices);
     // clang-format off
     routes.define("Device", 
         "{key product name enabled:bool client_id tags:{...} password revision:int "
-        "last_seen_ms:int? online:bool ...}");
+        "last_seen_ms:int? online:bool warning ...}");
     routes.describe(kDeviceDescriptions);
     routes.add("reference/device-api.md", {
         {"GET /v1/devices?product prefix search tag:[text] reported:[text] desired:[text] shadow "
@@ -185,13 +184,15 @@ DevicesApi::DevicesApi(const registry::Directory& directory, RecordClient& recor
          use(&DevicesApi::put), "Put a device", "{key! revision!:int password}", "Device"},
         {"DELETE /v1/devices/{product}/{device}?revision:int", kEdit, use(&DevicesApi::erase),
          "Delete a device", "{deleted!}"},
-        {"POST /v1/devices/{product}/{device}/enable", kEdit, use(&DevicesApi::act),
+        {"POST /v1/devices/{product}/{device}/enable?revision:int", kEdit, use(&DevicesApi::act),
          "Enable a device", "{enabled!:bool}", "{}"},
-        {"POST /v1/devices/{product}/{device}/disable", kEdit, use(&DevicesApi::act),
+        {"POST /v1/devices/{product}/{device}/disable?revision:int", kEdit, use(&DevicesApi::act),
          "Disable a device", "{enabled!:bool}", "{}"},
-        {"POST /v1/devices/{product}/{device}/rotate", kEdit, use(&DevicesApi::act),
+        {"POST /v1/devices/{product}/{device}/rotate?revision:int", kEdit, use(&DevicesApi::act),
          "Rotate a device's secret", "{secret password again!:int warning}",
          "{grace_s:0..2592000 again:int password clear_password generate:password}"},
+        {"POST /v1/devices/{product}/{device}/kick", kEdit, use(&DevicesApi::kick),
+         "Disconnect a device", "{kicked!:bool missing_nodes:[text]}", "{}"},
         // For clients that encode the key's slash too, or end it with one.
         {"GET /v1/devices/{key}", kReader, use(&DevicesApi::show)},
         {"PUT /v1/devices/{key}", kEdit, use(&DevicesApi::put)},
@@ -201,6 +202,20 @@ DevicesApi::DevicesApi(const registry::Directory& directory, RecordClient& recor
         {"DELETE /v1/devices/{product}/{device}/", kEdit, use(&DevicesApi::erase)},
     });
     // clang-format on
+    add_bulk_routes(routes);
+}
+
+std::optional<DeviceFilter> DevicesApi::filter_of(Call& call) const {
+    auto filter = device_filter_of(call.request, call.who, *directory_.catalogue(),
+                                   io::SystemClock().wall_ms());
+    if (filter) {
+        return std::move(*filter);
+    }
+    if (filter.error().status == 403 && authorizer_ != nullptr) {
+        authorizer_->note_forbidden(call.request, call.who, call.peer, filter.error().text);
+    }
+    call.responder.respond(filter.error().response());
+    return std::nullopt;
 }
 
 // --- one device --------------------------------------------------------------------------------
@@ -213,6 +228,10 @@ void DevicesApi::show(const std::string& key, const io::HttpRequest& request,
     } else {
         responder.respond(error(400, "presence is true or false"));
     }
+}
+
+void DevicesApi::kick(const std::string& key, const io::HttpRequest&, io::HttpResponder responder) {
+    kick_device(questions_, key, std::move(responder));
 }
 
 void DevicesApi::put(const std::string& key, const io::HttpRequest& request,
@@ -305,7 +324,12 @@ void DevicesApi::act(const std::string& key, const io::HttpRequest& request,
         responder.respond(error(400, kRotationForm));
         return;
     }
-    auto changing = std::make_shared<Edit>(Edit{key, std::move(responder), {}, {}, 0});
+    const auto expected = number_of(request, "revision", kAnyRevision);
+    if (!expected) {
+        responder.respond(error(400, "revision must be a number"));
+        return;
+    }
+    auto changing = std::make_shared<Edit>(Edit{key, std::move(responder), {}, {}, *expected, 0});
     if (action == "rotate") {
         const auto product = directory_.catalogue()->product(auth::parse_device_key(key)->product);
         const auth::SchemeSet schemes = product == nullptr ? auth::SchemeSet() : product->auth;
@@ -374,6 +398,11 @@ void DevicesApi::edit(const std::shared_ptr<Edit>& edit) {
             device->secret_rotated = before.secret_rotated || device->secrets != before.secrets;
             device->password_rotated =
                 before.password_rotated || device->passwords != before.passwords;
+        }
+        // To repeat what has been done is no conflict.
+        if (edit->expected != kAnyRevision && edit->expected != record.revision &&
+            *device != before) {
+            edit->answer = refusal_of({ResultCode::kConflict});
         }
         if (edit->answer.status != 200) {
             edit->responder.respond(std::move(edit->answer));

@@ -2,7 +2,7 @@
 // API's loop.
 //
 // devices_api.cc single devices · devices_import.cc many at once · devices_replace.cc one
-// over the one that is there.
+// over the one that is there · devices_bulk.cc those that a search finds.
 #pragma once
 
 #include <functional>
@@ -17,6 +17,7 @@
 #include "gateway/access/auth/device.h"
 #include "gateway/admin/api/documents/changes.h"
 #include "gateway/admin/api/devices/device_passwords.h"
+#include "gateway/admin/api/devices/devices_filter.h"
 #include "gateway/admin/api/documents/record_client.h"
 #include "gateway/admin/api/documents/secrets.h"
 #include "gateway/admin/registry/directory.h"
@@ -69,6 +70,9 @@ private:
         const io::HttpRequest& request) const;
     // Why the device cannot be stored here; empty: it can.
     [[nodiscard]] std::string fault_of(const auth::Device& device) const;
+    // What the query selects; nullopt: the call is answered.
+    std::optional<DeviceFilter> filter_of(Call& call) const;
+    void kick(const std::string& key, const io::HttpRequest& request, io::HttpResponder responder);
     void show(const std::string& key, const io::HttpRequest& request, io::HttpResponder responder);
     void put(const std::string& key, const io::HttpRequest& request, io::HttpResponder responder);
     void erase(const std::string& key, const io::HttpRequest& request, io::HttpResponder responder);
@@ -85,6 +89,8 @@ private:
                            const std::string& former_client_id, std::uint64_t replaces);
     void store(const std::shared_ptr<Replacement>& replacement, const auth::Device& device,
                const std::string& former_client_id, std::uint64_t replaces);
+    // devices_bulk.cc
+    void add_bulk_routes(Routes& routes);
     // devices_import.cc
     void import(const io::HttpRequest& request, io::HttpResponder responder);
     void go_on(const std::shared_ptr<Import>& import);
@@ -99,6 +105,7 @@ private:
     const registry::Directory& directory_;
     RecordClient& records_;
     Questions* questions_;  // null: nobody is online
+    Authorizer* authorizer_;
     Offload offload_;
     std::list<std::shared_ptr<Import>> imports_;
 };

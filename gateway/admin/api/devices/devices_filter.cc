@@ -11,8 +11,9 @@
 #include "core/shadow/texts.h"
 #include "core/shadow/topics.h"
 #include "core/shadow/tree.h"
+#include "gateway/http/fast_json.h"
 #include "gateway/http/json_body.h"
-#include "gateway/http/json_fields.h"
+#include "gateway/json/json_fields.h"
 
 namespace causeway::api {
 namespace {
@@ -40,6 +41,22 @@ bool device_has_tag(const auth::Device& device, const shadow::Condition& conditi
     return shadow::meets(
         tag == device.tags.end() ? std::string() : concat("\"", shadow::escaped(tag->second), "\""),
         condition);
+}
+
+// A tag has one value, so several values that are asked of the same tag are alternatives.
+bool device_has_tags(const auth::Device& device, const std::vector<shadow::Condition>& all) {
+    const auto names_value = [](const shadow::Condition& one) {
+        return one.test == shadow::Condition::Test::kEqual && !one.negated;
+    };
+    return std::ranges::all_of(all, [&](const shadow::Condition& condition) {
+        if (!names_value(condition)) {
+            return device_has_tag(device, condition);
+        }
+        return std::ranges::any_of(all, [&](const shadow::Condition& other) {
+            return names_value(other) && other.path == condition.path &&
+                   device_has_tag(device, other);
+        });
+    });
 }
 
 // Each of the next four functions adds to the filter, and returns what is wrong, or nothing.
@@ -147,10 +164,8 @@ bool DeviceFilter::selects(const std::string& key,
     if (!words.empty() && !device_has_words(key, device, words)) {
         return false;
     }
-    return !device || (enabled.value_or(device->enabled) == device->enabled &&
-                       std::ranges::all_of(tags, [&device](const shadow::Condition& condition) {
-                           return device_has_tag(*device, condition);
-                       }));
+    return !device ||
+           (enabled.value_or(device->enabled) == device->enabled && device_has_tags(*device, tags));
 }
 
 // The times are compared by their seconds, so a device is not missed in the second of its leaving.

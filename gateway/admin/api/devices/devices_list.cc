@@ -56,12 +56,13 @@ DevicePresence device_presence_in(const std::vector<NodeSays>& all) {
 
 // `encoded_keys` are in base64. With null `questions` or no keys, `take` is called at once.
 void ask_device_presence(Questions* questions, Json::array_t encoded_keys,
-                         absl::AnyInvocable<void(const DevicePresence&)> take) {
+                         absl::AnyInvocable<void(const DevicePresence&)> take,
+                         std::string_view question = "device-find") {
     if (questions == nullptr || encoded_keys.empty()) {
         take(DevicePresence());
         return;
     }
-    questions->ask_all("device-find", Json{{"ids", std::move(encoded_keys)}}.dump(),
+    questions->ask_all(question, Json{{"ids", std::move(encoded_keys)}}.dump(),
                        [told = std::move(take)](const std::vector<NodeSays>& all) mutable {
                            told(device_presence_in(all));
                        });
@@ -88,11 +89,12 @@ Json examined_device_json(const shadow::ExaminedDevice& device, const DevicePres
 class DeviceListing : public std::enable_shared_from_this<DeviceListing> {
 public:
     DeviceListing(RecordClient& records, Questions* questions, DeviceFilter filter,
-                  io::HttpResponder responder)
+                  io::HttpResponder responder, TakeDevices take)
         : records_(records),
           questions_(questions),
           filter_(std::move(filter)),
-          responder_(std::move(responder)) {}
+          responder_(std::move(responder)),
+          take_(std::move(take)) {}
 
     void begin_round(std::string after) {
         after_ = std::move(after);
@@ -121,17 +123,20 @@ private:
     void end_round(const DevicePresence& presence);
     void add_to_page(const shadow::ExaminedDevice& device, const DevicePresence& presence);
     void respond();
+    void hand_over();
 
     RecordClient& records_;
     Questions* questions_;
     DeviceFilter filter_;
     io::HttpResponder responder_;
+    TakeDevices take_;  // null: the page is the answer
     std::string after_;
     std::size_t sets_ = 0;  // when the round began
     std::vector<shadow::ExaminedDevice> round_;
     std::string round_end_;  // there may be more behind this key; empty: there is nothing
     std::vector<Chosen> chosen_;
-    Json::array_t page_;
+    std::vector<Record> found_;
+    Json::array_t page_;  // the same devices, unless `take_` gets them
     std::map<std::string, Counted> counts_;
     std::size_t examined_ = 0;
     std::size_t rounds_ = 0;
@@ -178,9 +183,11 @@ void DeviceListing::take_slice(std::size_t index, GroupId set, Called<shadow::Se
 void DeviceListing::choose() {
     std::sort(round_.begin(), round_.end(),
               [](const auto& a, const auto& b) { return a.record.key < b.record.key; });
+    // A search looks for one more than the page holds, to know whether there is a next page.
+    const std::size_t wanted = filter_.max - found_.size() + (filter_.searches() ? 1 : 0);
     const std::size_t room = filter_.count || filter_.selects_by_presence()
                                  ? kDevicePageMax
-                                 : filter_.max - page_.size();
+                                 : std::min(wanted, kDevicePageMax);
     const bool decodes = filter_.needs_records() || !filter_.words.empty();
     for (shadow::ExaminedDevice& one : round_) {
         const Record& record = one.record;
@@ -226,15 +233,17 @@ void DeviceListing::ask_gateways() {
 
 void DeviceListing::end_round(const DevicePresence& presence) {
     missing_nodes_.insert(presence.missing_nodes.begin(), presence.missing_nodes.end());
+    bool overflows = false;
     for (const Chosen& one : chosen_) {
-        if (page_.size() == filter_.max) {
-            round_end_ = page_.back().value("key", "");
-            break;
-        }
         const std::string& key = one.device.record.key;
         const bool online = presence.connected.contains(key);
         if (!filter_.selects_presence(online, one.device.last_seen_s)) {
             continue;
+        }
+        if (found_.size() == filter_.max) {
+            overflows = true;
+            round_end_ = found_.back().key;
+            break;
         }
         if (filter_.count) {
             Counted& counts = counts_[key.substr(0, key.find('/'))];
@@ -247,10 +256,12 @@ void DeviceListing::end_round(const DevicePresence& presence) {
     }
     const bool has_done_enough =
         examined_ >= kDevicesExaminedMax || (filter_.searches() && ++rounds_ >= kDeviceRoundsMax);
+    const bool is_full = filter_.searches() ? overflows : found_.size() == filter_.max;
     // Each further round would wait for a silent node again.
-    if (!round_end_.empty() && page_.size() < filter_.max && !has_done_enough &&
-        missing_nodes_.empty()) {
+    if (!round_end_.empty() && !is_full && !has_done_enough && missing_nodes_.empty()) {
         begin_round(round_end_);
+    } else if (take_ != nullptr) {
+        hand_over();
     } else {
         respond();
     }
@@ -258,10 +269,25 @@ void DeviceListing::end_round(const DevicePresence& presence) {
 
 void DeviceListing::add_to_page(const shadow::ExaminedDevice& device,
                                 const DevicePresence& presence) {
+    if (take_ != nullptr) {
+        found_.push_back(device.record);
+        return;
+    }
+    found_.emplace_back().key = device.record.key;
     Json& json =
         page_.emplace_back(examined_device_json(device, filter_.presence ? &presence : nullptr));
     for (std::size_t i = 0; i < std::min(device.values.size(), filter_.state.size()); ++i) {
         json["matched"][filter_.state[i].dotted_path()] = parse_json(device.values[i]);
+    }
+}
+
+void DeviceListing::hand_over() {
+    if (missing_nodes_.empty()) {
+        take_(std::move(found_), round_end_, std::move(responder_));
+    } else {
+        responder_.respond(retry_in_a_second(
+            concat("nothing was done: node ", *missing_nodes_.begin(),
+                   " does not answer, so it is not known which devices are online")));
     }
 }
 
@@ -293,9 +319,26 @@ void DeviceListing::respond() {
 }  // namespace
 
 void list_devices(RecordClient& records, Questions* questions, DeviceFilter filter, Call& call) {
+    find_devices(records, questions, std::move(filter), call, nullptr);
+}
+
+void find_devices(RecordClient& records, Questions* questions, DeviceFilter filter, Call& call,
+                  TakeDevices take) {
     std::make_shared<DeviceListing>(records, questions, std::move(filter),
-                                    std::move(call.responder))
+                                    std::move(call.responder), std::move(take))
         ->begin_round(call.request.query_value("after").value_or(""));
+}
+
+void kick_device(Questions* questions, const std::string& key, io::HttpResponder responder) {
+    auto answer = [to = std::move(responder)](const DevicePresence& closed) mutable {
+        Json json{{"kicked", !closed.connected.empty()}};
+        if (!closed.missing_nodes.empty()) {
+            json["missing_nodes"] = closed.missing_nodes;
+        }
+        to.respond(ok(json));
+    };
+    ask_device_presence(questions, Json::array_t(1, to_base64(key)), std::move(answer),
+                        "device-kick");
 }
 
 void show_seen_device(RecordClient& records, Questions* questions, const std::string& key,

@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <string>
+#include <vector>
 
 #include "gateway/admin/api/devices/devices_filter.h"
 #include "gateway/admin/api/documents/record_client.h"
@@ -22,6 +23,17 @@ inline constexpr std::size_t kDeviceRoundsMax = 100;
 // Effect: answers later. With null `questions` no device is online. `records` and `questions` must
 // outlive the loop's run.
 void list_devices(RecordClient& records, Questions* questions, DeviceFilter filter, Call& call);
+
+// The records of a page of devices. `next` is as in the answer of a list, or empty.
+using TakeDevices = absl::AnyInvocable<void(std::vector<Record> found, std::string next,
+                                            io::HttpResponder responder)>;
+// Effect: like list_devices(), but gives the page to `take`, which answers. If a set does not
+// answer, or a node whose connections decide on the selection, this answers with 503 itself.
+void find_devices(RecordClient& records, Questions* questions, DeviceFilter filter, Call& call,
+                  TakeDevices take);
+
+// Effect: closes all connections of a device on all nodes, and answers later whether it had any.
+void kick_device(Questions* questions, const std::string& key, io::HttpResponder responder);
 
 // Effect: answers later with one device and when it was last seen. With `presence` it also asks the
 // gateways whether the device is online.

@@ -41,6 +41,19 @@ std::string_view keep_rotations(const auth::Device& held, auth::Device& device) 
                : "";
 }
 
+// What a PUT is refused with, though an import is not: that may be repeated, and takes any name.
+std::optional<io::HttpResponse> refusal_of_name(const auth::Device& device, std::uint64_t expected,
+                                                bool exists) {
+    if (exists && expected == kNoRecord) {
+        return error(409, concat("the device ", device.key(), " exists already: choose another name"));
+    }
+    if (const std::string blank = auth::outer_blank(device.name); !exists && !blank.empty()) {
+        return error(400, concat("name: '", device.name, "' ", blank,
+                                 ": remove it, or import the device if it belongs to the name"));
+    }
+    return std::nullopt;
+}
+
 }  // namespace
 
 bool DevicesApi::complete(const std::shared_ptr<Replacement>& replacement, auth::Device& device,
@@ -101,6 +114,12 @@ void DevicesApi::replace(const std::shared_ptr<Replacement>& replacement) {
         const auto before = held == nullptr ? std::nullopt : auth::decode_device(key, held->value);
         if (held != nullptr && !before) {
             replacement->done(*replacement, error(409, "of a version this program cannot read"));
+            return;
+        }
+        if (auto refusal = refusal_of_name(replacement->device, replacement->expected,
+                                           before.has_value());
+            refusal && !replacement->password.bulk) {
+            replacement->done(*replacement, std::move(*refusal));
             return;
         }
         const auto replaces = revision_to_replace(replacement->expected,

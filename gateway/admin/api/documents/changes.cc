@@ -44,9 +44,13 @@ std::optional<std::uint64_t> expected_of(const io::HttpRequest& request, const J
     return read ? number_of(request, "revision", *read) : std::nullopt;
 }
 
+bool is_based_on(const io::HttpRequest& request, std::uint64_t revision) {
+    return number_of(request, "revision", revision) == revision;
+}
+
 void take_device_body(Json& device) {
     for (const char* shown :
-         {"key", "revision", "last_seen_ms", "online", "client_ids", "missing_nodes"}) {
+         {"key", "revision", "last_seen_ms", "online", "client_ids", "missing_nodes", "warning"}) {
         device.erase(shown);
     }
     for (const char* kind : {"secrets", "passwords", "certificates"}) {
@@ -58,6 +62,7 @@ void take_device_body(Json& device) {
 
 void take_product_body(Json& product) {
     product.erase("revision");
+    product.erase("warning");
     const auto registration = product.find("registration");
     if (registration == product.end() || !registration->is_object()) {
         return;

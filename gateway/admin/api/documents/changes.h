@@ -16,6 +16,8 @@ namespace causeway::api {
 // it; kAnyRevision: neither says one. nullopt: it is no number.
 [[nodiscard]] std::optional<std::uint64_t> expected_of(const io::HttpRequest& request,
                                                        const Json& body);
+// Whether the request has no ?revision=, or this one.
+[[nodiscard]] bool is_based_on(const io::HttpRequest& request, std::uint64_t revision);
 
 // Effect: takes out of a device's JSON what GET has put there and nobody can store: its key, its
 // revision, its presence, how many secrets it has. So what was read can be changed and sent back.

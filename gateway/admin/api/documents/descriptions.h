@@ -64,7 +64,9 @@ Adds a ban, which shuts clients out whatever credentials they show.
 
 Request:
 - `kind`, `value`: What is banned.
-- `until_s`: When the ban ends, in seconds since 1970. By default it does not end.
+- `until_s`, `for_s`: When the ban ends, in seconds since 1970 or from now on. By default it does
+  not end.
+- `?exact`: If true, `value` may begin or end with a blank. Otherwise that is refused as a mistake.
 - `reason`: A note for operators.
 
 # DELETE /v1/bans
@@ -92,8 +94,13 @@ Statuses:
 Creates or replaces a product. It keeps the restrictions and the `registration.secrets` that the
 body does not name. For these and the keys of the body, see docs/devices/devices.md.
 
+Answer:
+- `warning`: It names an `allow` that never applies, because it stands behind a `deny` of the same
+  topics. A `GET` has it too, and a `PUT` ignores it.
+
 Statuses:
-- 409: The product has another revision, or a key needs an upgrade to be finished.
+- 409: The product has another revision, it exists though the revision is 0, or a key needs an
+  upgrade to be finished.
 - 413: The product is larger than 64 KiB.
 - 507: The cluster holds as many products, tokens and bans as it can.
 
@@ -107,8 +114,14 @@ Statuses:
 # POST /v1/products/{product}/enable
 Lets the devices of a disabled product in again. The rest of the product stays as it is.
 
+Statuses:
+- 409: The product is disabled, and has another revision.
+
 # POST /v1/products/{product}/disable
 Shuts out all devices of the product. The rest of the product stays as it is.
+
+Statuses:
+- 409: The product is enabled, and has another revision.
 
 # POST /v1/products/{product}/rotate
 Makes a new secret with which the product's devices register, and shows it once. It works like the
@@ -119,7 +132,7 @@ Request:
 - `again`: The revision before a rotation whose answer was lost.
 
 Statuses:
-- 409: The previous secret is still in its grace period.
+- 409: The previous secret is still in its grace period, or the product has another revision.
 )md";
 
 }  // namespace causeway::api

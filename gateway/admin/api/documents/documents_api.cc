@@ -1,12 +1,15 @@
 #include "gateway/admin/api/documents/documents_api.h"
 
+#include <limits>
 #include <utility>
 
 #include "cluster/members/vitals.h"
+#include "core/base/concat.h"
 #include "core/base/digits.h"
 #include "core/crypto/crypto.h"
 #include "core/message/level.h"
 #include "gateway/admin/api/documents/changes.h"
+#include "gateway/admin/api/documents/dead_permissions.h"
 #include "gateway/admin/api/documents/descriptions.h"
 #include "gateway/admin/api/documents/secrets.h"
 #include "gateway/admin/api/documents/sweep.h"
@@ -22,12 +25,47 @@ constexpr std::uint64_t kPauseMs = 100;
 
 static_assert(control::kAnyDocument == kAnyRevision, "expected_of() is for both");
 
+constexpr std::string_view kProductHasChanged = "the product has another revision: read it again";
+
+Json shown_product(const auth::Product& product) {
+    Json json = Json::parse(auth::to_json(product, auth::Secrets::kHidden));
+    warn_of_dead_permission(product.permissions, json);
+    return json;
+}
+
+io::HttpResponse product_exists(const std::string& name) {
+    return error(409, "the product " + name + " exists already: choose another name");
+}
+
+// Reads the body of POST or DELETE /v1/bans.
+Result<registry::BanDocument> ban_in(const io::HttpRequest& request) {
+    Json json = parse_json(request.body);
+    if (!json.is_object()) {
+        return fail("a ban must be a JSON object");
+    }
+    const std::string value = text_under(json, "value");
+    const std::string blank = auth::outer_blank(value);
+    if (!blank.empty() && request.method == "POST" && request.query_value("exact") != "true") {
+        return fail(concat("value: '", value, "' ", blank,
+                           ": remove it, or add ?exact=true (--exact) if it belongs to the name"));
+    }
+    if (json.contains("for_s")) {
+        const auto for_s = number(json, "for_s", 1, std::numeric_limits<std::uint32_t>::max(), 0);
+        if (!for_s || json.contains("until_s")) {
+            return fail("for_s: must be a number of seconds from 1 on, in the place of until_s");
+        }
+        json.erase("for_s");
+        json["until_s"] = now_s() + *for_s;
+    }
+    return registry::parse_ban(compact_json(json));
+}
+
 Json product_json(const control::Document& document) {
     auto product = auth::parse_product(document.text);
     if (!product) {
         return Json{{"name", document.name}, {"problem", product.error().message}};
     }
-    Json json = Json::parse(auth::to_json(*product, auth::Secrets::kHidden));
+    Json json = shown_product(*product);
     json["revision"] = document.revision;
     return json;
 }
@@ -114,12 +152,12 @@ DocumentsApi::DocumentsApi(io::Loop& loop, node::Node& node, const registry::Dir
     const Handler make =
         with_documents(directory_, with_body(std::bind_front(&DocumentsApi::make_token, this)));
     // clang-format off
-    routes.define("Ban", "{kind!:address|device|product|client_id value! until_s:int reason ...}");
+    routes.define("Ban", "{kind!:address|device|product|client_id value! until_s:int for_s:int reason ...}");
     routes.describe(kTokenDescriptions);
     routes.add("reference/access-api.md", {
         {"GET /v1/bans?limit", kReader, use(&DocumentsApi::list_bans), "List bans", "{bans!:[Ban]}"},
-        {"POST /v1/bans", changes(Area::kBans), use(&DocumentsApi::change_ban), "Add a ban", "Ban",
-         "Ban"},
+        {"POST /v1/bans?exact:bool", changes(Area::kBans), use(&DocumentsApi::change_ban),
+         "Add a ban", "Ban", "Ban"},
         {"DELETE /v1/bans", changes(Area::kBans), use(&DocumentsApi::change_ban), "Remove a ban",
          "Ban", "Ban"},
         {"GET /v1/tokens?limit", {}, use(&DocumentsApi::list_tokens), "List tokens",
@@ -161,8 +199,11 @@ void DocumentsApi::add_products(Routes& routes) {
             if (auth::is_name(call.names[0])) {
                 (this->*method)(call.names[0], call.request, std::move(call.responder));
             } else {
+                const std::string blank =
+                    auth::outer_blank(io::percent_decode(call.names[0]).value_or(""));
                 call.responder.respond(
-                    error(400, "a product's name is 1 to 64 of A-Z a-z 0-9 _ . : -"));
+                    error(400, "a product's name is 1 to 64 of A-Z a-z 0-9 _ . : -" +
+                                   (blank.empty() ? "" : ", and this one " + blank)));
             }
         });
     };
@@ -170,7 +211,7 @@ void DocumentsApi::add_products(Routes& routes) {
     constexpr Right kEdit = changes(Area::kProducts);
     // clang-format off
     routes.define("Product", "{name enabled:bool auth:[text] outside_logins:bool permissions_claim "
-                             "tags_claim revision:int ...}");
+                             "tags_claim revision:int warning ...}");
     routes.describe(kProductDescriptions);
     routes.add("reference/device-api.md", {
         {"GET /v1/products?limit", kReader, list, "List products", "{products!:[Product]}"},
@@ -181,11 +222,11 @@ void DocumentsApi::add_products(Routes& routes) {
          "Put a product", "Product", "Product"},
         {"DELETE /v1/products/{product}?revision:int", kEdit, use(&DocumentsApi::delete_product),
          "Delete a product", "{deleted!}"},
-        {"POST /v1/products/{product}/enable", kEdit, use(&DocumentsApi::switch_product),
+        {"POST /v1/products/{product}/enable?revision:int", kEdit, use(&DocumentsApi::switch_product),
          "Enable a product", "{enabled!:bool}", "{}"},
-        {"POST /v1/products/{product}/disable", kEdit, use(&DocumentsApi::switch_product),
+        {"POST /v1/products/{product}/disable?revision:int", kEdit, use(&DocumentsApi::switch_product),
          "Disable a product", "{enabled!:bool}", "{}"},
-        {"POST /v1/products/{product}/rotate", kEdit, use(&DocumentsApi::rotate_product),
+        {"POST /v1/products/{product}/rotate?revision:int", kEdit, use(&DocumentsApi::rotate_product),
          "Rotate a product's secret", "{secret! again!:int}", "{grace_s:0..2592000 again:int}"},
     });
     // clang-format on
@@ -231,6 +272,11 @@ void DocumentsApi::put_product(const std::string& name, const io::HttpRequest& r
 void DocumentsApi::replace(const std::shared_ptr<Replacement>& replacement) {
     const std::string& name = replacement->name;
     const control::Document* held = find(registry::kProductDocuments, name);
+    // The control group would take the same text again as a repetition.
+    if (held != nullptr && replacement->expected == 0) {
+        replacement->responder.respond(product_exists(name));
+        return;
+    }
     const Json before = held == nullptr ? Json() : parse_json(held->text);
     Json json = replacement->product;
     keep_unnamed_of_product(before, json);
@@ -250,8 +296,7 @@ void DocumentsApi::replace(const std::shared_ptr<Replacement>& replacement) {
         replacement->responder.respond(error(409, needs_level("bind_client_ids")));
         return;
     }
-    io::HttpResponse answer = ok(Json::parse(auth::to_json(*product, auth::Secrets::kHidden)),
-                                 held == nullptr ? 201 : 200);
+    io::HttpResponse answer = ok(shown_product(*product), held == nullptr ? 201 : 200);
     const std::string text = auth::to_json(*product, auth::Secrets::kShown);
     answer.notes.emplace_back("changed", changes_of(before, Json::parse(text)));
     sweep(loop_, node_, directory_);
@@ -260,7 +305,7 @@ void DocumentsApi::replace(const std::shared_ptr<Replacement>& replacement) {
         control::PutDocument{std::string(registry::kProductDocuments), name, *replaces, text},
         [this, replacement, answer = std::move(answer)](const node::Answer& done) mutable {
             if (done.outcome.code == control::Code::kStale &&
-                replacement->expected == control::kAnyDocument) {
+                (replacement->expected == control::kAnyDocument || replacement->expected == 0)) {
                 replace_later(replacement);
                 return;
             }
@@ -270,8 +315,7 @@ void DocumentsApi::replace(const std::shared_ptr<Replacement>& replacement) {
 
 void DocumentsApi::replace_later(const std::shared_ptr<Replacement>& replacement) {
     if (++replacement->tries == kTries) {
-        replacement->responder.respond(
-            error(409, "the product has another revision: read it again"));
+        replacement->responder.respond(error(409, kProductHasChanged));
         return;
     }
     late_.push_back(replacement);
@@ -288,6 +332,10 @@ void DocumentsApi::rotate_product(const std::string& name, const io::HttpRequest
     const bool good = rotation && !rotation->of_password();
     if (!good || !product) {
         responder.respond(good ? error(404, "no such product") : error(400, kRotationForm));
+        return;
+    }
+    if (!is_based_on(request, held->revision)) {
+        responder.respond(error(409, kProductHasChanged));
         return;
     }
     const std::string secret = new_secret();
@@ -312,7 +360,12 @@ void DocumentsApi::switch_product(const std::string& name, const io::HttpRequest
                                   : error(404, "no such product"));
         return;
     }
-    const bool enabled = product->enabled = request.path.ends_with("/enable");
+    const bool enabled = request.path.ends_with("/enable");
+    if (std::exchange(product->enabled, enabled) != enabled &&
+        !is_based_on(request, held->revision)) {
+        responder.respond(error(409, kProductHasChanged));
+        return;
+    }
     propose(control::PutDocument{std::string(registry::kProductDocuments), name, held->revision,
                                  auth::to_json(*product, auth::Secrets::kShown)},
             std::move(responder), ok(Json{{"product", name}, {"enabled", enabled}}));
@@ -369,7 +422,7 @@ void DocumentsApi::list_bans(io::HttpResponder responder) {
 }
 
 void DocumentsApi::change_ban(const io::HttpRequest& request, io::HttpResponder responder) {
-    auto ban = registry::parse_ban(request.body);
+    auto ban = ban_in(request);
     if (!ban) {
         responder.respond(error(400, ban.error().message));
         return;

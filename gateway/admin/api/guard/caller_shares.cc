@@ -40,7 +40,7 @@ std::optional<Error> CallerShares::count_connection(const std::string& caller,
     const std::uint64_t own = place.beside();
     // In parts of a connection, so that a small limit has a reserve too.
     const Gauge gauge{(counts->total(kKind) - 1) * kParts, connections_max * kParts};
-    if (fair_room(gauge, own * kParts, kParts - 1) == 0 || !leaves_descriptors(own)) {
+    if (fair_capacity(gauge, own * kParts, kParts - 1) == 0 || !leaves_descriptors(own)) {
         return Error{
             503, "unavailable",
             "too many connections are open, and " + caller + " has " + std::to_string(own) +

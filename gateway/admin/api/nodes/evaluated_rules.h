@@ -14,7 +14,7 @@ namespace causeway::api {
 // What rules_dir holds, also while a version is active.
 struct FolderRules {
     std::shared_ptr<const rules::RuleSet> set;  // the last valid one; null: none
-    bool refused = false;                       // a version is active, and the files are not valid
+    bool refused = false;                       // the files are not valid
 };
 
 // The rules this node evaluates. `active` is called on any loop, the rest on the admin loop.
@@ -24,6 +24,7 @@ struct EvaluatedRules {
     rules::SinkReach reach;  // what rules that come by the API may name on this node
     std::function<std::vector<rules::SourceFile>()> own_files;  // of rules_dir, named below it
     std::function<FolderRules()> folder;
+    std::function<void()> reread_folder;  // Its files take effect if no version is active.
 };
 
 }  // namespace causeway::api

@@ -115,6 +115,9 @@ void answer_part(io::Loop& loop, node::Node& node, const EvaluatedRules& rules,
     } else if (what == kRuleSetPart) {
         take(compact_json(Json{{"set", hash_text(rules.active().get())}}));
     } else if (what == kFolderPart) {
+        if (question == kRereadFolderPart) {
+            rules.reread_folder();
+        }
         take(folder_part_of(rules.folder()));
     } else {
         take("{}");

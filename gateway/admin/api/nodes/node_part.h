@@ -23,6 +23,8 @@ inline constexpr std::string_view kRulesPart = "rules";
 inline constexpr std::string_view kRuleSetPart = "rule-set";
 // {"rules": {ID: whether it is enabled}, "refused": …} of the node's rules_dir.
 inline constexpr std::string_view kFolderPart = "rule-folder";
+// As kFolderPart, but the node first reads the files again.
+inline constexpr std::string_view kRereadFolderPart = "rule-folder reread";
 
 // The counts of a queue in the answer to kQueuesPart.
 inline constexpr std::array kListedCounts = {

@@ -74,6 +74,11 @@ Canary canary_in(const control::Documents& documents) {
     return canary;
 }
 
+std::uint64_t tried_version(const control::Model& model) {
+    const Canary canary = canary_in(model.documents);
+    return canary.runs() && canary.base == model.active_rules ? canary.version : 0;
+}
+
 Json json_of(const Canary& canary) {
     return {{"version", canary.version},
             {"base", canary.base},
@@ -128,9 +133,8 @@ std::string canary_obstacle(const control::Model& model, std::span<const rules::
     if (model.active_rules == 0 && model.level < control::kLevelOfFolderRules) {
         return awaits_upgrade("a canary beside the rules of rules_dir");
     }
-    if (const Canary last = canary_in(model.documents);
-        last.runs() && last.base == model.active_rules) {
-        return "version " + std::to_string(last.version) +
+    if (const std::uint64_t tried = tried_version(model); tried != 0) {
+        return "version " + std::to_string(tried) +
                " is being tried; end that with `causeway rules canary --promote` or `--withdraw`";
     }
     for (const std::string& changed : rules::changes_between(active, files).changed) {

@@ -31,6 +31,8 @@ struct Canary {
 };
 
 [[nodiscard]] Canary canary_in(const control::Documents& documents);
+// Returns the version that is being tried, or 0.
+[[nodiscard]] std::uint64_t tried_version(const control::Model& model);
 // The canary as JSON, with the field names of the API.
 [[nodiscard]] Json json_of(const Canary& canary);
 // The command that stores the canary. It is refused if the document changed since it was read.

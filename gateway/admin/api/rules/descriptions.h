@@ -11,7 +11,12 @@ inline constexpr std::string_view kRuleDescriptions = R"md(
 Lists the last 16 versions of the rules with their files, and tells which version each node runs.
 Rule files may hold secrets, so `text` and `sql` are shown only to callers who may change rules.
 
+Request:
+- `?brief`: If true, `versions` is empty and `evaluated` is left out. That is enough to notice a
+  change.
+
 Answer:
+- `canary`: The version that is being tried on some clients, or 0.
 - `active`, `versions`: The number of the active version, and the versions that are kept. A canary
   that was never promoted is marked `only_tried`. A version that was made of a `rules_dir`
   with an HTTP sink shows its texts only to an admin without `areas`. Others get `files_withheld`.
@@ -38,7 +43,9 @@ Request:
 - `files`: Each has a `name` and its `text`.
 - `comment`: A note that is kept with the version.
 - `base`: The version that you have edited. The request is refused if that is no longer the active
-  one.
+  one, unless the active one has the same files.
+- `base_canary`: The `canary` that you saw in `GET /v1/rules`. The request is refused if another one
+  runs.
 - `canary`: Tries the version on some clients first, as in `{"percent": 5, "for_s": 300,
   "min_messages": 100, "manual": false}`. The answer then has `canary` too. See
   docs/rules/testing-rules.md.
@@ -50,8 +57,8 @@ Answer:
 - `folder_version`: No version was active, and this one keeps the rules of the node's `rules_dir`.
 
 Statuses:
-- 409: Somebody else made a version at the same time, `base` is not the active version, the rules
-  need an upgrade to be finished, or the canary is refused. With the code
+- 409: Somebody else made a version at the same time, `base` or `base_canary` is out of date, the
+  rules need an upgrade to be finished, or the canary is refused. With the code
   `would_delete`, running rules would end or a declaration would delete at once. The error names
   them.
 - 413: There are more than 1,000 files or 1 MiB.
@@ -64,12 +71,17 @@ running canary promotes it.
 
 Request:
 - `version`: The number of the version. With 0, each node returns to the rules of its `rules_dir`.
+- `base`: The version that you saw active. The request is refused if another one than this or
+  `version` is active.
+- `base_canary`: The `canary` that you saw in `GET /v1/rules`. The request is refused if another one
+  runs, or if it would promote a canary that was withdrawn.
 - `?confirm`: If true, the version may lack running rules, and a retention that it declares may
   delete at once.
 
 Statuses:
-- 409: The version is not kept, or a node cannot use its `rules_dir`. With the code `would_delete`,
-  running rules would end or a declaration would delete at once.
+- 409: The version is not kept, `base` or `base_canary` is out of date, or a node refuses the files
+  in its `rules_dir`. With the code `would_delete`, running rules would end or a declaration would
+  delete at once.
 - 422: The node would not accept this version now.
 
 # POST /v1/rules/check
@@ -130,6 +142,8 @@ Answer:
 - `messages`: How many messages were replayed.
 - `changed`: The messages that would be routed differently, with the outputs that would be `added`
   and `removed`.
+- `fired_rules`: The rules that fired or failed for some message, in either form. The replay says
+  nothing about a change to any other rule.
 
 # POST /v1/rules/decode
 Shows a payload as the decoder of a product reads it. See docs/rules/payloads.md.

@@ -35,6 +35,33 @@ RuleIds enabled_in_active_version(const control::Model& model) {
 
 }  // namespace
 
+std::string conflict_with(const Basis& basis, const control::Model& model,
+                          std::optional<std::uint64_t> wanted) {
+    constexpr const char* kRemedy = " meanwhile, so nothing was done; look at the rules again";
+    const std::uint64_t active = model.active_rules;
+    const std::uint64_t tried = tried_version(model);
+    const std::uint64_t seen = basis.canary.value_or(tried);
+    if (wanted == active && tried == 0) {  // The request is repeated, or somebody wanted the same.
+        return {};
+    }
+    if (basis.active.value_or(active) != active) {
+        return active == 0 ? concat("the nodes have returned to rules_dir", kRemedy)
+                           : concat("version ", active, " has become active", kRemedy);
+    }
+    if (seen != tried && tried != 0) {
+        return concat("a canary of version ", tried, " has begun", kRemedy);
+    }
+    if (seen != tried && wanted == seen) {
+        return concat("the canary of version ", seen, " was withdrawn", kRemedy);
+    }
+    return {};
+}
+
+control::ActivateRules activation_of(std::uint64_t version, std::optional<std::uint64_t> base,
+                                     std::uint32_t level) {
+    return {version, level >= control::kLevelOfFolderRules ? base : std::nullopt};
+}
+
 RuleIds rules_ended_by(const rules::RuleSet& wanted, const control::Model& model,
                        const std::vector<Part>& folders) {
     RuleIds ids = enabled_in_active_version(model);
@@ -74,8 +101,9 @@ std::string obstacle_in_folders(const std::vector<Part>& folders) {
     for (const Part& part : folders) {
         if (folder_in(part, "refused") == true) {
             return concat(part.name.empty() ? "this node" : part.name,
-                          " has faulty files in its rules_dir, or has lost them all; see `causeway "
-                          "rules check`, or put a file there that holds []");
+                          " has faulty files in its rules_dir, or has lost them all, so the rules "
+                          "stay as they are; see `causeway rules check`, or put a file there that "
+                          "holds []");
         }
     }
     return {};

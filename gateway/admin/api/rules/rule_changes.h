@@ -1,7 +1,8 @@
-// What a change of the active rules would end, and the version that keeps the rules of a folder.
-// Pure; inside this module.
+// What a change of the active rules is based on, what it would end, and the version that keeps the
+// rules of a folder. Pure.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <set>
 #include <span>
@@ -15,6 +16,21 @@
 namespace causeway::api {
 
 using RuleIds = std::set<std::string>;
+
+// What the author of a change had seen. What is not given is not checked.
+struct Basis {
+    std::optional<std::uint64_t> active{};  // 0: the nodes ran their rules_dir
+    std::optional<std::uint64_t> canary{};  // 0: none ran
+};
+
+// Why activating `wanted` would undo what somebody has done since `basis`; empty: it would not.
+// `wanted` is nothing for a version that is yet to be made.
+[[nodiscard]] std::string conflict_with(const Basis& basis, const control::Model& model,
+                                        std::optional<std::uint64_t> wanted);
+// Returns the command that activates `version`. It has `base` only if the format level allows that.
+[[nodiscard]] control::ActivateRules activation_of(std::uint64_t version,
+                                                   std::optional<std::uint64_t> base,
+                                                   std::uint32_t level);
 
 // `folders` are the nodes' answers to kFolderPart in all three functions.
 

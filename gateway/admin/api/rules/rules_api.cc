@@ -76,6 +76,10 @@ bool is_confirmed(const io::HttpRequest& request) {
     return value && (value->empty() || *value == "true" || *value == "1");
 }
 
+Basis basis_in(JsonFields& body) {
+    return {body.wide("base", 0, kVersionMax), body.wide("base_canary", 0, kVersionMax)};
+}
+
 // Whoever wrote the files of rules_dir may have put such a sink's secret there, which operators
 // were never meant to read.
 bool has_http_sink(const rules::RuleSet& set) {
@@ -145,19 +149,19 @@ RulesApi::RulesApi(io::Loop& loop, node::Node& node, const EvaluatedRules& evalu
     routes.define("File", "{name! text!}");
     routes.describe(kRuleDescriptions);
     routes.add("reference/rule-api.md", {
-        {"GET /v1/rules?limit", kReader, by(this, &RulesApi::list), "List versions of rules",
-         "{active!:int versions!:[{}] nodes!:[{}]}"},
+        {"GET /v1/rules?limit brief:true", kReader, by(this, &RulesApi::list), "List versions of rules",
+         "{active!:int canary:int versions!:[{}] nodes!:[{}]}"},
         {"PUT /v1/rules?confirm:bool", changes(Area::kRules), use(&RulesApi::put), "Put a version of rules",
-         "{active!:int unchanged:bool folder_version:int}", "{files!:[File] comment base:int canary:{...}}"},
+         "{active!:int unchanged:bool folder_version:int}", "{files!:[File] comment base:int base_canary:int canary:{...}}"},
         {"POST /v1/rules/activate?confirm:bool", changes(Area::kRules), use(&RulesApi::activate),
-         "Activate a version of rules", "{active!:int}", "{version!:int}"},
+         "Activate a version of rules", "{active!:int}", "{version!:int base:int base_canary:int}"},
         {"POST /v1/rules/check", kTry, use(&RulesApi::check), "Check rule files",
          "{errors!:[{message!}]}", "{files!:[File]}"},
         {"POST /v1/rules/test", kTry, trial(test_rules), "Try a message", "{rules!:[{}]}", kTrial},
         {"POST /v1/rules/explain", kTry, trial(explain_rules), "Explain rules",
          "{rules:[{rule! verdict! reason outputs:[{}]}]}", kTrial},
         {"POST /v1/rules/replay", kTry, trial(replay_rules), "Replay messages",
-         "{messages:int changed:[{message:int topic added:[text] removed:[text]}]}",
+         "{messages:int fired_rules:[text] changed:[{message:int topic added:[text] removed:[text]}]}",
          "{files!:[File] messages!:[{...}]}"},
         {"POST /v1/rules/decode", kTry, trial(decode_payload), "Decode a payload", "{payload!:any}",
          "{product! payload! encoding:utf8|base64}"},
@@ -168,22 +172,29 @@ RulesApi::RulesApi(io::Loop& loop, node::Node& node, const EvaluatedRules& evalu
 }
 
 void RulesApi::list(Call& call) {
+    const bool brief = call.request.query_value("brief") == "true";
     lists_.ask(
-        std::string(kRuleSetPart), [this, who = call.who, responder = std::move(call.responder)](
-                                       const std::vector<Part>& parts) mutable {
+        std::string(kRuleSetPart),
+        [this, brief, who = call.who,
+         responder = std::move(call.responder)](const std::vector<Part>& parts) mutable {
             std::map<NodeId, Json> sets;
             for (const Part& part : parts) {
                 const Json answer = part.text ? parse_json(*part.text) : Json();
                 sets[part.node] = answer.is_object() ? answer.value("set", Json()) : Json();
             }
-            node_.view(loop_, [this, who, sets = std::move(sets), responder = std::move(responder)](
+            node_.view(loop_, [this, brief, who, sets = std::move(sets),
+                               responder = std::move(responder)](
                                   const node::ClusterView& view) mutable {
                 sets[view.self] = sets[NodeId{}];
-                const bool whole = access::may_see_rule_files(who);
+                const bool whole = !brief && access::may_see_rule_files(who);
                 const bool admin = who.role == access::Role::kAdmin && who.areas.empty();
                 Json answer = json_of(view, sets, whole, admin);
                 if (whole && view.model.active_rules == 0 && !answer["evaluated"].is_null()) {
                     add_own_files(admin, answer["evaluated"]);
+                }
+                if (brief) {
+                    answer["versions"] = Json::array();
+                    answer.erase("evaluated");
                 }
                 responder.respond(ok(answer));
             });
@@ -225,6 +236,7 @@ Json RulesApi::json_of(const node::ClusterView& view, std::map<NodeId, Json>& se
             Json{{"node", id.value()}, {"active", report.rules_active}, {"set", sets[id]}});
     }
     return Json{{"active", view.model.active_rules},
+                {"canary", tried_version(view.model)},
                 {"versions", versions},
                 {"nodes", nodes},
                 {"evaluated", evaluated}};
@@ -273,7 +285,7 @@ void RulesApi::check(Call& call, JsonFields& body) {
 void RulesApi::put(Call& call, JsonFields& body) {
     auto files = rule_files_in(body, kJsonValuesMax);
     std::string comment(body.text("comment"));
-    const std::uint64_t base = body.wide("base", 0, kVersionMax).value_or(kVersionMax);
+    const Basis basis = basis_in(body);
     std::optional<Canary> canary;
     if (body.names("canary")) {
         canary = wished_canary(body.inner("canary"));
@@ -290,7 +302,7 @@ void RulesApi::put(Call& call, JsonFields& body) {
         call.responder.respond(std::move(*refusal));
         return;
     }
-    Put put{{}, base, canary};
+    Put put{{}, basis, canary};
     put.rules.files = std::move(files);
     put.rules.comment = std::move(comment);
     put.rules.at_ms = node_.clock().wall_ms();
@@ -340,9 +352,11 @@ void RulesApi::unless_deleting_with(const RuleIds& ended, const Set& wanted,
 
 std::string RulesApi::obstacle_to(const Put& put, const node::ClusterView& view) const {
     const control::Model& model = view.model;
-    if (put.base != kVersionMax && put.base != model.active_rules) {
-        return concat("version ", model.active_rules,
-                      " has become active meanwhile; make your change to that one");
+    const control::RuleVersion* active = control::find_rules(model, model.active_rules);
+    const bool same = active != nullptr && same_files(*active, put.rules);
+    const auto wanted = same ? std::optional(model.active_rules) : std::nullopt;
+    if (std::string why = conflict_with(put.basis, model, wanted); !why.empty()) {
+        return why;
     }
     const auto sources = sources_of(put.rules.files);
     // An older program would refuse such rules, and then lead no set.
@@ -378,11 +392,10 @@ void RulesApi::put_on(Put put, io::HttpResponder responder) {
         }
         const control::RuleVersion* active =
             control::find_rules(view.model, view.model.active_rules);
-        const Canary last = canary_in(view.model.documents);
         // Only another version ends a canary. The view may be old, so the log has the last word.
-        if (active != nullptr && same_files(*active, put.rules) &&
-            !(last.runs() && last.base == active->version)) {
-            activate_version(active->version, {}, Json{{"unchanged", true}}, std::move(responder));
+        if (active != nullptr && same_files(*active, put.rules) && tried_version(view.model) == 0) {
+            activate_version(activation_of(active->version, put.basis.active, view.model.level), {},
+                             Json{{"unchanged", true}}, std::move(responder));
             return;
         }
         if (active == nullptr && view.model.level >= control::kLevelOfFolderRules) {
@@ -408,13 +421,14 @@ void RulesApi::store_behind(control::RuleVersion folder, node::ClusterView view,
     known.push_back(folder);
     view.model.active_rules = version;
     const bool is_base = put.canary.has_value();
+    const auto command = activation_of(version, put.basis.active, view.model.level);
     Then then = [this, view = std::move(view),
                  put = std::move(put)](io::HttpResponder later) mutable {
         store(view, std::move(put), std::move(later));
     };
     if (is_base) {
-        then = [this, version, last = std::move(then)](io::HttpResponder later) mutable {
-            propose(control::ActivateRules{version}, std::move(later), std::move(last));
+        then = [this, command, last = std::move(then)](io::HttpResponder later) mutable {
+            propose(command, std::move(later), std::move(last));
         };
     }
     propose(control::PutRules{std::move(folder)}, std::move(responder), std::move(then));
@@ -432,8 +446,9 @@ void RulesApi::store(const node::ClusterView& view, Put put, io::HttpResponder r
         told["folder_version"] = put.folder_version;
     }
     if (!put.canary) {
+        const auto command = activation_of(version, put.basis.active, view.model.level);
         propose(control::PutRules{std::move(put.rules)}, std::move(responder),
-                std::bind_front(&RulesApi::activate_version, this, version, notes, told));
+                std::bind_front(&RulesApi::activate_version, this, command, notes, told));
         return;
     }
     Canary canary = *put.canary;
@@ -457,15 +472,24 @@ void RulesApi::activate(Call& call, JsonFields& body) {
         call.responder.respond(error(400, "version is a number from 1, or 0 for rules_dir"));
         return;
     }
-    node_.view(loop_, [this, version = *version, confirmed = is_confirmed(call.request),
+    const Basis basis = basis_in(body);
+    if (refuse_problem(body, call.responder)) {
+        return;
+    }
+    node_.view(loop_, [this, version = *version, basis, confirmed = is_confirmed(call.request),
                        responder = std::move(call.responder)](node::ClusterView view) mutable {
+        if (const std::string why = conflict_with(basis, view.model, version); !why.empty()) {
+            responder.respond(error(409, why));
+            return;
+        }
+        const auto command = activation_of(version, basis.active, view.model.level);
         if (version == 0) {
-            return_to_folders(std::move(view), confirmed, std::move(responder));
+            return_to_folders(std::move(view), command, confirmed, std::move(responder));
             return;
         }
         const control::RuleVersion* rules = control::find_rules(view.model, version);
         if (rules == nullptr) {  // The control group says that it is unknown.
-            activate_version(version, {}, Json::object(), std::move(responder));
+            activate_version(command, {}, Json::object(), std::move(responder));
             return;
         }
         const auto sources = sources_of(rules->files);
@@ -476,23 +500,13 @@ void RulesApi::activate(Call& call, JsonFields& body) {
             responder.respond(std::move(*refusal));
             return;
         }
-        Then then = std::bind_front(&RulesApi::activate_version, this, version,
-                                    rule_notes(in_force(view), sources), Json::object());
-        const Canary canary = canary_in(view.model.documents);
-        const std::uint64_t active = view.model.active_rules;
-        if (canary.runs() && canary.base == version && version != active) {
-            // Another version has ended it a moment ago, and it must not return with its base. If
-            // the proposal is stale, the leader has written that down meanwhile.
-            then = [this, put = put_of(overtaken(canary, active, node_.clock().wall_ms())),
-                    last = std::move(then)](io::HttpResponder later) mutable {
-                node_.propose(loop_, put,
-                              [later = std::move(later), next = std::move(last)](
-                                  const node::Answer&) mutable { next(std::move(later)); });
-            };
-        }
+        Then then = after_noting_canary(
+            view.model, version, basis,
+            std::bind_front(&RulesApi::activate_version, this, command,
+                            rule_notes(in_force(view), sources), Json::object()));
         if (confirmed) {
             then(std::move(responder));
-        } else if (canary.runs() && canary.version == version && canary.base == active) {
+        } else if (tried_version(view.model) == version) {
             // The rules that a canary lacks were confirmed at its start.
             unless_deleting_with({}, compiled.set, std::move(responder), std::move(then));
         } else {
@@ -501,16 +515,40 @@ void RulesApi::activate(Call& call, JsonFields& body) {
     });
 }
 
+RulesApi::Then RulesApi::after_noting_canary(const control::Model& model, std::uint64_t version,
+                                             const Basis& basis, Then then) {
+    Canary canary = canary_in(model.documents);
+    if (canary.runs() && canary.base == version && version != model.active_rules) {
+        // Another version has ended it a moment ago, and it must not return with its base. If the
+        // proposal is stale, the leader has written that down meanwhile.
+        return [this, put = put_of(overtaken(canary, model.active_rules, node_.clock().wall_ms())),
+                last = std::move(then)](io::HttpResponder later) mutable {
+            node_.propose(loop_, put,
+                          [later = std::move(later), next = std::move(last)](
+                              const node::Answer&) mutable { next(std::move(later)); });
+        };
+    }
+    if (basis.canary != version || tried_version(model) != version || canary.promoting) {
+        return then;
+    }
+    // The decision to promote is written down first, so that it cannot cross a withdrawal.
+    canary.promoting = true;
+    canary.reason = "an operator promoted it";
+    return [this, put = put_of(canary), last = std::move(then)](io::HttpResponder later) mutable {
+        propose(put, std::move(later), std::move(last));
+    };
+}
+
 // No retention is counted here, because those of a folder wait for a confirmation of their own.
-void RulesApi::return_to_folders(node::ClusterView view, bool confirmed,
-                                 io::HttpResponder responder) {
+void RulesApi::return_to_folders(node::ClusterView view, control::ActivateRules command,
+                                 bool confirmed, io::HttpResponder responder) {
     if (view.model.level < control::kLevelOfFolderRules) {
         responder.respond(
             error(409, needs_level("a return to rules_dir")));
         return;
     }
-    lists_.ask(std::string(kFolderPart),
-               [this, view = std::move(view), confirmed,
+    lists_.ask(std::string(kRereadFolderPart),
+               [this, view = std::move(view), command, confirmed,
                 responder = std::move(responder)](const std::vector<Part>& folders) mutable {
                    const RuleIds ended = rules_ended_by_folders(view, folders);
                    if (const std::string why = obstacle_in_folders(folders); !why.empty()) {
@@ -518,20 +556,19 @@ void RulesApi::return_to_folders(node::ClusterView view, bool confirmed,
                    } else if (!confirmed && !ended.empty()) {
                        responder.respond(error_of_deletions({}, ended).response());
                    } else {
-                       activate_version(0, rule_notes(in_force(view), evaluated_.own_files()),
+                       activate_version(command, rule_notes(in_force(view), evaluated_.own_files()),
                                         Json::object(), std::move(responder));
                    }
                });
 }
 
-void RulesApi::activate_version(std::uint64_t version, RuleNotes notes, Json told,
+void RulesApi::activate_version(control::ActivateRules command, RuleNotes notes, Json told,
                                 io::HttpResponder responder) {
-    notes.emplace_back("version", std::to_string(version));
-    told["active"] = version;
+    notes.emplace_back("version", std::to_string(command.version));
+    told["active"] = command.version;
     io::HttpResponse done = ok(told);
     done.notes = std::move(notes);
-    node_.propose(loop_, control::ActivateRules{version},
-                  respond_if_agreed(std::move(responder), std::move(done)));
+    node_.propose(loop_, command, respond_if_agreed(std::move(responder), std::move(done)));
 }
 
 void RulesApi::propose(control::Command command, io::HttpResponder responder, Then then) {

@@ -32,7 +32,7 @@ private:
     // A request for a new version.
     struct Put {
         control::RuleVersion rules;
-        std::uint64_t base = 0;
+        Basis basis;
         std::optional<Canary> canary;
         std::uint64_t folder_version = 0;  // the version that was made of rules_dir for it
     };
@@ -66,9 +66,13 @@ private:
     // Effect: the files become the next version, which is activated or tried.
     void store(const node::ClusterView& view, Put put, io::HttpResponder responder);
     void activate(Call& call, JsonFields& body);
-    void return_to_folders(node::ClusterView view, bool confirmed, io::HttpResponder responder);
+    // Returns `then`, preceded by what must be noted of the canary before `version` is activated.
+    [[nodiscard]] Then after_noting_canary(const control::Model& model, std::uint64_t version,
+                                           const Basis& basis, Then then);
+    void return_to_folders(node::ClusterView view, control::ActivateRules command, bool confirmed,
+                           io::HttpResponder responder);
     // `notes`: for the audit log. `told`: what the answer has beside "active".
-    void activate_version(std::uint64_t version, RuleNotes notes, Json told,
+    void activate_version(control::ActivateRules command, RuleNotes notes, Json told,
                           io::HttpResponder responder);
     // Effect: calls `then` when the command is applied, and otherwise answers the request.
     void propose(control::Command command, io::HttpResponder responder, Then then);

@@ -322,7 +322,7 @@ io::HttpResponse replay_rules(const io::HttpRequest& request,
             bytes += compact_json(changed.back()).size();
         }
     }
-    return ok({{"messages", done}, {"changed", changed}});
+    return ok({{"messages", done}, {"changed", changed}, {"fired_rules", comparison.fired_rules()}});
 }
 
 io::HttpResponse decode_payload(const io::HttpRequest& request,

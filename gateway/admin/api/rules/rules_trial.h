@@ -9,7 +9,8 @@
 
 #include "cluster/control/model.h"
 #include "core/io/http_message.h"
-#include "gateway/http/json_fields.h"
+#include "gateway/http/fast_json.h"
+#include "gateway/json/json_fields.h"
 #include "rules/engine/rule_set.h"
 #include "rules/runner/reach.h"
 

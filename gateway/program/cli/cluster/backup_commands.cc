@@ -156,7 +156,7 @@ void print_backup(std::ostream& out, const backup::Stored& one, bool as_json,
         out << one.path << "\n  cannot be restored: " << one.fault << "\n";
         return;
     }
-    const node::CutContent all = backup::totals_of(head.cut);
+    const node::CutContentCounts all = backup::totals_of(head.cut);
     out << (one.path == "-" ? "backup " + head.cut.id : one.path) << "\n  "
         << api::time_text(head.cut.at_ms) << ", cluster " << head.cut.cluster << ", level "
         << all.level << ", " << (head.base.empty() ? "full" : "incremental from " + head.base)

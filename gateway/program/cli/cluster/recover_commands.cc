@@ -59,7 +59,7 @@ void print_findings(const backup::Findings& findings, const std::string& name) {
     for (const backup::Findings::Set& set : findings.sets) {
         print_set(set);
     }
-    for (const state::MissedItems& missed : findings.missed) {
+    for (const state::LostPeerItems& missed : findings.missed) {
         std::cout << "  set " << missed.to.value() << " has lost " << missed.count
                   << " messages or changes that set " << missed.from.value() << " had sent to it\n";
     }

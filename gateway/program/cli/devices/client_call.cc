@@ -8,7 +8,7 @@
 
 #include "core/base/digits.h"
 #include "core/base/one_line.h"
-#include "core/message/steer.h"
+#include "core/message/session_admin.h"
 #include "gateway/admin/sessions/events.h"
 #include "gateway/admin/sessions/handles.h"
 #include "gateway/program/cli/shared/harmless_output.h"
@@ -44,7 +44,7 @@ Json ask_pages(Call call, const std::string& list) {
     Json rows = Json::array();
     Json merged = Json::object();
     do {
-        const std::size_t wanted = call.all ? steer::kPageMax : call.limit - rows.size();
+        const std::size_t wanted = call.all ? session_admin::kPageMax : call.limit - rows.size();
         std::string path = list;
         path.append("?limit=").append(std::to_string(wanted));
         for (const auto& [key, value] : call.query) {
@@ -315,8 +315,12 @@ int ban(const Call& call) {
             return 2;
         }
     }
-    return call.common.report(ask_client(call, "POST", "/ban", body.dump()),
-                              "banned " + shown_name(call) + "; `causeway ban remove` lifts it");
+    const Json made = ask_client(call, "POST", "/ban", body.dump());
+    const bool of_device = made.is_object() && made.value("kind", "") == "device";
+    return call.common.report(made, of_device ? "banned the device " + cell(made, "value") +
+                                                    "; `causeway ban remove device` lifts it"
+                                              : "banned " + shown_name(call) +
+                                                    "; `causeway ban remove client_id` lifts it");
 }
 
 int end_session(const Call& call) {

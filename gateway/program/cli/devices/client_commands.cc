@@ -69,7 +69,7 @@ void add_client_verbs(const Verbs& verbs) {
                      "Only ids, devices or addresses that begin with this");
     verbs.add_limit(verb);
     verbs.add_for_one("kick", "Close its connection", kick);
-    verb = verbs.add_for_one("ban", "Close its connection and refuse its client id", ban);
+    verb = verbs.add_for_one("ban", "Close its connection, and refuse its id or its device", ban);
     verb->add_option("--for", call.duration, "How long, such as 10m or 7d; without it, for good");
     verb->add_option("--reason", call.reason, "A note for other operators");
     verbs.add_yes(verbs.add_for_one("end", "End its session", end_session));

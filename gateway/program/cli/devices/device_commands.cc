@@ -40,6 +40,7 @@ struct DeviceArguments {
     std::uint32_t password_grace_s = 0;
     std::uint64_t again = 0;  // a revision
     bool disabled = false;
+    bool yes = false;
     bool json = false;
     ImportArguments import;
     DeviceListArguments list;
@@ -60,6 +61,12 @@ std::optional<Json> device_of(const DeviceArguments& arguments) {
     }
     if (!auth::is_device_name(arguments.key.substr(slash + 1))) {
         std::cerr << "a device's name has 1 to 128 bytes of UTF-8, and no control characters\n";
+        return std::nullopt;
+    }
+    if (const std::string blank = auth::outer_blank(arguments.key.substr(slash + 1));
+        !blank.empty()) {
+        std::cerr << "the name " << blank
+                  << ": remove it, or import the device if it belongs to the name\n";
         return std::nullopt;
     }
     Json device{{"product", arguments.key.substr(0, slash)},
@@ -91,6 +98,10 @@ std::optional<Json> device_of(const DeviceArguments& arguments) {
     }
     for (const std::string& tag : arguments.tags) {
         const std::size_t equals = tag.find('=');
+        if (device["tags"].contains(tag.substr(0, equals))) {
+            std::cerr << "--tag " << tag << ": a device has only one value for each tag\n";
+            return std::nullopt;
+        }
         device["tags"][tag.substr(0, equals)] =
             equals == std::string::npos ? "" : tag.substr(equals + 1);
     }
@@ -121,7 +132,8 @@ int add(const DeviceArguments& arguments) {
             arguments.key + " makes another");
     }
     if (!arguments.json) {
-        std::cout << arguments.key << " is there\n";
+        std::cout << arguments.key
+                  << (answer.value("unchanged", 0) == 0 ? " is there\n" : " is there already\n");
     }
     return 0;
 }
@@ -230,15 +242,10 @@ void add_importing(CLI::App* device, const std::shared_ptr<DeviceArguments>& arg
     });
 }
 
-void add_listing(CLI::App* device, const std::shared_ptr<DeviceArguments>& arguments,
-                 int& exit_code) {
-    CLI::App* listing = command(device, "list", "List, search or count devices", *arguments, false);
-    DeviceListArguments& asked = arguments->list;
-    CLI::Option* named = listing->add_option("PRODUCT", asked.product, "Of this product only");
-    listing->add_option("--product", asked.product, "The same as PRODUCT")->excludes(named);
-    const auto add_conditions = [listing](const char* flag, std::vector<std::string>& conditions,
+void add_search_options(CLI::App* of, DeviceListArguments& asked) {
+    const auto add_conditions = [of](const char* flag, std::vector<std::string>& conditions,
                                           const char* help) {
-        listing->add_option(flag, conditions, help)
+        of->add_option(flag, conditions, help)
             ->type_name("CONDITION")
             ->allow_extra_args(false);
     };
@@ -246,24 +253,33 @@ void add_listing(CLI::App* device, const std::shared_ptr<DeviceArguments>& argum
     add_conditions("--reported", asked.reported,
                    "On the shadow's reported state, such as firmware=2.0");
     add_conditions("--desired", asked.desired, "On the shadow's desired state");
-    listing->add_option("--shadow", asked.shadow_name, "Search the shadow of this name");
-    CLI::Option* online = listing->add_flag("--online", asked.online, "Only connected devices");
-    listing->add_flag("--offline", asked.offline, "Only the others")->excludes(online);
-    CLI::Option* enabled = listing->add_flag("--enabled", asked.enabled, "Only enabled devices");
-    listing->add_flag("--disabled", asked.disabled, "Only the others")->excludes(enabled);
+    of->add_option("--shadow", asked.shadow_name, "Search the shadow of this name");
+    CLI::Option* online = of->add_flag("--online", asked.online, "Only connected devices");
+    of->add_flag("--offline", asked.offline, "Only the others")->excludes(online);
+    CLI::Option* enabled = of->add_flag("--enabled", asked.enabled, "Only enabled devices");
+    of->add_flag("--disabled", asked.disabled, "Only the others")->excludes(enabled);
     const CLI::Validator when(display::to_past_ms, "");
-    listing
+    of
         ->add_option("--seen-since", asked.seen_since_ms,
                      "Only those connected since then: 2h, or 2026-03-01T12:00:00Z")
         ->type_name("TIME")
         ->transform(when);
-    listing
+    of
         ->add_option("--not-seen-since", asked.not_seen_since_ms,
                      "Only those not connected since then, or never")
         ->type_name("TIME")
         ->transform(when);
-    CLI::Option* seen = listing->add_flag("--seen", asked.seen, "Only those that ever connected");
-    listing->add_flag("--never-seen", asked.never_seen, "Only the others")->excludes(seen);
+    CLI::Option* seen = of->add_flag("--seen", asked.seen, "Only those that ever connected");
+    of->add_flag("--never-seen", asked.never_seen, "Only the others")->excludes(seen);
+}
+
+void add_listing(CLI::App* device, const std::shared_ptr<DeviceArguments>& arguments,
+                 int& exit_code) {
+    CLI::App* listing = command(device, "list", "List, search or count devices", *arguments, false);
+    DeviceListArguments& asked = arguments->list;
+    CLI::Option* named = listing->add_option("PRODUCT", asked.product, "Of this product only");
+    listing->add_option("--product", asked.product, "The same as PRODUCT")->excludes(named);
+    add_search_options(listing, asked);
     listing->add_flag("--last-seen", asked.last_seen,
                       "Show who is online, and when the others last were, also in a pipe");
     listing->add_flag("--count", asked.count, "Count them by product: all, online and disabled");
@@ -278,12 +294,63 @@ void add_listing(CLI::App* device, const std::shared_ptr<DeviceArguments>& argum
         "  causeway device list thermo --reported 'firmware<2.10' --reported 'net.kind!=lte'\n"
         "A condition is NAME=VALUE, or has !=, <, <=, > or >=. NAME alone asks for any value, and\n"
         "!NAME for none. Conditions may be repeated, and all must hold. Quote them for the shell.\n"
+        "Of several values for the same tag, a device needs one.\n"
         "More: docs/devices/devices.md.");
     listing->callback([arguments, &exit_code] {
         arguments->list.api = arguments->api;
         arguments->list.json = arguments->json;
         exit_code = print_devices(arguments->list);
     });
+}
+
+int change_one_or_many(DeviceArguments& arguments, const std::string& verb) {
+    DeviceListArguments& search = arguments.list;
+    const bool many = selects_devices(search) || search.all;
+    if (many != arguments.key.empty()) {
+        std::cerr << "name one device as PRODUCT/DEVICE, or select many with --product, --tag or "
+                     "another condition, or all with --all\n";
+        return 2;
+    }
+    if (!many) {
+        return print_answer(verb == "delete"
+                                ? ask_api("DELETE", arguments.url())
+                                : ask_api("POST", arguments.url() + "/" + verb, "{}"));
+    }
+    search.api = arguments.api;
+    search.json = arguments.json;
+    return change_devices(search, verb, arguments.yes);
+}
+
+void add_changing(CLI::App* device, const std::shared_ptr<DeviceArguments>& arguments,
+                  int& exit_code) {
+    for (const auto& [name, help] :
+         {std::pair("enable", "Let it in again, or all that a search finds"),
+          std::pair("disable", "Let it in no more, or all that a search finds"),
+          std::pair("delete", "Forget it, or all that a search finds")}) {
+        const std::string verb = name;
+        CLI::App* changing = command(device, name, help, *arguments, false);
+        changing->add_option("DEVICE", arguments->key, "PRODUCT/DEVICE");
+        changing->add_option("--product", arguments->list.product, "The devices of this product")
+            ->check([](const std::string& product) -> std::string {
+                return auth::is_name(product) ? "" : "must be the name of a product";
+            });
+        add_search_options(changing, arguments->list);
+        changing->add_flag("--all", arguments->list.all, "All devices, if no condition is given");
+        changing->add_flag("-y,--yes", arguments->yes, "Do not count them and ask first");
+        changing->footer("Examples:\n  causeway device " + verb + " pump/p7\n  causeway device " +
+                         verb +
+                         " --product pump --tag site=north\n"
+                         "The conditions are those of `causeway device list`.\n"
+                         "Exit code: 0 done, 1 some devices were not changed, 2 a request failed.");
+        changing->callback(
+            [arguments, &exit_code, verb] { exit_code = change_one_or_many(*arguments, verb); });
+    }
+}
+
+int kick_connections(const DeviceArguments& arguments) {
+    const Json answer = ask_api("POST", arguments.url("/kick"), "{}");
+    const int code = print_answer(answer);
+    return code != 0 || answer.value("kicked", false) ? code : 1;
 }
 
 void add_again(CLI::App* of, const std::shared_ptr<DeviceArguments>& arguments) {
@@ -351,17 +418,10 @@ void add_device_commands(CLI::App& app, int& exit_code) {
     showing->callback([arguments, &exit_code] {
         exit_code = print_answer(ask_api("GET", arguments->url("?presence=true")));
     });
-    for (const auto& [name, help] :
-         {std::pair("enable", "Let it in again"), std::pair("disable", "Let it in no more")}) {
-        CLI::App* switching = command(device, name, help, *arguments, true);
-        switching->callback([arguments, &exit_code, action = "/" + std::string(name)] {
-            exit_code = print_answer(ask_api("POST", arguments->url(action.c_str()), "{}"));
-        });
-    }
+    add_changing(device, arguments, exit_code);
+    command(device, "kick", "Close all its connections; it may return", *arguments, true)
+        ->callback([arguments, &exit_code] { exit_code = kick_connections(*arguments); });
     add_rotating(device, arguments, exit_code);
-    CLI::App* deleting = command(device, "delete", "Forget it", *arguments, true);
-    deleting->callback(
-        [arguments, &exit_code] { exit_code = print_answer(ask_api("DELETE", arguments->url())); });
 }
 
 }  // namespace causeway::root

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "core/base/concat.h"
+#include "gateway/program/cli/devices/login_estimate.h"
 #include "gateway/program/cli/shared/api_json.h"
 #include "gateway/program/cli/shared/device_table.h"
 #include "gateway/program/cli/shared/harmless_output.h"
@@ -38,6 +39,11 @@ struct Batch {
     std::uint64_t first = 0;  // line
     std::uint64_t lines = 0;
     std::string text;
+};
+
+struct LineRange {
+    std::uint64_t from = 0;  // 0: there are none
+    std::uint64_t to = 0;
 };
 
 // Of the devices that are there. The others were left alone.
@@ -78,13 +84,13 @@ private:
     std::uint64_t read_bytes_ = 0;
     std::set<std::uint64_t> under_way_;  // first lines
     RepeatedDevices seen_;
+    LoginEstimate logins_{arguments_.cost};
     std::uint64_t done_ = 0;
     ImportEffects effects_;
     std::uint64_t failed_ = 0;
     std::uint64_t passwords_ = 0;  // clear ones that were read
     std::uint64_t kept_ = 0;       // secrets that were there and are not told
-    std::uint64_t lost_from_ = 0;  // lines whose secrets did not arrive; 0: none
-    std::uint64_t lost_to_ = 0;
+    LineRange lost_;               // whose secrets did not arrive
     std::string stopped_;  // why; empty: it goes on
     std::uint64_t resume_ = 0;
     bool progress_ = ::isatty(STDERR_FILENO) == 1;
@@ -114,7 +120,9 @@ bool Import::next(Batch& batch) {
         if (line.find("\"password\"") != std::string::npos) {
             count_password();
         }
-        batch.text.append(with_tags_as_object(line)).append("\n");
+        const std::string device = with_tags_as_object(line);
+        logins_.add(device);
+        batch.text.append(device).append("\n");
     }
     if (!in_.fault().empty() && stopped_.empty()) {
         stopped_ = in_.fault();
@@ -204,8 +212,8 @@ void Import::take(const Batch& batch, const Json& answer) {
     }
     if (const std::string fault = secrets.empty() ? "" : output_fault(); !fault.empty()) {
         const std::uint64_t last = batch.first + batch.lines - 1;
-        lost_from_ = lost_from_ == 0 ? batch.first : std::min(lost_from_, batch.first);
-        lost_to_ = std::max(lost_to_, last);
+        lost_.from = lost_.from == 0 ? batch.first : std::min(lost_.from, batch.first);
+        lost_.to = std::max(lost_.to, last);
         stopped_ = stopped_.empty() ? fault : stopped_;  // no more secrets that nobody learns
     }
     if (progress_ && !arguments_.quiet && Clock::now() - shown_ > std::chrono::milliseconds(100)) {
@@ -272,13 +280,16 @@ int Import::run() {
                                : "")
                   << done_ << " devices are there, " << failed_ << " were refused\n";
     }
+    if (!arguments_.quiet && !arguments_.json && done_ != 0) {
+        std::cerr << logins_.text();
+    }
     if (kept_ != 0) {
         std::cerr << kept_
                   << " devices had a secret and keep it. It is not told again: if an answer with "
                      "secrets was lost, causeway device rotate PRODUCT/DEVICE\n";
     }
-    if (lost_from_ != 0) {
-        std::cerr << "Nobody knows the secrets made for lines " << lost_from_ << " to " << lost_to_
+    if (lost_.from != 0) {
+        std::cerr << "Nobody knows the secrets made for lines " << lost_.from << " to " << lost_.to
                   << ": causeway device rotate PRODUCT/DEVICE makes others\n";
     }
     if (!stopped_.empty()) {

@@ -13,6 +13,7 @@
 
 #include "gateway/program/cli/shared/api_json.h"
 #include "gateway/program/cli/shared/display.h"
+#include "gateway/program/cli/shared/queue_call.h"
 #include "gateway/program/cli/shared/table.h"
 
 namespace causeway::root {
@@ -60,6 +61,13 @@ public:
                (shows_last_seen(arguments) ? "&presence=true" : "")),
           search_(device_search_query(arguments)),
           after_(arguments.after) {}
+    // The answers to a change of the devices that the listing would have.
+    DevicePages(const DeviceListArguments& arguments, const std::string& verb)
+        : url_(arguments.api + "/v1/devices/" + verb +
+               (arguments.product.empty() ? "?all=true"
+                                          : "?product=" + escape_url(arguments.product))),
+          search_(device_search_query(arguments)),
+          changes_(true) {}
 
     // Returns nullopt if the request failed, and stderr then says why.
     std::optional<Json> next(std::size_t max) {
@@ -87,11 +95,14 @@ private:
     // A search of a large fleet takes many requests, and one election should not end it.
     HttpAnswer ask(const std::string& url) {
         constexpr int kSearchTriesMax = 5;
-        HttpAnswer answer = client_.request("GET", url);
-        for (int tries = 1; searches() && answer.status == 503 && tries < kSearchTriesMax;
-             ++tries) {
+        const auto send = [this, &url] {
+            return changes_ ? client_.request("POST", url, "{}") : client_.request("GET", url);
+        };
+        HttpAnswer answer = send();
+        for (int tries = 1;
+             (searches() || changes_) && answer.status == 503 && tries < kSearchTriesMax; ++tries) {
             std::this_thread::sleep_for(std::chrono::seconds(1));
-            answer = client_.request("GET", url);
+            answer = send();
         }
         return answer;
     }
@@ -101,6 +112,7 @@ private:
     std::string search_;
     std::string after_;
     std::set<std::string> missing_nodes_;
+    bool changes_ = false;
 };
 
 std::string last_seen_cell(const Json& device) {
@@ -250,7 +262,68 @@ int print_device_counts(const DeviceListArguments& arguments) {
     return 0;
 }
 
+// Effect: counts the devices, and asks whether to go on. Returns 0 for yes, or else the exit
+// status.
+int confirm_device_change(DeviceListArguments arguments, const std::string& verb) {
+    arguments.count = true;
+    DevicePages pages(arguments);
+    std::uint64_t all = 0;
+    for (bool more = true; more; more = !pages.after().empty()) {
+        const auto page = pages.next(arguments.max);
+        if (!page) {
+            return 2;
+        }
+        for (const Json& product : page->at("counts")) {
+            all += product.value("all", std::uint64_t{0});
+        }
+    }
+    if (all == 0) {
+        std::cerr << "no device matches, so nothing was done\n";
+        return 1;
+    }
+    return queue_cli::Call().confirm(verb + " " + display::counted(all, "device"));
+}
+
 }  // namespace
+
+bool selects_devices(const DeviceListArguments& arguments) {
+    return !arguments.product.empty() || !device_search_query(arguments).empty();
+}
+
+int change_devices(const DeviceListArguments& arguments, const std::string& verb, bool yes) {
+    constexpr std::size_t kPageMax = 1'000;
+    if (const int no = yes ? 0 : confirm_device_change(arguments, verb)) {
+        return no;
+    }
+    DevicePages pages(arguments, verb);
+    std::map<std::string, std::uint64_t> sums{
+        {"matched", 0}, {"changed", 0}, {"unchanged", 0}, {"failed", 0}};
+    bool whole = true;
+    for (bool more = true; more; more = whole && !pages.after().empty()) {
+        const auto page = pages.next(kPageMax);
+        whole = page.has_value();
+        const Json said = page.value_or(Json::object());
+        for (auto& [key, sum] : sums) {
+            sum += said.value(key, std::uint64_t{0});
+        }
+        for (const Json& failure : said.value("failures", Json::array())) {
+            std::cerr << display::cell(failure, "key") << ": " << display::cell(failure, "error")
+                      << "\n";
+        }
+    }
+    if (arguments.json) {
+        print_answer(Json(sums));
+    } else {
+        std::cout << display::counted(sums["changed"], "device") << " " << verb << "d, "
+                  << sums["unchanged"] << " already " << verb << "d, " << sums["failed"]
+                  << " failed\n";
+    }
+    if (!whole) {
+        std::cerr << "It has not finished, and may have " << verb << "d more: run it again.\n";
+        return 2;
+    }
+    return sums["failed"] == 0 ? 0 : 1;
+}
 
 int print_devices(const DeviceListArguments& arguments) {
     return arguments.count ? print_device_counts(arguments) : print_device_list(arguments);

@@ -1,4 +1,5 @@
 // `causeway device list`: pages through GET /v1/devices, and prints the devices or their counts.
+// `enable`, `disable` and `delete` page through the same search, and change what it finds.
 #pragma once
 
 #include <cstdint>
@@ -32,5 +33,13 @@ struct DeviceListArguments {
 
 // Returns the exit status: 0, or 2 if a request failed, and stderr then says why.
 int print_devices(const DeviceListArguments& arguments);
+
+// Whether the arguments narrow the fleet.
+[[nodiscard]] bool selects_devices(const DeviceListArguments& arguments);
+
+// Effect: enables, disables or deletes the devices that the arguments select, as `verb` says.
+// Without `yes` it first counts them and asks. Returns the exit status: 0, 1 if some devices were
+// not changed, or 2 if a request failed.
+int change_devices(const DeviceListArguments& arguments, const std::string& verb, bool yes);
 
 }  // namespace causeway::root

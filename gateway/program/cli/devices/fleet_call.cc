@@ -280,8 +280,16 @@ int list_jobs(const Call& call) {
 }
 
 int start_job(const Call& call) {
-    const Json plan = call.with_settings();
-    return plan.is_null() ? 2 : follow_job(call, call.ask("PUT", "", plan));
+    Json plan = call.with_settings();
+    if (plan.is_null()) {
+        return 2;
+    }
+    if (plan.erase("dry_run") == 0) {
+        return follow_job(call, call.ask("PUT", "", plan));
+    }
+    const Json seen = call.ask("POST", "/preview", plan);
+    const std::uint64_t devices = seen.is_null() ? 0 : seen.value("devices", std::uint64_t{0});
+    return call.report(seen, "the job would take " + display::counted(devices, "device"));
 }
 
 int show_job(const Call& call) { return follow_job(call, call.ask("GET", "")); }

@@ -33,18 +33,24 @@ bool put_json(const std::string& text, Json& member) {
     return true;
 }
 
+// A tag that is given again gets a list of values.
 bool put_tag(const std::string& text, Json& member) {
     const std::size_t at = text.find('=');
-    member[text.substr(0, at)] = text.substr(at + 1);
+    Json& values = member[text.substr(0, at)];
+    if (values.is_null()) {
+        values = text.substr(at + 1);
+    } else {
+        values = values.is_array() ? values : Json::array({values});
+        values.push_back(text.substr(at + 1));
+    }
     return at != std::string::npos;
 }
 
 bool put_tag_change(const std::string& text, Json& member) {
-    const bool read = put_tag(text, member);
-    if (read && text.find('=') == text.size() - 1) {
-        member[text.substr(0, text.size() - 1)] = nullptr;
-    }
-    return read;
+    const std::size_t at = text.find('=');
+    const bool repeats = member.contains(text.substr(0, at));
+    member[text.substr(0, at)] = at + 1 == text.size() ? Json() : Json(text.substr(at + 1));
+    return at != std::string::npos && !repeats;
 }
 
 bool put_stages(const std::string& text, Json& member) {
@@ -55,7 +61,7 @@ bool put_stages(const std::string& text, Json& member) {
 constexpr Form kJson{"JSON", "JSON, or @FILE", put_json};
 constexpr Form kSeconds{"DURATION", "a duration such as 90s, 1h30m or 7d", queue_cli::put_duration};
 constexpr Form kTags{"NAME=VALUE", "NAME=VALUE", put_tag, true};
-constexpr Form kTagChanges{"NAME=VALUE", "NAME=VALUE", put_tag_change, true};
+constexpr Form kTagChanges{"NAME=VALUE", "NAME=VALUE, once for each name", put_tag_change, true};
 constexpr Form kStages{"LIST", "percentages such as 1,10,100", put_stages};
 
 struct Family {
@@ -80,7 +86,10 @@ struct Family {
             added.app->add_option("JOB", added.call->name, "Name of the job")
                 ->required()
                 ->check([](const std::string& name) -> std::string {
-                    return auth::is_name(name) ? "" : "must be 1 to 64 of A-Z a-z 0-9 _ . : -";
+                    const std::string blank = auth::outer_blank(name);
+                    return auth::is_name(name) || !blank.empty()
+                               ? blank
+                               : "must be 1 to 64 of A-Z a-z 0-9 _ . : -";
                 });
         }
         return added;
@@ -143,7 +152,7 @@ void add_job_verbs(const Family& job) {
         "2 the request failed.");
     const Verb starting = job.add("start", "Send a command to many devices", start_job);
     starting.option("--product", "product", kWord, "Whose devices");
-    starting.option("--tag", "tags", kTags, "Only devices that have it");
+    starting.option("--tag", "tags", kTags, "Only devices that have it, or one of its values");
     starting.option("--command", "command", kWord, "What they are to do");
     starting.option("--payload", "payload", kJson, "Its JSON, or @FILE");
     starting.option("--firmware", "firmware", kJson, "In their place: url, sha256 and signature");
@@ -156,6 +165,7 @@ void add_job_verbs(const Family& job) {
     starting.option("--answers-min", "answers_min", kNumber, "Before that counts in a stage [10]");
     starting.app->add_option("--settings", starting.call->settings,
                              "The same in the JSON of the API, or @FILE with it");
+    starting.toggle("--dry-run", "dry_run", "Only say how many devices it would take");
     for (const Verb& verb : {starting, job.add("show", "Its progress", show_job)}) {
         verb.app->add_flag("-f,--follow", verb.call->follow, "Wait until it ends or stops");
     }

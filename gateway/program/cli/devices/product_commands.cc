@@ -54,7 +54,7 @@ void note_what_stays(const Json& file, const Json& stored) {
     const auto note = [&kept](const std::string& path, const Json& named, const Json& has) {
         for (const auto& one : has.items()) {
             if (!named.contains(one.key()) && one.value() != 0 && !one.value().is_object() &&
-                one.key() != "name" && one.key() != "enabled") {
+                one.key() != "name" && one.key() != "enabled" && one.key() != "warning") {
                 kept += (kept.empty() ? "" : ", ") + path + one.key();
             }
         }
@@ -64,6 +64,9 @@ void note_what_stays(const Json& file, const Json& stored) {
     if (!kept.empty()) {
         std::cerr << "It keeps what the file does not name: " << kept
                   << ". To remove a key, set it to null.\n";
+    }
+    if (stored.contains("warning")) {
+        std::cerr << "But " << stored.value("warning", "") << ".\n";
     }
     if (!stored.value("enabled", true)) {
         std::cerr << "It is disabled: causeway product enable " << stored.value("name", "")

@@ -44,6 +44,7 @@ struct BanArguments {
     std::string value;
     std::string reason;
     std::uint64_t for_s = 0;
+    bool exact = false;
     bool json = false;
 };
 
@@ -141,7 +142,8 @@ int change_ban(const BanArguments& arguments, const std::string& method) {
     if (!arguments.reason.empty()) {
         body["reason"] = arguments.reason;
     }
-    return print_answer(ask_api(method, arguments.api + "/v1/bans", body.dump()));
+    const char* path = arguments.exact ? "/v1/bans?exact=true" : "/v1/bans";
+    return print_answer(ask_api(method, arguments.api + path, body.dump()));
 }
 
 void add_bans(CLI::App& app, int& exit_code) {
@@ -165,6 +167,7 @@ void add_bans(CLI::App& app, int& exit_code) {
         changing->add_option("VALUE", arguments->value, "Which")->required();
         changing->add_option("--for", arguments->for_s, "Seconds [until it is removed]");
         changing->add_option("--reason", arguments->reason, "For whoever reads the list");
+        changing->add_flag("--exact", arguments->exact, "A blank at its ends belongs to the value");
         changing->callback([arguments, &exit_code, method = std::string(method)] {
             exit_code = change_ban(*arguments, method);
         });

@@ -160,6 +160,9 @@ void add_operator_verbs(const Family& queue) {
     }
     queue.add("jobs", "List rewinds and redrives", jobs)
         .id("--cancel", "Stop the job with this id");
+    queue.add("drop", "Delete one message, even if it is leased", drop)
+        .id("ID", "Of the message, as browse shows it")
+        ->required();
     queue.add("purge", "Count the messages, ask, and remove them all", purge).asks();
     queue.add("transactions", "List the undecided transactions", list_transactions)
         .id("ID", "Show this one, decided or not");

@@ -27,6 +27,9 @@ std::uint64_t still_filtered(const Json& job) {
 }
 
 std::string result_of(const Json& job) {
+    if (job.at("kind") == "drop") {
+        return "deleted " + counted(job.at("done"), "message");
+    }
     if (!job.contains("delivered")) {
         return (job.at("kind") == "redrive" ? "moved " : "brought back ") +
                counted(job.at("done"), "message");
@@ -113,6 +116,18 @@ int start_job(const Call& call) {
     }
     const bool parked = still_filtered(job) + count_in(job, "parked_again") != 0;
     return job.at("state") == "cancelled" || parked || (one && job.at("done") == 0) ? 1 : code;
+}
+
+int drop(const Call& call) {
+    Json job = call.ask("DELETE", "/messages?id=" + escape_url(call.id));
+    if (!job.is_null() && is_running(job)) {
+        job = follow(call, job);
+    }
+    if (job.is_null()) {
+        return 2;
+    }
+    const int code = call.report(job, result_of(job));
+    return job.at("done") == 0 ? 1 : code;
 }
 
 int jobs(const Call& call) {

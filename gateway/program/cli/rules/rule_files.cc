@@ -27,6 +27,13 @@ nlohmann::json files_of_version(const nlohmann::json& rules, std::uint64_t wante
     return files;
 }
 
+nlohmann::json basis_of(const nlohmann::json& rules) {
+    if (!rules.contains("canary")) {
+        return nlohmann::json::object();
+    }
+    return {{"base", rules["active"]}, {"base_canary", rules["canary"]}};
+}
+
 std::shared_ptr<const rules::RuleSet> active_rules(const std::string& api) {
     const auto answer = good(request(api + "/v1/rules", std::nullopt));
     const nlohmann::json files =

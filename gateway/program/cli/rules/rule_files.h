@@ -15,6 +15,10 @@ namespace causeway::root {
 // none.
 [[nodiscard]] nlohmann::json files_of_version(const nlohmann::json& rules, std::uint64_t wanted);
 
+// The members "base" and "base_canary" for a change to these rules. The object is empty if `rules`
+// is no answer, or that of a hub of the last release, which would refuse them.
+[[nodiscard]] nlohmann::json basis_of(const nlohmann::json& rules);
+
 // The rules in force at the hub with that API. Null: stderr says why.
 [[nodiscard]] std::shared_ptr<const rules::RuleSet> active_rules(const std::string& api);
 

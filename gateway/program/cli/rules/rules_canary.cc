@@ -9,6 +9,7 @@
 
 #include <CLI/CLI.hpp>
 
+#include "gateway/program/cli/rules/rule_files.h"
 #include "gateway/program/cli/shared/api_json.h"
 #include "gateway/program/cli/shared/display.h"
 #include "gateway/program/cli/shared/queue_call.h"
@@ -20,6 +21,7 @@ constexpr const char* kCanaryPath = "/v1/rules/canary";
 
 struct CanaryArguments {
     std::string api = kDefaultApi;
+    std::uint64_t version = 0;  // 0: whichever is being tried
     bool promote = false;
     bool withdraw = false;
     bool json = false;
@@ -79,14 +81,26 @@ void print_canary(const nlohmann::json& canary) {
 }
 
 int steer_canary(const CanaryArguments& arguments) {
+    const bool named = arguments.version != 0;
+    const std::string url = arguments.api + kCanaryPath;
     nlohmann::json canary =
-        ask_api(arguments.withdraw ? "DELETE" : "GET", arguments.api + kCanaryPath);
+        arguments.withdraw
+            ? ask_api("DELETE", named ? url + "?version=" + std::to_string(arguments.version) : url)
+            : ask_api("GET", url);
     if (!canary.is_null() && arguments.promote) {
         if (canary["state"] != "running") {
             std::cerr << "no canary runs; `causeway rules canary` tells of the last\n";
             return 2;
         }
-        const nlohmann::json body{{"version", canary["version"]}};
+        if (named && canary["version"] != arguments.version) {
+            std::cerr << "version " << canary["version"] << " is being tried, and not version "
+                      << arguments.version << ", so nothing was done\n";
+            return 2;
+        }
+        nlohmann::json body{{"version", canary["version"]}};
+        if (!basis_of(ask_api("GET", arguments.api + "/v1/rules")).empty()) {
+            body.update({{"base", canary["base"]}, {"base_canary", canary["version"]}});
+        }
         const auto answer = queue_cli::send_confirming("POST", arguments.api + "/v1/rules/activate",
                                                        body.dump(), arguments.yes);
         if (!answer || !good(*answer)) {
@@ -171,6 +185,8 @@ void add_rules_canary_command(CLI::App& rules, int& exit_code) {
         ->needs(promote);
     command->add_flag("--withdraw", arguments->withdraw, "Go back to the active version")
         ->excludes(promote);
+    command->add_option("VERSION", arguments->version,
+                        "Promote or withdraw only if this version is the one being tried");
     command->callback([arguments, &exit_code] { exit_code = steer_canary(*arguments); });
 }
 

@@ -43,6 +43,7 @@ struct RulesClusterArguments {
     std::string dir;
     std::string comment;
     std::uint64_t version = 0;
+    std::optional<std::uint64_t> base;
     std::string rule;
     std::uint32_t failures = 5;
     bool json = false;
@@ -92,8 +93,18 @@ int wait_for(const RulesClusterArguments& arguments, std::uint64_t version) {
     }
 }
 
-int send(const RulesClusterArguments& arguments, const std::string& path, const Json& body,
-         bool put) {
+// Not an object: the hub has not answered.
+Json rules_now(const RulesClusterArguments& arguments) {
+    return Json::parse(fetch(arguments.api, "/v1/rules").value_or(""), nullptr, false);
+}
+
+// The hub refuses the change if its rules are no longer as `seen`, as after a long question.
+int send(const RulesClusterArguments& arguments, const Json& seen, const std::string& path,
+         Json body, bool put) {
+    body.update(basis_of(seen));
+    if (arguments.base) {
+        body["base"] = *arguments.base;
+    }
     const auto answer = queue_cli::send_confirming(put ? "PUT" : "POST", arguments.api + path,
                                                    body.dump(), arguments.yes)
                             .and_then(json_or_failure);
@@ -161,7 +172,7 @@ int apply(const RulesClusterArguments& arguments) {
     if (!arguments.canary.share.empty()) {
         body["canary"] = canary_wishes(arguments.canary);
     }
-    return send(arguments, "/v1/rules", body, true);
+    return send(arguments, rules_now(arguments), "/v1/rules", body, true);
 }
 
 // Nothing: the version is not kept, or the hub does not show its files.
@@ -183,14 +194,18 @@ std::optional<std::vector<rules::SourceFile>> stored_files(const Json& rules,
 }
 
 // Version 0 is each node's rules_dir.
-int activate(const RulesClusterArguments& arguments) {
-    const Json rules = Json::parse(fetch(arguments.api, "/v1/rules").value_or(""), nullptr, false);
+int activate_over(const Json& rules, const RulesClusterArguments& arguments) {
     if (const auto files = stored_files(rules, arguments.version)) {
         if (const auto set = rules::RuleSet::compile(*files)) {
             warn_of_backlogs(arguments.api, **set);
         }
     }
-    return send(arguments, "/v1/rules/activate", Json{{"version", arguments.version}}, false);
+    return send(arguments, rules, "/v1/rules/activate", Json{{"version", arguments.version}},
+                false);
+}
+
+int activate(const RulesClusterArguments& arguments) {
+    return activate_over(rules_now(arguments), arguments);
 }
 
 bool define_the_same(const Json& rules, std::uint64_t one, std::uint64_t other) {
@@ -209,7 +224,7 @@ int rollback(const RulesClusterArguments& arguments) {
     if (!rules) {
         return rules.error();
     }
-    const auto active = (*rules)["active"].get<std::uint64_t>();
+    const auto active = arguments.base.value_or((*rules)["active"].get<std::uint64_t>());
     RulesClusterArguments to = arguments;
     for (const Json& version : (*rules)["versions"]) {
         const auto number = version["version"].get<std::uint64_t>();
@@ -225,7 +240,7 @@ int rollback(const RulesClusterArguments& arguments) {
                   << "; causeway rules versions lists what is kept\n";
         return 1;
     }
-    return activate(to);
+    return activate_over(*rules, to);
 }
 
 int versions(const RulesClusterArguments& arguments) {
@@ -284,6 +299,8 @@ int pull_rules(const RulesClusterArguments& arguments) {
         }
         std::cout << path.native() << "\n";
     }
+    std::cerr << "apply them with --base " << (*rules)["active"]
+              << ", so that you undo no change that somebody makes meanwhile\n";
     return 0;
 }
 
@@ -461,6 +478,8 @@ void add_rules_cluster_commands(CLI::App& rules, int& exit_code) {
           add("use-folder", "Return every node to the rules of its rules_dir", activate)}) {
         command->add_flag("-y,--yes", arguments->yes,
                           "Do not ask if running rules end, or a declaration deletes at once");
+        command->add_option("--base", arguments->base,
+                            "Only if this version is still the active one; 0 for rules_dir");
     }
     CLI::App* listing = add("versions", "List the kept versions", versions);
     CLI::App* showing = add(

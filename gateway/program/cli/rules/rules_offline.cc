@@ -3,6 +3,7 @@
 #include <functional>
 #include <iostream>
 #include <optional>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -75,8 +76,9 @@ void print_counters(const rules::Replay& replay) {
     }
     for (const auto& [name, totals] : replay.keys().totals()) {
         std::cerr << "  " << name.rule << ": keys " << totals.keys << ", timers fired "
-                  << totals.timers << ", held back " << totals.held_back << ", late " << totals.late
-                  << ", repeated " << totals.repeated << ", refused " << totals.refused << "\n";
+                  << totals.fired_timers << ", held back " << totals.suppressed_by_once_per
+                  << ", late " << totals.late << ", repeated " << totals.repeated << ", refused "
+                  << totals.refused << "\n";
     }
 }
 
@@ -95,12 +97,16 @@ public:
         of_messages_ += place.number == 0 ? 0 : 1;
         found_any_ = true;
     }
-    void finish(std::uint64_t messages) const {
+    void finish(std::uint64_t messages, const std::set<std::string>& fired) const {
         if (json_) {
-            std::cout << held_ << (found_any_ ? "\n  " : "") << "],\n  \"messages\": " << messages
+            std::cout << held_ << (found_any_ ? "\n  " : "") << "],\n  \"fired_rules\": "
+                      << nlohmann::json(fired).dump() << ",\n  \"messages\": " << messages
                       << "\n}\n";
         } else {
             std::cout << of_messages_ << " of " << messages << " messages are routed differently\n";
+            if (fired.empty() && messages != 0) {
+                std::cout << "no rule fires for any of them, so they do not test the change\n";
+            }
         }
     }
     [[nodiscard]] bool found_any() const { return found_any_; }
@@ -342,7 +348,7 @@ int compare_rules(const std::shared_ptr<const rules::RuleSet>& before,
         return 2;
     }
     printer.add(comparison.pass_time(comparison.now_ms() + arguments.then_ms), {}, "");
-    printer.finish(messages);
+    printer.finish(messages, comparison.fired_rules());
     return printer.found_any() ? 1 : 0;
 }
 

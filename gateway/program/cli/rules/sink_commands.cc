@@ -84,6 +84,11 @@ void print_sink_retry(const Json& answer) {
 }
 
 void print_sink_pause(const Json& answer) {
+    if (!answer.value("changed", true)) {
+        std::cout << cell(answer, "id")
+                  << (answer.at("paused") == true ? " is paused already\n" : " was not paused\n");
+        return;
+    }
     std::cout
         << cell(answer, "id")
         << (answer.at("paused") == true

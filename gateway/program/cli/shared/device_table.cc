@@ -15,6 +15,7 @@
 #include "core/base/json_string.h"
 #include "core/base/one_line.h"
 #include "core/message/topic.h"
+#include "gateway/access/auth/device.h"
 #include "gateway/program/config/written_json.h"
 #include "rules/engine/json_text.h"
 
@@ -44,8 +45,6 @@ constexpr std::array<std::string_view, 12> kWordsOfExclusion = {
 constexpr std::array<std::string_view, 15> kFormulaErrors = {
     "#NAME?", "#VALUE!", "#REF!",  "#DIV/0!", "#N/A",    "#NUM!",   "#NULL!", "#SPILL!",
     "#WERT!", "#BEZUG!", "#ZAHL!", "#NV",     "#ERROR!", "Err:501", "Err:509"};
-constexpr std::array<std::string_view, 7> kInvisibleSpaces = {
-    "\u00A0", "\u200B", "\u200E", "\u200F", "\u202F", "\u3000", "\uFEFF"};
 
 bool bears_on_logins(const std::string& key, const std::string& cell) {
     const bool state = key == "status" || key == "state";
@@ -155,7 +154,7 @@ std::string_view damage_of(const std::string& key, std::string_view cell) {
     if (cell.find("\uFFFD") != std::string_view::npos) {
         return "has lost a character in a change of encoding: save the original list as CSV UTF-8";
     }
-    const bool padded = std::ranges::any_of(kInvisibleSpaces, [cell](std::string_view space) {
+    const bool padded = std::ranges::any_of(auth::kInvisibleSpaces, [cell](std::string_view space) {
         return cell.starts_with(space) || cell.ends_with(space);
     });
     return padded && !key.starts_with("tags")

@@ -89,6 +89,7 @@ int decide(const Call& call);  // commit, rollback
 
 // queue_jobs.cc
 int start_job(const Call& call);  // rewind, redrive
+int drop(const Call& call);
 int jobs(const Call& call);
 int purge(const Call& call);
 

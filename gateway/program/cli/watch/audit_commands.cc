@@ -119,7 +119,7 @@ void add_audit_search_options(CLI::App& command, AuditArguments& arguments) {
     add_api_option(command, arguments.api);
     command.add_option("--rule", filter["rule"],
                        "Where this rule, sink:ID or queue:NAME was added, changed or removed");
-    command.add_option("--who", filter["who"], "Only of this caller, such as a token's id");
+    command.add_option("--who", filter["who"], "Only of this caller, by its id or description");
     command.add_option("--text", filter["text"], "Only with this in the request or its details");
     command.add_option("--node", filter["node"], "Only what was asked of this node");
     const CLI::Validator when(display::to_past_ms, "");

@@ -38,7 +38,7 @@ Result<> SealingKeys::open() {
     std::error_code ignored;
     from_regular_file_ = std::filesystem::is_regular_file(config_.sealing.key_file, ignored);
     ring_->give(*read_);
-    return ring_->follow(node::stored_agreement(config_.node.data_dir))
+    return ring_->follow(node::read_stored_key_agreement(config_.node.data_dir))
         .map_error([this](const Error& error) {
             return Error{config_.node.data_dir + " " + error.message};
         });

@@ -70,7 +70,7 @@ tl::expected<std::unique_ptr<ApiServer>, audit::OpenError> ApiServer::open(
     }
     server->stream_watch_ = std::make_unique<streamwatch::Watch>(
         server->api_->submitter(), server->api_->streams(), [config] {
-            return node::highest_limits(config.node.limits, disk_plan_of(config)).streams_bytes_max;
+            return node::limits_of_sole_set(config.node.limits, disk_plan_of(config)).streams_bytes_max;
         });
     if (config.bootstrap.content) {
         server->bootstrap_ =

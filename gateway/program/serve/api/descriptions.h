@@ -24,6 +24,16 @@ Answer:
 - `client_certificate`: It is `none`, `optional` or `required`, as the listener's `verify` says.
 - `proxy_protocol`: If true, the listener accepts only connections that begin with a PROXY header.
 - `missing_nodes`: The nodes that are silent.
+
+# GET /v1/listeners/authorities
+Gives the CA certificates with which clients verify the listeners. A node looks for the root of a
+listener's `certificate` in that file, in `ca.crt` beside it, and in its `client_ca`.
+
+Answer:
+- `nodes`: Each has its `name` and its `authorities`.
+- `authorities`: A certificate in PEM for each listener, in the order of `GET /v1/listeners`. It is
+  empty if the listener has no certificate, or if the node does not have its root.
+- `missing_nodes`: The nodes that are silent, or too old to know this request.
 )md";
 
 inline constexpr std::string_view kProbeDescriptions = R"md(

@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <array>
+#include <filesystem>
 #include <string>
 
 #include "certs/server_name.h"
@@ -14,6 +15,7 @@ namespace causeway::root {
 namespace {
 
 constexpr const char* kListenersQuestion = "listeners";
+constexpr const char* kAuthoritiesQuestion = "listener-authorities";
 
 std::string advertised_host(const Config& config, const ListenerConfig& listener) {
     const bool any = listener.bind.host == "0.0.0.0" || listener.bind.host == "::";
@@ -57,6 +59,20 @@ api::Json listener_json(const Config& config, const ListenerConfig& listener, st
         {"proxy_protocol", listener.proxy_protocol}};
 }
 
+// The files are read for each request, because a renewal needs no restart.
+std::string authorities_text(const std::vector<ListenerConfig>& listeners) {
+    api::Json all = api::Json::array();
+    for (const ListenerConfig& listener : listeners) {
+        const std::string beside =
+            std::filesystem::path(listener.certificate).replace_filename("ca.crt").string();
+        all.push_back(
+            listener.certificate.empty()
+                ? ""
+                : certs::root_authority_pem(listener.certificate, {beside, listener.client_ca}));
+    }
+    return api::compact_json(api::Json{{"authorities", all}});
+}
+
 }  // namespace
 
 Endpoint advertised_endpoint(const Config& config, const ListenerConfig& listener,
@@ -75,13 +91,20 @@ void add_listeners_route(const Config& config, const std::vector<std::uint16_t>&
                   [text = api::compact_json(own)](std::string_view, api::Questions::Reply reply) {
                       reply(text);
                   });
+    questions.add(kAuthoritiesQuestion,
+                  [listeners = config.listeners](std::string_view, api::Questions::Reply reply) {
+                      reply(authorities_text(listeners));
+                  });
     routes.describe(kListenerDescriptions);
     routes.add("reference/cluster-api.md",
                {{"GET /v1/listeners?limit", api::kReader,
                  answers_of_all_nodes(questions, kListenersQuestion), "List listeners",
                  "{nodes!:[{name! listeners!:[{protocol! type! bind! host! port!:int auth!:[text] "
                  "anonymous!:bool product! client_certificate! proxy_protocol!:bool}]}] "
-                 "missing_nodes!:[text]}"}});
+                 "missing_nodes!:[text]}"},
+                {"GET /v1/listeners/authorities", api::kReader,
+                 answers_of_all_nodes(questions, kAuthoritiesQuestion), "Get the CAs of listeners",
+                 "{nodes!:[{name! authorities!:[text]}] missing_nodes!:[text]}"}});
 }
 
 }  // namespace causeway::root

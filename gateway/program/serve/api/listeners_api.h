@@ -15,7 +15,7 @@ namespace causeway::root {
 [[nodiscard]] Endpoint advertised_endpoint(const Config& config, const ListenerConfig& listener,
                                            std::uint16_t port);
 
-// Adds the route, and answers the other nodes. `ports` has the bound port of each listener.
+// Adds the routes, and answers the other nodes. `ports` has the bound port of each listener.
 void add_listeners_route(const Config& config, const std::vector<std::uint16_t>& ports,
                          api::Routes& routes, api::Questions& questions);
 

@@ -237,7 +237,7 @@ std::uint32_t sets_to_open(const node::NodeOptions& options) {
         return options.sets;
     }
     UnlockedFiles files(options.data_dir);
-    const auto stored = node::stored_control(files);
+    const auto stored = node::read_stored_control_state(files);
     return stored && stored->model().sets != 0 ? control::founding_sets(stored->model())
                                                : lanes_for(io::usable_processors());
 }

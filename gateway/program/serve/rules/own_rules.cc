@@ -280,7 +280,7 @@ api::FolderRules OwnRules::newest() {
     if (!active_.empty()) {
         read_again(false);
     }
-    return {set_, !active_.empty() && !fault_.empty()};
+    return {set_, !fault_.empty()};
 }
 
 void OwnRules::compare_with_baseline() {

@@ -128,7 +128,7 @@ TEST_P(RecordStream, CompactionEndsAtABatchThatHasChanged) {
 TEST_P(RecordStream, RecordsOfAnUnknownStreamWaitInOrderUpToABound) {
     route(2, 0, "a");
     route(2, 0, "b");
-    constexpr std::size_t kLarge = Intake::kPendingBytesMax / 4;
+    constexpr std::size_t kLarge = Intake::kUndefinedStreamRecordBytesMax / 4;
     for (int i = 0; i < 4; ++i) {
         EXPECT_EQ(route(2, 3, std::string(kLarge, 'x')), ResultCode::kOk);
     }
@@ -234,7 +234,7 @@ TEST(Leaps, NoRestoreGivesWhatTheLostHubOrAnEarlierRestoreCanHaveGiven) {
     const auto flood = [](Partition partition, SetMs from, SetMs until) {
         for (SetMs now = from; now <= until; ++now) {
             while (!exceeds_offset_rate(partition, now)) {
-                charge_offsets(partition, kLargestBatch, now);
+                charge_offsets_to_rate(partition, kLargestBatch, now);
                 partition.end = partition.next() + kLargestBatch;
             }
         }
@@ -242,15 +242,15 @@ TEST(Leaps, NoRestoreGivesWhatTheLostHubOrAnEarlierRestoreCanHaveGiven) {
     };
     const auto restored = [](SetMs at) {
         Partition partition;
-        plan_leap(partition, {100'000, at});
+        plan_offset_leap(partition, {100'000, at});
         return partition;
     };
     EXPECT_GE(restored(160'000).next(), flood({}, 100'000, 170'000)) << "its clock was 10 s ahead";
     EXPECT_GE(restored(260'000).next(), flood(restored(160'000), 160'000, 258'000));
     Partition owing;
-    plan_leap(owing, {100'000});
-    EXPECT_TRUE(owes_leap(owing));
-    plan_leap(owing, {130'000, 160'000});
+    plan_offset_leap(owing, {100'000});
+    EXPECT_TRUE(owes_offset_leap(owing));
+    plan_offset_leap(owing, {130'000, 160'000});
     EXPECT_EQ(owing.next(), restored(160'000).next())
         << "the time counts from the state that was kept";
     EXPECT_GE(flood({}, 100'000, 160'000), 120'000'000U);
@@ -315,12 +315,12 @@ TEST(ProducerRows, TheOneThatIsSilentLongestMakesWay) {
                                     .sequence = sequence,
                                     .count = 1};
     };
-    for (std::size_t i = 0; i < Producers::kRowsMax; ++i) {
+    for (std::size_t i = 0; i < Producers::kProducerRowsMax; ++i) {
         ++context.meta.time;
         producers.record_batch(partition, head(i, 0), i);
     }
     producers.record_batch(partition, head(0, 0x7FFFFFFF), 0);
-    producers.record_batch(partition, head(Producers::kRowsMax, 1), 0);
+    producers.record_batch(partition, head(Producers::kProducerRowsMax, 1), 0);
     EXPECT_EQ(producers.check_sequence(partition, head(1, 1), false).fault,
               Fault::kUnknownProducer);
     EXPECT_EQ(producers.check_sequence(partition, head(2, 1), false).fault, Fault::kNone);
@@ -339,7 +339,7 @@ protected:
     ProducersOfOwners() { context.meta.limits.level = kLevel; }
     static Partition partition_of(Stream stream) {
         Partition partition{};
-        partition.id.stream = partition.storage = stream.id;
+        partition.id.stream = partition.storage_id = stream.id;
         return partition;
     }
     // So many new producers send one batch each. Returns the id of the first.
@@ -356,7 +356,8 @@ protected:
     bool knows(Stream stream, std::int64_t producer) {
         const streaming::BatchHead again{
             .producer = producer, .epoch = 0, .sequence = 0, .count = 1};
-        return producers->check_sequence(partition_of(stream), again, true).repeats.has_value();
+        return producers->check_sequence(partition_of(stream), again, true)
+            .duplicate_base_offset.has_value();
     }
     void restart() {
         producers = std::make_unique<Producers>(context);
@@ -386,7 +387,7 @@ TEST_F(ProducersOfOwners, TheLargestStreamOfTheLargestOwnerMakesWay) {
     EXPECT_FALSE(knows({3, "@red"}, first));
     EXPECT_TRUE(knows({3, "@red"}, last));
 
-    context.meta.time = Producers::kEndedAfterMs + 1;
+    context.meta.time = Producers::kIdleProducerExpiryMs + 1;
     produce({3, "@red"}, 1);
     EXPECT_FALSE(knows(neighbour, quiet));
 }
@@ -396,14 +397,14 @@ TEST_F(ProducersOfOwners, BelowTheLevelTheOldestMakesWay) {
     const Stream neighbour{1, "@blue"};
     const Stream offender{2, "@red"};
     const std::int64_t quiet = produce(neighbour, 2);
-    produce(offender, Producers::kRowsMax - 1);
+    produce(offender, Producers::kProducerRowsMax - 1);
     EXPECT_FALSE(knows(neighbour, quiet));
 
     // Its next batch gives a pair its owner.
     context.meta.limits.level = kLevel;
     const streaming::BatchHead second{.producer = quiet + 1, .epoch = 0, .sequence = 1, .count = 1};
     producers->record_batch(partition_of(neighbour), second, 1, neighbour.owner);
-    produce(offender, Producers::kRowsMax);
+    produce(offender, Producers::kProducerRowsMax);
     EXPECT_TRUE(knows(neighbour, quiet + 1));
 }
 

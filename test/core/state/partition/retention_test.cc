@@ -57,7 +57,7 @@ protected:
         return read(1, streaming::FindStream{name}).definitions.at(0).settings;
     }
     streaming::Offset start() { return fetch(0).start; }
-    std::uint64_t spare() { return sets.rig(1).machine().disk_use().spare; }
+    std::uint64_t spare() { return sets.rig(1).machine().disk_use().deletable_stream_bytes; }
     std::uint64_t expired_unread() {
         Meta meta;
         EXPECT_TRUE(decode(sets.rig(1).kv().committed().at(key_of(Table::kMeta)), meta));
@@ -119,8 +119,8 @@ TEST_P(StreamRetention, ALowerLimitTakesTheSpareBytesAndRefusesNothingMeanwhile)
     fill(400);
     commit(sets.key_in(2), 12);
     const DiskBytes used = sets.rig(1).machine().disk_use();
-    EXPECT_EQ(used.streams - used.spare, 390 * batch.size());
-    StateLimits lower{.streams_bytes_max = used.streams - used.spare};
+    EXPECT_EQ(used.streams - used.deletable_stream_bytes, 390 * batch.size());
+    StateLimits lower{.streams_bytes_max = used.streams - used.deletable_stream_bytes};
     lower.level = kLevel;
     sets.rig(1).limits(lower);
     EXPECT_EQ(append(batch).fault, Fault::kNone);
@@ -274,7 +274,8 @@ TEST_P(StreamRetention, ARecoveredSetLearnsOfTheGroupsAgain) {
     sets.rig(1).kv().flush();
     commit(sets.key_in(2), 3);
     sets.rig(1).crash();
-    reconcile({&sets.rig(1).machine(), &sets.rig(2).machine(), &sets.rig(3).machine()}, kFixedLeap);
+    reconcile({&sets.rig(1).machine(), &sets.rig(2).machine(), &sets.rig(3).machine()},
+              kRestoreOffsetLeapBelowLevel21);
     sets.start_anew();
     pass_s(8 * kDayS);
     EXPECT_EQ(start(), 3);

@@ -78,13 +78,13 @@ private:
     }
     void need_timer(SetMs at) { due_ = earlier(due_, at); }
 
-    std::vector<Stored> messages_in(std::string_view row) {
-        std::vector<Stored> all;
+    std::vector<StoredMessage> messages_in(std::string_view row) {
+        std::vector<StoredMessage> all;
         ByteReader in(row);
         for (in.varint(); !in.at_end();) {
-            need(RowCodec<Stored>::read(in, all.emplace_back()), "a block does not decode");
-            if (all.back().body_id != 0) {
-                ++users_[all.back().body_id];
+            need(RowCodec<StoredMessage>::read(in, all.emplace_back()), "a block does not decode");
+            if (all.back().shared_body_id != 0) {
+                ++users_[all.back().shared_body_id];
             }
         }
         return all;
@@ -96,17 +96,19 @@ private:
         lines_.clear();
         due_ = last_ = 0;
         part_.name = name;
-        need(read_row<PartRow>(bytes, part_), "its row does not decode");
+        need(read_row<QueuePartRow>(bytes, part_), "its row does not decode");
         part_.definition = expect<mq::Defined>(key_of(Table::kDefinition, name));
-        if (get_row(kv_, key_of(Table::kJobs, name), part_.work)) {
+        if (get_row(kv_, key_of(Table::kJobs, name), part_.jobs_row)) {
             expected_.insert(key_of(Table::kJobs, name));
-            need_timer(part_.work.jobs.back().active() ? part_.work.next_at_us / 1000 : 0);
+            need_timer(part_.jobs_row.jobs.back().active()
+                           ? part_.jobs_row.rate_allows_next_message_at_us / 1000
+                           : 0);
         }
-        each(key_of(Table::kBlock, part_.storage),
+        each(key_of(Table::kBlock, part_.storage_id),
              [&](auto key, auto row) { check_block(key, row); });
         found_.messages += counted_.messages;
         found_.hidden += counted_.leased + counted_.delayed;
-        each(key_of(Table::kItem, part_.storage),
+        each(key_of(Table::kItem, part_.storage_id),
              [&](auto key, auto row) { check_item(key, row); });
         each(key_of(Table::kTransaction, part_.id),
              [&](auto key, auto) { check_transaction(key); });
@@ -122,72 +124,74 @@ private:
 
     void check_block(std::string_view key, std::string_view row) {
         expected_.emplace(key);
-        const std::vector<Stored> messages = messages_in(row);
+        const std::vector<StoredMessage> messages = messages_in(row);
         const std::uint64_t first = number(key, 1) + 1 - messages.size();
         need(first > last_ && messages.size() <= kBlockMessagesMax, "the numbers of a block");
         last_ = number(key, 1);
-        need(last_ <= part_.tail, "a block behind the tail");
-        MarksRow marks;
-        if (get_row(kv_, key_of(Table::kMarks, part_.storage, last_), marks)) {
-            expected_.insert(key_of(Table::kMarks, part_.storage, last_));
-            need(marks.marks.size() == messages.size(), "the number of marks");
+        need(last_ <= part_.newest_message_number, "a block behind the tail");
+        DeliveryStatesRow marks;
+        if (get_row(kv_, key_of(Table::kMarks, part_.storage_id, last_), marks)) {
+            expected_.insert(key_of(Table::kMarks, part_.storage_id, last_));
+            need(marks.delivery_states.size() == messages.size(), "the number of marks");
         }
-        marks.marks.resize(messages.size());
+        marks.delivery_states.resize(messages.size());
         const SetMs sent_at = ByteReader(row).varint();
         SetMs due = 0;
         bool needed = false;
         for (std::size_t i = 0; i < messages.size(); ++i) {
-            const Mark& mark = marks.marks[i];
-            if (mark.live()) {
+            const DeliveryState& mark = marks.delivery_states[i];
+            if (mark.is_unacknowledged()) {
                 check_message(first + i, sent_at, messages[i], mark);
             } else if (mark.standing == Standing::kKept) {
                 ++counted_.kept;
                 counted_.kept_bytes += messages[i].bytes();
-                expect_in(part_.storage, DueList::kKept, sent_at, last_);
+                expect_in(part_.storage_id, DueList::kKeptForRewind, sent_at, last_);
             } else {
                 continue;
             }
             needed = true;
             if (mark.standing != Standing::kReady && mark.standing != Standing::kBehind) {
-                due = earlier(due, mark.until);
+                due = earlier(due, mark.lease_delay_or_keep_ends_at);
             }
         }
         need(needed, "a block of which all is gone");
         if (due != 0) {
-            expect_in(part_.storage, DueList::kDue, due, last_);
+            expect_in(part_.storage_id, DueList::kDue, due, last_);
             need_timer(due);
         }
     }
 
-    void check_message(std::uint64_t n, SetMs sent_at, const Stored& stored, const Mark& mark) {
+    void check_message(std::uint64_t n, SetMs sent_at, const StoredMessage& stored,
+                       const DeliveryState& mark) {
         ++counted_.messages;
         counted_.bytes += stored.bytes();
         counted_.leased += mark.standing == Standing::kLeased ? 1 : 0;
         counted_.delayed += mark.standing == Standing::kDelayed ? 1 : 0;
-        expect_in(part_.storage, DueList::kLive, sent_at, last_);
+        expect_in(part_.storage_id, DueList::kUnacknowledged, sent_at, last_);
         if (part_.settings().retention_s != 0) {
             need_timer(sent_at + ms_of(part_.settings().retention_s));
         }
-        need(mark.lease == 0 || leases_.insert(mark.lease).second, "INV-one-lease: a number twice");
-        if (mark.has_attempts) {
-            expected_.insert(key_of(Table::kAttempts, part_.storage, n));
+        need(mark.lease_number == 0 || leases_.insert(mark.lease_number).second,
+             "INV-one-lease: a number twice");
+        if (mark.has_attempt_history) {
+            expected_.insert(key_of(Table::kAttempts, part_.storage_id, n));
         }
-        if (mark.ahead) {
+        if (mark.is_ahead_of_leased_followers) {
             need(std::exchange(lines_[hash64(stored.message.key)].ahead, n) == 0, "two are ahead");
         }
-        if (mark.standing == Standing::kReady && mark.ahead) {
-            expect_in(part_.storage, DueList::kAhead, 0, last_);
+        if (mark.standing == Standing::kReady && mark.is_ahead_of_leased_followers) {
+            expect_in(part_.storage_id, DueList::kReadyAheadOfLeasedFollowers, 0, last_);
         } else if (mark.standing == Standing::kReady) {
-            const std::string consumer = mark.reserved ? mark.consumer : "";
-            expect_in(part_.storage, ready_list(consumer, {}), 0, last_);
+            const std::string consumer = mark.is_reserved_for_consumer ? mark.consumer : "";
+            expect_in(part_.storage_id, ready_list(consumer, {}), 0, last_);
             for (ByteReader tags(stored.message.tags); !tags.at_end();) {
-                expect_in(part_.storage, ready_list(consumer, tags.string()), 0, last_);
+                expect_in(part_.storage_id, ready_list(consumer, tags.string()), 0, last_);
             }
         }
         if (mark.standing == Standing::kBehind) {
             ++counted_.behind;
             lines_[hash64(stored.message.key)].behind.push_back(n);
-        } else if (mark.keyed) {
+        } else if (mark.is_ordered_by_key) {
             Line& line = lines_[hash64(stored.message.key)];
             ++line.out;
             if (mark.standing == Standing::kLeased) {
@@ -201,19 +205,23 @@ private:
 
     void check_lines() {
         for (const auto& [hash, line] : lines_) {
-            const std::string key = key_of(Table::kKey, part_.storage, hash);
-            const auto row = expect<KeyRow>(key);
-            need(row.out == line.out && row.behind == line.behind.size(), "the counts of a key");
-            need(row.ahead == line.ahead &&
-                     std::includes(line.leased.begin(), line.leased.end(), row.followers.begin(),
-                                   row.followers.end()),
+            const std::string key = key_of(Table::kKey, part_.storage_id, hash);
+            const auto row = expect<OrderingKeyRow>(key);
+            need(row.unblocked_message_count == line.out &&
+                     row.blocked_message_count == line.behind.size(),
+                 "the counts of a key");
+            need(row.message_ahead_of_followers == line.ahead &&
+                     std::includes(line.leased.begin(), line.leased.end(),
+                                   row.leased_follower_numbers.begin(),
+                                   row.leased_follower_numbers.end()),
                  "the run of a key");
-            const bool passes = row.ahead != 0 && row.followers.size() + 1 == line.out &&
-                                row.ahead < row.followers.at(0);
+            const bool passes = row.message_ahead_of_followers != 0 &&
+                                row.leased_follower_numbers.size() + 1 == line.out &&
+                                row.message_ahead_of_followers < row.leased_follower_numbers.at(0);
             need(line.out == 1 || (line.out > 1 && (passes || line.leased.size() == line.out)),
                  "INV-key-order: neither one message nor one run is out");
             for (const std::uint64_t n : line.behind) {
-                need(row.from <= n, "a message before the beginning of its line");
+                need(row.first_blocked_number <= n, "a message before the beginning of its line");
                 expected_.insert(with(key, n));
             }
         }
@@ -221,8 +229,8 @@ private:
 
     void check_item(std::string_view key, std::string_view row) {
         Item item;
-        need(decode(row, item) && number(key, 1) > part_.converted_upto &&
-                 number(key, 1) <= part_.legacy_upto,
+        need(decode(row, item) && number(key, 1) > part_.last_converted_legacy_number &&
+                 number(key, 1) <= part_.last_legacy_item_number,
              "an item that will not become a block");
         ++counted_.messages;
         counted_.bytes += item.bytes();
@@ -241,7 +249,7 @@ private:
         expected_.insert(key_of(Table::kPrepared, part_.id, n));
         expect_in(part_.id, DueList::kPrepared, one.prepared_at, n);
         if (one.check_at != 0) {
-            expect_in(part_.id, DueList::kChecks, one.check_at, n);
+            expect_in(part_.id, DueList::kCheckBacks, one.check_at, n);
         }
         if (part_.settings().transaction_timeout_s != 0) {
             need_timer(one.prepared_at + ms_of(part_.settings().transaction_timeout_s));
@@ -267,26 +275,29 @@ private:
     void check_recollections(Table table) {
         std::string split;
         const bool has_split = kv_.get(key_of(Table::kSplit), split);
-        DedupRange range;
+        DedupArrivalNumbers range;
         get_row(kv_, key_of(table), range);
-        need((range.first == range.end) == (range.timer_at == 0), "the timer of remembered ids");
+        need((range.first_number == range.end_number) == (range.timer_at == 0),
+             "the timer of remembered ids");
         std::set<std::string, std::less<>> listed;
         std::map<std::string, std::uint64_t> bytes;  // by scope
         each(key_of(table, "n"), [&](std::string_view key, std::string_view row) {
             const std::uint64_t n = number(key.substr(1), 0);
-            need(has_split ? n >= range.first : n == range.first, "a gap among remembered ids");
-            range.first = n + 1;
+            need(has_split ? n >= range.first_number : n == range.first_number,
+                 "a gap among remembered ids");
+            range.first_number = n + 1;
             ByteReader in(row);
             in.varint();
             listed.emplace(in.rest());
             bytes[std::string(in.rest().substr(2, 8))] += 64 + 2 * (in.rest().size() - 10);
         });
-        need(has_split ? range.first <= range.end : range.first == range.end,
+        need(has_split ? range.first_number <= range.end_number
+                       : range.first_number == range.end_number,
              "the number of remembered ids");
         each(key_of(table, "i"),
              [&](auto key, auto) { need(listed.contains(key), "an id stays for ever"); });
         each(key_of(table, "t"), [&](std::string_view key, std::string_view row) {
-            DedupUsage tally;
+            DedupScopeBytes tally;
             need(read_row(row, tally) && tally.bytes != 0 &&
                      tally.bytes <= bytes[std::string(key.substr(2))],
                  "an owner is charged for ids that are forgotten");
@@ -322,7 +333,7 @@ private:
     std::map<std::uint64_t, std::uint64_t> users_;  // by shared body
     std::set<std::uint64_t> leases_;
     // Of the part at hand.
-    Part part_;
+    QueuePart part_;
     mq::Counts counted_;
     std::map<std::uint64_t, Line> lines_;
     SetMs due_ = 0;

@@ -313,6 +313,7 @@ TEST_P(QueueReceiving, ALookTakesNothingAndGoesByTimeAndInPages) {
     EXPECT_EQ(q.peek({.filter = {.sent_before = rig.now()}}), "a1 b1");
     EXPECT_EQ(q.peek({.filter = {.key = "a"}}), "a1 a2");
     EXPECT_EQ(q.peek({.filter = {.n = 2}}), "b1");
+    EXPECT_FALSE(q.view(Ask::kMessages, {.max = 2, .filter = {.key = "a"}}).more);
     EXPECT_EQ(q.drain(), "b1 a2 b2");
 }
 

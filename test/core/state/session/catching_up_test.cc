@@ -194,8 +194,8 @@ TEST(PushWindow, IsBounded) {
     const Context context{.kv = kv, .meta = {}, .timers = {}, .layout = {}};
     Session session;
     session.connection.receive_maximum = 20;
-    push_window::widen(session, 60'000, context.now());
-    EXPECT_EQ(push_window::size(context, session), 20 + push_window::kPrefetchMax);
+    push_window::widen_window_on_acknowledged(session, 60'000, context.now());
+    EXPECT_EQ(push_window::in_flight_max(context, session), 20 + push_window::kPrefetchedItemsMax);
 }
 
 TEST(SharedBodies, ABacklogOfSmallMessagesTakesNoMemory) {

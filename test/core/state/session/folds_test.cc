@@ -321,7 +321,7 @@ TEST_P(Folding, TheParentsFoldStandsForAChildThatHasToldNothing) {
     sets.split(1);
     const PeerBatch mark = sets.rig(1).machine().read_peer(GroupId(2), 0, 1U << 20);
     sets.lead(2, PeerItems{GroupId(1), mark.first, mark.items});
-    ASSERT_EQ(sets.rig(2).machine().split().stage, SplitStage::kWitness);
+    ASSERT_EQ(sets.rig(2).machine().split().stage, SplitStage::kObserver);
     EXPECT_EQ(send(moved, "behind"), ResultCode::kOk);
     sets.cross();
     sets.pump();
@@ -368,7 +368,7 @@ TEST_P(Folding, AHomeForwardsToTheOwnerOfASpreadPrefix) {
     sets.pump();
     sets.lead(2, SpreadOrder{SpreadOrder::Action::kClose});
     sets.pump();
-    ASSERT_EQ(sets.rig(3).machine().spread().done, 1U);
+    ASSERT_EQ(sets.rig(3).machine().spread().spread_prefix_count, 1U);
     const std::string name = name_in(1);
     const std::string topic = topic_of(name);
     EXPECT_EQ(subscribe(name, topic).code, ResultCode::kLater) << "for its hint";

@@ -355,6 +355,61 @@ TEST(Bans, OfEachKindUntilTheyEnd) {
     EXPECT_NE(find_ban(all, "10.0.0.2", "x", "bad/d9", kNow), nullptr);
     EXPECT_NE(find_ban(all, "10.0.0.2", "evil", "", kNow), nullptr);
     EXPECT_EQ(find_ban(all, "10.0.0.2", "x", "thermo/d2", kNow), nullptr);
+    EXPECT_EQ(find_ban(all, "evil", "10.0.0.1", "thermo/d2", kNow), nullptr) << "kinds are apart";
+    all.bans.insert(Ban{Ban::Kind::kClientId, "thermo/d1", 0});
+    EXPECT_NE(find_ban(all, "10.0.0.2", "thermo/d1", "thermo/d1", kNow + 10), nullptr);
+}
+
+// A name that counts how often it is compared.
+struct CountedName {
+    std::string_view text;
+    std::size_t* comparisons;
+
+    // NOLINTNEXTLINE(google-explicit-constructor): it stands in for a text
+    operator std::string_view() const {
+        ++*comparisons;
+        return text;
+    }
+};
+
+TEST(Bans, ALookUpComparesFewOfThousands) {
+    struct Named {
+        Ban::Kind kind;
+        CountedName value;
+    };
+    Catalogue all;
+    for (int i = 0; i < 4'000; ++i) {
+        all.bans.insert(Ban{Ban::Kind::kDevice, "thermo/d" + std::to_string(2 * i), 0});
+    }
+    for (int i = 0; i < 8'000; ++i) {
+        const std::string key = "thermo/d" + std::to_string(i);
+        std::size_t comparisons = 0;
+        const auto found = all.bans.equal_range(Named{Ban::Kind::kDevice, {key, &comparisons}});
+        ASSERT_LE(comparisons, 50U) << key;
+        const Ban* expected = i % 2 == 0 ? &*found.first : nullptr;
+        ASSERT_EQ(find_ban(all, "10.0.0.2", "x", key, kNow), expected) << key;
+    }
+}
+
+TEST(Bans, OneThatIsLiftedHasNoConnectionChecked) {
+    Catalogue before;
+    before.products["thermo"] = std::make_shared<Product>();
+    before.bans.insert(Ban{Ban::Kind::kDevice, "thermo/d1", kNow});
+    const auto affects = [&before](void (*change)(Catalogue&)) {
+        Catalogue after = before;
+        change(after);
+        return affects_connections(before, after);
+    };
+    EXPECT_FALSE(affects([](Catalogue& all) { all.bans.clear(); }));
+    EXPECT_TRUE(affects([](Catalogue& all) { all.bans.insert(Ban{Ban::Kind::kProduct, "p", 0}); }));
+    EXPECT_TRUE(affects([](Catalogue& all) {
+        all.bans.clear();
+        all.bans.insert(Ban{Ban::Kind::kDevice, "thermo/d1", 0});
+    })) << "a ban that had ended holds again";
+    EXPECT_TRUE(affects([](Catalogue& all) { all.products["thermo"] = std::make_shared<Product>(); }));
+    EXPECT_TRUE(affects([](Catalogue& all) { all.quotas["thermo"] = std::make_shared<Quota>(); }));
+    EXPECT_TRUE(affects([](Catalogue& all) { all.is_provisional = true; }));
+    EXPECT_TRUE(affects([](Catalogue& all) { --all.level; }));
 }
 
 }  // namespace

@@ -114,15 +114,15 @@ TEST_F(Why, KnowsWhatKeepsOutADeviceThatNeverTried) {
 
 TEST_F(Why, NamesABanWhileItLasts) {
     add(Kind::kRefused, Cause::kBanned, 5);
-    catalogue->bans.push_back({auth::Ban::Kind::kAddress, "192.0.2.1", 11'400});
-    EXPECT_TRUE(says("banned", "for another 10 min; `causeway ban remove address 192.0.2.1`"));
+    catalogue->bans.insert(auth::Ban{auth::Ban::Kind::kAddress, "192.0.2.1", 11'400});
+    EXPECT_TRUE(says("banned", "for another 10 min; run `causeway ban remove address 192.0.2.1`"));
     known.now_ms = 11'400'000;
     EXPECT_TRUE(says("banned", "no longer so"));
 }
 
 TEST_F(Why, PutsNoHostileIdIntoACommandOrATerminal) {
     known.client_id = "$(x)\x1b[2J";
-    catalogue->bans.push_back({auth::Ban::Kind::kClientId, known.client_id, 0});
+    catalogue->bans.insert(auth::Ban{auth::Ban::Kind::kClientId, known.client_id, 0});
     EXPECT_TRUE(says("banned", "$(x)?[2J cannot"));
     EXPECT_TRUE(says("banned", "remove client_id ID`"));
 }

@@ -16,7 +16,7 @@ protected:
         facts.node = "n1";
         facts.wall_s = 1'000'000;
         vitals.self = NodeId(1);
-        vitals.voters_wanted = 3;
+        vitals.voters_wanted_per_set = 3;
         vitals.disk_free_bytes = 100ULL << 30;
         vitals.disk_reserve_bytes = 1ULL << 30;
         for (std::uint32_t i = 1; i <= 3; ++i) {
@@ -61,14 +61,14 @@ TEST_F(Conditions, TheRoomForBacklogs) {
     node::BacklogCapacity& room = vitals.backlogs;
     room.held = {.inboxes = 1U << 20, .outboxes = 99U << 20};
     room.held_bytes = 100U << 20;
-    room.lasts_ms = 3 * 3'600'000;
+    room.until_full_ms = 3 * 3'600'000;
     facts.wall_s = 0;
     EXPECT_EQ(with(room.left_bytes, 400U << 20), "");
     EXPECT_EQ(with(room.left_bytes, 300U << 20), "backlog_room/n1");
     EXPECT_EQ(cause(),
               "The room for backlogs on n1 will last about 3 hours, until 1970-01-01T03:00Z. "
               "Backlogs hold 100 MiB, of which 99 MiB are in outboxes, and 300 MiB are left.");
-    room.lasts_ms = 25 * 3'600'000;
+    room.until_full_ms = 25 * 3'600'000;
     EXPECT_EQ(found(), "");
     EXPECT_EQ(with(room.left_bytes, 0), "backlog_room/n1!");
 }
@@ -159,10 +159,10 @@ TEST_F(Conditions, ASecondCampus) {
 }
 
 TEST_F(Conditions, MessagesThatCameLate) {
-    facts.vitals.groups[GroupId(1)].late_ms_ago = 599'999;
+    facts.vitals.groups[GroupId(1)].ms_since_last_late_message = 599'999;
     EXPECT_EQ(found(), "late_messages");
     EXPECT_EQ(cause(), "Messages that a partner held for set 1 are late.");
-    facts.vitals.groups[GroupId(1)].late_ms_ago = 600'000;
+    facts.vitals.groups[GroupId(1)].ms_since_last_late_message = 600'000;
     EXPECT_EQ(found(), "");
 }
 
@@ -232,7 +232,7 @@ TEST_F(Conditions, WhatOthersWroteIsMadeHarmless) {
 }
 
 TEST_F(Conditions, Queues) {
-    state::QueueFigures& queue = facts.queues["q"];
+    state::QueueAlarmFigures& queue = facts.queues["q"];
     EXPECT_EQ(with(queue.full_percent, 98), "queue_full/q!");
     EXPECT_EQ(with(queue.full_percent, 80), "queue_full/q");
     EXPECT_EQ(with(queue.full_percent, 60), "queue_full/q?");

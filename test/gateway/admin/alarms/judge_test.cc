@@ -82,6 +82,18 @@ TEST_F(Judging, AnotherSeverityIsAnnounced) {
     EXPECT_EQ(book.raised.at("disk/n2").raised_ms, first.raised_ms);
 }
 
+TEST_F(Judging, AnEnlargedDiskHasItsNewFiguresAtOnce) {
+    see({disk(Severity::kCritical, "No room. Its size is 1600 MiB.")}, 30);
+    const Alarm first = book.raised.at("disk/n2");
+    see({disk(Severity::kWarning, "Some room. Its size is 1700 MiB.")}, 10);
+    EXPECT_EQ(book.raised.at("disk/n2"), first) << "a drift is no enlargement";
+    const Finding enlarged = disk(Severity::kWarning, "More room. Its size is 2048 MiB.");
+    see({enlarged}, 0);
+    EXPECT_EQ(book.raised.at("disk/n2").cause, enlarged.cause);
+    EXPECT_EQ(book.raised.at("disk/n2").severity, Severity::kWarning);
+    EXPECT_GT(announcements_of(book).at(0).number, first.raised_number);
+}
+
 TEST_F(Judging, AListOfSetsIsKeptTrueWithoutAnAnnouncement) {
     see({{Kind::kSetWeak, "", "", Severity::kWarning, "set 1"}}, 30);
     const std::uint64_t number = book.number;

@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "core/message/steer.h"
+#include "core/message/session_admin.h"
 #include "core/state/table/queue_survey.h"
 #include "test/core/state/sets.h"
 
@@ -43,16 +43,17 @@ protected:
     }
     ResultCode clear(std::uint64_t count) {
         return rig
-            .run(0, steer::Command{.action = steer::Command::Action::kClearLosses, .upto = count})
+            .run(0, session_admin::Command{.action = session_admin::Command::Action::kClearLosses,
+                                           .upto = count})
             .code;
     }
     QueueSurvey survey(std::uint32_t set) {
         QueueSurvey found;
-        found.set = set;
-        found.inboxes_from_percent = 50;
+        found.current_set = set;
+        found.inbox_threshold_percent = 50;
         do {
             sets.rig(set).machine().survey_queues(found);
-        } while (!found.set_is_done());
+        } while (!found.is_current_set_surveyed());
         return found;
     }
 
@@ -120,12 +121,12 @@ TEST(InboxSurvey, FindsTheFullestAmongManyInSlices) {
     commands.push_back(rig.publish_command("t", "for all", 1));
     rig.entry(commands);
     QueueSurvey survey;
-    survey.inboxes_from_percent = 50;
+    survey.inbox_threshold_percent = 50;
     rig.machine().survey_queues(survey);
-    EXPECT_FALSE(survey.set_is_done());
+    EXPECT_FALSE(survey.is_current_set_surveyed());
     rig.machine().survey_queues(survey);
-    EXPECT_TRUE(survey.set_is_done());
-    EXPECT_EQ(survey.inboxes_full_percent.size(), QueueSurvey::kFoundMax);
+    EXPECT_TRUE(survey.is_current_set_surveyed());
+    EXPECT_EQ(survey.inboxes_full_percent.size(), QueueSurvey::kReportedPerFigureMax);
     EXPECT_EQ(survey.inboxes_full_percent["z"], 100U);
 }
 

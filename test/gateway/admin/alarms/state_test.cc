@@ -12,13 +12,13 @@ class AlarmState : public testing::Test {
 protected:
     // Returns the number of slices.
     int go_through(QueueSurvey& survey) {
-        survey.from = {60'000, 80, 1};
+        survey.queue_thresholds = {60'000, 80, 1};
         survey.now = rig.now();
         int slices = 0;
         do {
             rig.machine().survey_queues(survey);
             ++slices;
-        } while (!survey.after.empty());
+        } while (!survey.queue_cursor.empty());
         return slices;
     }
 
@@ -44,14 +44,14 @@ TEST_F(AlarmState, TheSurveyFindsOldAndFullQueuesAndDeadLetters) {
     rig.pass_s(1);
     QueueSurvey survey;
     survey.sink_dead_letters = {"", "of-sink", "absent"};
-    survey.found.try_emplace("watched");
+    survey.figures_by_reported_queue.try_emplace("watched");
     go_through(survey);
-    EXPECT_EQ(survey.found.size(), 5U);
-    EXPECT_EQ(survey.found["old"].age_ms, 101'000U);
-    EXPECT_EQ(survey.found["small"].full_percent, 80U);
-    EXPECT_EQ(survey.found["dead"].dead_letters, 4U);
-    EXPECT_EQ(survey.found["of-sink"].dead_letters, 4U);
-    EXPECT_EQ(survey.found["watched"].age_ms, 1'000U);
+    EXPECT_EQ(survey.figures_by_reported_queue.size(), 5U);
+    EXPECT_EQ(survey.figures_by_reported_queue["old"].age_ms, 101'000U);
+    EXPECT_EQ(survey.figures_by_reported_queue["small"].full_percent, 80U);
+    EXPECT_EQ(survey.figures_by_reported_queue["dead"].dead_letters, 4U);
+    EXPECT_EQ(survey.figures_by_reported_queue["of-sink"].dead_letters, 4U);
+    EXPECT_EQ(survey.figures_by_reported_queue["watched"].age_ms, 1'000U);
 }
 
 TEST_F(AlarmState, ManyQueuesAreSurveyedInSlicesWithoutReadingMessages) {
@@ -66,11 +66,11 @@ TEST_F(AlarmState, ManyQueuesAreSurveyedInSlicesWithoutReadingMessages) {
     rig.written();
     rig.read_bytes();
     QueueSurvey survey;
-    survey.found.try_emplace("1999");
+    survey.figures_by_reported_queue.try_emplace("1999");
     EXPECT_GT(go_through(survey), 3);
-    EXPECT_EQ(survey.looked_at, 1'000U);
-    EXPECT_EQ(survey.found.size(), QueueSurvey::kFoundMax + 1);
-    EXPECT_EQ(survey.found["1999"].age_ms, 60'000U);
+    EXPECT_EQ(survey.scanned_queue_count, 1'000U);
+    EXPECT_EQ(survey.figures_by_reported_queue.size(), QueueSurvey::kReportedPerFigureMax + 1);
+    EXPECT_EQ(survey.figures_by_reported_queue["1999"].age_ms, 60'000U);
     EXPECT_EQ(rig.written() + rig.read_bytes(), 0U);
 }
 

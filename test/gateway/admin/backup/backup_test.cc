@@ -23,8 +23,8 @@ Head two_sets(char id = 'a') {
     for (std::uint64_t number = 0; number <= 2; ++number) {
         head.cut.sets.push_back({number, 1, 5, {1, 2, 3}, 10, 0, {}});
     }
-    head.cut.sets[1].content.streams = {{2, 9, 4, 0}};
-    head.cut.sets[2].content.streams = {{1, 0, 0, 6}};
+    head.cut.sets[1].content.peer_channels = {{2, 9, 4, 0}};
+    head.cut.sets[2].content.peer_channels = {{1, 0, 0, 6}};
     head.cut.files = {{1, "nodes/n1/rules/a.json"}};
     return head;
 }
@@ -115,24 +115,24 @@ TEST(Cut, ComesBackFromItsBytes) {
 TEST(Cut, StreamsHaveNeitherAGapNorNumbersOfTheFuture) {
     auto sets = two_sets().cut.sets;
     for (std::uint64_t accepted = 0; accepted < 12; ++accepted) {
-        sets[2].content.streams[0].accepted = accepted;
+        sets[2].content.peer_channels[0].items_received = accepted;
         EXPECT_EQ(node::check_cut_consistency(sets).has_value(), accepted >= 4 && accepted <= 9)
             << accepted;
     }
-    sets[2].content.streams.clear();
+    sets[2].content.peer_channels.clear();
     EXPECT_FALSE(node::check_cut_consistency(sets));
 }
 
 TEST(Cut, HasAllSetsOfOneLayoutWhoseIdsMayHaveGaps) {
     Head grown = two_sets();
     auto& sets = grown.cut.sets;
-    sets[1].layout = 3;
-    sets[2].layout = 2;
+    sets[1].set_count = 3;
+    sets[2].set_count = 2;
     EXPECT_FALSE(
         node::check_cut_consistency(sets));  // The parent has divided, and its child is missing.
     sets.push_back({7, 1, 5, {1}, 10, 0, {}, 3});
     EXPECT_FALSE(node::check_cut_consistency(sets));  // The other set has not heard of it.
-    sets[2].layout = 3;
+    sets[2].set_count = 3;
     EXPECT_TRUE(node::check_cut_consistency(sets));
     sets[1].since = 10;
     EXPECT_TRUE(follows(grown, two_sets()));

@@ -240,7 +240,7 @@ TEST(DirectoryTest, TellsEveryRegistryOfTheCatalogue) {
     EXPECT_NE(registry->catalogue()->product("pump"), nullptr);
     EXPECT_EQ(registry->catalogue()->product("odd"), nullptr);
     ASSERT_EQ(registry->catalogue()->bans.size(), 1U);
-    EXPECT_EQ(registry->catalogue()->bans[0].value, "192.0.2.1");
+    EXPECT_EQ(registry->catalogue()->bans.begin()->value, "192.0.2.1");
     const auto pump = registry->catalogue()->product("pump");
     directory.update(first);
     EXPECT_EQ(directory.catalogue()->product("pump"), pump) << "read once";

@@ -16,12 +16,12 @@ struct PagedSets {
     std::vector<std::set<std::string>> sets{16};
     std::size_t rows_read = 0;
 
-    steer::View page(const steer::Query& wanted) {
+    session_admin::View page(const session_admin::Query& wanted) {
         Page merged(wanted);
         while (const auto query = merged.next_round(sets.size())) {
-            std::vector<steer::View> parts;
+            std::vector<session_admin::View> parts;
             for (const auto& ids : sets) {
-                steer::View& part = parts.emplace_back();
+                session_admin::View& part = parts.emplace_back();
                 auto at = ids.upper_bound(query->after);
                 for (; at != ids.end() && part.sessions.size() < query->max; ++at) {
                     part.sessions.push_back({*at});
@@ -41,12 +41,12 @@ TEST(Pages, AreFullAndMissNothingHoweverTheIdsAreSpread) {
         for (std::size_t i = 0; i < 1000; ++i) {
             all.sets[i / run % 16].insert(std::to_string(1000 + i));
         }
-        steer::Query query;
+        session_admin::Query query;
         std::size_t next = 1000;
         do {
-            const steer::View view = all.page(query);
+            const session_admin::View view = all.page(query);
             ASSERT_EQ(view.sessions.size(), 100U) << run;
-            for (const steer::SessionView& one : view.sessions) {
+            for (const session_admin::SessionView& one : view.sessions) {
                 ASSERT_EQ(one.client_id, std::to_string(next++)) << run;
             }
             query.after = view.stopped_at;

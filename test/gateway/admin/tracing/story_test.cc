@@ -157,6 +157,28 @@ TEST(Verdict, EachCopyCounts) {
     EXPECT_EQ(judge(nodes.story()).state, "failed");
 }
 
+TEST(Verdict, WhatIsSentBackAndArrivesHasNotFailed) {
+    constexpr trace::Copy kDead{Branch::kQueue, "dead"};
+    Nodes nodes;
+    nodes.at(0, step_of(Kind::kReceived));
+    nodes.at(0, step_of(Kind::kAnswered));
+    nodes.everywhere(step_of(Kind::kSinkQueued, 5, kSink));
+    for (const std::uint64_t index : {6U, 8U}) {
+        nodes.everywhere(
+            step_of(Kind::kDeadLettered, index, kSink, Outcome::kFailed, "to the queue dead: 400"));
+        nodes.everywhere(step_of(Kind::kQueued, index, kDead));
+        EXPECT_EQ(judge(nodes.story()).state, "failed");
+        nodes.everywhere(step_of(Kind::kSinkQueued, index + 1, kSink));
+        nodes.everywhere(
+            step_of(Kind::kDropped, index + 1, kDead, Outcome::kSkipped, trace::kMovedOnByRedrive));
+        EXPECT_EQ(judge(nodes.story()).state, "waiting");
+    }
+    nodes.at(1, step_of(Kind::kSinkAttempt, 0, kSink));
+    EXPECT_EQ(judge(nodes.story()).text,
+              "acknowledged; sent back from queue dead; delivered to sink ops");
+    EXPECT_EQ(judge(nodes.story()).state, "done");
+}
+
 TEST(Verdict, ARecordWaitsUntilItIsAppended) {
     constexpr trace::Copy kStream{Branch::kStream, "plant"};
     Nodes nodes;

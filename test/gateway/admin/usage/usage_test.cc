@@ -191,7 +191,7 @@ TEST_F(ThreeSets, WhatADividedSetCountsTwiceLowersNothing) {
     allow(640);
     keep();
     hold(2, 200);
-    views.parts[0].divided = views.parts[1].divided = true;
+    views.parts[0].counts_orphaned_rows = views.parts[1].counts_orphaned_rows = true;
     EXPECT_EQ(keep(), Words{});
 }
 

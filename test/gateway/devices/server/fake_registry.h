@@ -68,7 +68,7 @@ public:
     }
     void ban(const auth::Ban& ban) {
         auto changed = std::make_shared<auth::Catalogue>(*catalogue_);
-        changed->bans.push_back(ban);
+        changed->bans.insert(ban);
         catalogue_ = changed;
         events_->on_catalogue_changed();
     }

@@ -83,13 +83,13 @@ TEST_F(BytesInFlight, AClientThatAcknowledgesWholeBatchesGetsThem) {
     online(Version::k311, 0);
     deliver(500);
     ASSERT_EQ(receive(), 16U);
-    ASSERT_EQ(device.session.deadline(), device.now + ByteWindow::kPatienceMs);
-    device.advance(ByteWindow::kPatienceMs - 1);
+    ASSERT_EQ(device.session.deadline(), device.now + ByteWindow::kDoubleAfterSilenceMs);
+    device.advance(ByteWindow::kDoubleAfterSilenceMs - 1);
     EXPECT_EQ(receive(), 0U);
     device.advance(1);
     for (const std::size_t expected : {16, 33, 66, 131, 238}) {
         ASSERT_EQ(receive(), expected);
-        device.advance(ByteWindow::kPatienceMs);
+        device.advance(ByteWindow::kDoubleAfterSilenceMs);
     }
     acknowledge(500);
     for (int i = 0; i < 50; ++i) {  // the next batch comes slowly, and need not wait

@@ -157,7 +157,7 @@ void Device::deliver(const Delivery& delivery, const Message& message) {
 }
 
 void Device::reread(std::size_t bytes) {
-    session.waiting().reread(bytes, effects_);
+    session.waiting().request_reread(bytes, effects_);
     settle();
 }
 

@@ -44,7 +44,7 @@ TEST(Requests, ATranslatorIsToldThatTheAnswerIsLost) {
     Limits limits;
     limits.features_of = [](std::string_view) { return shadow::Features{.shadows = true}; };
     Peer peer{"192.0.2.1", true};
-    peer.translated = true;
+    peer.is_translated_to_mqtt = true;
     Device device(limits, peer);
     Admission own;
     own.access = auth::Access::bind(policy("#", "#"), {"thermo/d1", "thermo/d1", "", ""});
@@ -185,7 +185,7 @@ TEST(Permissions, TheWillIsCheckedBehindTheProof) {
     for (const char* topic : {"up/d1", "up/d2"}) {
         Device device;
         Admission one = admission();
-        one.methods = std::make_unique<AtOnce>();
+        one.auth_methods = std::make_unique<AtOnce>();
         device.session.admit(std::move(one));
         mqtt::Connect packet;
         packet.version = Version::k5;

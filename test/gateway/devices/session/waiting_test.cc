@@ -15,23 +15,23 @@ using testing::IsEmpty;
 TEST(SharedBodies, EqualBytesAreKeptOnceUntilTheLastUserLetsGo) {
     SharedBodies bodies;
     const std::string bytes(5'000, 'x');
-    SharedBytes first = bodies.keep(SharedBytes::copy("frame" + bytes).slice(5));
-    bodies.end_turn();
-    SharedBytes second = bodies.keep(SharedBytes::copy(bytes));
+    SharedBytes first = bodies.intern(SharedBytes::copy("frame" + bytes).slice(5));
+    bodies.end_loop_turn();
+    SharedBytes second = bodies.intern(SharedBytes::copy(bytes));
     EXPECT_EQ(first.view().data(), second.view().data());
-    EXPECT_FALSE(bodies.has(SharedBytes::copy(bytes + "y")));
+    EXPECT_FALSE(bodies.contains(SharedBytes::copy(bytes + "y")));
     first = {};
     EXPECT_EQ(bodies.bytes(), 5'000U);
     second = {};
     EXPECT_EQ(bodies.bytes(), 0U);
-    EXPECT_FALSE(bodies.has(SharedBytes::copy(bytes)));
+    EXPECT_FALSE(bodies.contains(SharedBytes::copy(bytes)));
 }
 
 TEST(SharedBodies, ASliceAtTheSameAddressIsAnotherBody) {
     SharedBodies bodies;
     const SharedBytes whole = SharedBytes::copy(std::string(5'000, 'x'));
-    const SharedBytes longer = bodies.keep(whole);
-    EXPECT_EQ(bodies.keep(whole.slice(0, 2'000)).size(), 2'000U);
+    const SharedBytes longer = bodies.intern(whole);
+    EXPECT_EQ(bodies.intern(whole.slice(0, 2'000)).size(), 2'000U);
 }
 
 class Deferring : public testing::Test {
@@ -75,13 +75,13 @@ TEST_F(Deferring, AnInboxTakesOnePlaceAndComesInOrder) {
     for (std::uint64_t n = 1; n <= 4; ++n) {
         device.deliver("t", 1, n, std::string(2'000, 'x'));
     }
-    EXPECT_LT(device.session.waiting().held_bytes(), 2 * sizeof(Held));
+    EXPECT_LT(device.session.waiting().held_bytes(), 2 * sizeof(HeldDelivery));
     device.lacks_memory = false;
     device.deliver("t", 1, 5);
     device.deliver("t", 0);
     EXPECT_THAT(sent_ids(), IsEmpty());
     EXPECT_EQ(ask().last, 4U);
-    EXPECT_FALSE(device.session.waiting().wanted_reread());
+    EXPECT_FALSE(device.session.waiting().deferred_messages_to_reread());
     answer(2, {1, 2});
     EXPECT_THAT(sent_ids(), ElementsAre(1, 2));
     EXPECT_EQ(ask().first, 3U);
@@ -97,9 +97,9 @@ TEST_F(Deferring, AQuestionWithoutAnAnswerIsAskedAgainLater) {
     for (const ResultCode code : {ResultCode::kOk, ResultCode::kDuplicate, ResultCode::kMoved}) {
         ask();
         device.answer(code);
-        EXPECT_FALSE(device.session.waiting().wanted_reread());
+        EXPECT_FALSE(device.session.waiting().deferred_messages_to_reread());
         device.session.waiting().copy_held_messages();
-        ASSERT_TRUE(device.session.waiting().wanted_reread());
+        ASSERT_TRUE(device.session.waiting().deferred_messages_to_reread());
     }
     ask();
     answer(1, {1});

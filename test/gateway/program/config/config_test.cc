@@ -27,6 +27,15 @@ TEST(Config, ASchemeNeedsWhatItAsks) {
     EXPECT_EQ(fault_of(with_schemes(R"(["hmac", "password", "scram"])", "{}")), "");
 }
 
+TEST(Config, HalfTheProcessorsCheckPasswords) {
+    constexpr std::uint64_t kPlentyBytes = std::uint64_t{64} << 30U;
+    EXPECT_EQ(parse_config("f", "{}")->gateway.shard.auth.slow_threads, 0U) << "the machine decides";
+    EXPECT_EQ(password_threads_for(1, kPlentyBytes), 1U);
+    EXPECT_EQ(password_threads_for(16, kPlentyBytes), 8U);
+    EXPECT_EQ(password_threads_for(192, kPlentyBytes), 64U);
+    EXPECT_EQ(password_threads_for(192, std::uint64_t{512} << 20U), 2U);
+}
+
 TEST(Config, OnlyATlsListenerCanKeepToOpenSsl) {
     const std::string tls =
         R"({"listeners": [{"type": "tls", "certificate": "c", "private_key": "k", "anonymous": true)";
@@ -153,9 +162,9 @@ TEST(Config, OnlyALoopbackAddressIsLoopback) {
 }
 
 StateLimits state_limits_on(std::uint64_t disk_bytes, const Config& config) {
-    node::DiskPlan plan = disk_plan_of(config);
+    node::NodeDiskBudget plan = disk_plan_of(config);
     plan.disk_bytes = disk_bytes;
-    return node::highest_limits(config.node.limits, plan);
+    return node::limits_of_sole_set(config.node.limits, plan);
 }
 
 // An app that is away for a minute at 1,000 messages a second comes back to all of them.

@@ -48,7 +48,8 @@ public:
     bool submit_to(GroupId, std::string_view command, const CommandTag& tag) override {
         calls.after(1, [this, tag, bytes = std::string(command)] {
             const bool routed = bytes.front() == static_cast<char>(CommandKind::kCursor);
-            const auto result = apply(routed ? node::route_advance(bytes, *this, now) : bytes);
+            const auto result =
+                apply(routed ? node::run_rules_on_cursor_advance(bytes, *this, now) : bytes);
             if (loses_answers && chance_.next() % 4 == 0) {
                 calls.on_result_lost(tag, true);
             } else {

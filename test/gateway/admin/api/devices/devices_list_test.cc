@@ -188,6 +188,19 @@ TEST_F(DeviceSearches, APageShowsTheValuesAndEndsAtItsLastDevice) {
     EXPECT_EQ(page.at("conditions"), 2);
 }
 
+TEST_F(DeviceSearches, SeveralValuesOfATagAreAlternatives) {
+    EXPECT_EQ(count("tag=site.name=north&tag=site.name=south"), 3'000);
+    EXPECT_EQ(count("tag=site.name=north&tag=site.name=south&tag=site.name!%3Dsouth"), 1'000);
+    EXPECT_EQ(count("tag=site.name=north&tag=line=2"), 0);
+}
+
+TEST_F(DeviceSearches, NoEmptyPageFollowsAFullOne) {
+    for (const char* search : {"tag=site.name=north", "tag=site.name=north&seen=false"}) {
+        EXPECT_FALSE(ask(concat(search, "&max=1000")).contains("next")) << search;
+        EXPECT_EQ(ask(concat(search, "&max=999")).value("next", ""), "p/3994") << search;
+    }
+}
+
 TEST_F(DeviceSearches, ShortSlicesEndAPageEarly) {
     sets_.slice_max = 3;
     EXPECT_TRUE(ask("reported=a&count=true").contains("next"));

@@ -233,7 +233,10 @@ class Tools(unittest.TestCase):
         changed = json.loads(self.run_tool(
             "rules", "diff", old, new, "--input", self.capture(), "--json", code=1).stdout)
         self.assertEqual(changed["changed"][0]["message"], 2)
-        self.run_tool("rules", "diff", old, old, "--input", self.capture())
+        self.assertEqual(changed["fired_rules"], ["hot"])
+        self.assertNotIn("no rule fires", self.run_tool("rules", "diff", old, old, "--input", self.capture()).stdout)
+        idle = self.rules("idle", {**HOT, "sql": HOT["sql"].replace("> 30", "> 3000")})
+        self.assertIn("no rule fires", self.run_tool("rules", "diff", idle, idle, "--input", self.capture()).stdout)
 
     def test_colours_are_for_terminals(self):
         master, slave = pty.openpty()

@@ -34,7 +34,8 @@ function NodeNotice({ node }: { node: string }) {
   return moved ? (
     <div class="notice warn head" role="status">
       Your node stopped answering, so the console failed over to node {node}.
-      <button onClick={() => movedHere.set(false)}>Dismiss</button>
+      {moved === "unanswered" && " Your last change got no answer there, so it may have been done or not."}
+      <button onClick={() => movedHere.set("")}>Dismiss</button>
     </div>
   ) : null;
 }

@@ -8,6 +8,7 @@ import { useStore } from "../store";
 import { Badge, Manual, Text, tell } from "../ui";
 import { switchTheme, theme } from "../ui/theme";
 import type { AlarmList } from "../views/alarms";
+import { storage } from "../ui/storage";
 import { type Entry, offeredGroups } from "./views";
 
 export function Brand() {
@@ -17,6 +18,11 @@ export function Brand() {
       Causeway
     </span>
   );
+}
+
+function leave(): void {
+  storage("session")?.clear(); // the edits of forms
+  signOut().catch((problem) => tell(messageOf(problem)));
 }
 
 export function Menu({ person, current }: { person: Session; current?: Entry }) {
@@ -57,9 +63,7 @@ export function Menu({ person, current }: { person: Session; current?: Entry }) 
         </small>
         <div class="actions">
           <button onClick={switchTheme}>{useStore(theme) === "dark" ? "Light" : "Dark"}</button>
-          {person.by === "cookie" && (
-            <button onClick={() => signOut().catch((problem) => tell(messageOf(problem)))}>Sign out</button>
-          )}
+          {person.by === "cookie" && <button onClick={leave}>Sign out</button>}
         </div>
         <div class="actions links">
           <Manual page="">Manual</Manual>

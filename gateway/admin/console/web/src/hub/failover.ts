@@ -1,6 +1,7 @@
 // Going on at another node. The session travels as a ticket in the fragment, which no server or proxy sees.
 import { here, replace } from "../route";
 import { Store } from "../store";
+import { unanswered } from "./request";
 
 export interface Peers {
   nodes: { name: string; url: string }[];
@@ -8,8 +9,8 @@ export interface Peers {
 }
 
 export const peers = new Store<Peers>({ nodes: [], ticket: null });
-/** Whether the page came here because its node had gone. */
-export const movedHere = new Store(false);
+/** Set if the page came here because its node had gone. "unanswered": the last change there got no answer. */
+export const movedHere = new Store("");
 /** Whether leaving the page would lose somebody's work. */
 export const unsaved = new Store(false);
 
@@ -18,7 +19,7 @@ addEventListener("beforeunload", (event) => {
 });
 
 export function moveTo(url: string): void {
-  location.assign(`${url}/${here({ moved: 1, ticket: peers.value.ticket ?? "" })}`);
+  location.assign(`${url}/${here({ moved: unanswered.value ? "unanswered" : 1, ticket: peers.value.ticket ?? "" })}`);
 }
 
 /** Moves to the first node that answers, unless the own node is back by then or work would be lost. */
@@ -35,7 +36,7 @@ export async function failOver(stillLost: () => boolean): Promise<void> {
 export function takeHandover(): string | undefined {
   const query = new URLSearchParams(location.hash.split("?")[1]);
   if (!query.has("moved")) return undefined;
-  movedHere.set(true);
+  movedHere.set(query.get("moved") ?? "");
   replace(here({ moved: "", ticket: "" }));
   return query.get("ticket") ?? undefined;
 }

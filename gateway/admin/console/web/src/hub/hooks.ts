@@ -1,7 +1,7 @@
 // How views get their data.
 import { useLayoutEffect, useState } from "preact/hooks";
 import { useStore } from "../store";
-import { Refusal, generation, request } from "./request";
+import { Refusal, generation, request, withoutApiAdvice } from "./request";
 import { want } from "./stream";
 
 /** With neither, it is still on its way. */
@@ -31,7 +31,10 @@ export function useWatch<T>(path: string | false): Answer<T & Page> {
     if (!path) return;
     const watch = (event: { path: string; status: number; body: T & Page & { error?: string } }) => {
       if (event.path !== path) return;
-      const error = event.status === 200 ? undefined : new Refusal(event.status, event.body);
+      const error =
+        event.status === 200
+          ? undefined
+          : new Refusal(event.status, event.body, event.body.error && withoutApiAdvice(event.body.error));
       setAnswer((old) => ({
         path,
         error,

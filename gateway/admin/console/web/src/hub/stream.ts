@@ -16,6 +16,8 @@ export interface Interest {
   on: Record<string, (data: never) => void>;
   /** Given by those that the hub may refuse, and that cannot catch up after a pause. */
   refused?(reason: string): void;
+  /** The stream has broken off or could not be opened. Nothing comes until the next opening. */
+  broken?(): void;
 }
 
 /** Why nothing comes; empty while all is well. */
@@ -99,6 +101,7 @@ async function open(): Promise<void> {
   const controller = (current = new AbortController());
   const problem = await read(controller).catch((thrown: unknown) => thrown);
   if (controller !== current) return;
+  for (const interest of interests) interest.broken?.();
   if (problem instanceof Refusal) return onRefusal(problem);
   // One break may be a proxy's timeout. The person is told after two, and moved after three.
   failures += 1;

@@ -28,6 +28,7 @@ export function useSubscription(filter: string, retained: boolean, take: (messag
     return want({
       query: () => ({ subscribe: filter, retained: Number(retained && !begun) }),
       refused: (problem) => setState({ problem }),
+      broken: () => setState({ problem: "Not listening, because the node does not answer. The console keeps trying." }),
       on: {
         subscribed: () => {
           setState({

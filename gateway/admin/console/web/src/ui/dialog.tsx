@@ -1,10 +1,12 @@
-// The one dialog, and the line that says what was done. They belong to the frame, so that they stay as they are
+// The dialogs, and the line that says what was done. They belong to the frame, so that they stay as they are
 // when the row that opened them changes or goes.
 import type { ComponentChildren } from "preact";
-import { useLayoutEffect, useRef } from "preact/hooks";
-import { Refusal, messageOf } from "../hub/request";
+import { useId, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { Conflict, Refusal, UnknownOutcome, messageOf } from "../hub/request";
 import { Store, useStore } from "../store";
+import { Edits, KeptEdits } from "./edits";
 import { type Field, type Values, Form } from "./form";
+import { Notice } from "./layout";
 import { Text, shown } from "./text";
 
 export interface Question {
@@ -13,17 +15,33 @@ export interface Question {
   parts?: ComponentChildren;
   fields?: Field[];
   submit?: string;
+  /** Further buttons, as of a Form. */
+  others?: string[];
   danger?: boolean;
   wide?: boolean;
   /** Returns what was done, or what to show next. Without it the dialog only shows its body. */
   run?(values: Values): Promise<string | Question>;
 }
 
-const asked = new Store<Question | null>(null);
+interface Asked {
+  question: Question;
+  id: number;
+  /** Set once its dialog is shown. */
+  edits?: Edits;
+}
+
+/** The last one is shown. Those before it are filled forms that have led to it, and Cancel returns to them. */
+const asked = new Store<Asked[]>([]);
+let askedCount = 0;
 const told = new Store("");
 let toldTimer = 0;
 
-addEventListener("hashchange", () => asked.set(null));
+addEventListener("hashchange", () => asked.set([]));
+addEventListener("beforeunload", (event) => {
+  if (asked.value.some(({ edits }) => edits?.any)) event.preventDefault();
+});
+
+const open = (question: Question, over: Asked[] = []) => asked.set([...over, { question, id: ++askedCount }]);
 
 export function tell(text: string): void {
   told.set(text);
@@ -32,7 +50,13 @@ export function tell(text: string): void {
 }
 
 /** Says what was done, or opens the dialog that comes next. */
-export const show = (outcome: string | Question) => (typeof outcome === "string" ? tell(outcome) : asked.set(outcome));
+export const show = (outcome: string | Question) => (typeof outcome === "string" ? tell(outcome) : open(outcome));
+
+/** The dialog for a change that has thrown `problem`. */
+export const failed = (problem: unknown): Question => ({
+  title: problem instanceof UnknownOutcome ? "The outcome is not known" : "That did not work",
+  body: messageOf(problem),
+});
 
 /** Calls `run` with `path`. If the hub answers that this would delete at once, it asks, and runs it again as confirmed. */
 export async function confirming(
@@ -65,9 +89,9 @@ export function Action({
 }) {
   async function onClick() {
     try {
-      asked.set({ submit: label, danger: look === "danger", ...(await ask()) });
+      open({ submit: label, danger: look === "danger", ...(await ask()) });
     } catch (problem) {
-      asked.set({ title: "That did not work", body: messageOf(problem) });
+      open({ title: "That did not work", body: messageOf(problem) });
     }
   }
   return (
@@ -77,40 +101,69 @@ export function Action({
   );
 }
 
-function Dialog({ question }: { question: Question }) {
-  const { title, body, parts, fields, submit = "", danger, wide, run } = question;
+function Dialog({ own, covered }: { own: Asked; covered: boolean }) {
+  const { title, body, parts, fields, submit = "", others, danger, wide, run } = own.question;
   const element = useRef<HTMLDialogElement>(null);
+  const titleId = useId();
+  const [restored, setRestored] = useState(false);
+  const edits = (own.edits ??= new Edits(title, () => setRestored(true)));
+  const outdated = useRef(false);
   useLayoutEffect(() => {
+    if (covered) return;
     const dialog = element.current;
     dialog?.showModal();
     if (parts) dialog?.querySelector<HTMLElement>(".field :enabled")?.focus();
     return () => dialog?.close(); // gives the focus back
-  }, []);
-  const close = () => asked.value === question && asked.set(null);
-  async function answer(values: Values) {
-    const outcome = await run?.(values).catch((problem) => {
-      if (asked.value === question) throw problem;
-      return { title: "That did not work", body: messageOf(problem) };
-    });
-    if (typeof outcome === "object") return asked.set(outcome);
+  }, [covered]);
+  const isShown = () => asked.value.at(-1) === own;
+  const close = () => isShown() && asked.set(asked.value.slice(0, -1));
+  function cancel() {
+    // After a conflict the form has to be opened anew, and gets the edits back that still apply.
+    if (!outdated.current) edits.forget();
     close();
-    tell(outcome ?? "");
+  }
+  async function answer(values: Values) {
+    const chain = asked.value;
+    let outcome;
+    try {
+      outcome = (await run?.(values)) ?? "";
+    } catch (problem) {
+      outdated.current = problem instanceof Conflict;
+      if (isShown()) throw problem;
+      return open(failed(problem), asked.value);
+    }
+    if (typeof outcome === "object" && outcome.run) {
+      const forms = isShown() ? chain.filter(({ question }) => question.fields ?? question.parts) : [];
+      return open(outcome, forms);
+    }
+    for (const one of chain) one.edits?.forget();
+    asked.set(asked.value.filter((one) => !chain.includes(one)));
+    if (typeof outcome === "object") open(outcome, asked.value);
+    else tell(outcome);
   }
   const leave = (
-    <button type="button" onClick={close}>
+    <button type="button" onClick={cancel}>
       {run ? "Cancel" : "Close"}
     </button>
   );
   return (
-    <dialog ref={element} class={wide ? "wide" : ""} aria-labelledby="dialog-title" onClose={close}>
-      <h2 id="dialog-title">
+    <dialog
+      ref={element}
+      class={wide ? "wide" : ""}
+      aria-labelledby={titleId}
+      onClose={() => element.current?.open || close()}
+    >
+      <h2 id={titleId}>
         <Text of={title} max={120} />
       </h2>
       {shown(body)}
+      <Notice>{restored && "Your unsaved edits are back, except for secrets. Cancel discards them."}</Notice>
       {run ? (
-        <Form parts={parts} fields={fields} submit={submit} danger={danger} run={answer}>
-          {leave}
-        </Form>
+        <KeptEdits.Provider value={edits}>
+          <Form parts={parts} fields={fields} submit={submit} others={others} danger={danger} run={answer}>
+            {leave}
+          </Form>
+        </KeptEdits.Provider>
       ) : (
         <div class="actions end">{leave}</div>
       )}
@@ -119,12 +172,14 @@ function Dialog({ question }: { question: Question }) {
 }
 
 export function Overlays() {
-  const question = useStore(asked);
+  const all = useStore(asked);
   const text = useStore(told);
-  useLayoutEffect(() => () => asked.set(null), []); // the next to sign in must not find it open
+  useLayoutEffect(() => () => asked.set([]), []); // the next to sign in must not find them open
   return (
     <>
-      {question && <Dialog key={question.title} question={question} />}
+      {all.map((one) => (
+        <Dialog key={one.id} own={one} covered={one !== all.at(-1)} />
+      ))}
       <div class="toast" role="status">
         {text && <Text of={text} max={200} />}
       </div>

@@ -1,10 +1,11 @@
 // A form over a JSON document, with that JSON one click away. The text is the only state, and a field changes its own
 // value in it when somebody types there. So nothing is lost that the form does not know.
 import { type ComponentChildren, createContext } from "preact";
-import { useContext, useId, useMemo, useRef, useState } from "preact/hooks";
+import { useContext, useId, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { messageOf } from "../hub/request";
 import { type Path, isObject, parse, spanAt, textOf, withText, withValue } from "../text/json";
 import { Code } from "./code";
+import { KeptEdits } from "./edits";
 import { type Field, Input } from "./form";
 import { Notice } from "./layout";
 
@@ -37,13 +38,19 @@ function read(text: string) {
 
 /** Part of a Form, to whose values it adds the text as `document`. `text` is only what it begins with. */
 export function Document(props: { text: string; onChange?(text: string): void; children: ComponentChildren }) {
-  const [text, setText] = useState(props.text);
+  const edits = useContext(KeptEdits);
+  const [first] = useState(props.text);
+  const [text, setText] = useState(() => edits?.restore("document", first) ?? first);
+  useLayoutEffect(() => {
+    if (text !== first) props.onChange?.(text);
+  }, []);
   const { root, problem } = useMemo(() => read(text), [text]);
   const [asJson, showJson] = useState(!root);
   const [shape, setShape] = useState(0);
   const latest = useRef(text);
   function change(next: string) {
     setText((latest.current = next));
+    edits?.note("document", first, next);
     props.onChange?.(next);
   }
   const edited: Edited = {
@@ -131,8 +138,16 @@ export function Bound({
   const value = first === undefined ? "" : show(first);
   if (value === false || (value && field.options?.every(([key]) => key !== value)))
     return <Input name="" label={field.label} value={JSON.stringify(first)} disabled hint="Change this in the JSON." />;
+  const apiKey = at.join(".").replace(/\.(\d+)/g, "[$1]");
   return (
-    <Input {...field} name="" type={type} value={value} onInput={(text) => set(at, text ? take(text) : undefined)} />
+    <Input
+      {...field}
+      name=""
+      apiKey={apiKey}
+      type={type}
+      value={value}
+      onInput={(text) => set(at, text ? take(text) : undefined)}
+    />
   );
 }
 
@@ -171,11 +186,13 @@ interface Repeated {
   hint?: string;
   /** What a new item begins as. */
   fresh: object;
+  /** Whether the last item must stay the last, so that a new one goes before it. */
+  closes?(item: unknown): boolean;
   children(at: Path): ComponentChildren;
 }
 
 /** The items of a list, which can be added, removed and moved. */
-export function Repeat({ at, label, noun, hint, fresh, children }: Repeated) {
+export function Repeat({ at, label, noun, hint, fresh, closes, children }: Repeated) {
   const { get, reshape } = useDocument();
   const list = get(at);
   const items = Array.isArray(list) ? list : [];
@@ -196,6 +213,10 @@ export function Repeat({ at, label, noun, hint, fresh, children }: Repeated) {
       {text}
     </button>
   );
+  function add(text: string) {
+    const longer = withValue(text, [...at, items.length], fresh);
+    return closes?.(items.at(-1)) ? swapped(longer, at, items.length) : longer;
+  }
   return (
     <fieldset data-list={name} aria-describedby={hint && id}>
       <legend>{label}</legend>
@@ -209,7 +230,7 @@ export function Repeat({ at, label, noun, hint, fresh, children }: Repeated) {
           </div>
         </div>
       ))}
-      <div>{button(`Add ${noun}`, `Add ${noun}`, (text) => withValue(text, [...at, items.length], fresh))}</div>
+      <div>{button(`Add ${noun}`, `Add ${noun}`, add)}</div>
     </fieldset>
   );
 }

@@ -1,8 +1,10 @@
 // Forms, described as lists of fields.
 import type { ComponentChildren } from "preact";
-import { useId, useLayoutEffect, useRef, useState } from "preact/hooks";
-import { messageOf, refresh } from "../hub/request";
+import { useContext, useId, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { UnknownOutcome, messageOf, refresh } from "../hub/request";
 import { go, here, useRoute } from "../route";
+import { KeptEdits } from "./edits";
+import { withLabels } from "./labels";
 import { Notice } from "./layout";
 import { Message } from "./text";
 
@@ -17,6 +19,10 @@ export interface Field {
   hint?: string;
   required?: boolean;
   disabled?: boolean;
+  /** Drops the blanks that pasting brings before and behind a name or a topic. */
+  trim?: boolean;
+  /** What the hub's errors call it, if not by its name. */
+  apiKey?: string;
 }
 
 /** By the fields' names. What is empty is undefined, and a checked box is "true". */
@@ -43,15 +49,26 @@ export function Input(props: Field & { onInput?(text: string): void }) {
   const { name, label, type, options, value = "", example, hint, required, disabled } = props;
   const id = useId();
   const box = useRef<HTMLDivElement>(null);
-  // Only a new `value` replaces what was typed; the updates of the stream do not.
-  useLayoutEffect(() => {
+  const edits = useContext(KeptEdits);
+  const [first] = useState(value);
+  function put(text: string) {
     const control = box.current?.querySelector<HTMLInputElement>("input, select, textarea");
-    if (control && type === "checkbox") control.checked = value === "true";
-    else if (control) control.value = value || (options?.[0]?.[0] ?? "");
-  }, [value]);
+    if (control && type === "checkbox") control.checked = text === "true";
+    else if (control) control.value = text || (options?.[0]?.[0] ?? "");
+  }
+  // Only a new `value` replaces what was typed; the updates of the stream do not.
+  useLayoutEffect(() => put(value), [value]);
+  useLayoutEffect(() => {
+    const text = name && !disabled ? edits?.restore(name, first) : undefined;
+    if (text === undefined || options?.every(([key]) => key !== text)) return;
+    put(text);
+    props.onInput?.(text);
+  }, []);
   function onInput(event: Event) {
     const control = event.target as HTMLInputElement;
-    props.onInput?.(type === "checkbox" && !control.checked ? "" : control.value);
+    const text = type === "checkbox" && !control.checked ? "" : control.value;
+    if (name) edits?.note(name, first, text, type === "password");
+    props.onInput?.(text);
   }
   const any = { id, name, required, disabled, onInput, "aria-describedby": hint && `${id}-hint` };
   const typed = {
@@ -70,7 +87,9 @@ export function Input(props: Field & { onInput?(text: string): void }) {
   };
   return (
     <div class={`field ${options ? "choice" : (type ?? "")}`} ref={box}>
-      <label for={id}>{label}</label>
+      <label for={id} data-key={props.apiKey ?? name}>
+        {label}
+      </label>
       {options ? (
         <select {...any}>
           {options.map(([key, text]) => (
@@ -94,38 +113,59 @@ interface Props {
   submit: string;
   danger?: boolean;
   inline?: boolean;
+  /** Further buttons that submit. The values then have the label of the one that was pressed as `button`. */
+  others?: string[];
   /** What it throws is shown in the form, which keeps its values. */
   run(values: Values): unknown;
   /** Further buttons. */
   children?: ComponentChildren;
 }
 
-export function Form({ parts, fields = [], submit, danger, inline, run, children }: Props) {
+function valuesOf(form: HTMLFormElement, fields: Field[]): Values {
+  const data = new FormData(form);
+  const valueOf = (name: string) => {
+    const text = (data.get(name) ?? "") as string;
+    const field = fields.find((one) => one.name === name);
+    return (field?.trim && text !== field.value ? text.trim() : text) || undefined;
+  };
+  return Object.fromEntries([...fields.map(({ name }) => name), ...data.keys()].map((name) => [name, valueOf(name)]));
+}
+
+export function Form({ parts, fields = [], submit, others, danger, inline, run, children }: Props) {
   const [busy, setBusy] = useState(false);
-  const [problem, setProblem] = useState("");
-  async function onSubmit(event: Event) {
+  const [problem, setProblem] = useState<{ text: string; unknown: boolean }>();
+  const unanswered = useRef(false);
+  async function onSubmit(event: SubmitEvent) {
     event.preventDefault();
     if (busy) return;
-    const data = new FormData(event.target as HTMLFormElement);
+    const form = event.target as HTMLFormElement;
+    const values = valuesOf(form, fields);
     setBusy(true);
-    setProblem("");
+    setProblem(undefined);
     try {
-      const names = [...fields.map(({ name }) => name), ...data.keys()];
-      await run(Object.fromEntries(names.map((name) => [name, (data.get(name) as string) || undefined])));
+      await run(others ? { ...values, button: event.submitter?.textContent ?? submit } : values);
+      unanswered.current = false;
     } catch (thrown) {
-      setProblem(messageOf(thrown));
+      const unknown = thrown instanceof UnknownOutcome;
+      const text = withLabels(messageOf(thrown), form);
+      const doubt = unanswered.current && !unknown ? " (Your try without an answer may have been carried out.)" : "";
+      unanswered.current ||= unknown;
+      setProblem({ text: text + doubt, unknown });
     }
     setBusy(false);
   }
   return (
-    <form class={inline ? "inline" : ""} onSubmit={onSubmit} onInput={() => setProblem("")}>
+    <form class={inline ? "inline" : ""} onSubmit={onSubmit} onInput={() => problem?.unknown || setProblem(undefined)}>
       {parts}
       {fields.map((field) => (
         <Input key={field.name} {...field} />
       ))}
-      <Notice tone="bad">{problem && <Message of={problem} />}</Notice>
+      <Notice tone={problem?.unknown ? "warn" : "bad"}>{problem && <Message of={problem.text} />}</Notice>
       <div class="actions end">
         {children}
+        {others?.map((label) => (
+          <button aria-disabled={busy}>{label}</button>
+        ))}
         <button class={danger ? "primary danger" : inline ? "" : "primary"} aria-disabled={busy}>
           {submit}
         </button>

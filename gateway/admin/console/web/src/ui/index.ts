@@ -2,6 +2,7 @@
 export * from "./controls";
 export * from "./dialog";
 export * from "./document";
+export * from "./edits";
 export * from "./form";
 export * from "./layout";
 export * from "./payload";

@@ -4,6 +4,7 @@ import { useEffect } from "preact/hooks";
 import type { Answer, Page } from "../hub/hooks";
 import { here, useRoute } from "../route";
 import { visible } from "../text/format";
+import { withLabels } from "./labels";
 import { type Tone, Text, shown } from "./text";
 
 interface Titled {
@@ -113,7 +114,7 @@ export function Loaded<T extends Page>({
   ].join(", ");
   return (
     <>
-      <Notice tone="bad">{error?.message}</Notice>
+      <Notice tone="bad">{error && withLabels(error.message, document.querySelector("[role=search]"))}</Notice>
       <Notice tone="warn">{missing && `This may be incomplete: ${missing} did not answer.`}</Notice>
       <Notice>{still && "This is too large to be kept up to date. Search again to read it anew."}</Notice>
       {data

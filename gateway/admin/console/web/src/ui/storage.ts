@@ -1,7 +1,7 @@
-/** Where the browser keeps a person's choices. It may forbid that. */
-export function storage(): Storage | undefined {
+/** Where the browser keeps a person's choices, or with "session" what ends with the tab. It may forbid that. */
+export function storage(kind: "local" | "session" = "local"): Storage | undefined {
   try {
-    return localStorage;
+    return kind === "local" ? localStorage : sessionStorage;
   } catch {
     return undefined;
   }

@@ -1,9 +1,9 @@
 import { useWatch } from "../hub/hooks";
 import { change } from "../hub/request";
 import { may } from "../hub/session";
-import { encode, withQuery } from "../route";
 import { words } from "../text/format";
 import { Action, Badge, Card, Facts, Loaded, Notice, Sentence, Table, Text, Time, View } from "../ui";
+import { placeOf } from "./remedies";
 
 interface Alarm {
   id: string;
@@ -25,24 +25,6 @@ export interface AlarmList {
 }
 
 const titleOf = ({ kind, subject }: Alarm) => words(kind) + (subject && `: ${subject}`);
-
-function placeOf({ kind, subject, node }: Alarm): string {
-  if (subject && (kind.startsWith("queue_") || kind === "dead_letters")) return `#/queues/${encode(subject)}`;
-  const places: Record<string, string> = {
-    refusals: "#/refusals",
-    inbox_full: "#/clients",
-    sink_failing: "#/sinks",
-    outbox_full: "#/sinks",
-    group_lag: "#/groups",
-    streams_full: "#/streams",
-    backlog_room: "#/usage",
-    budget_full: "#/usage",
-    quota_full: "#/usage",
-    rule_suspended: "#/rules",
-    node_away: "#/cluster",
-  };
-  return places[kind] ?? (node ? withQuery("#/log", { node }) : "#/cluster");
-}
 
 interface LossList {
   losses: { set: number; text: string; remedy: string; first_ms: number; last_ms: number }[];
@@ -86,15 +68,21 @@ function Losses() {
 }
 
 function Raised({ alarm }: { alarm: Alarm }) {
+  const place = placeOf(alarm.kind, alarm.subject, alarm.node);
+  const remedy =
+    place?.remedy ??
+    (!place && "Losses lists each loss with its remedy. This alarm stays until you choose Clear there.");
   return (
     <Card
       title={titleOf(alarm)}
       actions={
         <>
           <Badge tone={alarm.severity === "critical" ? "bad" : "warn"}>{alarm.severity}</Badge>
-          <a class="button" href={placeOf(alarm)}>
-            Look
-          </a>
+          {place && (
+            <a class="button" href={place.link}>
+              {place.label}
+            </a>
+          )}
         </>
       }
     >
@@ -104,7 +92,8 @@ function Raised({ alarm }: { alarm: Alarm }) {
           Node: alarm.node,
           Cause: <Text of={alarm.cause} />,
           Effect: alarm.effect,
-          Remedy: <Sentence of={alarm.remedy} />,
+          Remedy: remedy || <Sentence of={alarm.remedy} />,
+          "On the command line": remedy && <Sentence of={alarm.remedy} />,
         }}
       />
     </Card>

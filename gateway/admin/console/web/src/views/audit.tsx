@@ -1,5 +1,5 @@
 import { useRead } from "../hub/hooks";
-import { useRoute, withQuery } from "../route";
+import { decode, useRoute, withQuery } from "../route";
 import { Badge, Card, Filters, Loaded, Name, Pager, Table, Text, Time, View } from "../ui";
 
 interface AuditRecord {
@@ -27,9 +27,9 @@ export function Audit() {
     <View title="Audit">
       <Filters
         fields={[
-          { name: "text", label: "Contains", example: "DELETE" },
-          { name: "who", label: "Who" },
-          { name: "rule", label: "Changed the rule" },
+          { name: "text", label: "Contains", example: "DELETE", trim: true },
+          { name: "who", label: "Who", trim: true },
+          { name: "rule", label: "Changed the rule", trim: true },
         ]}
       />
       <Card>
@@ -56,7 +56,7 @@ export function Audit() {
                   "What",
                   (record) => (
                     <>
-                      <Name of={record.action} />
+                      <Name of={decode(record.action)} />
                       <small>
                         <Text of={detailsOf(record)} />
                       </small>

@@ -1,6 +1,6 @@
 // Publishing and subscribing, with the rights of whoever is signed in.
 import { useState } from "preact/hooks";
-import { request } from "../hub/request";
+import { unseenChange } from "../hub/request";
 import { may } from "../hub/session";
 import { type LiveMessage, useSubscription } from "../hub/subscription";
 import { go, here, useRoute } from "../route";
@@ -9,8 +9,10 @@ import {
   type Values,
   Badge,
   Card,
+  Edits,
   Filters,
   Form,
+  KeptEdits,
   Name,
   Notice,
   PAYLOAD_FIELDS,
@@ -24,13 +26,32 @@ import {
 const KEPT_MAX = 100;
 
 async function publish({ topic, payload = "", encoding, retain }: Values) {
-  const { subscribers } = await request<{ subscribers: boolean }>("POST", "/v1/publish", {
+  const { subscribers } = await unseenChange<{ subscribers: boolean }>("POST", "/v1/publish", {
     topic,
     payload,
     encoding,
     retain: !!retain,
   });
   tell(subscribers ? "Published." : "Published. No client has subscribed to it.");
+}
+
+function Publish() {
+  const [edits] = useState(() => new Edits("Publish"));
+  return (
+    <Card title="Publish">
+      <KeptEdits.Provider value={edits}>
+        <Form
+          submit="Publish"
+          run={publish}
+          fields={[
+            { name: "topic", label: "Topic", example: "plant/7/cmd", required: true, trim: true },
+            ...PAYLOAD_FIELDS,
+            { name: "retain", label: "Retain", type: "checkbox" },
+          ]}
+        />
+      </KeptEdits.Provider>
+    </Card>
+  );
 }
 
 function Subscribe() {
@@ -53,7 +74,7 @@ function Subscribe() {
       <Filters
         submit="Subscribe"
         fields={[
-          { name: "filter", label: "Topic filter", example: "plant/#" },
+          { name: "filter", label: "Topic filter", example: "plant/#", trim: true },
           { name: "retained", label: "With retained messages", type: "checkbox" },
         ]}
       />
@@ -85,19 +106,7 @@ export function Messages() {
   return (
     <View title="Publish & subscribe">
       <div class={may("publish") && may("subscribe") ? "aside" : "stack"}>
-        {may("publish") && (
-          <Card title="Publish">
-            <Form
-              submit="Publish"
-              run={publish}
-              fields={[
-                { name: "topic", label: "Topic", example: "plant/7/cmd", required: true },
-                ...PAYLOAD_FIELDS,
-                { name: "retain", label: "Retain", type: "checkbox" },
-              ]}
-            />
-          </Card>
-        )}
+        {may("publish") && <Publish />}
         {may("subscribe") && <Subscribe />}
       </div>
     </View>

@@ -1,6 +1,6 @@
 // Topics of MQTT: what is retained on them, and who gets them.
 import { type Page, useRead, useWatch } from "../hub/hooks";
-import { change, refresh, request } from "../hub/request";
+import { change, refresh, request, unseenChange } from "../hub/request";
 import { may } from "../hub/session";
 import { useRoute, withQuery } from "../route";
 import { bytes, count } from "../text/format";
@@ -50,7 +50,10 @@ const clearAll = (filter: string): Question => ({
     let total = 0;
     let after;
     do {
-      const page: Page & { cleared: number } = await request("DELETE", withQuery("/v1/retained", { filter, after }));
+      const page: Page & { cleared: number } = await unseenChange(
+        "DELETE",
+        withQuery("/v1/retained", { filter, after }),
+      );
       if (page.missing_sets?.length) throw new Error("A set did not answer, so some are left. Try again.");
       total += page.cleared;
       after = page.next;
@@ -75,7 +78,7 @@ function Retained() {
   const list = useWatch<{ retained: RetainedMessage[] }>(withQuery("/v1/retained", { filter, after, limit: 50 }));
   return (
     <>
-      <Filters fields={[{ name: "filter", label: "Topic filter", example: "plant/+/state" }]} />
+      <Filters fields={[{ name: "filter", label: "Topic filter", example: "plant/+/state", trim: true }]} />
       <Card
         title="Retained messages"
         actions={
@@ -124,7 +127,7 @@ function Subscribers() {
   const list = useRead<Receivers>(!!topic && withQuery("/v1/subscribers", { topic, after, limit: 50 }));
   return (
     <>
-      <Filters fields={[{ name: "topic", label: "Topic", example: "plant/7/up" }]} />
+      <Filters fields={[{ name: "topic", label: "Topic", example: "plant/7/up", trim: true }]} />
       <Card>
         {topic ? (
           <Loaded from={list}>

@@ -1,6 +1,6 @@
 // Who uses what, and the quotas of owners.
 import { useWatch } from "../hub/hooks";
-import { change } from "../hub/request";
+import { Conflict, change } from "../hub/request";
 import { may } from "../hub/session";
 import { encode, useRoute, withQuery } from "../route";
 import { bytes, number, words } from "../text/format";
@@ -110,26 +110,29 @@ function setQuota(budgets: Budget[], known?: Owner): Question {
     ),
     async run({ document }) {
       const wanted = objectOf(document);
-      const owner = known?.owner ?? wanted.owner;
-      if (typeof owner !== "string" || !owner) throw new Error('The JSON needs an "owner".');
-      const body = liftingRemoved(quota, wanted);
-      await change("PUT", `/v1/quotas/${encode(owner)}?revision=${revision}`, body).catch((problem) => {
-        const taken = !known && problem.status === 409 && problem.message.includes("revision");
-        throw taken ? new Error(`${owner} has a quota already. Change it in its row.`) : problem;
-      });
-      return "The quota is saved.";
+      const owner = known?.owner ?? (typeof wanted.owner === "string" && wanted.owner.trim());
+      if (!owner) throw new Error('The JSON needs an "owner".');
+      const body = { ...liftingRemoved(quota, wanted), ...(!known && { owner }) };
+      const stored = await change<object>("PUT", `/v1/quotas/${encode(owner)}?revision=${revision}`, body).catch(
+        (problem) => {
+          const taken = revision === 0 && problem instanceof Conflict;
+          throw taken ? new Error(`${owner} has a quota already. Change it in its row.`) : problem;
+        },
+      );
+      return Object.keys(stored).length > 1 ? "The quota is saved." : `No limit is set, so ${owner} has no quota.`;
     },
   };
 }
 
-const lift = ({ owner }: Owner): Question => ({
+const lift = ({ owner, quota }: Owner): Question => ({
   title: "Lift this quota?",
   body: (
     <p>
       <Name of={owner} /> may again use whatever is free.
     </p>
   ),
-  run: () => change("DELETE", `/v1/quotas/${encode(owner)}`).then(() => "The quota is lifted."),
+  run: () =>
+    change("DELETE", `/v1/quotas/${encode(owner)}?revision=${quota?.revision}`).then(() => "The quota is lifted."),
 });
 
 function QuotaButtons({ owner, budgets }: { owner: Owner; budgets: Budget[] }) {

@@ -1,30 +1,27 @@
 // What an operator can do to one client. `path` is the client's in the API.
+import type { Page } from "../../hub/hooks";
 import { change } from "../../hub/request";
 import { count } from "../../text/format";
-import { type Question, Name, numberOf } from "../../ui";
-import { BAN_FIELDS } from "./bans";
+import { type Question, Name } from "../../ui";
 
-export const kick = (path: string): Question => ({
-  title: "Kick this client?",
-  body: "Its connection is closed. It may connect again at once.",
+/** `path` may also be that of a device, all of whose connections are then closed. */
+export const disconnect = (path: string, name: string, verb = "Disconnect"): Question => ({
+  title: `${verb} ${name}?`,
+  body: "It may connect again at once. A ban keeps it out.",
   async run() {
-    const { kicked } = await change<{ kicked: boolean }>("POST", `${path}/kick`);
-    return kicked ? "The client was kicked." : "No connection of this client was found.";
+    const { kicked, missing_nodes } = await change<{ kicked: boolean } & Page>("POST", `${path}/kick`);
+    const gap = missing_nodes ? ` Node ${missing_nodes.join(", ")} did not answer, and may still have one.` : "";
+    return (kicked ? "The connection is closed." : "No connection was found.") + gap;
   },
-});
-
-export const ban = (path: string): Question => ({
-  title: "Ban this client id?",
-  body: "Its connection is closed, and new ones are refused.",
-  fields: BAN_FIELDS,
-  run: ({ for_s, reason }) =>
-    change("POST", `${path}/ban`, { for_s: numberOf(for_s), reason }).then(() => "The ban is in force."),
 });
 
 export const endSession = (path: string, messages: number): Question => ({
   title: "End this session?",
   body: `Its subscriptions and ${count(messages, "message")} in its inbox are deleted, and its connection is closed. This cannot be undone.`,
-  run: () => change("DELETE", `${path}/session`).then(() => "The session has ended."),
+  run: () =>
+    change<{ messages: number }>("DELETE", `${path}/session`).then(
+      (ended) => `The session has ended, with ${count(ended.messages, "message")}.`,
+    ),
 });
 
 export const clearInbox = (path: string, messages: number): Question => ({

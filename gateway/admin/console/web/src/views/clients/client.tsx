@@ -5,26 +5,19 @@ import { decode } from "../../route";
 import { bytes, count, duration, words } from "../../text/format";
 import { Action, Card, Facts, Loaded, Name, Preview, Sentence, Table, Text, Time, View, alarming } from "../../ui";
 import { startTrace } from "../trace/start";
-import { ban, clearInbox, endSession, kick, unsubscribe } from "./actions";
+import { clearInbox, disconnect, endSession, unsubscribe } from "./actions";
+import { ban } from "./bans";
 import { Events, LatestDenial } from "./events";
 import {
   type ClientDetails,
   type ClientEvent,
   type Connection,
+  type Why,
   clientLink,
   deviceLink,
   keyOf,
   protocolOf,
 } from "./model";
-
-interface Why {
-  connected: boolean;
-  cause: string;
-  why: string;
-  /** The connection with this id, and those of the device whose key it is. */
-  connections?: (Connection & { client_id: string })[];
-  denial?: ClientEvent;
-}
 
 const NEVER_S = 0xffffffff;
 
@@ -158,6 +151,11 @@ export function Client({ handle }: { handle: string }) {
   const events = [why?.denial, ...(history.data?.events ?? [])];
   const quoted = JSON.stringify([id, why?.connections, events.map((event) => ({ ...event, remedy: "" }))]);
   const plain = !history.data || quoted.includes("`");
+  const bannable = {
+    device: why?.device,
+    client_id: why?.assigned_id ? undefined : id,
+    address: why?.connections?.[0]?.address ?? history.data?.events[0]?.address,
+  };
   return (
     <View
       title={id}
@@ -166,8 +164,8 @@ export function Client({ handle }: { handle: string }) {
         may("devices") && (
           <>
             <Action label="Trace" ask={() => startTrace(id)} />
-            {connected && <Action label="Kick" look="danger" ask={() => kick(path)} />}
-            {may("bans") && <Action label="Ban" look="danger" ask={() => ban(path)} />}
+            {connected && <Action label="Kick" look="danger" ask={() => disconnect(path, id, "Kick")} />}
+            {why && may("bans") && <Action label="Ban" look="danger" ask={() => ban(bannable)} />}
             {client && <Action label="End session" look="danger" ask={() => endSession(path, client.inbox_messages)} />}
           </>
         )

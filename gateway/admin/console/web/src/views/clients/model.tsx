@@ -54,6 +54,19 @@ export interface ClientRow {
   connection?: Connection;
 }
 
+export interface Why {
+  connected: boolean;
+  cause: string;
+  why: string;
+  /** The connection with this id, and those of the device whose key it is. */
+  connections?: (Connection & { client_id: string })[];
+  denial?: ClientEvent;
+  /** The key of the device that the client has logged in as, or whose id it has. */
+  device?: string;
+  /** The hub has made this id, so the client returns with another. */
+  assigned_id?: boolean;
+}
+
 export interface StoredMessage extends Carried {
   topic?: string;
   qos: number;

@@ -35,6 +35,8 @@ interface Props {
   products: Product[];
   /** The device that the person has named. */
   chosen?: Device;
+  /** The CA that verifies the listener, as PEM. Empty if the node does not have it, and undefined if that is not known. */
+  authority?: string;
 }
 
 function loginsOf({ auth, anonymous }: Listener): string {
@@ -61,10 +63,11 @@ function useLogin({ listener, products, chosen }: Props): { product?: Product; l
   return { product, login: device && { device, product, scheme: schemeFor(listener, product) ?? "" } };
 }
 
-function Preparations({ listener, host, login }: { listener: Listener; host: string; login?: Login }) {
+function Preparations({ listener, host, authority, login }: Props & { login?: Login }) {
   const { ca, certificate, password, psk, token } = needsOf(listener, login);
   const sentences = [
     ca && "ca.crt is the CA certificate that verifies the hub.",
+    ca && authority === "" && "The node does not have it, so get it from whoever issued the hub's certificate.",
     ca && host !== listener.host && `The hub's certificate must name ${host}. Otherwise use ${listener.host}.`,
     certificate && "client.crt and client.key are the client's certificate and private key.",
     password && "Set the shell variable PASSWORD to the device's password.",
@@ -104,7 +107,7 @@ function Trial(props: Props) {
   const lines = linesOf(listener, host, login);
   return (
     <>
-      {lines.length > 0 && <Preparations listener={listener} host={host} login={login} />}
+      {lines.length > 0 && <Preparations {...props} login={login} />}
       {lines.map(({ purpose, text }) => (
         <div class="stack tight" role="group" aria-label={purpose}>
           <h3>{purpose}</h3>
@@ -132,7 +135,7 @@ function Trial(props: Props) {
 }
 
 function ListenerCard(props: Props) {
-  const { listener, host } = props;
+  const { listener, host, authority } = props;
   const [protocol, page] = PROTOCOLS[listener.protocol] ?? [listener.protocol, ""];
   const local = /^(127\.|\[::1\]:|localhost:)/.test(listener.bind);
   function content() {
@@ -152,6 +155,11 @@ function ListenerCard(props: Props) {
           Address: <Name of={urlOf(listener, host)} />,
           "Reachable from": local && "The node's own machine only",
           Encryption: !local && !isSecure(listener) && "None",
+          "CA certificate": authority && (
+            <a href={`data:application/x-pem-file,${encodeURIComponent(authority)}`} download="ca.crt">
+              Download ca.crt
+            </a>
+          ),
           Login: loginsOf(listener),
           "Client certificate": listener.client_certificate === "required" && "Required",
           "Product of its users": listener.product && (
@@ -164,7 +172,7 @@ function ListenerCard(props: Props) {
   );
 }
 
-const DEVICE: Field = { name: "device", label: "Device to connect", example: "PRODUCT/NAME" };
+const DEVICE: Field = { name: "device", label: "Device to connect", example: "PRODUCT/NAME", trim: true };
 
 const nodeChoice = (nodes: { name: string }[]): Field => ({
   name: "node",
@@ -182,6 +190,9 @@ export function Connect() {
   const nodes = answer.data?.nodes ?? [];
   // A node that is no gateway has no listeners.
   const node = nodes.find(({ name, listeners }) => (wanted ? name === wanted : listeners.length));
+  const authorities = useRead<{ nodes: { name: string; authorities: string[] }[] }>(
+    !!node?.listeners.some(isSecure) && "/v1/listeners/authorities",
+  ).data?.nodes.find(({ name }) => name === node?.name)?.authorities;
   const url = node?.name === session.value?.node ? location.href : others.find(({ name }) => name === node?.name)?.url;
   const reached = url && new URL(url).hostname;
   return (
@@ -207,13 +218,14 @@ export function Connect() {
             <Loaded from={products}>
               {(all) =>
                 (!key || device.data) &&
-                node?.listeners.map((listener) => (
+                node?.listeners.map((listener, at) => (
                   <ListenerCard
                     key={`${listener.type} ${listener.bind}`}
                     listener={listener}
                     host={hostOf(listener, reached)}
                     products={all.products}
                     chosen={device.data}
+                    authority={authorities?.[at]}
                   />
                 ))
               }

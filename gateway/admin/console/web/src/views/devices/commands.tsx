@@ -37,7 +37,7 @@ export const jsonText = (value: unknown, max = 260) =>
 export const jobLink = (name?: string) => name && <Name of={name} to={`#/jobs/${name}`} />;
 
 export const ORDER_FIELDS: Field[] = [
-  { name: "command", label: "Command", example: "reboot", required: true },
+  { name: "command", label: "Command", example: "reboot", required: true, trim: true },
   { name: "payload", label: "Payload, as JSON", type: "lines", example: '{"delay_s": 5}' },
 ];
 
@@ -54,13 +54,14 @@ export function withPayload(body: object, payload?: string): string {
   return withText(JSON.stringify(body), ["payload"], payload);
 }
 
-const call = (path: string): Question => ({
+/** With one id for the dialog, a device gets the command once even if an answer is lost and it is sent again. */
+const call = (path: string, id = Date.now().toString(36) + Math.random().toString(36).slice(2, 9)): Question => ({
   title: "Call this device",
   body: "If it is away, it gets the command when it returns.",
   fields: [...ORDER_FIELDS, expiryField("3600")],
   run: ({ command, payload, expiry_s }) =>
-    change("POST", path, withPayload({ name: command, expiry_s: numberOf(expiry_s) }, payload)).then(
-      () => "The command is on its way.",
+    change<Command>("POST", path, withPayload({ id, name: command, expiry_s: numberOf(expiry_s) }, payload)).then(
+      ({ name, state }) => `The command ${name} is ${state.replace("_", " ")}.`,
     ),
 });
 

@@ -78,7 +78,7 @@ const GRACE: Field = {
 function rotation(path: string, revision: number) {
   let again: number | undefined;
   return ({ way, password, grace_s }: Values) =>
-    change<Told>("POST", `${path}/rotate`, {
+    change<Told>("POST", withQuery(`${path}/rotate`, { revision: again ? undefined : revision }), {
       grace_s: Number(grace_s ?? 0),
       generate: way === "password" ? way : undefined,
       clear_password: password,

@@ -19,11 +19,14 @@ import {
   Table,
   View,
 } from "../../ui";
+import { bansOf, useBans } from "../clients/bans";
 import { deviceLink } from "../clients/model";
-import { Enabled, Entry, Online, credentialsOf, lastSeenOf, tagsOf } from "./entry";
+import { Enabled, Entry, Online, credentialsOf, lastSeenOf } from "./entry";
 import { addDevice, addProduct } from "./forms";
+import { WithAllFound } from "./found";
 import type { Listed, Product } from "./model";
 import { isSearch, searchOf, useDevices } from "./search";
+import { tagsOf } from "./tags";
 
 const STATUS: Field = {
   name: "online",
@@ -89,6 +92,13 @@ function DeviceList({ products }: { products: Product[] }) {
   const search = searchOf(query);
   const list = useDevices({ ...search, after: query.after });
   const counts = useCounts(search);
+  const bans = useBans();
+  function statusOf({ key, product, enabled, online }: Listed) {
+    if (bansOf(bans, product, key).length) return <Badge tone="bad">banned</Badge>;
+    if (enabled === false) return <Badge tone="warn">disabled</Badge>;
+    const isShut = products.some((one) => one.name === product && !one.enabled);
+    return isShut ? <Badge tone="warn">product disabled</Badge> : <Online online={online} />;
+  }
   function whyEmpty() {
     if (list.searching) return "None so far.";
     if (isSearch(search)) return "No device matches.";
@@ -124,6 +134,7 @@ function DeviceList({ products }: { products: Product[] }) {
       )}
       <Card>
         {!list.error && !isUnused && counts.line}
+        {!!list.data?.devices.length && <WithAllFound search={search} />}
         <Notice>{list.searching && `Searching. ${count(list.data?.examined ?? 0, "device")} so far…`}</Notice>
         <Loaded from={list}>
           {({ devices }) => (
@@ -133,11 +144,7 @@ function DeviceList({ products }: { products: Product[] }) {
               empty={whyEmpty()}
               columns={[
                 ["Device", ({ key }) => deviceLink(key), "wide"],
-                [
-                  "Status",
-                  (device) =>
-                    device.enabled === false ? <Badge tone="warn">disabled</Badge> : <Online online={device.online} />,
-                ],
+                ["Status", statusOf],
                 devices.some((device) => "last_seen_ms" in device) && ["Last seen", lastSeenOf],
                 ...matchedColumns(devices),
                 ["Credentials", credentialsOf],
@@ -206,7 +213,11 @@ export function Devices() {
             <Action label="New product" look={list.data && !products.length ? "primary" : undefined} ask={addProduct} />
           )}
           {may("devices") && products.length > 0 && (
-            <Action label="New device" look="primary" ask={() => addDevice(products, query.product)} />
+            <Action
+              label="New device"
+              look="primary"
+              ask={() => addDevice(products, query.product || (products.length === 1 ? products[0]?.name : undefined))}
+            />
           )}
         </>
       }

@@ -5,17 +5,15 @@ import { may } from "../../hub/session";
 import { encode, go, useRoute, withQuery } from "../../route";
 import { count, words } from "../../text/format";
 import { type Question, Action, Badge, Card, Facts, Loaded, Name, Notice, Table, Time, View } from "../../ui";
-import { clientLink } from "../clients/model";
+import { disconnect } from "../clients/actions";
+import { type Ban, BanNotice, ban, bansOf, useBans } from "../clients/bans";
+import { type Why, clientLink } from "../clients/model";
 import { Commands } from "./commands";
 import { renewDevice, renewProduct } from "./credentials";
 import { addDevice, edit } from "./forms";
 import { type Device, type DevicePage, type Listed, type Product, type Registered, pathOf } from "./model";
 import { Shadow } from "./shadow";
-
-export const tagsOf = ({ tags = {} }: Pick<Device, "tags">) =>
-  Object.entries(tags)
-    .map((tag) => tag.join(": "))
-    .join(", ");
+import { tagsOf } from "./tags";
 
 export const credentialsOf = ({ secrets, passwords, certificates }: Device) =>
   [
@@ -47,24 +45,42 @@ function useListed(key: string | false): Listed | undefined {
   return useWatch<DevicePage>(path || false).data?.devices.find((one) => one.key === key);
 }
 
-const toggle = (path: string, title: string, enabled: boolean): Question => ({
+const toggle = (path: string, title: string, { enabled, revision }: Registered): Question => ({
   title: `${enabled ? "Disable" : "Enable"} ${title}?`,
   body: enabled ? "Its connections are closed, and new ones are refused." : "Its connections are accepted again.",
-  run: () =>
-    change("POST", `${path}/${enabled ? "disable" : "enable"}`).then(() => (enabled ? "Disabled." : "Enabled.")),
+  async run() {
+    await change("POST", withQuery(`${path}/${enabled ? "disable" : "enable"}`, { revision }));
+    return enabled ? "Disabled." : "Enabled.";
+  },
 });
 
-const remove = (path: string, title: string, list: string): Question => ({
+const remove = (path: string, title: string, list: string, { revision }: Registered): Question => ({
   title: `Delete ${title}?`,
   body: "Its secrets and permissions are deleted with it. This cannot be undone.",
   async run() {
-    await change("DELETE", path);
+    await change("DELETE", withQuery(path, { revision }));
     go(list);
     return `${title} is deleted.`;
   },
 });
 
-function factsOf(record: Device | Product, listed?: Listed) {
+/** What keeps a device out, beside its own record. */
+function Obstacles({ bans, product }: { bans: Ban[]; product?: Product }) {
+  return (
+    <>
+      {bans.map((one) => (
+        <BanNotice key={one.kind} ban={one} />
+      ))}
+      {product?.enabled === false && (
+        <Notice tone="warn">
+          Its product <Name of={product.name} to={`#/products/${product.name}`} /> is disabled, so it cannot connect.
+        </Notice>
+      )}
+    </>
+  );
+}
+
+function factsOf(record: Device | Product, listed?: Listed, why?: Why) {
   if ("key" in record) {
     const ids = listed?.online ? listed.client_ids : [record.client_id];
     return {
@@ -76,6 +92,8 @@ function factsOf(record: Device | Product, listed?: Listed) {
         </div>
       ),
       "Last seen": listed && lastSeenOf(listed),
+      // Without the remedy, which is for the command line.
+      "Why it is offline": why?.connected === false && why.why.replace(/; .*/, "."),
       History: <a href={`#/clients/${encode(record.key)}`}>Connections, refusals and denials</a>,
       Credentials: credentialsOf(record),
       Tags: tagsOf(record),
@@ -105,35 +123,42 @@ export function Entry({ area, names }: { area: "devices" | "products"; names: st
   const known = answer.data;
   const listed = useListed(area === "devices" && title);
   const deciding = Number(useRoute().query.permission);
-  const product = useWatch<Product>(
-    area === "devices" && may(area) && `/v1/products/${pathOf(names.slice(0, 1))}`,
-  ).data;
+  const product = useWatch<Product>(area === "devices" && `/v1/products/${pathOf(names.slice(0, 1))}`).data;
+  const why = useWatch<Why>(listed?.online === false && `/v1/clients/${encode(title)}/why`).data;
+  const bans = bansOf(useBans(), names[0] ?? "", title);
   return (
     <View
       title={title}
       parent={[words(area), `#/${area}`]}
       actions={
-        known &&
-        may(area) && (
+        known && (
           <>
-            {!("key" in known) && may("devices") && (
-              <Action label="New device" look="primary" ask={() => addDevice([known])} />
+            {may(area) && (
+              <>
+                {!("key" in known) && may("devices") && (
+                  <Action label="New device" look="primary" ask={() => addDevice([known], known.name)} />
+                )}
+                {"key" in known && (
+                  <a class="button" href={withQuery("#/connect", { device: known.key })}>
+                    How to connect
+                  </a>
+                )}
+                <Action label="Edit" ask={() => edit(path, title, known)} />
+                {("key" in known || known.registration?.enabled) && (
+                  <Action label="New secret" ask={() => ("key" in known ? renewDevice(known) : renewProduct(known))} />
+                )}
+                {listed?.online && <Action label="Disconnect" look="danger" ask={() => disconnect(path, title)} />}
+                <Action
+                  label={known.enabled ? "Disable" : "Enable"}
+                  look={known.enabled ? "danger" : "primary"}
+                  ask={() => toggle(path, title, known)}
+                />
+                <Action label="Delete" look="danger" ask={() => remove(path, title, `#/${area}`, known)} />
+              </>
             )}
-            {"key" in known && (
-              <a class="button" href={withQuery("#/connect", { device: known.key })}>
-                How to connect
-              </a>
+            {"key" in known && may("bans") && !bans.some(({ kind }) => kind === "device") && (
+              <Action label="Ban" look="danger" ask={() => ban({ device: known.key })} />
             )}
-            <Action label="Edit" ask={() => edit(path, title, known)} />
-            {("key" in known || known.registration?.enabled) && (
-              <Action label="New secret" ask={() => ("key" in known ? renewDevice(known) : renewProduct(known))} />
-            )}
-            <Action
-              label={known.enabled ? "Disable" : "Enable"}
-              look={known.enabled ? "danger" : "primary"}
-              ask={() => toggle(path, title, known.enabled)}
-            />
-            <Action label="Delete" look="danger" ask={() => remove(path, title, `#/${area}`)} />
           </>
         )
       }
@@ -142,20 +167,22 @@ export function Entry({ area, names }: { area: "devices" | "products"; names: st
         {(record) => (
           <>
             <Notice tone="bad">{record.problem}</Notice>
+            <Obstacles bans={bans} product={product} />
             <Card>
               <Facts
                 of={{
-                  State: <Enabled {...record} />,
-                  ...factsOf(record, listed),
+                  State: bans.length && record.enabled ? <Badge tone="bad">banned</Badge> : <Enabled {...record} />,
+                  ...factsOf(record, listed, why),
                   ...Object.fromEntries(
                     Object.entries(record.limits ?? {}).map(([key, limit]) => [words(key), limit || null]),
                   ),
                 }}
               />
             </Card>
-            {product?.shadows && <Shadow device={path} />}
-            {product?.commands && <Commands device={path} />}
+            {may("devices") && product?.shadows && <Shadow device={path} />}
+            {may("devices") && product?.commands && <Commands device={path} />}
             <Card title="Permissions">
+              <Notice tone="warn">{record.warning && `P${record.warning.slice(1)}.`}</Notice>
               <Notice>
                 {deciding > 0 && `The denial named permission ${deciding}. The list may have changed since.`}
               </Notice>

@@ -3,9 +3,10 @@ import { useState } from "preact/hooks";
 import { change } from "../../hub/request";
 import { go, withQuery } from "../../route";
 import { isObject, pretty } from "../../text/json";
-import { type Question, Bound, Choices, Document, Input, More, Repeat, objectOf } from "../../ui";
+import { type Question, Bound, Choices, Document, Input, More, Repeat, objectOf, useDocument } from "../../ui";
 import { type Told, CredentialFields, reveal, waysOf } from "./credentials";
 import { type Device, type Product, SCHEMES, pathOf } from "./model";
+import { type Tags, TAGS, tagsIn, tagsOf } from "./tags";
 
 const NEW_PRODUCT = `{
   "auth": ["password"],
@@ -42,6 +43,10 @@ const DIALECTS: [string, string][] = [
   ["tencent", "Tencent"],
 ];
 
+/** Behind such a permission, no other could apply. */
+const deniesAll = (permission: unknown) =>
+  isObject(permission) && permission.effect === "deny" && [permission.topics].flat().includes("#");
+
 function Permissions({ hint }: { hint: string }) {
   return (
     <Repeat
@@ -50,6 +55,7 @@ function Permissions({ hint }: { hint: string }) {
       noun="permission"
       hint={`${hint} Topics may hold \${product}, \${device} and \${username}.`}
       fresh={{ effect: "allow", action: "publish", topics: [] }}
+      closes={deniesAll}
     >
       {(at) => (
         <>
@@ -106,10 +112,24 @@ function ProductFields() {
   );
 }
 
+/** Adds its text to the form's values as `tags`, so that a text that does not parse is refused on saving. */
+function TagsField() {
+  const { get, set } = useDocument();
+  const [first] = useState(() => (isObject(get(["tags"])) ? tagsOf({ tags: get(["tags"]) as Tags }) : ""));
+  function onInput(text: string) {
+    try {
+      set(["tags"], text.trim() ? tagsIn(text) : undefined);
+    } catch {
+      // It is still being typed.
+    }
+  }
+  return <Input {...TAGS} value={first} onInput={onInput} />;
+}
+
 function DeviceFields() {
   return (
     <>
-      <Bound at={["tags"]} label="Tags, one on each line" kind="pairs" example="site: Lyon" />
+      <TagsField />
       <More label="Its own client id, limits and permissions" keys={["client_id", "limits", "permissions"]}>
         <Bound at={["client_id"]} label="A further client id" />
         <Limit name="publish_rate_max" label="Messages a second" unset="as its product" />
@@ -120,18 +140,16 @@ function DeviceFields() {
   );
 }
 
-/** The name that stands in the form or in its JSON. */
-export function nameIn({ name }: Record<string, unknown>): string {
-  if (typeof name !== "string" || !name) throw new Error('The JSON needs a "name".');
+/** The name that stands in the form or in its JSON, without the blanks that were pasted with it. */
+export function nameIn(record: Record<string, unknown>): string {
+  const name = typeof record.name === "string" && record.name.trim();
+  if (!name) throw new Error("The name is missing.");
   if (/^\.\.?$/.test(name)) throw new Error("A browser cannot send this name. Choose another one.");
   return name;
 }
 
 async function create<T>(area: string, names: string[], query: string, record: object): Promise<T> {
-  const told = await change<T>("PUT", `/v1/${area}/${pathOf(names)}?revision=0${query}`, record).catch((problem) => {
-    const taken = problem.status === 409 && problem.message.includes("revision");
-    throw taken ? new Error(`${names.join("/")} exists already. Choose another name.`) : problem;
-  });
+  const told = await change<T>("PUT", `/v1/${area}/${pathOf(names)}?revision=0${query}`, record);
   // A change of the view closes the dialog, so it must be over before the next one opens.
   await new Promise((done) => {
     addEventListener("hashchange", done, { once: true });
@@ -152,24 +170,30 @@ export const addProduct = (): Question => ({
   ),
   async run({ document }) {
     const record = objectOf(document);
-    await create("products", [nameIn(record)], "", record);
-    return "The product is created.";
+    const name = nameIn(record);
+    const { warning } = await create<Product>("products", [name], "", { ...record, name });
+    return warning ? `The product is created, but ${warning}.` : "The product is created.";
   },
 });
 
 function NewDevice({ products, first }: { products: Product[]; first?: string }) {
   const [chosen, choose] = useState(first);
-  const product = products.find(({ name }) => name === chosen) ?? products[0];
+  const product = products.find(({ name }) => name === chosen);
+  const options = products.map(({ name }): [string, string] => [name, name]);
   return (
     <>
       <Input
         name="product"
         label="Product"
-        options={products.map(({ name }) => [name, name])}
+        options={first ? options : [["", "Choose one"], ...options]}
         value={product?.name}
+        hint={product?.description}
+        required
         onInput={choose}
       />
-      <CredentialFields key={product?.name} ways={[...waysOf(product), ["none", "Nothing that is stored here"]]} />
+      {product && (
+        <CredentialFields key={product.name} ways={[...waysOf(product), ["none", "Nothing that is stored here"]]} />
+      )}
       <Document text="{}">
         <Bound at={["name"]} label="Name" example="d1 or ann@example.com" required />
         <DeviceFields />
@@ -178,16 +202,19 @@ function NewDevice({ products, first }: { products: Product[]; first?: string })
   );
 }
 
+/** The product decides what a device may do, so none is preselected unless the person came from it. */
 export const addDevice = (products: Product[], first?: string): Question => ({
   title: "New device",
   submit: "Create",
-  parts: <NewDevice products={products} first={first} />,
-  async run({ product = "", way, password, document }) {
+  parts: <NewDevice products={products} first={products.find(({ name }) => name === first)?.name} />,
+  async run({ product = "", way, password, document, tags }) {
+    tagsIn(tags);
     const record = objectOf(document);
     const name = nameIn(record);
     const secret = way === "secret" && !record.secrets ? newSecret() : undefined;
     const told = await create<Told>("devices", [product, name], way === "password" ? "&generate=password" : "", {
       ...record,
+      name,
       ...(password && { password }),
       ...(secret && { secrets: [secret] }),
     });
@@ -214,10 +241,14 @@ export const edit = (path: string, title: string, { revision, ...record }: Devic
   wide: true,
   body: "key" in record && <small>Secrets stay as they are while the JSON has their count in their place.</small>,
   parts: (
-    <Document text={pretty({ ...record, last_seen_ms: undefined })}>
+    <Document text={pretty({ ...record, last_seen_ms: undefined, warning: undefined })}>
       {"key" in record ? <DeviceFields /> : <ProductFields />}
     </Document>
   ),
-  run: ({ document }) =>
-    change("PUT", withQuery(path, { revision }), namingRemovals(record, objectOf(document))).then(() => "Saved."),
+  async run({ document, tags }) {
+    tagsIn(tags);
+    const changed = namingRemovals(record, objectOf(document));
+    const { warning } = await change<Product>("PUT", withQuery(path, { revision }), changed);
+    return warning ? `Saved, but ${warning}.` : "Saved.";
+  },
 });

@@ -1,33 +1,42 @@
 // Jobs for a fleet (docs/devices/commands.md).
 import { useWatch } from "../../hub/hooks";
-import { change, request } from "../../hub/request";
+import { type Refusal, change, request } from "../../hub/request";
 import { may } from "../../hub/session";
-import { decode, go, here, useRoute, withQuery } from "../../route";
-import { duration, number, words } from "../../text/format";
+import { type Query, decode, go, here, useRoute, withQuery } from "../../route";
+import { count, duration, number, words } from "../../text/format";
 import type { Field, Question } from "../../ui";
 import { Action, Card, Facts, Input, Loaded, Name, Notice, Pager, Table, Time, View } from "../../ui";
-import { alarming, listOf, numberOf, pairsOf } from "../../ui";
+import { alarming, listOf, numberOf } from "../../ui";
+import { Bulk } from "./bulk";
 import { ORDER_FIELDS, expiryField, jobLink, jsonText, stateOf, withPayload } from "./commands";
-import { tagsOf } from "./entry";
 import { nameIn } from "./forms";
 import { type Product, namesOf, pathOf } from "./model";
+import { countOf } from "./search";
+import { type Tags, TAGS, tagValuesIn, tagsOf } from "./tags";
 
 const STATES = ["queued", "pending", "silent", "succeeded", "failed", "timed_out", "expired", "cancelled"] as const;
 
 type Job = Record<"name" | "state" | "product" | "command", string> &
   Record<"stage" | "rate" | "expiry_s" | "stage_wait_s" | "failures_percent_max" | "created_ms", number> & {
     reason?: string;
-    tags?: Record<string, string>;
+    tags?: Tags;
     payload?: unknown;
     stages: number[];
     devices: Record<"all" | (typeof STATES)[number], number>;
   };
 
+interface Plan {
+  product: string;
+  tags: Tags;
+  stages: number[];
+  command?: string;
+}
+
 const FIRMWARE_FIELDS: Field[] = [
-  { name: "url", label: "Address of the file", example: "https://…", required: true },
-  { name: "sha256", label: "SHA-256", example: "64 hexadecimal digits", required: true },
-  { name: "signature", label: "Signature", example: "as the devices check it", required: true },
-  { name: "version", label: "Version", example: "2.1" },
+  { name: "url", label: "Address of the file", example: "https://…", required: true, trim: true },
+  { name: "sha256", label: "SHA-256", example: "64 hexadecimal digits", required: true, trim: true },
+  { name: "signature", label: "Signature", example: "as the devices check it", required: true, trim: true },
+  { name: "version", label: "Version", example: "2.1", trim: true },
   { name: "size", label: "Size in bytes", type: "number" },
 ];
 
@@ -39,19 +48,71 @@ const NUMBER_FIELDS: Field[] = [
   expiryField("604800"),
 ];
 
-async function start(isFirmware: boolean): Promise<Question> {
+/** A job chooses devices by their tags, so those of a search get this one first. */
+const CHOSEN = "chosen_for_job";
+
+async function refuseTakenName(path: string, name: string) {
+  const job = await request<Job>("GET", path).catch((problem: Refusal) => {
+    if (problem.status !== 404) throw problem;
+  });
+  if (job) throw new Error(`The job ${name} exists already, and is ${job.state}. Choose another name.`);
+}
+
+/** Checks the job and counts its devices. With `search`, it is for the enabled devices that this finds. */
+async function askToStart(name: string, plan: Plan, payload?: string, search?: Query): Promise<Question> {
+  const path = `/v1/jobs/${pathOf([name])}`;
+  // The time keeps out the devices of an earlier job with this name.
+  const tags = search ? { [CHOSEN]: `${name}@${Date.now().toString(36)}` } : plan.tags;
+  const text = withPayload({ ...plan, tags }, payload);
+  const preview = await request<{ devices: number }>("POST", `${path}/preview`, text);
+  await refuseTakenName(path, name);
+  const bulk = search && new Bulk("tag", { ...search, product: plan.product, enabled: "true" });
+  const all = !bulk ? preview.devices : search.enabled === "false" ? 0 : await countOf(bulk.search);
+  if (!all) throw new Error(`No enabled device of ${plan.product} matches, so there would be no job.`);
+  return {
+    title: `Start ${name} for ${count(all, "device")}?`,
+    submit: "Start",
+    body: (
+      <Facts
+        of={{
+          Product: plan.product,
+          Devices: search ? `Those that the search finds. They get the tag ${CHOSEN}.` : tagsOf(plan) || "All",
+          Command: plan.command ?? "firmware",
+          Stages: `${plan.stages.join(" %, ")} %`,
+        }}
+      />
+    ),
+    parts: bulk?.part,
+    async run() {
+      const tagged = await bulk?.run({ tags });
+      if (typeof tagged === "object") return { ...tagged, title: `The job was not started: ${tagged.title}` };
+      if (bulk?.stopped) return "The job was not started.";
+      const job = await change<Job>("PUT", path, text);
+      go(`#/jobs/${name}`);
+      return `The job is ${job.state}, with ${count(job.devices.all, "device")}.`;
+    },
+  };
+}
+
+export async function startJob(isFirmware: boolean, search?: Query): Promise<Question> {
   const all = await request<{ products: Product[] }>("GET", "/v1/products");
-  const options = all.products.filter((one) => one.commands).map(({ name }): [string, string] => [name, name]);
+  const options = all.products
+    .filter((one) => one.commands && (search?.product ?? one.name) === one.name)
+    .map(({ name }): [string, string] => [name, name]);
   const title = isFirmware ? "Update firmware" : "New job";
-  if (!options.length) return { title, body: "No product has commands. Edit one, and turn them on." };
+  if (!options.length) {
+    const lacking = search?.product ? `The product ${search.product} has no commands` : "No product has commands";
+    return { title, body: `${lacking}. Edit the product, and turn them on.` };
+  }
+  const hint = `${TAGS.hint} A device needs every tag, and one of the values of a tag that is repeated.`;
   return {
     title,
-    submit: "Start",
+    submit: "Continue",
     wide: true,
     fields: [
       { name: "name", label: "Name", required: true },
       { name: "product", label: "Product", options },
-      { name: "tags", label: "Only with these tags, one on each line", type: "lines", example: "site: Lyon" },
+      ...(search ? [] : [{ ...TAGS, label: "Only with these tags", hint }]),
       ...(isFirmware ? FIRMWARE_FIELDS : ORDER_FIELDS),
       {
         name: "stages",
@@ -62,18 +123,15 @@ async function start(isFirmware: boolean): Promise<Question> {
       ...NUMBER_FIELDS,
     ],
     async run(values) {
-      const { product, command, payload, tags = "", stages, url, version, sha256, size, signature } = values;
-      const name = nameIn(values);
+      const { product = "", command, payload, tags, stages, url, version, sha256, size, signature } = values;
       const plan = {
         product,
-        tags: pairsOf(tags),
+        tags: tagValuesIn(tags),
         stages: listOf(stages).map(Number),
         ...(isFirmware ? { firmware: { url, version, sha256, size: numberOf(size), signature } } : { command }),
         ...Object.fromEntries(NUMBER_FIELDS.map((field) => [field.name, numberOf(values[field.name])])),
       };
-      const job = await change<Job>("PUT", `/v1/jobs/${pathOf([name])}`, withPayload(plan, payload));
-      go(`#/jobs/${name}`);
-      return `The job is ${job.state}.`;
+      return askToStart(nameIn(values), plan, payload, search);
     },
   };
 }
@@ -198,8 +256,8 @@ export function Jobs() {
       actions={
         may("devices") && (
           <>
-            <Action label="Update firmware" ask={() => start(true)} />
-            <Action label="New job" look="primary" ask={() => start(false)} />
+            <Action label="Update firmware" ask={() => startJob(true)} />
+            <Action label="New job" look="primary" ask={() => startJob(false)} />
           </>
         )
       }

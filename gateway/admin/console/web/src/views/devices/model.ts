@@ -6,6 +6,8 @@ export interface Registered {
   revision: number;
   enabled: boolean;
   problem?: string;
+  /** Names a permission that never applies. */
+  warning?: string;
   permissions?: { effect: string; action: string; topics?: string[]; qos?: number[] }[];
   limits?: Record<string, number>;
 }

@@ -5,6 +5,7 @@ import { type Refusal, generation, request } from "../../hub/request";
 import { type Query, withQuery } from "../../route";
 import { useStore } from "../../store";
 import type { DevicePage } from "./model";
+import { conditionsIn } from "./tags";
 
 const PAGE = 50;
 /** The stream would repeat a longer search every two seconds. */
@@ -13,9 +14,6 @@ const SEARCH_KEYS = ["search", "online", "tag", "reported", "enabled", "seen", "
 
 type Devices = DevicePage & Page;
 export type Found = Answer<Devices> & { searching?: boolean };
-
-/** Conditions are separated by commas, except within double quotes. */
-const conditionsIn = (text = "") => text.match(/(?:"[^"]*"|[^,])+/g)?.map((one) => one.trim());
 
 /** From the parameters of the view's link to those of GET /v1/devices. `seen` is "never", "7d" or "not-7d". */
 export function searchOf({
@@ -51,6 +49,29 @@ const together = (before: Devices, page: Devices): Devices => ({
   missing_nodes: [...new Set([...(before.missing_nodes ?? []), ...(page.missing_nodes ?? [])])],
 });
 
+/** The device behind a page only shows that there is a next one. */
+const asPage = (data: Devices): Devices =>
+  data.devices.length > PAGE
+    ? { ...data, devices: data.devices.slice(0, PAGE), next: data.devices[PAGE - 1]?.key }
+    : data;
+
+/** The answers to a request and to those that go on behind it, as far as the fleet goes. */
+export async function* pagesOf<T>(method: string, path: string, query: Query, body?: object) {
+  let after: string | undefined;
+  do {
+    const page = await request<T & Page>(method, withQuery(path, { ...query, after }), body);
+    yield page;
+    after = page.next;
+  } while (after);
+}
+
+export async function countOf(search: Query): Promise<number> {
+  let all = 0;
+  for await (const { counts = [] } of pagesOf<DevicePage>("GET", "/v1/devices", { ...search, count: "true" }))
+    for (const one of counts) all += one.all;
+  return all;
+}
+
 /** Reads on until a page of devices is full or the fleet ends. With `once`, it stops after one request. */
 export function useDevices(query: Query, once = false): Found {
   const path = pathFor(query);
@@ -62,11 +83,11 @@ export function useDevices(query: Query, once = false): Found {
     async function search() {
       let data: Devices = { devices: [], next: query.after?.toString() };
       for (let searching = true; searching && wanted;) {
-        const rest = pathFor({ ...query, after: data.next, max: PAGE - data.devices.length });
+        const rest = pathFor({ ...query, after: data.next, max: PAGE + 1 - data.devices.length });
         const page = await request<Devices>("GET", rest);
         data = together(data, page);
-        searching = !once && !!page.next && data.devices.length < PAGE;
-        if (wanted) setFound({ path, data, searching });
+        searching = !once && !!page.next && data.devices.length <= PAGE;
+        if (wanted) setFound({ path, data: asPage(data), searching });
       }
     }
     search().catch((error: Refusal) => wanted && setFound({ path, error }));

@@ -1,6 +1,6 @@
 // Splitting sets: the dialogs that plan and begin it, and how far it is.
 import { change, request } from "../../hub/request";
-import { bytes, count, duration } from "../../text/format";
+import { bytes, count, duration, words } from "../../text/format";
 import { type Question, Action, Notice } from "../../ui";
 
 export const GROWTH = "/v1/cluster/grow";
@@ -54,7 +54,7 @@ const grow = (sets: number): Question => ({
 const stop = (): Question => ({
   title: "Stop growing?",
   body: "What it has done stays done.",
-  run: () => change("POST", `${GROWTH}/cancel`).then(() => "Growth is cancelled."),
+  run: () => change<{ done: string }>("POST", `${GROWTH}/cancel`).then(({ done }) => `${words(done)}.`),
 });
 
 export const GrowthButton = ({ growing, sets }: Growth) =>

@@ -31,11 +31,14 @@ interface Topic extends Owned {
 
 const pathOf = (name: string) => `/v1/topics/${encode(name)}`;
 
+const subscriptionPath = (topic: Topic, name: string) =>
+  `${pathOf(topic.name)}/subscriptions/${encode(name)}?revision=${topic.revision}`;
+
 export const createTopic = (): Question => ({
   title: "New topic",
   submit: "Create",
   fields: [
-    { name: "name", label: "Name", required: true },
+    { name: "name", label: "Name", required: true, trim: true },
     { name: "description", label: "Description" },
   ],
   async run({ name = "", description }) {
@@ -50,7 +53,7 @@ const edit = ({ name, revision, ...topic }: Topic): Question => ({
   submit: "Save",
   fields: [
     { name: "description", label: "Description", value: topic.description },
-    { name: "owner", label: "Owner", value: topic.owner },
+    { name: "owner", label: "Owner", value: topic.owner, trim: true },
     { name: "rights", label: "Rights of apps", type: "lines", value: JSON.stringify(topic.rights) },
     { name: "labels", label: "Labels", type: "lines", value: JSON.stringify(topic.labels) },
   ],
@@ -66,11 +69,11 @@ const edit = ({ name, revision, ...topic }: Topic): Question => ({
   },
 });
 
-const remove = (name: string): Question => ({
+const remove = ({ name, revision }: Topic): Question => ({
   title: `Delete ${name}?`,
   body: "Its subscriptions end. Queues keep their messages, but what waits for an HTTP endpoint is deleted.",
   async run() {
-    await change("DELETE", pathOf(name));
+    await change("DELETE", `${pathOf(name)}?revision=${revision}`);
     go("#/app-topics");
     return `${name} is deleted.`;
   },
@@ -80,27 +83,27 @@ const subscribe = (topic: Topic): Question => ({
   title: `Subscribe to ${topic.name}`,
   submit: "Subscribe",
   fields: [
-    { name: "name", label: "Name", required: true },
-    { name: "target", label: "Queue or URL", required: true },
+    { name: "name", label: "Name", required: true, trim: true },
+    { name: "target", label: "Queue or URL", required: true, trim: true, apiKey: "queue" },
     { name: "tags", label: "Only with these tags", example: "urgent, eu" },
-    { name: "keys", label: "Only with these binding keys", example: "eu.#, *.paris" },
+    { name: "binding_keys", label: "Only with these binding keys", example: "eu.#, *.paris" },
   ],
-  async run({ name = "", target = "", tags, keys }) {
+  async run({ name = "", target = "", tags, binding_keys }) {
     if (topic.subscriptions.some((one) => one.name === name)) throw new Error("A subscription has this name already.");
-    await change("PUT", `${pathOf(topic.name)}/subscriptions/${encode(name)}`, {
+    await change("PUT", subscriptionPath(topic, name), {
       [target.includes("://") ? "url" : "queue"]: target,
       tags: listOf(tags),
-      binding_keys: listOf(keys),
+      binding_keys: listOf(binding_keys),
     });
     return "Subscribed.";
   },
 });
 
-const unsubscribe = (topic: string, name: string): Question => ({
+const unsubscribe = (topic: Topic, name: string): Question => ({
   title: `End the subscription ${name}?`,
   body: "A queue keeps its messages, but what waits for an HTTP endpoint is deleted.",
   run: () =>
-    confirming(`${pathOf(topic)}/subscriptions/${encode(name)}`, (path) =>
+    confirming(subscriptionPath(topic, name), (path) =>
       change("DELETE", path).then(() => "The subscription has ended."),
     ),
 });
@@ -110,7 +113,7 @@ export function AppTopics() {
   const list = useWatch<{ topics: Topic[] }>(withQuery("/v1/topics", { prefix, after }));
   return (
     <>
-      <Filters fields={[{ name: "prefix", label: "Name begins with" }]} />
+      <Filters fields={[{ name: "prefix", label: "Name begins with", trim: true }]} />
       <Card>
         <Loaded from={list}>
           {({ topics }) => (
@@ -148,12 +151,14 @@ export function AppTopic({ name }: { name: string }) {
               <Action
                 label="Send"
                 ask={() =>
-                  send(pathOf(name), name, [{ name: "routing_key", label: "Routing key", example: "eu.fr.paris" }])
+                  send(pathOf(name), name, false, [
+                    { name: "routing_key", label: "Routing key", trim: true, example: "eu.fr.paris" },
+                  ])
                 }
               />
             )}
             {mayOn(known, "manage") && <Action label="Edit" ask={() => edit(known)} />}
-            {mayOn(known, "manage") && <Action label="Delete" look="danger" ask={() => remove(name)} />}
+            {mayOn(known, "manage") && <Action label="Delete" look="danger" ask={() => remove(known)} />}
           </>
         )
       }
@@ -181,7 +186,7 @@ export function AppTopic({ name }: { name: string }) {
                   ["Binding keys", (one) => one.binding_keys.join(", ") || "any"],
                   mayOn(topic, "receive") && [
                     "Actions",
-                    (one) => <Action label="Unsubscribe" look="danger" ask={() => unsubscribe(name, one.name)} />,
+                    (one) => <Action label="Unsubscribe" look="danger" ask={() => unsubscribe(topic, one.name)} />,
                     "buttons",
                   ],
                 ]}

@@ -2,77 +2,10 @@
 import { useRead } from "../../hub/hooks";
 import { refresh } from "../../hub/request";
 import { useRoute, withQuery } from "../../route";
-import { words } from "../../text/format";
-import {
-  type Carried,
-  Action,
-  Badge,
-  Card,
-  Facts,
-  Filters,
-  Loaded,
-  Pager,
-  Payload,
-  Preview,
-  Table,
-  Time,
-} from "../../ui";
-import { clientLink } from "../clients/model";
+import { Action, Badge, Card, Filters, Loaded, Pager, Preview, Table, Time } from "../../ui";
 import { sendBack } from "./actions";
+import { type Message, Details, deleteMessage, idOf, receive } from "./message";
 import { type Queue, mayOn, pathOf, queueLink } from "./model";
-
-interface Message extends Carried {
-  id: number;
-  set: number;
-  uid?: string;
-  state: string;
-  sent_at_ms: number;
-  receive_count: number;
-  key?: string;
-  tags?: string[];
-  attributes?: object;
-  topic?: string;
-  clientid?: string;
-  reason?: string;
-  source?: string;
-  attempts?: { received_at_ms: number; end: string; consumer?: string; note?: string }[];
-}
-
-const idOf = ({ set, id }: Message) => `${set}.${id}`;
-
-function Details({ message }: { message: Message }) {
-  return (
-    <>
-      <Payload of={message} />
-      <Facts
-        of={{
-          Id: idOf(message),
-          Uid: message.uid,
-          Sent: <Time ms={message.sent_at_ms} />,
-          Key: message.key,
-          Tags: message.tags?.join(", "),
-          Attributes: JSON.stringify(message.attributes),
-          Topic: message.topic,
-          Publisher: clientLink(message.clientid),
-          "Came from": queueLink(message.source),
-          "Given up because": message.reason,
-        }}
-      />
-      {message.attempts && (
-        <Table
-          rows={message.attempts}
-          empty="No attempt has failed."
-          columns={[
-            ["Attempt at", (one) => <Time ms={one.received_at_ms} />],
-            ["End", (one) => words(one.end)],
-            ["Consumer", (one) => one.consumer],
-            ["Note", (one) => one.note, "wide"],
-          ]}
-        />
-      )}
-    </>
-  );
-}
 
 export function Browse({ queue }: { queue: Queue }) {
   const { from, before, key, tag, reason, source, kept, after } = useRoute().query;
@@ -82,7 +15,8 @@ export function Browse({ queue }: { queue: Queue }) {
     withQuery(`${pathOf(queue.name)}/messages`, { ...filter, kept, after, max: 25 }),
   );
   const dead = !!list.data?.messages.some((message) => message.source);
-  const returns = dead && !kept && mayOn(queue, "manage");
+  const manages = !kept && mayOn(queue, "manage");
+  const returns = dead && manages;
   const all = filtered ? "all that match" : "all";
   return (
     <Card
@@ -91,6 +25,7 @@ export function Browse({ queue }: { queue: Queue }) {
         <>
           <small>Looking consumes nothing.</small>
           <button onClick={refresh}>Refresh</button>
+          <Action label="Receive" ask={() => receive(queue.name)} />
           {returns && (
             <Action label={`Send back ${all}`} look="primary" ask={() => sendBack(queue.name, all, { filter })} />
           )}
@@ -99,11 +34,11 @@ export function Browse({ queue }: { queue: Queue }) {
     >
       <Filters
         fields={[
-          { name: "key", label: "Key" },
-          { name: "tag", label: "Tag" },
+          { name: "key", label: "Key", trim: true },
+          { name: "tag", label: "Tag", trim: true },
           { name: "from", label: "Sent since", example: "1h" },
           { name: "before", label: "Sent before", example: "10m" },
-          { name: "source", label: "Came from" },
+          { name: "source", label: "Came from", trim: true },
           { name: "reason", label: "Reason contains" },
           { name: "kept", label: "Acknowledged", type: "checkbox" },
         ]}
@@ -128,12 +63,16 @@ export function Browse({ queue }: { queue: Queue }) {
               !dead && ["Receives", (one) => one.receive_count, "number"],
               dead && ["Came from", (one) => queueLink(one.source)],
               dead && ["Reason", (one) => one.reason, "wide"],
-              returns && [
+              manages && [
                 "Actions",
-                (one) =>
-                  one.source && (
-                    <Action label="Send back" ask={() => sendBack(queue.name, "this message", { id: idOf(one) })} />
-                  ),
+                (one) => (
+                  <>
+                    {one.source && (
+                      <Action label="Send back" ask={() => sendBack(queue.name, "this message", { id: idOf(one) })} />
+                    )}
+                    <Action label="Delete" look="danger" ask={() => deleteMessage(queue.name, one)} />
+                  </>
+                ),
                 "buttons",
               ],
             ]}

@@ -8,7 +8,7 @@ const TONES = { running: "plain", target_full: "warn", done: "good", cancelled: 
 
 interface Job {
   id: string;
-  kind: "rewind" | "redrive";
+  kind: "rewind" | "redrive" | "drop";
   state: keyof typeof TONES;
   started_at_ms: number;
   total: number;
@@ -26,16 +26,20 @@ interface Job {
 const cancel = (path: string): Question => ({
   title: "Stop this job?",
   body: "What it has done stays done.",
-  run: () => change("DELETE", path).then(() => "The job is stopped."),
+  run: () =>
+    change<Job>("DELETE", path).then(({ state }) =>
+      state === "done" ? "The job was done already." : "The job is stopped.",
+    ),
 });
 
 function titleOf({ kind, to, consumer }: Job): string {
+  if (kind === "drop") return "Delete a message";
   if (kind === "rewind") return consumer ? `Rewind for ${consumer}` : "Rewind";
   return to ? `Move to ${to}` : "Send back";
 }
 
-function resultOf({ done, delivered, filtered = 0, parked_again = 0, discard_filtered }: Job): string {
-  if (delivered === undefined) return `${number(done)} moved`;
+function resultOf({ kind, done, delivered, filtered = 0, parked_again = 0, discard_filtered }: Job): string {
+  if (delivered === undefined) return `${number(done)} ${kind === "drop" ? "deleted" : "moved"}`;
   const fate = discard_filtered ? "discarded" : "filtered out and still parked";
   return `${number(delivered)} delivered, ${number(filtered)} ${fate}, ${number(parked_again)} parked again`;
 }
@@ -49,7 +53,7 @@ export function Jobs({ queue }: { queue: Queue }) {
           <Table
             rows={[...jobs].reverse()}
             id={(job) => job.id}
-            empty="Rewinding and sending back run as jobs. The last ten are listed here."
+            empty="Rewinding, sending back and deleting a message run as jobs. The last ten are listed here."
             columns={[
               ["Job", titleOf, "wide"],
               ["State", (job) => <Badge tone={TONES[job.state]}>{job.state.replace("_", " ")}</Badge>],

@@ -26,9 +26,19 @@ export const pathOf = (name: string) => `/v1/queues/${encode(name)}`;
 
 export const linkOf = (name: string) => `#/queues/${encode(name)}`;
 
-/** Also takes the source of a dead letter, which may be a sink. */
-export const queueLink = (name?: string) =>
-  name && <Name of={name} to={name.startsWith("sink:") ? "#/sinks" : linkOf(name)} />;
+export const ruleLink = (id: string) => (may("rules") ? `#/rules/rule/${encode(id)}` : "#/rules");
+
+/** Also takes the source of a dead letter, which may be a sink or a rule. */
+export function queueLink(name?: string) {
+  if (!name) return name;
+  const [kind, id] = name.split(/:(.*)/);
+  return (
+    <Name
+      of={name}
+      to={id === undefined ? linkOf(name) : may("read") && (kind === "rule" ? ruleLink(id) : "#/sinks")}
+    />
+  );
+}
 
 export const isApp = () => session.value?.role === "app";
 

@@ -14,7 +14,9 @@ function Actions({ queue }: { queue: Queue }) {
   const manages = mayOn(queue, "manage");
   return (
     <>
-      {mayOn(queue, "send") && <Action label="Send" ask={() => send(pathOf(queue.name), queue.name)} />}
+      {mayOn(queue, "send") && (
+        <Action label="Send" ask={() => send(pathOf(queue.name), queue.name, !!queue.deduplicate_by_content)} />
+      )}
       {manages && <Action label="Rewind" ask={() => rewind(queue)} />}
       {manages && <Action label="Purge" look="danger" ask={() => purge(queue.name)} />}
       {manages && !queue.declared.length && <Action label="Delete" look="danger" ask={() => remove(queue)} />}
@@ -22,7 +24,8 @@ function Actions({ queue }: { queue: Queue }) {
   );
 }
 
-function Counts({ queue: { counts, oldest_sent_at_ms, dead_letter } }: { queue: Queue }) {
+function Counts({ queue: { name, counts, oldest_sent_at_ms, dead_letter } }: { queue: Queue }) {
+  const [, kind, id] = /^parked\.(rule|sink|queue)\.(.+)/.exec(name) ?? [];
   return (
     <Facts
       look="tiles"
@@ -36,6 +39,7 @@ function Counts({ queue: { counts, oldest_sent_at_ms, dead_letter } }: { queue: 
         "Oldest is from": oldest_sent_at_ms ? <Time ms={oldest_sent_at_ms} /> : "–",
         "Given up": counts.dead_lettered,
         "Dead letters go to": queueLink(dead_letter),
+        "Parked by": queueLink(id && (kind === "queue" ? id : `${kind}:${id}`)),
       }}
     />
   );
@@ -44,7 +48,7 @@ function Counts({ queue: { counts, oldest_sent_at_ms, dead_letter } }: { queue: 
 /** A queue that a sink, a rule or another queue names comes into being with its first message. */
 function Unborn({ name }: { name: string }) {
   const { data, error } = useWatch<{ sinks: Sink[] }>(may("read") && "/v1/sinks");
-  const sink = data?.sinks.find((one) => one.dead_letter === name);
+  const sink = data?.sinks.find((one) => one.dead_letter === name || one.parking_queue === name);
   const text = sink
     ? `There are no dead letters. What the sink ${sink.id} gives up will be here.`
     : "No queue has this name yet. It appears when it is created or gets its first message.";

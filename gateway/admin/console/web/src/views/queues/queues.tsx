@@ -22,7 +22,7 @@ function QueueList() {
     <>
       <Filters
         fields={[
-          { name: "name", label: "Name contains" },
+          { name: "name", label: "Name contains", trim: true },
           {
             name: "order",
             label: "Order",
@@ -69,7 +69,7 @@ function OwnQueues() {
       <Form
         inline
         submit="Open"
-        fields={[{ name: "name", label: "Queue", required: true }]}
+        fields={[{ name: "name", label: "Queue", required: true, trim: true }]}
         run={({ name = "" }) => go(linkOf(name))}
       />
       <Card>

@@ -1,5 +1,5 @@
 // The settings of a queue: how each kind is shown, edited and sent.
-import { change } from "../../hub/request";
+import { type Refusal, change, request } from "../../hub/request";
 import { type Setting, QUEUE_SETTINGS } from "../../hub/settings";
 import { go } from "../../route";
 import { bytes, duration } from "../../text/format";
@@ -54,6 +54,7 @@ function fieldOf([name, label, kind, unset]: Setting, queue?: Queue): Field {
     example: hint ? "" : unset,
     value: textOf(queue?.[name]),
     disabled: queue?.declared.includes(name),
+    trim: kind === "text",
   };
 }
 
@@ -78,11 +79,26 @@ export function createQueue(): Question {
     title: "New queue",
     body: "Only the name is needed. The queue's page has these settings and more.",
     submit: "Create",
-    fields: [{ name: "name", label: "Name", required: true }, ...settings.map((setting) => fieldOf(setting))],
+    fields: [
+      { name: "name", label: "Name", required: true, trim: true },
+      ...settings.map((setting) => fieldOf(setting)),
+    ],
     async run({ name = "", ...values }) {
-      await change("PUT", `${pathOf(name)}?revision=0`, changesOf(settings, values));
-      go(linkOf(name));
-      return "The queue is created.";
+      // A queue that its first message has made still has revision 0, so the PUT alone would change its settings.
+      const exists = await request("GET", pathOf(name)).catch((problem: Refusal) => {
+        if (problem.status === 0 || problem.status >= 500) throw problem;
+      });
+      if (exists) throw new Error(`${name} exists already. Choose another name.`);
+      const create = async (query = "") => {
+        await change("PUT", `${pathOf(name)}?revision=0${query}`, changesOf(settings, values));
+        go(linkOf(name));
+        return "The queue is created.";
+      };
+      return create().catch((problem: Refusal): Question => {
+        if (problem.body?.code !== "similar_name") throw problem;
+        const body = `${problem.message.replace(/:[^:]*$/, "")}.`;
+        return { title: "Have both queues?", body, submit: "Create", run: () => create("&allow_similar=true") };
+      });
     },
   };
 }

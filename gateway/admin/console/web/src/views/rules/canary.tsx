@@ -1,15 +1,14 @@
 // The version that is tried on a share of the clients, or how the last such trial ended.
-import { useEffect, useRef } from "preact/hooks";
-import { useWatch } from "../../hub/hooks";
-import { change, refresh } from "../../hub/request";
+import type { Answer, Page } from "../../hub/hooks";
+import { change } from "../../hub/request";
 import { may } from "../../hub/session";
-import { go } from "../../route";
+import { go, withQuery } from "../../route";
 import { useStore } from "../../store";
 import { count, duration, number } from "../../text/format";
 import { type Column, type Question, Action, Badge, Card, Facts, Loaded, Name, Table, Time } from "../../ui";
 import { Diff } from "./diff";
-import { draft } from "./draft";
-import { type Canary, type Compared, type RuleSets, CANARY_PATH } from "./model";
+import { draft, editsBetween } from "./edits";
+import { type Canary, type Compared, type RuleSets, type Version, CANARY_PATH } from "./model";
 import { activate } from "./versions";
 
 const TONES = { none: "plain", running: "warn", promoted: "good", withdrawn: "bad" } as const;
@@ -18,7 +17,7 @@ const withdraw = ({ version, base }: Canary): Question => ({
   title: `Withdraw version ${version}?`,
   body: `All clients go back to version ${base}. What the canary has routed stays where it is.`,
   async run() {
-    await change("DELETE", CANARY_PATH);
+    await change("DELETE", withQuery(CANARY_PATH, { version }));
     return `Version ${version} is withdrawn.`;
   },
 });
@@ -67,13 +66,13 @@ function Comparison({ version, base, messages = 0, rules = [] }: Canary) {
 }
 
 function Buttons({ canary, sets }: { canary: Canary; sets: RuleSets }) {
-  const edited = useStore(draft);
+  const edited = useStore(draft).length > 0;
   const tried = sets.versions.find(({ version }) => version === canary.version);
   const base = sets.versions.find(({ version }) => version === canary.base);
   if (!tried) return null;
   const title = `From version ${canary.base} to ${canary.version}`;
-  const edit = () => {
-    draft.set({ base: canary.base, files: tried.files });
+  const edit = ({ files }: Version) => {
+    draft.set(editsBetween(files, tried.files));
     go("#/rules/edit");
   };
   return (
@@ -84,30 +83,24 @@ function Buttons({ canary, sets }: { canary: Canary; sets: RuleSets }) {
           ask={() => ({ title, wide: true, body: <Diff before={base.files} after={tried.files} /> })}
         />
       )}
-      {canary.state === "withdrawn" && !edited && <button onClick={edit}>Edit its files</button>}
+      {canary.state === "withdrawn" && !edited && base && !base.files_withheld && (
+        <button onClick={() => edit(base)}>Edit its files</button>
+      )}
       {canary.state === "running" && (
         <>
           <Action label="Withdraw" look="danger" ask={() => withdraw(canary)} />
-          <Action label="Promote" look="primary" ask={() => activate(tried)} />
+          <Action
+            label="Promote"
+            look="primary"
+            ask={() => activate(tried, { ...sets, active: canary.base, canary: canary.version })}
+          />
         </>
       )}
     </>
   );
 }
 
-/** The hub starts and ends canaries while the page is open, and the versions are then read again. */
-export function useCanary() {
-  const answer = useWatch<Canary>(CANARY_PATH);
-  const stage = answer.data && `${answer.data.version} ${answer.data.state}`;
-  const last = useRef(stage);
-  useEffect(() => {
-    if (last.current && stage && last.current !== stage) refresh();
-    last.current = stage ?? last.current;
-  }, [stage]);
-  return answer;
-}
-
-export function CanaryCard({ from, sets }: { from: ReturnType<typeof useCanary>; sets: RuleSets }) {
+export function CanaryCard({ from, sets }: { from: Answer<Canary & Page>; sets: RuleSets }) {
   const canary = from.data;
   if (!canary || canary.state === "none") return null;
   const { version, state, percent, manual, for_s, min_messages, reason } = canary;

@@ -1,6 +1,7 @@
 import { diff } from "../../text/diff";
 import { visibleLines } from "../../text/format";
 import { Name } from "../../ui";
+import { namesIn, textIn } from "./edits";
 import type { RuleFile } from "./model";
 
 const TONES = { " ": "plain", "+": "good", "-": "bad" };
@@ -20,11 +21,8 @@ export function Lines({ of }: { of: { mark: keyof typeof TONES; text: string }[]
 export function Diff({ before, after }: { before: RuleFile[]; after: RuleFile[] }) {
   if ([...before, ...after].some((file) => !Object.hasOwn(file, "text")))
     return <p class="muted">Only an admin may read these files.</p>;
-  const textOf = (files: RuleFile[], name: string) =>
-    files.find((file) => file.name === name)?.text.replaceAll("\r\n", "\n") ?? "";
-  const names = [...new Set([...before, ...after].map((file) => file.name))].filter(
-    (name) => textOf(before, name) !== textOf(after, name),
-  );
+  const textOf = (files: RuleFile[], name: string) => textIn(files, name)?.replaceAll("\r\n", "\n") ?? "";
+  const names = namesIn(before, after).filter((name) => textOf(before, name) !== textOf(after, name));
   if (!names.length) return <p class="muted">The files are the same.</p>;
   return (
     <>

@@ -1,25 +1,12 @@
-// Edited rule files, until they are activated. They may hold secrets, so they are kept only in the page's memory.
-import { unsaved } from "../../hub/failover";
-import { change, request } from "../../hub/request";
+// Checking and reviewing edited rule files, and activating them.
+import { change, refresh, request } from "../../hub/request";
 import { go } from "../../route";
-import { Store } from "../../store";
 import { count } from "../../text/format";
 import { type Field, type Question, Facts, Notice, confirming, numberOf } from "../../ui";
-import { activateBy } from "./activation";
+import { activateBy, editableFiles, readRuleSets, versionBy } from "./activation";
 import { Diff } from "./diff";
-import { type Canary, type Check, type RuleFile, type RuleSets, CANARY_PATH, FOLDER_ENDS, activeFiles } from "./model";
-
-interface Draft {
-  /** The version that was active at the first edit. */
-  base: number;
-  files: RuleFile[];
-}
-
-export const draft = new Store<Draft | null>(null);
-
-/** What was typed into the forms of rules, by their ids, and the text that each began as. */
-export const typed = new Store(new Map<string | undefined, { before?: string; text: string }>());
-for (const store of [typed, draft]) store.listen(() => unsaved.set(typed.value.size > 0 || draft.value !== null));
+import { type Edit, conflictsIn, draft, namesIn, withEdits } from "./edits";
+import { type Canary, type Check, type RuleFile, FOLDER_ENDS } from "./model";
 
 /** The tests of a rule that is switched off cannot pass, and are left out. */
 export async function check(files: RuleFile[]): Promise<Check> {
@@ -33,30 +20,38 @@ const COMMENT: Field = { name: "comment", label: "Comment", example: "why, for t
 
 const CANARY_FIELDS: Field[] = [
   { name: "percent", label: "Share in percent", value: "5", hint: "From 0.01 to 100.", required: true },
-  { name: "for_s", label: "For at least, in seconds", type: "number", value: "300" },
-  { name: "min_messages", label: "And at least, in messages", type: "number", value: "100" },
+  { name: "for_s", apiKey: "canary.for_s", label: "For at least, in seconds", type: "number", value: "300" },
+  {
+    name: "min_messages",
+    apiKey: "canary.min_messages",
+    label: "And at least, in messages",
+    type: "number",
+    value: "100",
+  },
   { name: "manual", label: "I promote or withdraw it myself", type: "checkbox" },
   COMMENT,
 ];
 
 const FAULTY: Question = { title: "The rules have errors", body: "Mend what is listed under the text first." };
 
-/** The hub as it is now, and what the draft would change in it. No `changes`: the draft has errors. */
-async function examine({ base, files }: Draft) {
-  const [now, canary, { errors, changes, tests }] = await Promise.all([
-    request<RuleSets>("GET", "/v1/rules"),
-    request<Canary>("GET", CANARY_PATH),
-    check(files),
-  ]);
-  const tried = canary.state === "running" && canary.base === now.active ? canary.version : 0;
+/** Lays the edits over the files in force. It throws rather than undo somebody's change to the same file. */
+const laidOver = (edits: Edit[]) => (files: RuleFile[]) => {
+  const names = namesIn(conflictsIn(files, edits)).join(", ");
+  if (!names) return withEdits(files, edits);
+  refresh();
+  throw new Error(`Somebody has changed ${names} since you began. Choose in the editor whose text is to stay.`);
+};
+
+/** The hub as it is now, and what the edits would change in it. No `changes`: the files have errors. */
+async function examine(edits: Edit[]) {
+  const now = await readRuleSets();
+  const before = editableFiles(now);
+  const files = laidOver(edits)(before);
+  const { errors, changes, tests } = await check(files);
   const body = (
     <>
-      <Notice tone="bad">
-        {now.active !== base &&
-          `Somebody has activated version ${now.active} since you began. You would undo their changes, as shown below.`}
-      </Notice>
       <Notice tone="warn">{!now.active && FOLDER_ENDS}</Notice>
-      <Notice tone="warn">{!!tried && `This ends the canary of version ${tried}.`}</Notice>
+      <Notice tone="warn">{!!now.canary && `This ends the canary of version ${now.canary}.`}</Notice>
       <Notice tone="warn">{!!tests?.failed && `${count(tests.failed, "test")} in the files failed.`}</Notice>
       <Facts
         of={{
@@ -65,20 +60,20 @@ async function examine({ base, files }: Draft) {
           Removed: changes?.removed.join(", "),
         }}
       />
-      <Diff before={activeFiles(now)} after={files} />
+      <Diff before={before} after={files} />
     </>
   );
-  return { active: now.active, tried, changes: !errors.length && body };
+  return { now, changes: !errors.length && body };
 }
 
 function leave(outcome: string): string {
-  draft.set(null);
+  draft.set([]);
   go("#/rules");
   return outcome;
 }
 
-export async function review(edited: Draft): Promise<Question> {
-  const { active, changes } = await examine(edited);
+export async function review(edits: Edit[]): Promise<Question> {
+  const { now, changes } = await examine(edits);
   if (!changes) return FAULTY;
   return {
     title: "Activate these changes on all nodes?",
@@ -88,15 +83,16 @@ export async function review(edited: Draft): Promise<Question> {
     fields: [COMMENT],
     run: ({ comment }) =>
       confirming("/v1/rules", async (path) =>
-        leave(await activateBy("PUT", path, { files: edited.files, comment, base: active })),
+        leave(await activateBy("PUT", path, { ...(await versionBy(laidOver(edits), now)), comment })),
       ),
   };
 }
 
-export async function reviewCanary(edited: Draft): Promise<Question> {
-  const { active, tried, changes } = await examine(edited);
+export async function reviewCanary(edits: Edit[]): Promise<Question> {
+  const { now, changes } = await examine(edits);
   if (!changes) return FAULTY;
-  if (tried) return { title: `Version ${tried} is being tried`, body: "Promote or withdraw it first, under In force." };
+  if (now.canary)
+    return { title: `Version ${now.canary} is being tried`, body: "Promote or withdraw it first, under In force." };
   return {
     title: "Try these changes on a share of the clients?",
     submit: "Start the canary",
@@ -105,8 +101,8 @@ export async function reviewCanary(edited: Draft): Promise<Question> {
       <>
         <p>
           Their messages really take the new rules, and the others stay with{" "}
-          {active ? `version ${active}` : "the rules of rules_dir"}. The hub compares both. It withdraws the canary if a
-          rule fails more often or no longer fires, and otherwise activates it for all.
+          {now.active ? `version ${now.active}` : "the rules of rules_dir"}. The hub compares both. It withdraws the
+          canary if a rule fails more often or no longer fires, and otherwise activates it for all.
         </p>
         {changes}
       </>
@@ -117,9 +113,8 @@ export async function reviewCanary(edited: Draft): Promise<Question> {
       if (!(percent >= 0.01 && percent <= 100)) throw new Error("The share is a number from 0.01 to 100.");
       return confirming("/v1/rules", async (path) => {
         const { canary } = await change<{ canary: Canary }>("PUT", path, {
-          files: edited.files,
+          ...(await versionBy(laidOver(edits), now)),
           comment,
-          base: active,
           canary: { percent, for_s: numberOf(for_s), min_messages: numberOf(min_messages), manual: !!manual },
         });
         return leave(`Version ${canary.version} is tried on ${canary.percent} % of the clients.`);

@@ -3,10 +3,12 @@ import type { Place } from "../../editor/editor";
 import { here, replace, useRoute } from "../../route";
 import { useStore } from "../../store";
 import { count, visible } from "../../text/format";
-import { type Question, type Tone, Action, Card, Message, Notice } from "../../ui";
+import { type Question, type Tone, Action, Block, Card, Message, Notice } from "../../ui";
 import { Code, useChecked } from "../../ui/code";
-import { check, draft, review, reviewCanary } from "./draft";
-import { type Check, type Diagnostic, type RuleFile, type RuleSets, activeFiles } from "./model";
+import { Diff } from "./diff";
+import { check, review, reviewCanary } from "./draft";
+import { type Edit, conflictsIn, draft, note, textIn, withEdits } from "./edits";
+import { type Check, type Diagnostic, type RuleFile, type RuleSets, activeFiles, withheld } from "./model";
 import { Trial } from "./trial";
 
 const FINDINGS_MAX = 20;
@@ -25,8 +27,8 @@ const exampleFor = (id: string) => `[
 export function Findings({ of: { errors, hints = [], tests }, show }: { of: Check; show?(place: Diagnostic): void }) {
   const failed = (tests?.results ?? [])
     .filter((test) => !test.passed)
-    .map((test) => ({ ...test, column: 1, message: `Test ${test.test} of ${test.rule} fails: ${test.difference}` }));
-  const list = (tone: Tone, all: Diagnostic[]) =>
+    .map((test) => ({ ...test, column: 1, message: `Test ${test.test} of ${test.rule} fails.` }));
+  const list = (tone: Tone, all: (Diagnostic & { difference?: string })[]) =>
     all.slice(0, FINDINGS_MAX).map((one) => (
       <Notice tone={tone}>
         {show && (
@@ -35,6 +37,7 @@ export function Findings({ of: { errors, hints = [], tests }, show }: { of: Chec
           </button>
         )}{" "}
         <Message of={one.message} />
+        {one.difference && <Block text={one.difference.trimEnd()} />}
       </Notice>
     ));
   return (
@@ -50,12 +53,37 @@ export function Findings({ of: { errors, hints = [], tests }, show }: { of: Chec
   );
 }
 
-export function Edit({ sets }: { sets: RuleSets }) {
+/** An edit of a file that somebody else has changed too. */
+function Conflict({ edit, stored }: { edit: Edit; stored: RuleFile[] }) {
+  const { name } = edit;
+  const theirs = textIn(stored, name);
+  const choose = (whose: string, from?: string, text?: string): Question => ({
+    title: `Keep ${whose} ${name}?`,
+    wide: true,
+    body: <Diff before={withEdits([], [{ name, text: from }])} after={withEdits([], [{ name, text }])} />,
+    async run() {
+      note(draft, { name, before: theirs, text });
+      return "";
+    },
+  });
+  return (
+    <Notice tone="bad">
+      <div class="stack tight">
+        <p>Somebody has changed {visible(name)} since you began to edit it.</p>
+        <div class="actions">
+          <Action label="Keep theirs" ask={() => choose("their", edit.text, theirs)} />
+          <Action label="Keep mine" ask={() => choose("your", theirs, edit.text)} />
+        </div>
+      </div>
+    </Notice>
+  );
+}
+
+export function Editor({ sets }: { sets: RuleSets }) {
   const { query } = useRoute();
-  const edited = useStore(draft);
-  const stored = useMemo(() => activeFiles(sets), [sets]);
-  const files = edited?.files ?? stored;
-  const base = edited?.base ?? sets.active;
+  const edits = useStore(draft);
+  const stored = activeFiles(sets);
+  const files = useMemo(() => withEdits(stored, edits), [JSON.stringify(stored), edits]);
   const file = files.find(({ name }) => name === query.file) ?? files[0];
   const checked = useChecked(files, check);
   const [cursor, setCursor] = useState(
@@ -63,7 +91,10 @@ export function Edit({ sets }: { sets: RuleSets }) {
   );
   const [discards, setDiscards] = useState(0);
 
-  const setFiles = (next: RuleFile[]) => draft.set({ base, files: next });
+  if (withheld(sets)) return <Notice tone="warn">{withheld(sets)}</Notice>;
+
+  const began = (name: string) => (edits.find((edit) => edit.name === name) ?? { before: textIn(stored, name) }).before;
+  const write = (name: string, text?: string) => note(draft, { name, before: began(name), text });
   function open(name: string, place?: Place) {
     replace(here({ file: name, line: "", column: "" }));
     setCursor(place);
@@ -71,21 +102,21 @@ export function Edit({ sets }: { sets: RuleSets }) {
   const add = (): Question => ({
     title: "New rule file",
     submit: "Add",
-    fields: [{ name: "given", label: "Name", example: "heat.json", required: true }],
+    fields: [{ name: "given", label: "Name", example: "heat.json", required: true, trim: true }],
     async run({ given = "" }) {
       const stem = given.replace(/\.json$/, "");
       const name = `${stem}.json`;
       if (files.some((one) => one.name === name)) throw new Error("A file has this name already.");
-      setFiles([...files, { name, text: exampleFor(stem) }]);
+      write(name, exampleFor(stem));
       open(name);
       return "";
     },
   });
-  const remove = (): Question => ({
-    title: `Remove ${file?.name}?`,
+  const remove = (name: string): Question => ({
+    title: `Remove ${name}?`,
     body: "Its rules stay in force until you activate the change.",
     async run() {
-      setFiles(files.filter((one) => one.name !== file?.name));
+      write(name);
       return "";
     },
   });
@@ -93,7 +124,7 @@ export function Edit({ sets }: { sets: RuleSets }) {
     title: "Discard your edits?",
     body: "The editor goes back to the rules in force.",
     async run() {
-      draft.set(null);
+      draft.set([]);
       setDiscards(discards + 1);
       return "";
     },
@@ -104,16 +135,18 @@ export function Edit({ sets }: { sets: RuleSets }) {
       <Card
         title="Files"
         actions={
-          edited && (
+          edits.length > 0 && (
             <>
               <Action label="Discard" look="danger" ask={discard} />
-              <Action label="Try on a share of clients" ask={() => reviewCanary(edited)} />
-              <Action label="Review and activate" look="primary" ask={() => review(edited)} />
+              <Action label="Try on a share of clients" ask={() => reviewCanary(edits)} />
+              <Action label="Review and activate" look="primary" ask={() => review(edits)} />
             </>
           )
         }
       >
-        <Notice tone="warn">{sets.evaluated?.files_withheld}</Notice>
+        {conflictsIn(stored, edits).map((edit) => (
+          <Conflict edit={edit} stored={stored} />
+        ))}
         <div class="actions">
           {file && (
             <select aria-label="File" value={file.name} onChange={(event) => open(event.currentTarget.value)}>
@@ -123,18 +156,18 @@ export function Edit({ sets }: { sets: RuleSets }) {
             </select>
           )}
           <Action label="New file" ask={add} />
-          {files.length > 1 && <Action label="Remove file" ask={remove} />}
+          {file && files.length > 1 && <Action label="Remove file" ask={() => remove(file.name)} />}
         </div>
         {file ? (
           <>
             <Code
-              key={[file.name, base, discards].join()}
+              key={[file.name, began(file.name), discards].join()}
               text={file.text}
               label="Rule file"
               language="json"
               cursor={cursor}
               faults={checked.data?.errors.filter((one) => one.file === file.name) ?? []}
-              onChange={(text) => setFiles(files.map((one) => (one === file ? { name: one.name, text } : one)))}
+              onChange={(text) => write(file.name, text)}
             />
             {checked.data ? (
               <Findings of={checked.data} show={(place) => open(place.file, place)} />

@@ -1,20 +1,14 @@
 // Changing one rule or sink where it stands in the rule files, and activating that. The rest of each file stays as it is.
-import { type Refusal, request } from "../../hub/request";
+import { type Refusal, refresh } from "../../hub/request";
 import { count } from "../../text/format";
 import { type Path, type Span, isObject, parse, textOf, withText } from "../../text/json";
 import { type Question, Notice, confirming, objectOf } from "../../ui";
-import { activateBy } from "./activation";
+import { activateBy, editableFiles, readRuleSets, versionBy } from "./activation";
 import { Diff } from "./diff";
-import { check, draft } from "./draft";
-import {
-  type Canary,
-  type Diagnostic,
-  type RuleFile,
-  type RuleSets,
-  CANARY_PATH,
-  FOLDER_ENDS,
-  activeFiles,
-} from "./model";
+import { check } from "./draft";
+import { draft, editsBetween } from "./edits";
+import { inFormWords } from "./labels";
+import { type Diagnostic, type RuleFile, FOLDER_ENDS } from "./model";
 
 /** Takes all that forms create, because the files of a version are limited in number. */
 const OWN_FILE = "console.json";
@@ -89,44 +83,56 @@ export interface EntryChange {
   ends?: boolean;
 }
 
+/** An entry is indented anew when it goes into its file. */
+const isSame = (one?: string, other?: string) => one?.replace(/\s*\n\s*/g, "\n") === other?.replace(/\s*\n\s*/g, "\n");
+
 /** For a form that began with `before`: it must not undo what somebody has done to the entry since. */
 export const insteadOf = (before: string | undefined, text?: string) => (now?: string) => {
-  if (now !== before) throw new Error("Somebody has changed this since you opened it. Copy your edits, and reload.");
-  return text;
+  if (isSame(now, before)) return text;
+  if (isSame(now, text)) return now;
+  throw new Error("Somebody has changed this since you opened it. Copy your edits, discard them, and begin again.");
 };
 
-const failure = (errors: Diagnostic[]) =>
+/** The files with the change. They stay as they are if it was made already, as when its answer was lost. */
+function withChange(files: RuleFile[], { kind, name, edit }: EntryChange): RuleFile[] {
+  const old = findEntry(files, kind, name);
+  if (name && !old) throw new Error(`${name} is no longer in the rules in force.`);
+  const text = edit(entryText(old));
+  const newName = text && String(objectOf(text)[kind]);
+  const namesake = newName !== name && findEntry(files, kind, newName);
+  if (!namesake) return text === entryText(old) ? files : withEntry(files, old, text);
+  if (!old && isSame(entryText(namesake), text)) return files;
+  throw new Error(`A ${kind === "id" ? "rule" : "sink"} with the name ${newName} exists already.`);
+}
+
+const failure = (errors: Diagnostic[], files: RuleFile[]) =>
   new Error(
     errors
       .slice(0, 3)
-      .map(({ message }) => message)
+      .map((fault) => inFormWords(files, fault).message)
       .join("; "),
   );
 
 /** Activates a version with the change. If that has effects beyond the entry, it returns a question instead. */
 export async function activateEntry(change: EntryChange): Promise<string | Question> {
-  const { kind, name, edit, comment, done, ends } = change;
-  if (draft.value) throw new Error("You have edited the rule files. Activate or discard that first, under Edit.");
-  const [sets, canary] = await Promise.all([
-    request<RuleSets>("GET", "/v1/rules"),
-    request<Canary>("GET", CANARY_PATH),
-  ]);
-  // A version without those files would end their rules.
-  if (sets.evaluated?.files_withheld) throw new Error(sets.evaluated.files_withheld);
-  const before = activeFiles(sets);
-  const old = findEntry(before, kind, name);
-  if (name && !old) throw new Error(`${name} is no longer in the rules in force.`);
-  const files = withEntry(before, old, edit(entryText(old)));
-  if (sets.active && files.length === before.length && files.every(({ text }, at) => text === before[at]?.text)) {
+  const { comment, done, ends } = change;
+  if (draft.value.length)
+    throw new Error("You have edited the rule files. Activate or discard that first, under Edit.");
+  const sets = await readRuleSets();
+  const before = editableFiles(sets);
+  const files = withChange(before, change);
+  if (!editsBetween(before, files).length) {
     done?.();
-    return "Nothing has changed.";
+    refresh();
+    return "This is in force already.";
   }
   const { errors, tests } = await check(files);
-  if (errors.length) throw failure(errors);
+  if (errors.length) throw failure(errors, files);
   async function put(path: string) {
-    const outcome = await activateBy("PUT", path, { files, comment, base: sets.active }).catch((problem: Refusal) => {
+    const version = await versionBy((now) => withChange(now, change), sets);
+    const outcome = await activateBy("PUT", path, { ...version, comment }).catch((problem: Refusal) => {
       const { errors } = problem.body as { errors?: Diagnostic[] };
-      throw errors?.length ? failure(errors) : problem;
+      throw errors?.length ? failure(errors, version.files) : problem;
     });
     done?.();
     return outcome;
@@ -135,7 +141,7 @@ export async function activateEntry(change: EntryChange): Promise<string | Quest
   const run = () => (ends && sets.active ? put("/v1/rules?confirm=true") : confirming("/v1/rules", put));
   const warnings = [
     !sets.active && FOLDER_ENDS,
-    canary.state === "running" && canary.base === sets.active && `This ends the canary of version ${canary.version}.`,
+    sets.canary && `This ends the canary of version ${sets.canary}.`,
     tests?.failed && `${count(tests.failed, "test")} in the files failed.`,
   ].filter(Boolean);
   if (!warnings.length) return run();

@@ -21,6 +21,8 @@ export interface Version {
 export interface RuleSets {
   /** 0: each node runs its own rules_dir. */
   active: number;
+  /** The version that is being tried. 0: none. */
+  canary: number;
   versions: Version[];
   /** `set` is null if the node did not answer. */
   nodes: { active: number; set: string | null }[];
@@ -77,6 +79,11 @@ export interface Canary {
 
 export const activeFiles = ({ active, versions, evaluated }: RuleSets) =>
   versions.find((one) => one.version === active && !one.files_withheld)?.files ?? evaluated?.files ?? [];
+
+/** Why the files in force can be neither shown nor changed here. */
+export const withheld = ({ evaluated }: RuleSets) =>
+  evaluated?.files_withheld &&
+  `You cannot change the rules here, because ${evaluated.files_withheld}. Ask an admin, or use causeway rules apply.`;
 
 export const FOLDER_ENDS =
   "The rules of rules_dir are kept as a version, to which you can roll back. Edits in that folder then count no more.";

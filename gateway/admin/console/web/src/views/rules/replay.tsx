@@ -7,6 +7,8 @@ import { count, number } from "../../text/format";
 import { type Values, Card, Form, Name, Notice, Preview, Table, Time } from "../../ui";
 import { pathOf } from "../queues/model";
 import { Lines } from "./diff";
+import { check } from "./draft";
+import { findEntry } from "./entries";
 import type { RuleFile } from "./model";
 
 // What one request takes. Its body may have 1.4 MB by default.
@@ -33,6 +35,10 @@ interface Outcome {
   files: RuleFile[];
   replayed: number;
   changed: (Change & { queued: Queued })[];
+  /** Whether any rule has fired, before or after the edits. */
+  fires: boolean;
+  /** The added and changed rules that have not. */
+  idle: string[];
   /** What was left out. */
   gaps: string[];
 }
@@ -80,9 +86,10 @@ function captured({ topic, clientid = "", sent_at_ms, payload, encoding }: Queue
 }
 
 async function replay(files: RuleFile[], { queue = "", from }: Values): Promise<Outcome> {
-  const [{ oldest, more }, { products }] = await Promise.all([
+  const [{ oldest, more }, { products }, { changes }] = await Promise.all([
     read(queue, from),
     request<{ products: { name: string }[] }>("GET", "/v1/products"),
+    check(files),
   ]);
   const names = new Set(products.map(({ name }) => name));
   const usable = oldest.filter(({ topic }) => topic && !/[+#]/.test(topic));
@@ -91,24 +98,39 @@ async function replay(files: RuleFile[], { queue = "", from }: Values): Promise<
     .slice(0, MESSAGES_MAX)
     .map((one) => captured(one, names))
     .filter((one, at) => (bytes += sizeOf(one)) < BYTES_MAX || !at);
-  const answer = await request<{ messages: number; changed: Change[] }>("POST", "/v1/rules/replay", {
-    files,
-    messages,
-  });
+  const answer = await request<{ messages: number; changed: Change[]; fired_rules: string[] }>(
+    "POST",
+    "/v1/rules/replay",
+    {
+      files,
+      messages,
+    },
+  );
   const gaps = [];
   if (more || answer.messages < usable.length)
     gaps.push("Only the oldest were replayed. Choose a later start, or replay all on the command line.");
   if (usable.length < oldest.length)
     gaps.push(`Left out: ${count(oldest.length - usable.length, "message")} without a topic.`);
   const changed = answer.changed.map((one) => ({ ...one, queued: usable[one.message - 1] as Queued }));
-  return { files, replayed: answer.messages, changed, gaps };
+  const idle = [...(changes?.added ?? []), ...(changes?.changed ?? [])].filter(
+    (id) => !answer.fired_rules.includes(id) && findEntry(files, "id", id),
+  );
+  return { files, replayed: answer.messages, changed, fires: answer.fired_rules.length > 0, idle, gaps };
 }
 
-function summary({ replayed, changed }: Outcome): string {
+function summary({ replayed, changed, fires, idle }: Outcome): string {
+  const messages = count(replayed, "message");
+  const advice = "Take a queue that holds payloads as they came, on the topics that your rules read.";
   if (!replayed) return "The queue has no message to replay.";
-  return changed.length
-    ? `${number(changed.length)} of ${count(replayed, "message")} would be routed differently.`
-    : `No difference in ${count(replayed, "message")}.`;
+  if (!fires) return `No rule fires for the ${messages}, so your edits were not tested. ${advice}`;
+  const untested = idle.length ? `Not tested, because no message makes it fire: ${idle.join(", ")}.` : "";
+  if (changed.length) return `${number(changed.length)} of ${messages} would be routed differently. ${untested}`;
+  return untested ? `${untested} The other rules route the ${messages} as before.` : `No difference in ${messages}.`;
+}
+
+function toneOf({ replayed, changed, fires, idle }: Outcome) {
+  if (!replayed) return "plain";
+  return changed.length || idle.length || !fires ? "warn" : "good";
 }
 
 function Changed({ queued, removed, added }: Outcome["changed"][number]) {
@@ -144,16 +166,14 @@ export function Replay({ files }: { files: RuleFile[] }) {
         submit="Replay"
         run={run}
         fields={[
-          { name: "queue", label: "Queue", example: "recent", required: true },
-          { name: "from", label: "Sent since", example: "1h" },
+          { name: "queue", label: "Queue", example: "recent", required: true, trim: true },
+          { name: "from", label: "Sent since", example: "1h", trim: true },
         ]}
       />
       {outcome ? (
         <>
           {outcome.files !== files && <small>This was before your last edit.</small>}
-          <Notice tone={outcome.changed.length ? "warn" : outcome.replayed ? "good" : "plain"}>
-            {[summary(outcome), ...outcome.gaps].join(" ")}
-          </Notice>
+          <Notice tone={toneOf(outcome)}>{[summary(outcome), ...outcome.gaps].join(" ")}</Notice>
           {outcome.changed.length > 0 && (
             <Table rows={outcome.changed} empty="" atOnce={10} columns={[["Message", Changed, "wide"]]} />
           )}

@@ -22,17 +22,17 @@ import { Loaded, show, useDocument } from "../../ui";
 import { Code, useChecked } from "../../ui/code";
 import { type SinkKinds, KINDS_PATH } from "../sinks/kinds";
 import { type Known, Actions } from "./actions";
-import { check, typed } from "./draft";
+import { check } from "./draft";
 import { Findings } from "./edit";
+import { note, typed } from "./edits";
 import { type Entry, activateEntry, checkedEntry, entriesOf, entryText, findEntry } from "./entries";
 import { insteadOf, withEntry } from "./entries";
-import { type Diagnostic, type RuleFile, type RuleSets, activeFiles } from "./model";
+import { inFormWords } from "./labels";
+import { type Diagnostic, type RuleFile, type RuleSets, activeFiles, withheld } from "./model";
 import { EXAMPLE_SQL } from "./query";
 import { Trial } from "./trial";
 
-function forget(id?: string) {
-  typed.set(new Map([...typed.value].filter(([key]) => key !== id)));
-}
+const forget = (id = "") => note(typed, { name: id });
 
 function newRule(files: RuleFile[]): string {
   const ids = entriesOf(files, "id").map(({ name }) => name);
@@ -104,12 +104,13 @@ export function Rule({ sets, id }: { sets: RuleSets; id?: string }) {
   const sinks = useMemo(() => entriesOf(stored, "sink"), [stored]);
   const kinds = useRead<SinkKinds>(KINDS_PATH);
   const [discards, setDiscards] = useState(0);
-  const edits = useStore(typed).get(id);
+  const edits = useStore(typed).find(({ name }) => name === (id ?? ""));
   const before = edits ? edits.before : entryText(old);
   const text = edits?.text ?? before ?? newRule(stored);
   const { files, name, entry, problem } = useMemo(() => preview(stored, old, text), [stored, text]);
   const { data, error } = useChecked(files, check);
-  if (id && !old) return <p class="empty">{sets.evaluated?.files_withheld ?? "No rule in force has this name."}</p>;
+  if (withheld(sets)) return <Notice tone="warn">{withheld(sets)}</Notice>;
+  if (id && !old && !edits) return <p class="empty">No rule in force has this name.</p>;
   if (!kinds.data) return <Loaded from={kinds}>{() => null}</Loaded>;
   const known = { sinks, kinds: kinds.data.kinds };
 
@@ -129,7 +130,7 @@ export function Rule({ sets, id }: { sets: RuleSets; id?: string }) {
       activateEntry({
         kind: "id",
         name: id,
-        edit: () => undefined,
+        edit: insteadOf(entryText(old)),
         comment: `Delete the rule ${id}`,
         done,
         ends: true,
@@ -146,15 +147,19 @@ export function Rule({ sets, id }: { sets: RuleSets; id?: string }) {
   const line = old && placeOf(old.file.text, old.span.from).line;
   const parts = (
     <>
+      <Notice tone="bad">
+        {before !== entryText(old) &&
+          `Somebody has ${old ? "changed" : "deleted"} this rule since you began to edit it.`}
+      </Notice>
       <Document
         key={[before, discards].join()}
         text={text}
-        onChange={(next) => typed.set(new Map(typed.value).set(id, { before, text: next }))}
+        onChange={(next) => note(typed, { name: id ?? "", before, text: next })}
       >
         <RuleFields known={known} faults={(entry && data?.errors.flatMap((one) => placeInSql(entry, one))) ?? []} />
       </Document>
       {data && !problem ? (
-        <Findings of={data} />
+        <Findings of={{ ...data, errors: data.errors.map((fault) => inFormWords(files, fault)) }} />
       ) : (
         <Notice tone={error && "bad"}>{error?.message ?? (problem ? "Not checked yet." : "Checking…")}</Notice>
       )}

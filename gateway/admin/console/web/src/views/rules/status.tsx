@@ -4,10 +4,10 @@ import { may } from "../../hub/session";
 import { withQuery } from "../../route";
 import { Badge, Card, Loaded, Name, Table, Text, Time, alarming } from "../../ui";
 import { clientLink } from "../clients/model";
-import { CanaryCard, useCanary } from "./canary";
+import { CanaryCard } from "./canary";
 import { findEntry } from "./entries";
 import { Memories, memoryLink } from "./memory";
-import { type RuleSets, activeFiles } from "./model";
+import { type Canary, type RuleSets, CANARY_PATH, activeFiles } from "./model";
 import { RuleSwitch } from "./switch";
 
 type Counters = { id: string; actions: { failed: number }[] } & Record<
@@ -76,7 +76,7 @@ export function Status({ sets }: { sets: RuleSets }) {
   const failed = useWatch<{ failures: Failure[]; suspended: { rule: string }[] }>("/v1/rules/failures");
   const known = new Map(sets.evaluated?.rules.map((rule) => [rule.id, rule]));
   const remembers = [...known.values()].some((rule) => rule.has_memory);
-  const canary = useCanary();
+  const canary = useWatch<Canary>(CANARY_PATH);
   // One that later versions have overtaken is history, and goes to the end.
   const topical = [canary.data?.base, canary.data?.version].includes(sets.active);
   // A bridge's topic maps run as a rule that stands in no file.

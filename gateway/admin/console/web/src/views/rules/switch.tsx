@@ -1,7 +1,6 @@
 import { useState } from "preact/hooks";
-import { messageOf } from "../../hub/request";
 import { withValue } from "../../text/json";
-import { Switch, show } from "../../ui";
+import { Switch, failed, show } from "../../ui";
 import { activateEntry } from "./entries";
 
 /** Enables or disables a rule at once, by a new version. */
@@ -15,7 +14,7 @@ export function RuleSwitch({ id, enabled }: { id: string; enabled: boolean }) {
       name: id,
       edit: (text = "") => withValue(text, ["enabled"], enabled ? false : undefined),
       comment: `${enabled ? "Disable" : "Enable"} the rule ${id}`,
-    }).catch((problem) => ({ title: "That did not work", body: messageOf(problem) }));
+    }).catch(failed);
     show(outcome);
     setBusy(false);
   }

@@ -79,7 +79,14 @@ function Sample({ rules }: { rules: Tried }) {
   async function run({ topic = "", clientid, text = "" }: Values) {
     setResult(null);
     const message = topic.startsWith("$events/") ? { event: topic, clientid } : { topic, clientid, payload: { text } };
-    setResult({ all: await explain(rules, message), of: source });
+    const all = await explain(rules, message).catch((problem) => {
+      throw new Error(
+        messageOf(problem)
+          .replace(/^message:.* needs a 'topic'.*/, "Topic must be the topic of one message, without + or #.")
+          .replace(/^message:\d+:\d+: (there is no event)/, "Topic: $1"),
+      );
+    });
+    setResult({ all, of: source });
   }
   return (
     <Card title="Try on a sample">
@@ -87,7 +94,7 @@ function Sample({ rules }: { rules: Tried }) {
         submit="Try"
         run={run}
         fields={[
-          { name: "topic", label: "Topic", value: "plant/7/up", required: true },
+          { name: "topic", label: "Topic", value: "plant/7/up", required: true, trim: true },
           { name: "clientid", label: "Client id" },
           { name: "text", label: "Payload", type: "lines", value: '{"temp": 31}' },
         ]}
@@ -136,7 +143,7 @@ function Live({ rules }: { rules: Tried }) {
       <Form
         inline
         submit="Listen"
-        fields={[{ name: "filter", label: "Topic filter", example: "plant/+/up", required: true }]}
+        fields={[{ name: "filter", label: "Topic filter", example: "plant/+/up", required: true, trim: true }]}
         run={(values) => setFilter(values.filter ?? "")}
       />
       <Notice tone="bad">{listening ? fault : problem}</Notice>

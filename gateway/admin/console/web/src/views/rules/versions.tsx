@@ -1,25 +1,47 @@
-import { request } from "../../hub/request";
 import { may } from "../../hub/session";
 import { withQuery } from "../../route";
-import { type Question, Action, Badge, Card, Table, Time, confirming } from "../../ui";
-import { activateBy } from "./activation";
+import { type Question, Action, Badge, Card, Notice, Table, Time, confirming } from "../../ui";
+import { activateBy, readRuleSets } from "./activation";
 import { Diff } from "./diff";
 import { type RuleSets, type Version, activeFiles } from "./model";
 
-export async function activate({ version, files }: Version): Promise<Question> {
-  const now = await request<RuleSets>("GET", "/v1/rules");
+/** The hub refuses it if its rules are no longer as `seen`. */
+const activation = (version: number, seen: RuleSets) => () =>
+  confirming("/v1/rules/activate", (path) =>
+    activateBy("POST", path, { version, base: seen.active, base_canary: seen.canary }),
+  );
+
+const canaryEnds = ({ canary }: RuleSets, version: number) => (
+  <Notice tone="warn">{!!canary && canary !== version && `This ends the canary of version ${canary}.`}</Notice>
+);
+
+export function activate({ version, files }: Version, seen: RuleSets): Question {
   return {
-    title: now.active ? `Go from version ${now.active} to ${version}?` : `Go from rules_dir to version ${version}?`,
+    title: seen.active ? `Go from version ${seen.active} to ${version}?` : `Go from rules_dir to version ${version}?`,
     wide: true,
-    body: <Diff before={activeFiles(now)} after={files} />,
-    run: () => confirming("/v1/rules/activate", (path) => activateBy("POST", path, { version })),
+    body: (
+      <>
+        {canaryEnds(seen, version)}
+        {seen.evaluated?.files_withheld ? (
+          <Notice tone="warn">This replaces all rules and sinks in force, whose files cannot be shown here.</Notice>
+        ) : (
+          <Diff before={activeFiles(seen)} after={files} />
+        )}
+      </>
+    ),
+    run: activation(version, seen),
   };
 }
 
-const returnToFolder = (): Question => ({
+const returnToFolder = (seen: RuleSets): Question => ({
   title: "Return to rules_dir?",
-  body: "Each node then runs the rule files in its own folder. The versions are kept.",
-  run: () => confirming("/v1/rules/activate", (path) => activateBy("POST", path, { version: 0 })),
+  body: (
+    <>
+      {canaryEnds(seen, 0)}
+      <p>Each node then runs the rule files in its own folder. The versions are kept.</p>
+    </>
+  ),
+  run: activation(0, seen),
 });
 
 export function Versions({ sets: { active, versions } }: { sets: RuleSets }) {
@@ -31,7 +53,7 @@ export function Versions({ sets: { active, versions } }: { sets: RuleSets }) {
         {one.version !== active && (
           <Action
             label={one.version < active && !one.only_tried ? "Roll back" : "Activate"}
-            ask={() => activate(one)}
+            ask={async () => activate(one, await readRuleSets())}
           />
         )}
         <Action
@@ -46,7 +68,9 @@ export function Versions({ sets: { active, versions } }: { sets: RuleSets }) {
       title="Versions"
       actions={
         <>
-          {!!active && may("rules") && <Action label="Return to rules_dir" ask={returnToFolder} />}
+          {!!active && may("rules") && (
+            <Action label="Return to rules_dir" ask={async () => returnToFolder(await readRuleSets())} />
+          )}
           <a class="button" href={withQuery("#/audit", { text: "/v1/rules" })}>
             Who changed what
           </a>

@@ -1,10 +1,12 @@
 // The form of a sink (docs/formats/rule-file.md, "Sink", and docs/rules/sinks.md). Saving it activates a version of the rules.
 import { request } from "../../hub/request";
+import { count } from "../../text/format";
 import { pretty, withText, withValue } from "../../text/json";
 import { type Question, Bound, Document, Input, More, objectOf, useDocument } from "../../ui";
+import { editableFiles, readRuleSets } from "../rules/activation";
 import { activateEntry, checkedEntry, entryText, findEntry, insteadOf } from "../rules/entries";
-import { type RuleSets, activeFiles } from "../rules/model";
 import { type SinkKind, type SinkKinds, KINDS_PATH } from "./kinds";
+import { ruleLinks, sendersOf } from "./senders";
 import { Batches, Settings } from "./settings";
 
 const TYPES: [string, string][] = [
@@ -74,6 +76,14 @@ function SinkFields({ fresh, kinds }: { fresh?: boolean; kinds: SinkKind[] }) {
   );
 }
 
+/** The files in force, and the text of this sink in them. */
+async function lookUp(name: string) {
+  const files = editableFiles(await readRuleSets());
+  const text = entryText(findEntry(files, "sink", name));
+  if (!text) throw new Error("The rules in force do not have this sink.");
+  return { files, text };
+}
+
 async function sinkForm(text: string, name?: string): Promise<Question> {
   const { kinds } = await request<SinkKinds>("GET", KINDS_PATH);
   return {
@@ -95,15 +105,21 @@ async function sinkForm(text: string, name?: string): Promise<Question> {
 
 export const addSink = (type = "http") => sinkForm(pretty({ sink: "", type }));
 
-export async function editSink(name: string): Promise<Question> {
-  const sets = await request<RuleSets>("GET", "/v1/rules");
-  const text = entryText(findEntry(activeFiles(sets), "sink", name));
-  if (!text) throw new Error(sets.evaluated?.files_withheld ?? "The rules in force do not have this sink.");
-  return sinkForm(text, name);
-}
+export const editSink = async (name: string) => sinkForm((await lookUp(name)).text, name);
 
-export const removeSink = (name: string): Question => ({
-  title: `Delete the sink ${name}?`,
-  body: "No rule may still use it. What it has not delivered waits until a sink has this name again.",
-  run: () => activateEntry({ kind: "sink", name, edit: () => undefined, comment: `Delete the sink ${name}` }),
-});
+export async function removeSink(name: string, backlog: number): Promise<Question> {
+  const { files, text } = await lookUp(name);
+  const senders = ruleLinks(sendersOf(files, name));
+  if (senders)
+    return {
+      title: `Rules still send to ${name}`,
+      body: <p>Change or delete these first: {senders}</p>,
+    };
+  return {
+    title: `Delete the sink ${name}?`,
+    body: backlog
+      ? `Its backlog of ${count(backlog, "message")} waits until a sink has this name again.`
+      : "It has no backlog.",
+    run: () => activateEntry({ kind: "sink", name, edit: insteadOf(text), comment: `Delete the sink ${name}` }),
+  };
+}

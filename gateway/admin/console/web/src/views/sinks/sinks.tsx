@@ -1,11 +1,12 @@
-import { useWatch } from "../../hub/hooks";
-import { change } from "../../hub/request";
+import { useRead, useWatch } from "../../hub/hooks";
 import { may } from "../../hub/session";
-import { encode } from "../../route";
 import { bytes, count, duration, number, time, words } from "../../text/format";
 import { Action, Badge, Card, Facts, Loaded, Notice, View } from "../../ui";
-import { queueLink } from "../queues/model";
+import { linkOf, queueLink } from "../queues/model";
+import { type RuleFile, type RuleSets, activeFiles } from "../rules/model";
 import { addSink, editSink, removeSink } from "./form";
+import { ruleLinks, sendersOf } from "./senders";
+import { pause, resume, retry } from "./steering";
 
 export interface Sink {
   id: string;
@@ -21,6 +22,8 @@ export interface Sink {
   failed: number;
   dead_lettered: number;
   dead_letter: string;
+  /** A node of the last release does not name it. */
+  parking_queue?: string;
   failing_for_s: number;
   problem: string;
   last_error: { at_ms: number; node: string; error: string } | null;
@@ -29,24 +32,14 @@ export interface Sink {
   incoming?: { state: string; node: string; taken: number; dropped: number };
 }
 
-function SinkCard({ sink }: { sink: Sink }) {
+function GivenUp({ sink: { dead_lettered, dead_letter, parking_queue } }: { sink: Sink }) {
+  const queue = dead_letter || parking_queue;
+  const text = count(dead_lettered, "message");
+  return queue ? <a href={linkOf(queue)}>{text}</a> : <>{text}</>;
+}
+
+function SinkCard({ sink, files }: { sink: Sink; files: RuleFile[] }) {
   const { last_error: last, paused, incoming } = sink;
-  const path = `/v1/sinks/${encode(sink.id)}`;
-  const retry = () => ({
-    title: `Retry ${sink.id} now?`,
-    body: "What waits for its next attempt is tried at once, even if the receiver has asked for a pause.",
-    run: () => change("POST", `${path}/retry`).then(() => "The sink tries again."),
-  });
-  const pause = () => ({
-    title: `Pause ${sink.id}?`,
-    body: "It delivers nothing until you resume it. What the rules make for it waits, as far as its outbox has room.",
-    run: () => change("POST", `${path}/pause`).then(() => "The sink is paused."),
-  });
-  const resume = () => ({
-    title: `Resume ${sink.id}?`,
-    body: "It delivers again, and begins with what has waited.",
-    run: () => change("POST", `${path}/resume`).then(() => "The sink delivers again."),
-  });
   return (
     <Card
       title={sink.id}
@@ -55,13 +48,13 @@ function SinkCard({ sink }: { sink: Sink }) {
           <Badge tone={sink.state === "ok" ? "good" : sink.state === "paused" ? "warn" : "bad"}>
             {sink.state.replace("_", " ")}
           </Badge>
-          {may("rules") && sink.state === "failing" && <Action label="Retry now" ask={retry} />}
-          {may("rules") && paused && <Action label="Resume" look="primary" ask={resume} />}
-          {may("rules") && !paused && sink.kind && <Action label="Pause" ask={pause} />}
+          {may("rules") && sink.state === "failing" && <Action label="Retry now" ask={() => retry(sink.id)} />}
+          {may("rules") && paused && <Action label="Resume" look="primary" ask={() => resume(sink)} />}
+          {may("rules") && !paused && sink.kind && <Action label="Pause" ask={() => pause(sink.id)} />}
           {may("rules") && sink.kind && (
             <>
               <Action label="Edit" ask={() => editSink(sink.id)} />
-              <Action label="Delete" look="danger" ask={() => removeSink(sink.id)} />
+              <Action label="Delete" look="danger" ask={() => removeSink(sink.id, sink.backlog)} />
             </>
           )}
         </>
@@ -73,6 +66,7 @@ function SinkCard({ sink }: { sink: Sink }) {
           of={{
             Kind: sink.kind,
             Target: sink.target,
+            "Rules that send to it": ruleLinks(sendersOf(files, sink.id)),
             Breaker: words(sink.breaker),
             "Paused since": paused && `${time(paused.at_ms)}, by ${paused.by}`,
             "Coming in":
@@ -80,7 +74,8 @@ function SinkCard({ sink }: { sink: Sink }) {
               `${words(incoming.state)}${incoming.node && ` on ${incoming.node}`}, ${number(incoming.taken)} taken, ${number(incoming.dropped)} dropped`,
             "Failing for": sink.failing_for_s > 0 && duration(sink.failing_for_s),
             "Last error": last && `${last.error} (${time(last.at_ms)} on ${last.node})`,
-            "Dead letters go to": queueLink(sink.dead_letter),
+            "Dead letters go to": queueLink(sink.dead_letter || sink.parking_queue),
+            "When that is full": sink.dead_letter && queueLink(sink.parking_queue),
           }}
         />
         <Facts
@@ -91,7 +86,7 @@ function SinkCard({ sink }: { sink: Sink }) {
             "In flight": sink.in_flight,
             Delivered: sink.delivered,
             "Failed attempts": sink.failed,
-            "Given up": sink.dead_lettered,
+            "Given up": sink.dead_lettered && <GivenUp sink={sink} />,
           }}
         />
       </div>
@@ -100,12 +95,14 @@ function SinkCard({ sink }: { sink: Sink }) {
 }
 
 export function Sinks() {
+  const rules = useRead<RuleSets>(may("rules") && "/v1/rules").data;
+  const files = rules ? activeFiles(rules) : [];
   return (
     <View title="Sinks" actions={may("rules") && <Action label="New sink" look="primary" ask={addSink} />}>
       <Loaded from={useWatch<{ sinks: Sink[] }>("/v1/sinks")}>
         {({ sinks }) =>
           sinks.length ? (
-            sinks.map((sink) => <SinkCard key={sink.id} sink={sink} />)
+            sinks.map((sink) => <SinkCard key={sink.id} sink={sink} files={files} />)
           ) : (
             <Card>
               <p class="empty">

@@ -12,7 +12,10 @@ const PATH = "/v1/rules/backfills";
 const stop = (id: string): Question => ({
   title: "Stop this backfill?",
   body: "What it has done stays done.",
-  run: () => change("DELETE", `${PATH}/${id}`).then(() => "The backfill is stopped."),
+  run: () =>
+    change<Backfill>("DELETE", `${PATH}/${id}`).then(({ state }) =>
+      state === "cancelled" ? "The backfill is stopped." : "The backfill had ended already.",
+    ),
 });
 
 export function Backfills() {

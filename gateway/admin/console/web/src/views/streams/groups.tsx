@@ -40,9 +40,15 @@ const reset = ({ name, offsets }: Group): Question => ({
   title: `Reset ${name}?`,
   body: "Stop its consumers first.",
   fields: [
-    { name: "stream", label: "Stream", required: true, value: offsets[0]?.stream },
+    { name: "stream", label: "Stream", required: true, trim: true, value: offsets[0]?.stream },
     PARTITION,
-    { name: "to", label: "Go on at", required: true, hint: "start, end, an offset, or a time such as 10m." },
+    {
+      name: "to",
+      label: "Go on at",
+      required: true,
+      trim: true,
+      hint: "start, end, an offset, or a time such as 10m.",
+    },
   ],
   async run({ stream, partition, to = "" }) {
     const place = /^\d+$/.test(to) ? { to: Number(to) } : /^\d/.test(to) ? { since: to } : { to };

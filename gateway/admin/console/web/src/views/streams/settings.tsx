@@ -18,6 +18,7 @@ const FIELDS: Field[] = STREAM_SETTINGS.map(([name, label, kind, unset]) => ({
   type: kind === "flag" ? "checkbox" : kind === "lines" ? "lines" : kind === "text" ? undefined : "number",
   example: WORDS[name] ?? (unset || undefined),
   hint: name === "captures" ? "One topic filter a line." : undefined,
+  trim: kind === "text",
 }));
 
 const isTime = (name: string) => name.endsWith("_ms");
@@ -28,9 +29,10 @@ function typed(name: string, value?: unknown): string {
   return [value || value === 0 ? value : ""].flat().join("\n");
 }
 
-function parsed({ name, type, example }: Field, text = "") {
+function parsed({ name, type, example, value = "" }: Field, text = "") {
+  const trimmed = (line: string) => (value.split("\n").includes(line) ? line : line.trim());
   if (type === "checkbox") return !!text;
-  if (type === "lines") return text.split(/\r?\n/).filter(Boolean);
+  if (type === "lines") return text.split(/\r?\n/).map(trimmed).filter(Boolean);
   if (type !== "number") return text;
   if (!text) return example ? null : undefined;
   return Number(text) * (isTime(name) ? 1000 : 1);
@@ -59,9 +61,9 @@ export function createStream(): Question {
     title: "New stream",
     wide: true,
     submit: "Create",
-    fields: [{ name: "name", label: "Name", required: true }, ...fields],
+    fields: [{ name: "name", label: "Name", required: true, trim: true }, ...fields],
     async run({ name = "", ...values }) {
-      await change("PUT", pathOf(name), { ...edited(fields, values), revision: 0 });
+      await change("PUT", `${pathOf(name)}?revision=0`, edited(fields, values));
       go(linkOf(name));
       return `${name} is created.`;
     },

@@ -12,7 +12,7 @@ import { StreamSettings } from "./settings";
 const append = ({ name }: Stream): Question => ({
   title: `Append to ${name}`,
   wide: true,
-  fields: [...PAYLOAD_FIELDS, { name: "key", label: "Key" }],
+  fields: [...PAYLOAD_FIELDS, { name: "key", label: "Key", trim: true, apiKey: "records[0].key" }],
   run: ({ payload = "", encoding, key }) =>
     change("POST", `${pathOf(name)}/records`, {
       records: [{ key, [encoding === "base64" ? "value_base64" : "value"]: payload }],
@@ -31,11 +31,11 @@ const truncate = ({ name }: Stream): Question => ({
     }).then(() => `${name} is truncated.`),
 });
 
-const remove = ({ name, counts }: Stream): Question => ({
+const remove = ({ name, revision, counts }: Stream): Question => ({
   title: `Delete ${name}?`,
   body: `This deletes its settings and ${count(counts.retained, "record")}. It cannot be undone.`,
   async run() {
-    await change("DELETE", pathOf(name));
+    await change("DELETE", `${pathOf(name)}?revision=${revision}`);
     go("#/streams");
     return `${name} is deleted.`;
   },

@@ -7,8 +7,8 @@ export const startTrace = (clientId?: string): Question => ({
   body: "The hub records each step of the messages that match from now on. Name a client, a topic filter or a sample.",
   submit: "Start",
   fields: [
-    { name: "client", label: "Client id", value: clientId },
-    { name: "topic", label: "Topic filter", example: "plant/7/#" },
+    { name: "client", label: "Client id", value: clientId, trim: true },
+    { name: "topic", label: "Topic filter", example: "plant/7/#", trim: true },
     { name: "one_in", label: "One message in", type: "number", example: "1" },
     {
       name: "for_s",

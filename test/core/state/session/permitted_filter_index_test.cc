@@ -1,6 +1,6 @@
 // A publish looks only at the filtered subscribers that may read it, and has the same outcome as if
 // it had looked at all.
-#include "core/state/session/narrowed_index.h"
+#include "core/state/session/permitted_filter_index.h"
 
 #include <string>
 #include <vector>
@@ -11,7 +11,7 @@
 #include "core/message/read_filter.h"
 #include "test/core/state/rig.h"
 
-namespace causeway::state::narrowed_index_test {
+namespace causeway::state::permitted_filter_index_test {
 
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
@@ -33,7 +33,7 @@ TEST(CommonFilter, MatchesExactlyWhatBothMatch) {
     const auto topics = all_of_levels({"a", "$", ""}, valid_topic_name);
     for (const std::string& a : filters) {
         for (const std::string& b : filters) {
-            const std::string common = common_filter(a, b);
+            const std::string common = intersect_filters(a, b);
             for (const std::string& topic : topics) {
                 ASSERT_EQ(!common.empty() && topic_matches(common, topic),
                           topic_matches(a, topic) && topic_matches(b, topic))
@@ -73,7 +73,7 @@ protected:
         Outputs out;
         out.meter = &meter;
         rig.machine().publish_unlogged(message, {}, out);
-        return meter.spent;
+        return meter.total_cost;
     }
 
     StreamId s = rig.hello(1);
@@ -92,7 +92,7 @@ TEST_P(Narrowing, APublishCostsWhatItsReadersCost) {
     EXPECT_EQ(cost_of("u/7/x"), 3U);
     EXPECT_EQ(cost_of("all/x"), 40U);
     EXPECT_THAT(publish("u/7/x"), ElementsAre("7 n0 q0 u/7/x=x"));
-    EXPECT_EQ(rig.machine().take_width_changes(true), (WidthChanges{{"all/+", 40}}));
+    EXPECT_EQ(rig.machine().take_width_changes(true), (SubscriberCountChanges{{"all/+", 40}}));
     for (const std::uint64_t epoch : epochs) {
         rig.unsubscribe(s, epoch, "#");
     }
@@ -141,21 +141,24 @@ TEST_P(Narrowing, ASubscriberThatMayNotReadStillCountsForTheResult) {
     EXPECT_EQ(rig.publish(s, own, "x"), ResultCode::kOk);
 }
 
-TEST(NarrowedIndex, SubscriptionsTimesRulesTakeBoundedMemory) {
+TEST(PermittedFilterIndex, SubscriptionsTimesRulesTakeBoundedMemory) {
     std::string readable;
     for (int i = 0; i < 200; ++i) {
         readable += rule("d" + std::to_string(i) + "/#");
     }
     Session session;
-    NarrowedIndex index;
+    PermittedFilterIndex index;
     int held = 0;
     for (int i = 0; i < 200; ++i) {
-        held += index.add("+/" + std::to_string(i), Target{&session}, readable) ? 1 : 0;
+        held +=
+            index.try_add_subscription("+/" + std::to_string(i), MatchTarget{&session}, readable)
+                ? 1
+                : 0;
     }
     EXPECT_GE(held, 1);
     EXPECT_LT(index.memory_bytes(), 256U << 10);
-    EXPECT_TRUE(index.remove("+/0", session));
-    EXPECT_TRUE(index.add("#", Target{&session}, readable));
+    EXPECT_TRUE(index.remove_subscription("+/0", session));
+    EXPECT_TRUE(index.try_add_subscription("#", MatchTarget{&session}, readable));
 }
 
-}  // namespace causeway::state::narrowed_index_test
+}  // namespace causeway::state::permitted_filter_index_test

@@ -1,4 +1,4 @@
-#include "core/state/hand_back.h"
+#include "core/state/hinted_handoff_receiver.h"
 
 #include <algorithm>
 #include <utility>
@@ -28,12 +28,12 @@ void append_user_property(std::string_view name, std::string_view value, std::st
 
 }  // namespace
 
-void HandBack::receive_held_command(GroupId partner, std::string_view bytes) {
+void HintedHandoffReceiver::receive_held_command(GroupId partner, std::string_view bytes) {
     Covered covered;
     if (!decode(bytes, covered)) {
         return;
     }
-    PeerCover& cover = uses_.covering.cover_for_update(partner);
+    PeerCover& cover = uses_.handoff_holder.cover_for_update(partner);
     cover.taken = covered.number;
     if (CAUSEWAY_BUG(kServeBeforeMark)) {
         cover.closed = covered.number;
@@ -52,47 +52,47 @@ void HandBack::receive_held_command(GroupId partner, std::string_view bytes) {
     context_.late = false;
 }
 
-void HandBack::receive_cover_end(GroupId partner, CoverNumber number) {
-    uses_.covering.cover_for_update(partner).closed = number;
+void HintedHandoffReceiver::receive_cover_end(GroupId partner, CoverNumber number) {
+    uses_.handoff_holder.cover_for_update(partner).closed = number;
 }
 
-ResultCode HandBack::stop_awaiting_cover(const CoverOrder& order) {
-    if (order.set == context_.layout.self() || uses_.peers.open(order.set) == nullptr) {
+ResultCode HintedHandoffReceiver::stop_awaiting_cover(const CoverOrder& order) {
+    if (order.set == context_.layout.self() || uses_.peer_channels.open(order.set) == nullptr) {
         return ResultCode::kInvalid;
     }
-    if (PeerCover& cover = uses_.covering.cover_for_update(order.set);
+    if (PeerCover& cover = uses_.handoff_holder.cover_for_update(order.set);
         cover.closed < order.number) {
         cover.passed = std::max(cover.passed, order.number);
     }
     return ResultCode::kOk;
 }
 
-bool HandBack::is_superseded(const Publish& publish) {
+bool HintedHandoffReceiver::is_connection_superseded(const Publish& publish) {
     if (context_.layout.owns(publish.client_id)) {
-        return !uses_.table.has_epoch(publish.epoch);
+        return !uses_.session_table.has_epoch(publish.epoch);
     }
     return !uses_.fences.admit_held(publish.client_id, publish.epoch) ||
            uses_.fences.forgotten_at() + kSetClockSkewMs > context_.held_since;
 }
 
-bool HandBack::repeats_overtaken_refusal(const Publish& publish) const {
+bool HintedHandoffReceiver::is_out_of_order_retry_of_refusal(const Publish& publish) const {
     return publish.resent && !context_.below_level_21() &&
-           uses_.refusals.is_overtaken(mark_of(publish));
+           uses_.refused_publishes.is_retry_after_later_publish(mark_of(publish));
 }
 
-void HandBack::apply_held_publish(GroupId partner, const Publish& publish, bool late) {
+void HintedHandoffReceiver::apply_held_publish(GroupId partner, const Publish& publish, bool late) {
     if (context_.half.for_both && context_.is_ghost(publish.key())) {
         return;
     }
     uses_.spreading.on_publish(publish);
     // Since the prefix was spread, the client's later publishes have bypassed this set.
-    const bool passed = !publish.at_home && context_.spread.spread.covers(publish.topic);
-    set_late_and_count(is_superseded(publish) || late || passed ||
-                       repeats_overtaken_refusal(publish));
-    steps::arrived(context_, publish.body, partner);
+    const bool passed = !publish.at_home && context_.spread.spread_prefixes.covers(publish.topic);
+    count_held_message_and_set_late(is_connection_superseded(publish) || late || passed ||
+                                    is_out_of_order_retry_of_refusal(publish));
+    steps::trace_arrived(context_, publish.body, partner);
     if (!context_.late) {
-        if (!uses_.refusals.empty() && !context_.below_level_21()) {
-            uses_.refusals.on_accepted(publish);
+        if (!uses_.refused_publishes.empty() && !context_.below_level_21()) {
+            uses_.refused_publishes.on_accepted(publish);
         }
         uses_.publisher.publish_held(publish);
         return;
@@ -108,26 +108,28 @@ void HandBack::apply_held_publish(GroupId partner, const Publish& publish, bool 
     context_.entry = entry;
 }
 
-// An app has no connection by which its sends could be told from those of others.
-void HandBack::apply_held_queue_send(GroupId partner, ByteReader fields, bool late) {
+// An application that sends to a queue has no connection, so its later sends cannot be told from
+// those of others.
+void HintedHandoffReceiver::apply_held_queue_send(GroupId partner, ByteReader fields, bool late) {
     const std::string_view bytes = fields.rest();
     mq::Command command;
     if (!decode(fields, command) || (context_.half.for_both && context_.is_ghost(command.name))) {
         return;
     }
-    set_late_and_count(!uses_.queues.record_held_send(command.name, partner, kSetClockSkewMs) ||
-                       late);
+    count_held_message_and_set_late(
+        !uses_.queues.record_standby_send_and_check_order(command.name, partner, kSetClockSkewMs) ||
+        late);
     uses_.queues.receive_from_peer(bytes);
 }
 
-void HandBack::set_late_and_count(bool late) {
+void HintedHandoffReceiver::count_held_message_and_set_late(bool late) {
     context_.late = late && !CAUSEWAY_BUG(kLateUnmarked);
     Counters& counters = context_.counters();
     ++(context_.late ? counters.cover_late : counters.cover_returned);
     context_.out->late_messages += context_.late ? 1 : 0;
 }
 
-std::string HandBack::marked_as_late(std::string_view body) const {
+std::string HintedHandoffReceiver::marked_as_late(std::string_view body) const {
     const BodyView parts = parse_body(body);
     std::string properties(parts.properties);
     const DateMs held_on = context_.calendar().date(context_.held_since);
@@ -137,9 +139,10 @@ std::string HandBack::marked_as_late(std::string_view body) const {
     return out;
 }
 
-std::string HandBack::marked_as_late(Publish publish) const {
+std::string HintedHandoffReceiver::marked_as_late(Publish publish) const {
     const auto is_outdated = [this](std::string_view topic) {
-        return context_.layout.owns(topic) && uses_.retained.kept_at(topic) > context_.held_since;
+        return context_.layout.owns(topic) &&
+               uses_.retained_messages.kept_at(topic) > context_.held_since;
     };
     std::string outputs;
     ByteReader in(publish.outputs);

@@ -4,7 +4,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <forward_list>
 #include <initializer_list>
 #include <optional>
 #include <span>
@@ -12,13 +11,21 @@
 #include <string_view>
 #include <vector>
 
-#include "gateway/http/fast_json.h"
-
 namespace causeway::api {
 
-// The query as an object of texts, which point into `texts`. Digits are also a number. A value that
-// is wrongly encoded is neither.
-[[nodiscard]] JsonView view_query(std::string_view query, std::forward_list<std::string>& texts);
+// A JSON value whose texts belong to somebody else.
+struct JsonView {
+    enum class Kind : std::uint8_t { kNull, kFalse, kTrue, kNumber, kText, kList, kObject };
+    Kind kind{};
+    std::string_view key;  // in the object around it
+    std::string_view text;
+    std::optional<std::uint64_t> number;  // if it is whole and not negative
+    std::vector<JsonView> items;
+    double real = 0;  // any number of a body
+
+    // The first member of that name; null: none.
+    [[nodiscard]] const JsonView* find(std::string_view name) const;
+};
 
 struct PastTime {
     std::uint64_t at_ms = 0;
@@ -31,8 +38,13 @@ class JsonFields {
 public:
     using Keys = std::initializer_list<std::string_view>;  // at most 64
 
+    // kRegistry is for products, devices and permissions. There a null is a wrong value, and an
+    // unknown key is not shown, since it may be a misplaced secret. Problems read "PLACE: WHAT".
+    enum class Form : std::uint8_t { kRequest, kRegistry };
+
     // `place` is the path of the object, such as "messages[3]"; empty: the object is the body.
-    JsonFields(const JsonView& object, std::string place, std::string& problem);
+    JsonFields(const JsonView& object, std::string place, std::string& problem,
+               Form form = Form::kRequest);
     // Effect: refuses other keys, and those that stand twice.
     JsonFields& only(Keys keys) { return only_of({keys.begin(), keys.size()}); }
     JsonFields& only_of(std::span<const std::string_view> keys);
@@ -66,11 +78,13 @@ public:
     PastTime time(std::string_view key, std::uint64_t now_ms);
 
 private:
+    [[nodiscard]] std::string at_place(std::string_view what) const;
     [[nodiscard]] std::string place_of(std::string_view key) const;
 
     const JsonView& object_;
     std::string place_;
     std::string& problem_;
+    Form form_;
 };
 
 // "messages[3]"

@@ -11,30 +11,30 @@
 
 namespace causeway::node {
 
-struct SetGauge {
+struct ReplicaSizeAndLoad {
     std::uint64_t bytes = 0;
     std::uint32_t lane_permille = 0;  // the recent load, in thousandths of a thread
     std::uint32_t apply_permille = 0;
-    bool copy_lacks_capacity = false;  // A mirror's copy ran out of disk; reset by erasing it.
-    MonoMs last_late_at = 0;           // when the set last marked a message as late; 0: never
+    bool mirror_copy_ran_out_of_disk = false;  // Erasing the mirror resets this.
+    MonoMs last_late_message_at = 0;           // 0: the set has never marked a message as late
 };
 
-class SetGauges {
+class ReplicaMeasurements {
 public:
-    [[nodiscard]] SetGauge of(GroupId set) const {
+    [[nodiscard]] ReplicaSizeAndLoad size_and_load_of(GroupId set) const {
         const std::lock_guard lock(mutex_);
-        const auto found = sets_.find(set);
-        return found == sets_.end() ? SetGauge{} : found->second;
+        const auto found = size_and_load_by_set_.find(set);
+        return found == size_and_load_by_set_.end() ? ReplicaSizeAndLoad{} : found->second;
     }
     template <typename Change>
-    void change(GroupId set, const Change& how) {
+    void update_size_and_load(GroupId set, const Change& how) {
         const std::lock_guard lock(mutex_);
-        how(sets_[set]);
+        how(size_and_load_by_set_[set]);
     }
 
 private:
     mutable std::mutex mutex_;
-    std::map<GroupId, SetGauge> sets_;
+    std::map<GroupId, ReplicaSizeAndLoad> size_and_load_by_set_;
 };
 
 }  // namespace causeway::node

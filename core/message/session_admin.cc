@@ -1,11 +1,11 @@
-#include "core/message/steer.h"
+#include "core/message/session_admin.h"
 
 #include "core/base/flat_reader.h"
 #include "core/base/flat_writer.h"
 #include "core/message/command_parts.h"
-#include "core/message/steer_fields.h"
+#include "core/message/session_admin_fields.h"
 
-namespace causeway::steer {
+namespace causeway::session_admin {
 namespace {
 
 constexpr std::string_view kQueryPrefix{"\0S", 2};
@@ -40,4 +40,4 @@ bool decode(ByteReader& in, Command& out) { return flat::read<kRefuses>(in, out)
 void encode(const Answer& answer, std::string& out) { flat::write(answer, out); }
 bool decode(std::string_view in, Answer& out) { return flat::read<kRefuses>(in, out); }
 
-}  // namespace causeway::steer
+}  // namespace causeway::session_admin

@@ -13,7 +13,7 @@
 #include "core/message/command.h"
 #include "core/message/losses.h"
 
-namespace causeway::steer {
+namespace causeway::session_admin {
 
 inline constexpr std::uint32_t kPageMax = 1'000;
 // The most bytes of a payload that a view shows, except for Query::Kind::kRetainedOne.
@@ -123,4 +123,4 @@ bool decode(ByteReader& in, Command& out);
 void encode(const Answer& answer, std::string& out);
 bool decode(std::string_view in, Answer& out);
 
-}  // namespace causeway::steer
+}  // namespace causeway::session_admin

@@ -14,20 +14,20 @@
 
 namespace causeway::state {
 
-class HandBack {
+class HintedHandoffReceiver {
 public:
     struct Uses {
-        Peers& peers;
-        Covering& covering;
+        Peers& peer_channels;
+        HintedHandoffHolder& handoff_holder;
         Publisher& publisher;
         QueueService& queues;
-        const SessionTable& table;
+        const SessionTable& session_table;
         Fences& fences;
-        const Retained& retained;
-        Spreading& spreading;
-        RefusedPublishes& refusals;
+        const Retained& retained_messages;
+        PrefixSpreading& spreading;
+        RefusedPublishes& refused_publishes;
     };
-    HandBack(Context& context, const Uses& uses) : context_(context), uses_(uses) {}
+    HintedHandoffReceiver(Context& context, const Uses& uses) : context_(context), uses_(uses) {}
 
     // These two functions apply a partner's peer items of the kinds kCovered and kCoverEnd.
     void receive_held_command(GroupId partner, std::string_view bytes);
@@ -39,16 +39,16 @@ private:
     void apply_held_publish(GroupId partner, const Publish& publish, bool late);
     void apply_held_queue_send(GroupId partner, ByteReader fields, bool late);
     // Returns whether the connection of the publish has been followed by another, or has ended.
-    bool is_superseded(const Publish& publish);
+    bool is_connection_superseded(const Publish& publish);
     // Returns whether this set would refuse the publish again (INV-refusal-order). The partner did
     // not know that, and has acknowledged it.
-    [[nodiscard]] bool repeats_overtaken_refusal(const Publish& publish) const;
+    [[nodiscard]] bool is_out_of_order_retry_of_refusal(const Publish& publish) const;
     [[nodiscard]] std::string marked_as_late(std::string_view body) const;
     // Encodes the publish and its outputs marked as late, except for queue outputs, which their
     // queues mark. The retain flag is cleared where a newer message is retained.
     [[nodiscard]] std::string marked_as_late(Publish publish) const;
     // Sets Context::late, and counts the message as late or returned.
-    void set_late_and_count(bool late);
+    void count_held_message_and_set_late(bool late);
 
     Context& context_;
     Uses uses_;

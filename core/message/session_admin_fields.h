@@ -1,11 +1,11 @@
-// The descriptions (core/base/flat.h) of steer.h: docs/formats/commands.md. For its codec and
-// test/formats only.
+// The descriptions (core/base/flat.h) of session_admin.h: docs/formats/commands.md. For its codec
+// and test/formats only.
 #pragma once
 
 #include "core/base/flat.h"
-#include "core/message/steer.h"
+#include "core/message/session_admin.h"
 
-namespace causeway::steer {
+namespace causeway::session_admin {
 
 void fields(auto& a, flat::Is<Query> auto& v) {
     a.fixed("kind", v.kind);
@@ -81,4 +81,4 @@ void fields(auto& a, flat::Is<Answer> auto& v) {
     a.varint("after (0: done)", v.after);
 }
 
-}  // namespace causeway::steer
+}  // namespace causeway::session_admin

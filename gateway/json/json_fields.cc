@@ -1,4 +1,4 @@
-#include "gateway/http/json_fields.h"
+#include "gateway/json/json_fields.h"
 
 #include <algorithm>
 #include <array>
@@ -8,8 +8,8 @@
 
 #include <absl/time/time.h>
 
+#include "core/base/concat.h"
 #include "core/base/digits.h"
-#include "core/io/http_message.h"
 #include "core/queue/name.h"
 
 namespace causeway::api {
@@ -51,49 +51,40 @@ std::optional<std::uint64_t> date_ms_of(std::string text) {
 
 }  // namespace
 
-JsonView view_query(std::string_view query, std::forward_list<std::string>& texts) {
-    JsonView object;
-    object.kind = JsonView::Kind::kObject;
-    while (!query.empty()) {
-        const std::string_view part = query.substr(0, query.find('&'));
-        query.remove_prefix(std::min(query.size(), part.size() + 1));
-        if (part.empty()) {
-            continue;
-        }
-        JsonView& item = object.items.emplace_back();
-        item.key = texts.emplace_front(part.substr(0, part.find('=')));
-        const auto value =
-            io::percent_decode(part.substr(std::min(part.size(), item.key.size() + 1)), true);
-        item.kind = value ? JsonView::Kind::kText : JsonView::Kind::kNumber;
-        item.text = texts.emplace_front(value.value_or(""));
-        std::uint64_t whole = 0;
-        const char* end = item.text.data() + item.text.size();
-        if (const auto read = std::from_chars(item.text.data(), end, whole);
-            read.ec == std::errc{} && read.ptr == end) {
-            item.number = whole;
+const JsonView* JsonView::find(std::string_view name) const {
+    for (const JsonView& item : items) {
+        if (item.key == name) {
+            return &item;
         }
     }
-    return object;
+    return nullptr;
 }
 
 std::string item_place(std::string_view list, std::size_t index) {
-    return sentence({list, "[", std::to_string(index), "]"});
+    return concat(list, "[", std::to_string(index), "]");
 }
 
-JsonFields::JsonFields(const JsonView& object, std::string place, std::string& problem)
-    : object_(object), place_(std::move(place)), problem_(problem) {
-    if (object.kind != JsonView::Kind::kObject && !failed()) {
-        problem_ = (place_.empty() ? "the body" : place_) + " must be a JSON object";
+JsonFields::JsonFields(const JsonView& object, std::string place, std::string& problem, Form form)
+    : object_(object), place_(std::move(place)), problem_(problem), form_(form) {
+    if (object.kind == JsonView::Kind::kObject || failed()) {
+        return;
     }
+    problem_ = form == Form::kRegistry
+                   ? at_place("must be an object")
+                   : (place_.empty() ? "the body" : place_) + " must be a JSON object";
+}
+
+std::string JsonFields::at_place(std::string_view what) const {
+    return concat(place_, place_.empty() ? "" : ": ", what);
 }
 
 std::string JsonFields::place_of(std::string_view key) const {
-    return sentence({place_, place_.empty() ? "" : ".", key.substr(0, kMemberNameBytesMax)});
+    return concat(place_, place_.empty() ? "" : ".", key.substr(0, kMemberNameBytesMax));
 }
 
 void JsonFields::refuse(std::string_view key, std::string_view what) {
     if (!failed()) {
-        problem_ = sentence({place_of(key), " ", what});
+        problem_ = concat(place_of(key), form_ == Form::kRegistry ? ": " : " ", what);
     }
 }
 
@@ -101,9 +92,14 @@ JsonFields& JsonFields::only_of(std::span<const std::string_view> keys) {
     std::uint64_t seen = 0;
     for (auto item = object_.items.begin(); item != object_.items.end() && !failed(); ++item) {
         const auto known = std::find(keys.begin(), keys.end(), item->key);
+        if (known == keys.end() && form_ == Form::kRegistry) {
+            problem_ =
+                at_place("holds a key that is not known; docs/devices/devices.md lists them");
+            break;
+        }
         if (known == keys.end()) {
-            problem_ = sentence({"unknown key \"", place_of(item->key),
-                                 "\": ", keys.empty() ? "this takes none" : "use "});
+            problem_ = concat("unknown key \"", place_of(item->key),
+                              "\": ", keys.empty() ? "this takes none" : "use ");
             for (const std::string_view key : keys) {
                 problem_.append(key == keys.front() ? "" : ", ").append(key);
             }
@@ -111,7 +107,7 @@ JsonFields& JsonFields::only_of(std::span<const std::string_view> keys) {
         }
         const std::uint64_t bit = std::uint64_t{1} << (known - keys.begin());
         if ((seen & bit) != 0) {
-            problem_ = sentence({"the key ", place_of(item->key), " is given twice"});
+            problem_ = concat("the key ", place_of(item->key), " is given twice");
         }
         seen |= bit;
     }
@@ -120,13 +116,14 @@ JsonFields& JsonFields::only_of(std::span<const std::string_view> keys) {
 
 void JsonFields::require(std::string_view key) {
     if (find(key) == nullptr) {
-        refuse(key, "is required");
+        refuse(key, form_ == Form::kRegistry ? "is missing" : "is required");
     }
 }
 
 const JsonView* JsonFields::find(std::string_view key) const {
     const JsonView* value = object_.find(key);
-    return value == nullptr || value->kind == JsonView::Kind::kNull ? nullptr : value;
+    const bool is_null = value != nullptr && value->kind == JsonView::Kind::kNull;
+    return is_null && form_ == Form::kRequest ? nullptr : value;
 }
 
 std::string_view JsonFields::text(std::string_view key, std::size_t bytes_max) {
@@ -204,7 +201,9 @@ std::span<const JsonView> JsonFields::list(std::string_view key, std::size_t min
         return value->items;
     }
     if (value != nullptr || min != 0) {
-        refuse(key, "must be a list of " + range_text(min, max) + " entries");
+        refuse(key, form_ == Form::kRegistry && min == 0
+                        ? concat("must be an array of at most ", max)
+                        : "must be a list of " + range_text(min, max) + " entries");
     }
     return {};
 }
@@ -246,11 +245,11 @@ std::span<const JsonView> JsonFields::members(std::string_view key, std::size_t 
 JsonFields JsonFields::inner(std::string_view key) {
     static const JsonView absent{JsonView::Kind::kObject, {}, {}, {}, {}, 0};
     const JsonView* value = find(key);
-    return {value == nullptr ? absent : *value, place_of(key), problem_};
+    return {value == nullptr ? absent : *value, place_of(key), problem_, form_};
 }
 
 JsonFields JsonFields::item(std::string_view key, std::size_t index) {
-    return {find(key)->items[index], place_of(item_place(key, index)), problem_};
+    return {find(key)->items[index], place_of(item_place(key, index)), problem_, form_};
 }
 
 PastTime JsonFields::time(std::string_view key, std::uint64_t now_ms) {

@@ -13,9 +13,10 @@
 
 namespace causeway::state {
 
-class Covering {
+class HintedHandoffHolder {
 public:
-    Covering(Context& context, Peers& peers) : context_(context), peers_(peers) {}
+    HintedHandoffHolder(Context& context, Peers& peers)
+        : context_(context), peer_channels_(peers) {}
 
     // Returns the cover state of `set`, marked as changed. Precondition: Peers::open() has it.
     PeerCover& cover_for_update(GroupId set);
@@ -24,19 +25,19 @@ public:
     // Applies a CoverOrder whose action is kAsk or kBegin.
     ResultCode apply_order(const CoverOrder& order, std::string& answer);
     // Returns the set that this cover is for, or 0 if the cover is over.
-    [[nodiscard]] GroupId set_of(CoverNumber number) const;
+    [[nodiscard]] GroupId covered_set(CoverNumber number) const;
     // Returns whether `bytes` more of messages fit beside those already held for `owner`.
     [[nodiscard]] bool has_capacity(GroupId owner, std::uint64_t bytes) const;
     // Holds `command` for `owner`, in the peer channel to it. Precondition: the cover is on.
-    void hold(CoverNumber number, GroupId owner, std::string_view command);
+    void hold_command(CoverNumber number, GroupId owner, std::string_view command);
     // Returns true if the cover should end, as the backlog for `peer` is small or stalls.
-    [[nodiscard]] static bool on_acknowledged(Peer& peer);
+    [[nodiscard]] static bool should_end_cover(Peer& peer);
     // Ends the cover by sending its mark to `peer`. Nothing more is held for that set.
-    void end(Peer& peer);
+    void end_cover(Peer& peer);
 
 private:
     Context& context_;
-    Peers& peers_;
+    Peers& peer_channels_;
 };
 
 }  // namespace causeway::state

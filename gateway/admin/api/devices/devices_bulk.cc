@@ -1,0 +1,247 @@
+// Enables, disables, tags or deletes the devices that a search finds, one page in each request.
+// Each device is one command, which names the revision that the search has read. So a device that
+// somebody changes in between, and that may no longer match, is left alone and reported.
+#include <algorithm>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <absl/strings/str_split.h>
+
+#include "core/base/concat.h"
+#include "core/base/one_line.h"
+#include "gateway/admin/api/devices/client_ids.h"
+#include "gateway/admin/api/devices/descriptions.h"
+#include "gateway/admin/api/devices/devices_api.h"
+#include "gateway/admin/api/devices/devices_list.h"
+#include "gateway/admin/api/documents/documents_api.h"
+#include "gateway/http/json_body.h"
+
+namespace causeway::api {
+namespace {
+
+// A deletion may read two records to free a client id, so this stays far below
+// Records::kRecordReadsMax.
+constexpr std::size_t kBulkCommandsMax = 500;
+constexpr std::size_t kBulkFailuresMax = 100;  // listed; all are counted
+
+// A condition that is misspelled, or empty because a script's variable was, would select too much.
+std::string fault_of_selection(const Call& call, const DeviceFilter& filter) {
+    const std::vector<std::string> parts =
+        absl::StrSplit(call.request.query, '&', absl::SkipEmpty());
+    for (const std::string& part : parts) {
+        const std::string key = part.substr(0, part.find('='));
+        if (std::ranges::count(call.route->query_keys, std::string_view{key}) == 0) {
+            return concat("the query has the unknown key '", first_words(key, 64), "'");
+        }
+        const std::string value = call.request.query_value(key).value_or("");
+        if (key != "after" && value.find_first_not_of(' ') == std::string::npos) {
+            return key + " is empty or wrongly encoded: give it a value, or leave it out";
+        }
+    }
+    const bool selects = !filter.prefix.empty() || filter.searches();
+    return selects || call.request.query_value("all") == "true"
+               ? ""
+               : "say which devices are meant, as with ?product=NAME, or add ?all=true";
+}
+
+// `tags` has a text for each tag to set, and null for each to remove.
+std::string fault_of_tag_changes(const Json& tags) {
+    if (!tags.is_object() || tags.empty()) {
+        return R"(tags: must name at least one tag, as in {"site": "north", "old": null})";
+    }
+    Json device{{"product", "p"}, {"name", "d"}, {"tags", tags}};
+    for (Json& value : device["tags"]) {
+        value = value.is_null() ? Json("") : value;
+    }
+    const auto checked = auth::parse_device(compact_json(device));
+    return checked ? "" : checked.error().message;
+}
+
+class BulkChange : public std::enable_shared_from_this<BulkChange> {
+public:
+    BulkChange(RecordClient& records, std::string verb, Json tags, io::HttpResponder responder)
+        : records_(records),
+          verb_(std::move(verb)),
+          tags_(std::move(tags)),
+          responder_(std::move(responder)) {}
+
+    void begin(std::vector<Record> found, std::string next) {
+        found_ = std::move(found);
+        next_ = std::move(next);
+        go_on();
+    }
+
+private:
+    // With nothing under way, one command may wait for room as that of any request does.
+    [[nodiscard]] bool may_submit() const {
+        return under_way_ == 0 || (under_way_ < kBulkCommandsMax &&
+                                   std::ranges::all_of(records_.sets(), [this](GroupId set) {
+                                       return records_.has_room(set);
+                                   }));
+    }
+
+    void go_on() {
+        while (at_ < found_.size() && may_submit()) {
+            submit(found_[at_++]);
+        }
+        if (under_way_ == 0) {
+            respond();
+        }
+    }
+
+    void change(auth::Device& device) const {
+        if (verb_ != "tag") {
+            device.enabled = verb_ == "enable";
+            return;
+        }
+        for (const auto& tag : tags_.items()) {
+            std::erase_if(device.tags, [&tag](const auto& one) { return one.first == tag.key(); });
+            if (!tag.value().is_null()) {
+                device.tags.emplace_back(tag.key(), tag.value().get<std::string>());
+            }
+        }
+        std::ranges::sort(device.tags);
+    }
+
+    // RecordClient calls back later, never from within put() or erase().
+    void submit(const Record& record) {
+        const auto before = auth::decode_device(record.key, record.value);
+        auto done = [self = shared_from_this(), key = record.key,
+                     freed = before && verb_ == "delete" ? before->client_id : std::string()](
+                        const RecordClient::Outcome& outcome) {
+            const bool frees = outcome.code == ResultCode::kOk;
+            release_client_id(self->records_, {key, frees ? freed : ""},
+                              [self, key, outcome] { self->settle(key, outcome); });
+        };
+        if (verb_ == "delete") {
+            ++under_way_;
+            records_.erase({record.key, record.revision}, std::move(done));
+            return;
+        }
+        if (!before) {
+            add_failure(record.key, "of a version this program cannot read");
+            return;
+        }
+        auth::Device device = *before;
+        change(device);
+        if (device.tags.size() > auth::kTagsMax) {
+            add_failure(record.key, "it would have more than 50 tags: remove some first");
+        } else if (device != *before) {
+            ++under_way_;
+            const std::string value = auth::encode(device);
+            records_.put({record.key, record.revision, value}, std::move(done));
+        }
+    }
+
+    void settle(const std::string& key, const RecordClient::Outcome& outcome) {
+        --under_way_;
+        if (outcome.code == ResultCode::kOk) {
+            ++changed_;
+        } else if (outcome.code == ResultCode::kConflict) {
+            add_failure(key, "somebody has changed it since the search: try again");
+        } else if (outcome.code != ResultCode::kNotFound) {
+            add_failure(key, text_under(parse_json(refusal_of(outcome).body), "error"));
+        }
+        go_on();
+    }
+
+    void add_failure(const std::string& key, const std::string& why) {
+        if (++failed_ <= kBulkFailuresMax) {
+            failures_.push_back(Json{{"key", key}, {"error", why}});
+        }
+    }
+
+    void respond() {
+        Json body{{"matched", found_.size()},
+                  {"changed", changed_},
+                  {"unchanged", found_.size() - changed_ - failed_},
+                  {"failed", failed_},
+                  {"failures", failures_}};
+        if (!next_.empty()) {
+            body["next"] = next_;
+        }
+        io::HttpResponse response = ok(body);
+        response.notes = {{"changed", std::to_string(changed_)},
+                          {"failed", std::to_string(failed_)}};
+        if (!found_.empty()) {
+            response.notes.emplace_back("first", found_.front().key);
+            response.notes.emplace_back("last", found_.back().key);
+        }
+        if (verb_ == "tag") {
+            response.notes.emplace_back("tags", changes_of(Json::object(), tags_));
+        }
+        responder_.respond(std::move(response));
+    }
+
+    RecordClient& records_;
+    std::string verb_;  // the last level of the route
+    Json tags_;
+    io::HttpResponder responder_;
+    std::vector<Record> found_;
+    std::string next_;
+    std::size_t at_ = 0;  // in `found_`
+    std::size_t under_way_ = 0;
+    std::size_t changed_ = 0;
+    std::size_t failed_ = 0;
+    Json::array_t failures_;
+};
+
+void change_found_devices(RecordClient& records, Questions* questions, DeviceFilter filter,
+                          Call& call) {
+    const std::string verb(call.route->segments.back());
+    const Json body = call.request.body.empty() ? Json::object() : parse_json(call.request.body);
+    const Json tags = body.is_object() ? body.value("tags", Json()) : Json();
+    std::string fault = fault_of_selection(call, filter);
+    if (fault.empty() && (!body.is_object() || body.size() != (verb == "tag" ? 1U : 0U))) {
+        fault = verb == "tag" ? R"(the body must be {"tags": {…}})"
+                              : "the body must be empty or {}: the query selects the devices";
+    }
+    if (fault.empty() && verb == "tag") {
+        fault = fault_of_tag_changes(tags);
+    }
+    if (!fault.empty()) {
+        call.responder.respond(error(400, fault));
+        return;
+    }
+    filter.max = call.request.query_value("max") ? filter.max : kDevicePageMax;
+    find_devices(records, questions, std::move(filter), call,
+                 [&records, verb, tags](std::vector<Record> found, std::string next,
+                                        io::HttpResponder responder) {
+                     std::make_shared<BulkChange>(records, verb, tags, std::move(responder))
+                         ->begin(std::move(found), std::move(next));
+                 });
+}
+
+}  // namespace
+
+void DevicesApi::add_bulk_routes(Routes& routes) {
+    const Handler bulk = with_documents(directory_, [this](Call& call) {
+        if (auto filter = filter_of(call)) {
+            change_found_devices(records_, questions_, std::move(*filter), call);
+        }
+    });
+    constexpr Right kEdit = changes(Area::kDevices);
+    // clang-format off
+#define CAUSEWAY_SELECTION \
+    "?product prefix search tag:[text] reported:[text] desired:[text] shadow enabled:bool " \
+    "online:bool seen:bool seen_since not_seen_since all:bool after max:1..1000"
+    routes.define("DevicesChanged",
+        "{matched!:int changed!:int unchanged!:int failed!:int failures!:[{key! error!}] next}");
+    routes.describe(kBulkDescriptions);
+    routes.add("reference/device-api.md", {
+        {"POST /v1/devices/disable" CAUSEWAY_SELECTION, kEdit, bulk, "Disable many devices",
+         "DevicesChanged", "{}"},
+        {"POST /v1/devices/enable" CAUSEWAY_SELECTION, kEdit, bulk, "Enable many devices",
+         "DevicesChanged", "{}"},
+        {"POST /v1/devices/tag" CAUSEWAY_SELECTION, kEdit, bulk, "Tag many devices",
+         "DevicesChanged", "{tags!:{...}}"},
+        {"POST /v1/devices/delete" CAUSEWAY_SELECTION, kEdit, bulk, "Delete many devices",
+         "DevicesChanged", "{}"},
+    });
+#undef CAUSEWAY_SELECTION
+    // clang-format on
+}
+
+}  // namespace causeway::api
