@@ -189,10 +189,10 @@ def test_forms_keep_what_they_do_not_know(walk, page):
     assert saved("products/lift", {"Action": "Publish and subscribe"}) == {
         "permissions": [{**narrow[0], "action": "both"}]}
     walk.open("devices/lift/l1")
-    page.ask("Edit")
-    page.see("Change this in the JSON")
-    page.answer("Cancel")
+    page.see("1 secret, 1 certificate")
     assert saved("devices/lift/l1", {}) == {}
+    assert saved("devices/lift/l1", {"Tags": 'note=" in: out ", floor=2'}) == {
+        "tags": {"note": " in: out ", "floor": "2"}}
     walk.api("PUT", "/v1/devices/lift/l2", {"client_id": "car-2", "limits": {"publish_rate_max": 5}})
     assert saved("devices/lift/l2", {"A further client id": "", "Messages a second": ""}) == {
         "client_id": None, "limits": None}

@@ -210,7 +210,7 @@ def test_payloads_are_decoded(walk, page):
         walk.holds("frames", 2)
         walk.open("queues/frames")  # but a queue knows the client
         page.see("(bytes)")
-        page.do("evaluate", "[...document.querySelectorAll('td button')].at(-1).click()")
+        page.do("evaluate", "[...document.querySelectorAll('td button')].at(-2).click()")
         page.see('"tenths": -7')
 
 

@@ -440,7 +440,7 @@ def test_a_long_list_has_pages(walk, page):
     walk.api("POST", "/v1/queues/long/messages", {"messages": [{"payload": f"item {n}"} for n in range(27)]})
     walk.open("queues/long")
     page.click("Next page")
-    walk.until("the rest", lambda: page.texts("td button") == ["item 25", "item 26"])
+    walk.until("the rest", lambda: page.texts("td button") == ["item 25", "Delete", "item 26", "Delete"])
     page.click("First page")
     page.see("item 0")
 

@@ -19,7 +19,7 @@ export const credentialsOf = ({ secrets, passwords, certificates }: Device) =>
   [
     secrets && count(secrets, "secret"),
     passwords && count(passwords, "password"),
-    certificates && count(certificates, "certificate"),
+    certificates && count(certificates.length, "certificate"),
   ]
     .filter(Boolean)
     .join(", ") || "none stored";

@@ -27,7 +27,7 @@ export interface Device extends Registered {
   client_id?: string;
   secrets?: number;
   passwords?: number;
-  certificates?: number;
+  certificates?: unknown[];
   tags?: Record<string, string>;
   /** Null: never. */
   last_seen_ms?: number | null;
