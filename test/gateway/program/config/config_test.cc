@@ -29,7 +29,9 @@ TEST(Config, ASchemeNeedsWhatItAsks) {
 
 TEST(Config, HalfTheProcessorsCheckPasswords) {
     constexpr std::uint64_t kPlentyBytes = std::uint64_t{64} << 30U;
-    EXPECT_EQ(parse_config("f", "{}")->gateway.shard.auth.slow_threads, 0U) << "the machine decides";
+    const auto config = parse_config("f", with_schemes(R"(["hmac"])", "{}"));
+    ASSERT_TRUE(config);
+    EXPECT_EQ(config->gateway.shard.auth.slow_threads, 0U) << "the machine decides";
     EXPECT_EQ(password_threads_for(1, kPlentyBytes), 1U);
     EXPECT_EQ(password_threads_for(16, kPlentyBytes), 8U);
     EXPECT_EQ(password_threads_for(192, kPlentyBytes), 64U);
