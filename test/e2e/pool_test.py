@@ -77,17 +77,18 @@ def test_a_slow_reader_slows_only_its_own_publishers():
 def test_a_disk_that_has_grown_is_used_at_once():
     def await_alarm(words):
         wait_until(f"an alarm that says '{words}'", lambda: words in str(hub.read("/v1/alarms")["alarms"]), LIMIT_S)
-    config = {"alarms": {"interval_ms": 200, "raise_after_s": 0, "clear_after_s": 3600}}
+    # The reserve is the default: it is where the store writes what was logged before the disk counted as full.
+    config = {"store": {}, "alarms": {"interval_ms": 200, "raise_after_s": 0, "clear_after_s": 3600}}
     if os.geteuid() != 0:
         skip("only root may mount a small disk")
     rules = [{"stream": "kept", "captures": ["up"], "retention_ms": 86_400_000}]
     with tempfile.TemporaryDirectory() as top, contextlib.ExitStack() as stack:
-        subprocess.run(["mount", "-t", "tmpfs", "-o", "size=300M", "tmpfs", top], check=True)
+        subprocess.run(["mount", "-t", "tmpfs", "-o", "size=600M", "tmpfs", top], check=True)
         stack.callback(subprocess.run, ["umount", "-l", top])
         hub = stack.enter_context(Hub(PROGRAM, rules, config, folder=pathlib.Path(top) / "hub"))
         with Publisher([hub.address], "up", 64 << 10) as publisher:
             wait_until("the stream is full", lambda: publisher.refused, LIMIT_S)
-            await_alarm("Its size is 300 MiB")
+            await_alarm("Its size is 600 MiB")
             before = publisher.accepted_bytes()
             subprocess.run(["mount", "-o", "remount,size=2G", top], check=True)
             await_alarm("Its size is 2048 MiB")
