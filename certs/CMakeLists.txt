@@ -1,3 +1,3 @@
 causeway_library(certs COLD
   DEPS core_base absl::flat_hash_map
-  PRIVATE_DEPS OpenSSL::SSL OpenSSL::Crypto)
+  PRIVATE_DEPS absl::strings OpenSSL::SSL OpenSSL::Crypto)

@@ -29,11 +29,9 @@ bool set_serial(X509* certificate) {
     }
     random[0] =
         static_cast<unsigned char>((random[0] & 0x7F) | 0x40);  // Positive, always 16 bytes.
-    BIGNUM* number = BN_bin2bn(random, sizeof(random), nullptr);
-    const bool set = number != nullptr &&
-                     BN_to_ASN1_INTEGER(number, X509_get_serialNumber(certificate)) != nullptr;
-    BN_free(number);
-    return set;
+    const Owned<BIGNUM, BN_free> number(BN_bin2bn(random, sizeof(random), nullptr));
+    return number != nullptr &&
+           BN_to_ASN1_INTEGER(number.get(), X509_get_serialNumber(certificate)) != nullptr;
 }
 
 bool set_subject(X509* certificate, const Draft& draft) {
@@ -50,8 +48,7 @@ bool set_subject(X509* certificate, const Draft& draft) {
 }
 
 bool set_validity(X509* certificate, const Draft& draft) {
-    time_t now = 0;
-    time(&now);
+    time_t now = time(nullptr);
     return X509_time_adj_ex(X509_getm_notBefore(certificate), 0,
                             -static_cast<long>(draft.backdate_s), &now) != nullptr &&
            X509_time_adj_ex(X509_getm_notAfter(certificate), draft.days,
@@ -59,10 +56,9 @@ bool set_validity(X509* certificate, const Draft& draft) {
 }
 
 bool add_extension(X509* certificate, X509V3_CTX& context, int nid, const std::string& text) {
-    X509_EXTENSION* made = X509V3_EXT_conf_nid(nullptr, &context, nid, text.c_str());
-    const bool added = made != nullptr && X509_add_ext(certificate, made, -1) == 1;
-    X509_EXTENSION_free(made);
-    return added;
+    const Owned<X509_EXTENSION, X509_EXTENSION_free> made(
+        X509V3_EXT_conf_nid(nullptr, &context, nid, text.c_str()));
+    return made != nullptr && X509_add_ext(certificate, made.get(), -1) == 1;
 }
 
 // All but those that the draft has anew.
@@ -150,15 +146,14 @@ Result<> check_free(const std::string& path, bool force) {
 
 Result<> write_pair(const IssuedFiles& files, X509* certificate, EVP_PKEY* key,
                     const PairOptions& options) {
-    if (auto free = check_free(files.certificate, options.force); !free) {
-        return free;
-    }
-    auto written = write_file(files.private_key, to_pem(key), {kKeyMode, options.force});
-    if (written) {
-        written = write_file(files.certificate, to_pem(certificate) + options.chain,
-                             {kCertificateMode, options.force});
-    }
-    return written;
+    return check_free(files.certificate, options.force)
+        .and_then([&] {
+            return write_file(files.private_key, to_pem(key), {kKeyMode, options.force});
+        })
+        .and_then([&] {
+            return write_file(files.certificate, to_pem(certificate) + options.chain,
+                              {kCertificateMode, options.force});
+        });
 }
 
 Result<Authority> read_authority(const std::string& dir) {
@@ -181,10 +176,8 @@ Result<Authority> read_authority(const std::string& dir) {
         ERR_clear_error();
         return fail("CA key " + dir + "/ca.key does not belong to " + path);
     }
-    if (const auto valid = check_validity(certificate, path); !valid) {
-        return tl::unexpected(valid.error());
-    }
-    auto chain = read_chain(dir, certificate);
+    auto chain =
+        check_validity(certificate, path).and_then([&] { return read_chain(dir, certificate); });
     if (!chain) {
         return tl::unexpected(chain.error());
     }
@@ -226,21 +219,11 @@ std::string file_name_of(std::string_view wanted) {
 
 std::string holder_of(const X509* certificate) {
     std::string holder = common_name_of(X509_get_subject_name(certificate));
-    GENERAL_NAMES* names = static_cast<GENERAL_NAMES*>(
-        X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr));
-    for (int i = 0; i < sk_GENERAL_NAME_num(names); ++i) {
-        const GENERAL_NAME* name = sk_GENERAL_NAME_value(names, i);
-        if (name->type != GEN_URI) {
-            continue;
-        }
-        const ASN1_IA5STRING* uri = name->d.uniformResourceIdentifier;
-        const std::string_view text(reinterpret_cast<const char*>(ASN1_STRING_get0_data(uri)),
-                                    static_cast<std::size_t>(ASN1_STRING_length(uri)));
-        if (text.starts_with(kDeviceUri)) {
-            holder = text.substr(kDeviceUri.size());
+    for (const std::string& uri : alternative_names_in(certificate, GEN_URI)) {
+        if (uri.starts_with(kDeviceUri)) {
+            holder = uri.substr(kDeviceUri.size());
         }
     }
-    GENERAL_NAMES_free(names);
     return holder;
 }
 

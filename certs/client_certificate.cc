@@ -7,7 +7,6 @@
 #include <ctime>
 #include <string>
 #include <utility>
-#include <vector>
 
 #include <absl/container/flat_hash_map.h>
 

@@ -12,6 +12,7 @@
 
 #include "certs/openssl.h"
 #include "core/base/digits.h"
+#include "core/base/encoding.h"
 #include "core/base/text.h"
 
 namespace causeway::certs {
@@ -39,10 +40,7 @@ bool begins_as_der(std::string_view bytes) {
 // The size of the SEQUENCE that `bytes` begin with; 0: it is cut off, or has no definite length.
 std::size_t der_size(std::string_view bytes) {
     const std::size_t head = 2 + (static_cast<unsigned char>(bytes[1]) & 0x7FU);
-    std::size_t size = 0;
-    for (const char byte : bytes.substr(2, head - 2)) {
-        size = size << 8U | static_cast<unsigned char>(byte);
-    }
+    const std::size_t size = from_big_endian(bytes.substr(2, head - 2));
     return size != 0 && head + size <= bytes.size() ? head + size : 0;
 }
 

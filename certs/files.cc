@@ -19,8 +19,6 @@
 namespace causeway::certs {
 namespace {
 
-constexpr std::size_t kFileBytesMax = std::size_t{1024} * 1024;
-
 std::string errno_text() { return std::strerror(errno); }
 
 bool write_all(int fd, std::string_view bytes) {
@@ -54,13 +52,9 @@ Result<> place(const std::string& temporary, const std::string& path, bool force
     return {};
 }
 
-struct Reading {
-    std::size_t bytes_max = kFileBytesMax;
-    bool secret = false;
-    bool text = true;  // as core/base/text.h decodes it
-};
+}  // namespace
 
-Result<std::string> read_bounded(const std::string& path, std::string_view what, Reading how) {
+Result<std::string> read_file(const std::string& path, std::string_view what, ReadOptions how) {
     const std::string where = "cannot read " + std::string(what) + " " + path + ": ";
     const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
     if (fd < 0) {
@@ -98,8 +92,6 @@ Result<std::string> read_bounded(const std::string& path, std::string_view what,
     return text ? std::move(text) : fail(where + text.error().message);
 }
 
-}  // namespace
-
 bool sync_folder_of(const std::string& path) {
     const std::string folder = std::filesystem::path(path).parent_path().string();
     const int fd =
@@ -110,30 +102,6 @@ bool sync_folder_of(const std::string& path) {
     const bool synced = ::fsync(fd) == 0;
     ::close(fd);
     return synced;
-}
-
-Result<std::string> read_file(const std::string& path, std::string_view what) {
-    return read_bounded(path, what, {});
-}
-
-Result<std::string> read_list(const std::string& path, std::string_view what) {
-    return read_bounded(path, what, {kListBytesMax, false});
-}
-
-Result<std::string> read_list_bytes(const std::string& path, std::string_view what) {
-    return read_bounded(path, what, {kListBytesMax, false, false});
-}
-
-Result<std::string> read_secret(const std::string& path, std::string_view what) {
-    return read_bounded(path, what, {kFileBytesMax, true});
-}
-
-Result<std::string> read_secret_bytes(const std::string& path, std::string_view what) {
-    return read_bounded(path, what, {kFileBytesMax, true, false});
-}
-
-Result<std::string> read_secret_list(const std::string& path, std::string_view what) {
-    return read_bounded(path, what, {kListBytesMax, true});
 }
 
 namespace {
@@ -187,8 +155,7 @@ Result<> append_lines(const std::string& path, std::string_view lines) {
     written = written && write_all(fd, ended) && ::fsync(fd) == 0;
     const std::string error = written ? "" : errno_text();
     // If this fails too, the next call ends what is left.
-    const bool undone = written || ::ftruncate(fd, before.st_size) == 0;
-    static_cast<void>(undone);
+    [[maybe_unused]] const bool undone = written || ::ftruncate(fd, before.st_size) == 0;
     ::close(fd);
     if (!written || !sync_folder_of(path)) {
         return fail("cannot write " + path + ": " + (written ? errno_text() : error));

@@ -12,19 +12,14 @@ namespace causeway::certs {
 
 inline constexpr std::size_t kListBytesMax = std::size_t{64} << 20;
 
-// The text as core/base/text.h decodes it. A file larger than 1 MiB is an error: it is no
-// certificate. `what` names it in the error.
-Result<std::string> read_file(const std::string& path, std::string_view what);
-// The same for the lists of many: at most 64 MiB.
-Result<std::string> read_list(const std::string& path, std::string_view what);
-// The same, as it is.
-Result<std::string> read_list_bytes(const std::string& path, std::string_view what);
-// The same as read_file, of a secret: an error if others could read it (core/base/secret_file.h).
-Result<std::string> read_secret(const std::string& path, std::string_view what);
-// The same, as it is: any bytes make a secret.
-Result<std::string> read_secret_bytes(const std::string& path, std::string_view what);
-// A list, and a secret.
-Result<std::string> read_secret_list(const std::string& path, std::string_view what);
+struct ReadOptions {
+    std::size_t bytes_max = std::size_t{1} << 20;  // A larger file is an error.
+    bool secret = false;  // It is an error if others could read it (core/base/secret_file.h).
+    bool text = true;     // It is decoded by core/base/text.h, and otherwise returned as it is.
+};
+
+// Returns the content of the file. `what` names the file in an error.
+Result<std::string> read_file(const std::string& path, std::string_view what, ReadOptions how = {});
 
 // Effect: the name of the file or folder survives a power cut.
 bool sync_folder_of(const std::string& path);

@@ -5,10 +5,11 @@
 #include <openssl/x509v3.h>
 
 #include <algorithm>
-#include <cctype>
 #include <iterator>
 #include <span>
 #include <utility>
+
+#include <absl/strings/ascii.h>
 
 #include "core/base/check.h"
 
@@ -23,13 +24,6 @@ int extra_index() {
     static const int index =
         CRYPTO_get_ex_new_index(CRYPTO_EX_INDEX_SSL_CTX, 0, nullptr, nullptr, nullptr, free_extra);
     return index;
-}
-
-std::string lower(std::string_view text) {
-    std::string out(text);
-    std::transform(out.begin(), out.end(), out.begin(),
-                   [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-    return out;
 }
 
 // The places of the certificates that bear the name which the client asks for.
@@ -51,7 +45,7 @@ Bearers bearers_for(const SSL* ssl, const ContextExtra& extra) {
         const auto found = extra.names.find(name);
         return found == extra.names.end() ? std::span<const std::size_t>() : found->second;
     };
-    const std::string name = lower(asked);
+    const std::string name = absl::AsciiStrToLower(asked);
     const std::size_t dot = name.find('.');
     return {of(name),
             dot == std::string::npos ? std::span<const std::size_t>() : of("*" + name.substr(dot))};
@@ -125,19 +119,10 @@ int choose_certificates(SSL* ssl, void* argument) {
 }
 
 std::vector<std::string> dns_names_of(const X509* certificate) {
-    std::vector<std::string> found;
-    GENERAL_NAMES* names = static_cast<GENERAL_NAMES*>(
-        X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr));
-    for (int i = 0; i < sk_GENERAL_NAME_num(names); ++i) {
-        const GENERAL_NAME* name = sk_GENERAL_NAME_value(names, i);
-        if (name->type == GEN_DNS) {
-            const auto* bytes =
-                reinterpret_cast<const char*>(ASN1_STRING_get0_data(name->d.dNSName));
-            const int size = ASN1_STRING_length(name->d.dNSName);
-            found.push_back(lower({bytes, static_cast<std::size_t>(size)}));
-        }
+    std::vector<std::string> found = alternative_names_in(certificate, GEN_DNS);
+    for (std::string& name : found) {
+        absl::AsciiStrToLower(&name);
     }
-    GENERAL_NAMES_free(names);
     return found;
 }
 

@@ -29,13 +29,16 @@ Result<> check_common_name(std::string_view name, std::string_view what) {
     return {};
 }
 
+// Whether the name has 1 to `bytes_max` bytes, each of which is a letter, a digit or in `signs`.
+bool is_made_of(std::string_view name, std::size_t bytes_max, std::string_view signs) {
+    return !name.empty() && name.size() <= bytes_max && std::ranges::all_of(name, [signs](char c) {
+        return std::isalnum(static_cast<unsigned char>(c)) != 0 ||
+               signs.find(c) != std::string_view::npos;
+    });
+}
+
 bool is_device_key(std::string_view id) {
-    const auto is_name = [](std::string_view name) {
-        return !name.empty() && name.size() <= 64 &&
-               std::all_of(name.begin(), name.end(), [](unsigned char c) {
-                   return std::isalnum(c) != 0 || c == '_' || c == '.' || c == ':' || c == '-';
-               });
-    };
+    const auto is_name = [](std::string_view name) { return is_made_of(name, 64, "_.:-"); };
     const std::size_t slash = id.find('/');
     return slash != std::string_view::npos && is_name(id.substr(0, slash)) &&
            is_name(id.substr(slash + 1));
@@ -51,10 +54,7 @@ Result<> check_device_id(std::string_view id) {
 
 Result<> check_plain_name(std::string_view name, std::string_view prefix, std::string_view whose) {
     const std::size_t bytes_max = kCommonNameBytesMax - prefix.size();
-    const bool good = !name.empty() && name.size() <= bytes_max && name.front() != '.' &&
-                      std::all_of(name.begin(), name.end(), [](unsigned char c) {
-                          return std::isalnum(c) != 0 || c == '-' || c == '_' || c == '.';
-                      });
+    const bool good = is_made_of(name, bytes_max, "-_.") && name.front() != '.';
     return good ? Result<>()
                 : fail(std::string(whose) + " name must have 1 to " + std::to_string(bytes_max) +
                        " letters, digits, '-', '_' or '.', and not begin with '.'");
@@ -66,12 +66,7 @@ bool is_address(const std::string& name) {
            ::inet_pton(AF_INET6, name.c_str(), raw) == 1;
 }
 
-bool is_dns_name(const std::string& name) {
-    return !name.empty() && name.size() <= 253 &&
-           std::all_of(name.begin(), name.end(), [](unsigned char c) {
-               return std::isalnum(c) != 0 || c == '-' || c == '.' || c == '*' || c == '_';
-           });
-}
+bool is_dns_name(const std::string& name) { return is_made_of(name, 253, "-.*_"); }
 
 // OpenSSL's text form: «DNS:a.example,IP:192.0.2.1».
 Result<std::string> alternative_names(const std::vector<std::string>& names) {
@@ -145,19 +140,13 @@ Result<IssuedFiles> issue(const std::string& dir, Leaf leaf, const IssueOptions&
     if (!certificate) {
         return tl::unexpected(certificate.error());
     }
-    if (auto made = make_folder(std::filesystem::path(leaf.files.certificate).parent_path());
-        !made) {
-        return tl::unexpected(made.error());
-    }
-    if (auto noted = note_issued(dir, certificate->get(), leaf.kind); !noted) {
-        return tl::unexpected(noted.error());
-    }
-    if (auto written = write_pair(leaf.files, certificate->get(), key->get(),
-                                  {authority->chain, options.force});
-        !written) {
-        return tl::unexpected(written.error());
-    }
-    return std::move(leaf.files);
+    return make_folder(std::filesystem::path(leaf.files.certificate).parent_path())
+        .and_then([&] { return note_issued(dir, certificate->get(), leaf.kind); })
+        .and_then([&] {
+            return write_pair(leaf.files, certificate->get(), key->get(),
+                              {authority->chain, options.force});
+        })
+        .map([&] { return leaf.files; });
 }
 
 Result<std::string> requested_name(X509_REQ* request) {
@@ -190,10 +179,7 @@ Result<IssuedFiles> init_ca(const std::string& dir, const CaOptions& options) {
     if (auto named = check_common_name(options.common_name, "the CA's name"); !named) {
         return tl::unexpected(named.error());
     }
-    if (auto made = make_folder(dir); !made) {
-        return tl::unexpected(made.error());
-    }
-    const auto key = new_key(options.key);
+    const auto key = make_folder(dir).and_then([&] { return new_key(options.key); });
     if (!key) {
         return tl::unexpected(key.error());
     }
@@ -207,19 +193,16 @@ Result<IssuedFiles> init_ca(const std::string& dir, const CaOptions& options) {
         return tl::unexpected(certificate.error());
     }
     IssuedFiles files{dir + "/ca.crt", dir + "/ca.key"};
-    if (auto written = write_pair(files, certificate->get(), key->get(), {{}, options.force});
-        !written) {
-        return tl::unexpected(written.error());
-    }
-    return files;
+    return write_pair(files, certificate->get(), key->get(), {{}, options.force}).map([&] {
+        return files;
+    });
 }
 
 Result<IssuedFiles> init_intermediate(const std::string& dir, const std::string& parent,
                                       const CaOptions& options) {
-    if (auto named = check_common_name(options.common_name, "the CA's name"); !named) {
-        return tl::unexpected(named.error());
-    }
-    const auto authority = read_authority(parent);
+    const auto authority = check_common_name(options.common_name, "the CA's name").and_then([&] {
+        return read_authority(parent);
+    });
     if (!authority) {
         return tl::unexpected(authority.error());
     }
@@ -233,10 +216,7 @@ Result<IssuedFiles> init_intermediate(const std::string& dir, const std::string&
         common_name_of(X509_get_subject_name(authority->certificate.get()))) {
         return fail("the CA needs a name of its own, other than its parent's: --name");
     }
-    if (auto made = make_folder(dir); !made) {
-        return tl::unexpected(made.error());
-    }
-    const auto key = new_key(options.key);
+    const auto key = make_folder(dir).and_then([&] { return new_key(options.key); });
     if (!key) {
         return tl::unexpected(key.error());
     }
@@ -252,19 +232,16 @@ Result<IssuedFiles> init_intermediate(const std::string& dir, const std::string&
     if (!certificate) {
         return tl::unexpected(certificate.error());
     }
-    if (auto noted = note_issued(parent, certificate->get(), Kind::kAuthority); !noted) {
-        return tl::unexpected(noted.error());
-    }
     IssuedFiles files{dir + "/ca.crt", dir + "/ca.key"};
-    auto written = write_pair(files, certificate->get(), key->get(), {{}, options.force});
-    if (written) {
-        written = write_file(dir + "/chain.crt", to_pem(certificate->get()) + authority->chain,
-                             {0644, true});
-    }
-    if (!written) {
-        return tl::unexpected(written.error());
-    }
-    return files;
+    const std::string chain = to_pem(certificate->get()) + authority->chain;
+    return note_issued(parent, certificate->get(), Kind::kAuthority)
+        .and_then([&] {
+            return write_pair(files, certificate->get(), key->get(), {{}, options.force});
+        })
+        .and_then([&] {
+            return write_file(dir + "/chain.crt", chain, {0644, true});
+        })
+        .map([&] { return files; });
 }
 
 Result<IssuedFiles> issue_server(const std::string& dir, const std::vector<std::string>& names,
@@ -290,10 +267,9 @@ Result<IssuedFiles> issue_node(const std::string& dir, std::string_view name,
     const std::string stem = name.size() > 1 && name.ends_with('*')
                                  ? std::string(name.substr(0, name.size() - 1)) + "_"
                                  : std::string(name);
-    if (auto named = check_plain_name(stem, kNodePrefix, "a node's"); !named) {
-        return tl::unexpected(named.error());
-    }
-    const auto alternatives = alternative_names(hosts);
+    const auto alternatives = check_plain_name(stem, kNodePrefix, "a node's").and_then([&] {
+        return alternative_names(hosts);
+    });
     if (!alternatives) {
         return tl::unexpected(alternatives.error());
     }
@@ -350,10 +326,7 @@ Result<std::string> sign_csr(const std::string& dir, std::string_view csr_pem,
     if (!name) {
         return name;
     }
-    if (auto named = check_device_id(*name); !named) {
-        return tl::unexpected(named.error());
-    }
-    const auto authority = read_authority(dir);
+    const auto authority = check_device_id(*name).and_then([&] { return read_authority(dir); });
     if (!authority) {
         return tl::unexpected(authority.error());
     }

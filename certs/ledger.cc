@@ -50,7 +50,7 @@ Result<std::vector<std::vector<std::string>>> read_table(const std::string& path
     if (!std::filesystem::exists(path, ignored)) {
         return rows;
     }
-    const auto text = read_list(path, "list");
+    const auto text = read_file(path, "list", {.bytes_max = kListBytesMax});
     if (!text) {
         return tl::unexpected(text.error());
     }

@@ -12,13 +12,9 @@ namespace causeway::certs {
 namespace {
 
 Listed listed_of(X509* certificate, std::int64_t now_s) {
-    Listed one;
-    one.serial = serial_of(certificate);
-    one.not_after = seconds_of(X509_get0_notAfter(certificate));
-    one.kind = word_of(kind_of(certificate));
-    one.name = holder_of(certificate);
-    one.standing = one.not_after < now_s ? Standing::kExpired : Standing::kValid;
-    return one;
+    const std::int64_t end_s = seconds_of(X509_get0_notAfter(certificate));
+    return {serial_of(certificate), end_s, std::string(word_of(kind_of(certificate))),
+            holder_of(certificate), end_s < now_s ? Standing::kExpired : Standing::kValid};
 }
 
 Result<> list_crl(const std::string& path, std::int64_t now_s, std::vector<Listed>& out) {
@@ -109,14 +105,9 @@ Result<std::vector<Listed>> list_certificates(const std::string& dir, std::int64
     if (!all) {
         return all;
     }
-    auto added = list_crl(dir + "/ca.crl", now_s, *all);
-    if (added) {
-        added = list_issued(dir, now_s, *all);
-    }
-    if (!added) {
-        return tl::unexpected(added.error());
-    }
-    return all;
+    return list_crl(dir + "/ca.crl", now_s, *all)
+        .and_then([&] { return list_issued(dir, now_s, *all); })
+        .map([&] { return std::move(*all); });
 }
 
 Result<std::vector<Listed>> list_file(const std::string& path, std::int64_t now_s) {

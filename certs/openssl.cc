@@ -46,7 +46,7 @@ std::string openssl_reason() {
 
 Result<std::vector<EncodedObject>> read_objects(const std::string& path, std::string_view what,
                                                 ObjectKind kind) {
-    auto bytes = read_list_bytes(path, what);
+    auto bytes = read_file(path, what, {.bytes_max = kListBytesMax, .text = false});
     if (!bytes) {
         return tl::unexpected(bytes.error());
     }
@@ -87,7 +87,7 @@ Result<std::vector<CrlPtr>> read_crls(const std::string& path) {
 }
 
 Result<KeyPtr> read_key(const std::string& path, std::string_view what) {
-    auto bytes = read_secret_bytes(path, what);
+    auto bytes = read_file(path, what, {.secret = true, .text = false});
     if (!bytes) {
         return tl::unexpected(bytes.error());
     }
@@ -117,6 +117,12 @@ RequestPtr parse_request(std::string_view pem) {
     return RequestPtr(PEM_read_bio_X509_REQ(reading(pem).get(), nullptr, no_password, nullptr));
 }
 
+CertificatePtr parse_certificate(std::string_view pem) {
+    CertificatePtr found(PEM_read_bio_X509(reading(pem).get(), nullptr, nullptr, nullptr));
+    ERR_clear_error();
+    return found;
+}
+
 std::string to_pem(X509* certificate) {
     const BioPtr bio(BIO_new(BIO_s_mem()));
     PEM_write_bio_X509(bio.get(), certificate);
@@ -135,10 +141,32 @@ std::string to_pem(X509_CRL* crl) {
     return contents(bio.get());
 }
 
-std::string serial_text(const ASN1_INTEGER* serial) {
-    return to_hex({reinterpret_cast<const char*>(ASN1_STRING_get0_data(serial)),
-                   static_cast<std::size_t>(ASN1_STRING_length(serial))});
+std::string_view bytes_in(const ASN1_STRING* string) {
+    return string == nullptr
+               ? std::string_view()
+               : std::string_view(reinterpret_cast<const char*>(ASN1_STRING_get0_data(string)),
+                                  static_cast<std::size_t>(ASN1_STRING_length(string)));
 }
+
+std::vector<std::string> alternative_names_in(const X509* certificate, int type) {
+    std::vector<std::string> found;
+    const Owned<GENERAL_NAMES, GENERAL_NAMES_free> all(static_cast<GENERAL_NAMES*>(
+        X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr)));
+    for (int i = 0; i < sk_GENERAL_NAME_num(all.get()); ++i) {
+        if (const GENERAL_NAME* name = sk_GENERAL_NAME_value(all.get(), i); name->type == type) {
+            found.emplace_back(bytes_in(name->d.ia5));
+        }
+    }
+    return found;
+}
+
+long reason_code_of(const X509_REVOKED* entry) {
+    const Owned<ASN1_ENUMERATED, ASN1_ENUMERATED_free> code(static_cast<ASN1_ENUMERATED*>(
+        X509_REVOKED_get_ext_d2i(entry, NID_crl_reason, nullptr, nullptr)));
+    return code == nullptr ? CRL_REASON_UNSPECIFIED : ASN1_ENUMERATED_get(code.get());
+}
+
+std::string serial_text(const ASN1_INTEGER* serial) { return to_hex(bytes_in(serial)); }
 
 Fingerprint fingerprint_of(const X509* certificate) {
     Fingerprint fingerprint{};

@@ -5,7 +5,7 @@
 #include <openssl/bio.h>
 #include <openssl/evp.h>
 #include <openssl/ssl.h>
-#include <openssl/x509.h>
+#include <openssl/x509v3.h>
 
 #include <array>
 #include <cstdint>
@@ -26,11 +26,13 @@ struct Freer {
         Free(object);
     }
 };
-using BioPtr = std::unique_ptr<BIO, Freer<BIO_free_all>>;
-using KeyPtr = std::unique_ptr<EVP_PKEY, Freer<EVP_PKEY_free>>;
-using CertificatePtr = std::unique_ptr<X509, Freer<X509_free>>;
-using CrlPtr = std::unique_ptr<X509_CRL, Freer<X509_CRL_free>>;
-using RequestPtr = std::unique_ptr<X509_REQ, Freer<X509_REQ_free>>;
+template <typename T, auto Free>
+using Owned = std::unique_ptr<T, Freer<Free>>;
+using BioPtr = Owned<BIO, BIO_free_all>;
+using KeyPtr = Owned<EVP_PKEY, EVP_PKEY_free>;
+using CertificatePtr = Owned<X509, X509_free>;
+using CrlPtr = Owned<X509_CRL, X509_CRL_free>;
+using RequestPtr = Owned<X509_REQ, X509_REQ_free>;
 
 // Another reference to the certificate.
 CertificatePtr held(X509* certificate);
@@ -49,10 +51,18 @@ Result<KeyPtr> read_key(const std::string& path, std::string_view what);
 // Every revocation list of a file, in PEM or DER; at least one.
 Result<std::vector<CrlPtr>> read_crls(const std::string& path);
 RequestPtr parse_request(std::string_view pem);
+// The first certificate of the text; null: there is none.
+CertificatePtr parse_certificate(std::string_view pem);
 std::string to_pem(X509* certificate);
 std::string to_pem(EVP_PKEY* key);
 std::string to_pem(X509_CRL* crl);
 
+// The content of the string; empty for null.
+std::string_view bytes_in(const ASN1_STRING* string);
+// The certificate's alternative names of a type that is text, which is GEN_DNS or GEN_URI.
+std::vector<std::string> alternative_names_in(const X509* certificate, int type);
+// Why the entry of a revocation list is there, as a CRL_REASON_ code.
+long reason_code_of(const X509_REVOKED* entry);
 // Lower-case hexadecimal digits, an even number of them.
 std::string serial_of(const X509* certificate);
 std::string serial_text(const ASN1_INTEGER* serial);

@@ -25,10 +25,7 @@ Result<PeerTls> PeerTls::open_with(PeerTls made, bool of_copies) {
         (*made.revocations_.*load)(list_files_of(made.config_), made.config_.ca).and_then([&] {
             return made.make(std::move(*shown), made.trust_hash());
         });
-    if (!opened) {
-        return tl::unexpected(opened.error());
-    }
-    return made;
+    return opened.map([&] { return std::move(made); });
 }
 
 Result<PeerTls> PeerTls::open(PeerTlsConfig config, std::shared_ptr<Revocations> revocations) {

@@ -5,34 +5,17 @@
 #include <algorithm>
 
 #include "certs/files.h"
+#include "core/base/digits.h"
 
 namespace causeway::certs {
 namespace {
 
 constexpr std::size_t kIdentityBytesMax = 256;
 
-int digit_of(char c) {
-    return c >= '0' && c <= '9'   ? c - '0'
-           : c >= 'a' && c <= 'f' ? c - 'a' + 10
-           : c >= 'A' && c <= 'F' ? c - 'A' + 10
-                                  : -1;
-}
-
 // Empty: not a key.
 std::string bytes_of(std::string_view hex) {
-    std::string bytes;
-    if (hex.size() % 2 != 0 || hex.size() < 2 * kPskBytesMin || hex.size() > 2 * kPskBytesMax) {
-        return bytes;
-    }
-    for (std::size_t i = 0; i < hex.size(); i += 2) {
-        const int high = digit_of(hex[i]);
-        const int low = digit_of(hex[i + 1]);
-        if (high < 0 || low < 0) {
-            return {};
-        }
-        bytes += static_cast<char>(high << 4 | low);
-    }
-    return bytes;
+    const bool fits = hex.size() >= 2 * kPskBytesMin && hex.size() <= 2 * kPskBytesMax;
+    return fits ? from_hex(hex).value_or("") : std::string();
 }
 
 bool is_identity(std::string_view text) {
@@ -73,17 +56,14 @@ Result<std::shared_ptr<const PskTable>> PskTable::parse(std::string_view text) {
 }
 
 Result<std::shared_ptr<const PskTable>> PskTable::read(const std::string& path) {
-    auto text = read_secret_list(path, "pre-shared keys");
+    auto text = read_file(path, "pre-shared keys", {.bytes_max = kListBytesMax, .secret = true});
     if (!text) {
         return tl::unexpected(text.error());
     }
     std::string& secret = *text;
     auto table = parse(secret);
     OPENSSL_cleanse(secret.data(), secret.size());
-    if (!table) {
-        return fail(path + ": " + table.error().message);
-    }
-    return table;
+    return table ? table : fail(path + ": " + table.error().message);
 }
 
 const std::string* PskTable::find(std::string_view identity) const {

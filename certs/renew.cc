@@ -1,7 +1,5 @@
 // Renewal: the same certificate once more, valid from now, and what one may be written over; see
 // issue.h.
-#include <openssl/err.h>
-#include <openssl/pem.h>
 #include <openssl/x509v3.h>
 
 #include <algorithm>
@@ -17,10 +15,7 @@ namespace {
 constexpr std::int64_t kBackdateS = 3600;
 
 Result<> check_renewable(const Authority& authority, X509* old, const std::string& path) {
-    X509* issuer = authority.certificate.get();
-    if (X509_check_issued(issuer, old) != X509_V_OK ||
-        X509_verify(old, X509_get0_pubkey(issuer)) != 1) {
-        ERR_clear_error();
+    if (!has_signed(authority.certificate.get(), old)) {
         return fail(path + " was not issued by the CA in " + authority.dir);
     }
     if (X509_check_ca(old) == 1) {
@@ -30,9 +25,7 @@ Result<> check_renewable(const Authority& authority, X509* old, const std::strin
     if (!revoked) {
         return tl::unexpected(revoked.error());
     }
-    const std::string serial = serial_of(old);
-    if (std::any_of(revoked->begin(), revoked->end(),
-                    [&](const Revoked& one) { return one.serial == serial; })) {
+    if (std::ranges::count(*revoked, serial_of(old), &Revoked::serial) != 0) {
         return fail(path + " is revoked; issue a new one");
     }
     return {};
@@ -53,16 +46,9 @@ KeyKind key_kind_of(const X509* certificate) {
                                       : KeyKind::kEcP256;
 }
 
-CertificatePtr certificate_of(const std::string& pem) {
-    const BioPtr bio(BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())));
-    CertificatePtr found(PEM_read_bio_X509(bio.get(), nullptr, nullptr, nullptr));
-    ERR_clear_error();
-    return found;
-}
-
 bool is_renewed_by(const std::string& old_pem, const std::string& pem) {
-    const CertificatePtr old = certificate_of(old_pem);
-    const CertificatePtr fresh = certificate_of(pem);
+    const CertificatePtr old = parse_certificate(old_pem);
+    const CertificatePtr fresh = parse_certificate(pem);
     return old != nullptr && fresh != nullptr &&
            (X509_NAME_cmp(X509_get_subject_name(old.get()), X509_get_subject_name(fresh.get())) ==
                 0 ||
@@ -146,10 +132,7 @@ Result<IssuedFiles> renew(const std::string& dir, const std::string& certificate
         key != nullptr ? write_pair(files, certificate->get(), key.get(), {authority->chain, true})
                        : write_file(files.certificate,
                                     to_pem(certificate->get()) + authority->chain, {0644, true});
-    if (!written) {
-        return tl::unexpected(written.error());
-    }
-    return files;
+    return written.map([&] { return files; });
 }
 
 }  // namespace causeway::certs

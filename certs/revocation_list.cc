@@ -16,13 +16,6 @@ constexpr std::size_t kRandomSerialBytes = 8;
 // Keys under one CA's name, for which a list remembers whether they have signed it.
 constexpr std::size_t kSignersMax = 64;
 
-std::string_view bytes_in(const ASN1_STRING* string) {
-    return string == nullptr
-               ? std::string_view()
-               : std::string_view(reinterpret_cast<const char*>(ASN1_STRING_get0_data(string)),
-                                  static_cast<std::size_t>(ASN1_STRING_length(string)));
-}
-
 template <typename T>
 T* extension_of(const X509_CRL* crl, int nid) {
     return static_cast<T*>(X509_CRL_get_ext_d2i(crl, nid, nullptr, nullptr));
@@ -30,10 +23,7 @@ T* extension_of(const X509_CRL* crl, int nid) {
 
 RevocationList::Says verdict_in(const X509_REVOKED* entry) {
     using Says = RevocationList::Says;
-    auto* code = static_cast<ASN1_ENUMERATED*>(
-        X509_REVOKED_get_ext_d2i(entry, NID_crl_reason, nullptr, nullptr));
-    const long reason = code == nullptr ? CRL_REASON_UNSPECIFIED : ASN1_ENUMERATED_get(code);
-    ASN1_ENUMERATED_free(code);
+    const long reason = reason_code_of(entry);
     return reason == CRL_REASON_CERTIFICATE_HOLD  ? Says::kOnHold
            : reason == CRL_REASON_REMOVE_FROM_CRL ? Says::kReleased
                                                   : Says::kRevoked;

@@ -32,8 +32,7 @@ constexpr Reason kReasons[] = {{"unspecified", CRL_REASON_UNSPECIFIED},
                                {"privilegeWithdrawn", CRL_REASON_PRIVILEGE_WITHDRAWN}};
 
 const Reason* reason_of(std::string_view word) {
-    const auto* found = std::find_if(std::begin(kReasons), std::end(kReasons),
-                                     [&](const Reason& reason) { return word == reason.word; });
+    const auto* found = std::ranges::find(kReasons, word, &Reason::word);
     return found == std::end(kReasons) ? nullptr : found;
 }
 
@@ -68,14 +67,12 @@ Result<std::vector<Issued>> find(const Authority& authority, const RevokeTarget&
     if (!issued) {
         return issued;
     }
-    std::vector<Issued> found;
     if (!target.name.empty()) {
-        std::copy_if(issued->begin(), issued->end(), std::back_inserter(found),
-                     [&](const Issued& one) { return names(one, target.name); });
-        if (found.empty()) {
+        std::erase_if(*issued, [&](const Issued& one) { return !names(one, target.name); });
+        if (issued->empty()) {
             return fail("the CA in " + authority.dir + " has issued nothing to " + target.name);
         }
-        return found;
+        return issued;
     }
     auto serial = normal_serial(target.serial);
     if (!target.certificate_path.empty()) {
@@ -94,12 +91,9 @@ Result<std::vector<Issued>> find(const Authority& authority, const RevokeTarget&
         return tl::unexpected(serial.error());
     }
     // A certificate of before the list was kept has no line there.
-    Issued one{*serial, 0, {}, {}};
-    for (const Issued& other : *issued) {
-        one = other.serial == *serial ? other : one;
-    }
-    found.push_back(std::move(one));
-    return found;
+    const auto noted =
+        std::ranges::find(issued->rbegin(), issued->rend(), *serial, &Issued::serial);
+    return std::vector{noted != issued->rend() ? *noted : Issued{*serial, 0, {}, {}}};
 }
 
 bool add_entry(X509_CRL* crl, const Revoked& revoked) {
@@ -114,10 +108,9 @@ bool add_entry(X509_CRL* crl, const Revoked& revoked) {
                 X509_REVOKED_set_revocationDate(entry, at) == 1;
     const Reason* reason = reason_of(revoked.reason);
     if (made && reason != nullptr && reason->code != CRL_REASON_UNSPECIFIED) {
-        ASN1_ENUMERATED* code = ASN1_ENUMERATED_new();
-        made = code != nullptr && ASN1_ENUMERATED_set(code, reason->code) == 1 &&
-               X509_REVOKED_add1_ext_i2d(entry, NID_crl_reason, code, 0, 0) == 1;
-        ASN1_ENUMERATED_free(code);
+        const Owned<ASN1_ENUMERATED, ASN1_ENUMERATED_free> code(ASN1_ENUMERATED_new());
+        made = code != nullptr && ASN1_ENUMERATED_set(code.get(), reason->code) == 1 &&
+               X509_REVOKED_add1_ext_i2d(entry, NID_crl_reason, code.get(), 0, 0) == 1;
     }
     made = made && X509_CRL_add0_revoked(crl, entry) == 1;
     if (!made) {
@@ -132,54 +125,37 @@ bool add_entry(X509_CRL* crl, const Revoked& revoked) {
 // Above that of the list before, and above what a lost one may have had.
 bool set_number(X509_CRL* crl, const std::string& path, std::int64_t now) {
     std::int64_t number = now;
-    std::error_code ignored;
-    if (std::filesystem::exists(path, ignored)) {
-        if (const auto old = read_crls(path)) {
-            auto* text = static_cast<ASN1_INTEGER*>(
-                X509_CRL_get_ext_d2i(old->front().get(), NID_crl_number, nullptr, nullptr));
-            std::int64_t before = 0;
-            if (text != nullptr && ASN1_INTEGER_get_int64(&before, text) == 1) {
-                number = std::max(number, before + 1);
-            }
-            ASN1_INTEGER_free(text);
+    if (const auto old = read_crls(path)) {
+        const Owned<ASN1_INTEGER, ASN1_INTEGER_free> text(static_cast<ASN1_INTEGER*>(
+            X509_CRL_get_ext_d2i(old->front().get(), NID_crl_number, nullptr, nullptr)));
+        std::int64_t before = 0;
+        if (text != nullptr && ASN1_INTEGER_get_int64(&before, text.get()) == 1) {
+            number = std::max(number, before + 1);
         }
     }
-    ASN1_INTEGER* value = ASN1_INTEGER_new();
-    const bool set = value != nullptr && ASN1_INTEGER_set_int64(value, number) == 1 &&
-                     X509_CRL_add1_ext_i2d(crl, NID_crl_number, value, 0, 0) == 1;
-    ASN1_INTEGER_free(value);
-    return set;
+    const Owned<ASN1_INTEGER, ASN1_INTEGER_free> value(ASN1_INTEGER_new());
+    return value != nullptr && ASN1_INTEGER_set_int64(value.get(), number) == 1 &&
+           X509_CRL_add1_ext_i2d(crl, NID_crl_number, value.get(), 0, 0) == 1;
 }
 
 bool set_times(X509_CRL* crl, std::int64_t now, int days) {
     // Devices' hubs may be a little behind.
-    ASN1_TIME* from = ASN1_TIME_set(nullptr, now - 3600);
-    ASN1_TIME* until = ASN1_TIME_set(nullptr, now + days * kDayS);
-    const bool set = from != nullptr && until != nullptr &&
-                     X509_CRL_set1_lastUpdate(crl, from) == 1 &&
-                     X509_CRL_set1_nextUpdate(crl, until) == 1;
-    ASN1_TIME_free(from);
-    ASN1_TIME_free(until);
-    return set;
+    const Owned<ASN1_TIME, ASN1_TIME_free> from(ASN1_TIME_set(nullptr, now - 3600));
+    const Owned<ASN1_TIME, ASN1_TIME_free> until(ASN1_TIME_set(nullptr, now + days * kDayS));
+    return from != nullptr && until != nullptr && X509_CRL_set1_lastUpdate(crl, from.get()) == 1 &&
+           X509_CRL_set1_nextUpdate(crl, until.get()) == 1;
 }
 
 bool name_key(X509_CRL* crl, X509* issuer) {
     X509V3_CTX context;
     X509V3_set_ctx(&context, issuer, nullptr, nullptr, crl, 0);
-    X509_EXTENSION* made =
-        X509V3_EXT_conf_nid(nullptr, &context, NID_authority_key_identifier, "keyid");
-    const bool added = made != nullptr && X509_CRL_add_ext(crl, made, -1) == 1;
-    X509_EXTENSION_free(made);
-    return added;
+    const Owned<X509_EXTENSION, X509_EXTENSION_free> made(
+        X509V3_EXT_conf_nid(nullptr, &context, NID_authority_key_identifier, "keyid"));
+    return made != nullptr && X509_CRL_add_ext(crl, made.get(), -1) == 1;
 }
 
 std::string reason_in(const X509_REVOKED* entry) {
-    auto* code = static_cast<ASN1_ENUMERATED*>(
-        X509_REVOKED_get_ext_d2i(entry, NID_crl_reason, nullptr, nullptr));
-    const long number = code == nullptr ? CRL_REASON_UNSPECIFIED : ASN1_ENUMERATED_get(code);
-    ASN1_ENUMERATED_free(code);
-    const auto* found = std::find_if(std::begin(kReasons), std::end(kReasons),
-                                     [&](const Reason& reason) { return reason.code == number; });
+    const auto* found = std::ranges::find(kReasons, reason_code_of(entry), &Reason::code);
     return found == std::end(kReasons) ? kReasons[0].word : found->word;
 }
 
@@ -226,10 +202,7 @@ Result<std::string> make_crl(const Authority& authority, int days) {
         X509_CRL_sign(raw, authority.key.get(), digest_for(authority.key.get())) <= 0) {
         return fail("cannot make the revocation list: " + openssl_reason());
     }
-    if (auto written = write_file(path, to_pem(raw), {0644, true}); !written) {
-        return tl::unexpected(written.error());
-    }
-    return path;
+    return write_file(path, to_pem(raw), {0644, true}).map([&] { return path; });
 }
 
 }  // namespace
@@ -258,9 +231,7 @@ Result<std::vector<Revoked>> all_revoked(const std::string& dir) {
     }
     for (Revoked& one : entries_of(*lists, authority->front().get())) {
         if (known.insert(one.serial).second) {
-            const auto noted =
-                std::find_if(issued->begin(), issued->end(),
-                             [&](const Issued& other) { return other.serial == one.serial; });
+            const auto noted = std::ranges::find(*issued, one.serial, &Issued::serial);
             one.not_after = noted == issued->end() ? 0 : noted->not_after;
             all->push_back(std::move(one));
         }
@@ -282,10 +253,7 @@ Result<std::vector<std::string>> revoke(const std::string& dir, const RevokeTarg
         return tl::unexpected(authority.error());
     }
     const auto lock = FolderLock::take(dir);
-    if (!lock) {
-        return tl::unexpected(lock.error());
-    }
-    const auto found = find(*authority, target);
+    const auto found = lock ? find(*authority, target) : tl::unexpected(lock.error());
     if (!found) {
         return tl::unexpected(found.error());
     }
@@ -308,10 +276,7 @@ Result<std::vector<std::string>> revoke(const std::string& dir, const RevokeTarg
     if (auto noted = added.empty() ? Result<>() : note_revoked(dir, added); !noted) {
         return tl::unexpected(noted.error());
     }
-    if (auto made = make_crl(*authority, options.crl_days); !made) {
-        return tl::unexpected(made.error());
-    }
-    return serials;
+    return make_crl(*authority, options.crl_days).map([&](const auto&) { return serials; });
 }
 
 Result<std::string> write_crl(const std::string& dir, int days) {
@@ -320,10 +285,7 @@ Result<std::string> write_crl(const std::string& dir, int days) {
         return tl::unexpected(authority.error());
     }
     const auto lock = FolderLock::take(dir);
-    if (!lock) {
-        return tl::unexpected(lock.error());
-    }
-    return make_crl(*authority, days);
+    return lock ? make_crl(*authority, days) : tl::unexpected(lock.error());
 }
 
 }  // namespace causeway::certs

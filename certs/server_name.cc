@@ -3,10 +3,7 @@
 #include <arpa/inet.h>
 
 #include <array>
-#include <memory>
 
-#include <openssl/err.h>
-#include <openssl/pem.h>
 #include <openssl/x509v3.h>
 
 #include "certs/files.h"
@@ -18,8 +15,7 @@ namespace {
 // Empty: it is of another kind.
 std::string host_named_by(const GENERAL_NAME& name) {
     if (name.type == GEN_DNS) {
-        const unsigned char* bytes = ASN1_STRING_get0_data(name.d.dNSName);
-        return {bytes, bytes + ASN1_STRING_length(name.d.dNSName)};
+        return std::string(bytes_in(name.d.dNSName));
     }
     std::array<char, INET6_ADDRSTRLEN> text{};
     const int size = name.type == GEN_IPADD ? ASN1_STRING_length(name.d.iPAddress) : 0;
@@ -33,20 +29,13 @@ std::string host_named_by(const GENERAL_NAME& name) {
 }  // namespace
 
 std::string certified_name(const std::string& file, const std::string& wanted) {
-    const std::string pem = read_file(file, "certificate").value_or("");
-    const std::unique_ptr<BIO, decltype(&BIO_free)> bio(
-        BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())), BIO_free);
-    const std::unique_ptr<X509, decltype(&X509_free)> leaf(
-        PEM_read_bio_X509(bio.get(), nullptr, nullptr, nullptr), X509_free);
-    ERR_clear_error();
+    const CertificatePtr leaf = parse_certificate(read_file(file, "certificate").value_or(""));
     if (leaf == nullptr || X509_check_ip_asc(leaf.get(), wanted.c_str(), 0) == 1 ||
         X509_check_host(leaf.get(), wanted.data(), wanted.size(), 0, nullptr) == 1) {
         return wanted;
     }
-    const std::unique_ptr<GENERAL_NAMES, decltype(&GENERAL_NAMES_free)> names(
-        static_cast<GENERAL_NAMES*>(
-            X509_get_ext_d2i(leaf.get(), NID_subject_alt_name, nullptr, nullptr)),
-        GENERAL_NAMES_free);
+    const Owned<GENERAL_NAMES, GENERAL_NAMES_free> names(static_cast<GENERAL_NAMES*>(
+        X509_get_ext_d2i(leaf.get(), NID_subject_alt_name, nullptr, nullptr)));
     for (int i = 0; i < sk_GENERAL_NAME_num(names.get()); ++i) {
         std::string host = host_named_by(*sk_GENERAL_NAME_value(names.get(), i));
         if (!host.empty() && host.find_first_of("* \n") == std::string::npos) {

@@ -31,10 +31,7 @@ Result<ServerTls> ServerTls::open_with(ServerTls made, bool of_copies, std::int6
     const auto opened =
         (*made.revocations_.*load)(list_files_of(made.config_), made.config_.client_ca)
             .and_then([&] { return made.make(std::move(*shown), made.trust_hash(), now_s); });
-    if (!opened) {
-        return tl::unexpected(opened.error());
-    }
-    return made;
+    return opened.map([&] { return std::move(made); });
 }
 
 Result<ServerTls> ServerTls::open(ServerTlsConfig config, Prepare prepare, std::int64_t now_s,

@@ -19,6 +19,7 @@
 #include "certs/openssl.h"
 #include "certs/trust.h"
 #include "core/base/check.h"
+#include "core/base/text.h"
 
 namespace causeway::certs {
 namespace {
@@ -142,13 +143,11 @@ SSL_TICKET_RETURN on_ticket(SSL*, SSL_SESSION* session, const unsigned char*, st
 }  // namespace
 
 Result<std::string> read_ticket_secret(const std::string& path) {
-    auto secret = read_secret_bytes(path, "ticket secret");
+    auto secret = read_file(path, "ticket secret", {.secret = true, .text = false});
     if (!secret) {
         return secret;
     }
-    while (secret->ends_with('\n') || secret->ends_with('\r')) {
-        secret->pop_back();
-    }
+    secret->resize(without_line_end(*secret).size());
     if (secret->size() < kSecretBytesMin) {
         return fail("the ticket secret " + path +
                     " is shorter than 32 bytes; make one with: openssl rand -hex 32");

@@ -38,7 +38,7 @@ std::string stamps_of(std::span<const std::string> files) {
 std::uint64_t hash_of(std::span<const std::string> files) {
     std::uint64_t hash = 0;
     for (const std::string& file : files) {
-        const Result<std::string> text = read_list_bytes(file, "file");
+        const auto text = read_file(file, "file", {.bytes_max = kListBytesMax, .text = false});
         hash = hash64(text ? *text : std::string("none"), hash);
     }
     return hash;

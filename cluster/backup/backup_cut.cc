@@ -26,28 +26,27 @@ void fields(auto& a, Record& record) {
 namespace {
 
 PeerChannelItemCounts peer_channel_with(const SetInBackupCut& set, const SetInBackupCut& other) {
-    const auto& streams = set.content.peer_channels;
-    const auto found =
-        std::find_if(streams.begin(), streams.end(),
-                     [&](const PeerChannelItemCounts& one) { return one.set == other.set; });
-    return found == streams.end() ? PeerChannelItemCounts{} : *found;
+    const auto& channels = set.content.peer_channels;
+    const auto found = std::ranges::find(channels, other.set, &PeerChannelItemCounts::other_set);
+    return found == channels.end() ? PeerChannelItemCounts{} : *found;
 }
 
 }  // namespace
 
-std::string encode(const Cut& cut) { return control::encode_tagged(cut); }
+std::string encode(const BackupCut& cut) { return control::encode_tagged(cut); }
 std::string encode(const CutRequest& request) { return control::encode_tagged(request); }
-bool decode(std::string_view bytes, Cut& out) { return control::read_tagged(bytes, out); }
+bool decode(std::string_view bytes, BackupCut& out) { return control::read_tagged(bytes, out); }
 bool decode(std::string_view bytes, CutRequest& out) { return control::read_tagged(bytes, out); }
 
-const SetInBackupCut* find_set(const Cut& cut, std::uint64_t set) {
+const SetInBackupCut* find_set(const BackupCut& cut, std::uint64_t set) {
     const auto found = std::ranges::find(cut.sets, set, &SetInBackupCut::set);
     return found == cut.sets.end() ? nullptr : &*found;
 }
 
 std::string part_name_of(const SetInBackupCut& set) {
     return set.set == 0 ? "control"
-                        : "sets/" + std::to_string(set.set) + (set.since == 0 ? "/state" : "/log");
+                        : "sets/" + std::to_string(set.set) +
+                              (set.incremental_base_index == 0 ? "/state" : "/log");
 }
 
 std::string folder_of_node(std::string_view name) {
@@ -73,7 +72,7 @@ Result<> check_cut_consistency(const std::vector<SetInBackupCut>& sets) {
             number == 0 || from.set_count == 0
                 ? from.set == number
                 : from.set > sets[number - 1].set && from.set <= control::kSetIdMax;
-        if (!in_place || from.since > from.index) {
+        if (!in_place || from.incremental_base_index > from.index) {
             return fail("set " + std::to_string(number) + " is not there exactly once");
         }
         if (from.set_count != 0 && from.set_count != sets.size() - 1) {

@@ -16,7 +16,7 @@ namespace causeway::node {
 
 // The item counts of the peer channels between a set and another set, one in each direction.
 struct PeerChannelItemCounts {
-    std::uint64_t set = 0;
+    std::uint64_t other_set = 0;
     std::uint64_t items_queued = 0;        // The items that this set has queued for the other.
     std::uint64_t items_acknowledged = 0;  // Those of them that the other set has confirmed.
     std::uint64_t items_received = 0;      // The other set's items that this set has applied.
@@ -24,7 +24,7 @@ struct PeerChannelItemCounts {
     bool operator==(const PeerChannelItemCounts&) const = default;
     template <typename Self, typename Visit>
     static void each(Self& self, Visit visit) {
-        visit(1, "set", self.set);
+        visit(1, "set", self.other_set);
         visit(2, "made", self.items_queued);
         visit(3, "acked", self.items_acknowledged);
         visit(4, "accepted", self.items_received);
@@ -33,7 +33,7 @@ struct PeerChannelItemCounts {
 
 // How many sessions, messages and devices a set holds. A restore must arrive at the same numbers.
 struct CutContentCounts {
-    std::uint64_t level = 0;
+    std::uint64_t format_level = 0;
     std::uint64_t sessions = 0;
     std::uint64_t subscriptions = 0;
     std::uint64_t inbox_messages = 0;
@@ -46,7 +46,7 @@ struct CutContentCounts {
     bool operator==(const CutContentCounts&) const = default;
     template <typename Self, typename Visit>
     static void each(Self& self, Visit visit) {
-        visit(1, "level", self.level);
+        visit(1, "level", self.format_level);
         visit(2, "sessions", self.sessions);
         visit(3, "subscriptions", self.subscriptions);
         visit(4, "inbox_messages", self.inbox_messages);
@@ -59,23 +59,23 @@ struct CutContentCounts {
 };
 
 struct SetInBackupCut {
-    std::uint64_t set = 0;   // 0: the control group
-    std::uint64_t node = 0;  // the node that led the set in `term`
+    std::uint64_t set = 0;          // 0: the control group
+    std::uint64_t leader_node = 0;  // in `term`
     std::uint64_t term = 0;
     std::vector<std::uint64_t> voters;
-    std::uint64_t index = 0;  // the last entry that is in the cut
-    std::uint64_t since = 0;  // The backup has the entries after this index; if 0, the state.
+    std::uint64_t index = 0;                   // the last entry that is in the cut
+    std::uint64_t incremental_base_index = 0;  // The entries after it are saved; if 0, the state.
     CutContentCounts content;
     std::uint64_t set_count = 0;  // the number of sets as this set knows it; 0 in an old backup
 
     template <typename Self, typename Visit>
     static void each(Self& self, Visit visit) {
         visit(1, "set", self.set);
-        visit(2, "node", self.node);
+        visit(2, "node", self.leader_node);
         visit(3, "term", self.term);
         visit(4, "voters", self.voters);
         visit(5, "index", self.index);
-        visit(6, "since", self.since);
+        visit(6, "since", self.incremental_base_index);
         visit(7, "content", self.content);
         visit(8, "layout", self.set_count);
     }
@@ -94,10 +94,10 @@ struct NodeFileInCut {
 };
 
 // A cut of the whole cluster, or one node's share of it.
-struct Cut {
+struct BackupCut {
     std::string id;
-    std::string cluster;
-    std::uint64_t at_ms = 0;           // the wall clock time of the cut
+    std::string cluster_id;
+    std::uint64_t taken_at_wall_ms = 0;
     std::uint64_t paused_ms = 0;       // the longest time that sets were paused for the cut
     std::vector<SetInBackupCut> sets;  // In a whole cut they ascend from set 0.
     std::vector<NodeFileInCut> files;
@@ -106,8 +106,8 @@ struct Cut {
     template <typename Self, typename Visit>
     static void each(Self& self, Visit visit) {
         visit(1, "id", self.id);
-        visit(2, "cluster", self.cluster);
-        visit(3, "at_ms", self.at_ms);
+        visit(2, "cluster", self.cluster_id);
+        visit(3, "at_ms", self.taken_at_wall_ms);
         visit(4, "held_ms", self.paused_ms);
         visit(5, "sets", self.sets);
         visit(6, "files", self.files);
@@ -115,50 +115,46 @@ struct Cut {
     }
 };
 
-enum class CutRequestKind : std::uint8_t { kOpen = 1, kHold, kRelease, kRead, kTouch, kEnd };
+enum class CutRequestKind : std::uint8_t { kOpen = 1, kPause, kResume, kRead, kKeepAlive, kEnd };
 
 struct CutRequest {
-    CutRequestKind step{};
-    std::string id;
+    CutRequestKind kind{};
+    std::string cut_id;
     // kOpen: incremental backups will follow. kEnd: the backup is complete; keep the log after it.
     bool keep_log_for_incremental = false;
-    std::string base;  // kOpen: the previous backup of an incremental one, or empty
-    std::string
-        part;  // kRead: the part to read; `at` is BackupPartPiece::next of the previous piece
-    std::uint64_t at = 0;
-    std::vector<std::uint64_t>
-        last_index_by_set;  // kEnd: the cut's last index by set id; 0: no such set
+    std::string base_backup_id;                    // kOpen; empty for a full backup
+    std::string part_name;                         // kRead
+    std::uint64_t piece_position = 0;              // kRead: next_position of the previous piece
+    std::vector<std::uint64_t> last_index_by_set;  // kEnd; 0: no such set
 
     template <typename Self, typename Visit>
     static void each(Self& self, Visit visit) {
-        visit(1, "step", self.step);
-        visit(2, "id", self.id);
+        visit(1, "step", self.kind);
+        visit(2, "id", self.cut_id);
         visit(3, "keep_log", self.keep_log_for_incremental);
-        visit(4, "base", self.base);
-        visit(5, "part", self.part);
-        visit(6, "at", self.at);
+        visit(4, "base", self.base_backup_id);
+        visit(5, "part", self.part_name);
+        visit(6, "at", self.piece_position);
         visit(7, "indexes", self.last_index_by_set);
     }
 };
 
-// What a node contributes to a backup besides its sets.
-struct BackupFiles {
-    struct Text {
-        std::string name;  // a relative path
+struct RuleAndAuditFiles {
+    struct RuleFile {
+        std::string relative_path;
         std::string text;
     };
-    std::vector<Text> rules;  // the node's own rule folder, while it evaluates those rules
+    std::vector<RuleFile> rule_files;  // the node's own rule folder, while it evaluates those rules
     std::string audit_dir;
 };
 
-std::string encode(const Cut& cut);
+std::string encode(const BackupCut& cut);
 std::string encode(const CutRequest& request);
 // These return false if the bytes are damaged. They skip unknown fields.
-bool decode(std::string_view bytes, Cut& out);
+bool decode(std::string_view bytes, BackupCut& out);
 bool decode(std::string_view bytes, CutRequest& out);
 
-// Returns the set's record in the cut, or null if the cut has no such set.
-const SetInBackupCut* find_set(const Cut& cut, std::uint64_t set);
+const SetInBackupCut* find_set(const BackupCut& cut, std::uint64_t set);
 // Returns the name of the set's part in a backup: "control", "sets/3/state" or "sets/3/log".
 std::string part_name_of(const SetInBackupCut& set);
 // Returns a node's folder in a backup, such as "nodes/n1". Slashes in the name are escaped.

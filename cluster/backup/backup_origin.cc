@@ -9,7 +9,7 @@
 namespace causeway::node {
 
 std::string encode(const BackupOrigin& origin) {
-    const std::string words = origin.id + " " + std::to_string(origin.sets);
+    const std::string words = origin.backup_id + " " + std::to_string(origin.founding_set_count);
     return words + " " + std::to_string(hash64(words)) + "\n";
 }
 
@@ -36,7 +36,7 @@ Result<BackupOrigin> read_backup_origin(const std::string& data_dir) {
     if (!text) {
         return tl::unexpected(text.error());
     }
-    std::istringstream(*text) >> origin.id >> origin.sets;
+    std::istringstream(*text) >> origin.backup_id >> origin.founding_set_count;
     if (encode(origin) != *text) {
         return fail(path + " is damaged: copy it from another restore of the same backup");
     }

@@ -17,8 +17,8 @@ inline constexpr std::string_view kRestoredFile = "restored-from";
 inline constexpr std::string_view kUnfinishedRecoveryFolder = "recovered";
 
 struct BackupOrigin {
-    std::string id;  // empty: the directory was not restored
-    std::uint32_t sets = 0;
+    std::string backup_id;  // empty: the directory was not restored
+    std::uint32_t founding_set_count = 0;
 };
 
 std::string encode(const BackupOrigin& origin);

@@ -65,14 +65,15 @@ BackupPartReader make_state_part(std::unique_ptr<state::SnapshotReader> reader) 
         last = reader->position();
         BackupPartPiece piece;
         more = reader->next(piece.bytes, kCutPieceBytes);
-        piece.next = more ? at + 1 : 0;
+        piece.next_position = more ? at + 1 : 0;
         return piece;
     };
 }
 
 BackupPartReader make_log_part(const wal::Log& log, const SetInBackupCut& set) {
-    return [&log, group = GroupId(static_cast<std::uint32_t>(set.set)), since = set.since,
-            count = set.index - set.since](std::uint64_t at) -> Result<BackupPartPiece> {
+    return [&log, group = GroupId(static_cast<std::uint32_t>(set.set)),
+            since = set.incremental_base_index, count = set.index - set.incremental_base_index](
+               std::uint64_t at) -> Result<BackupPartPiece> {
         if (at >= count) {
             return at == 0 ? Result<BackupPartPiece>() : no_piece_error(at);
         }
@@ -90,17 +91,17 @@ BackupPartReader make_log_part(const wal::Log& log, const SetInBackupCut& set) {
             out.varint(entry->index.value());
             out.string(kind == raft::EntryKind::kCommand ? entry->payload.view() : "");
         }
-        piece.next = at < count ? at : 0;
+        piece.next_position = at < count ? at : 0;
         return piece;
     };
 }
 
-Result<PartReadersByName> make_file_parts(const BackupFiles& files, const std::string& node) {
+Result<PartReadersByName> make_file_parts(const RuleAndAuditFiles& files, const std::string& node) {
     namespace fs = std::filesystem;
     const std::string folder = folder_of_node(node);
     PartReadersByName parts;
-    for (const BackupFiles::Text& file : files.rules) {
-        parts[folder + "/rules/" + file.name] = make_text_part(file.text);
+    for (const RuleAndAuditFiles::RuleFile& file : files.rule_files) {
+        parts[folder + "/rules/" + file.relative_path] = make_text_part(file.text);
     }
     std::error_code error;
     for (fs::directory_iterator at(files.audit_dir, error);
@@ -121,7 +122,7 @@ Result<PartReadersByName> make_file_parts(const BackupFiles& files, const std::s
 CutContentCounts count_content(const state::Machine& machine) {
     const state::Statistics all = machine.statistics();
     CutContentCounts content;
-    content.level = machine.limits().level;
+    content.format_level = machine.limits().level;
     content.sessions = all.sessions;
     content.subscriptions = all.subscriptions;
     content.inbox_messages = all.inbox_messages;

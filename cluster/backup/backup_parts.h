@@ -17,8 +17,8 @@
 namespace causeway::node {
 
 struct BackupPartPiece {
-    std::string bytes;       // about 256 KiB, or one larger record
-    std::uint64_t next = 0;  // the position of the next piece; 0: this is the last
+    std::string bytes;                // about 256 KiB, or one larger record
+    std::uint64_t next_position = 0;  // 0: this piece is the last
 };
 // Reads the piece at `at`; the first is at 0. The piece that was read last may be read again.
 using BackupPartReader = absl::AnyInvocable<Result<BackupPartPiece>(std::uint64_t at)>;
@@ -26,10 +26,10 @@ using PartReadersByName = std::map<std::string, BackupPartReader>;
 
 BackupPartReader make_text_part(std::string text);
 BackupPartReader make_state_part(std::unique_ptr<state::SnapshotReader> reader);
-// Returns a part with the log entries in (set.since, set.index]. `log` must outlive the part.
+// Returns a part with the log entries in (base index, set.index]. `log` must outlive it.
 BackupPartReader make_log_part(const wal::Log& log, const SetInBackupCut& set);
 // Returns one part for each file of `node`, at its current length. Fails if listing them fails.
-Result<PartReadersByName> make_file_parts(const BackupFiles& files, const std::string& node);
+Result<PartReadersByName> make_file_parts(const RuleAndAuditFiles& files, const std::string& node);
 
 CutContentCounts count_content(const state::Machine& machine);
 

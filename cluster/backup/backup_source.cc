@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <chrono>
 #include <condition_variable>
-#include <mutex>
 #include <utility>
 
 #include "cluster/members/whole_file.h"
@@ -19,7 +18,7 @@ constexpr std::string_view kBackupEndFile = "backup-mark";
 SetInBackupCut describe_led_set(const replica::Replica& replica) {
     SetInBackupCut set;
     set.set = replica.group().value();
-    set.node = replica.raft().id().value();
+    set.leader_node = replica.raft().id().value();
     set.term = replica.term().value();
     for (const NodeId voter : replica.raft().configuration().voters) {
         set.voters.push_back(voter.value());
@@ -49,52 +48,52 @@ struct BackupSource::ApplyPauseGate {
     bool is_open = false;
 };
 
-// A kHold request that waits until every lane has paused its apply thread.
+// A kPause request that waits until every lane has paused its apply thread.
 struct BackupSource::PendingApplyPause {
     std::shared_ptr<ApplyPauseGate> pause_gate;
     std::shared_ptr<PartReadersByName> parts;
     bool incremental = false;
     // Only the core loop uses the following members.
     std::size_t lanes_pending = 0;
-    Cut own;
+    BackupCut own;
     CutReplyCallback answered;
 };
 
 // If the file with the last backup's end is unreadable, the next backup is a full one.
 BackupSource::BackupSource(Dependencies node) : dependencies_(std::move(node)) {
-    const auto kept = read_whole(dependencies_.files, kBackupEndFile);
-    if (!kept || !*kept || !decode(**kept, last_backup_end_request_)) {
-        last_backup_end_request_ = {};
+    const auto kept = read_whole(dependencies_.data_directory, kBackupEndFile);
+    if (!kept || !*kept || !decode(**kept, incremental_base_request_)) {
+        incremental_base_request_ = {};
     }
     reader_thread_.start("backup-reader");
 }
 
 void BackupSource::handle_request(const CutRequest& request, CutReplyCallback answered) {
-    if (request.step == CutRequestKind::kOpen) {
+    if (request.kind == CutRequestKind::kOpen) {
         open_cut(request, std::move(answered));
         return;
     }
-    if (request.step == CutRequestKind::kEnd) {
-        request.keep_log_for_incremental ? save_backup_end(request, std::move(answered))
+    if (request.kind == CutRequestKind::kEnd) {
+        request.keep_log_for_incremental ? save_incremental_base(request, std::move(answered))
                                          : answered(std::string());
-        discard_open_cut(request.id);  // The end is recorded first, so no log is compacted.
+        discard_open_cut(request.cut_id);  // The end is recorded first, so no log is compacted.
         return;
     }
-    const auto found = open_cuts_.find(request.id);
+    const auto found = open_cuts_.find(request.cut_id);
     if (found == open_cuts_.end()) {
         answered(fail("it was restarted during the backup, or gave it up as idle"));
         return;
     }
     OpenCut& share = found->second;
     share.last_used_at = dependencies_.core.clock().mono_ms();
-    switch (request.step) {
-        case CutRequestKind::kHold:
+    switch (request.kind) {
+        case CutRequestKind::kPause:
             return pause_apply_of_led_sets(share, std::move(answered));
-        case CutRequestKind::kRelease:
+        case CutRequestKind::kResume:
             return answered(capture_control_and_resume_apply(share));
         case CutRequestKind::kRead:
             return read_piece(share, request, std::move(answered));
-        case CutRequestKind::kTouch:
+        case CutRequestKind::kKeepAlive:
             return answered(std::string());
         default:
             return answered(fail("its program is too old for this backup: upgrade it"));
@@ -107,18 +106,18 @@ void BackupSource::open_cut(const CutRequest& request, CutReplyCallback answered
                       std::to_string(kCutIdleTimeoutMs / 1000) + " s"));
         return;
     }
-    OpenCut& share = open_cuts_[request.id];
+    OpenCut& share = open_cuts_[request.cut_id];
     share.open_request = request;
     update_incremental_backup_expected();
     share.last_used_at = dependencies_.core.clock().mono_ms();
     run_on_reader_thread(
-        [parts = share.parts, files = backup_files_, name = dependencies_.name,
+        [parts = share.parts, files = backup_files_, name = dependencies_.node_name,
          self = dependencies_.core.options().self]() -> Result<std::string> {
             auto found = make_file_parts(files, name);
             if (!found) {
                 return tl::unexpected(found.error());
             }
-            Cut own;
+            BackupCut own;
             for (const auto& part : *found) {
                 own.files.push_back({self.value(), part.first});
             }
@@ -133,7 +132,7 @@ void BackupSource::pause_apply_of_led_sets(OpenCut& share, CutReplyCallback answ
     const auto holding = std::make_shared<PendingApplyPause>(
         PendingApplyPause{share.pause_gate,
                           share.parts,
-                          share.open_request.base == last_backup_end_request_.id,
+                          share.open_request.base_backup_id == incremental_base_request_.cut_id,
                           dependencies_.core.options().lanes,
                           {},
                           std::move(answered)});
@@ -150,9 +149,7 @@ void BackupSource::pause_apply_on_lane(Lane& lane,
             std::vector<SetInBackupCut>& all = holding->own.sets;
             all.insert(all.end(), sets->begin(), sets->end());
             if (--holding->lanes_pending == 0) {
-                std::sort(
-                    all.begin(), all.end(),
-                    [](const SetInBackupCut& a, const SetInBackupCut& b) { return a.set < b.set; });
+                std::ranges::sort(all, {}, &SetInBackupCut::set);
                 std::exchange(holding->answered, nullptr)(encode(holding->own));
             }
         });
@@ -167,7 +164,7 @@ void BackupSource::pause_apply_on_lane(Lane& lane,
             continue;
         }
         SetInBackupCut set = describe_led_set(held->replica());
-        set.since = holding->incremental ? last_backup_index(*held) : 0;
+        set.incremental_base_index = holding->incremental ? last_backup_index(*held) : 0;
         apply.ask(id, [this, id = id, sets, set,
                        parts = holding->parts](replica::SetState& state) mutable {
             state.finish();
@@ -180,8 +177,9 @@ void BackupSource::pause_apply_on_lane(Lane& lane,
             set.content = count_content(state.machine());
             set.set_count = split.sets;
             add_part(std::move(parts), part_name_of(set),
-                     set.since == 0 ? make_state_part(dependencies_.store.snapshot_reader(id))
-                                    : make_log_part(dependencies_.log, set));
+                     set.incremental_base_index == 0
+                         ? make_state_part(dependencies_.store.snapshot_reader(id))
+                         : make_log_part(dependencies_.log, set));
             sets->push_back(std::move(set));
         });
     }
@@ -196,11 +194,11 @@ Result<std::string> BackupSource::capture_control_and_resume_apply(OpenCut& shar
     if (share.pause_gate && !share.pause_gate->open()) {
         return fail("it could not wait any longer for a slower node");
     }
-    Cut own;
+    BackupCut own;
     if (ControlGroup& group = dependencies_.control.group(); group.serving()) {
         SetInBackupCut& set = own.sets.emplace_back(describe_led_set(*group.replica()));
         set.index = group.model().applied.value();
-        set.content.level = group.model().level_required;
+        set.content.format_level = group.model().level_required;
         add_part(share.parts, part_name_of(set), make_text_part(group.newest().snapshot()));
     }
     return encode(own);
@@ -209,14 +207,15 @@ Result<std::string> BackupSource::capture_control_and_resume_apply(OpenCut& shar
 void BackupSource::read_piece(const OpenCut& share, const CutRequest& request,
                               CutReplyCallback answered) {
     run_on_reader_thread(
-        [parts = share.parts, name = request.part, at = request.at]() -> Result<std::string> {
+        [parts = share.parts, name = request.part_name,
+         at = request.piece_position]() -> Result<std::string> {
             const auto part = parts->find(name);
             if (part == parts->end()) {
                 return fail("it has no part " + name);
             }
             return part->second(at).map([](const BackupPartPiece& piece) {
                 std::string answer;
-                ByteWriter(answer).u64(piece.next);
+                ByteWriter(answer).u64(piece.next_position);
                 answer += piece.bytes;
                 return answer;
             });
@@ -224,14 +223,14 @@ void BackupSource::read_piece(const OpenCut& share, const CutRequest& request,
         std::move(answered));
 }
 
-void BackupSource::save_backup_end(const CutRequest& request, CutReplyCallback answered) {
+void BackupSource::save_incremental_base(const CutRequest& request, CutReplyCallback answered) {
     {
         const std::lock_guard lock(mutex_);
-        last_backup_end_request_ = request;
+        incremental_base_request_ = request;
     }
     run_on_reader_thread(
         [this, bytes = encode(request)] {
-            return write_whole(dependencies_.files, kBackupEndFile, bytes).map([] {
+            return write_whole(dependencies_.data_directory, kBackupEndFile, bytes).map([] {
                 return std::string();
             });
         },
@@ -250,14 +249,14 @@ void BackupSource::discard_open_cut(const std::string& id) {
 
 void BackupSource::update_incremental_backup_expected() {
     const std::lock_guard lock(mutex_);
-    incremental_backup_expected_ = std::any_of(
-        open_cuts_.begin(), open_cuts_.end(),
-        [](const auto& share) { return share.second.open_request.keep_log_for_incremental; });
+    incremental_backup_expected_ = std::ranges::any_of(open_cuts_, [](const auto& share) {
+        return share.second.open_request.keep_log_for_incremental;
+    });
 }
 
 void BackupSource::on_tick() {
     const MonoMs now = dependencies_.core.clock().mono_ms();
-    const auto idle = std::find_if(open_cuts_.begin(), open_cuts_.end(), [now](const auto& share) {
+    const auto idle = std::ranges::find_if(open_cuts_, [now](const auto& share) {
         return now - share.second.last_used_at >= kCutIdleTimeoutMs;
     });
     if (idle != open_cuts_.end()) {
@@ -293,8 +292,8 @@ void BackupSource::run_on_reader_thread(absl::AnyInvocable<Result<std::string>()
 std::uint64_t BackupSource::last_backup_index(const SetReplica& held) const {
     const std::lock_guard lock(mutex_);
     const std::size_t set = held.id().value();
-    const std::uint64_t index = set < last_backup_end_request_.last_index_by_set.size()
-                                    ? last_backup_end_request_.last_index_by_set[set]
+    const std::uint64_t index = set < incremental_base_request_.last_index_by_set.size()
+                                    ? incremental_base_request_.last_index_by_set[set]
                                     : 0;
     return held.replica().raft().log().compacted().value() <= index ? index : 0;
 }

@@ -22,7 +22,7 @@
 namespace causeway::node {
 
 // The method name of backup calls between nodes. The body of such a call is a CutRequest.
-inline constexpr std::string_view kBackupMethod = "backup";
+inline constexpr std::string_view kBackupRpcMethod = "backup";
 // An open cut keeps the store from freeing overwritten rows, so an idle cut is dropped.
 inline constexpr MonoMs kCutIdleTimeoutMs = 120'000;
 inline constexpr std::size_t kOpenCutsMax = 8;
@@ -39,16 +39,16 @@ public:
         std::function<replica::ApplyThread&(GroupId)> apply_thread_of;
         store::Store& store;
         const wal::Log& log;
-        wal::Disk& files;
-        std::string name;                          // the name of this node
+        wal::Disk& data_directory;
+        std::string node_name;
         std::uint64_t retained_log_bytes_max = 0;  // A larger log retains no entries for backups.
     };
     // The constructor reads a file, so call it before the loop runs.
     explicit BackupSource(Dependencies node);
 
-    void set_rule_and_audit_files(BackupFiles files) { backup_files_ = std::move(files); }
-    // Executes the request's step. kRead is answered with u64 next and the piece, other steps with
-    // this node's part of the Cut. `answered` may be called before this returns.
+    void set_rule_and_audit_files(RuleAndAuditFiles files) { backup_files_ = std::move(files); }
+    // Executes the request. kRead is answered with u64 next_position and the piece, the others
+    // with this node's part of the cut. `answered` may be called before this returns.
     void handle_request(const CutRequest& request, CutReplyCallback answered);
     // Drops a cut that has been idle for kCutIdleTimeoutMs.
     void on_tick();
@@ -73,7 +73,7 @@ private:
     void update_incremental_backup_expected();
     Result<std::string> capture_control_and_resume_apply(OpenCut& share);
     void read_piece(const OpenCut& share, const CutRequest& request, CutReplyCallback answered);
-    void save_backup_end(const CutRequest& request, CutReplyCallback answered);
+    void save_incremental_base(const CutRequest& request, CutReplyCallback answered);
     void discard_open_cut(const std::string& id);
     void add_part(std::shared_ptr<PartReadersByName> parts, std::string name,
                   BackupPartReader part);
@@ -83,9 +83,9 @@ private:
     [[nodiscard]] std::uint64_t last_backup_index(const SetReplica& held) const;
 
     Dependencies dependencies_;
-    BackupFiles backup_files_;
+    RuleAndAuditFiles backup_files_;
     mutable std::mutex mutex_;  // It guards the next two members; only the core loop writes them.
-    CutRequest last_backup_end_request_;  // the request that ended the last incremental backup
+    CutRequest incremental_base_request_;
     bool incremental_backup_expected_ = false;
     std::map<std::string, OpenCut> open_cuts_;
     std::size_t pending_reader_tasks_ = 0;

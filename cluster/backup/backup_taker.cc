@@ -10,21 +10,20 @@ constexpr MonoMs kCutStepTimeoutMs = 5'000;
 constexpr MonoMs kCutReadTimeoutMs = 30'000;
 constexpr MonoMs kCutKeepAliveMs = 5'000;
 
-CutRequest request_for(const Cut& cut, CutRequestKind step) {
+CutRequest request_for(const BackupCut& cut, CutRequestKind kind) {
     CutRequest request;
-    request.step = step;
-    request.id = cut.id;
+    request.kind = kind;
+    request.cut_id = cut.id;
     return request;
 }
 
-NodeId node_with_part(const Cut& cut, const std::string& part) {
+NodeId node_with_part(const BackupCut& cut, const std::string& part) {
     for (const SetInBackupCut& set : cut.sets) {
         if (part_name_of(set) == part) {
-            return NodeId(set.node);
+            return NodeId(set.leader_node);
         }
     }
-    const auto file = std::find_if(cut.files.begin(), cut.files.end(),
-                                   [&part](const NodeFileInCut& one) { return one.name == part; });
+    const auto file = std::ranges::find(cut.files, part, &NodeFileInCut::name);
     return file == cut.files.end() ? NodeId{} : NodeId(file->node);
 }
 
@@ -34,24 +33,22 @@ bool kept_leadership(const SetInBackupCut& set, const Reports& reports) {
     const auto agrees = [&](std::uint64_t voter) {
         const auto report = reports.find(NodeId(voter));
         return report != reports.end() &&
-               std::any_of(report->second.groups.begin(), report->second.groups.end(),
-                           [&set](const GroupReport& group) {
-                               return group.group.value() == set.set &&
-                                      group.term.value() <= set.term;
-                           });
+               std::ranges::any_of(report->second.groups, [&set](const GroupReport& group) {
+                   return group.group.value() == set.set && group.term.value() <= set.term;
+               });
     };
-    return 2 * std::count_if(set.voters.begin(), set.voters.end(), agrees) > std::ssize(set.voters);
+    return 2 * std::ranges::count_if(set.voters, agrees) > std::ssize(set.voters);
 }
 
 void BackupTaker::handle_request(CutRequest request, CutReplyCallback answered) {
     std::erase_if(open_cuts_, [now = core_.clock().mono_ms()](const auto& one) {
         return now - one.second->last_used_at >= kCutIdleTimeoutMs;
     });
-    if (request.step == CutRequestKind::kOpen) {
+    if (request.kind == CutRequestKind::kOpen) {
         begin_cut(request, std::move(answered));
         return;
     }
-    const auto found = open_cuts_.find(request.id);
+    const auto found = open_cuts_.find(request.cut_id);
     if (found == open_cuts_.end()) {
         answered(
             fail("this node knows no such backup: it was begun at another node, this one was "
@@ -60,7 +57,7 @@ void BackupTaker::handle_request(CutRequest request, CutReplyCallback answered) 
         return;
     }
     const AttemptPtr attempt = found->second;
-    if (request.step == CutRequestKind::kRead) {
+    if (request.kind == CutRequestKind::kRead) {
         read_piece(attempt, request, std::move(answered));
         return;
     }
@@ -85,7 +82,7 @@ void BackupTaker::begin_cut(const CutRequest& request, CutReplyCallback answered
     }
     std::set<NodeId> leaders;
     for (const GroupId set : control_.model().slots.sets()) {
-        const LeaderIs leader = core_.leader_of(set);
+        const LeaderOfSet leader = core_.leader_of(set);
         if (!leader.node || !core_.hears(leader.node)) {
             answered(fail("set " + std::to_string(set.value()) + " has no leader"));
             return;
@@ -94,8 +91,8 @@ void BackupTaker::begin_cut(const CutRequest& request, CutReplyCallback answered
     }
     auto attempt = std::make_shared<CutAttempt>();
     attempt->answered = std::move(answered);
-    attempt->cut.id = request.id;
-    attempt->cut.cluster = control_.model().cluster_id;
+    attempt->cut.id = request.cut_id;
+    attempt->cut.cluster_id = control_.model().cluster_id;
     const auto& nodes = control_.model().nodes;
     if (std::ranges::all_of(nodes,
                             [this](const auto& one) { return control_.links_to(one.first); })) {
@@ -126,27 +123,26 @@ void BackupTaker::open_cut_on_nodes(const AttemptPtr& attempt, const CutRequest&
 
 // When the last leader has answered, all sets are paused. That is the instant of the cut.
 void BackupTaker::pause_leaders(const AttemptPtr& attempt, const std::set<NodeId>& leaders) {
-    attempt->cut.at_ms = core_.clock().wall_ms();
+    attempt->cut.taken_at_wall_ms = core_.clock().wall_ms();
     attempt->last_used_at = core_.clock().mono_ms();
-    call_nodes(attempt, leaders, request_for(attempt->cut, CutRequestKind::kHold), [this, attempt] {
-        call_nodes(attempt, attempt->nodes, request_for(attempt->cut, CutRequestKind::kRelease),
-                   [this, attempt] {
-                       attempt->cut.paused_ms = core_.clock().mono_ms() - attempt->last_used_at;
-                       if (!abort_if_failed(attempt)) {
-                           control_.view([this, attempt](const ClusterView& view) {
-                               verify_cut(attempt, view);
-                           });
-                       }
-                   });
-    });
+    call_nodes(
+        attempt, leaders, request_for(attempt->cut, CutRequestKind::kPause), [this, attempt] {
+            call_nodes(attempt, attempt->nodes, request_for(attempt->cut, CutRequestKind::kResume),
+                       [this, attempt] {
+                           attempt->cut.paused_ms = core_.clock().mono_ms() - attempt->last_used_at;
+                           if (!abort_if_failed(attempt)) {
+                               control_.view([this, attempt](const ClusterView& view) {
+                                   verify_cut(attempt, view);
+                               });
+                           }
+                       });
+        });
 }
 
 void BackupTaker::verify_cut(const AttemptPtr& attempt, const ClusterView& view) {
-    Cut& cut = attempt->cut;
-    std::sort(cut.sets.begin(), cut.sets.end(),
-              [](const SetInBackupCut& a, const SetInBackupCut& b) { return a.set < b.set; });
-    std::sort(cut.files.begin(), cut.files.end(),
-              [](const NodeFileInCut& a, const NodeFileInCut& b) { return a.name < b.name; });
+    BackupCut& cut = attempt->cut;
+    std::ranges::sort(cut.sets, {}, &SetInBackupCut::set);
+    std::ranges::sort(cut.files, {}, &NodeFileInCut::name);
     // The child of a split may be in the cut before the control group has recorded its slots.
     std::set<std::uint64_t> wanted{control::kControlGroup.value()};
     for (const GroupId set : view.model.slots.sets()) {
@@ -188,10 +184,10 @@ void BackupTaker::read_piece(const AttemptPtr& attempt, const CutRequest& reques
     // Other nodes drop a cut that stays idle.
     if (attempt->last_used_at - attempt->keep_alive_sent_at >= kCutKeepAliveMs) {
         attempt->keep_alive_sent_at = attempt->last_used_at;
-        call_nodes(attempt, attempt->nodes, request_for(attempt->cut, CutRequestKind::kTouch),
+        call_nodes(attempt, attempt->nodes, request_for(attempt->cut, CutRequestKind::kKeepAlive),
                    [] {});
     }
-    if (const NodeId source_node = node_with_part(attempt->cut, request.part)) {
+    if (const NodeId source_node = node_with_part(attempt->cut, request.part_name)) {
         call_node(source_node, request, std::move(answered));
     } else {
         answered(fail("the backup has no such part"));
@@ -214,8 +210,8 @@ void BackupTaker::call_node(NodeId node, const CutRequest& request, CutReplyCall
         return;
     }
     control_.calls().call(
-        node, std::string(kBackupMethod), encode(request),
-        request.step == CutRequestKind::kRead ? kCutReadTimeoutMs : kCutStepTimeoutMs,
+        node, std::string(kBackupRpcMethod), encode(request),
+        request.kind == CutRequestKind::kRead ? kCutReadTimeoutMs : kCutStepTimeoutMs,
         [named = std::move(named)](bool ok, std::string_view body) mutable {
             if (ok) {
                 named(std::string(body));
@@ -230,12 +226,12 @@ void BackupTaker::call_nodes(const AttemptPtr& attempt, const std::set<NodeId>& 
     auto waiting =
         std::make_shared<std::pair<std::size_t, decltype(then)>>(nodes.size() + 1, std::move(then));
     const auto on_answer = [attempt, waiting](const Result<std::string>& answer) {
-        Cut share;
+        BackupCut share;
         if ((!answer || !decode(*answer, share)) && attempt->first_error.empty()) {
             attempt->first_error =
                 answer ? "the answer of a node is malformed" : answer.error().message;
         }
-        Cut& cut = attempt->cut;
+        BackupCut& cut = attempt->cut;
         cut.sets.insert(cut.sets.end(), share.sets.begin(), share.sets.end());
         cut.files.insert(cut.files.end(), share.files.begin(), share.files.end());
         if (--waiting->first == 0) {

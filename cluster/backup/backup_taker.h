@@ -26,7 +26,7 @@ public:
 
 private:
     struct CutAttempt {
-        Cut cut;
+        BackupCut cut;
         std::set<NodeId> nodes;  // the nodes that were asked to take part
         std::string first_error;
         MonoMs last_used_at = 0;

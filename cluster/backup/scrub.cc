@@ -13,8 +13,8 @@ Index index_for(GroupId group, const std::vector<std::uint64_t>& target_indexes)
 }  // namespace
 
 // Entries retained for absent replicas or backups are removed too. Those then get a snapshot.
-void Scrub::advance(const std::vector<std::uint64_t>& target_indexes,
-                    absl::AnyInvocable<void(std::string)> take) {
+void OverwrittenValueScrub::advance(const std::vector<std::uint64_t>& target_indexes,
+                                    absl::AnyInvocable<void(std::string)> take) {
     if (target_indexes != target_indexes_ && stage_ != Stage::kRewritingStore) {
         target_indexes_ = target_indexes;
         stage_ = Stage::kAwaitingApply;
@@ -44,7 +44,7 @@ void Scrub::advance(const std::vector<std::uint64_t>& target_indexes,
         });
 }
 
-std::string Scrub::run_current_stage(GroupId behind) {
+std::string OverwrittenValueScrub::run_current_stage(GroupId behind) {
     if (stage_ == Stage::kAwaitingApply) {
         if (std::string why = reason_to_wait(behind); !why.empty()) {
             return why;
@@ -68,7 +68,7 @@ std::string Scrub::run_current_stage(GroupId behind) {
     return "it replaces the segments of its log" + (error.empty() ? "" : ": " + error);
 }
 
-std::string Scrub::reason_to_wait(GroupId behind) const {
+std::string OverwrittenValueScrub::reason_to_wait(GroupId behind) const {
     if (behind) {
         return "its replica of set " + std::to_string(behind.value()) + " has to catch up";
     }
@@ -82,7 +82,7 @@ std::string Scrub::reason_to_wait(GroupId behind) const {
                                                                     : std::string();
 }
 
-void Scrub::rewrite_store() {
+void OverwrittenValueScrub::rewrite_store() {
     static constexpr MonoMs kRetryMs = 30'000;  // Each try may fill the disk that the log is on.
     stage_ = Stage::kRewritingStore;
     dependencies_.rewrite_store([this](const Result<>& rewritten) {
@@ -94,7 +94,7 @@ void Scrub::rewrite_store() {
     });
 }
 
-bool Scrub::compact_logs() {
+bool OverwrittenValueScrub::compact_logs() {
     if (dependencies_.backups.has_open_cuts()) {
         return false;
     }

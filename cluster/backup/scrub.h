@@ -12,14 +12,13 @@
 #include <vector>
 
 #include "cluster/backup/backup_source.h"
-#include "cluster/members/control.h"
 #include "core/wal/writer.h"
 
 namespace causeway::node {
 
-class Scrub {
+class OverwrittenValueScrub {
 public:
-    // All of these must outlive the Scrub.
+    // All of these must outlive this object.
     struct Dependencies {
         Core& core;
         Control& control;
@@ -29,7 +28,7 @@ public:
         // Stores all that is applied, calls Store::rewrite_files(), and answers on the core loop.
         std::function<void(std::function<void(const Result<>&)>)> rewrite_store;
     };
-    explicit Scrub(Dependencies node) : dependencies_(std::move(node)) {}
+    explicit OverwrittenValueScrub(Dependencies node) : dependencies_(std::move(node)) {}
 
     // `target_indexes` has a log index for the control group and then each set. This takes the next
     // step to remove from the disk what the entries up to `target_indexes` have replaced. `take`

@@ -1,6 +1,7 @@
 #include "cluster/campus/admin_requests.h"
 
 #include <algorithm>
+#include <memory>
 #include <utility>
 
 #include <absl/strings/str_join.h>
@@ -41,15 +42,15 @@ CampusStateProposer::Done answer_when_done(AnswerCallback answered) {
 }  // namespace
 
 void AdminRequests::handle_request(const Request& request, AnswerCallback answered) {
-    if (request.step == Step::kStatus) {
+    if (request.kind == RequestKind::kStatus) {
         answered(encode(status()));
-    } else if (request.step == Step::kFollow) {
-        start_following(request.confirmed, std::move(answered));
-    } else if (request.step == Step::kSwitch) {
+    } else if (request.kind == RequestKind::kFollow) {
+        start_following(request.may_discard_or_is_first_page, std::move(answered));
+    } else if (request.kind == RequestKind::kSwitch) {
         switch_over(request, std::move(answered));
-    } else if (request.step == Step::kPromote) {
+    } else if (request.kind == RequestKind::kPromote) {
         promote_by_force(std::move(answered));
-    } else if (request.step == Step::kLeave) {
+    } else if (request.kind == RequestKind::kLeave) {
         end_pairing(std::move(answered));
     } else {
         export_tail_page(request, std::move(answered));
@@ -65,14 +66,14 @@ Status AdminRequests::status() const {
     return status;
 }
 
-void AdminRequests::start_following(bool confirmed, AnswerCallback answered) {
+void AdminRequests::start_following(bool may_discard, AnswerCallback answered) {
     const Role role = context_.campus().role;
     const auto promise = std::make_shared<PendingAnswer>(std::move(answered));
     if (role == Role::kFirst || role == Role::kPromoting) {
         return (*promise)(fail("this campus serves, and " + context_.campus().other +
                                " is its second: to turn that, run `causeway campus switch`"));
     }
-    if (role != Role::kAlone && !confirmed) {
+    if (role != Role::kAlone && !may_discard) {
         return (*promise)(fail(
             role == Role::kSecond
                 ? "this campus follows already; with --discard it gives up its copy for a new one"
@@ -81,9 +82,9 @@ void AdminRequests::start_following(bool confirmed, AnswerCallback answered) {
     }
     const auto pair = callback_guard_([this, promise] {
         Heartbeat own = status_of_both_campuses_().own;
-        own.intent = Heartbeat::Intent::kPair;
+        own.requested_action = Heartbeat::RequestedAction::kPair;
         context_.ports.call_other_campus(
-            {.step = Step::kHeartbeat, .bytes = encode(own)},
+            {.kind = RequestKind::kHeartbeat, .encoded_heartbeat_or_order = encode(own)},
             callback_guard_([this, promise](const Result<std::string>& answer) {
                 const Result<Heartbeat> first = decode_answer<Heartbeat>(answer);
                 if (!first) {
@@ -99,7 +100,7 @@ void AdminRequests::start_following(bool confirmed, AnswerCallback answered) {
             }));
     });
     const std::vector<GroupId> sets =
-        confirmed ? std::vector<GroupId>() : context_.model().slots.sets();
+        may_discard ? std::vector<GroupId>() : context_.model().slots.sets();
     const auto missing = std::make_shared<std::size_t>(sets.size() + 1);
     auto on_answer = [promise, missing, then = pair,
                       name = context_.options.name](const Result<std::string>& holds) mutable {
@@ -113,9 +114,10 @@ void AdminRequests::start_following(bool confirmed, AnswerCallback answered) {
         }
     };
     for (const GroupId set : sets) {
-        context_.ask(
-            {.step = Step::kHoldsData, .node = context_.core.leader_of(set).node, .set = set},
-            kAdminCallTimeoutMs, on_answer);
+        context_.send_to_node({.kind = RequestKind::kHoldsData,
+                               .target_node = context_.core.leader_of(set).node,
+                               .set = set},
+                              kAdminCallTimeoutMs, on_answer);
     }
     on_answer(std::string());
 }
@@ -125,8 +127,8 @@ void AdminRequests::switch_over(const Request& request, AnswerCallback answered)
         !reasons.empty()) {
         answered(fail(absl::StrJoin(reasons, "; ")));
     } else if (context_.campus().role == Role::kSecond && request.era == 0) {
-        context_.ports.call_other_campus({.step = Step::kSwitch, .era = context_.campus().follows},
-                                         std::move(answered));
+        context_.ports.call_other_campus(
+            {.kind = RequestKind::kSwitch, .era = context_.campus().follows}, std::move(answered));
     } else {
         state_proposer_.enqueue_change(
             [&context = context_, era = request.era](control::Campus& own) -> Result<> {
@@ -134,7 +136,7 @@ void AdminRequests::switch_over(const Request& request, AnswerCallback answered)
                     control::is_growing(context.model())) {
                     return fail("the campus has changed meanwhile: see `causeway campus status`");
                 }
-                own.grace_ms = context.options.grace_ms;
+                own.grace_ms = context.options.session_grace_ms;
                 seal(control::SealCause::kSwitch, own);
                 return {};
             },
@@ -153,10 +155,10 @@ void AdminRequests::promote_by_force(AnswerCallback answered) {
         return;
     }
     state_proposer_.enqueue_change(
-        [&context = context_, cut = known.own.cut](control::Campus& own) {
+        [&context = context_, cut = known.own.offered_or_held_cut](control::Campus& own) {
             if (own.role == Role::kSecond || is_fully_sealed(own)) {
                 own.cut = cuts_end_at_same_entries(own.cut, cut) ? cut : own.cut;
-                own.grace_ms = context.options.grace_ms;
+                own.grace_ms = context.options.session_grace_ms;
                 promote(true, context.random.next() | 1U, own);
             }
             return Result<>();
@@ -188,21 +190,21 @@ void AdminRequests::export_tail_page(const Request& request, AnswerCallback answ
     const auto set =
         std::ranges::lower_bound(own.cut.sets, request.set, {}, &control::SetInCut::set);
     if (set == own.cut.sets.end()) {
-        answered(encode(Tail{}));
+        answered(encode(TailPage{}));
         return;
     }
     const control::SetInCut* theirs = control::find_set(own.origin, set->set);
-    Index after = request.after;
+    Index after = request.after_index;
     if (!after && theirs != nullptr) {
         after = own.origin.campus == own.cut.campus ? theirs->index : set->base;
     }
-    context_.ask({.step = Step::kTail,
-                  .node = node_with_sealed_log(context_, *set),
-                  .set = set->set,
-                  .after = after,
-                  .last_index = set->index,
-                  .confirmed = !request.after},
-                 kAdminCallTimeoutMs, std::move(answered));
+    context_.send_to_node({.kind = RequestKind::kTail,
+                           .target_node = node_with_sealed_log(context_, *set),
+                           .set = set->set,
+                           .after_index = after,
+                           .last_index = set->index,
+                           .may_discard_or_is_first_page = !request.after_index},
+                          kAdminCallTimeoutMs, std::move(answered));
 }
 
 }  // namespace causeway::campus

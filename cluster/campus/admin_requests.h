@@ -2,7 +2,6 @@
 #pragma once
 
 #include <functional>
-#include <memory>
 
 #include "cluster/campus/orders.h"
 #include "cluster/campus/state_changes.h"
@@ -21,14 +20,13 @@ public:
 
     // Handles an operator's request. `answered` is called even if this object is gone by then.
     void handle_request(const Request& request, AnswerCallback answered);
-    // Records whether the first campus has answered the last request for a cut.
-    void record_cut_request_outcome(bool given) {
-        last_cut_received_at_ = given ? context_.now() : 0;
+    void record_cut_request_outcome(bool cut_received) {
+        last_cut_received_at_ = cut_received ? context_.now() : 0;
     }
 
 private:
     [[nodiscard]] Status status() const;
-    void start_following(bool confirmed, AnswerCallback answered);
+    void start_following(bool may_discard, AnswerCallback answered);
     void switch_over(const Request& request, AnswerCallback answered);
     void promote_by_force(AnswerCallback answered);
     void end_pairing(AnswerCallback answered);
@@ -38,8 +36,8 @@ private:
     const SetOrderSender& set_order_sender_;
     CampusStateProposer& state_proposer_;
     std::function<Status()> status_of_both_campuses_;
-    MonoMs last_cut_received_at_ =
-        context_.now();  // A new leader assumes at first that the first campus is alive.
+    // A new leader assumes at first that the first campus is alive.
+    MonoMs last_cut_received_at_ = context_.now();
     CallbackGuard callback_guard_;
 };
 

@@ -9,7 +9,7 @@ namespace causeway::campus {
 
 Campus::Campus(Options options, node::Core& core, node::Control& control, Ports& ports)
     : options_(std::move(options)),
-      random_(options_.seed),
+      random_(options_.random_seed),
       context_{options_, core,    control,
                ports,    random_, std::bind_front(&Campus::send_to_node, this)} {}
 
@@ -17,23 +17,23 @@ void Campus::handle_request(Request request, AnswerCallback answered) {
     constexpr MonoMs kForwardedMs = 8'000;
     const control::Model& model = context_.model();
     if (request.forwarded) {
-        request.node = context_.core.options().self;
+        request.target_node = context_.core.options().self;
     } else if (request.is_for_coordinator()) {
-        request.node = context_.control.leader();
+        request.target_node = context_.control.leader();
     }
-    if (request.is_for_coordinator() && !request.node) {
+    if (request.is_for_coordinator() && !request.target_node) {
         answered(fail("the control group has no leader: see `causeway cluster status`"));
-    } else if (request.step == Step::kChunk &&
-               !(model.nodes.contains(request.node) && context_.core.hears(request.node))) {
+    } else if (request.kind == RequestKind::kChunk && !(model.nodes.contains(request.target_node) &&
+                                                        context_.core.hears(request.target_node))) {
         // Another node will have to begin the copy anew.
-        answered(encode(Piece{.is_compacted_or_abandoned = true}));
+        answered(encode(LogOrTablePiece{.is_compacted_or_abandoned = true}));
     } else {
         send_to_node(std::move(request), kForwardedMs, std::move(answered));
     }
 }
 
 void Campus::send_to_node(Request request, MonoMs limit_ms, AnswerCallback answered) {
-    const NodeId to = request.node;
+    const NodeId to = request.target_node;
     if (to == context_.core.options().self && !request.is_for_coordinator()) {
         return local_replicas_.handle_request(request, std::move(answered));
     }
@@ -47,7 +47,7 @@ void Campus::send_to_node(Request request, MonoMs limit_ms, AnswerCallback answe
     }
     request.forwarded = true;
     context_.control.calls().call(
-        to, std::string(kMethod), encode(request), limit_ms,
+        to, std::string(kCampusRpcMethod), encode(request), limit_ms,
         [name = node::name_of(context_.model(), to), answered = std::move(answered)](
             bool ok, std::string_view body) mutable {
             if (ok) {
@@ -81,7 +81,7 @@ void Campus::on_tick() {
         const std::string line = role_change_log_line(last_logged_state_, context_.campus());
         last_logged_state_ = context_.campus();
         if (!line.empty()) {
-            context_.ports.note(line);
+            context_.ports.log_line(line);
         }
     }
 }

@@ -5,7 +5,6 @@
 #pragma once
 
 #include <optional>
-#include <string>
 
 #include "cluster/campus/coordinator.h"
 #include "cluster/campus/source.h"

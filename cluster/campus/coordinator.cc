@@ -31,16 +31,14 @@ Coordinator::Coordinator(const CampusContext& context)
 }
 
 void Coordinator::handle_request(const Request& request, AnswerCallback answered) {
-    if (request.step != Step::kHeartbeat) {
+    if (request.kind != RequestKind::kHeartbeat) {
         admin_requests_.handle_request(request, std::move(answered));
-    } else if (Heartbeat other; decode(request.bytes, other)) {
+    } else if (Heartbeat other; decode(request.encoded_heartbeat_or_order, other)) {
         answer_heartbeat(other, std::move(answered));
     } else {
         answered(fail("a malformed word"));
     }
 }
-
-// --- heartbeats ----------------------------------------------------------------------------------
 
 void Coordinator::answer_heartbeat(const Heartbeat& other, AnswerCallback answered) {
     const control::Campus& own = context_.campus();
@@ -49,7 +47,7 @@ void Coordinator::answer_heartbeat(const Heartbeat& other, AnswerCallback answer
             fail("each campus needs its own campus.name, and campus.peers must lead "
                  "to the other one"));
     }
-    if (other.intent == Heartbeat::Intent::kPair) {
+    if (other.requested_action == Heartbeat::RequestedAction::kPair) {
         return pair_with(other, std::move(answered));
     }
     if (own.role != Role::kAlone && other.name != own.other) {
@@ -57,7 +55,7 @@ void Coordinator::answer_heartbeat(const Heartbeat& other, AnswerCallback answer
                                           ", and not with ", other.name)));
     }
     receive_heartbeat(other);
-    const bool wanted = other.intent == Heartbeat::Intent::kCut &&
+    const bool wanted = other.requested_action == Heartbeat::RequestedAction::kCut &&
                         (other.followed_era == own.era || other.followed_era == own.origin.era);
     if (!wanted || own.role != Role::kFirst || cut_taker_.is_busy_or_cooling_down()) {
         const bool offers = wanted && is_fully_sealed(own) && own.cause == SealCause::kSwitch;
@@ -79,7 +77,8 @@ void Coordinator::answer_heartbeat(const Heartbeat& other, AnswerCallback answer
 void Coordinator::pair_with(const Heartbeat& second, AnswerCallback answered) {
     const control::Model& model = context_.model();
     // A campus with another level or other sets is not paired. The reply shows it the reason.
-    if (second.level < model.level || second.sets.founding_count != control::founding_sets(model) ||
+    if (second.format_level < model.level ||
+        second.sets.founding_count != control::founding_sets(model) ||
         second.sets.current_layout.sets.size() > model.sets) {
         return answered(encode(make_heartbeat_reply(second, {})));
     }
@@ -98,12 +97,12 @@ Heartbeat Coordinator::make_heartbeat_reply(const Heartbeat& other, const Cut& c
     if (heartbeat.role == Role::kSecond) {
         return heartbeat;
     }
-    heartbeat.cut = cut;
+    heartbeat.offered_or_held_cut = cut;
     heartbeat.rules_digest = cut.sets.empty() ? 0 : rules_and_documents_digest(context_.model());
     if (!cut.sets.empty() && heartbeat.rules_digest != other.rules_digest) {
         heartbeat.control_snapshot = context_.control.group().newest().snapshot();
     }
-    for (control::SetInCut& set : heartbeat.cut.sets) {
+    for (control::SetInCut& set : heartbeat.offered_or_held_cut.sets) {
         set.node = heartbeat.role == Role::kSealed ? node_with_sealed_log(context_, set) : set.node;
     }
     return heartbeat;
@@ -114,26 +113,27 @@ void Coordinator::send_heartbeat() {
     const MonoMs now = context_.now();
     const bool needs_next_cut = follower_ && follower_->needs_next_cut();
     // A campus that receives heartbeats regularly need not send its own.
-    const bool is_asked = !follower_ && role_since_ <= other_campus_.received_at &&
-                          now - other_campus_.received_at < 2 * context_.options.cut_interval_ms;
+    const bool is_asked =
+        !follower_ && role_since_ <= other_campus_.received_at &&
+        now - other_campus_.received_at < 2 * context_.options.cut_request_interval_ms;
     if (other_campus_.call_in_flight || now < other_campus_.next_call_at || is_asked) {
         return;
     }
     other_campus_.call_in_flight = true;
-    other_campus_.next_call_at = now + context_.options.cut_interval_ms;
+    other_campus_.next_call_at = now + context_.options.cut_request_interval_ms;
     Heartbeat own = own_heartbeat();
-    own.intent = needs_next_cut ? Heartbeat::Intent::kCut : own.intent;
+    own.requested_action = needs_next_cut ? Heartbeat::RequestedAction::kCut : own.requested_action;
     const auto on_answer = [this, needs_next_cut,
                             asked_ms = own.wall_ms](const Result<std::string>& answer) {
         other_campus_.call_in_flight = false;
         const Result<Heartbeat> other = decode_answer<Heartbeat>(answer);
-        other_campus_.error_message = other ? "" : other.error().message;
+        other_campus_.last_call_error = other ? "" : other.error().message;
         if (!other || other->name != context_.campus().other) {
             admin_requests_.record_cut_request_outcome(false);
             return;
         }
         receive_heartbeat(*other);
-        const bool given = !other->cut.sets.empty();
+        const bool given = !other->offered_or_held_cut.sets.empty();
         if (other->role == Role::kFirst && (given || !needs_next_cut)) {
             admin_requests_.record_cut_request_outcome(true);
         }
@@ -145,15 +145,16 @@ void Coordinator::send_heartbeat() {
                 soon ? context_.now() + kQuickRetryMs : other_campus_.next_call_at;
         }
     };
-    context_.ports.call_other_campus({.step = Step::kHeartbeat, .bytes = encode(own)},
-                                     callback_guard_(on_answer));
+    context_.ports.call_other_campus(
+        {.kind = RequestKind::kHeartbeat, .encoded_heartbeat_or_order = encode(own)},
+        callback_guard_(on_answer));
 }
 
 void Coordinator::receive_heartbeat(const Heartbeat& other) {
     other_campus_.heartbeat = other;
     other_campus_.heartbeat.control_snapshot.clear();
     other_campus_.received_at = context_.now();
-    other_campus_.error_message.clear();
+    other_campus_.last_call_error.clear();
     const std::uint64_t new_era = context_.random.next() | 1U;
     control::Campus after = context_.campus();
     update_role_from_heartbeat(other, new_era, after);
@@ -174,8 +175,6 @@ void Coordinator::record_cut_attempt(const Result<Cut>& cut) {
         last_cut_attempt_.taken_at = context_.now();
     }
 }
-
-// --- the sets ------------------------------------------------------------------------------------
 
 void Coordinator::tick() {
     state_proposer_.tick();
@@ -232,7 +231,7 @@ void Coordinator::order_sets_to_retain_logs() {
         const CampusStatus* status = set && !control::is_mirror(context_.model(), set)
                                          ? set_order_sender_.current_status(set)
                                          : nullptr;
-        const Position held = position_in(other_campus_.heartbeat.cut, set);
+        const Position held = position_in(other_campus_.heartbeat.offered_or_held_cut, set);
         const bool follows = other_campus_.heartbeat.role == Role::kSecond &&
                              held.serving_period == context_.campus().era;
         if (status != nullptr &&
@@ -311,12 +310,10 @@ void Coordinator::promote_sets() {
     }
 }
 
-// --- status --------------------------------------------------------------------------------------
-
 std::uint64_t Coordinator::replication_lag_bytes() const {
     std::uint64_t bytes = 0;
     for (const control::SetInCut& set : last_cut_attempt_.cut.sets) {
-        const Position held = position_in(other_campus_.heartbeat.cut, set.set);
+        const Position held = position_in(other_campus_.heartbeat.offered_or_held_cut, set.set);
         const CampusStatus* status = set_order_sender_.last_status(set.set);
         const Index kept = status == nullptr ? set.index : status->kept;
         const Index from = std::min(
@@ -331,7 +328,7 @@ Heartbeat Coordinator::own_heartbeat() const {
     const control::Campus& own = model.campus;
     const MonoMs now = context_.now();
     Heartbeat heartbeat{context_.options.name,
-                        context_.options.reference,
+                        context_.options.server_reference,
                         own.role,
                         own.cause,
                         own.generation,
@@ -341,7 +338,7 @@ Heartbeat Coordinator::own_heartbeat() const {
                         own.refused,
                         {},
                         own.origin};
-    heartbeat.level = model.level;
+    heartbeat.format_level = model.level;
     heartbeat.sets.founding_count = control::founding_sets(model);
     for (const GroupId set : model.slots.sets()) {
         heartbeat.sets.current_layout.sets.push_back(
@@ -352,7 +349,7 @@ Heartbeat Coordinator::own_heartbeat() const {
     heartbeat.progress.obstacle =
         own.role == Role::kAlone ? "" : set_order_sender_.describe_set_accepting_no_orders();
     if (own.role == Role::kSecond && follower_) {
-        follower_->fill_in_progress(heartbeat);
+        follower_->report_progress_in(heartbeat);
         heartbeat.progress.lag_bytes = other_campus_.heartbeat.progress.lag_bytes;
     } else if (own.role == Role::kFirst) {
         const bool follows = other_campus_.heartbeat.role == Role::kSecond;
@@ -372,7 +369,7 @@ Heartbeat Coordinator::own_heartbeat() const {
         }
     } else if (own.role == Role::kSealed && own.cause == SealCause::kSwitch && role_ == own.role &&
                now - role_since_ >= kSwitchTimeoutMs) {
-        heartbeat.intent = Heartbeat::Intent::kResume;
+        heartbeat.requested_action = Heartbeat::RequestedAction::kResume;
     }
     return heartbeat;
 }
@@ -388,12 +385,12 @@ Status Coordinator::status_of_campuses() const {
         status.other.wall_ms += last_piece_received_at - other_campus_.received_at;
     }
     if (!follower_ && !control::serves(own)) {
-        status.own.cut = own.cut;
+        status.own.offered_or_held_cut = own.cut;
     }
-    if (own.role != Role::kAlone && !other_campus_.error_message.empty() &&
+    if (own.role != Role::kAlone && !other_campus_.last_call_error.empty() &&
         status.ms_since_other_heartbeat >= kFaultGraceMs) {
         status.own.progress.obstacle =
-            own.other + " does not answer: " + other_campus_.error_message;
+            own.other + " does not answer: " + other_campus_.last_call_error;
     }
     return status;
 }

@@ -40,15 +40,13 @@ private:
     [[nodiscard]] Status status_of_campuses() const;
     [[nodiscard]] std::uint64_t replication_lag_bytes() const;
 
-    // Holds the other campus's last heartbeat, and the state of the calls to it.
     struct OtherCampusContact {
         Heartbeat heartbeat{};
         MonoMs received_at = 0;
         bool call_in_flight = false;
         MonoMs next_call_at = 0;
-        std::string error_message{};  // the error of the last call
+        std::string last_call_error{};
     };
-    // The last attempt to take a cut of this campus.
     struct CutAttemptResult {
         Cut cut{};
         MonoMs tried_at = 0;

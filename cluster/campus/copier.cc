@@ -1,6 +1,5 @@
 #include "cluster/campus/copier.h"
 
-#include <algorithm>
 #include <utility>
 
 #include <absl/strings/str_cat.h>
@@ -8,11 +7,6 @@
 #include "cluster/members/problems.h"
 
 namespace causeway::campus {
-namespace {
-
-constexpr std::size_t kConcurrentFetchesMax = 8;
-
-}  // namespace
 
 SetLogCopier::Progress SetLogCopier::copy_entries_up_to_cut(const Cut& cut, const Cut& origin,
                                                             bool may_copy) {
@@ -50,7 +44,7 @@ SetLogCopier::Progress SetLogCopier::copy_entries_up_to_cut(const Cut& cut,
         (recorded.serving_period != 0 && status->applied != recorded)) {
         return Progress::kUnderWay;
     }
-    Request request{.node = set.node, .set = set.set, .era = cut.era};
+    Request request{.target_node = set.node, .set = set.set, .era = cut.era};
     const bool stranded = sets_needing_full_copy_.contains(set.set);
     if (stranded || status->staged.serving_period != cut.era) {
         if (!may_copy) {
@@ -62,15 +56,15 @@ SetLogCopier::Progress SetLogCopier::copy_entries_up_to_cut(const Cut& cut,
                                                    .at = {cut.era, Index(set.base.value() - 1)}});
             return Progress::kUnderWay;
         }
-        request.step = Step::kOpenCopy;
+        request.kind = RequestKind::kOpenCopy;
     } else if (status->awaits_chunks) {
-        request.step = Step::kChunk;
-        request.node = NodeId(status->table_sender_node);
-        request.after = status->staged.index;
+        request.kind = RequestKind::kChunk;
+        request.target_node = NodeId(status->table_sender_node);
+        request.after_index = status->staged.index;
         request.chunk_or_cut_number = status->chunks;
     } else if (status->staged.index < set.index) {
-        request.step = Step::kEntries;
-        request.after = status->staged.index;
+        request.kind = RequestKind::kEntries;
+        request.after_index = status->staged.index;
         request.last_index = set.index;
     } else {
         return status->staged.index == set.index ? Progress::kAllSetsAtCut
@@ -81,6 +75,7 @@ SetLogCopier::Progress SetLogCopier::copy_entries_up_to_cut(const Cut& cut,
 }
 
 void SetLogCopier::fetch_piece(const Request& request) {
+    constexpr std::size_t kConcurrentFetchesMax = 8;
     if (sets_being_fetched_.size() >= kConcurrentFetchesMax) {
         return;
     }
@@ -88,7 +83,7 @@ void SetLogCopier::fetch_piece(const Request& request) {
     context_.ports.call_other_campus(
         request, callback_guard_([this, request](const Result<std::string>& answer) {
             sets_being_fetched_.erase(request.set);
-            if (const Result<Piece> piece = decode_answer<Piece>(answer)) {
+            if (const Result<LogOrTablePiece> piece = decode_answer<LogOrTablePiece>(answer)) {
                 last_piece_received_at_ = context_.now();
                 send_piece_to_set(request, *piece);
             } else {
@@ -98,27 +93,27 @@ void SetLogCopier::fetch_piece(const Request& request) {
         }));
 }
 
-void SetLogCopier::send_piece_to_set(const Request& asked, const Piece& piece) {
+void SetLogCopier::send_piece_to_set(const Request& asked, const LogOrTablePiece& piece) {
     using Action = CampusOrder::Action;
     if (context_.campus().role != Role::kSecond) {
         return;
     }
     if (piece.is_compacted_or_abandoned) {
         sets_needing_full_copy_.insert(asked.set);
-        context_.ports.note(absl::StrCat(context_.campus().other, " no longer has what ",
-                                         node::group_text(asked.set),
-                                         " needs next, so its table is copied anew"));
-    } else if (asked.step == Step::kOpenCopy) {
+        context_.ports.log_line(absl::StrCat(context_.campus().other, " no longer has what ",
+                                             node::group_text(asked.set),
+                                             " needs next, so its table is copied anew"));
+    } else if (asked.kind == RequestKind::kOpenCopy) {
         sets_needing_full_copy_.erase(asked.set);
         set_order_sender_.send_order(asked.set,
                                      {.action = Action::kCopy,
                                       .at = {asked.era, Index(piece.entry_count_or_table_index)},
-                                      .value = asked.node.value()});
+                                      .value = asked.target_node.value()});
     } else {
         const Action of_chunk = piece.is_last_chunk ? Action::kLastChunk : Action::kChunk;
-        const bool chunk = asked.step == Step::kChunk;
+        const bool chunk = asked.kind == RequestKind::kChunk;
         set_order_sender_.send_order(asked.set, {.action = chunk ? of_chunk : Action::kEntries,
-                                                 .at = {asked.era, asked.after},
+                                                 .at = {asked.era, asked.after_index},
                                                  .value = chunk ? asked.chunk_or_cut_number
                                                                 : piece.entry_count_or_table_index,
                                                  .bytes = piece.bytes});

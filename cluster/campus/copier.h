@@ -3,8 +3,6 @@
 // leader of the control group continues the work. Core loop of that leader.
 #pragma once
 
-#include <map>
-#include <optional>
 #include <set>
 #include <string>
 
@@ -38,7 +36,7 @@ private:
     Progress copy_entries_up_to_cut(const Cut& cut, const control::SetInCut& set, const Cut& origin,
                                     bool may_copy);
     void fetch_piece(const Request& request);
-    void send_piece_to_set(const Request& asked, const Piece& piece);
+    void send_piece_to_set(const Request& asked, const LogOrTablePiece& piece);
 
     const CampusContext& context_;
     SetOrderSender& set_order_sender_;

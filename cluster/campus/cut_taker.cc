@@ -1,6 +1,7 @@
 #include "cluster/campus/cut_taker.h"
 
 #include <algorithm>
+#include <map>
 #include <set>
 #include <string>
 #include <utility>
@@ -31,8 +32,8 @@ struct CutTaker::Attempt : std::enable_shared_from_this<Attempt> {
     Attempt(const CampusContext& of, std::shared_ptr<ApplyHoldPacing> paced, OnCut then)
         : context(of), pace(std::move(paced)), taken(std::move(then)) {}
 
-    void call_nodes(const std::set<NodeId>& nodes, Step step);
-    void on_answer(NodeId node, Step step, const Result<HoldOrOrderReply>& answer);
+    void call_nodes(const std::set<NodeId>& nodes, RequestKind kind);
+    void on_answer(NodeId node, RequestKind kind, const Result<ReplicaProgressList>& answer);
     void release();
     void finish(Result<Cut> cut);
     [[nodiscard]] bool kept_leadership(const ReplicaProgress& set) const;
@@ -69,36 +70,38 @@ void CutTaker::take_cut(OnCut taken) {
     const auto& voters = own.configuration().voters;
     taking->held[control::kControlGroup] = {
         .leader = own.id(), .term = own.term(), .voters = {voters.begin(), voters.end()}};
-    taking->call_nodes(taking->leaders, Step::kHold);
+    taking->call_nodes(taking->leaders, RequestKind::kHold);
 }
 
-void CutTaker::Attempt::call_nodes(const std::set<NodeId>& nodes, Step step) {
+void CutTaker::Attempt::call_nodes(const std::set<NodeId>& nodes, RequestKind kind) {
     answers_pending = nodes.size();
     for (const NodeId node : nodes) {
-        context.ask({.step = step,
-                     .node = node,
-                     .chunk_or_cut_number = id,
-                     .apply_hold_ms_max = apply_hold_ms_max},
-                    step == Step::kHold ? apply_hold_ms_max : kApplyHoldMsMax,
-                    [self = shared_from_this(), node, step](const Result<std::string>& answer) {
-                        self->on_answer(node, step, decode_answer<HoldOrOrderReply>(answer));
-                    });
+        context.send_to_node(
+            {.kind = kind,
+             .target_node = node,
+             .chunk_or_cut_number = id,
+             .apply_hold_ms_max = apply_hold_ms_max},
+            kind == RequestKind::kHold ? apply_hold_ms_max : kApplyHoldMsMax,
+            [self = shared_from_this(), node, kind](const Result<std::string>& answer) {
+                self->on_answer(node, kind, decode_answer<ReplicaProgressList>(answer));
+            });
     }
 }
 
-void CutTaker::Attempt::on_answer(NodeId node, Step step, const Result<HoldOrOrderReply>& answer) {
+void CutTaker::Attempt::on_answer(NodeId node, RequestKind kind,
+                                  const Result<ReplicaProgressList>& answer) {
     for (const ReplicaProgress& report :
          answer ? answer->progress_by_replica : std::vector<ReplicaProgress>{}) {
-        (step == Step::kHold ? held[report.set] : released[{report.set, node}]) = report;
+        (kind == RequestKind::kHold ? held[report.set] : released[{report.set, node}]) = report;
     }
     // The round trip is measured on kRelease, because late answers to kHold are not awaited.
-    if (step == Step::kRelease && answer && taken && leaders.contains(node)) {
+    if (kind == RequestKind::kRelease && answer && taken && leaders.contains(node)) {
         pace->round_trip_ms = context.now() - released_at;
     }
     const bool all = --answers_pending == 0;
-    if (step == Step::kHold && all) {
+    if (kind == RequestKind::kHold && all) {
         release();
-    } else if (step == Step::kRelease && taken) {
+    } else if (kind == RequestKind::kRelease && taken) {
         if (Result<Cut> cut = verified_cut(); cut || all) {
             finish(std::move(cut));
         }
@@ -123,7 +126,7 @@ void CutTaker::Attempt::release() {
             nodes.insert(node);
         }
     }
-    call_nodes(nodes, Step::kRelease);
+    call_nodes(nodes, RequestKind::kRelease);
 }
 
 // If a majority knew of no later term after the cut, no other node has led the set until then.
@@ -148,7 +151,7 @@ Result<Cut> CutTaker::Attempt::verified_cut() const {
         }
         const ReplicaProgress& report = found->second;
         const auto after = released.find({set, report.leader});
-        if (after == released.end() || !after->second.done) {
+        if (after == released.end() || !after->second.is_held_or_applied_order) {
             return fail("the leaders do not answer within " + std::to_string(apply_hold_ms_max) +
                         " ms");
         }
@@ -161,8 +164,9 @@ Result<Cut> CutTaker::Attempt::verified_cut() const {
         if (!report.status.kept) {
             return fail(node::group_text(set) + " does not keep its log yet");
         }
+        const Index base = report.status.base;
         sets.push_back(
-            {set, report.index, {}, report.status.base, report.leader, report.entry_bytes});
+            {set, report.last_index_in_cut, {}, base, report.leader, report.mean_entry_bytes});
     }
     return make_cut(context, std::move(sets));
 }

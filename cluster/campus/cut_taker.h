@@ -3,7 +3,6 @@
 // cut, and all of the cut is committed (INV-one-cut). Core loop of the control group's leader.
 #pragma once
 
-#include <map>
 #include <memory>
 
 #include "cluster/campus/ports.h"
@@ -20,7 +19,6 @@ public:
     using OnCut = absl::AnyInvocable<void(Result<Cut>)>;
 
     explicit CutTaker(const CampusContext& context) : context_(context) {}
-    // Returns whether a cut is being taken, or the pause after a long hold is not over.
     [[nodiscard]] bool is_busy_or_cooling_down() const {
         return apply_hold_pacing_->cut_in_progress ||
                context_.now() < apply_hold_pacing_->next_cut_allowed_at;
@@ -37,8 +35,7 @@ private:
     };
 
     const CampusContext& context_;
-    std::shared_ptr<ApplyHoldPacing> apply_hold_pacing_ =
-        std::make_shared<ApplyHoldPacing>();  // Attempts share it.
+    std::shared_ptr<ApplyHoldPacing> apply_hold_pacing_ = std::make_shared<ApplyHoldPacing>();
 };
 
 // Returns a cut of this campus with the positions in `sets` and the current time.

@@ -16,7 +16,8 @@ void Follower::on_heartbeat_reply(const Heartbeat& first, std::uint64_t asked_ms
     }
     if (std::string why = following_obstacle(context_.model(), first); !why.empty()) {
         last_round_error_ = std::move(why);
-    } else if (first.cut.sets.empty() || first.cut.era != first.era) {
+    } else if (first.offered_or_held_cut.sets.empty() ||
+               first.offered_or_held_cut.era != first.era) {
         last_round_error_ = first.progress.obstacle.empty()
                                 ? last_round_error_
                                 : first.name + ": " + first.progress.obstacle;
@@ -29,20 +30,22 @@ void Follower::on_heartbeat_reply(const Heartbeat& first, std::uint64_t asked_ms
 
 Result<Follower::ReplicationRound> Follower::plan_round(const Heartbeat& first,
                                                         std::uint64_t asked_ms) const {
-    ReplicationRound round{
-        .cut = first.cut, .origin = first.origin, .rules_digest = first.rules_digest};
-    round.cut.seen_ms = asked_ms;
+    ReplicationRound round{.target_cut = first.offered_or_held_cut,
+                           .era_origin_cut = first.era_origin_cut,
+                           .rules_digest = first.rules_digest};
+    round.target_cut.seen_ms = asked_ms;
     round.is_last_before_seal = first.role == Role::kSealed;
     // After an aborted switch, the old era is first copied up to its seal from the same logs.
     const Cut& held = context_.campus().cut;
-    if (first.origin.campus == first.name && first.origin.era == held.era &&
-        held.era != era_needing_full_copy_ && !cuts_end_at_same_entries(held, first.origin)) {
-        round.cut = first.origin;
-        round.cut.seen_ms = held.seen_ms;
+    if (first.era_origin_cut.campus == first.name && first.era_origin_cut.era == held.era &&
+        held.era != era_needing_full_copy_ &&
+        !cuts_end_at_same_entries(held, first.era_origin_cut)) {
+        round.target_cut = first.era_origin_cut;
+        round.target_cut.seen_ms = held.seen_ms;
         round.era_is_over = true;
         round.is_last_before_seal = false;
-        for (control::SetInCut& set : round.cut.sets) {
-            const control::SetInCut* now = control::find_set(first.cut, set.set);
+        for (control::SetInCut& set : round.target_cut.sets) {
+            const control::SetInCut* now = control::find_set(first.offered_or_held_cut, set.set);
             set.node = now == nullptr ? set.node : now->node;
         }
     }
@@ -73,20 +76,20 @@ void Follower::tick() {
     if (!create_new_sets()) {
         return;
     }
-    switch (entry_copier_.copy_entries_up_to_cut(current_round_->cut, current_round_->origin,
-                                                 !current_round_->era_is_over)) {
+    switch (set_log_copier_.copy_entries_up_to_cut(
+        current_round_->target_cut, current_round_->era_origin_cut, !current_round_->era_is_over)) {
         case SetLogCopier::Progress::kUnderWay:
             break;
         case SetLogCopier::Progress::kAllSetsAtCut:
             propose_next_rule_or_document_copy();
             break;
         case SetLogCopier::Progress::kSetIsBeyondCut:
-            era_needing_full_copy_ =
-                current_round_->era_is_over ? current_round_->cut.era : era_needing_full_copy_;
+            era_needing_full_copy_ = current_round_->era_is_over ? current_round_->target_cut.era
+                                                                 : era_needing_full_copy_;
             end_round("");
             break;
         case SetLogCopier::Progress::kFailed:
-            end_round(entry_copier_.last_error());
+            end_round(set_log_copier_.last_error());
             break;
     }
 }
@@ -101,7 +104,7 @@ std::vector<control::Newcomer> Follower::sets_missing_locally() const {
             !model.nodes.contains(one.founder) && model.groups.at(one.set).voters.empty();
         one.founder = lost ? self : one.founder;
     }
-    for (const control::SetInCut& set : current_round_->cut.sets) {
+    for (const control::SetInCut& set : current_round_->target_cut.sets) {
         if (!model.groups.contains(set.set)) {
             all.push_back({set.set, self});
         }
@@ -128,8 +131,9 @@ bool Follower::create_new_sets() {
         const bool recorded = !context_.model().groups.at(one.set).voters.empty();
         all = all && recorded;
         if (due && !recorded) {
-            context_.ask({.step = Step::kFound, .node = one.founder, .set = one.set},
-                         kCreateAgainMs, [](const Result<std::string>&) {});
+            context_.send_to_node(
+                {.kind = RequestKind::kFound, .target_node = one.founder, .set = one.set},
+                kCreateAgainMs, [](const Result<std::string>&) {});
         }
     }
     return all;
@@ -161,24 +165,24 @@ void Follower::propose_next_rule_or_document_copy() {
 void Follower::record_cut_in_control_group() {
     constexpr std::uint64_t kRecordIdleMs = 10'000;
     auto edit = [&context = context_, round = *current_round_](control::Campus& own) {
-        const bool takes_over = round.is_last_before_seal && own.refused != round.cut.era;
+        const bool takes_over = round.is_last_before_seal && own.refused != round.target_cut.era;
         if (own.role != Role::kSecond ||
-            (!takes_over && cuts_end_at_same_entries(own.cut, round.cut) &&
-             round.cut.at_ms - own.cut.at_ms < kRecordIdleMs)) {
+            (!takes_over && cuts_end_at_same_entries(own.cut, round.target_cut) &&
+             round.target_cut.at_ms - own.cut.at_ms < kRecordIdleMs)) {
             return Result<>();
         }
-        own.cut = round.cut;
-        own.follows = round.era_is_over ? own.follows : round.cut.era;
-        own.generation = std::max(own.generation, round.cut.generation);
+        own.cut = round.target_cut;
+        own.follows = round.era_is_over ? own.follows : round.target_cut.era;
+        own.generation = std::max(own.generation, round.target_cut.generation);
         if (takes_over) {
-            own.grace_ms = context.options.grace_ms;
+            own.grace_ms = context.options.session_grace_ms;
             promote(false, context.random.next() | 1U, own);
         }
         return Result<>();
     };
     state_proposer_.enqueue_change(std::move(edit),
                                    callback_guard_([this](const Result<>& recorded) {
-                                       newest_cut_with_recorded_entries_ = current_round_->cut;
+                                       last_completed_round_cut_ = current_round_->target_cut;
                                        end_round(recorded ? "" : recorded.error().message);
                                    }));
 }
@@ -190,16 +194,15 @@ void Follower::end_round(const std::string& trouble) {
 
 Cut Follower::recorded_cut() const {
     const Cut& recorded = context_.campus().cut;
-    return cuts_end_at_same_entries(newest_cut_with_recorded_entries_, recorded)
-               ? newest_cut_with_recorded_entries_
-               : recorded;
+    return cuts_end_at_same_entries(last_completed_round_cut_, recorded) ? last_completed_round_cut_
+                                                                         : recorded;
 }
 
-void Follower::fill_in_progress(Heartbeat& own) const {
-    own.cut = recorded_cut();
+void Follower::report_progress_in(Heartbeat& own) const {
+    own.offered_or_held_cut = recorded_cut();
     own.rules_digest = copied_rules_and_documents_digest_;
-    own.progress.lag_ms = own.wall_ms - std::min(own.wall_ms, own.cut.seen_ms);
-    own.progress.current_task = entry_copier_.progress_text();
+    own.progress.lag_ms = own.wall_ms - std::min(own.wall_ms, own.offered_or_held_cut.seen_ms);
+    own.progress.current_task = set_log_copier_.progress_text();
     own.progress.obstacle =
         own.progress.obstacle.empty() ? last_round_error_ : own.progress.obstacle;
 }

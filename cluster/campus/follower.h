@@ -15,7 +15,7 @@ namespace causeway::campus {
 class Follower {
 public:
     Follower(const CampusContext& context, SetOrderSender& orders, CampusStateProposer& changes)
-        : context_(context), state_proposer_(changes), entry_copier_(context, orders) {}
+        : context_(context), state_proposer_(changes), set_log_copier_(context, orders) {}
 
     [[nodiscard]] bool needs_next_cut() const { return !current_round_; }
     // Handles the first campus's heartbeat. `asked_ms` is the wall clock time of the request.
@@ -25,15 +25,14 @@ public:
     // Returns the recorded cut, with the last time at which the first campus was still at that cut.
     [[nodiscard]] Cut recorded_cut() const;
     [[nodiscard]] MonoMs last_piece_received_at() const {
-        return entry_copier_.last_piece_received_at();
+        return set_log_copier_.last_piece_received_at();
     }
-    // Fills in the fields of `own` in which a second campus reports its progress.
-    void fill_in_progress(Heartbeat& own) const;
+    void report_progress_in(Heartbeat& own) const;
 
 private:
     struct ReplicationRound {
-        Cut cut{};
-        Cut origin{};
+        Cut target_cut{};
+        Cut era_origin_cut{};
         bool era_is_over = false;          // This round only leads to the origin of the next era.
         bool is_last_before_seal = false;  // The first campus is sealed after this cut.
         std::uint64_t rules_digest = 0;
@@ -51,11 +50,11 @@ private:
 
     const CampusContext& context_;
     CampusStateProposer& state_proposer_;
-    SetLogCopier entry_copier_;
+    SetLogCopier set_log_copier_;
     std::optional<ReplicationRound> current_round_;
     std::uint64_t copied_rules_and_documents_digest_ = 0;
     std::uint64_t era_needing_full_copy_ = 0;  // Log entries cannot reach this era's end.
-    Cut newest_cut_with_recorded_entries_;
+    Cut last_completed_round_cut_;
     MonoMs set_creation_requested_at_ = 0;
     std::string last_round_error_;
     CallbackGuard callback_guard_;

@@ -7,33 +7,33 @@
 namespace causeway::campus {
 
 void fields(auto& a, flat::Is<Request> auto& v) {
-    a.field(1, "step", v.step);
-    a.field(2, "node", v.node);
+    a.field(1, "step", v.kind);
+    a.field(2, "node", v.target_node);
     a.field(3, "set", v.set);
     a.field(4, "era", v.era);
-    a.field(5, "after", v.after);
+    a.field(5, "after", v.after_index);
     a.field(6, "up to", v.last_index);
     a.field(7, "number", v.chunk_or_cut_number);
-    a.field(8, "sure", v.confirmed);
+    a.field(8, "sure", v.may_discard_or_is_first_page);
     a.field(9, "forwarded", v.forwarded);
-    a.field(10, "bytes", v.bytes);
+    a.field(10, "bytes", v.encoded_heartbeat_or_order);
     a.unless_zero(11, "longest hold in ms (0: 50)", v.apply_hold_ms_max);
 }
 
 void fields(auto& a, flat::Is<Heartbeat> auto& v) {
     a.field(1, "name", v.name);
-    a.field(2, "server reference", v.reference);
+    a.field(2, "server reference", v.server_reference);
     a.field(3, "role", v.role);
-    a.field(4, "cause of the seal", v.cause);
-    a.field(5, "generation", v.generation);
-    a.field(6, "forced", v.forced);
+    a.field(4, "cause of the seal", v.seal_cause);
+    a.field(5, "generation", v.promotion_generation);
+    a.field(6, "forced", v.promoted_by_force);
     a.field(7, "era", v.era);
     a.field(8, "era that is followed", v.followed_era);
     a.field(9, "era whose switch is refused", v.era_of_refused_switch);
-    a.field(10, "cut", v.cut);
-    a.field(11, "cut of the origin", v.origin);
-    a.field(12, "wish (0 none, 1 a cut, 2 to pair, 3 to serve again)", v.intent);
-    a.field(13, "level", v.level);
+    a.field(10, "cut", v.offered_or_held_cut);
+    a.field(11, "cut of the origin", v.era_origin_cut);
+    a.field(12, "wish (0 none, 1 a cut, 2 to pair, 3 to serve again)", v.requested_action);
+    a.field(13, "level", v.format_level);
     a.field(14, "sets at the founding", v.sets.founding_count);
     a.field(15, "its nodes read their own rules", v.nodes_read_own_rule_folders);
     a.field(16, "wall clock in ms", v.wall_ms);
@@ -57,7 +57,7 @@ void fields(auto& a, flat::Is<Status> auto& v) {
     a.repeated(7, "remark", v.warnings, flat::kAnyCount);
 }
 
-void fields(auto& a, flat::Is<Piece> auto& v) {
+void fields(auto& a, flat::Is<LogOrTablePiece> auto& v) {
     a.field(1, "gone", v.is_compacted_or_abandoned);
     a.field(2, "last chunk", v.is_last_chunk);
     a.field(3, "count of entries, or index of the table", v.entry_count_or_table_index);
@@ -69,11 +69,11 @@ void fields(auto& a, flat::Is<ReplicaProgress> auto& v) {
     a.field(2, "leader", v.leader);
     a.field(3, "term", v.term);
     a.repeated(4, "voter", v.voters, control::kMembersMax);
-    a.field(5, "done", v.done);
-    a.field(6, "last entry in the cut", v.index);
+    a.field(5, "done", v.is_held_or_applied_order);
+    a.field(6, "last entry in the cut", v.last_index_in_cut);
     a.field(7, "sets in its layout", v.set_count);
-    a.field(8, "level", v.level);
-    a.field(9, "mean bytes of an entry", v.entry_bytes);
+    a.field(8, "level", v.format_level);
+    a.field(9, "mean bytes of an entry", v.mean_entry_bytes);
     a.field(10, "it stands by", v.status.standby);
     a.field(11, "coordinator of the last order", v.status.last.coordinator);
     a.field(12, "its count", v.status.last.count);
@@ -89,26 +89,26 @@ void fields(auto& a, flat::Is<ReplicaProgress> auto& v) {
     a.field(22, "the log is kept behind", v.status.kept);
 }
 
-void fields(auto& a, flat::Is<HoldOrOrderReply> auto& v) {
+void fields(auto& a, flat::Is<ReplicaProgressList> auto& v) {
     a.repeated(1, "replica", v.progress_by_replica, control::kSetIdMax + 1);
 }
 
-void fields(auto& a, flat::Is<Tail::Entry> auto& v) {
+void fields(auto& a, flat::Is<TailPage::Entry> auto& v) {
     a.field(1, "index", v.index);
     a.field(2, "entry", v.bytes);
-    a.field(3, "what was undone", v.unapplied_commands);
+    a.field(3, "what was undone", v.encoded_unapplied_commands);
 }
 
-void fields(auto& a, flat::Is<Tail::Stream> auto& v) {
+void fields(auto& a, flat::Is<TailPage::AppendedStream> auto& v) {
     a.field(1, "id", v.id);
     a.field(2, "name", v.name);
 }
 
-void fields(auto& a, flat::Is<Tail> auto& v) {
+void fields(auto& a, flat::Is<TailPage> auto& v) {
     a.field(1, "set (0: there is no further one)", v.set);
-    a.field(2, "the next page begins behind (0: there is none)", v.next);
+    a.field(2, "the next page begins behind (0: there is none)", v.next_page_after_index);
     a.repeated(3, "entry of a tail", v.entries, flat::kAnyCount);
-    a.repeated(4, "stream of a tail", v.streams, flat::kAnyCount);
+    a.repeated(4, "stream of a tail", v.appended_streams, flat::kAnyCount);
     a.repeated(5, "gap, in words", v.missing_entries_warnings, flat::kAnyCount);
 }
 

@@ -5,19 +5,20 @@
 
 namespace causeway::campus {
 
-std::string encode(const Request& request) { return control::encode_tagged(request); }
-std::string encode(const Heartbeat& heartbeat) { return control::encode_tagged(heartbeat); }
-std::string encode(const Status& status) { return control::encode_tagged(status); }
-std::string encode(const Piece& piece) { return control::encode_tagged(piece); }
-std::string encode(const HoldOrOrderReply& replicas) { return control::encode_tagged(replicas); }
-std::string encode(const Tail& tail) { return control::encode_tagged(tail); }
-bool decode(std::string_view bytes, Request& out) { return control::read_tagged(bytes, out); }
-bool decode(std::string_view bytes, Heartbeat& out) { return control::read_tagged(bytes, out); }
-bool decode(std::string_view bytes, Status& out) { return control::read_tagged(bytes, out); }
-bool decode(std::string_view bytes, Piece& out) { return control::read_tagged(bytes, out); }
-bool decode(std::string_view bytes, HoldOrOrderReply& out) {
-    return control::read_tagged(bytes, out);
-}
-bool decode(std::string_view bytes, Tail& out) { return control::read_tagged(bytes, out); }
+using control::encode_tagged;
+using control::read_tagged;
+
+std::string encode(const Request& request) { return encode_tagged(request); }
+std::string encode(const Heartbeat& heartbeat) { return encode_tagged(heartbeat); }
+std::string encode(const Status& status) { return encode_tagged(status); }
+std::string encode(const LogOrTablePiece& piece) { return encode_tagged(piece); }
+std::string encode(const ReplicaProgressList& replicas) { return encode_tagged(replicas); }
+std::string encode(const TailPage& tail) { return encode_tagged(tail); }
+bool decode(std::string_view bytes, Request& out) { return read_tagged(bytes, out); }
+bool decode(std::string_view bytes, Heartbeat& out) { return read_tagged(bytes, out); }
+bool decode(std::string_view bytes, Status& out) { return read_tagged(bytes, out); }
+bool decode(std::string_view bytes, LogOrTablePiece& out) { return read_tagged(bytes, out); }
+bool decode(std::string_view bytes, ReplicaProgressList& out) { return read_tagged(bytes, out); }
+bool decode(std::string_view bytes, TailPage& out) { return read_tagged(bytes, out); }
 
 }  // namespace causeway::campus

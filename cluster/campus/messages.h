@@ -21,76 +21,76 @@ using Cut = control::CampusCut;
 using AnswerCallback = absl::AnyInvocable<void(Result<std::string>)>;
 
 // The method name of calls about campuses, within one and between two. The body is a Request.
-inline constexpr std::string_view kMethod = "campus";
+inline constexpr std::string_view kCampusRpcMethod = "campus";
 
 // The kind of a Request. The numbers go on the wire. Each comment begins with the answer's type.
-enum class Step : std::uint8_t {
+enum class RequestKind : std::uint8_t {
     // The other campus may send these requests to the node that a request names.
-    kEntries = 1,  // Piece: the entries of `set` after `after`, up to `last_index`
-    kOpenCopy,     // Piece: only the index of the table that is read from now on
-    kChunk,        // Piece: one chunk of the table whose index is `after`
+    kEntries = 1,  // LogOrTablePiece: the entries of `set` after `after_index`, up to `last_index`
+    kOpenCopy,     // LogOrTablePiece: only the index of the table that is read from now on
+    kChunk,        // LogOrTablePiece: one chunk of the table whose index is `after_index`
     // The other campus may send these requests to the control group's leader.
-    kHeartbeat,  // Heartbeat; `bytes` is the sender's heartbeat
+    kHeartbeat,  // Heartbeat
     kSwitch,     // no answer body; an operator may send it too
     // An operator sends these requests to the control group's leader.
     kStatus,   // Status
-    kFollow,   // no answer body; `confirmed` allows discarding this campus's data
+    kFollow,   // no answer body; it may allow discarding this campus's data
     kPromote,  // no answer body
     kLeave,    // no answer body
-    kExport,   // Tail: of the first set from `set` on, after entry `after`
+    kExport,   // TailPage: of the first set from `set` on, after `after_index`
     // The control group's leader sends these requests to a node of its own campus.
-    kHold,       // HoldOrOrderReply: the replicas that now hold back apply for the cut
-    kRelease,    // HoldOrOrderReply: all replicas of the node
-    kOrder,      // HoldOrOrderReply: the replica of `set`; `bytes` is the command
+    kHold,       // ReplicaProgressList: the replicas that now hold back apply for the cut
+    kRelease,    // ReplicaProgressList: all replicas of the node
+    kOrder,      // ReplicaProgressList: the replica of `set`
     kFound,      // no answer body
     kHoldsData,  // a text, which is empty if `set` holds no data
-    kTail,       // Tail
+    kTail,       // TailPage
 };
 
 struct Request {
-    Step step{};
-    NodeId node{};
+    RequestKind kind{};
+    NodeId target_node{};
     GroupId set{};
     std::uint64_t era = 0;
-    Index after{};
+    Index after_index{};
     Index last_index{};
     std::uint64_t chunk_or_cut_number = 0;
-    bool confirmed = false;
+    bool may_discard_or_is_first_page = false;
     bool forwarded = false;
-    std::string bytes{};
+    std::string encoded_heartbeat_or_order{};
     std::uint64_t apply_hold_ms_max = 0;  // kHold: the longest time to hold; 0: kApplyHoldMsMin
 
-    [[nodiscard]] bool is_allowed_from_other_campus() const { return step <= Step::kSwitch; }
+    [[nodiscard]] bool is_allowed_from_other_campus() const { return kind <= RequestKind::kSwitch; }
     [[nodiscard]] bool is_for_coordinator() const {
-        return step >= Step::kHeartbeat && step <= Step::kExport;
+        return kind >= RequestKind::kHeartbeat && kind <= RequestKind::kExport;
     }
     [[nodiscard]] bool is_bandwidth_limited() const {
-        return step == Step::kEntries || step == Step::kChunk;
+        return kind == RequestKind::kEntries || kind == RequestKind::kChunk;
     }
 };
 
 // What a campus reports about itself to the other campus, both in a request and in the answer.
 struct Heartbeat {
-    enum class Intent : std::uint8_t {
+    enum class RequestedAction : std::uint8_t {
         kNone = 0,
         kCut,     // a second campus wants the next cut
         kPair,    // the sender wants to follow from now on
         kResume,  // a sealed campus wants to serve again
     };
     std::string name{};
-    std::string reference{};
+    std::string server_reference{};
     Role role = Role::kAlone;
-    control::SealCause cause{};
-    std::uint64_t generation = 0;  // The fields from here to `origin` are as in control::Campus.
-    bool forced = false;
+    control::SealCause seal_cause{};
+    std::uint64_t promotion_generation = 0;  // The next six are as in control::Campus too.
+    bool promoted_by_force = false;
     std::uint64_t era = 0;
     std::uint64_t followed_era = 0;
     std::uint64_t era_of_refused_switch = 0;
-    Cut cut{};  // A campus that is followed fills this in only if a cut was wanted.
-    Cut origin{};
-    Intent intent = Intent::kNone;
-    std::uint32_t level = 0;
-    struct Sets {
+    Cut offered_or_held_cut{};  // A campus that is followed offers one only if it was wanted.
+    Cut era_origin_cut{};
+    RequestedAction requested_action = RequestedAction::kNone;
+    std::uint32_t format_level = 0;
+    struct SetCountAndLayout {
         std::uint32_t founding_count = 0;  // how many sets the campus began with
         Cut current_layout{};              // the ids and first slots of the current sets
     } sets{};
@@ -98,7 +98,7 @@ struct Heartbeat {
     std::uint64_t wall_ms = 0;
     std::uint64_t rules_digest = 0;  // The digest of the rules and documents (content.h).
     std::string control_snapshot{};  // The control group's snapshot, if the digests differ.
-    struct {
+    struct ReplicationProgress {
         std::uint64_t lag_ms = 0;
         std::uint64_t lag_bytes = 0;
         std::string current_task{};  // The long task in progress, such as a table copy.
@@ -116,7 +116,7 @@ struct Status {
     std::vector<std::string> warnings{};
 };
 
-struct Piece {
+struct LogOrTablePiece {
     bool is_compacted_or_abandoned = false;
     bool is_last_chunk = false;
     std::uint64_t entry_count_or_table_index = 0;
@@ -128,49 +128,48 @@ struct ReplicaProgress {
     NodeId leader{};
     Term term{};
     std::vector<NodeId> voters{};
-    bool done = false;  // The replica is held, was held until now, or has applied the order.
-    Index index{};
+    bool is_held_or_applied_order = false;  // For kRelease: it was held until now.
+    Index last_index_in_cut{};
     std::uint32_t set_count = 0;  // the number of sets that this replica knows of
-    std::uint32_t level = 0;
-    std::uint64_t entry_bytes = 0;
+    std::uint32_t format_level = 0;
+    std::uint64_t mean_entry_bytes = 0;
     CampusStatus status{};
 };
-struct HoldOrOrderReply {
+struct ReplicaProgressList {
     std::vector<ReplicaProgress> progress_by_replica{};
 };
 
 // A page of the log of a sealed set.
-struct Tail {
+struct TailPage {
     struct Entry {
         Index index{};
         std::string bytes{};
-        std::string
-            unapplied_commands{};  // the encoded state::UnappliedCommand records of this entry
+        std::string encoded_unapplied_commands{};  // state::UnappliedCommand records
     };
-    struct Stream {
+    struct AppendedStream {
         std::uint64_t id = 0;
         std::string name{};
     };
-    GroupId set{};  // 0: there is no further set
-    Index next{};   // The next page begins after this entry; 0: the set has no next page.
+    GroupId set{};                  // 0: there is no further set
+    Index next_page_after_index{};  // 0: the set has no next page
     std::vector<Entry> entries{};
-    std::vector<Stream> streams{};  // the streams that the entries append to
+    std::vector<AppendedStream> appended_streams{};
     std::vector<std::string> missing_entries_warnings{};
 };
 
 std::string encode(const Request& request);
 std::string encode(const Heartbeat& heartbeat);
 std::string encode(const Status& status);
-std::string encode(const Piece& piece);
-std::string encode(const HoldOrOrderReply& replicas);
-std::string encode(const Tail& tail);
+std::string encode(const LogOrTablePiece& piece);
+std::string encode(const ReplicaProgressList& replicas);
+std::string encode(const TailPage& tail);
 // These return false if the bytes are damaged. They skip unknown fields.
 bool decode(std::string_view bytes, Request& out);
 bool decode(std::string_view bytes, Heartbeat& out);
 bool decode(std::string_view bytes, Status& out);
-bool decode(std::string_view bytes, Piece& out);
-bool decode(std::string_view bytes, HoldOrOrderReply& out);
-bool decode(std::string_view bytes, Tail& out);
+bool decode(std::string_view bytes, LogOrTablePiece& out);
+bool decode(std::string_view bytes, ReplicaProgressList& out);
+bool decode(std::string_view bytes, TailPage& out);
 
 template <typename Record>
 [[nodiscard]] Result<Record> decode_answer(const Result<std::string>& answer) {

@@ -52,14 +52,14 @@ const CampusStatus* SetOrderSender::last_status(GroupId set) const {
 
 NodeId SetOrderSender::leader_of(GroupId set) const {
     const auto found = progress_by_set_.find(set);
-    return found == progress_by_set_.end() ? NodeId{} : found->second.node;
+    return found == progress_by_set_.end() ? NodeId{} : found->second.presumed_leader;
 }
 
 // A standby set does not announce its leader, so the last announced one may be long gone. Every
 // second attempt therefore goes to the next core node in turn.
 NodeId SetOrderSender::next_node_to_try(GroupId set, OrderProgress& known) {
     const NodeId serving = context_.core.leader_of(set).node;
-    if (serving && serving != known.node && context_.core.hears(serving)) {
+    if (serving && serving != known.presumed_leader && context_.core.hears(serving)) {
         return serving;
     }
     std::vector<NodeId> reachable;
@@ -81,25 +81,25 @@ void SetOrderSender::send_order(GroupId set, CampusOrder order) {
         context_.now() < known.next_order_at) {
         return;
     }
-    if (!known.node || !context_.core.hears(known.node)) {
-        known.node = next_node_to_try(set, known);
+    if (!known.presumed_leader || !context_.core.hears(known.presumed_leader)) {
+        known.presumed_leader = next_node_to_try(set, known);
     }
     order.number = {coordinator_number_, ++orders_sent_};
     order.cut = position_in(context_.campus().cut, set);
     known.order_in_flight = true;
     known.last_order_had_entries_or_chunk = !order.bytes.empty();
     known.status_is_current = false;
-    Request request{.step = Step::kOrder, .node = known.node, .set = set};
-    encode(CommandHeader{}, order, request.bytes);
-    context_.ask(
+    Request request{.kind = RequestKind::kOrder, .target_node = known.presumed_leader, .set = set};
+    encode(CommandHeader{}, order, request.encoded_heartbeat_or_order);
+    context_.send_to_node(
         std::move(request), kOrderTimeoutMs,
         callback_guard_([this, set, number = order.number](const Result<std::string>& answer) {
-            on_order_answer(set, number, decode_answer<HoldOrOrderReply>(answer));
+            on_order_answer(set, number, decode_answer<ReplicaProgressList>(answer));
         }));
 }
 
 void SetOrderSender::on_order_answer(GroupId set, OrderNumber number,
-                                     const Result<HoldOrOrderReply>& answer) {
+                                     const Result<ReplicaProgressList>& answer) {
     OrderProgress& known = progress_by_set_.at(set);
     known.order_in_flight = false;
     const ReplicaProgress report = answer && !answer->progress_by_replica.empty()
@@ -113,7 +113,7 @@ void SetOrderSender::on_order_answer(GroupId set, OrderNumber number,
         highest_coordinator_number_ =
             std::max(highest_coordinator_number_, coordinator_number_ + 1);
     }
-    if (report.done && report.status.last == number) {
+    if (report.is_held_or_applied_order && report.status.last == number) {
         known.status = report.status;
         known.status_is_current = number.coordinator == coordinator_number_;
         known.failing_since = 0;
@@ -126,7 +126,7 @@ void SetOrderSender::on_order_answer(GroupId set, OrderNumber number,
                                        ? known.last_error
                                        : known.entries_refusal_reason;
     known.next_order_at = context_.now() + kOrderRetryMs;
-    known.node = report.leader ? report.leader : next_node_to_try(set, known);
+    known.presumed_leader = report.leader ? report.leader : next_node_to_try(set, known);
 }
 
 std::string SetOrderSender::take_entries_refusal_reason(GroupId set) {

@@ -35,7 +35,6 @@ public:
     [[nodiscard]] NodeId leader_of(GroupId set) const;
     // Returns a text about a set that has accepted no order for some seconds, or an empty one.
     [[nodiscard]] std::string describe_set_accepting_no_orders() const;
-    // Returns and clears the reason why the set refused the last chunk or entries, if it did.
     [[nodiscard]] std::string take_entries_refusal_reason(GroupId set);
 
 private:
@@ -43,7 +42,7 @@ private:
         std::optional<CampusStatus> status;
         bool status_is_current = false;
         bool order_in_flight = false;
-        NodeId node;
+        NodeId presumed_leader;
         NodeId last_tried_node;  // The search for the set's leader continues after this node.
         MonoMs next_order_at = 0;
         MonoMs failing_since = 0;
@@ -52,7 +51,8 @@ private:
         std::string entries_refusal_reason;
     };
     NodeId next_node_to_try(GroupId set, OrderProgress& known);
-    void on_order_answer(GroupId set, OrderNumber number, const Result<HoldOrOrderReply>& answer);
+    void on_order_answer(GroupId set, OrderNumber number,
+                         const Result<ReplicaProgressList>& answer);
 
     const CampusContext& context_;
     std::uint64_t coordinator_number_ = 0;

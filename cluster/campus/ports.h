@@ -15,13 +15,13 @@
 namespace causeway::campus {
 
 struct Options {
-    std::string name{};       // the name of this campus; empty: none is configured
-    std::string reference{};  // the address to which the devices of this campus connect
-    MonoMs grace_ms = 120'000;
-    MonoMs cut_interval_ms = 500;            // the interval at which a second campus asks for a cut
+    std::string name{};              // the name of this campus; empty: none is configured
+    std::string server_reference{};  // the address to which its devices connect
+    MonoMs session_grace_ms = 120'000;
+    MonoMs cut_request_interval_ms = 500;
     std::size_t piece_bytes = 512U << 10;    // the size of a chunk, or of one answer's entries
     std::size_t order_bytes_max = 8U << 20;  // the largest order that this node's log takes
-    std::uint64_t seed = 1;
+    std::uint64_t random_seed = 1;
 };
 
 // The I/O of cluster/campus, with a real implementation (cluster/node) and a simulated one. Every
@@ -41,7 +41,7 @@ public:
     virtual std::unique_ptr<state::SnapshotReader> open_table_snapshot(GroupId set) = 0;
     // Returns a text on the keys that this node lacks to open the secrets of `other`, if any.
     [[nodiscard]] virtual std::string missing_sealing_keys(const control::Model& other) const = 0;
-    virtual void note(const std::string& line) = 0;
+    virtual void log_line(const std::string& line) = 0;
 };
 
 // What the parts of cluster/campus share. All members must outlive those parts.
@@ -51,8 +51,8 @@ struct CampusContext {
     node::Control& control;
     Ports& ports;
     Random& random;
-    // Sends the request to the node of this campus that it names. It may answer at once.
-    std::function<void(Request, MonoMs limit_ms, AnswerCallback)> ask;
+    // The node belongs to this campus. It may answer at once.
+    std::function<void(Request, MonoMs limit_ms, AnswerCallback)> send_to_node;
 
     [[nodiscard]] MonoMs now() const { return core.clock().mono_ms(); }
     [[nodiscard]] const control::Model& model() const { return control.model(); }

@@ -21,12 +21,12 @@ constexpr const char* kStartEmptyAdvice = "start this campus with empty data dir
 // A campus that is sealed for a switch may still serve again.
 bool may_serve(const Heartbeat& heartbeat) {
     return heartbeat.role != Role::kSecond &&
-           (heartbeat.role != Role::kSealed || heartbeat.cause == SealCause::kSwitch);
+           (heartbeat.role != Role::kSealed || heartbeat.seal_cause == SealCause::kSwitch);
 }
 
 bool has_higher_precedence(const Heartbeat& other, const control::Campus& own) {
-    return may_serve(other) && std::tie(other.generation, other.forced, other.era) >
-                                   std::tie(own.generation, own.forced, own.era);
+    return may_serve(other) && std::tie(other.promotion_generation, other.promoted_by_force,
+                                        other.era) > std::tie(own.generation, own.forced, own.era);
 }
 
 std::uint64_t clock_skew_ms(const Status& status) {
@@ -37,7 +37,8 @@ std::uint64_t clock_skew_ms(const Status& status) {
 }
 
 bool has_split_differently(const control::Model& model, const Heartbeat& other) {
-    const Cut& sets = other.cut.sets.empty() ? other.sets.current_layout : other.cut;
+    const Cut& sets = other.offered_or_held_cut.sets.empty() ? other.sets.current_layout
+                                                             : other.offered_or_held_cut;
     return !sets.sets.empty() && !control::slots_of(sets, model);
 }
 
@@ -77,7 +78,7 @@ bool is_superseded(Role role, SealCause cause) {
 bool is_caught_up(const Heartbeat& first, const Heartbeat& second) {
     constexpr std::uint64_t kLagMsMax = 3'000;
     return first.role == Role::kFirst && second.role == Role::kSecond &&
-           second.cut.era == first.era && second.progress.lag_ms <= kLagMsMax &&
+           second.offered_or_held_cut.era == first.era && second.progress.lag_ms <= kLagMsMax &&
            second.progress.current_task.empty();
 }
 
@@ -109,8 +110,8 @@ Result<> accept_follower(const Heartbeat& second, std::uint64_t new_era, control
     }
     own.role = Role::kFirst;
     own.other = second.name;
-    own.reference = second.reference;
-    own.generation = std::max({own.generation, second.generation, std::uint64_t{1}});
+    own.reference = second.server_reference;
+    own.generation = std::max({own.generation, second.promotion_generation, std::uint64_t{1}});
     own.era = own.era == 0 ? new_era : own.era;
     return {};
 }
@@ -130,7 +131,7 @@ Result<> begin_following(const Heartbeat& first, const control::Model& model, st
         seal(SealCause::kFollow, own);
     }
     own.other = first.name;
-    own.reference = first.reference;
+    own.reference = first.server_reference;
     own.follows = first.era;
     return {};
 }
@@ -141,17 +142,18 @@ void update_role_from_heartbeat(const Heartbeat& other, std::uint64_t new_era,
     if (own.role == Role::kAlone || other.name != own.other) {
         return;
     }
-    own.reference = other.reference;
+    own.reference = other.server_reference;
     const bool switches = own.role == Role::kSealed && own.cause == SealCause::kSwitch;
     if ((own.role == Role::kFirst || switches) && has_higher_precedence(other, own)) {
         seal(SealCause::kSuperseded, own);
-        own.generation = other.generation;
+        own.generation = other.promotion_generation;
         own.follows = other.era;
-        own.origin = other.origin;
+        own.origin = other.era_origin_cut;
     } else if (switches && is_fully_sealed(own) && other.role == Role::kSecond &&
                other.era_of_refused_switch == own.era) {
         promote(false, new_era, own);
-    } else if (own.role == Role::kSecond && other.intent == Heartbeat::Intent::kResume) {
+    } else if (own.role == Role::kSecond &&
+               other.requested_action == Heartbeat::RequestedAction::kResume) {
         own.refused = other.era;
     }
     // If this campus has no entries after the other's origin, it has nothing to export and follows.
@@ -162,9 +164,9 @@ void update_role_from_heartbeat(const Heartbeat& other, std::uint64_t new_era,
 }
 
 std::string incompatibility_reason(const control::Model& model, const Heartbeat& other) {
-    if (other.level > model.level) {
-        return StrCat(other.name, " has format level ", other.level, ", and this campus only ",
-                      model.level, ": upgrade this campus first");
+    if (other.format_level > model.level) {
+        return StrCat(other.name, " has format level ", other.format_level,
+                      ", and this campus only ", model.level, ": upgrade this campus first");
     }
     if (other.sets.founding_count != control::founding_sets(model)) {
         return StrCat(other.name, " was founded with cluster.sets = ", other.sets.founding_count,
@@ -189,7 +191,7 @@ std::string following_obstacle(const control::Model& model, const Heartbeat& oth
     if (!may_serve(other)) {
         return StrCat(other.name, " does not serve either: run `causeway campus promote` in one");
     }
-    if (other.era != follows && other.origin.era != follows) {
+    if (other.era != follows && other.era_origin_cut.era != follows) {
         return StrCat(other.name,
                       " is new, restored or recovered, so the copy here stays as it is: promote "
                       "it, or ",
@@ -256,7 +258,8 @@ std::vector<std::string> switch_obstacles(const control::Model& model, const Sta
     }
     std::vector<std::string> reasons;
     // A sealed set cannot be copied, so the second campus must have the child of the last split.
-    if (!is_caught_up(serving, second) || (first && second.cut.sets.size() != model.sets)) {
+    if (!is_caught_up(serving, second) ||
+        (first && second.offered_or_held_cut.sets.size() != model.sets)) {
         reasons.push_back(StrCat(second.name, " has not caught up",
                                  second.progress.obstacle.empty() ? "" : ": ",
                                  second.progress.obstacle));
@@ -285,7 +288,7 @@ std::vector<std::string> operator_warnings(const control::Campus& own, const Sta
             " s apart; if the second one's is ahead, a promotion lets sessions and messages expire "
             "so much earlier"));
     }
-    if (!status.other.name.empty() && status.other.level != status.own.level) {
+    if (!status.other.name.empty() && status.other.format_level != status.own.format_level) {
         remarks.emplace_back(
             "the campuses have different format levels, and the lower one cannot follow the "
             "higher");

@@ -4,7 +4,6 @@
 
 #include <cstdint>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "cluster/campus/messages.h"
@@ -15,7 +14,6 @@ namespace causeway::campus {
 inline constexpr std::uint64_t kHeartbeatTimeoutMs = 3'000;
 
 [[nodiscard]] const char* name_of(Role role);
-// Returns whether both cuts end at the same entries of the same logs.
 [[nodiscard]] bool cuts_end_at_same_entries(const Cut& one, const Cut& other);
 // Returns whether the campus is sealed and Campus::cut records where each set has stopped.
 [[nodiscard]] bool is_fully_sealed(const control::Campus& own);
@@ -58,8 +56,7 @@ Result<> begin_following(const Heartbeat& first, const control::Model& model, st
 [[nodiscard]] std::vector<std::string> operator_warnings(const control::Campus& own,
                                                          const Status& status);
 
-// Returns a log line about the change of role, or an empty text if the role has not changed.
 [[nodiscard]] std::string role_change_log_line(const control::Campus& before,
-                                               const control::Campus& now);
+                                               const control::Campus& now);  // empty: no change
 
 }  // namespace causeway::campus

@@ -4,8 +4,6 @@
 #include <utility>
 #include <vector>
 
-#include <absl/strings/str_cat.h>
-
 #include "cluster/campus/cut_taker.h"
 #include "cluster/campus/tail.h"
 #include "cluster/members/problems.h"
@@ -17,11 +15,11 @@ struct TableCopyReader {
     std::unique_ptr<state::SnapshotReader> table;
     state::SnapshotPosition last;
 
-    Piece read(std::uint64_t number, std::size_t bytes_max) {
+    LogOrTablePiece read(std::uint64_t number, std::size_t bytes_max) {
         if (number == last.number) {
             table->seek(last);
         }
-        Piece piece{.is_compacted_or_abandoned = number != table->position().number};
+        LogOrTablePiece piece{.is_compacted_or_abandoned = number != table->position().number};
         if (!piece.is_compacted_or_abandoned) {
             last = table->position();
             piece.is_last_chunk = !table->next(piece.bytes, bytes_max);
@@ -43,8 +41,8 @@ ReplicaProgress replica_report_of(const node::SetReplica& held) {
             .term = replica.term(),
             .voters = {voters.begin(), voters.end()},
             .set_count = held.split().sets,
-            .level = held.level(),
-            .entry_bytes = held.campus().mean_entry_bytes(),
+            .format_level = held.level(),
+            .mean_entry_bytes = held.campus().mean_recent_entry_bytes(),
             .status = held.campus().status()};
 }
 
@@ -55,10 +53,10 @@ Result<std::vector<raft::Entry>> log_entries(node::Lane& lane, const Request& re
     std::vector<raft::Entry> entries;
     if (held != nullptr && held->replica().raft().log().commit() >= request.last_index) {
         const raft::Log& log = held->replica().raft().log();
-        if (request.after < log.compacted()) {
+        if (request.after_index < log.compacted()) {
             return entries;
         }
-        log.read(request.after.next(), bytes_max, true, entries);
+        log.read(request.after_index.next(), bytes_max, true, entries);
     }
     std::erase_if(entries,
                   [&](const raft::Entry& entry) { return entry.index > request.last_index; });
@@ -78,29 +76,29 @@ void LocalReplicaServer::handle_request(const Request& request, AnswerCallback a
     if (request.is_allowed_from_other_campus() && !has_log_of_era(request.era)) {
         return answered(fail("its role has changed"));
     }
-    switch (request.step) {
-        case Step::kEntries:
+    switch (request.kind) {
+        case RequestKind::kEntries:
             return read_entries(request, std::move(answered));
-        case Step::kOpenCopy:
+        case RequestKind::kOpenCopy:
             return open_table_copy(request, std::move(answered));
-        case Step::kChunk:
+        case RequestKind::kChunk:
             return read_table_chunk(request, std::move(answered));
-        case Step::kHold:
-        case Step::kRelease:
+        case RequestKind::kHold:
+        case RequestKind::kRelease:
             return hold_or_release_apply(request, std::move(answered));
-        case Step::kOrder:
+        case RequestKind::kOrder:
             return propose_coordinator_order(request, std::move(answered));
-        case Step::kFound:
+        case RequestKind::kFound:
             context_.control.found_newcomer(request.set);
             return answered(std::string());
-        case Step::kHoldsData:
+        case RequestKind::kHoldsData:
             return context_.ports.read_set_state(
                 request.set,
                 [](replica::SetState& state) -> Result<std::string> {
                     return std::string(state.machine().holds_data() ? "yes" : "");
                 },
                 std::move(answered));
-        case Step::kTail:
+        case RequestKind::kTail:
             return read_tail_page(request, std::move(answered));
         default:
             return answered(fail("its program is too old for this request: upgrade it"));
@@ -114,13 +112,11 @@ bool LocalReplicaServer::has_log_of_era(std::uint64_t era) const {
             (era == own.origin.era && own.origin.campus == context_.options.name));
 }
 
-// --- for the other campus ------------------------------------------------------------------------
-
 void LocalReplicaServer::read_entries(const Request& request, AnswerCallback answered) {
     const auto read = [request, bytes_max = context_.options.piece_bytes](node::Lane& lane) {
         return log_entries(lane, request, bytes_max).map([](const std::vector<raft::Entry>& all) {
-            Piece piece{.is_compacted_or_abandoned = all.empty(),
-                        .entry_count_or_table_index = all.size()};
+            LogOrTablePiece piece{.is_compacted_or_abandoned = all.empty(),
+                                  .entry_count_or_table_index = all.size()};
             for (const raft::Entry& entry : all) {
                 ByteWriter(piece.bytes).string(entry.payload.view());
             }
@@ -135,7 +131,8 @@ void LocalReplicaServer::open_table_copy(const Request& request, AnswerCallback 
     const auto reader = std::make_shared<TableCopyReader>();
     const auto open = [&ports = context_.ports, set, reader]() -> Result<std::string> {
         reader->table = ports.open_table_snapshot(set);
-        return encode(Piece{.entry_count_or_table_index = reader->table->applied().value()});
+        return encode(
+            LogOrTablePiece{.entry_count_or_table_index = reader->table->applied().value()});
     };
     const auto store = [](replica::SetState& state) -> Result<std::string> {
         state.store();
@@ -147,7 +144,7 @@ void LocalReplicaServer::open_table_copy(const Request& request, AnswerCallback 
     };
     auto keep = [this, set, reader,
                  answered = std::move(answered)](Result<std::string> opened) mutable {
-        if (const Result<Piece> piece = decode_answer<Piece>(opened)) {
+        if (const Result<LogOrTablePiece> piece = decode_answer<LogOrTablePiece>(opened)) {
             close_table_copy(set);
             outgoing_table_copies_[set] = {Index(piece->entry_count_or_table_index),
                                            context_.now() + kCopyIdleTimeoutMs, reader};
@@ -163,22 +160,22 @@ void LocalReplicaServer::open_table_copy(const Request& request, AnswerCallback 
 
 void LocalReplicaServer::read_table_chunk(const Request& request, AnswerCallback answered) {
     const auto copy = outgoing_table_copies_.find(request.set);
-    if (copy == outgoing_table_copies_.end() || copy->second.index != request.after) {
-        return answered(encode(Piece{.is_compacted_or_abandoned = true}));
+    if (copy == outgoing_table_copies_.end() || copy->second.index != request.after_index) {
+        return answered(encode(LogOrTablePiece{.is_compacted_or_abandoned = true}));
     }
     copy->second.expires_at = context_.now() + kCopyIdleTimeoutMs;
     const auto last = std::make_shared<bool>(false);
     context_.ports.run_on_reader_thread(
         [reader = copy->second.reader, number = request.chunk_or_cut_number, last,
          bytes_max = context_.options.piece_bytes]() -> Result<std::string> {
-            const Piece piece = reader->read(number, bytes_max);
+            const LogOrTablePiece piece = reader->read(number, bytes_max);
             *last = piece.is_last_chunk;
             return encode(piece);
         },
         [this, request, last, answered = std::move(answered)](Result<std::string> piece) mutable {
             if (const auto ended = outgoing_table_copies_.find(request.set);
                 *last && ended != outgoing_table_copies_.end() &&
-                ended->second.index == request.after) {
+                ended->second.index == request.after_index) {
                 ended->second.expires_at = context_.now() + kCopyEndMs;
             }
             answered(std::move(piece));
@@ -205,10 +202,8 @@ void LocalReplicaServer::tick() {
     }
 }
 
-// --- for this campus's coordinator ---------------------------------------------------------------
-
 void LocalReplicaServer::hold_or_release_apply(const Request& request, AnswerCallback answered) {
-    const bool holds = request.step == Step::kHold;
+    const bool holds = request.kind == RequestKind::kHold;
     const auto of_lane = [holds, cut = request.chunk_or_cut_number,
                           apply_hold_ms_max = std::clamp(request.apply_hold_ms_max, kApplyHoldMsMin,
                                                          kApplyHoldMsMax)](node::Lane& lane) {
@@ -216,20 +211,20 @@ void LocalReplicaServer::hold_or_release_apply(const Request& request, AnswerCal
         for (const auto& [set, held] : lane.sets()) {
             ReplicaProgress report = replica_report_of(*held);
             if (!holds) {
-                report.done = held->campus().release_held_entries(cut);
+                report.is_held_or_applied_order = held->campus().release_held_entries(cut);
             } else if (held->serving()) {
                 const auto index = held->campus().hold_entries_for_cut(
                     cut, lane.view().clock.mono_ms() + apply_hold_ms_max);
-                report.done = index.has_value();
-                report.index = index.value_or(Index{});
+                report.is_held_or_applied_order = index.has_value();
+                report.last_index_in_cut = index.value_or(Index{});
             }
-            if (!holds || report.done) {
+            if (!holds || report.is_held_or_applied_order) {
                 reports.push_back(std::move(report));
             }
         }
         return reports;
     };
-    HoldOrOrderReply own;
+    ReplicaProgressList own;
     if (const replica::Replica* control = context_.control.group().replica();
         control != nullptr && !holds) {
         own.progress_by_replica.push_back({.term = control->term()});
@@ -248,13 +243,13 @@ void LocalReplicaServer::hold_or_release_apply(const Request& request, AnswerCal
 void LocalReplicaServer::propose_coordinator_order(const Request& request,
                                                    AnswerCallback answered) {
     using Action = CampusOrder::Action;
-    ByteReader in(request.bytes);
+    ByteReader in(request.encoded_heartbeat_or_order);
     CommandHeader header;
     CampusOrder order;
     if (!decode_header(in, header) || !decode(in, order)) {
         return answered(fail("a malformed order"));
     }
-    if (request.bytes.size() > context_.options.order_bytes_max) {
+    if (request.encoded_heartbeat_or_order.size() > context_.options.order_bytes_max) {
         return answered(
             fail("an entry is too large for its log: give wal.segment_bytes the value "
                  "that the other campus has"));
@@ -268,30 +263,33 @@ void LocalReplicaServer::propose_coordinator_order(const Request& request,
                                              node::Lane& lane) mutable {
         node::SetReplica* held = lane.find_set(request.set);
         ReplicaProgress report = held == nullptr ? ReplicaProgress{} : replica_report_of(*held);
-        node::ReplicaCampusControl::Applied reply = [&lane, report, answered = std::move(answered)](
-                                                        const CampusStatus* status) mutable {
-            report.done = status != nullptr;
-            report.status = report.done ? *status : report.status;
-            lane.to_core([bytes = encode(HoldOrOrderReply{{report}}),
+        node::ReplicaCampusControl::StatusCallback reply = [&lane, report,
+                                                            answered = std::move(answered)](
+                                                               const CampusStatus* status) mutable {
+            report.is_held_or_applied_order = status != nullptr;
+            report.status = report.is_held_or_applied_order ? *status : report.status;
+            lane.to_core([bytes = encode(ReplicaProgressList{{report}}),
                           to = std::move(answered)](node::Core&) mutable { to(std::move(bytes)); });
         };
         if (held == nullptr || !held->replica().serving() ||
-            !held->campus().propose_order(request.bytes, stamped ? held->now() : 0, reply)) {
+            !held->campus().propose_campus_command(request.encoded_heartbeat_or_order,
+                                                   stamped ? held->now() : 0, reply)) {
             reply(nullptr);
         }
     });
 }
 
 void LocalReplicaServer::read_tail_page(const Request& asked, AnswerCallback answered) {
-    const auto read = [asked,
-                       bytes_max = context_.options.piece_bytes](node::Lane& lane) -> Result<Tail> {
+    const auto read =
+        [asked, bytes_max = context_.options.piece_bytes](node::Lane& lane) -> Result<TailPage> {
         Request request = asked;
         const node::SetReplica* held = lane.find_set(request.set);
         if (held == nullptr || !held->campus().status().standby) {
             return fail(node::group_text(request.set) + " cannot be read now: try again");
         }
-        Tail page = begin_tail_page(*held, request.confirmed, request.after);
-        if (request.after >= request.last_index) {
+        TailPage page =
+            begin_tail_page(*held, request.may_discard_or_is_first_page, request.after_index);
+        if (request.after_index >= request.last_index) {
             return page;
         }
         return log_entries(lane, request, bytes_max).map([&](const std::vector<raft::Entry>& all) {
@@ -300,7 +298,7 @@ void LocalReplicaServer::read_tail_page(const Request& asked, AnswerCallback ans
         });
     };
     context_.core.ask_lane(
-        asked.set, read, [this, answered = std::move(answered)](Result<Tail> page) mutable {
+        asked.set, read, [this, answered = std::move(answered)](Result<TailPage> page) mutable {
             if (!page) {
                 return answered(tl::unexpected(page.error()));
             }
@@ -308,7 +306,7 @@ void LocalReplicaServer::read_tail_page(const Request& asked, AnswerCallback ans
             context_.ports.read_set_state(
                 set,
                 [tail = std::move(*page)](replica::SetState& state) mutable -> Result<std::string> {
-                    annotate_tail_page(state.machine(), tail);
+                    add_set_state_to_tail_page(state.machine(), tail);
                     return encode(tail);
                 },
                 std::move(answered));

@@ -1,6 +1,5 @@
 #include "cluster/campus/tail.h"
 
-#include <algorithm>
 #include <map>
 #include <utility>
 #include <variant>
@@ -18,7 +17,7 @@ namespace causeway::campus {
 namespace {
 
 // Effect: calls `visit(header, command)` for each command of a gateway, and each message of a run.
-void for_each_command(const Tail::Entry& entry, auto visit) {
+void for_each_command(const TailPage::Entry& entry, auto visit) {
     ByteReader frames(entry.bytes);
     EntryHead head;
     const bool sound = decode(frames, head);
@@ -43,8 +42,8 @@ void for_each_command(const Tail::Entry& entry, auto visit) {
 
 }  // namespace
 
-Tail begin_tail_page(const node::SetReplica& held, bool first, Index& after) {
-    Tail page;
+TailPage begin_tail_page(const node::SetReplica& held, bool is_first_page, Index& after) {
+    TailPage page;
     page.set = held.id();
     const std::string set = node::group_text(held.id());
     after = after ? after : held.split().born;
@@ -54,7 +53,7 @@ Tail begin_tail_page(const node::SetReplica& held, bool first, Index& after) {
                          " to ", compacted.value()));
         after = compacted;
     }
-    if (first && held.campus().status().unnoted > after) {
+    if (is_first_page && held.campus().status().unnoted > after) {
         page.missing_entries_warnings.push_back(
             set +
             " has refused too much to note it all, so some of its messages "
@@ -65,20 +64,20 @@ Tail begin_tail_page(const node::SetReplica& held, bool first, Index& after) {
 
 // Entries between a seal and the promotion that lifted it were never applied, and are left out.
 void fill_tail_page(const CampusStatus& status, const std::vector<raft::Entry>& entries, Index end,
-                    Tail& page) {
+                    TailPage& page) {
     for (const raft::Entry& entry : entries) {
         const bool sealed =
             status.sealed_last && entry.index > status.sealed_last && entry.index < status.base;
         if (!sealed && !entry.payload.empty()) {
             page.entries.push_back({entry.index, std::string(entry.payload.view())});
         }
-        page.next = entry.index < end ? entry.index : Index{};
+        page.next_page_after_index = entry.index < end ? entry.index : Index{};
     }
 }
 
-void annotate_tail_page(const state::Machine& machine, Tail& page) {
+void add_set_state_to_tail_page(const state::Machine& machine, TailPage& page) {
     std::map<streaming::Id, std::string> streams;
-    for (Tail::Entry& entry : page.entries) {
+    for (TailPage::Entry& entry : page.entries) {
         ByteReader bytes(entry.bytes);
         if (EntryHead head; decode(bytes, head)) {  // Only the set can turn its time into a date.
             std::string dated;
@@ -86,10 +85,10 @@ void annotate_tail_page(const state::Machine& machine, Tail& page) {
             entry.bytes.replace(0, dated.size(), dated);
         }
         for (const state::UnappliedCommand& one : machine.undone_in(entry.index)) {
-            flat::write(one, entry.unapplied_commands);
+            flat::write(one, entry.encoded_unapplied_commands);
         }
         for_each_command(entry, [&](const CommandHeader&, const AppliedTailCommand& one) {
-            ByteReader in(one.fields);
+            ByteReader in(one.bytes_after_header);
             streaming::Command command;
             if (one.kind == CommandKind::kStreaming && decode(in, command)) {
                 if (const auto* append = std::get_if<streaming::Append>(&command)) {
@@ -100,20 +99,20 @@ void annotate_tail_page(const state::Machine& machine, Tail& page) {
         });
     }
     for (auto& [id, name] : streams) {
-        page.streams.push_back({id, std::move(name)});
+        page.appended_streams.push_back({id, std::move(name)});
     }
 }
 
 // If an entry holds a command twice, the repeat was recorded as not applied. This skips the first
 // occurrence instead, which has the same result.
-void for_each_applied_command(const Tail& page,
+void for_each_applied_command(const TailPage& page,
                               absl::FunctionRef<void(const AppliedTailCommand&)> visit) {
-    for (const Tail::Entry& entry : page.entries) {
+    for (const TailPage::Entry& entry : page.entries) {
         std::multimap<std::pair<StreamId, std::uint64_t>, state::UnappliedCommand> undone;
-        for (ByteReader in(entry.unapplied_commands); !in.at_end() && !in.failed();) {
+        for (ByteReader in(entry.encoded_unapplied_commands); !in.at_end() && !in.failed();) {
             state::UnappliedCommand one;
             flat::read<flat::Refuse::kOverflow>(in, one);
-            undone.emplace(std::pair(one.stream, one.seq), std::move(one));
+            undone.emplace(std::pair(one.command_channel, one.seq), std::move(one));
         }
         for_each_command(entry, [&](const CommandHeader& header, AppliedTailCommand one) {
             const auto note = undone.extract({header.stream, header.seq});

@@ -13,24 +13,23 @@
 
 namespace causeway::campus {
 
-// begin_tail_page(), fill_tail_page() and annotate_tail_page() make a page, the first two on the
-// set's lane. begin_tail_page() moves `after` to where the log can be read. `first` marks the set's
-// first page.
-[[nodiscard]] Tail begin_tail_page(const node::SetReplica& held, bool first, Index& after);
+// These three make a page, the first two on the set's lane. begin_tail_page() moves `after` to
+// where the log can be read.
+[[nodiscard]] TailPage begin_tail_page(const node::SetReplica& held, bool is_first_page,
+                                       Index& after);
 void fill_tail_page(const CampusStatus& status, const std::vector<raft::Entry>& entries, Index end,
-                    Tail& page);
-void annotate_tail_page(const state::Machine& machine, Tail& page);
+                    TailPage& page);
+void add_set_state_to_tail_page(const state::Machine& machine, TailPage& page);
 
 // A client's command that was applied. Its views live as long as the page.
 struct AppliedTailCommand {
-    SetMs at = 0;
+    SetMs applied_at_ms = 0;
     CommandKind kind{};
-    std::string_view fields{};  // the command's bytes after its header
-    Publish publish{};          // the message of a kPublish, or one of a run
-    std::span<const std::uint64_t>
-        failed_outcome_indexes{};  // the positions of the outcomes that failed
+    std::string_view bytes_after_header{};
+    Publish publish{};  // the message of a kPublish, or one of a run
+    std::span<const std::uint64_t> failed_outcome_indexes{};
 };
-void for_each_applied_command(const Tail& page,
+void for_each_applied_command(const TailPage& page,
                               absl::FunctionRef<void(const AppliedTailCommand&)> visit);
 
 }  // namespace causeway::campus

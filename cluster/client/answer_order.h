@@ -22,30 +22,30 @@ public:
 
     // Calls SubmitterEvents::on_result(), now or after the connection's late answers.
     void deliver_in_order(const CommandTag& tag, ResultCode code, std::string_view detail) {
-        if (answers_by_connection_.empty() || !queue_behind_late_answer(tag, code, detail)) {
+        if (answers_by_connection_.empty() || !try_queue_behind_late_answer(tag, code, detail)) {
             events_.on_result(tag, code, detail);
         }
     }
-    // Makes the connection's further answers wait for this one. Returns its ticket, never 0.
+    // Makes the connection's further answers wait for this one. Returns its id, never 0.
     std::uint64_t reserve_answer(const CommandTag& tag, std::string_view detail);
     // Completes a late answer as kOk or as `lost`, and sends all answers that no longer wait.
-    void complete_answer(const CommandTag& tag, std::uint64_t ticket, bool lost);
+    void complete_answer(const CommandTag& tag, std::uint64_t reservation_id, bool lost);
 
 private:
     struct QueuedAnswer {
         CommandTag tag;
         ResultCode code{};
         std::string detail;
-        std::uint64_t ticket = 0;  // 0: the answer is complete
+        std::uint64_t reservation_id = 0;  // 0: the answer is complete
         bool result_lost = false;
     };
-    // Returns true if the answer was queued behind a late one of its connection.
-    bool queue_behind_late_answer(const CommandTag& tag, ResultCode code, std::string_view detail);
+    bool try_queue_behind_late_answer(const CommandTag& tag, ResultCode code,
+                                      std::string_view detail);
 
     SubmitterEvents& events_;
-    absl::flat_hash_map<std::uint64_t, std::deque<QueuedAnswer>>
-        answers_by_connection_;  // No queue is empty.
-    std::uint64_t last_ticket_ = 0;
+    // No queue is empty.
+    absl::flat_hash_map<std::uint64_t, std::deque<QueuedAnswer>> answers_by_connection_;
+    std::uint64_t last_reservation_id_ = 0;
 };
 
 }  // namespace causeway::node

@@ -14,7 +14,7 @@ constexpr std::uint32_t kConnectionSlotsMax = 1U << 24U;
 
 // An app's publish over HTTP has the epoch 0, and its caller waits for the answer.
 bool is_publish_of_connection(std::string_view command) {
-    const auto kind = static_cast<CommandKind>(command.front());
+    const auto kind = kind_of_headerless(command);
     const std::size_t epoch_at = kind == CommandKind::kPublish ? 2 : 1;
     return (kind == CommandKind::kPublish || kind == CommandKind::kRun) &&
            ByteReader(command.substr(epoch_at)).varint() != 0;
@@ -22,7 +22,7 @@ bool is_publish_of_connection(std::string_view command) {
 
 }  // namespace
 
-bool Batcher::may_wait(std::string_view command, const CommandTag& tag, MonoMs now) {
+bool Batcher::may_wait_for_beat(std::string_view command, const CommandTag& tag, MonoMs now) {
     if (options_.beat_ms == 0 || tag.slot >= kConnectionSlotsMax ||
         !is_publish_of_connection(command)) {
         return false;
@@ -52,15 +52,15 @@ void Batcher::count_publish(MonoMs now) {
     }
 }
 
-bool Batcher::all_unsent_may_wait(const CommandChannel& stream) const {
-    const std::size_t unsent = stream.commands.unsent_count();
-    return unsent != 0 && unsent == stream.batchable_unsent_count &&
-           unsent < options_.commands_max && stream.level >= kLevelServedMin &&
-           !stream.uncredited_qos0.has_unsent();
+bool Batcher::all_unsent_may_wait(const CommandChannel& channel) const {
+    const std::size_t unsent = channel.commands.unsent_count();
+    return unsent != 0 && unsent == channel.batchable_unsent_count &&
+           unsent < options_.commands_max && channel.format_level >= kLevelServedMin &&
+           !channel.in_flight_qos0.has_unsent();
 }
 
-bool Batcher::delay_until_beat(const CommandChannel& stream, MonoMs now) {
-    if (!stream.open || !all_unsent_may_wait(stream)) {
+bool Batcher::delay_until_beat(const CommandChannel& channel, MonoMs now) {
+    if (!channel.is_attached || !all_unsent_may_wait(channel)) {
         return false;
     }
     flush_overdue_at_ =
@@ -68,7 +68,7 @@ bool Batcher::delay_until_beat(const CommandChannel& stream, MonoMs now) {
     return true;
 }
 
-bool Batcher::take_due_beat(MonoMs now) {
+bool Batcher::consume_beat_if_due(MonoMs now) {
     if (!has_commands_waiting_for_beat() || now < flush_overdue_at_) {
         return false;
     }

@@ -30,15 +30,14 @@ public:
     explicit Batcher(const BatcherOptions& options) : options_(options) {}
 
     // Returns whether this headerless command may wait for the beat. Call once for each command.
-    [[nodiscard]] bool may_wait(std::string_view command, const CommandTag& tag, MonoMs now);
+    [[nodiscard]] bool may_wait_for_beat(std::string_view command, const CommandTag& tag,
+                                         MonoMs now);
     [[nodiscard]] bool is_batching(MonoMs now) const { return now < batching_until_; }
 
     // Returns whether the channel's unsent commands are a batch, because all of them may wait.
-    [[nodiscard]] bool all_unsent_may_wait(const CommandChannel& stream) const;
-    // Returns whether the channel's unsent commands wait for the next beat.
-    [[nodiscard]] bool delay_until_beat(const CommandChannel& stream, MonoMs now);
-    // Returns true if the beat has come or is overdue, so that all delayed commands must be sent.
-    [[nodiscard]] bool take_due_beat(MonoMs now);
+    [[nodiscard]] bool all_unsent_may_wait(const CommandChannel& channel) const;
+    [[nodiscard]] bool delay_until_beat(const CommandChannel& channel, MonoMs now);
+    [[nodiscard]] bool consume_beat_if_due(MonoMs now);  // If true, send all delayed commands.
 
     [[nodiscard]] bool has_commands_waiting_for_beat() const { return flush_overdue_at_ != 0; }
     void on_beat() { flush_overdue_at_ = has_commands_waiting_for_beat() ? 1 : 0; }

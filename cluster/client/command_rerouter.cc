@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <set>
-#include <utility>
 
 #include "cluster/client/streams.h"
 #include "core/base/check.h"
@@ -13,46 +12,46 @@
 
 namespace causeway::node {
 
-CommandChannel& CommandRerouter::add_channel(GroupId set, Pacer pacer) {
-    CommandChannel& stream = channels_.streams_[set];
-    stream.set = set;
-    stream.pacer = std::move(pacer);
-    stream.leader_contact.closed_at = channels_.now_;
-    stream.leader_contact.received_at = channels_.now_;
-    stream.uncredited_qos0 = UncreditedPublishes(channels_.options_.window_bytes);
+CommandChannel& CommandRerouter::add_channel(GroupId set, ConnectStormPacer pacer) {
+    CommandChannel& channel = channels_.streams_[set];
+    channel.set = set;
+    channel.pacer = std::move(pacer);
+    channel.leader_contact.closed_at = channels_.now_;
+    channel.leader_contact.received_at = channels_.now_;
+    channel.in_flight_qos0 = InFlightQos0Publishes(channels_.options_.window_bytes);
     if (const auto told = leaders_of_unknown_sets_.extract(set)) {
-        stream.leader = told.mapped().node;
-        stream.term = told.mapped().term;
+        channel.leader = told.mapped().node;
+        channel.term = told.mapped().term;
     }
-    return stream;
+    return channel;
 }
 
-void CommandRerouter::take(const SlotMapUpdate& layout) {
+void CommandRerouter::on_slot_map_update(const SlotMapUpdate& layout) {
     control_group_layout_ = layout.slots;
-    for (auto& [set, stream] : channels_.streams_) {
-        reroute_by_control_group_layout(stream);
+    for (auto& [set, channel] : channels_.streams_) {
+        reroute_by_control_group_layout(channel);
     }
 }
 
-void CommandRerouter::take(const LeaderIs& leader) {
-    LeaderIs& known = leaders_of_unknown_sets_[leader.set];
+void CommandRerouter::note_leader_of_unknown_set(const LeaderOfSet& leader) {
+    LeaderOfSet& known = leaders_of_unknown_sets_[leader.set];
     known = leader.term < known.term ? known : leader;
 }
 
-void CommandRerouter::reroute_by_control_group_layout(CommandChannel& stream) {
-    if (stream.id == 0 && adopt_spread_prefixes(stream)) {
-        divide_commands_among_sets(stream, {}, 0);
+void CommandRerouter::reroute_by_control_group_layout(CommandChannel& channel) {
+    if (channel.id == 0 && adopt_spread_prefixes(channel)) {
+        divide_commands_among_sets(channel, {}, 0);
     }
-    if (control_group_layout_ && (stream.id == 0 || CAUSEWAY_BUG(kLayoutFromControl))) {
+    if (control_group_layout_ && (channel.id == 0 || CAUSEWAY_BUG(kLayoutFromControl))) {
         if (const std::vector<GroupId> children =
-                assign_slots_to_new_sets(stream, *control_group_layout_);
+                assign_slots_to_new_sets(channel, *control_group_layout_);
             !children.empty()) {
-            divide_commands_among_sets(stream, children, 0);
+            divide_commands_among_sets(channel, children, 0);
         }
     }
 }
 
-void CommandRerouter::reroute_on_channel_opened(CommandChannel& stream,
+void CommandRerouter::reroute_on_channel_opened(CommandChannel& channel,
                                                 const wire::StreamOpened& opened) {
     ByteReader in(opened.layout);
     CommandHeader header;
@@ -60,10 +59,10 @@ void CommandRerouter::reroute_on_channel_opened(CommandChannel& stream,
         for (const std::string& prefix : opened.spread) {
             spread_prefixes_from_other_sets_.add(prefix);
         }
-        const bool spreads = adopt_spread_prefixes(stream);
-        const std::vector<GroupId> children = assign_slots_to_new_sets(stream, layout.slots);
+        const bool spreads = adopt_spread_prefixes(channel);
+        const std::vector<GroupId> children = assign_slots_to_new_sets(channel, layout.slots);
         if (spreads || !children.empty() || opened.applied != 0) {
-            divide_commands_among_sets(stream, children, opened.applied);
+            divide_commands_among_sets(channel, children, opened.applied);
         }
     }
 }
@@ -86,8 +85,8 @@ void CommandRerouter::forget_spread_prefixes() {
 }
 
 // A request for a shadow has outputs, and stays on the route of its topic.
-bool CommandRerouter::redirect_to_home(UnnumberedCommand& one) const {
-    const auto kind = static_cast<CommandKind>(one.command.front());
+bool CommandRerouter::try_redirect_spread_to_home(UnnumberedCommand& one) const {
+    const auto kind = kind_of_headerless(one.command);
     ByteReader in(std::string_view{one.command}.substr(1));
     const auto change = [&](auto& publishes) {
         if (publishes.epoch == 0 || publishes.at_home ||
@@ -139,7 +138,7 @@ void CommandRerouter::reroute_after_split(CommandChannel& parent, GroupId child)
     slot_map_.divide(parent.set, child);
     CommandChannel& half = add_channel(child, parent.pacer.clone_empty());
     half.id = parent.id;
-    half.level = parent.level;
+    half.format_level = parent.format_level;
     half.commands = UnansweredCommands(parent.commands.first_number());
     half.split.channel_unopened_since_split = true;
     divide_commands_among_sets(parent, {child}, kSplitLeap);
@@ -158,7 +157,7 @@ void CommandRerouter::divide_commands_among_sets(CommandChannel& parent,
     for (const GroupId set : halves) {
         if (CommandChannel& half = channels_.stream_of(set); half.id != 0 && leap != 0) {
             half.commands = UnansweredCommands(half.commands.first_number() + leap);
-            half.split.must_send_crossed_command = true;
+            half.split.must_mark_end_of_moved_commands = true;
         }
     }
     const UnansweredCommands given_up = move_commands(parent, before, halves);
@@ -168,7 +167,7 @@ void CommandRerouter::divide_commands_among_sets(CommandChannel& parent,
     }
     channels_.reads_.divide(
         parent.set, [&](Slot slot) { return set_owning_slot(halves, slot); }, channels_.now_);
-    release_held_commands();
+    release_commands_held_by_split();
     for (const GroupId child : children) {
         channels_.reach(channels_.stream_of(child));
         // A split watcher may register another one during this loop.
@@ -177,7 +176,7 @@ void CommandRerouter::divide_commands_among_sets(CommandChannel& parent,
         }
         channels_.events_.on_split(parent.set, child);
     }
-    if (parent.open) {
+    if (parent.is_attached) {
         channels_.ask_all(parent);
     }
     given_up.report_lost(channels_.events_);
@@ -191,24 +190,24 @@ GroupId CommandRerouter::set_owning_slot(const std::vector<GroupId>& halves, Slo
 UnansweredCommands CommandRerouter::move_commands(CommandChannel& parent,
                                                   const UnansweredCommands& before,
                                                   const std::vector<GroupId>& halves) {
-    std::vector<Pacer::HeldCommand> paced = parent.pacer.clear();
-    std::vector<UnnumberedCommand> held = order_guard_.begin_division(halves, channels_.now_);
-    const std::string unsent = parent.uncredited_qos0.withdraw_all_frames();
+    std::vector<ConnectStormPacer::HeldCommand> paced = parent.pacer.clear();
+    std::vector<UnnumberedCommand> held = order_guard_.begin_rerouting(halves, channels_.now_);
+    const std::string unsent = parent.in_flight_qos0.withdraw_all_frames();
     ByteReader unlogged(unsent);
     UnansweredCommands given_up;
     // Returns false if the publish is given up, since it may follow a refusal (INV-refusal-order).
     const auto route = [&](UnnumberedCommand& one) {
         one.set = set_owning_slot(halves, one.slot);
-        if (one.oldest_unanswered_number) {
-            *one.oldest_unanswered_number +=
+        if (one.first_pending_at_submit) {
+            *one.first_pending_at_submit +=
                 channels_.stream_of(one.set).commands.first_number() - before.first_number();
         }
         const GroupId direct = one.set;
-        if (channels_.spread_.empty() || !redirect_to_home(one) || one.set == direct) {
+        if (channels_.spread_.empty() || !try_redirect_spread_to_home(one) || one.set == direct) {
             return true;
         }
-        one.oldest_unanswered_number.reset();
-        if (!parent.may_follow_refusal(one.tag, before.first_number())) {
+        one.first_pending_at_submit.reset();
+        if (!parent.may_follow_refused_publish(one.tag, before.first_number())) {
             return true;
         }
         given_up.add(std::move(one));
@@ -216,7 +215,7 @@ UnansweredCommands CommandRerouter::move_commands(CommandChannel& parent,
     };
     before.for_each([&](std::uint64_t seq, UnnumberedCommand one) {
         move_qos0_publishes(unlogged, seq, halves);
-        const auto kind = static_cast<CommandKind>(one.command.front());
+        const auto kind = kind_of_headerless(one.command);
         if (!route(one)) {
             return;
         }
@@ -234,7 +233,7 @@ UnansweredCommands CommandRerouter::move_commands(CommandChannel& parent,
         }
     }
     move_qos0_publishes(unlogged, before.next_number(), halves);
-    for (Pacer::HeldCommand& waited : paced) {
+    for (ConnectStormPacer::HeldCommand& waited : paced) {
         UnnumberedCommand one{waited.tag, std::move(waited.command), waited.slot};
         route(one);
         if (!order_guard_.hold_if_overtaking(one)) {
@@ -243,7 +242,7 @@ UnansweredCommands CommandRerouter::move_commands(CommandChannel& parent,
             channels_.go_on(half);
         }
     }
-    order_guard_.end_division();
+    order_guard_.end_rerouting();
     return given_up;
 }
 
@@ -274,29 +273,29 @@ void CommandRerouter::number_and_queue(UnnumberedCommand one) {
         channels_.covers_.divert_to_partner(one.set, one.command, one.tag, one.slot)) {
         return;
     }
-    CommandChannel& stream = channels_.stream_of(one.set);
-    channels_.note_work(stream);
-    channels_.send_acks(stream);  // Acknowledgements must precede a CLOSE.
-    if (Pacer::is_paced(one.command)) {
-        stream.pacer.on_command_sent(channels_.now_);
+    CommandChannel& channel = channels_.stream_of(one.set);
+    channels_.note_work(channel);
+    channels_.send_acks(channel);  // Acknowledgements must precede a CLOSE.
+    if (ConnectStormPacer::is_paced(one.command)) {
+        channel.pacer.on_command_sent(channels_.now_);
     }
-    stream.commands.add(std::move(one));
+    channel.commands.add(std::move(one));
 }
 
-bool CommandRerouter::hold_if_overtaking(const CommandChannel& stream, Slot slot,
+bool CommandRerouter::hold_if_overtaking(const CommandChannel& channel, Slot slot,
                                          const std::string& command, const CommandTag& tag) {
-    UnnumberedCommand one{tag, command, slot, stream.set, stream.commands.first_number()};
+    UnnumberedCommand one{tag, command, slot, channel.set, channel.commands.first_number()};
     return order_guard_.hold_if_overtaking(one);
 }
 
-void CommandRerouter::release_held_commands() {
+void CommandRerouter::release_commands_held_by_split() {
     if (!order_guard_.empty()) {
         std::set<std::uint64_t> busy;
-        for (const auto& [set, stream] : channels_.streams_) {
-            for (const UnansweredCommands::PendingCommand& one : stream.commands.waiting()) {
+        for (const auto& [set, channel] : channels_.streams_) {
+            for (const UnansweredCommands::PendingCommand& one : channel.commands.pending()) {
                 busy.insert(SplitOrderGuard::connection_of(one.tag));
             }
-            for (const auto& [seq, later] : stream.deferred_commands) {
+            for (const auto& [seq, later] : channel.deferred_commands) {
                 busy.insert(SplitOrderGuard::connection_of(later.tag));
             }
         }
@@ -304,12 +303,13 @@ void CommandRerouter::release_held_commands() {
             number_and_queue(std::move(one));
         }
     }
-    has_held_commands_ = !order_guard_.empty();
-    for (auto& [set, stream] : channels_.streams_) {
-        if (!has_held_commands_ && std::exchange(stream.split.must_send_crossed_command, false)) {
-            channels_.add(stream, encode_headerless(Crossed{}), {});
+    has_commands_held_by_split_ = !order_guard_.empty();
+    for (auto& [set, channel] : channels_.streams_) {
+        if (!has_commands_held_by_split_ &&
+            std::exchange(channel.split.must_mark_end_of_moved_commands, false)) {
+            channels_.add(channel, encode_headerless(Crossed{}), {});
         }
-        channels_.flush(stream);
+        channels_.flush(channel);
     }
 }
 

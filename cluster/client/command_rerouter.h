@@ -29,24 +29,22 @@ public:
     void add_split_watcher(Submitter::SplitWatcher&& split) {
         split_watchers_.push_back(std::move(split));
     }
-    CommandChannel& add_channel(GroupId set, Pacer pacer);
-    void take(const SlotMapUpdate& layout);
-    // Remembers the leader of a set that this loop does not know yet.
-    void take(const LeaderIs& leader);
-    void reroute_on_channel_opened(CommandChannel& stream, const wire::StreamOpened& opened);
-    void reroute_by_control_group_layout(CommandChannel& stream);
+    CommandChannel& add_channel(GroupId set, ConnectStormPacer pacer);
+    void on_slot_map_update(const SlotMapUpdate& layout);
+    void note_leader_of_unknown_set(const LeaderOfSet& leader);
+    void reroute_on_channel_opened(CommandChannel& channel, const wire::StreamOpened& opened);
+    void reroute_by_control_group_layout(CommandChannel& channel);
     void reroute_after_split(CommandChannel& parent, GroupId child);
     void reroute_after_spread(CommandChannel& owner, std::string_view prefix);
     // Call when the campus ceases to serve, since it may return with the other campus's state.
     void forget_spread_prefixes();
 
-    // Returns whether commands still wait after a split for earlier ones of their connection.
-    [[nodiscard]] bool has_held_commands() const { return has_held_commands_; }
+    [[nodiscard]] bool has_commands_held_by_split() const { return has_commands_held_by_split_; }
     SplitOrderGuard& order_guard() { return order_guard_; }
-    bool hold_if_overtaking(const CommandChannel& stream, Slot slot, const std::string& command,
+    bool hold_if_overtaking(const CommandChannel& channel, Slot slot, const std::string& command,
                             const CommandTag& tag);
     // Sends the held commands that can no longer pass earlier ones, and at the end a Crossed.
-    void release_held_commands();
+    void release_commands_held_by_split();
 
 private:
     // Gives the parent's slots to the new sets that `layout` names. Returns those sets.
@@ -58,8 +56,7 @@ private:
     // The command numbers of the channels that have an id grow by `leap`.
     void divide_commands_among_sets(CommandChannel& parent, const std::vector<GroupId>& children,
                                     std::uint64_t leap);
-    // Returns true if it has redirected a publish under a spread prefix to its client's home.
-    bool redirect_to_home(UnnumberedCommand& one) const;
+    bool try_redirect_spread_to_home(UnnumberedCommand& one) const;
     // In the next three functions, the parent is the last of `halves`.
     [[nodiscard]] GroupId set_owning_slot(const std::vector<GroupId>& halves, Slot slot) const;
     // Moves the commands to their new sets. Returns those whose results must be reported as lost.
@@ -73,8 +70,8 @@ private:
     Streams& channels_;
     SlotMap& slot_map_;
     SplitOrderGuard order_guard_{slot_map_};
-    bool has_held_commands_ = false;
-    std::map<GroupId, LeaderIs> leaders_of_unknown_sets_;
+    bool has_commands_held_by_split_ = false;
+    std::map<GroupId, LeaderOfSet> leaders_of_unknown_sets_;
     std::shared_ptr<const SlotMap> control_group_layout_;
     PrefixSet spread_prefixes_from_other_sets_;
     std::deque<Submitter::SplitWatcher> split_watchers_;

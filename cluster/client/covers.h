@@ -29,14 +29,12 @@ public:
     static constexpr MonoMs kSetSilenceTimeoutMs = 2'500;
     static constexpr MonoMs kCoverRequestIntervalMs = 250;
 
-    // Covers uses these parts of Streams.
     struct Dependencies {
-        std::map<GroupId, CommandChannel>& streams;
+        std::map<GroupId, CommandChannel>& channels;
         SubmitterEvents& events;
         absl::AnyInvocable<void(CommandChannel&)> schedule_flush;
         // Gives up the channel's reads, and attaches again, which resends its commands.
         absl::AnyInvocable<void(CommandChannel&)> attach_anew;
-        // Answers the retained publishes that wait for their topic's set.
         absl::AnyInvocable<void(CommandChannel&)> answer_deferred_retained_publishes;
     };
     explicit Covers(Dependencies uses) : dependencies_(std::move(uses)) {}
@@ -52,22 +50,20 @@ public:
         return sent_to_set_and_partner_count_;
     }
 
-    // Returns true if this headerless command with a standby has gone to the set's partner.
+    // `command` has no header. It goes to the partner only if it has a standby.
     bool divert_to_partner(GroupId set, const std::string& command, const CommandTag& tag,
                            Slot slot);
     void on_tick(MonoMs now);
-    // Notes the result of the channel's first command. Returns true if that is a queue send which
-    // was moved from this channel back to its own set.
-    bool on_result(CommandChannel& stream, ResultCode code);
-    // Takes the result of a CoverOrder that was sent on this channel.
-    void on_order_result(CommandChannel& stream, const std::string& command,
-                         const CommandResult& result, MonoMs now);
+    // Returns true if the channel's first command is a queue send that went back to its own set.
+    bool move_back_if_partner_refused(CommandChannel& channel, ResultCode code);
+    void on_cover_order_result(CommandChannel& channel, const std::string& command,
+                               const CommandResult& result, MonoMs now);
     // Stops using every cover of `set` or by `set`, until a partner confirms it again.
     void stop_covers_involving(GroupId set);
     // Stops using the cover of `set`, and moves its commands back from the partner.
     void stop_using_cover(GroupId set);
     // Call when the command channel starts anew and has lost all its commands.
-    void on_channel_reset(CommandChannel& stream);
+    void on_channel_reset(CommandChannel& channel);
 
 private:
     struct Cover {
@@ -80,11 +76,11 @@ private:
         std::set<GroupId> asked_partners{};  // These have not answered yet.
     };
 
-    [[nodiscard]] static bool is_silent(const CommandChannel& stream, MonoMs now);
-    void request_cover(CommandChannel& stream, Cover& cover, MonoMs now);
+    [[nodiscard]] static bool is_silent(const CommandChannel& channel, MonoMs now);
+    void request_cover(CommandChannel& channel, Cover& cover, MonoMs now);
     [[nodiscard]] CommandChannel* choose_partner(GroupId set, const Cover& cover, MonoMs now);
-    void use_cover(CommandChannel& stream, GroupId partner, CoverNumber number);
-    void queue_cover_order(CommandChannel& stream, const CoverOrder& order);
+    void use_cover(CommandChannel& channel, GroupId partner, CoverNumber number);
+    void queue_cover_order(CommandChannel& channel, const CoverOrder& order);
 
     Dependencies dependencies_;
     std::map<GroupId, Cover> cover_by_set_;  // Each set that was ever silent has an entry.

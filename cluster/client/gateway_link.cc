@@ -35,7 +35,7 @@ void GatewayLink::receive(std::vector<Letter>& letters) {
     std::size_t bytes = 0;
     const auto add_to_turn = [this, &bytes](Letter& letter) {
         bytes += letter.weight.bytes;
-        if (letter.weight.bytes != 0 && backlog_.on_taken(letter.weight)) {
+        if (letter.weight.bytes != 0 && backlog_.on_taken_by_loop(letter.weight)) {
             caught_up_();
         }
         if (letter.message) {

@@ -55,7 +55,6 @@ public:
         slow_readers_changed_ = slow_readers_changed_ || list != slow_readers_;
         slow_readers_ = list;
     }
-    // Returns true once after each change of the slow readers.
     [[nodiscard]] bool take_slow_readers_changed() {
         return std::exchange(slow_readers_changed_, false);
     }

@@ -11,8 +11,7 @@
 
 namespace causeway::node {
 
-// Tells a gateway loop which node leads a set.
-struct LeaderIs {
+struct LeaderOfSet {
     GroupId set;
     NodeId node;  // 0: no leader is known
     Term term;
@@ -21,18 +20,16 @@ struct LeaderIs {
 struct PeerLinkReset {
     NodeId node;
 };
-// Says how many nodes of the cluster accept clients.
 struct GatewayCount {
-    std::size_t nodes = 1;
+    std::size_t nodes_accepting_clients = 1;
 };
 // Says which set owns each slot, according to the control group.
 struct SlotMapUpdate {
     std::shared_ptr<const SlotMap> slots;
 };
-// This campus does not serve, and clients are sent to `reference`, which may be empty. nullopt: the
-// campus serves again.
+// This campus does not serve, and clients are sent to this address, which may be empty.
 struct ClientRedirect {
-    std::optional<std::string> reference;
+    std::optional<std::string> server_reference;  // nullopt: the campus serves again
 };
 // Carries outputs of a set that this node leads. They are shared with the ring of its replica.
 struct LocalNotifications {
@@ -42,11 +39,11 @@ struct LocalNotifications {
     std::shared_ptr<const StreamOutputs> outputs;  // null: none
 };
 using ToLoop =
-    std::variant<LeaderIs, PeerLinkReset, GatewayCount, SlotMapUpdate, ClientRedirect,
+    std::variant<LeaderOfSet, PeerLinkReset, GatewayCount, SlotMapUpdate, ClientRedirect,
                  LocalNotifications, wire::StreamOpened, wire::Welcome, wire::StreamRefused,
                  wire::StreamNews, wire::RecordsRead, wire::RecordsChanged, wire::SlowEntries>;
 
-struct FromLoop {
+struct FrameFromLoop {
     NodeId to;
     wire::Frame frame;
 };

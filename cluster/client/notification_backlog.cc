@@ -19,15 +19,15 @@ std::size_t NotificationBacklog::table_index_of(GroupId set) const {
 NotificationBacklog::SetBacklog* NotificationBacklog::find_or_add_backlog(GroupId set) {
     std::size_t place = set.value() % kSlots;
     for (std::size_t tried = 0; set && tried < kSlots; ++tried, place = (place + 1) % kSlots) {
-        SetBacklog& stream = backlog_by_set_[place];
-        if (std::uint32_t there = stream.set;
-            there == 0 && stream.set.compare_exchange_strong(there, set.value())) {
+        SetBacklog& backlog = backlog_by_set_[place];
+        if (std::uint32_t there = backlog.set;
+            there == 0 && backlog.set.compare_exchange_strong(there, set.value())) {
             std::size_t used = used_table_slots_end_;
             while (used <= place && !used_table_slots_end_.compare_exchange_weak(used, place + 1)) {
             }
         }
-        if (stream.set == set.value()) {
-            return &stream;
+        if (backlog.set == set.value()) {
+            return &backlog;
         }
     }
     return nullptr;
@@ -52,39 +52,39 @@ NotificationBacklog::Verdict NotificationBacklog::admit(const NotificationSize& 
     if (found == nullptr) {
         return Verdict::kDrop;
     }
-    SetBacklog& stream = *found;
-    wire::Attachment cut = stream.last_cut_attachment;
+    SetBacklog& backlog = *found;
+    wire::Attachment cut = backlog.last_dropped_attachment;
     if (attachment <= cut) {
         return Verdict::kDrop;
     }
     const std::uint32_t idle = checks_without_progress_;
     if (idle >= kChecksUntilLoopAbandoned ||
-        stream.bytes > (idle >= kChecksUntilStalled ? kStalledBytesMax : kBytesMax)) {
+        backlog.bytes > (idle >= kChecksUntilStalled ? kStalledBytesMax : kBytesMax)) {
         // A leader that was replaced may still send on another thread.
         while (cut < attachment &&
-               !stream.last_cut_attachment.compare_exchange_weak(cut, attachment)) {
+               !backlog.last_dropped_attachment.compare_exchange_weak(cut, attachment)) {
         }
         return Verdict::kCut;
     }
-    stream.bytes += weight.bytes;
-    if (weight.unlogged) {
-        stream.unlogged_bytes += weight.bytes;
+    backlog.bytes += weight.bytes;
+    if (weight.is_qos0) {
+        backlog.qos0_bytes += weight.bytes;
     }
     return Verdict::kPass;
 }
 
-bool NotificationBacklog::on_taken(const NotificationSize& weight) {
-    SetBacklog& stream = backlog_by_set_[table_index_of(weight.set)];
+bool NotificationBacklog::on_taken_by_loop(const NotificationSize& weight) {
+    SetBacklog& backlog = backlog_by_set_[table_index_of(weight.set)];
     const auto falls_to = [&weight](std::atomic<std::size_t>& bytes, std::size_t mark) {
         const std::size_t before = bytes.fetch_sub(weight.bytes);
         return before > mark && before - weight.bytes <= mark;
     };
     checks_without_progress_.store(0, std::memory_order_relaxed);
-    const bool entries_go_on = falls_to(stream.bytes, kPauseApplyBytes);
-    return (weight.unlogged && falls_to(stream.unlogged_bytes, kBytesPerLoopTurn)) || entries_go_on;
+    const bool entries_go_on = falls_to(backlog.bytes, kPauseApplyBytes);
+    return (weight.is_qos0 && falls_to(backlog.qos0_bytes, kBytesPerLoopTurn)) || entries_go_on;
 }
 
-bool NotificationBacklog::check_progress() {
+bool NotificationBacklog::check_for_new_stall() {
     const bool waits = std::ranges::any_of(std::span(backlog_by_set_).first(used_table_slots_end_),
                                            [](const SetBacklog& one) { return one.bytes != 0; });
     return waits && ++checks_without_progress_ == kChecksUntilStalled;
@@ -100,7 +100,7 @@ std::size_t NotificationBacklog::bytes(GroupId set) const {
 }
 
 bool NotificationBacklog::must_pause_qos0(GroupId set) const {
-    return !is_stalled() && backlog_by_set_[table_index_of(set)].unlogged_bytes > kBytesPerLoopTurn;
+    return !is_stalled() && backlog_by_set_[table_index_of(set)].qos0_bytes > kBytesPerLoopTurn;
 }
 
 }  // namespace causeway::node

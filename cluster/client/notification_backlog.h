@@ -35,10 +35,10 @@ public:
     struct NotificationSize {
         GroupId set;
         std::size_t bytes = 0;
-        bool unlogged = false;
+        bool is_qos0 = false;
     };
     enum class Verdict : std::uint8_t {
-        kPass,  // the notification counts until on_taken()
+        kPass,  // the notification counts until on_taken_by_loop()
         kCut,   // the notification is dropped, and the loop must be told to attach again
         kDrop,  // the notification is dropped: its attachment has been cut
     };
@@ -46,9 +46,9 @@ public:
     // Returns the bytes for which a notification counts. `outputs` may be null.
     [[nodiscard]] static std::size_t bytes_of(const StreamOutputs* outputs);
     Verdict admit(const NotificationSize& weight, wire::Attachment attachment);
-    // Both return whether work that waited for this loop may resume. Check progress every 200 ms.
-    bool on_taken(const NotificationSize& weight);
-    bool check_progress();
+    // Both return whether work that waited for this loop may resume. Check every 200 ms.
+    bool on_taken_by_loop(const NotificationSize& weight);
+    bool check_for_new_stall();
 
     [[nodiscard]] bool is_stalled() const {
         return checks_without_progress_ >= kChecksUntilStalled;
@@ -64,9 +64,8 @@ private:
         std::atomic<std::uint32_t> set{0};  // 0 marks a free entry. None is freed again.
         std::atomic<std::size_t> bytes{0};
         // QoS 0 is also counted apart, so that logged messages cannot keep it waiting for ever.
-        std::atomic<std::size_t> unlogged_bytes{0};
-        std::atomic<wire::Attachment> last_cut_attachment{
-            0};  // All earlier attachments are cut too.
+        std::atomic<std::size_t> qos0_bytes{0};
+        std::atomic<wire::Attachment> last_dropped_attachment{0};  // and all earlier ones
     };
 
     // Returns the index in `backlog_by_set_` that the set has, or would get.

@@ -1,6 +1,5 @@
 #include "cluster/client/pacer.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "core/base/encoding.h"
@@ -9,8 +8,7 @@
 namespace causeway::node {
 namespace {
 
-constexpr std::uint32_t kQuickAnswersPerWindowStep =
-    8;  // So a whole window of quick answers widens the window by an eighth.
+constexpr std::uint32_t kQuickAnswersPerWindowStep = 8;  // A whole window widens it by an eighth.
 // The window is reset after a storm, because in the next one all loops may begin at once.
 constexpr MonoMs kWindowResetAfterMs = 1'000;
 constexpr MonoMs kShortestDelayPeriodMs = 30'000;
@@ -27,55 +25,55 @@ std::uint64_t epoch_of_subscribe(std::string_view command) {
 
 }  // namespace
 
-bool Pacer::is_paced(std::string_view command) {
-    const auto kind = static_cast<CommandKind>(command.front());
+bool ConnectStormPacer::is_paced(std::string_view headerless_command) {
+    const auto kind = kind_of_headerless(headerless_command);
     if (kind != CommandKind::kClose) {
         return kind == CommandKind::kOpen || kind == CommandKind::kSubscribe;
     }
     // If the client's next CONNECT passed a DISCONNECT, it would fire the will that this cancels.
-    ByteReader fields(command.substr(1));
+    ByteReader fields(headerless_command.substr(1));
     Close close;
     return decode(fields, close) &&
            (close.reason == CloseReason::kLost || CAUSEWAY_BUG(kNormalCloseHeld));
 }
 
-Pacer::Queue Pacer::queue_of(std::string_view command) {
-    const auto kind = static_cast<CommandKind>(command.front());
+ConnectStormPacer::Queue ConnectStormPacer::queue_of(std::string_view command) {
+    const auto kind = kind_of_headerless(command);
     if (kind == CommandKind::kClose) {
         return kCloses;
     }
     return kind == CommandKind::kOpen ? kOpens : kSubscribes;
 }
 
-std::uint32_t Pacer::initial_window() const {
+std::uint32_t ConnectStormPacer::initial_window() const {
     return std::min(2 * window_min_, options_.window_max);
 }
 
-void Pacer::scale_window_to_gateway_count(std::size_t gateways) {
+void ConnectStormPacer::scale_window_to_gateway_count(std::size_t gateways) {
     const std::size_t share =
         options_.window_min * kReferenceGatewayCount / std::max(gateways, kReferenceGatewayCount);
     window_min_ = std::max(static_cast<std::uint32_t>(share), 1U);
     in_flight_window_ = empty() ? initial_window() : std::max(in_flight_window_, window_min_);
 }
 
-void Pacer::on_slow_disks(MonoMs delay_ms, MonoMs now) {
-    const MonoMs windows =
-        std::min<MonoMs>(delay_ms / std::max<MonoMs>(options_.slow_ms, 1), options_.window_max);
+void ConnectStormPacer::on_slow_disks(MonoMs delay_ms, MonoMs now) {
+    const MonoMs windows = std::min<MonoMs>(
+        delay_ms / std::max<MonoMs>(options_.slow_answer_extra_ms, 1), options_.window_max);
     slow_disk_allowance_.window =
         std::min(window_min_ * static_cast<std::uint32_t>(windows), options_.window_max);
-    slow_disk_allowance_.until = now + kSlowDisksLastMs;
+    slow_disk_allowance_.expires_at = now + kSlowDisksLastMs;
 }
 
-bool Pacer::must_wait(MonoMs now) {
+bool ConnectStormPacer::must_hold_new_command(MonoMs now) {
     slow_disk_allowance_.window =
-        now < slow_disk_allowance_.until ? slow_disk_allowance_.window : 0;
+        now < slow_disk_allowance_.expires_at ? slow_disk_allowance_.window : 0;
     if (empty() && now - window_last_full_at_ >= kWindowResetAfterMs) {
         in_flight_window_ = initial_window();
     }
     return !empty() || !has_capacity();
 }
 
-void Pacer::hold_command(HeldCommand held) {
+void ConnectStormPacer::hold_command(HeldCommand held) {
     const Queue queue = queue_of(held.command);
     held_bytes_ += held.command.size();
     const auto place = queue_by_kind_[queue].insert(queue_by_kind_[queue].end(), std::move(held));
@@ -87,8 +85,8 @@ void Pacer::hold_command(HeldCommand held) {
     }
 }
 
-std::optional<Pacer::HeldCommand> Pacer::take_next_sendable() {
-    if (empty() || (!has_capacity() && held_bytes_ <= options_.bytes_max)) {
+std::optional<ConnectStormPacer::HeldCommand> ConnectStormPacer::take_next_sendable() {
+    if (empty() || (!has_capacity() && held_bytes_ <= options_.held_bytes_max)) {
         return std::nullopt;
     }
     do {
@@ -97,20 +95,21 @@ std::optional<Pacer::HeldCommand> Pacer::take_next_sendable() {
     return remove_from_queue(queue_by_kind_[last_dequeued_kind_].begin());
 }
 
-std::optional<Pacer::HeldCommand> Pacer::take_held_command_of_connection(
+std::optional<ConnectStormPacer::HeldCommand> ConnectStormPacer::take_held_command_of_connection(
     const CommandTag& connection) {
     const auto found = command_by_connection_.find(connection_of(connection));
     return found == command_by_connection_.end() ? std::nullopt
                                                  : std::optional(remove_from_queue(found->second));
 }
 
-std::optional<Pacer::HeldCommand> Pacer::take_held_subscribe_of_epoch(std::uint64_t epoch) {
+std::optional<ConnectStormPacer::HeldCommand> ConnectStormPacer::take_held_subscribe_of_epoch(
+    std::uint64_t epoch) {
     const auto found = subscribe_by_epoch_.find(epoch);
     return found == subscribe_by_epoch_.end() ? std::nullopt
                                               : std::optional(remove_from_queue(found->second));
 }
 
-Pacer::HeldCommand Pacer::remove_from_queue(Position place) {
+ConnectStormPacer::HeldCommand ConnectStormPacer::remove_from_queue(Position place) {
     HeldCommand held = std::move(*place);
     const Queue queue = queue_of(held.command);
     queue_by_kind_[queue].erase(place);
@@ -124,15 +123,15 @@ Pacer::HeldCommand Pacer::remove_from_queue(Position place) {
     return held;
 }
 
-Pacer Pacer::clone_empty() const {
-    Pacer other(options_);
+ConnectStormPacer ConnectStormPacer::clone_empty() const {
+    ConnectStormPacer other(options_);
     other.window_min_ = window_min_;
     other.in_flight_window_ = in_flight_window_;
     other.pacing_stopped_ = pacing_stopped_;
     return other;
 }
 
-std::vector<Pacer::HeldCommand> Pacer::clear() {
+std::vector<ConnectStormPacer::HeldCommand> ConnectStormPacer::clear() {
     std::vector<HeldCommand> all;
     for (std::list<HeldCommand>& queue : queue_by_kind_) {
         while (!queue.empty()) {
@@ -146,21 +145,21 @@ std::vector<Pacer::HeldCommand> Pacer::clear() {
 
 // A command may wait for the append before its own, so twice the shortest delay is no queue.
 // Without that allowance a slow disk or a distant replica would keep the window shut.
-MonoMs Pacer::slow_answer_threshold_ms(MonoMs delay_ms, MonoMs now) {
+MonoMs ConnectStormPacer::slow_answer_threshold_ms(MonoMs delay_ms, MonoMs now) {
     if (now - delay_period_started_at_ >= kShortestDelayPeriodMs) {
         delay_period_started_at_ = now;
         shortest_delay_ms_ = {delay_ms, shortest_delay_ms_[0]};
     }
     shortest_delay_ms_[0] = std::min(shortest_delay_ms_[0], delay_ms);
-    return options_.slow_ms +
+    return options_.slow_answer_extra_ms +
            2 * std::min({shortest_delay_ms_[0], shortest_delay_ms_[1], kShortestDelayMsMax});
 }
 
-void Pacer::on_command_answered(MonoMs now) {
+void ConnectStormPacer::on_command_answered(MonoMs now) {
     const MonoMs delay_ms = now - in_flight_send_times_.front();
     in_flight_send_times_.pop_front();
     slow_disk_allowance_.window =
-        now < slow_disk_allowance_.until ? slow_disk_allowance_.window : 0;
+        now < slow_disk_allowance_.expires_at ? slow_disk_allowance_.window : 0;
     window_last_full_at_ = empty() ? window_last_full_at_ : now;
     const bool slow = delay_ms > slow_answer_threshold_ms(delay_ms, now);
     if (in_flight_from_before_halving_ != 0) {
@@ -176,7 +175,7 @@ void Pacer::on_command_answered(MonoMs now) {
     }
 }
 
-void Pacer::add_statistics_to(Pacing& sum) const {
+void ConnectStormPacer::add_statistics_to(Pacing& sum) const {
     sum.opens += queue_by_kind_[kOpens].size();
     sum.subscribes += queue_by_kind_[kSubscribes].size();
     sum.closes += queue_by_kind_[kCloses].size();

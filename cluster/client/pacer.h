@@ -33,14 +33,14 @@
 
 namespace causeway::node {
 
-struct PacerOptions {
+struct ConnectStormPacerOptions {
     std::uint32_t window_min = 16;  // The window starts at twice this size.
     std::uint32_t window_max = 1024;
-    MonoMs slow_ms = 50;               // An answer is slow if it takes this much longer than usual.
-    std::size_t bytes_max = 4U << 20;  // If more bytes wait, the oldest commands are sent.
+    MonoMs slow_answer_extra_ms = 50;       // An answer is slow if it exceeds the usual by this.
+    std::size_t held_bytes_max = 4U << 20;  // If more bytes wait, the oldest commands are sent.
 };
 
-class Pacer {
+class ConnectStormPacer {
 public:
     struct HeldCommand {
         CommandTag tag;
@@ -48,37 +48,32 @@ public:
         Slot slot = kNoSlot;
     };
 
-    explicit Pacer(const PacerOptions& options = {})
+    explicit ConnectStormPacer(const ConnectStormPacerOptions& options = {})
         : options_(options), in_flight_window_(initial_window()) {}
 
-    // Returns whether this headerless command is of a kind that is paced.
-    [[nodiscard]] static bool is_paced(std::string_view command);
+    [[nodiscard]] static bool is_paced(std::string_view headerless_command);
 
-    // Scales the minimum window, so that those of `gateways` add up to those of
-    // kReferenceGatewayCount, but not below 1. Else a large cluster would flood its leaders at the
-    // minimum.
+    // Scales the minimum window, not below 1, so that those of `gateways` add up to those of
+    // kReferenceGatewayCount. Else a large cluster would flood its leaders at the minimum.
     void scale_window_to_gateway_count(std::size_t gateways);
     static constexpr std::size_t kReferenceGatewayCount = 4;
-    // Effect: for the next two seconds at least the minimum window may be sent per `slow_ms` of the
+    // For two seconds, at least the minimum window may be sent per `slow_answer_extra_ms` of the
     // disks' delay, up to the maximum. Ask take_next_sendable() afterwards.
     void on_slow_disks(MonoMs delay_ms, MonoMs now);
 
-    // Returns whether a paced command that arrives now must be held.
-    [[nodiscard]] bool must_wait(MonoMs now);
+    [[nodiscard]] bool must_hold_new_command(MonoMs now);
     // Queues a paced command, whose connection must have none here. Then call take_next_sendable().
     void hold_command(HeldCommand held);
-    // Takes out a command that may be sent now.
     [[nodiscard]] std::optional<HeldCommand> take_next_sendable();
     // Both take out, whatever the window says, a connection's command or an epoch's SUBSCRIBE.
     [[nodiscard]] std::optional<HeldCommand> take_held_command_of_connection(
         const CommandTag& connection);
     [[nodiscard]] std::optional<HeldCommand> take_held_subscribe_of_epoch(std::uint64_t epoch);
-    // Lets all commands be sent from now on.
     void stop_pacing() { pacing_stopped_ = true; }
     // Forgets all commands, waiting or in flight. Returns those that waited.
     [[nodiscard]] std::vector<HeldCommand> clear();
     // Returns an empty pacer with the same window, for the other half of a split.
-    [[nodiscard]] Pacer clone_empty() const;
+    [[nodiscard]] ConnectStormPacer clone_empty() const;
 
     // These report that a paced command is sent, that the oldest is answered, or one is withdrawn.
     void on_command_sent(MonoMs now) { in_flight_send_times_.push_back(now); }
@@ -100,10 +95,9 @@ private:
                                       std::max(in_flight_window_, slow_disk_allowance_.window);
     }
     HeldCommand remove_from_queue(Position place);
-    // Returns the delay from which an answer counts as slow.
     MonoMs slow_answer_threshold_ms(MonoMs delay_ms, MonoMs now);
 
-    PacerOptions options_;
+    ConnectStormPacerOptions options_;
     std::uint32_t window_min_ = options_.window_min;
     std::array<std::list<HeldCommand>, kQueueCount> queue_by_kind_;
     absl::flat_hash_map<std::uint64_t, Position> command_by_connection_;  // CLOSEs have no entry.
@@ -111,14 +105,13 @@ private:
     std::size_t held_bytes_ = 0;
     std::size_t last_dequeued_kind_ = 0;
     std::uint32_t in_flight_window_;
-    struct {
+    struct SlowDiskAllowance {
         std::uint32_t window = 0;
-        MonoMs until = 0;
+        MonoMs expires_at = 0;
     } slow_disk_allowance_{};  // on_slow_disks() sets it.
     bool pacing_stopped_ = false;
     std::deque<MonoMs> in_flight_send_times_;  // The channel's window bounds its size.
-    std::size_t in_flight_from_before_halving_ =
-        0;  // It counts only commands that are still in flight.
+    std::size_t in_flight_from_before_halving_ = 0;
     std::uint32_t quick_answers_since_widening_ = 0;
     MonoMs window_last_full_at_ = 0;
     // The shortest delay since delay_period_started_at_, and that of the period before.

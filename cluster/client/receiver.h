@@ -12,34 +12,33 @@ namespace causeway::node {
 
 class Streams;
 
-class Receiver {
+class LeaderMessageReceiver {
 public:
-    Receiver(Streams& loop, SubmitterEvents& events) : channels_(loop), answer_order_(events) {}
+    LeaderMessageReceiver(Streams& loop, SubmitterEvents& events)
+        : channels_(loop), answer_order_(events) {}
 
-    void take(const wire::StreamOpened& opened);
-    void take(const wire::Welcome& welcome);
-    void take(const wire::StreamRefused& refused);
-    void take(const LocalNotifications& news);
-    void take(const wire::StreamNews& news);
-    void take(wire::RecordsRead& answer);
-    void take(const wire::SlowEntries& slow);
-    // Reports the result of a command that waited for other sets as lost.
+    void on_message(const wire::StreamOpened& opened);
+    void on_message(const wire::Welcome& welcome);
+    void on_message(const wire::StreamRefused& refused);
+    void on_message(const LocalNotifications& news);
+    void on_message(const wire::StreamNews& news);
+    void on_message(wire::RecordsRead& answer);
+    void on_message(const wire::SlowEntries& slow);
     void report_deferred_result_lost(const CommandChannel::DeferredCommand& later);
-    // Answers the retained publishes that the set has logged and their topic's set has not
-    // confirmed.
-    void answer_deferred_retained_publishes(CommandChannel& stream);
+    // Answers the logged retained publishes that their topic's set has not confirmed.
+    void answer_deferred_retained_publishes(CommandChannel& channel);
 
 private:
     CommandChannel* find_attached_channel(GroupId set, wire::Attachment attachment);
-    void take_notifications(GroupId set, wire::Attachment attachment, Index upto,
-                            const StreamOutputs* outputs);
+    void on_notifications(GroupId set, wire::Attachment attachment, Index upto,
+                          const StreamOutputs* outputs);
     // Returns false if the result is out of order, so that the channel must be attached anew.
-    [[nodiscard]] bool deliver_result(CommandChannel& stream, const CommandResult& result);
-    void deliver_deferred_result(CommandChannel& stream, const Settled& settled);
+    [[nodiscard]] bool deliver_result(CommandChannel& channel, const CommandResult& result);
+    void deliver_deferred_result(CommandChannel& channel, const Settled& settled);
 
     Streams& channels_;
     AnswerOrder answer_order_;
-    std::string answered_packet_ids_;  // They belong to the run that is being answered.
+    std::string current_run_packet_ids_;
 };
 
 }  // namespace causeway::node

@@ -8,37 +8,37 @@
 namespace causeway::node {
 
 SplitOrderGuard::CommandRoute SplitOrderGuard::route_of(std::string_view command) {
-    const auto kind = static_cast<CommandKind>(command.front());
+    const auto kind = kind_of_headerless(command);
     ByteReader in(command.substr(1));
     if (PublishRun run; kind == CommandKind::kRun && decode(in, run)) {
-        return {run.at_home ? CommandPath::kForwarded : CommandPath::kDirect,
+        return {run.at_home ? OrderingKind::kForwarded : OrderingKind::kDirect,
                 run.client_id,
                 {run.topic}};
     }
     if (Publish one; kind == CommandKind::kPublish && decode(in, one) && one.epoch != 0) {
-        return {one.qos == 2 || one.at_home ? CommandPath::kForwarded : CommandPath::kDirect,
+        return {one.qos == 2 || one.at_home ? OrderingKind::kForwarded : OrderingKind::kDirect,
                 one.client_id,
                 {one.topic}};
     }
     if (Subscribe subscribe; kind == CommandKind::kSubscribe && decode(in, subscribe)) {
-        CommandRoute routing{CommandPath::kFilter};
+        CommandRoute routing{OrderingKind::kFilter};
         for (const SubscriptionRequest& request : subscribe.filters) {
             routing.topic_or_filters.push_back(request.filter);
         }
         return routing;
     }
     if (Unsubscribe leave; kind == CommandKind::kUnsubscribe && decode(in, leave)) {
-        return {CommandPath::kFilter, {}, {leave.filters.begin(), leave.filters.end()}};
+        return {OrderingKind::kFilter, {}, {leave.filters.begin(), leave.filters.end()}};
     }
     if (Close close; kind == CommandKind::kClose && decode(in, close)) {
-        return {close.reason == CloseReason::kNormal ? CommandPath::kNone
-                                                     : CommandPath::kAfterPublishes};
+        return {close.reason == CloseReason::kNormal ? OrderingKind::kNone
+                                                     : OrderingKind::kAfterPublishes};
     }
     if (kind == CommandKind::kBarrier) {
-        return {CommandPath::kAfterPublishes};
+        return {OrderingKind::kAfterPublishes};
     }
     if (Open open; kind == CommandKind::kOpen && decode(in, open)) {
-        return {CommandPath::kNone, open.client_id};
+        return {OrderingKind::kNone, open.client_id};
     }
     return {};
 }
@@ -46,12 +46,12 @@ SplitOrderGuard::CommandRoute SplitOrderGuard::route_of(std::string_view command
 bool SplitOrderGuard::try_add_in_flight(ConnectionCommands& order,
                                         const CommandRoute& routing) const {
     InFlightCommands& before = order.in_flight;
-    switch (routing.path) {
-        case CommandPath::kNone:
+    switch (routing.ordering_kind) {
+        case OrderingKind::kNone:
             return true;
-        case CommandPath::kAfterPublishes:
+        case OrderingKind::kAfterPublishes:
             return before.topics_outside_home.empty();
-        case CommandPath::kFilter:
+        case OrderingKind::kFilter:
             if (!before.topics_outside_home.empty() ||
                 std::ranges::any_of(routing.topic_or_filters,
                                     [&](auto filter) { return before.filters.contains(filter); })) {
@@ -61,27 +61,28 @@ bool SplitOrderGuard::try_add_in_flight(ConnectionCommands& order,
                 before.filters.emplace(filter);
             }
             return true;
-        case CommandPath::kDirect:
-        case CommandPath::kForwarded:
+        case OrderingKind::kDirect:
+        case OrderingKind::kForwarded:
             break;
     }
     const std::string_view topic = routing.topic_or_filters.front();
     return before.filters.empty() &&
            (slot_map_.set_of(topic) == slot_map_.owner(order.home_slot) ||
-            before.topics_outside_home.emplace(topic, routing.path).first->second == routing.path);
+            before.topics_outside_home.emplace(topic, routing.ordering_kind).first->second ==
+                routing.ordering_kind);
 }
 
-std::vector<UnnumberedCommand> SplitOrderGuard::begin_division(const std::vector<GroupId>& halves,
-                                                               MonoMs now) {
-    division_in_progress_ = true;
-    division_began_at_ = now;
+std::vector<UnnumberedCommand> SplitOrderGuard::begin_rerouting(const std::vector<GroupId>& halves,
+                                                                MonoMs now) {
+    rerouting_in_progress_ = true;
+    rerouting_began_at_ = now;
     split_halves_.insert(halves.begin(), halves.end());
     connection_by_held_client_.clear();
     return take_held_commands_if([](const UnnumberedCommand&) { return true; });
 }
 
-void SplitOrderGuard::end_division() {
-    division_in_progress_ = false;
+void SplitOrderGuard::end_rerouting() {
+    rerouting_in_progress_ = false;
     drop_idle_connections();
 }
 
@@ -101,18 +102,19 @@ bool SplitOrderGuard::hold_if_overtaking(UnnumberedCommand& one) {
     std::uint64_t connection = connection_of(one.tag);
     // The client's next OPEN must not pass the end of its last connection.
     if (const auto earlier = connection_by_held_client_.find(routing.client_id);
-        routing.path == CommandPath::kNone && earlier != connection_by_held_client_.end()) {
+        routing.ordering_kind == OrderingKind::kNone &&
+        earlier != connection_by_held_client_.end()) {
         connection = earlier->second;
     }
     if (!commands_by_connection_.contains(connection) &&
-        (!division_in_progress_ || routing.path == CommandPath::kNone)) {
+        (!rerouting_in_progress_ || routing.ordering_kind == OrderingKind::kNone)) {
         return false;
     }
     ConnectionCommands& order = commands_by_connection_[connection];
     if (!routing.client_id.empty()) {
         order.client_id = routing.client_id;
         order.home_slot = slot_of(routing.client_id);
-    } else if (routing.path != CommandPath::kNone && one.slot != kNoSlot) {
+    } else if (routing.ordering_kind != OrderingKind::kNone && one.slot != kNoSlot) {
         order.home_slot = one.slot;
     }
     if (order.held_commands.empty()) {
@@ -120,7 +122,7 @@ bool SplitOrderGuard::hold_if_overtaking(UnnumberedCommand& one) {
             return false;
         }
         order.stage = BarrierStage::kAwaitingAnswers;
-        order.held_since = division_began_at_;
+        order.held_since = rerouting_began_at_;
     }
     if (!order.client_id.empty()) {
         connection_by_held_client_[order.client_id] = connection;
@@ -182,7 +184,7 @@ std::vector<UnnumberedCommand> SplitOrderGuard::take_held_commands_if(
             }
         }
     }
-    if (!division_in_progress_) {
+    if (!rerouting_in_progress_) {
         drop_idle_connections();
     }
     return taken;

@@ -26,12 +26,11 @@ public:
     // `slots` must outlive this object.
     explicit SplitOrderGuard(const SlotMap& slots) : slot_map_(slots) {}
 
-    // Begins the division of a channel. The caller passes to hold_if_overtaking() the unanswered
-    // commands, then the returned ones, which an earlier division held, and then calls
-    // end_division().
-    [[nodiscard]] std::vector<UnnumberedCommand> begin_division(const std::vector<GroupId>& halves,
-                                                                MonoMs now);
-    void end_division();
+    // The caller passes to hold_if_overtaking() the channel's unanswered commands, then the
+    // returned ones, which an earlier rerouting held, and then calls end_rerouting().
+    [[nodiscard]] std::vector<UnnumberedCommand> begin_rerouting(const std::vector<GroupId>& halves,
+                                                                 MonoMs now);
+    void end_rerouting();
 
     // Returns true if the command has to wait, and then moves from it. Call unless empty().
     [[nodiscard]] bool hold_if_overtaking(UnnumberedCommand& one);
@@ -55,7 +54,7 @@ public:
     static constexpr MonoMs kHoldMsMax = 5'000;
 
 private:
-    enum class CommandPath : std::uint8_t {
+    enum class OrderingKind : std::uint8_t {
         kNone,
         kDirect,          // a publish that goes to the set of its topic
         kForwarded,       // a publish that goes through the client's home
@@ -63,12 +62,12 @@ private:
         kAfterPublishes,  // a barrier, or a CLOSE that publishes the will
     };
     struct CommandRoute {
-        CommandPath path = CommandPath::kNone;
+        OrderingKind ordering_kind = OrderingKind::kNone;
         std::string_view client_id{};
         std::vector<std::string_view> topic_or_filters{};
     };
     struct InFlightCommands {
-        std::map<std::string, CommandPath, std::less<>> topics_outside_home;
+        std::map<std::string, OrderingKind, std::less<>> topics_outside_home;
         std::set<std::string, std::less<>> filters;
     };
     enum class BarrierStage : std::uint8_t {
@@ -76,7 +75,6 @@ private:
         kBarrierToOtherHalf,
         kBarrierToHome
     };
-    // The commands in flight and the held commands of one connection.
     struct ConnectionCommands {
         std::string client_id;  // empty until a publish has named it
         Slot home_slot;
@@ -95,11 +93,11 @@ private:
 
     const SlotMap& slot_map_;
     std::set<GroupId> split_halves_;
-    std::map<std::uint64_t, ConnectionCommands>
-        commands_by_connection_;  // Outside a division, each entry has held commands.
+    // Outside a rerouting, each entry has held commands.
+    std::map<std::uint64_t, ConnectionCommands> commands_by_connection_;
     std::map<std::string, std::uint64_t, std::less<>> connection_by_held_client_;
-    bool division_in_progress_ = false;
-    MonoMs division_began_at_ = 0;
+    bool rerouting_in_progress_ = false;
+    MonoMs rerouting_began_at_ = 0;
 };
 
 }  // namespace causeway::node

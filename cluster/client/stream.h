@@ -19,9 +19,9 @@ struct CommandChannel {
     // or an OPEN that has its answer already.
     struct DeferredCommand {
         CommandTag tag;
-        MonoMs since = 0;
+        MonoMs waiting_since = 0;
         Slot slot = kNoSlot;
-        std::uint64_t ticket = 0;  // A publish has this ticket in AnswerOrder.
+        std::uint64_t reservation_id = 0;  // of a publish, in AnswerOrder
     };
 
     GroupId set;
@@ -31,27 +31,26 @@ struct CommandChannel {
     wire::Attachment attachment = 0;
     Index last_received_index;
     UnansweredCommands commands;
-    std::size_t batchable_unsent_count = 0;  // Batcher::may_wait() has let these commands wait.
-    UncreditedPublishes uncredited_qos0;
-    std::map<std::uint64_t, DeferredCommand>
-        deferred_commands;  // The set answered these with kLater.
-    Pacer pacer;
+    std::size_t batchable_unsent_count = 0;
+    InFlightQos0Publishes in_flight_qos0;
+    std::map<std::uint64_t, DeferredCommand> deferred_commands;  // answered with kLater
+    ConnectStormPacer pacer;
     UnsentAcks unsent_acks;
-    struct {
+    struct LeaderContact {
         MonoMs attach_tried_at = 0;
         MonoMs received_at = 0;  // when a leader last sent something
-        MonoMs closed_at = 0;    // when the channel closed; meaningful while !open
+        MonoMs closed_at = 0;    // when the channel closed; meaningful while !is_attached
         std::uint64_t last_applied_command_at_attach = 0;
         bool attach_confirmed = false;  // While this is true, the attach is not retried.
     } leader_contact{};
-    std::uint32_t level = 0;  // The set has last reported this format level.
-    struct {
+    std::uint32_t format_level = 0;  // as the set has last reported it
+    struct SplitProgress {
         GroupId last_child;
         bool channel_unopened_since_split = false;
-        bool must_send_crossed_command = false;  // It follows the commands that the split moved.
+        bool must_mark_end_of_moved_commands = false;  // by a Crossed command
     } split{};
-    bool open = false;          // attached: commands may be sent
-    bool in_work_list = false;  // The channel is in the loop's list of channels to flush.
+    bool is_attached = false;
+    bool is_scheduled_for_flush = false;
     mutable bool caller_awaits_capacity = false;  // The channel was full when a caller asked.
     LoopBrake brake;
     // The connections, by slot, that had a publish refused while the commands below the number
@@ -66,14 +65,14 @@ struct CommandChannel {
         id = 0;
         attachment = 0;
         last_received_index = {};
-        level = 0;
+        format_level = 0;
         unsent_acks = {};
         leader_contact.received_at = now;
-        uncredited_qos0 = UncreditedPublishes(window_bytes);
+        in_flight_qos0 = InFlightQos0Publishes(window_bytes);
         leader_contact.last_applied_command_at_attach = 0;
-        split.channel_unopened_since_split = split.must_send_crossed_command = false;
+        split.channel_unopened_since_split = split.must_mark_end_of_moved_commands = false;
     }
-    void note_refusal(const CommandTag& tag) {
+    void note_refused_publish(const CommandTag& tag) {
         if (commands.first_number() >=
             std::exchange(recent_refusals.in_flight_below_number, commands.next_number())) {
             recent_refusals.connection_slots.clear();
@@ -81,10 +80,11 @@ struct CommandChannel {
         recent_refusals.connection_slots.insert(tag.slot);
     }
     // Returns whether a publish may follow a refused one of its connection, and must not pass it.
-    [[nodiscard]] bool may_follow_refusal(const CommandTag& tag) const {
-        return may_follow_refusal(tag, commands.first_number());
+    [[nodiscard]] bool may_follow_refused_publish(const CommandTag& tag) const {
+        return may_follow_refused_publish(tag, commands.first_number());
     }
-    [[nodiscard]] bool may_follow_refusal(const CommandTag& tag, std::uint64_t first) const {
+    [[nodiscard]] bool may_follow_refused_publish(const CommandTag& tag,
+                                                  std::uint64_t first) const {
         return first < recent_refusals.in_flight_below_number &&
                recent_refusals.connection_slots.contains(tag.slot);
     }

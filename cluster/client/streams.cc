@@ -25,8 +25,8 @@ bool ends_ownership(std::string_view command) {
 }
 
 bool window_open(const CommandChannel& stream, const StreamsOptions& options) {
-    return stream.commands.waiting().size() < options.window_commands &&
-           stream.commands.bytes() < options.window_bytes && stream.uncredited_qos0.has_capacity();
+    return stream.commands.pending().size() < options.window_commands &&
+           stream.commands.bytes() < options.window_bytes && stream.in_flight_qos0.has_capacity();
 }
 
 }  // namespace
@@ -39,7 +39,7 @@ Streams::Streams(const StreamsOptions& options, SubmitterEvents& events, Send se
       now_(now),
       last_attachment_(options.boot << 32U) {
     for (const GroupId set : options_.sets) {
-        division_.add_channel(set, Pacer(options_.pacer));
+        division_.add_channel(set, ConnectStormPacer(options_.pacer));
     }
 }
 
@@ -54,21 +54,21 @@ Streams::Stream& Streams::stream_of(GroupId set) {
 bool Streams::submit_for(GroupId set, Slot slot, std::string_view command, const CommandTag& tag) {
     Stream& stream = stream_of(set);
     std::string kept = strip_header(command);
-    if (!(division_.has_held_commands() && division_.hold_if_overtaking(stream, slot, kept, tag)) &&
+    if (!(division_.has_commands_held_by_split() && division_.hold_if_overtaking(stream, slot, kept, tag)) &&
         !(tag.standby && covers_.divert_to_partner(set, kept, tag, slot))) {
         enqueue(stream, {tag, std::move(kept), slot});
     }
     return tag.standby ? has_room(taker_of(set)) : has_room(stream);
 }
 
-void Streams::enqueue(Stream& stream, Pacer::HeldCommand&& one) {
-    const bool paced = Pacer::is_paced(one.command);
+void Streams::enqueue(Stream& stream, ConnectStormPacer::HeldCommand&& one) {
+    const bool paced = ConnectStormPacer::is_paced(one.command);
     if (!stream.pacer.empty() && (paced || !CAUSEWAY_BUG(kPassesHeldSubscribe))) {
         if (auto before = stream.pacer.take_held_command_of_connection(one.tag)) {
             add_paced(stream, std::move(*before));
         }
     }
-    if (paced && stream.pacer.must_wait(now_)) {
+    if (paced && stream.pacer.must_hold_new_command(now_)) {
         stream.pacer.hold_command(std::move(one));
         go_on(stream);
     } else if (paced) {
@@ -78,7 +78,7 @@ void Streams::enqueue(Stream& stream, Pacer::HeldCommand&& one) {
             send_acks(stream);
         }
         stir();
-        const bool may_wait = batcher_.may_wait(one.command, one.tag, now_);
+        const bool may_wait = batcher_.may_wait_for_beat(one.command, one.tag, now_);
         const std::size_t unsent = stream.commands.unsent_count();
         add(stream, std::move(one.command), one.tag, one.slot);
         stream.batchable_unsent_count += may_wait ? stream.commands.unsent_count() - unsent : 0;
@@ -95,7 +95,7 @@ void Streams::stir() {
 
 void Streams::note_work(Stream& stream) {
     stir();
-    if (!std::exchange(stream.in_work_list, true)) {
+    if (!std::exchange(stream.is_scheduled_for_flush, true)) {
         with_work_.push_back(&stream);
     }
 }
@@ -105,7 +105,7 @@ void Streams::add(Stream& stream, std::string command, const CommandTag& tag, Sl
     stream.commands.add(std::move(command), tag, slot);
 }
 
-void Streams::add_paced(Stream& stream, Pacer::HeldCommand held) {
+void Streams::add_paced(Stream& stream, ConnectStormPacer::HeldCommand held) {
     if (ends_ownership(held.command)) {
         send_acks(stream);
     }
@@ -125,7 +125,7 @@ Pacing Streams::pacing() const {
     Pacing reached;
     for (const auto& [set, stream] : streams_) {
         stream.pacer.add_statistics_to(all);
-        if (stream.open) {
+        if (stream.is_attached) {
             stream.pacer.add_statistics_to(reached);
         }
     }
@@ -150,11 +150,11 @@ bool Streams::withdraw(std::string_view key, const CommandTag& tag) {
     if (found == nullptr) {
         return false;  // its result was here
     }
-    if (Pacer::is_paced(found->command)) {
+    if (ConnectStormPacer::is_paced(found->command)) {
         stream.pacer.on_command_withdrawn();
     }
     // QoS 0 that waits has its place by the numbers behind it.
-    const bool never = stream.commands.withdraw(tag, stream.uncredited_qos0.has_unsent());
+    const bool never = stream.commands.withdraw(tag, stream.in_flight_qos0.has_unsent());
     go_on(stream);
     return never;
 }
@@ -169,13 +169,13 @@ void Streams::acknowledge(std::string_view client_id, const AckRange& range, boo
 void Streams::send_acks(Stream& stream) {
     if (!stream.unsent_acks.empty()) {
         stream.batchable_unsent_count += !stream.unsent_acks.is_urgent() && batcher_.is_batching(now_) ? 1 : 0;
-        add(stream, stream.unsent_acks.take(), CommandTag{});
+        add(stream, stream.unsent_acks.take_as_command(), CommandTag{});
     }
 }
 
 bool Streams::submit_unlogged(std::string_view key, const Publish& publish) {
     Stream& stream = stream_of(key);
-    if ((!stream.open && !stream.split.channel_unopened_since_split) || covers_.awaits_handback(stream.set)) {
+    if ((!stream.is_attached && !stream.split.channel_unopened_since_split) || covers_.awaits_handback(stream.set)) {
         ++unlogged_dropped_;  // there is no leader (INV-qos0-unlogged)
         return true;
     }
@@ -185,7 +185,7 @@ bool Streams::submit_unlogged(std::string_view key, const Publish& publish) {
             add_paced(stream, std::move(*before));
         }
     }
-    stream.uncredited_qos0.add(publish, stream.commands.next_number());
+    stream.in_flight_qos0.add(publish, stream.commands.next_number());
     return has_room(stream);
 }
 
@@ -196,17 +196,17 @@ bool Streams::has_room(GroupId set) const {
 
 bool Streams::is_braked(GroupId set) const {
     const auto found = streams_.find(set);
-    return found != streams_.end() && found->second.brake.must_hold_messages(found->second.commands.waiting().size());
+    return found != streams_.end() && found->second.brake.must_hold_messages(found->second.commands.pending().size());
 }
 
 std::size_t Streams::run_messages_max(GroupId set) const {
     const auto found = streams_.find(set);
-    if (found == streams_.end() || found->second.level < kLevelServedMin) {
+    if (found == streams_.end() || found->second.format_level < kLevelServedMin) {
         return 0;
     }
     const Stream& taker = covers_.is_enabled() ? streams_.at(taker_of(set)) : found->second;
     const std::size_t window = std::min(taker.brake.window(), options_.window_commands);
-    const std::size_t used = std::min(taker.commands.waiting().size(), window);
+    const std::size_t used = std::min(taker.commands.pending().size(), window);
     return std::clamp<std::size_t>(window - used, 1, kRunMessagesMax);
 }
 
@@ -226,7 +226,7 @@ void Streams::tell_room() {
             stream.caller_awaits_capacity = false;
             opened = true;
         }
-        opened = stream.brake.take_resume_signal(stream.commands.waiting().size()) || opened;
+        opened = stream.brake.take_resume_signal(stream.commands.pending().size()) || opened;
     }
     if (other_readers) {
         slow_readers_.clear();
@@ -246,12 +246,12 @@ bool Streams::available(GroupId set) const {
         return false;
     }
     const Stream& stream = found->second;
-    return stream.open ||
+    return stream.is_attached ||
            (stream.id != 0 && now_ - stream.leader_contact.closed_at < options_.unavailable_ms);
 }
 
 void Streams::flush() {
-    const bool is_beat = batcher_.take_due_beat(now_);
+    const bool is_beat = batcher_.consume_beat_if_due(now_);
     std::erase_if(with_work_, [&](Stream* stream) {
         if (stream->unsent_acks.is_urgent()) {
             send_acks(*stream);
@@ -260,7 +260,7 @@ void Streams::flush() {
             return false;
         }
         flush(*stream);
-        stream->in_work_list = false;
+        stream->is_scheduled_for_flush = false;
         return true;
     });
 }
@@ -268,11 +268,11 @@ void Streams::flush() {
 void Streams::flush(Stream& stream) {
     const bool batched = batcher_.all_unsent_may_wait(stream);
     stream.batchable_unsent_count = 0;
-    if (!stream.open) {
+    if (!stream.is_attached) {
         return;
     }
     UnansweredCommands& own = stream.commands;
-    while (own.unsent_count() != 0 || stream.uncredited_qos0.has_unsent()) {
+    while (own.unsent_count() != 0 || stream.in_flight_qos0.has_unsent()) {
         wire::Commands commands;
         commands.set = stream.set;
         commands.loop = options_.loop;
@@ -281,8 +281,8 @@ void Streams::flush(Stream& stream) {
         commands.batched = batched;
         own.encode_unsent(stream.id, options_.frame_bytes, commands.frames);
         commands.unlogged =
-            stream.uncredited_qos0.take(own.next_number() - own.unsent_count(), own.unsent_count() == 0, now_);
-        send_(FromLoop{stream.leader, std::move(commands)});
+            stream.in_flight_qos0.take_sendable_frames(own.next_number() - own.unsent_count(), own.unsent_count() == 0, now_);
+        send_(FrameFromLoop{stream.leader, std::move(commands)});
     }
 }
 
@@ -292,16 +292,16 @@ void Streams::take(std::vector<ToLoop>& messages, MonoMs now) {
     give_up_silent(now);
     for (ToLoop& message : messages) {
         const auto hand_on = [this](auto& what) {
-            if constexpr (requires { receiver_.take(what); }) {
-                receiver_.take(what);
+            if constexpr (requires { receiver_.on_message(what); }) {
+                receiver_.on_message(what);
             } else {
                 take(what);
             }
         };
         std::visit(hand_on, message);
     }
-    if (division_.has_held_commands()) {
-        division_.release_held_commands();
+    if (division_.has_commands_held_by_split()) {
+        division_.release_commands_held_by_split();
     }
     tell_room();
 }
@@ -318,33 +318,33 @@ void Streams::reach(Stream& stream) {
         if (stream.attachment == 0) {
             stream.attachment = ++last_attachment_;
         }
-        send_(FromLoop{stream.leader,
+        send_(FrameFromLoop{stream.leader,
                        wire::OpenStream{stream.set, options_.loop, stream.attachment}});
         return;
     }
     stream.attachment = ++last_attachment_;
-    send_(FromLoop{stream.leader, wire::AttachStream{stream.set, options_.loop, stream.attachment,
+    send_(FrameFromLoop{stream.leader, wire::AttachStream{stream.set, options_.loop, stream.attachment,
                                                      stream.id, stream.last_received_index}});
 }
 
 void Streams::detach(Stream& stream) {
     stream.leader_contact.attach_confirmed = false;
-    if (!stream.open) {
+    if (!stream.is_attached) {
         return;
     }
     stir();
-    stream.open = false;
+    stream.is_attached = false;
     stream.leader_contact.closed_at = now_;
     stream.brake.on_leader_lost();
     // QoS 0 that was under way is gone; everything else is sent again.
-    stream.uncredited_qos0 = UncreditedPublishes(options_.window_bytes);
+    stream.in_flight_qos0 = InFlightQos0Publishes(options_.window_bytes);
     stream.commands.mark_unsent_after();
 }
 
-void Streams::take(const LeaderIs& leader) {
+void Streams::take(const LeaderOfSet& leader) {
     const auto found = streams_.find(leader.set);
     if (found == streams_.end()) {
-        division_.take(leader);
+        division_.note_leader_of_unknown_set(leader);
         return;
     }
     Stream& stream = found->second;
@@ -366,14 +366,14 @@ void Streams::take(const PeerLinkReset& reset) {
 
 void Streams::take(const GatewayCount& count) {
     for (auto& [set, stream] : streams_) {
-        stream.pacer.scale_window_to_gateway_count(count.nodes);
+        stream.pacer.scale_window_to_gateway_count(count.nodes_accepting_clients);
     }
 }
 
 // The sets hear nothing of it, so the sessions are still attached when the other campus gets them,
 // and no will fires.
 void Streams::take(const ClientRedirect& told) {
-    const bool served = !std::exchange(elsewhere_, told.reference);
+    const bool served = !std::exchange(elsewhere_, told.server_reference);
     if (elsewhere_) {
         division_.forget_spread_prefixes();
     }
@@ -397,12 +397,12 @@ void Streams::lose(Stream& stream) {
     }
     const UnansweredCommands lost = std::exchange(stream.commands, {});
     const auto later = std::exchange(stream.deferred_commands, {});
-    const std::vector<Pacer::HeldCommand> held = stream.pacer.clear();
+    const std::vector<ConnectStormPacer::HeldCommand> held = stream.pacer.clear();
     covers_.on_channel_reset(stream);
     // The sessions at home there first: what others owed to this set is theirs to end.
     events_.on_home_lost(stream.set);
     lost.report_lost(events_);
-    for (const Pacer::HeldCommand& one : held) {
+    for (const ConnectStormPacer::HeldCommand& one : held) {
         report_lost(events_, one.tag, false);
     }
     for (const auto& [number, unsettled] : later) {
@@ -442,16 +442,16 @@ MonoMs Streams::on_tick(MonoMs now) {
             send_acks(stream);
         }
         division_.reroute_by_control_group_layout(stream);
-        if (!stream.open && (stream.id == 0 || covers_.awaits_handback(set))) {
+        if (!stream.is_attached && (stream.id == 0 || covers_.awaits_handback(set))) {
             stream.brake.reset_window();
         }
-        if (!stream.open && !stream.leader_contact.attach_confirmed && stream.leader &&
+        if (!stream.is_attached && !stream.leader_contact.attach_confirmed && stream.leader &&
             now - stream.leader_contact.attach_tried_at >= options_.retry_ms) {
             reach(stream);
         }
         // The client that asked is gone, or it would have been settled. Its connection counts until
         // every command has an end.
-        while (!stream.deferred_commands.empty() && now - stream.deferred_commands.begin()->second.since > kLaterMaxMs) {
+        while (!stream.deferred_commands.empty() && now - stream.deferred_commands.begin()->second.waiting_since > kLaterMaxMs) {
             const auto unsettled = stream.deferred_commands.extract(stream.deferred_commands.begin());
             receiver_.report_deferred_result_lost(unsettled.mapped());
         }
@@ -463,17 +463,17 @@ MonoMs Streams::on_tick(MonoMs now) {
     if (acks_due) {
         acks_since_ = 0;
     }
-    if (division_.has_held_commands()) {
-        division_.release_held_commands();
+    if (division_.has_commands_held_by_split()) {
+        division_.release_commands_held_by_split();
     }
     reads_.on_tick(now);
     tell_room();
     const auto rests = [](const auto& item) {
         const Stream& stream = item.second;
-        return stream.open && !stream.caller_awaits_capacity && stream.commands.waiting().empty() &&
-               stream.deferred_commands.empty() && !stream.uncredited_qos0.has_unsent();
+        return stream.is_attached && !stream.caller_awaits_capacity && stream.commands.pending().empty() &&
+               stream.deferred_commands.empty() && !stream.in_flight_qos0.has_unsent();
     };
-    asleep_ = acks_since_ == 0 && !division_.has_held_commands() && reads_.empty() &&
+    asleep_ = acks_since_ == 0 && !division_.has_commands_held_by_split() && reads_.empty() &&
               std::ranges::all_of(streams_, rests);
     const MonoMs rest_ms = covers_.is_enabled() ? Covers::kCoverRequestIntervalMs : options_.give_up_ms;
     return asleep_ ? std::min(give_up_at_ - now, rest_ms) : kTickMs;
@@ -487,7 +487,7 @@ void Streams::read_for(GroupId set, Slot slot, const RecordQuery& query, Take ta
     const Stream& stream = stream_of(set);
     stir();
     const std::uint64_t question = reads_.add(set, slot, query, std::move(take), now_);
-    if (question != 0 && stream.open) {
+    if (question != 0 && stream.is_attached) {
         ask(stream, question);
     }
 }
@@ -496,7 +496,7 @@ void Streams::ask(const Stream& stream, std::uint64_t question) {
     wire::ReadRecords frame = reads_.frame_of(question);
     frame.loop = options_.loop;
     frame.attachment = stream.attachment;
-    send_(FromLoop{stream.leader, std::move(frame)});
+    send_(FrameFromLoop{stream.leader, std::move(frame)});
 }
 
 // What was changed while it was away was told to nobody here.

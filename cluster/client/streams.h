@@ -3,7 +3,7 @@
 // of its connection until its result is back, sends them again in order to a new leader, and bounds
 // what is unanswered. Implements Submitter.
 //
-// A set is reached like this: whoever leads it is told by the node (LeaderIs); the loop attaches
+// A set is reached like this: whoever leads it is told by the node (LeaderOfSet); the loop attaches
 // there with the index of the outputs it has received (or opens a stream); what was not applied is
 // sent again, what was applied comes back as outputs. A set nobody speaks for during 5 s is given
 // up, unless a partner covers it (covers.h): its sessions here are closed, and another stream is
@@ -46,7 +46,7 @@ struct StreamsOptions {
     MonoMs retry_ms = 250;          // an attach without an answer is tried again
     MonoMs unavailable_ms = 2'000;  // promise 8
     MonoMs give_up_ms = 5'000;      // promise 8 and INV-dead-gateway
-    PacerOptions pacer{};
+    ConnectStormPacerOptions pacer{};
     BatcherOptions batcher{};
 };
 
@@ -55,7 +55,7 @@ class Streams : public Submitter, public Records {
 public:
     // `send` hands a frame to the node's core loop; frames to one node stay in order. `now` is the
     // boot clock.
-    using Send = absl::AnyInvocable<void(FromLoop)>;
+    using Send = absl::AnyInvocable<void(FrameFromLoop)>;
     Streams(const StreamsOptions& options, SubmitterEvents& events, Send send, MonoMs now);
 
     // Submitter.
@@ -132,13 +132,13 @@ protected:
 
 private:
     friend class CommandRerouter;
-    friend class Receiver;
+    friend class LeaderMessageReceiver;
     using Stream = CommandChannel;
 
-    void take(const LeaderIs& leader);
+    void take(const LeaderOfSet& leader);
     void take(const PeerLinkReset& reset);
     void take(const GatewayCount& count);
-    void take(const SlotMapUpdate& layout) { division_.take(layout); }
+    void take(const SlotMapUpdate& layout) { division_.on_slot_map_update(layout); }
     void take(const ClientRedirect& told);
     void take(const wire::RecordsChanged& changed) { reads_.take(changed); }
 
@@ -149,10 +149,10 @@ private:
     void stir();
     void note_work(Stream& stream);
     // Effect: numbers it, or gives it to the pacer.
-    void enqueue(Stream& stream, Pacer::HeldCommand&& one);
+    void enqueue(Stream& stream, ConnectStormPacer::HeldCommand&& one);
     void add(Stream& stream, std::string command, const CommandTag& tag, Slot slot = kNoSlot);
-    // Effect: numbers a command for which Pacer::is_paced() holds.
-    void add_paced(Stream& stream, Pacer::HeldCommand held);
+    // Effect: numbers a command for which ConnectStormPacer::is_paced() holds.
+    void add_paced(Stream& stream, ConnectStormPacer::HeldCommand held);
     // Effect: numbers what the pacer lets go.
     void go_on(Stream& stream);
     void reach(Stream& stream);
@@ -173,7 +173,7 @@ private:
     MonoMs give_up_at_ = 0;  // no set is given up before
     RecordReads reads_;
     CommandRerouter division_{*this, options_.slots};
-    Receiver receiver_{*this, events_};
+    LeaderMessageReceiver receiver_{*this, events_};
     Covers covers_{{streams_, events_, [this](Stream& stream) { note_work(stream); },
                     [this](Stream& stream) {
                         reads_.give_up(stream.set);

@@ -25,7 +25,7 @@ std::string strip_header(std::string_view command) {
 void UnansweredCommands::add(std::string&& command, const CommandTag& tag, Slot slot,
                              GroupId covered) {
     const auto behind = static_cast<std::uint32_t>(pending_commands_.size());
-    if (static_cast<CommandKind>(command.front()) == CommandKind::kRun) {
+    if (kind_of_headerless(command) == CommandKind::kRun) {
         ByteReader fields(std::string_view{command}.substr(1));
         PublishRun run;
         CW_CHECK(decode(fields, run));
@@ -49,15 +49,15 @@ void UnansweredCommands::add(std::string&& command, const CommandTag& tag, Slot 
 void UnansweredCommands::add(UnnumberedCommand one) {
     const std::uint64_t seq = next_number();
     add(std::move(one.command), one.tag, one.slot);
-    pending_commands_.back().behind =
-        static_cast<std::uint32_t>(seq - one.oldest_unanswered_number.value_or(first_number_));
+    pending_commands_.back().queued_ahead_count =
+        static_cast<std::uint32_t>(seq - one.first_pending_at_submit.value_or(first_number_));
 }
 
 void UnansweredCommands::for_each(Visit visit) const {
     std::uint64_t seq = first_number_;
     for (const PendingCommand& one : pending_commands_) {
         if (one.packet_id == 0) {
-            visit(seq, {one.tag, one.command, one.slot, {}, seq - one.behind});
+            visit(seq, {one.tag, one.command, one.slot, {}, seq - one.queued_ahead_count});
         } else if (!one.command.empty()) {
             for_each_of_run(seq, one, visit);
         }
@@ -72,7 +72,7 @@ void UnansweredCommands::for_each_of_run(std::uint64_t last, const PendingComman
     CW_CHECK(decode(fields, head));
     ByteReader messages(std::exchange(head.messages, {}));
     std::uint64_t seq = last - run.position_in_run;
-    const std::uint64_t oldest = seq - run.behind;
+    const std::uint64_t oldest = seq - run.queued_ahead_count;
     std::string piece;
     const auto end_piece = [&] {
         if (!piece.empty()) {
@@ -97,14 +97,12 @@ void UnansweredCommands::for_each_of_run(std::uint64_t last, const PendingComman
 }
 
 const UnansweredCommands::PendingCommand* UnansweredCommands::find(const CommandTag& tag) const {
-    const auto found = std::find_if(pending_commands_.begin(), pending_commands_.end(),
-                                    [&tag](const PendingCommand& one) { return one.tag == tag; });
+    const auto found = std::ranges::find(pending_commands_, tag, &PendingCommand::tag);
     return found == pending_commands_.end() ? nullptr : &*found;
 }
 
 bool UnansweredCommands::withdraw(const CommandTag& tag, bool keep_numbers) {
-    const auto found = std::find_if(pending_commands_.begin(), pending_commands_.end(),
-                                    [&tag](const PendingCommand& one) { return one.tag == tag; });
+    const auto found = std::ranges::find(pending_commands_, tag, &PendingCommand::tag);
     bytes_ -= found->command.size();
     const bool never =
         first_number_ + static_cast<std::uint64_t>(found - pending_commands_.begin()) >
@@ -135,7 +133,7 @@ UnansweredCommands UnansweredCommands::withdraw_if(CommandPredicate chosen, bool
         for (; begin != std::next(last); ++begin, ++seq) {
             if (takes && (seq <= highest_sent_number_ || keep_numbers)) {
                 pending_commands_.push_back(
-                    {{}, begin->behind, 0, 0, refusal, kNoSlot, begin->packet_id != 0});
+                    {{}, begin->queued_ahead_count, 0, 0, refusal, kNoSlot, begin->packet_id != 0});
                 bytes_ += refusal.size();
             } else if (takes) {
                 --unsent_count_;
@@ -157,7 +155,7 @@ void UnansweredCommands::report_lost(SubmitterEvents& events) const {
     }
 }
 
-void UnansweredCommands::encode_unsent(StreamId stream, std::size_t bytes_max,
+void UnansweredCommands::encode_unsent(StreamId channel, std::size_t bytes_max,
                                        std::string& frames) {
     std::size_t at = pending_commands_.size() - unsent_count_;
     auto next = pending_commands_.begin() + static_cast<std::ptrdiff_t>(at);
@@ -167,10 +165,11 @@ void UnansweredCommands::encode_unsent(StreamId stream, std::size_t bytes_max,
             continue;
         }
         // A run is sent again as a whole, even if a leader has already applied its first messages.
-        const auto kind = static_cast<CommandKind>(one.command.front());
+        const auto kind = kind_of_headerless(one.command);
         frame_in_place(frames, [&](std::string& out) {
-            encode_header({kind, stream, first_number_ + at - one.position_in_run, one.behind},
-                          out);
+            encode_header(
+                {kind, channel, first_number_ + at - one.position_in_run, one.queued_ahead_count},
+                out);
             out.append(one.command, 1);
         });
     }
@@ -178,13 +177,13 @@ void UnansweredCommands::encode_unsent(StreamId stream, std::size_t bytes_max,
     unsent_count_ = pending_commands_.size() - at;
 }
 
-void UnansweredCommands::mark_unsent_after(std::uint64_t applied) {
-    const std::uint64_t done = applied >= first_number_ ? applied - first_number_ + 1 : 0;
+void UnansweredCommands::mark_unsent_after(std::uint64_t last_applied_number) {
+    const std::uint64_t done =
+        last_applied_number >= first_number_ ? last_applied_number - first_number_ + 1 : 0;
     unsent_count_ =
         pending_commands_.size() - std::min<std::uint64_t>(done, pending_commands_.size());
-    highest_sent_number_ = std::max(
-        highest_sent_number_,
-        next_number() - unsent_count_ - 1);  // After a split, `applied` exceeds all numbers.
+    // After a split, `last_applied_number` exceeds all numbers.
+    highest_sent_number_ = std::max(highest_sent_number_, next_number() - unsent_count_ - 1);
 }
 
 UnansweredCommands::PendingCommand UnansweredCommands::pop() {
@@ -221,8 +220,6 @@ bool UnansweredCommands::pop_messages_of_withdrawn_run(const CommandResult& resu
     return true;
 }
 
-// --- acknowledgements --------------------------------------------------------------------------
-
 // Adjacent ranges of one session are merged.
 void UnsentAcks::add(const AckRange& range, bool urgent) {
     std::vector<AckRange>& ranges = acks_.ranges;
@@ -235,23 +232,22 @@ void UnsentAcks::add(const AckRange& range, bool urgent) {
     urgent_ = urgent_ || urgent || ranges.size() >= kRangesMax;
 }
 
-std::string UnsentAcks::take() {
+std::string UnsentAcks::take_as_command() {
     std::string command = encode_headerless(acks_);
     acks_.ranges.clear();
     urgent_ = false;
     return command;
 }
 
-// --- QoS 0 -------------------------------------------------------------------------------------
-
-void UncreditedPublishes::add(const Publish& publish, std::uint64_t before) {
+void InFlightQos0Publishes::add(const Publish& publish, std::uint64_t before) {
     CommandHeader place;
     place.seq = before;
     bytes_ +=
         frame_in_place(unsent_frames_, [&](std::string& out) { encode(place, publish, out); });
 }
 
-std::string UncreditedPublishes::take(std::uint64_t unsent, bool all, MonoMs now) {
+std::string InFlightQos0Publishes::take_sendable_frames(std::uint64_t unsent, bool all,
+                                                        MonoMs now) {
     std::string later;
     if (!all) {
         ByteReader left(unsent_frames_);
@@ -270,12 +266,12 @@ std::string UncreditedPublishes::take(std::uint64_t unsent, bool all, MonoMs now
     return std::exchange(unsent_frames_, std::move(later));
 }
 
-std::string UncreditedPublishes::withdraw_all_frames() {
+std::string InFlightQos0Publishes::withdraw_all_frames() {
     bytes_ -= std::min(bytes_, unsent_frames_.size());
     return std::exchange(unsent_frames_, {});
 }
 
-void UncreditedPublishes::on_bytes_credited(std::size_t bytes, MonoMs now) {
+void InFlightQos0Publishes::on_bytes_credited(std::size_t bytes, MonoMs now) {
     constexpr MonoMs kSlowMs = 200;  // A slower round trip halves the window.
     constexpr MonoMs kFastMs = 100;  // A faster one doubles it, up to the configured size.
     constexpr std::size_t kWindowMin = 4096;

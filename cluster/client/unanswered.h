@@ -18,6 +18,9 @@ namespace causeway::node {
 
 // Returns an encoded command in the form in which it waits: kind and fields, no channel or number.
 [[nodiscard]] std::string strip_header(std::string_view command);
+[[nodiscard]] inline CommandKind kind_of_headerless(std::string_view command) {
+    return static_cast<CommandKind>(command.front());
+}
 template <typename Command>
 [[nodiscard]] std::string encode_headerless(const Command& command) {
     std::string encoded;
@@ -34,8 +37,8 @@ struct UnnumberedCommand {
     std::string command{};  // as strip_header() gives it
     Slot slot = kNoSlot;
     GroupId set{};
-    // The first unanswered number when this command came; CommandHeader::behind reaches back to it.
-    std::optional<std::uint64_t> oldest_unanswered_number{};
+    // CommandHeader::behind reaches back to this command number.
+    std::optional<std::uint64_t> first_pending_at_submit{};
 };
 
 // Reports that a command's result is lost, unless nobody waits for that result.
@@ -50,8 +53,8 @@ class UnansweredCommands {
 public:
     struct PendingCommand {
         CommandTag tag;
-        std::uint32_t behind = 0;     // commands waiting when it came: CommandHeader::behind
-        std::uint16_t packet_id = 0;  // 0: the command is not part of a run
+        std::uint32_t queued_ahead_count = 0;  // CommandHeader::behind
+        std::uint16_t packet_id = 0;           // 0: the command is not part of a run
         std::uint16_t position_in_run = 0;
         // The command as strip_header() gives it. In a run only the last message has it, so that it
         // stays until all of them are answered.
@@ -81,13 +84,11 @@ public:
     // number. Returns them in order, with highest_sent_number() at the last of them that was sent.
     using CommandPredicate = absl::FunctionRef<bool(const PendingCommand&, std::uint64_t seq)>;
     UnansweredCommands withdraw_if(CommandPredicate chosen, bool keep_numbers);
-    // Calls SubmitterEvents::on_result_lost() for each command.
     void report_lost(SubmitterEvents& events) const;
 
     // Appends frames of unsent commands, until `frames` has `bytes_max`.
-    void encode_unsent(StreamId stream, std::size_t bytes_max, std::string& frames);
-    // Effect: the commands with a higher number than `applied` count as unsent.
-    void mark_unsent_after(std::uint64_t applied = 0);
+    void encode_unsent(StreamId channel, std::size_t bytes_max, std::string& frames);
+    void mark_unsent_after(std::uint64_t last_applied_number = 0);
 
     // Both take off the front: one command, or up to `count` messages of one run. The packet ids of
     // those are appended, as a u16 each.
@@ -96,10 +97,9 @@ public:
     // Removes the messages of a withdrawn run that the result is for. Returns whether it did.
     bool pop_messages_of_withdrawn_run(const CommandResult& result);
 
-    [[nodiscard]] const std::deque<PendingCommand>& waiting() const { return pending_commands_; }
+    [[nodiscard]] const std::deque<PendingCommand>& pending() const { return pending_commands_; }
     [[nodiscard]] std::size_t bytes() const { return bytes_; }
     [[nodiscard]] std::size_t unsent_count() const { return unsent_count_; }
-    // These return the numbers of the first waiting command, the next to add, and the highest sent.
     [[nodiscard]] std::uint64_t first_number() const { return first_number_; }
     [[nodiscard]] std::uint64_t next_number() const {
         return first_number_ + pending_commands_.size();
@@ -116,14 +116,12 @@ private:
     std::size_t bytes_ = 0;
 };
 
-// Gathers the acknowledgements of clients for one command.
 class UnsentAcks {
 public:
     static constexpr std::size_t kRangesMax = 256;  // with this many ranges the command is urgent
 
     void add(const AckRange& range, bool urgent);
-    // Takes out all acknowledgements as one command, in the form of strip_header().
-    [[nodiscard]] std::string take();
+    [[nodiscard]] std::string take_as_command();  // without its header
     [[nodiscard]] bool empty() const { return acks_.ranges.empty(); }
     [[nodiscard]] bool is_urgent() const { return urgent_; }
 
@@ -134,15 +132,15 @@ private:
 
 // A channel's QoS 0 publishes that the set has not credited yet. Their bytes say nothing of the
 // deliveries that they will become, so the window follows how long they take.
-class UncreditedPublishes {
+class InFlightQos0Publishes {
 public:
-    explicit UncreditedPublishes(std::size_t window_max = 0)
+    explicit InFlightQos0Publishes(std::size_t window_max = 0)
         : window_bytes_max_(window_max), window_bytes_(window_max) {}
 
     // Adds a publish that precedes the command with the number `before`.
     void add(const Publish& publish, std::uint64_t before);
     // Takes out the frames that come in front of the command `unsent`, or `all`.
-    [[nodiscard]] std::string take(std::uint64_t unsent, bool all, MonoMs now);
+    [[nodiscard]] std::string take_sendable_frames(std::uint64_t unsent, bool all, MonoMs now);
     // Takes out all frames, which then count as never added.
     [[nodiscard]] std::string withdraw_all_frames();
     void on_bytes_credited(std::size_t bytes, MonoMs now);

@@ -29,12 +29,11 @@ public:
 
     void field(std::uint64_t tag, const char*, const auto& value) {
         flat::Count count;
-        TaggedWriter<flat::Count>(count).content(value);
+        TaggedWriter<flat::Count>(count).write_bare_value(value);
         sink_.varint(tag);
         sink_.varint(count.size);
-        content(value);
+        write_bare_value(value);
     }
-    // Writes a number, unless it is 0.
     void unless_zero(std::uint64_t tag, const char* name, std::uint64_t value) {
         if (value != 0) {
             field(tag, name, value);
@@ -78,9 +77,8 @@ public:
     // Writes the fields that a reader did not know, as they came. Call it last.
     void unknown(const std::string& extra) { sink_.raw(extra); }
 
-    // Writes the value of a field, without its tag and size.
     template <typename T>
-    void content(const T& value) {
+    void write_bare_value(const T& value) {
         if constexpr (kIsNumber<T>) {
             sink_.varint(flat::integer_of(value));
         } else if constexpr (std::is_same_v<T, std::string>) {
@@ -94,10 +92,9 @@ private:
     Sink& sink_;
 };
 
-// Appends the record's fields.
 void write_tagged(const auto& record, std::string& out) {
     flat::Append sink(out);
-    TaggedWriter<flat::Append>(sink).content(record);
+    TaggedWriter<flat::Append>(sink).write_bare_value(record);
 }
 
 [[nodiscard]] std::string encode_tagged(const auto& record) {

@@ -75,7 +75,7 @@ bool is_local_to_campus(std::string_view kind) {
     return kind == "alarms" || kind == "console" || kind == "trace";
 }
 
-bool changes_replicated_content(const Command& command) {
+bool changes_copied_content(const Command& command) {
     if (const auto* put = std::get_if<PutDocument>(&command)) {
         return !is_local_to_campus(put->kind);
     }

@@ -17,7 +17,7 @@ namespace causeway::control {
 // Returns whether each campus has its own documents of this kind. All other kinds are copied.
 [[nodiscard]] bool is_local_to_campus(std::string_view kind);
 // Returns whether the command changes what a second campus copies, which only the first may do.
-[[nodiscard]] bool changes_replicated_content(const Command& command);
+[[nodiscard]] bool changes_copied_content(const Command& command);
 
 // Replaces the model's campus state. Any result but kOk leaves the model unchanged.
 Code set_campus(const Campus& wanted, Model& model);

@@ -17,7 +17,7 @@ std::string encode(const Command& command) {
     std::string bytes(1, static_cast<char>(kFormat));
     std::visit(
         [&](const auto& one) {
-            ByteWriter(bytes).u8(kControlKinds.number_of(one));
+            ByteWriter(bytes).u8(kControlCommandKinds.number_of(one));
             write_tagged(one, bytes);
         },
         command);
@@ -30,7 +30,7 @@ std::optional<Command> decode_command(std::string_view bytes) {
     }
     std::optional<Command> command;
     bool sound = false;
-    kControlKinds.make(static_cast<std::uint8_t>(bytes[1]), command,
+    kControlCommandKinds.make(static_cast<std::uint8_t>(bytes[1]), command,
                        [&](auto& one) { sound = read_tagged(bytes.substr(2), one); });
     if (!sound) {
         command.reset();

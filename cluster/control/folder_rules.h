@@ -14,11 +14,11 @@ namespace causeway::control {
 inline constexpr std::uint32_t kLevelOfFolderRules = kLevelOfWrittenAges;
 
 // The author of a version that is a copy of a folder. No request can name an author.
-inline constexpr std::string_view kFolderAuthor = "rules_dir";
+inline constexpr std::string_view kRulesDirAuthor = "rules_dir";
 
 // Returns whether the version is a copy of a folder. Such a version keeps a folder's permissions.
-[[nodiscard]] inline bool is_from_folder(const RuleVersion& rules) {
-    return rules.author == kFolderAuthor;
+[[nodiscard]] inline bool is_from_rules_dir(const RuleVersion& rules) {
+    return rules.author == kRulesDirAuthor;
 }
 
 }  // namespace causeway::control

@@ -16,7 +16,6 @@ Code apply_growth(const BeginSplit& command, Model& model);
 Code apply_growth(const AdvanceSplit& command, Model& model);
 Code apply_growth(const SetWeights& command, Model& model);
 
-// Returns whether the command is one of the six commands of growth.
 bool is_growth_command(const Command& command);
 
 // Effect: no more splits begin, and the parent of a split in progress will be told to abandon it.

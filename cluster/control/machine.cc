@@ -200,7 +200,7 @@ Outcome Machine::apply(Index index, std::string_view command) {
     if (model_.cluster_id.empty() && !std::holds_alternative<CreateCluster>(*decoded)) {
         return refuse(Code::kNotCreated);
     }
-    if (!serves(model_.campus) && changes_replicated_content(*decoded)) {
+    if (!serves(model_.campus) && changes_copied_content(*decoded)) {
         return refuse(Code::kStandby);
     }
     return std::visit([&](const auto& known) { return on(known); }, *decoded);

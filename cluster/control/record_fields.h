@@ -79,8 +79,7 @@ void fields(auto& a, flat::Is<Document> auto& v) {
     a.unknown(v.extra);
 }
 
-// Describes the fields that Splitting and BeginSplit share.
-void begin_split_fields(auto& a, auto& v) {
+void shared_split_fields(auto& a, auto& v) {
     a.field(1, "parent", v.parent);
     a.field(2, "child", v.child);
     a.field(3, "founder", v.founder);
@@ -88,7 +87,7 @@ void begin_split_fields(auto& a, auto& v) {
 }
 
 void fields(auto& a, flat::Is<Splitting> auto& v) {
-    begin_split_fields(a, v);
+    shared_split_fields(a, v);
     a.field(5, "index at which it began", v.begun);
     a.field(6, "divided", v.divided);
     a.field(7, "reason for which it is being given up", v.giving_up);
@@ -261,7 +260,7 @@ void fields(auto& a, flat::Is<RaiseVoters> auto& v) {
     a.field(1, "voters per set", v.voters_per_set);
 }
 
-void fields(auto& a, flat::Is<BeginSplit> auto& v) { begin_split_fields(a, v); }
+void fields(auto& a, flat::Is<BeginSplit> auto& v) { shared_split_fields(a, v); }
 
 void fields(auto& a, flat::Is<AdvanceSplit> auto& v) {
     a.field(1, "child", v.child);
@@ -280,7 +279,7 @@ void fields(auto& a, flat::Is<SetZone> auto& v) {
     a.field(2, "zone (empty: none)", v.zone);
 }
 
-inline constexpr flat::Kinds kControlKinds{
+inline constexpr flat::Kinds kControlCommandKinds{
     flat::Kind<CreateCluster>(1, "CreateCluster"),
     flat::Kind<AddNode>(2, "AddNode"),
     flat::Kind<UpdateNode>(3, "UpdateNode"),

@@ -191,8 +191,8 @@ Incoming* Hub::incoming(ConnectionId connection) {
     return found != incoming_.end() ? found->second.get() : nullptr;
 }
 
-std::unique_ptr<Conduit> Hub::connect(const Place& place, std::shared_ptr<ssl_ctx_st> tls,
-                                      Conduit::Owner& owner) {
+std::unique_ptr<Transport> Hub::connect(const Place& place, std::shared_ptr<ssl_ctx_st> tls,
+                                      Transport::Handler& owner) {
     io::ConnectOptions to;
     to.host = place.host;
     to.port = place.port;

@@ -47,8 +47,8 @@ public:
     // --- for the connections -------------------------------------------------------------------
 
     // Effect: dials an IP address. Without `tls` the connection is plain TCP.
-    std::unique_ptr<Conduit> connect(const Place& place, std::shared_ptr<ssl_ctx_st> tls,
-                                     Conduit::Owner& owner);
+    std::unique_ptr<Transport> connect(const Place& place, std::shared_ptr<ssl_ctx_st> tls,
+                                     Transport::Handler& owner);
     // The time until the next of the ticks in which `silence_ms` is counted.
     [[nodiscard]] MonoMs until_tick(MonoMs silence_ms) const;
     // Nothing, unless our direct way to the peer is open.

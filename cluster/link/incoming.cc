@@ -46,7 +46,7 @@ void Incoming::tick_later() {
     timer_.start(hub_.until_tick(silence));
 }
 
-void Incoming::on_open(Conduit::PeerCertificateName name) {
+void Incoming::on_open(Transport::PeerCertificateName name) {
     if (!name) {
         return refuse(name.error().certificate, name.error().why);
     }
@@ -130,7 +130,7 @@ void Incoming::relay_for(const Remote& dialer) {
         return close();
     }
     state_ = State::kRelaying;
-    splice_ = std::make_unique<RelayedConnection>(hub_, *stream_, peer->place, [this] { close(); });
+    splice_ = std::make_unique<RelayForwarder>(hub_, *stream_, peer->dialed_address, [this] { close(); });
     tick_later();
 }
 

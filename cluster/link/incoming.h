@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "cluster/link/conduit.h"
+#include "cluster/link/transport.h"
 #include "cluster/link/links.h"
 #include "cluster/link/tunnel.h"
 #include "cluster/wire/frame_reader.h"
@@ -17,7 +17,7 @@ namespace causeway::link {
 
 class Hub;
 
-class Incoming final : public Conduit::Owner {
+class Incoming final : public Transport::Handler {
 public:
     // Effect: begins the TLS handshake.
     Incoming(Hub& hub, ConnectionId id, io::StreamPtr stream);
@@ -38,7 +38,7 @@ public:
 private:
     enum class State : std::uint8_t { kShaking, kUp, kRelaying, kClosed };
 
-    void on_open(Conduit::PeerCertificateName name) override;
+    void on_open(Transport::PeerCertificateName name) override;
     void on_bytes(std::string_view bytes) override;
     void on_end(io::StreamEnd end, const std::string& why) override;
 
@@ -58,8 +58,8 @@ private:
     std::string address_;
     Certified certified_;
     Remote remote_;
-    std::unique_ptr<Conduit> stream_;
-    std::unique_ptr<RelayedConnection> splice_;
+    std::unique_ptr<Transport> stream_;
+    std::unique_ptr<RelayForwarder> splice_;
     wire::FrameReader reader_;
     unsigned silent_ticks_ = 0;
     std::uint64_t ticks_ = 0;

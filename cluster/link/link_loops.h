@@ -7,8 +7,8 @@
 #include <thread>
 #include <vector>
 
-#include "cluster/link/conduit.h"
-#include "cluster/link/remote_conduit.h"
+#include "cluster/link/cross_thread_transport.h"
+#include "cluster/link/transport.h"
 
 namespace causeway::link {
 
@@ -16,24 +16,23 @@ class LinkSocketThreads {
 public:
     // Starts `count` threads. If that is 0, all sockets run on the loop `own`.
     LinkSocketThreads(io::Loop& own, std::size_t count);
-    // All conduits must have been destroyed before this object is.
+    // All transports must have been destroyed before this object is.
     ~LinkSocketThreads();
     LinkSocketThreads(const LinkSocketThreads&) = delete;
     LinkSocketThreads& operator=(const LinkSocketThreads&) = delete;
 
-    std::unique_ptr<Conduit> connect(const Conduit::DialOptions& dial, Conduit::Owner& owner);
-    std::unique_ptr<Conduit> accept(io::StreamPtr stream, std::shared_ptr<ssl_ctx_st> server,
-                                    Conduit::Owner& owner);
-    // Runs `done` after every link thread has completed a turn of its loop.
-    void ping(io::Task done);
+    std::unique_ptr<Transport> connect(const Transport::DialOptions& dial,
+                                       Transport::Handler& owner);
+    std::unique_ptr<Transport> accept(io::StreamPtr stream, std::shared_ptr<ssl_ctx_st> server,
+                                      Transport::Handler& owner);
+    void run_after_all_loops_turn(io::Task done);
 
 private:
-    std::unique_ptr<Conduit> make_remote_conduit(RemoteConduit::ConduitFactory make,
-                                                 Conduit::Owner& owner);
+    std::unique_ptr<Transport> open_on_socket_thread(CrossThreadTransport::TransportFactory make,
+                                                     Transport::Handler& owner);
 
     io::Loop& owner_loop_;
-    std::vector<std::shared_ptr<io::Loop>>
-        socket_loops_;  // A loop's use_count() counts its conduits.
+    std::vector<std::shared_ptr<io::Loop>> socket_loops_;  // use_count() counts the transports.
     std::vector<std::thread> socket_threads_;
 };
 

@@ -60,6 +60,6 @@ void Links::reject(NodeId peer, std::string_view why) { hub_->reject(peer, why);
 
 Status Links::status() const { return hub_->status(); }
 
-void Links::ping(io::Task done) { hub_->loops.ping(std::move(done)); }
+void Links::ping(io::Task done) { hub_->loops.run_after_all_loops_turn(std::move(done)); }
 
 }  // namespace causeway::link

@@ -83,7 +83,7 @@ void Outgoing::dial_relay() {
         return wait();
     }
     first_hop_ = relays[turn % relays.size()];
-    await_handshake(std::make_unique<Tunnel>(hub_, first_hop_, address_.id, *this));
+    await_handshake(std::make_unique<RelayTunnel>(hub_, first_hop_, address_.id, *this));
 }
 
 void Outgoing::want_detour(bool wanted) {
@@ -129,10 +129,10 @@ void Outgoing::connect(std::vector<std::string> addresses) {
 void Outgoing::connect_next() {
     first_hop_ = {address_.name, {std::move(untried_.front()), place_.port}};
     untried_.erase(untried_.begin());
-    await_handshake(hub_.connect(first_hop_.place, hub_.client, *this));
+    await_handshake(hub_.connect(first_hop_.dialed_address, hub_.client, *this));
 }
 
-void Outgoing::await_handshake(std::unique_ptr<Conduit> stream) {
+void Outgoing::await_handshake(std::unique_ptr<Transport> stream) {
     state_ = State::kConnecting;
     // Until it is open the peer sends its hello, or a refusal in words.
     reader_ = wire::FrameReader(wire::kHelloBytesMax + 1);
@@ -205,7 +205,7 @@ void Outgoing::try_again_now() {
     route_ == Route::kDirect ? dial() : wait();
 }
 
-void Outgoing::on_open(Conduit::PeerCertificateName name) {
+void Outgoing::on_open(Transport::PeerCertificateName name) {
     if (!name) {
         return refuse(name.error().certificate, name.error().why);
     }
@@ -278,7 +278,7 @@ bool Outgoing::on_hello(const SharedBytes& body) {
     }
     if (route_ == Route::kRelayed) {
         relays_tried_ = 0;
-        hub_.refused("node " + address_.name + " is not reached directly, so " + first_hop_.name +
+        hub_.refused("node " + address_.name + " is not reached directly, so " + first_hop_.node_name +
                      " relays; if this lasts, check the network between this node and " +
                      address_.name);
     }
@@ -369,7 +369,7 @@ void Outgoing::begin_again() {
 
 void Outgoing::note_error(std::string_view why) {
     const std::string where = route_ == Route::kRelayed
-                                  ? " by way of " + first_hop_.name
+                                  ? " by way of " + first_hop_.node_name
                                   : " at " + place_.host + ":" + std::to_string(place_.port);
     counters_.last_error =
         "node " + (address_.name.empty() ? std::string("(seed)") : address_.name) + where + ": ";
@@ -412,7 +412,7 @@ void Outgoing::fill(PeerStatus& status) const {
     status.id = address_.id;
     status.name = address_.name;
     status.open = is_open() || is_relayed();
-    status.relay = is_relayed() ? detour_->first_hop_.name : "";
+    status.relay = is_relayed() ? detour_->first_hop_.node_name : "";
     status.queued_bytes = is_relayed() ? detour_->queued_bytes() : queued_bytes();
     if (detour_) {
         status.connects += detour_->counters_.connects;

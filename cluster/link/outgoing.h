@@ -16,7 +16,7 @@
 
 #include <absl/types/span.h>
 
-#include "cluster/link/conduit.h"
+#include "cluster/link/transport.h"
 #include "cluster/link/links.h"
 #include "cluster/link/tunnel.h"
 #include "cluster/wire/frame_reader.h"
@@ -29,7 +29,7 @@ class Hub;
 
 // Large because looking up, dialing, the handshake and silence are states of one machine with one
 // timer, and any of them can end in the next try.
-class Outgoing final : public Conduit::Owner {
+class Outgoing final : public Transport::Handler {
 public:
     enum class Route : std::uint8_t { kDirect, kRelayed };
 
@@ -61,7 +61,7 @@ public:
 private:
     enum class State : std::uint8_t { kWaiting, kResolving, kConnecting, kOpen };
 
-    void on_open(Conduit::PeerCertificateName name) override;
+    void on_open(Transport::PeerCertificateName name) override;
     void on_bytes(std::string_view bytes) override;
     void on_end(io::StreamEnd end, const std::string& why) override;
 
@@ -70,7 +70,7 @@ private:
     void dial();
     void dial_relay();
     void want_detour(bool wanted);
-    void await_handshake(std::unique_ptr<Conduit> stream);
+    void await_handshake(std::unique_ptr<Transport> stream);
     void on_resolved(Result<std::vector<std::string>> found);
     void connect(std::vector<std::string> addresses);
     void connect_next();
@@ -105,7 +105,7 @@ private:
     std::vector<std::string> untried_;  // addresses of place_
     MonoMs tell_unresolved_at_ = 0;
     State state_ = State::kWaiting;
-    std::unique_ptr<Conduit> stream_;
+    std::unique_ptr<Transport> stream_;
     wire::FrameReader reader_;
     Certified certified_;
     MonoMs backoff_ms_;

@@ -15,13 +15,13 @@ void fields(auto& a, flat::Is<AdmissionRecord> auto& v) {
     a.field(2, "state", v.state);
 }
 
-std::string encode(const Admission& admission) {
+std::string encode(const JoinAdmission& admission) {
     return control::encode_tagged(AdmissionRecord{admission.id, admission.machine.snapshot()});
 }
 
-std::optional<Admission> decode_admission(std::string_view bytes) {
+std::optional<JoinAdmission> decode_admission(std::string_view bytes) {
     AdmissionRecord record;
-    Admission given;
+    JoinAdmission given;
     if (!control::read_tagged(bytes, record) || !record.id ||
         !given.machine.restore(record.state)) {
         return std::nullopt;
@@ -30,7 +30,7 @@ std::optional<Admission> decode_admission(std::string_view bytes) {
     return given;
 }
 
-Result<> store_admission(wal::Disk& files, const Admission& admission) {
+Result<> store_admission(wal::Disk& files, const JoinAdmission& admission) {
     const control::Machine& machine = admission.machine;
     const ControlImage image{false, machine.model().applied, "", machine.snapshot()};
     if (auto stored = store_control(files, encode(image)); !stored) {

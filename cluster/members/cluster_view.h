@@ -18,7 +18,7 @@ struct ClusterView {
     NodeId control_leader;  // 0: not known
     control::Model model;   // as far as this node knows; not created: cluster_id is empty
     Reports reports;        // of the nodes that answered within a second
-    std::string founding;   // Founding::problem()
+    std::string founding;   // Founding::why_not_in_cluster()
     // Placement's next steps, with what is in the way left out.
     std::vector<placement::Step> under_way;
     std::uint32_t hot_load = 0;  // this node's, for advise_growth()

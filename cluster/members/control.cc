@@ -71,7 +71,7 @@ bool Control::belongs(NodeId id, std::uint64_t uuid) const {
 // --- the turn ----------------------------------------------------------------------------------
 
 void Control::on_tick() {
-    founding_.tick();
+    founding_.query_founders_if_due();
     group_.hold_elections(founding_.must_wait_for_founders());
     group_.tick();
     calls_.on_tick();
@@ -146,7 +146,7 @@ void Control::on_ping(NodeId from, const wire::Ping& ping) {
         if (led.group != control::kControlGroup || led.term < led_.term) {
             continue;
         }
-        led_ = LeaderIs{led.group, from, led.term};
+        led_ = LeaderOfSet{led.group, from, led.term};
         // A replica is told by its log; what it was not told since the ping before, it asks for.
         if (behind_.value() != 0 && model().applied < behind_) {
             fetch(from);
@@ -198,9 +198,9 @@ void Control::on_changed() {
     // No set is led before the rise, so a leader may count on it even if this model lags.
     const std::uint32_t level = std::max(model().level, kLevelServedMin);
     core_.tell_lanes([level, rate = model().growth.bytes_per_s, keeps](Lane& lane) {
-        lane.view().logs_senders_for_campus = keeps;
+        lane.view().followed_by_other_campus = keeps;
         lane.view().mirror_limits.copy_bytes_per_s = rate;
-        lane.view().level = level;
+        lane.view().cluster_format_level = level;
         lane.view().router.keep_to_level(level);
     });
     const auto cores = std::count_if(model().nodes.begin(), model().nodes.end(),
@@ -331,7 +331,7 @@ void Control::own_report(absl::AnyInvocable<void(NodeReport)> take) {
             groups.back().mirror.copied_bytes = held->mirror().copied_bytes;
             groups.back().mirror.stranded = held->mirror().stranded;
             if (auto* leadership = held->leadership()) {
-                groups.back().prefixes = leadership->intake.prefix_sampler().hot_prefixes();
+                groups.back().prefixes = leadership->admission.prefix_sampler().hot_prefixes();
             }
             for (const CoverStatus::With& cover : held->covers().held) {
                 part.covers.push_back({id, cover.set});

@@ -190,7 +190,7 @@ private:
     Founding founding_;
     ControlLeader leader_{*this};
     control::Growth noted_;  // as the loops and the program's log know it
-    LeaderIs led_;           // the control group, as its leader says itself
+    LeaderOfSet led_;           // the control group, as its leader says itself
     std::uint64_t rules_active_ = 0;
     Index own_log_end_;  // at the start, if this node is the control group's only voter
     std::uint32_t level_marked_ = 0;

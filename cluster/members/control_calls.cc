@@ -40,7 +40,7 @@ Answer answer_of(const control::Outcome& outcome) {
 
 void Control::propose(const control::Command& command, Answered answered) {
     if (founding_.is_rejected_by_cluster()) {
-        answered(refuse(founding_.problem()));
+        answered(refuse(founding_.why_not_in_cluster()));
         return;
     }
     if (proposals_.size() >= kForwardedMax) {
@@ -249,7 +249,7 @@ void Control::view(absl::AnyInvocable<void(ClusterView)> take) {
             view.hot_load = options_.hot_load;
             view.model = model();
             view.control_leader = leader();
-            view.founding = awaits_rise() ? std::string(kAwaitsRise) : founding_.problem();
+            view.founding = awaits_rise() ? std::string(kAwaitsRise) : founding_.why_not_in_cluster();
             for (const Order& order : steps(view.model, view.reports)) {
                 view.under_way.push_back(order.step);
             }
@@ -372,7 +372,7 @@ void Control::on_join(std::uint64_t connection, std::string_view name, std::uint
         return;
     }
     if (model().cluster_id.empty()) {  // the answer must say how many sets there are
-        reply(connection, call.id, refuse(founding_.problem()));
+        reply(connection, call.id, refuse(founding_.why_not_in_cluster()));
         return;
     }
     propose(*command, [this, connection, id = call.id](const Answer& answer) {
@@ -380,7 +380,7 @@ void Control::on_join(std::uint64_t connection, std::string_view name, std::uint
             reply(connection, id, answer);
             return;
         }
-        const Admission admission{answer.outcome.node, group_.newest()};
+        const JoinAdmission admission{answer.outcome.node, group_.newest()};
         control_.reply(connection, wire::Reply{id, true, encode(admission)});
     });
 }

@@ -39,7 +39,7 @@ void ControlGroup::hold(const replica::ReplicaOptions& options, const raft::Star
     schedule_ = ControlStateSaveSchedule(machine_.model());
     replica_ = std::make_unique<replica::Replica>(options, start, reader, *this);
     // A program that cannot read the control state is refused its link.
-    snapshots_ = std::make_unique<SnapshotExchange>(*replica_, snapshot_store_, ports_,
+    snapshots_ = std::make_unique<SnapshotTransfers>(*replica_, snapshot_store_, ports_,
                                                     [](NodeId) { return true; });
     publish(machine_);
 }
@@ -110,7 +110,7 @@ void ControlGroup::drain() {
     if (!replica_) {
         return;
     }
-    snapshot_store_.deliver_queued_answers(*snapshots_);
+    snapshot_store_.deliver_queued_results(*snapshots_);
     do {
         replica_->drain();
     } while (apply_committed());
@@ -124,7 +124,7 @@ void ControlGroup::drain() {
     if (save_at_once_ && !saving_ && !to_install_) {
         save("");
     }
-    snapshots_->after_drain();
+    snapshots_->drop_unwanted_snapshot();
 }
 
 bool ControlGroup::apply_committed() {
@@ -306,7 +306,7 @@ void ControlGroup::install_received() {
 }
 
 tl::expected<std::unique_ptr<replica::WalReader>, RecoveryError> recover_control(
-    Recovery& recovery, const replica::ReplicaOptions& options,
+    ReplicaRecovery& recovery, const replica::ReplicaOptions& options,
     const std::optional<ControlImage>& image, ControlGroup& group) {
     control::Machine machine;
     if (image && !machine.restore(image->state)) {

@@ -37,7 +37,7 @@ public:
     // The cluster looks like this from now on.
     virtual void control_changed(const std::shared_ptr<const control::Model>& model) = 0;
     // A leader sends entries of a group that this node does not hold: Control::hold or
-    // Core::add_set. `to_vote`: a candidate asks instead, as for Departures::welcome().
+    // Core::add_set. `to_vote`: a candidate asks instead, as for ReplicaEraser::start_state_for_empty_replica().
     virtual void open_group(GroupId group, bool to_vote) = 0;
     // Effect: fills in `room_bytes`, and `load` and `bytes` of each set.
     virtual void measure(NodeReport& /*report*/) {}
@@ -137,7 +137,7 @@ private:
     ControlStateSaveSchedule schedule_;
 
     ControlSnapshots snapshot_store_{machine_};
-    std::unique_ptr<SnapshotExchange> snapshots_;   // null when replica_ is
+    std::unique_ptr<SnapshotTransfers> snapshots_;   // null when replica_ is
     std::optional<raft::SnapshotMeta> to_install_;  // by raft, and not saved yet
     std::optional<std::string> received_;  // the state of to_install_, until its save begins
 };
@@ -145,7 +145,7 @@ private:
 // Effect: `group` knows what the image says, and holds its replica if this node has one. Returns
 // the reader of that replica's log, or null.
 tl::expected<std::unique_ptr<replica::WalReader>, RecoveryError> recover_control(
-    Recovery& recovery, const replica::ReplicaOptions& options,
+    ReplicaRecovery& recovery, const replica::ReplicaOptions& options,
     const std::optional<ControlImage>& image, ControlGroup& group);
 
 }  // namespace causeway::node

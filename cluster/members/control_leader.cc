@@ -15,7 +15,6 @@ namespace causeway::node {
 
 namespace {
 
-// Reports that are older than this are ignored.
 constexpr MonoMs kReportAgeMsMax = 2'000;
 // A node can be removed until the control group records it as a learner, so it gets no vote before.
 bool waits_for_recorded_learner(const placement::Step& step, const control::Model& model) {
@@ -29,7 +28,7 @@ bool waits_for_recorded_learner(const placement::Step& step, const control::Mode
 ControlLeader::ControlLeader(Control& control)
     : control_(control),
       leadership_balance_(control.options_.balance_ms),
-      slow_nodes_(std::max(control.options_.balance_ms, kReportAgeMsMax)),
+      slow_disk_detector_(std::max(control.options_.balance_ms, kReportAgeMsMax)),
       split_coordinator_(new_split_coordinator()),
       auto_spread_(control.options_.spread_after_ms) {}
 
@@ -103,11 +102,11 @@ void ControlLeader::coordinate_from_node_reports(NodeReport own) {
         spread_busy_prefixes(reports);
     }
     // While the cluster grows, a Raft group gets its next membership change without a pause.
-    const auto is_due = [this](LastMembershipAction& last, Index configuration_at) {
+    const auto is_due = [this](LastMembershipAction& last, Index configuration_index) {
         const bool next =
-            control::is_growing(control_.model()) && configuration_at > last.configuration_at;
+            control::is_growing(control_.model()) && configuration_index > last.configuration_index;
         const bool due = next || control_.now() - last.at >= 2 * control_.options_.round_ms;
-        last = due ? LastMembershipAction{configuration_at, control_.now()} : last;
+        last = due ? LastMembershipAction{configuration_index, control_.now()} : last;
         return due;
     };
     for (const control::SetMembers& members : to_record(control_.model(), reports)) {
@@ -119,7 +118,8 @@ void ControlLeader::coordinate_from_node_reports(NodeReport own) {
     for (const control::SetZone& zone : zones_to_record(control_.model(), reports)) {
         control_.group_.propose(zone, [](const std::optional<control::Outcome>&) {});
     }
-    const std::set<NodeId> slow = slow_nodes_.find_slow_nodes(reports, control_.now());
+    const std::set<NodeId> slow =
+        slow_disk_detector_.nodes_with_slow_disks(reports, control_.now());
     std::vector<Order> orders = off_unfit_leaders(control_.model(), reports, slow);
     for (const Order& step : steps(control_.model(), reports)) {
         orders.push_back(step);

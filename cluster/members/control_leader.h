@@ -41,7 +41,7 @@ private:
 
     Control& control_;
     Balance leadership_balance_;
-    SlowNodes slow_nodes_;
+    SlowDiskDetector slow_disk_detector_;
     SplitCoordinator split_coordinator_;
     AutoSpread auto_spread_;
     bool blocking_proposal_in_flight_ = false;
@@ -54,7 +54,7 @@ private:
     MonoMs reports_requested_at_ = 0;
     MonoMs gateway_reports_requested_at_ = 0;  // The frequent rounds of a split skip gateways.
     struct LastMembershipAction {
-        Index configuration_at;
+        Index configuration_index;
         MonoMs at = 0;
     };
     std::map<GroupId, LastMembershipAction> last_membership_proposal_by_group_;

@@ -1,5 +1,5 @@
 // Sends and receives snapshots of the control state. That is in memory, so all work is done at
-// once. Only the answers wait until deliver_queued_answers(), so that the SnapshotExchange is not
+// once. Only the results wait until deliver_queued_results(), so that the SnapshotTransfers is not
 // re-entered.
 //
 // Deterministic; core loop only.
@@ -21,8 +21,8 @@ class ControlSnapshots final : public SnapshotStore {
 public:
     explicit ControlSnapshots(const control::Machine& applied) : applied_state_(applied) {}
 
-    // Delivers all queued answers to the exchange, also those to requests that it makes meanwhile.
-    void deliver_queued_answers(SnapshotExchange& exchange);
+    // Delivers all queued results to the exchange, also those to requests that it makes meanwhile.
+    void deliver_queued_results(SnapshotTransfers& exchange);
     // Returns and clears the state that the received chunks form, which is empty if there is none.
     std::string take_received_state();
 
@@ -38,8 +38,8 @@ private:
     const control::Machine& applied_state_;
     std::optional<StateReader> snapshot_reader_;
     StateTaker snapshot_assembler_;
-    // The answers of one turn. The exchange has only one request open for each transfer.
-    std::deque<std::function<void(SnapshotExchange&)>> queued_answers_;
+    // The results of one turn. The exchange has only one request open for each transfer.
+    std::deque<std::function<void(SnapshotTransfers&)>> queued_results_;
 };
 
 }  // namespace causeway::node

@@ -47,7 +47,7 @@ bool removes_founder(const control::Command& command, const control::Model& mode
 }  // namespace
 
 void Control::decide(const control::Command& command, ControlGroup::Done done) {
-    if (removes_too_early(command, model(), core_.options().sets) ||
+    if (removes_too_early(command, model(), core_.options().founding_sets) ||
         removes_founder(command, model(), core_)) {
         done(control::Outcome{control::Code::kStillMember, {}, 0});
         return;
@@ -80,7 +80,7 @@ void Control::spread(Index index, absl::AnyInvocable<void()> done) {
     for (const auto& [id, node] : model().nodes) {
         if (id != options_.self && core_.hears(id)) {
             all->expect_another();
-            calls_.call(id, "await", body, kPropagationTimeoutMs,
+            calls_.call(id, "await", body, kControlIndexWaitMsMax,
                         [one_less](bool known, std::string_view) { one_less(known); });
         }
     }

@@ -38,7 +38,7 @@ bool Founding::must_wait_for_founders() const {
                        [this](const auto& founder) { return !reported_no_cluster(founder.first); });
 }
 
-void Founding::tick() {
+void Founding::query_founders_if_due() {
     if (!must_wait_for_founders() || now() < next_founder_query_at_) {
         return;
     }
@@ -83,7 +83,7 @@ void Founding::on_cluster_exists(NodeId member) {
     uuid_by_founder_without_cluster_.erase(member);
 }
 
-std::string Founding::problem() const {
+std::string Founding::why_not_in_cluster() const {
     if (knows_cluster()) {
         return "";
     }
@@ -114,7 +114,7 @@ std::optional<std::string> Founding::problem_line_due_for_log() {
         return std::nullopt;
     }
     next_log_line_at_ = now() + kLogWaitingAgainMs;
-    return problem();
+    return why_not_in_cluster();
 }
 
 }  // namespace causeway::node

@@ -35,8 +35,7 @@ public:
     // `founders` are in the order of their ids 1, 2, 3 …. The other arguments must outlive this.
     Founding(std::vector<Founder> founders, Core& core, Calls& calls, ControlGroup& group);
 
-    // Asks the founders that have not answered yet.
-    void tick();
+    void query_founders_if_due();
     // Returns whether this node must still refrain from voting, campaigning and founding a cluster.
     [[nodiscard]] bool must_wait_for_founders() const;
 
@@ -48,8 +47,8 @@ public:
     }
 
     // Returns why this node is in no cluster, with the remedy, or an empty text if it is in one.
-    [[nodiscard]] std::string problem() const;
-    // Returns problem() when it should be logged: after it has lasted, and then every minute.
+    [[nodiscard]] std::string why_not_in_cluster() const;
+    // Returns that text when it should be logged: after it has lasted, and then every minute.
     std::optional<std::string> problem_line_due_for_log();
 
 private:

@@ -35,10 +35,11 @@ GrowthPlan splits_up_to(std::uint32_t sets, const control::Model& model, const R
     for (GroupId child = begun ? split.child : control::next_set(model); sizes.size() < sets;
          child = child.next()) {
         SetSizeAndLoad& parent = choose_set_to_split(sizes, std::exchange(first, {}));
-        const SetSizeAndLoad half{child, parent.slots / 2, parent.load / 2, parent.bytes / 2};
-        plan.splits.push_back({parent.set, child, half.slots, parent.bytes * voters});
-        plan.bytes += plan.splits.back().bytes;
-        parent = {parent.set, parent.slots - half.slots, half.load, half.bytes};
+        const SetSizeAndLoad half{child, parent.slot_count / 2, parent.load_permille / 2,
+                                  parent.bytes / 2};
+        plan.splits.push_back({parent.set, child, half.slot_count, parent.bytes * voters});
+        plan.bytes_to_copy += plan.splits.back().bytes_to_copy;
+        parent = {parent.set, parent.slot_count - half.slot_count, half.load_permille, half.bytes};
         sizes.push_back(half);
     }
     return plan;
@@ -70,9 +71,9 @@ void count_copies(const control::Model& model, const Reports& reports, GrowthPro
         }
     }
     // Sizes are estimates, and a node that restarts forgets what it has sent.
-    progress.bytes = table * split.voters.size();
-    progress.copied_bytes =
-        std::min(std::clamp(sent, whole * table, (whole + 1) * table), progress.bytes);
+    progress.split_bytes_to_copy = table * split.voters.size();
+    progress.split_copied_bytes = std::min(std::clamp(sent, whole * table, (whole + 1) * table),
+                                           progress.split_bytes_to_copy);
 }
 
 bool is_blocked(const SplitStep& step, const control::Model& model, const Reports& reports) {
@@ -103,7 +104,8 @@ GrowthPlan plan_growth(const control::Model& model, const Reports& reports, std:
         return refused;
     }
     GrowthPlan plan = splits_up_to(sets, model, reports);
-    plan.duration_ms = estimate_duration_ms(plan.splits.size(), plan.bytes, bytes_per_s);
+    plan.estimated_duration_ms =
+        estimate_duration_ms(plan.splits.size(), plan.bytes_to_copy, bytes_per_s);
     if (!plan.splits.empty() && !model.growth.split.child) {
         control::Model asked = model;
         asked.growth.wanted = sets;
@@ -123,16 +125,17 @@ GrowthProgress growth_progress_of(const control::Model& model, const Reports& re
     progress.waits_for = std::move(step.waits_for);
     progress.blocked = is_blocked(step, model, reports);
     const bool giving_up = split.giving_up != control::GiveUp::kNone;
-    progress.gave_up = text_of(giving_up ? split.giving_up : growth.gave_up);
+    progress.give_up_reason = text_of(giving_up ? split.giving_up : growth.gave_up);
     progress.failed = growth.failed_tries >= control::kFailedTriesMax;
     if (split.child && !giving_up) {
         count_copies(model, reports, progress);
     }
-    const GrowthPlan left = splits_up_to(progress.wanted, model, reports);
-    progress.left_bytes =
-        left.bytes - (split.divided ? 0 : std::min(left.bytes, progress.copied_bytes));
+    const GrowthPlan left = splits_up_to(progress.target_set_count, model, reports);
+    progress.bytes_left_to_copy =
+        left.bytes_to_copy -
+        (split.divided ? 0 : std::min(left.bytes_to_copy, progress.split_copied_bytes));
     progress.estimated_remaining_ms =
-        estimate_duration_ms(left.splits.size(), progress.left_bytes, growth.bytes_per_s);
+        estimate_duration_ms(left.splits.size(), progress.bytes_left_to_copy, growth.bytes_per_s);
     return progress;
 }
 

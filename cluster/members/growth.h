@@ -14,17 +14,17 @@ namespace causeway::node {
 
 struct PlannedSplit {
     GroupId parent{};
-    GroupId child{};          // the new set's id, if no attempt is given up
-    std::uint32_t slots = 0;  // the number of slots that the child gets
-    std::uint64_t bytes = 0;  // the parent's table size times the child's voters
+    GroupId child{};  // the new set's id, if no attempt is given up
+    std::uint32_t child_slot_count = 0;
+    std::uint64_t bytes_to_copy = 0;  // the parent's table size times the child's voters
 };
 
 struct GrowthPlan {
-    control::Code code = control::Code::kOk;
+    control::Code refusal_code = control::Code::kOk;
     std::string refusal{};  // why growth is refused, with the remedy; empty: it is allowed
     std::vector<PlannedSplit> splits{};
-    std::uint64_t bytes = 0;
-    MonoMs duration_ms = 0;  // the estimated time for all splits
+    std::uint64_t bytes_to_copy = 0;
+    MonoMs estimated_duration_ms = 0;
     std::vector<std::string> first_split_blockers{};
 };
 
@@ -49,39 +49,37 @@ std::string_view growth_stage_name(GrowthStage stage);
 
 struct GrowthProgress {
     GrowthStage stage = GrowthStage::kNone;
-    std::uint32_t sets = 0;
-    std::uint32_t wanted = 0;  // the number of sets to grow to; at least `sets`
-    // The next four fields describe the split in progress.
-    GroupId parent{};
-    GroupId child{};
-    std::uint64_t bytes = 0;
-    std::uint64_t copied_bytes = 0;
+    std::uint32_t set_count = 0;
+    std::uint32_t target_set_count = 0;  // at least `set_count`
+    GroupId split_parent{};
+    GroupId split_child{};
+    std::uint64_t split_bytes_to_copy = 0;
+    std::uint64_t split_copied_bytes = 0;
     // The next two fields are totals over all splits that have yet to finish.
-    std::uint64_t left_bytes = 0;
+    std::uint64_t bytes_left_to_copy = 0;
     MonoMs estimated_remaining_ms = 0;
-    std::string waits_for{};  // a text on what growth waits for; empty only at kNone
-    std::string gave_up{};    // why the last attempt was given up; empty: it was not
-    bool blocked = false;     // Growth waits for a node or an operator, for an unknown time.
-    bool failed = false;      // growth has ended because too many tries were given up
+    std::string waits_for{};       // a text on what growth waits for; empty only at kNone
+    std::string give_up_reason{};  // why the last attempt was given up; empty: it was not
+    bool blocked = false;          // Growth waits for a node or an operator, for an unknown time.
+    bool failed = false;
 };
 
 GrowthProgress growth_progress_of(const control::Model& model, const Reports& reports);
 
-// A lane is hot from this load on, in thousandths (GroupReport::load).
-inline constexpr std::uint32_t kHotLoadPermille = 700;
+inline constexpr std::uint32_t kHotLoadPermille = 700;  // Compare with GroupReport::load.
 
 struct GrowthAdvice {
-    enum class Limit : std::uint8_t { kLane, kDisk, kPrefix };
+    enum class Bottleneck : std::uint8_t { kLane, kDisk, kPrefix };
     GroupId set{};
     NodeId node{};
-    Limit limit{};
-    std::uint32_t sets = 0;  // growing to this many sets helps; 0: splitting alone does not
-    std::string text{};      // what is near its limit
-    std::string remedy{};    // what to do, including the command to run
-    std::string prefix{};    // for kPrefix: the prefix that should be spread
+    Bottleneck bottleneck{};
+    std::uint32_t advised_set_count = 0;  // 0: splitting alone does not
+    std::string problem_text{};
+    std::string remedy{};  // what to do, including the command to run
+    std::string prefix{};  // for kPrefix: the prefix that should be spread
 };
 
-// Returns at most one advice per set and limit or prefix, the busiest lane first. Advice is
+// Returns at most one advice per set and bottleneck or prefix, the busiest lane first. Advice is
 // momentary, so an alarm should wait until it lasts. Finding idle lanes needs all cores' reports.
 std::vector<GrowthAdvice> advise_growth(const control::Model& model, const Reports& reports,
                                         std::uint32_t hot_load = kHotLoadPermille);

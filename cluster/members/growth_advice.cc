@@ -2,7 +2,6 @@
 #include <algorithm>
 #include <map>
 #include <set>
-#include <utility>
 
 #include <absl/strings/str_cat.h>
 
@@ -25,8 +24,8 @@ public:
         : model_(model), reports_(reports), hot_load_(hot_load) {
         for (const SetSizeAndLoad& size : sizes_and_loads_of_sets(model, reports)) {
             sizes_[size.set] = size;
-            slots_max_ = std::max(slots_max_, size.slots);
-            load_of_all_ += size.load;
+            slots_max_ = std::max(slots_max_, size.slot_count);
+            load_of_all_ += size.load_permille;
         }
         for (const auto& [id, node] : reports) {
             if (placement::may_hold(model, id)) {
@@ -102,8 +101,8 @@ private:
     // Returns whether the load sits in few slots: the set is far smaller than another and still the
     // busiest, or it does nearly all the work with an eighth of the slots.
     [[nodiscard]] bool has_hot_slot(const SetSizeAndLoad& size) const {
-        return size.slots * 4 <= slots_max_ ||
-               (size.slots * 8 <= kSlots && size.load * 10 >= load_of_all_ * 9);
+        return size.slot_count * 4 <= slots_max_ ||
+               (size.slot_count * 8 <= kSlots && size.load_permille * 10 >= load_of_all_ * 9);
     }
 
     // Returns to how many sets the cluster must grow before this set is the one that splits.
@@ -111,7 +110,7 @@ private:
         std::uint32_t sets = 0;
         for (const auto& [id, other] : sizes_) {
             std::uint32_t parts = 1;
-            while (other.slots / parts * 4 > size.slots * 3) {
+            while (other.slot_count / parts * 4 > size.slot_count * 3) {
                 parts *= 2;
             }
             sets += parts;
@@ -126,17 +125,17 @@ private:
             return;
         }
         const std::uint32_t sets = set_count_to_split(sizes_.at(advice.set));
-        advice.sets = lacking.empty() ? sets : 0;
+        advice.advised_set_count = lacking.empty() ? sets : 0;
         advice.remedy = absl::StrCat(lacking, "run `causeway cluster grow --sets ", sets, "`");
     }
 
     [[nodiscard]] GrowthAdvice advice_for_prefix(const GroupReport& leader,
                                                  const PrefixLoad& load) const {
-        GrowthAdvice advice{leader.group, leader.leader, GrowthAdvice::Limit::kPrefix};
+        GrowthAdvice advice{leader.group, leader.leader, GrowthAdvice::Bottleneck::kPrefix};
         advice.prefix = load.prefix;
-        advice.text = absl::StrCat(
-            group_text(leader.group), " takes ", load.per_s, " messages a second, or ",
-            load.percent, " % of its messages, under the prefix ", shell_word(load.prefix));
+        advice.problem_text = absl::StrCat(
+            group_text(leader.group), " takes ", load.messages_per_s, " messages a second, or ",
+            load.percent_of_set, " % of its messages, under the prefix ", shell_word(load.prefix));
         advice.remedy =
             absl::StrCat("run `causeway cluster spread ", last_shell_argument(load.prefix), "`",
                          model_.sets == 1 ? ", and then `causeway cluster grow --sets 2`" : "");
@@ -174,10 +173,10 @@ private:
         if (dominant != nullptr && dominant->clients >= kSpreadClientsMin) {
             return advice_for_prefix(*leader, *dominant);
         }
-        GrowthAdvice advice{lane.busiest, lane.node, GrowthAdvice::Limit::kLane};
-        advice.text = absl::StrCat("the lane of ", group_text(lane.busiest), " on ",
-                                   name_of(model_, lane.node), " is busy ",
-                                   std::min(lane.load / 10, 100U), " % of the time");
+        GrowthAdvice advice{lane.busiest, lane.node, GrowthAdvice::Bottleneck::kLane};
+        advice.problem_text = absl::StrCat("the lane of ", group_text(lane.busiest), " on ",
+                                           name_of(model_, lane.node), " is busy ",
+                                           std::min(lane.load / 10, 100U), " % of the time");
         if (dominant != nullptr) {
             advice.remedy = absl::StrCat(
                 "neither splitting nor spreading helps, because too few clients publish most of "
@@ -201,8 +200,8 @@ private:
 
     [[nodiscard]] GrowthAdvice advice_for_disk(NodeId id, const GroupReport& set,
                                                std::uint64_t free_bytes) const {
-        GrowthAdvice advice{set.group, id, GrowthAdvice::Limit::kDisk};
-        advice.text =
+        GrowthAdvice advice{set.group, id, GrowthAdvice::Bottleneck::kDisk};
+        advice.problem_text =
             absl::StrCat(group_text(set.group), " holds ", set.bytes >> 20U, " MiB, and ",
                          name_of(model_, id), " has room for ", free_bytes >> 20U, " MiB more");
         const bool spare = nodes_ > model_.voters_per_set;

@@ -68,7 +68,7 @@ public:
                 JoinFault::kNotNow};
     }
 
-    std::optional<Admission> admission;
+    std::optional<JoinAdmission> admission;
 
 private:
     [[nodiscard]] bool is_name_taken() const {
@@ -182,7 +182,7 @@ tl::expected<NodeId, JoinError> join(io::Loop& loop, const JoinOptions& options)
     link.server = options.link_server;
     link.client = options.link_client;
     link.seed = options.random;
-    link.features = level_features(options.level);
+    link.features = handshake_features_of(options.level);
     io::Timer limit(loop, [&loop] { loop.stop(); });
     limit.start(options.limit_ms);
     Asking asking(loop, options, control::encode(command));

@@ -7,11 +7,11 @@
 
 namespace causeway::node {
 
-std::string encode_level_mark(std::uint32_t level, std::string_view version) {
+std::string encode_level_file(std::uint32_t level, std::string_view version) {
     return std::to_string(level) + " " + std::string(version) + "\n";
 }
 
-Result<std::uint32_t> check_level_mark(std::string_view text, const std::string& data_dir,
+Result<std::uint32_t> check_level_file(std::string_view text, const std::string& data_dir,
                                        std::uint32_t known) {
     std::uint32_t level = 0;
     const auto [end, fault] = std::from_chars(text.data(), text.data() + text.size(), level);
@@ -23,13 +23,14 @@ Result<std::uint32_t> check_level_mark(std::string_view text, const std::string&
     }
     if (level > known) {
         const std::string version = one_line(text.substr(1, text.find_first_of("\r\n") - 1));
-        return fail(too_old_message(
+        return fail(program_too_old_message(
             "the data that version " + version + " has written in " + data_dir, level, known));
     }
     return level;
 }
 
-std::string too_old_message(std::string_view what, std::uint32_t required, std::uint32_t known) {
+std::string program_too_old_message(std::string_view what, std::uint32_t required,
+                                    std::uint32_t known) {
     return "this program is too old for " + std::string(what) + ": level " +
            std::to_string(required) + " is required, and it knows levels up to " +
            std::to_string(known) + ". Nothing is lost: start a version that knows level " +

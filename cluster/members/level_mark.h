@@ -11,17 +11,17 @@
 
 namespace causeway::node {
 
-inline constexpr std::string_view kLevelMarkFile = "level";
+inline constexpr std::string_view kLevelFileName = "level";
 
 // Returns the text of the file. `version` is that of the program that writes it.
-std::string encode_level_mark(std::uint32_t level, std::string_view version);
+std::string encode_level_file(std::uint32_t level, std::string_view version);
 
 // Returns the file's level. Fails with a remedy if that is above `known` or the file is malformed.
-Result<std::uint32_t> check_level_mark(std::string_view text, const std::string& data_dir,
+Result<std::uint32_t> check_level_file(std::string_view text, const std::string& data_dir,
                                        std::uint32_t known);
 
-// Returns the message that a program of level `known` is too old for `what`.
-std::string too_old_message(std::string_view what, std::uint32_t required, std::uint32_t known);
+std::string program_too_old_message(std::string_view what, std::uint32_t required,
+                                    std::uint32_t known);
 
 // Returns the level to write to the file of node `self`, which now holds `marked`. A state that
 // lacks the node is ignored: a lagging member may answer a join with such a state, and marking its

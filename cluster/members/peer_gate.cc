@@ -8,9 +8,8 @@
 namespace causeway::node {
 
 void PeerGate::on_connected(NodeId peer, std::uint64_t uuid, std::uint32_t level) {
-    if (level < kLevelServedMin) {
-        mismatched_or_too_old_peers_.insert(
-            peer);  // Such an old program would misread our entries.
+    if (level < kLevelServedMin) {  // Such an old program would misread our entries.
+        mismatched_or_too_old_peers_.insert(peer);
         return;
     }
     if (control_.belongs(peer, uuid)) {
@@ -39,8 +38,7 @@ bool PeerGate::on_unknown_peer(const PeerHandshake& peer) {
     }
     const bool changed =
         std::exchange(address_by_unknown_peer_[peer.id], peer.address) != peer.address;
-    if (mismatched_or_too_old_peers_.contains(
-            peer.id)) {  // An earlier attempt has opened our link to the peer.
+    if (is_untrusted(peer.id)) {  // An earlier attempt has opened our link to the peer.
         control_.fetch(peer.id);
     }
     return changed;

@@ -43,14 +43,13 @@ public:
     }
 
     // Records a peer that says it joined after all nodes that this one knows, and returns whether
-    // newcomers() has changed. Its frames are ignored. But while there is no leader it is dialed
-    // and asked for the control state, since every node that this one knows may be gone.
+    // unknown_peer_addresses() has changed. Its frames are ignored. But while there is no leader it
+    // is dialed and asked for the control state, since every node that this one knows may be gone.
     bool on_unknown_peer(const PeerHandshake& peer);
-    // Returns the peers that on_unknown_peer() has recorded, each with its address.
-    [[nodiscard]] const std::map<NodeId, std::string>& newcomers() const {
+    [[nodiscard]] const std::map<NodeId, std::string>& unknown_peer_addresses() const {
         return address_by_unknown_peer_;
     }
-    // Forgets the newcomers that the control state has caught up with, and returns them.
+    // Forgets the unknown peers that the control state has caught up with, and returns them.
     // The caller closes the outgoing links to them.
     std::vector<NodeId> forget_unknown_peers_now_known();
 
@@ -59,10 +58,7 @@ public:
     [[nodiscard]] std::optional<std::string> why_program_too_old(const PeerHandshake& peer) const;
     void admit_peer(const PeerHandshake& peer);
     void on_peer_down(NodeId peer);
-    // Returns the peers whose incoming links were admitted, with their data directories' uuids.
-    [[nodiscard]] const std::map<NodeId, std::uint64_t>& admitted() const {
-        return uuid_by_admitted_peer_;
-    }
+    [[nodiscard]] bool is_admitted(NodeId id) const { return uuid_by_admitted_peer_.contains(id); }
     // Returns the admitted peers that are no longer members. The caller closes their links.
     [[nodiscard]] std::vector<NodeId> former_members() const;
 
@@ -70,7 +66,6 @@ private:
     Core& core_;
     Control& control_;
     std::string program_version_;
-    // These peers have another data directory than the cluster knows, or too old a program.
     std::set<NodeId> mismatched_or_too_old_peers_;
     std::map<NodeId, std::uint64_t> uuid_by_admitted_peer_;
     std::map<NodeId, std::string> address_by_unknown_peer_;

@@ -108,10 +108,10 @@ placement::FailureTolerance survival_of(const ClusterView& view) {
     for (const auto& [id, report] : view.reports) {
         alive.insert(id);
     }
-    return placement::survival_of(view.model, alive);
+    return placement::failure_tolerance_of(view.model, alive);
 }
 
-std::string leadership_obstacle(const ClusterView& view, GroupId group, NodeId id) {
+std::string why_cannot_lead(const ClusterView& view, GroupId group, NodeId id) {
     const GroupReport* own = replica_of(view.reports, id, group);
     if (own == nullptr) {
         return view.reports.contains(id) ? "it has no replica yet" : "it does not answer";

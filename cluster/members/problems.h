@@ -21,6 +21,6 @@ std::string name_of(const control::Model& model, NodeId id);
 placement::FailureTolerance survival_of(const ClusterView& view);
 
 // Returns why node `id` would not take or keep the group's leadership now, or an empty text.
-std::string leadership_obstacle(const ClusterView& view, GroupId group, NodeId id);
+std::string why_cannot_lead(const ClusterView& view, GroupId group, NodeId id);
 
 }  // namespace causeway::node

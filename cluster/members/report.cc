@@ -31,8 +31,8 @@ void fields(auto& a, flat::Is<MemberReport> auto& v) {
 
 void fields(auto& a, flat::Is<PrefixLoad> auto& v) {
     a.field(1, "prefix", v.prefix);
-    a.field(2, "per s", v.per_s);
-    a.field(3, "percent", v.percent);
+    a.field(2, "per s", v.messages_per_s);
+    a.field(3, "percent", v.percent_of_set);
     a.field(4, "clients", v.clients);
 }
 

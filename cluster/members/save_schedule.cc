@@ -12,8 +12,8 @@ constexpr MonoMs kDocumentsSaveIntervalMs = 1'000;
 }  // namespace
 
 ControlStateSaveSchedule::ControlStateSaveSchedule(const control::Model& saved)
-    : saved_has_cluster_(!saved.cluster_id.empty()),
-      saved_level_required_(saved.level_required),
+    : saved_state_has_cluster_(!saved.cluster_id.empty()),
+      required_level_on_disk_(saved.level_required),
       saved_documents_revision_(saved.documents_revision) {}
 
 void ControlStateSaveSchedule::on_applied(MonoMs now) {
@@ -30,9 +30,9 @@ void ControlStateSaveSchedule::on_saving(const control::Model& model, MonoMs now
 
 bool ControlStateSaveSchedule::is_due(const control::Model& model, Index saved, MonoMs now) const {
     // A new cluster is saved at once, so that a restarted node need not wait to learn of it.
-    const bool first = !saved_has_cluster_ && !model.cluster_id.empty();
+    const bool first = !saved_state_has_cluster_ && !model.cluster_id.empty();
     // A newly required level is saved at once, because that keeps older programs from starting.
-    const bool raised = model.level_required > saved_level_required_;
+    const bool raised = model.level_required > required_level_on_disk_;
     // A node that starts without a leader goes by the saved tokens, products and bans.
     const bool documents =
         model.documents_revision != saved_documents_revision_ && now >= next_documents_save_at_;

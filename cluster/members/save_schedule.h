@@ -16,19 +16,16 @@ public:
     explicit ControlStateSaveSchedule(const control::Model& saved);
 
     void on_applied(MonoMs now);
-    // Records that `model` is being written to the disk.
     void on_saving(const control::Model& model, MonoMs now);
     // Returns whether `model` should be saved now. `saved` is the applied index on the disk.
     [[nodiscard]] bool is_due(const control::Model& model, Index saved, MonoMs now) const;
 
 private:
-    // These three describe the state that was last written to the disk.
-    bool saved_has_cluster_ = false;
-    std::uint32_t saved_level_required_ = 0;
+    bool saved_state_has_cluster_ = false;
+    std::uint32_t required_level_on_disk_ = 0;
     std::uint64_t saved_documents_revision_ = 0;
 
-    MonoMs first_unsaved_change_at_ =
-        0;  // when the first unsaved entry was applied; 0: all are saved
+    MonoMs first_unsaved_change_at_ = 0;  // 0: all are saved
     MonoMs next_documents_save_at_ = 0;
 };
 

@@ -79,21 +79,21 @@ void seal_secrets(const keyring::Keyring& keys, control::Command& command) {
     }
 }
 
-void open_secrets(const keyring::Keyring& keys, control::RuleVersion& rules) {
+void unseal_secrets(const keyring::Keyring& keys, control::RuleVersion& rules) {
     for (control::RuleFile& file : rules.files) {
         keys.open(place_of_rule_file(rules.version, file), file.text);
     }
 }
 
-void open_secrets(const keyring::Keyring& keys, control::Model& model) {
+void unseal_secrets(const keyring::Keyring& keys, control::Model& model) {
     const control::Documents stored = std::exchange(model.documents, {});
     open_changes(keys, {}, stored, model.documents);
     for (control::RuleVersion& rules : model.rules) {
-        open_secrets(keys, rules);
+        unseal_secrets(keys, rules);
     }
 }
 
-std::shared_ptr<const control::Documents> with_open_secrets(
+std::shared_ptr<const control::Documents> with_unsealed_secrets(
     const keyring::Keyring& keys, std::shared_ptr<const control::Documents> documents) {
     // All watchers on a loop ask at every change, so the thread keeps its last answer.
     struct Last {

@@ -3,7 +3,6 @@
 // on their way out, so its callers see only clear text. Any thread.
 #pragma once
 
-#include <cstdint>
 #include <memory>
 #include <string>
 #include <vector>
@@ -24,9 +23,9 @@ namespace causeway::node {
 
 void seal_secrets(const keyring::Keyring& keys, control::Command& command);
 // A value that cannot be opened stays sealed, and its reader then treats it as unreadable.
-void open_secrets(const keyring::Keyring& keys, control::RuleVersion& rules);
-void open_secrets(const keyring::Keyring& keys, control::Model& model);
-[[nodiscard]] std::shared_ptr<const control::Documents> with_open_secrets(
+void unseal_secrets(const keyring::Keyring& keys, control::RuleVersion& rules);
+void unseal_secrets(const keyring::Keyring& keys, control::Model& model);
+[[nodiscard]] std::shared_ptr<const control::Documents> with_unsealed_secrets(
     const keyring::Keyring& keys, std::shared_ptr<const control::Documents> documents);
 
 // Returns the commands that store again what `stored` does not hold under the agreed key. They are

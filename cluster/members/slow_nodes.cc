@@ -10,7 +10,7 @@ constexpr MonoMs kIdleMemoryFactor = 10;
 
 }  // namespace
 
-std::set<NodeId> SlowNodes::find_slow_nodes(const Reports& reports, MonoMs now) {
+std::set<NodeId> SlowDiskDetector::nodes_with_slow_disks(const Reports& reports, MonoMs now) {
     std::erase_if(history_by_node_,
                   [&reports](const auto& one) { return !reports.contains(one.first); });
     std::set<NodeId> slow;
@@ -24,13 +24,14 @@ std::set<NodeId> SlowNodes::find_slow_nodes(const Reports& reports, MonoMs now) 
         const std::uint64_t count = writes.count - before.count;
         if (report.log_stalls || (count != 0 && (writes.us - before.us) / count >= kSlowWriteUs)) {
             seen.last_slow_at = now;
-            seen.recovered = false;
+            seen.wrote_fast_since_slow = false;
         } else if (count != 0) {
-            seen.recovered = true;
+            seen.wrote_fast_since_slow = true;
         }
         seen.boot = report.boot;
         seen.writes = writes;
-        const MonoMs memory_ms = stays_slow_ms_ * (seen.recovered ? 1 : kIdleMemoryFactor);
+        const MonoMs memory_ms =
+            stays_slow_ms_ * (seen.wrote_fast_since_slow ? 1 : kIdleMemoryFactor);
         if (seen.last_slow_at != 0 && now - seen.last_slow_at <= memory_ms) {
             slow.insert(id);
         }

@@ -10,21 +10,21 @@
 
 namespace causeway::node {
 
-class SlowNodes {
+class SlowDiskDetector {
 public:
     // A node stays slow for `memory_ms` after its last slow writes. If it writes nothing, it cannot
     // show that it has recovered, and stays slow for ten times as long.
-    explicit SlowNodes(MonoMs memory_ms) : stays_slow_ms_(memory_ms) {}
+    explicit SlowDiskDetector(MonoMs memory_ms) : stays_slow_ms_(memory_ms) {}
 
-    // Returns the nodes that are slow now. Call with the reports of each round.
-    [[nodiscard]] std::set<NodeId> find_slow_nodes(const Reports& reports, MonoMs now);
+    // Call with the reports of each round.
+    [[nodiscard]] std::set<NodeId> nodes_with_slow_disks(const Reports& reports, MonoMs now);
 
 private:
     struct LogWriteLatencyHistory {
         std::uint64_t boot = 0;
         NodeReport::LogWrites writes;
         MonoMs last_slow_at = 0;  // It is 0 if the node was never slow.
-        bool recovered = false;
+        bool wrote_fast_since_slow = false;
     };
 
     MonoMs stays_slow_ms_;

@@ -5,7 +5,6 @@
 
 #include <absl/strings/str_cat.h>
 
-#include "cluster/control/growth.h"
 #include "cluster/members/problems.h"
 
 namespace causeway::node {
@@ -39,10 +38,10 @@ SplitCoordinator::Actions SplitCoordinator::next_actions(const control::Model& m
     Actions out;
     SplitStep step = next_split_step(model, reports);
     const GroupId child = model.growth.split.child;
-    if (wait_reason_age_.observe(step.waits_for, now) == 0 && step.stage != GrowthStage::kNone) {
+    if (wait_reason_age_.age_ms_of(step.waits_for, now) == 0 && step.stage != GrowthStage::kNone) {
         frequent_reports_until_ = now + kFrequentReportsForMs;
     }
-    if (current_split_age_.observe(child, now) < backoff_after(model.growth.failed_tries) &&
+    if (current_split_age_.age_ms_of(child, now) < backoff_after(model.growth.failed_tries) &&
         !child) {
         step.command.reset();
     }
@@ -52,7 +51,7 @@ SplitCoordinator::Actions SplitCoordinator::next_actions(const control::Model& m
     }
     const std::string bytes = (step.command ? control::encode(*step.command) : "") +
                               (step.order ? encode(*step.order) : "");
-    if (const MonoMs ago = last_sent_step_age_.observe(bytes, now);
+    if (const MonoMs ago = last_sent_step_age_.age_ms_of(bytes, now);
         ago == 0 || ago >= kRepeatStepMs) {
         last_sent_step_age_.since = now;
         out.order = step.order;
@@ -73,21 +72,22 @@ SplitCoordinator::Actions SplitCoordinator::next_actions(const control::Model& m
 
 bool SplitCoordinator::should_abandon_split(const SplitStep& step, const control::Model& model,
                                             const Reports& reports, MonoMs now) {
-    if (give_up_reason_age_.observe({step.stage, step.give_up_reason}, now) == 0 ||
-        step.work_left < least_work_left_ ||
-        (step.stage == GrowthStage::kFounding && step.work_left != least_work_left_)) {
-        least_work_left_ =
-            step.work_left;  // A founder that has restarted copies from the beginning.
+    if (give_up_reason_age_.age_ms_of({step.stage, step.give_up_reason}, now) == 0 ||
+        step.bytes_or_entries_left < least_left_in_stage_ ||
+        (step.stage == GrowthStage::kFounding &&
+         step.bytes_or_entries_left != least_left_in_stage_)) {
+        // A founder that has restarted copies from the beginning.
+        least_left_in_stage_ = step.bytes_or_entries_left;
         give_up_reason_age_.since = now;
     }
     // Loading a table shows no progress, and takes longer the larger it is.
     constexpr std::uint64_t kLoadBytesPerMs = 10'000;
     const GroupReport* parent = leading(reports, model.growth.split.parent);
     const bool loads = step.give_up_reason == control::GiveUp::kStalled && parent != nullptr;
-    const MonoMs give_up_stalled_split_after_ms =
+    const MonoMs timeout_ms =
         options_.give_up_stalled_split_after_ms + (loads ? parent->bytes / kLoadBytesPerMs : 0);
     return step.give_up_reason != control::GiveUp::kNone &&
-           now - give_up_reason_age_.since >= give_up_stalled_split_after_ms;
+           now - give_up_reason_age_.since >= timeout_ms;
 }
 
 // Requests one split of a set whose load has stayed high, and then watches the load anew.
@@ -95,16 +95,18 @@ void SplitCoordinator::request_split_if_set_overloaded(const control::Model& mod
                                                        const Reports& reports, MonoMs now,
                                                        Actions& out) {
     control::Grow grow{model.sets + 1, kAutomaticBytesPerS};
-    if (options_.grow_after_ms != 0 && !control::is_growing(model) &&
+    if (options_.split_overloaded_after_ms != 0 && !control::is_growing(model) &&
         model.growth.failed_tries < control::kFailedTriesMax) {
-        for (const GrowthAdvice& advice : advise_growth(model, reports, options_.hot_load)) {
-            if (!grow.hot && advice.sets != 0 && advice.limit == GrowthAdvice::Limit::kLane) {
+        for (const GrowthAdvice& advice :
+             advise_growth(model, reports, options_.hot_load_permille)) {
+            if (!grow.hot && advice.advised_set_count != 0 &&
+                advice.bottleneck == GrowthAdvice::Bottleneck::kLane) {
                 grow.hot = advice.set;
             }
         }
     }
-    if (set_overloaded_duration_.observe(static_cast<bool>(grow.hot), now) <
-            options_.grow_after_ms ||
+    if (set_overloaded_duration_.age_ms_of(static_cast<bool>(grow.hot), now) <
+            options_.split_overloaded_after_ms ||
         !grow.hot) {
         return;
     }
@@ -123,7 +125,7 @@ void SplitCoordinator::update_set_weights(const control::Model& model, const Rep
     if (now < next_set_weights_check_at_) {
         return;
     }
-    next_set_weights_check_at_ = now + kSetWeightsUpdateAfterMs / 60;
+    next_set_weights_check_at_ = now + kStaleSetWeightsMsMax / 60;
     const std::vector<SetSizeAndLoad> sizes = sizes_and_loads_of_sets(model, reports);
     std::uint64_t size_unit = 1U << 30;
     for (const SetSizeAndLoad& size : sizes) {
@@ -134,7 +136,8 @@ void SplitCoordinator::update_set_weights(const control::Model& model, const Rep
     for (const SetSizeAndLoad& size : sizes) {
         const std::uint32_t recorded = control::weight_of(model, size.set);
         const auto by_size = static_cast<std::uint32_t>(size.bytes / size_unit);
-        std::uint32_t weight = std::min(1 + size.load / kLoadUnit + by_size, control::kWeightMax);
+        std::uint32_t weight =
+            std::min(1 + size.load_permille / kLoadUnit + by_size, control::kWeightMax);
         if (weight != recorded && leading(reports, size.set) == nullptr) {
             weight = recorded;
         }
@@ -145,7 +148,7 @@ void SplitCoordinator::update_set_weights(const control::Model& model, const Rep
         }
     }
     far_off = far_off && !model.growth.split.child;
-    if (stale_weights_age_.observe(far_off, now) >= kSetWeightsUpdateAfterMs && far_off) {
+    if (stale_weights_age_.age_ms_of(far_off, now) >= kStaleSetWeightsMsMax && far_off) {
         stale_weights_age_.since = now;
         out.commands.emplace_back(std::move(measured));
     }

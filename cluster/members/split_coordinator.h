@@ -15,15 +15,15 @@
 namespace causeway::node {
 
 // The recorded weights of the sets are replaced when they have been far off for this time.
-inline constexpr MonoMs kSetWeightsUpdateAfterMs = 300'000;
+inline constexpr MonoMs kStaleSetWeightsMsMax = 300'000;
 
 class SplitCoordinator {
 public:
     // These values come from ControlOptions, which describes them.
     struct Options {
         MonoMs give_up_stalled_split_after_ms = 30'000;
-        MonoMs grow_after_ms = 0;
-        std::uint32_t hot_load = kHotLoadPermille;
+        MonoMs split_overloaded_after_ms = 0;
+        std::uint32_t hot_load_permille = kHotLoadPermille;
     };
     struct Actions {
         std::vector<control::Command> commands{};
@@ -40,10 +40,9 @@ public:
     }
 
 private:
-    // Tracks for how long a value has stayed the same.
     template <typename Value>
     struct UnchangedDuration {
-        MonoMs observe(const Value& seen, MonoMs now) {
+        MonoMs age_ms_of(const Value& seen, MonoMs now) {
             if (value != seen) {
                 value = seen;
                 since = now;
@@ -67,7 +66,7 @@ private:
     UnchangedDuration<std::string> wait_reason_age_;
     UnchangedDuration<std::string> last_sent_step_age_;
     UnchangedDuration<std::pair<GrowthStage, control::GiveUp>> give_up_reason_age_;
-    std::int64_t least_work_left_ = 0;  // the lowest SplitStep::work_left since the split stalled
+    std::int64_t least_left_in_stage_ = 0;
     UnchangedDuration<bool> set_overloaded_duration_;
     UnchangedDuration<bool> stale_weights_age_;
     MonoMs next_set_weights_check_at_ = 0;

@@ -47,7 +47,6 @@ std::optional<SplitOrder> abandon_unknown_child(const control::Model& model,
     return std::nullopt;
 }
 
-// Chooses the next split, or says what prevents it.
 class NextSplitChooser {
 public:
     NextSplitChooser(const control::Model& model, const Reports& reports)
@@ -153,7 +152,6 @@ private:
     SetSizeAndLoad parent_;
 };
 
-// Works out the next step of the split that is in progress.
 class SplitInProgress {
 public:
     SplitInProgress(const control::Model& model, const Reports& reports)
@@ -236,7 +234,7 @@ private:
         if (!founded) {
             next.waits_for =
                 name_of(model_, split_.founder) + " copies " + group_text(split_.parent);
-            next.work_left =
+            next.bytes_or_entries_left =
                 copy == nullptr ? 0 : -static_cast<std::int64_t>(copy->mirror.copied_bytes);
             if (is_prepared(replica_of(reports_, split_.founder, split_.parent))) {
                 next.order = {split_.founder, SplitOrder::Kind::kFound, split_.parent,
@@ -254,7 +252,8 @@ private:
             next.give_up_reason = GiveUp::kStalled;  // A parent may refuse to divide forever.
         } else if (next.give_up_reason == GiveUp::kNone && !is_nearly_caught_up(&child, parent)) {
             next.give_up_reason = GiveUp::kStalled;
-            next.work_left = static_cast<std::int64_t>(parent.commit.value() - followed.value());
+            next.bytes_or_entries_left =
+                static_cast<std::int64_t>(parent.commit.value() - followed.value());
         }
         return next;
     }
@@ -349,12 +348,13 @@ std::vector<SetSizeAndLoad> sizes_and_loads_of_sets(const control::Model& model,
     for (std::uint16_t slot = 0; slot < kSlots; ++slot) {
         const GroupId owner = model.slots.owner(Slot(slot));
         run = slot != 0 && run->first == owner ? run : sets.try_emplace(owner).first;
-        ++run->second.slots;
+        ++run->second.slot_count;
     }
     for (const auto& [id, node] : reports) {
         for (const GroupReport& group : node.groups) {
             if (const auto set = sets.find(group.group); set != sets.end()) {
-                set->second.load = std::max(set->second.load, group.leads ? group.load : 0);
+                set->second.load_permille =
+                    std::max(set->second.load_permille, group.leads ? group.load : 0);
                 set->second.bytes = std::max(set->second.bytes, group.bytes);
             }
         }
@@ -371,7 +371,7 @@ SetSizeAndLoad& choose_set_to_split(std::vector<SetSizeAndLoad>& sizes, GroupId 
     // Loads are compared in steps of this size, because smaller differences are noise.
     constexpr std::uint32_t kLoadStep = 50;
     const auto rank = [hot](const SetSizeAndLoad& one) {
-        return std::tuple(one.set == hot, one.slots, one.load / kLoadStep, one.bytes);
+        return std::tuple(one.set == hot, one.slot_count, one.load_permille / kLoadStep, one.bytes);
     };
     return *std::max_element(
         sizes.begin(), sizes.end(),

@@ -32,19 +32,18 @@ struct SplitStep {
     std::string waits_for{};
     std::optional<control::Command> command{};
     std::optional<SplitOrder> order{};
-    // The split is abandoned if this reason persists while `work_left` does not fall.
+    // The split is abandoned if this reason persists while `bytes_or_entries_left` does not fall.
     control::GiveUp give_up_reason{};
-    std::int64_t work_left = 0;
+    std::int64_t bytes_or_entries_left = 0;
 };
 
 SplitStep next_split_step(const control::Model& model, const Reports& reports);
 
-// These figures of each set decide which set splits next.
 struct SetSizeAndLoad {
     GroupId set{};
-    std::uint32_t slots = 0;
-    std::uint32_t load = 0;   // the load on the set's leader
-    std::uint64_t bytes = 0;  // the size of the set's largest replica
+    std::uint32_t slot_count = 0;
+    std::uint32_t load_permille = 0;  // on the set's leader
+    std::uint64_t bytes = 0;          // the size of the largest replica
 };
 // Returns the sizes of the sets that own slots, ascending by set.
 std::vector<SetSizeAndLoad> sizes_and_loads_of_sets(const control::Model& model,

@@ -36,14 +36,14 @@ void ControlStateWaits::finish_due_waits(std::optional<Index> needed,
     }
     for (IndexWaiter& one : std::exchange(index_waiters_, {})) {
         const bool known = control_group_.model().applied >= one.index;
-        const MonoMs waited = clock_.mono_ms() - one.since;
-        if (known || waited >= kPropagationTimeoutMs) {
+        const MonoMs waited = clock_.mono_ms() - one.waiting_since;
+        if (known || waited >= kControlIndexWaitMsMax) {
             one.done(known);
             continue;
         }
-        if (one.from != self_ &&
+        if (one.node_with_index != self_ &&
             (control_group_.replica() == nullptr || waited >= kFetchStateAfterMs)) {
-            fetch(one.from);
+            fetch(one.node_with_index);
         }
         index_waiters_.push_back(std::move(one));
     }

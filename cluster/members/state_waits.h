@@ -11,8 +11,7 @@
 
 namespace causeway::node {
 
-// The longest wait for one change to be known on a node.
-inline constexpr MonoMs kPropagationTimeoutMs = 1'000;
+inline constexpr MonoMs kControlIndexWaitMsMax = 1'000;
 
 class ControlStateWaits {
 public:
@@ -32,8 +31,8 @@ public:
 private:
     struct IndexWaiter {
         Index index;
-        NodeId from;
-        MonoMs since = 0;
+        NodeId node_with_index;
+        MonoMs waiting_since = 0;
         absl::AnyInvocable<void(bool known)> done;
     };
 

@@ -5,8 +5,8 @@
 
 namespace causeway::node {
 
-bool SnapshotTransferThrottle::needs_reports(std::uint64_t logged_bytes, std::uint64_t free_bytes,
-                                             MonoMs now) {
+bool SnapshotTransferThrottle::should_request_reports(std::uint64_t logged_bytes,
+                                                      std::uint64_t free_bytes, MonoMs now) {
     constexpr MonoMs kCheckMs = 300;
     constexpr std::uint64_t kChecksPerDisk = 256;  // A node that logs little seldom asks.
     const bool matters =
@@ -21,8 +21,8 @@ bool SnapshotTransferThrottle::needs_reports(std::uint64_t logged_bytes, std::ui
     return true;
 }
 
-bool SnapshotTransferThrottle::count_sent_bytes(const NodeReport& report,
-                                                SendingNodeProgress& sending) {
+bool SnapshotTransferThrottle::add_sent_bytes_if_sending(const NodeReport& report,
+                                                         SendingNodeProgress& sending) {
     bool sends = false;
     for (const GroupReport& group : report.groups) {
         if (!group.group || !std::ranges::any_of(group.members, &MemberReport::refilled)) {
@@ -31,9 +31,10 @@ bool SnapshotTransferThrottle::count_sent_bytes(const NodeReport& report,
         sends = true;
         const std::uint64_t copied = group.mirror.copied_bytes;
         SnapshotSendProgress& copy =
-            sending.sets.try_emplace(group.group, SnapshotSendProgress{group.bytes, copied})
+            sending.by_set.try_emplace(group.group, SnapshotSendProgress{group.bytes, copied})
                 .first->second;
-        sending.sent_bytes += copied - std::min(copied, std::exchange(copy.copied, copied));
+        sending.sent_bytes +=
+            copied - std::min(copied, std::exchange(copy.reported_sent_bytes, copied));
     }
     return sends;
 }
@@ -42,8 +43,8 @@ bool SnapshotTransferThrottle::count_sent_bytes(const NodeReport& report,
 // table may be several times as large as its files, so it goes on falling after that.
 std::uint64_t SnapshotTransferThrottle::free_bytes_to_keep(const SendingNodeProgress& sending) {
     double bytes = 1;
-    for (const auto& [set, copy] : sending.sets) {
-        bytes += static_cast<double>(copy.bytes);
+    for (const auto& [set, copy] : sending.by_set) {
+        bytes += static_cast<double>(copy.table_bytes);
     }
     const double done = static_cast<double>(sending.sent_bytes) / bytes;
     const double kept = done < 1 ? (7 - 5 * done) / 8 : 1 / (4 * done);
@@ -62,7 +63,7 @@ std::set<NodeId> SnapshotTransferThrottle::nodes_to_throttle(const Reports& repo
             progress_by_sender_.try_emplace(id, SendingNodeProgress{capacity, {}, 0, now});
         SendingNodeProgress& sending = at->second;
         const std::uint64_t sent_before = sending.sent_bytes;
-        const bool sends = count_sent_bytes(report, sending);
+        const bool sends = add_sent_bytes_if_sending(report, sending);
         sending.last_sent_at = sending.sent_bytes != sent_before ? now : sending.last_sent_at;
         const bool stalled = now - sending.last_sent_at >= kStalledMs;
         // An ended transfer is tracked a little longer, because its space is not freed at once.

@@ -21,26 +21,25 @@ public:
 
     // Returns whether to ask all nodes for reports for nodes_to_throttle(). Call it a few times a
     // second. `logged_bytes` only grows, and `free_bytes` is the free space on this node's disk.
-    [[nodiscard]] bool needs_reports(std::uint64_t logged_bytes, std::uint64_t free_bytes,
-                                     MonoMs now);
+    [[nodiscard]] bool should_request_reports(std::uint64_t logged_bytes, std::uint64_t free_bytes,
+                                              MonoMs now);
     // Returns the nodes whose sets are to be throttled until the next call.
     [[nodiscard]] std::set<NodeId> nodes_to_throttle(const Reports& reports, MonoMs now);
 
 private:
     struct SnapshotSendProgress {
-        std::uint64_t bytes = 0;   // the size of the set's table
-        std::uint64_t copied = 0;  // the bytes that had been sent at the last report
+        std::uint64_t table_bytes = 0;
+        std::uint64_t reported_sent_bytes = 0;
     };
     // The transfers of one node, since the first of them began or last stalled.
     struct SendingNodeProgress {
         std::uint64_t initial_free_bytes = 0;
-        std::map<GroupId, SnapshotSendProgress> sets;
+        std::map<GroupId, SnapshotSendProgress> by_set;
         std::uint64_t sent_bytes = 0;
         MonoMs last_sent_at = 0;
     };
 
-    // Adds the node's newly sent bytes to `sending`. Returns false if it sends no snapshot.
-    static bool count_sent_bytes(const NodeReport& report, SendingNodeProgress& sending);
+    static bool add_sent_bytes_if_sending(const NodeReport& report, SendingNodeProgress& sending);
     static std::uint64_t free_bytes_to_keep(const SendingNodeProgress& sending);
 
     std::map<NodeId, SendingNodeProgress> progress_by_sender_;

@@ -41,7 +41,7 @@ Levels levels_of(const control::Model& model, const Reports& reports) {
     return levels;
 }
 
-void name_late_nodes(const control::Model& model, const Reports& reports, Upgrade& upgrade) {
+void name_late_nodes(const control::Model& model, const Reports& reports, UpgradeStatus& upgrade) {
     for (const auto& [id, node] : model.nodes) {
         const auto report = reports.find(id);
         if (report == reports.end()) {
@@ -49,12 +49,12 @@ void name_late_nodes(const control::Model& model, const Reports& reports, Upgrad
                 node.name +
                 " does not answer: start it, or give it up with causeway cluster repair " +
                 node.name);
-        } else if (report->second.level < upgrade.target) {
+        } else if (report->second.level < upgrade.target_level) {
             upgrade.waits_for.push_back(node.name + " runs " + report->second.version +
                                         " of level " + std::to_string(report->second.level) +
                                         ": replace its program");
         } else if (upgrade.stage == UpgradeStage::kFinishing &&
-                   report->second.level_marked < upgrade.target) {
+                   report->second.level_marked < upgrade.target_level) {
             upgrade.waits_for.push_back(
                 node.name +
                 " has not written the level to its disk yet: if that lasts, see its log");
@@ -66,10 +66,10 @@ std::string level_feature(std::uint32_t level) { return "state-edition-" + std::
 
 }  // namespace
 
-Upgrade upgrade_status_of(const control::Model& model, const Reports& reports) {
+UpgradeStatus upgrade_status_of(const control::Model& model, const Reports& reports) {
     const Levels levels = levels_of(model, reports);
-    Upgrade upgrade;
-    upgrade.level = upgrade.target = levels.in_force;
+    UpgradeStatus upgrade;
+    upgrade.level_in_force = upgrade.target_level = levels.in_force;
     const bool sets_follow =
         control::serves(model.campus) &&
         std::any_of(model.groups.begin(), model.groups.end(), [&](const auto& group) {
@@ -79,15 +79,15 @@ Upgrade upgrade_status_of(const control::Model& model, const Reports& reports) {
         });
     if (levels.required > model.level || sets_follow) {
         upgrade.stage = UpgradeStage::kFinishing;
-        upgrade.target = levels.required;
+        upgrade.target_level = levels.required;
         name_late_nodes(model, reports, upgrade);
     } else if (levels.known_by_all > levels.in_force) {
         upgrade.stage = UpgradeStage::kReady;
-        upgrade.target = levels.known_by_all;
+        upgrade.target_level = levels.known_by_all;
         upgrade.finish_in_ms = levels.finish_in_ms;
     } else if (levels.known_by_any > levels.in_force) {
         upgrade.stage = UpgradeStage::kReplacing;
-        upgrade.target = levels.known_by_any;
+        upgrade.target_level = levels.known_by_any;
         name_late_nodes(model, reports, upgrade);
     }
     return upgrade;
@@ -110,14 +110,14 @@ std::optional<control::RaiseLevel> due_level_raise(const control::Model& model,
         return control::RaiseLevel{levels.required, levels.marked_by_all >= levels.required ||
                                                         CAUSEWAY_BUG(kLevelBeforeMarks)};
     }
-    const Upgrade upgrade = upgrade_status_of(model, reports);
+    const UpgradeStatus upgrade = upgrade_status_of(model, reports);
     if (upgrade.stage == UpgradeStage::kReady && upgrade.finish_in_ms == MonoMs{0}) {
-        return control::RaiseLevel{upgrade.target, false};
+        return control::RaiseLevel{upgrade.target_level, false};
     }
     return std::nullopt;
 }
 
-std::vector<std::string> level_features(std::uint32_t level) {
+std::vector<std::string> handshake_features_of(std::uint32_t level) {
     std::vector<std::string> features;
     for (std::uint32_t known = 1; known <= level; ++known) {
         features.push_back(level_feature(known));

@@ -19,28 +19,27 @@ enum class UpgradeStage : std::uint8_t {
     kFinishing,  // no rollback any more, and the new level is not in force everywhere yet
 };
 
-struct Upgrade {
+struct UpgradeStatus {
     UpgradeStage stage = UpgradeStage::kNone;
-    std::uint32_t level = 0;   // the level in force
-    std::uint32_t target = 0;  // the level that the upgrade leads to
+    std::uint32_t level_in_force = 0;
+    std::uint32_t target_level = 0;
     // kReady: the time until the upgrade finishes by itself; nullopt: it does not.
     std::optional<MonoMs> finish_in_ms;
     // kReplacing, kFinishing: what the upgrade waits for, in words.
     std::vector<std::string> waits_for;
 };
 
-Upgrade upgrade_status_of(const control::Model& model, const Reports& reports);
+UpgradeStatus upgrade_status_of(const control::Model& model, const Reports& reports);
 
 // Returns the command that raises old data to kLevelServedMin, if it is below. It needs no reports,
 // so a majority of the control group is enough (docs/decisions/0092-rise-before-serving.md).
 std::optional<control::RaiseLevel> level_raise_before_serving(const control::Model& model);
 
-// Returns the next command of a rolling upgrade, if one is due.
 std::optional<control::RaiseLevel> due_level_raise(const control::Model& model,
                                                    const Reports& reports);
 
 // Convert between a level and the features that name it in a handshake (docs/formats/wire.md).
-std::vector<std::string> level_features(std::uint32_t level);
+std::vector<std::string> handshake_features_of(std::uint32_t level);
 std::uint32_t level_of_features(const std::vector<std::string>& features);
 
 }  // namespace causeway::node

@@ -18,11 +18,11 @@ namespace causeway::node {
 struct Vitals {
     struct Member {
         std::string name;
-        bool heard = false;  // always true for this node itself
+        bool is_reachable = false;  // always true for this node itself
         // The member's clock offset at its last ping, less the ping's delay; nullopt: no ping.
         std::optional<std::int64_t> clock_ahead_ms;
-        bool lacks_direct_link = false;  // This node has no direct link to the member.
-        std::string relay{};             // The node that relays that link, if one does.
+        bool lacks_direct_link = false;
+        std::string relay_node_name{};
     };
     struct Group {
         NodeId leader;  // 0: the leader is unknown or unreachable
@@ -37,17 +37,17 @@ struct Vitals {
     std::map<GroupId, Group> groups;   // the control group and all sets
     std::vector<GroupReport> replicas;
     bool disk_low = false;
-    std::uint64_t disk_bytes = 0;  // the size of the file system; 0: not known
+    std::uint64_t file_system_bytes = 0;  // 0: not known
     std::uint64_t disk_free_bytes = 0;
     std::uint64_t disk_reserve_bytes = 0;
-    BacklogCapacity backlogs;
-    wal::WriterStatus log;
+    BacklogCapacity backlog_capacity;
+    wal::WriterStatus wal_status;
     std::vector<TimeWarnings> clock_warnings{};  // the clock problems of the sets that are led here
 };
 
 // An alarm's message, as in the command Announce, but with its own copy of the bytes.
 struct AlarmAnnouncement {
-    std::uint64_t number = 0;
+    std::uint64_t sequence_number = 0;
     bool cleared = false;
     std::string topic;
     std::string body;

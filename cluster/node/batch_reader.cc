@@ -7,7 +7,8 @@
 
 namespace causeway::node {
 
-void BatchReader::add(GroupId set, replica::ReadRecords asked, state::RecordReadPlan plan) {
+void StreamBatchReader::queue_fetch(GroupId set, replica::ReadRecords asked,
+                                    state::RecordReadPlan plan) {
     const std::size_t reserve =
         plan.rows.size() <= kSmallFetchRowsMax ? kQueuedFetchRowsMax / 8 : 0;
     const std::lock_guard lock(mutex_);
@@ -28,7 +29,7 @@ void BatchReader::add(GroupId set, replica::ReadRecords asked, state::RecordRead
     work_available_.notify_one();
 }
 
-void BatchReader::stop() {
+void StreamBatchReader::stop() {
     {
         const std::lock_guard lock(mutex_);
         stopping_ = true;
@@ -39,7 +40,7 @@ void BatchReader::stop() {
     }
 }
 
-std::optional<BatchReader::Fetch> BatchReader::wait_for_fetch() {
+std::optional<StreamBatchReader::Fetch> StreamBatchReader::wait_for_fetch() {
     constexpr auto kCapacityPoll = std::chrono::milliseconds(5);
     std::unique_lock lock(mutex_);
     while (!stopping_) {
@@ -63,13 +64,13 @@ std::optional<BatchReader::Fetch> BatchReader::wait_for_fetch() {
     return std::nullopt;
 }
 
-void BatchReader::read_and_answer(Fetch& fetch) const {
-    std::vector<state::RecordReadPlan::Row>& rows = fetch.plan.rows;
-    RecordsFound& found = fetch.plan.found;
+void StreamBatchReader::read_and_answer(Fetch& fetch) const {
+    std::vector<state::RecordReadPlan::BatchRow>& rows = fetch.plan.rows;
+    RecordsFound& found = fetch.plan.partial_answer;
     std::vector<std::string> keys;
     for (auto row = rows.begin(); row != rows.end(); keys.clear()) {
-        const std::size_t record = row->record;
-        for (; row != rows.end() && row->record == record; ++row) {
+        const std::size_t record = row->record_index;
+        for (; row != rows.end() && row->record_index == record; ++row) {
             keys.push_back(std::move(row->key));
         }
         if (!callbacks_.read_rows(fetch.set, keys, found.records[record].value)) {

@@ -20,7 +20,7 @@
 
 namespace causeway::node {
 
-class BatchReader {
+class StreamBatchReader {
 public:
     // The limit on the rows of all waiting plans. A fetch that would exceed it is dropped.
     static constexpr std::size_t kQueuedFetchRowsMax = 256U << 10;
@@ -34,19 +34,18 @@ public:
         std::function<bool(GroupId, std::span<const std::string>, std::string&)> read_rows;
         std::function<bool(NodeId)> has_capacity;
         std::function<void(GroupId, const replica::ReadRecords&, RecordsFound)> answer;
-        // Called when retention or compaction has removed a batch since the plan was made.
         std::function<void(GroupId, replica::ReadRecords)> replan_after_batch_removed;
     };
 
     // A fetch that has waited for `timeout` is dropped.
-    BatchReader(Callbacks calls, std::chrono::milliseconds timeout)
+    StreamBatchReader(Callbacks calls, std::chrono::milliseconds timeout)
         : callbacks_(std::move(calls)), fetch_timeout_(timeout) {}
-    ~BatchReader() { stop(); }
-    BatchReader(const BatchReader&) = delete;
-    BatchReader& operator=(const BatchReader&) = delete;
+    ~StreamBatchReader() { stop(); }
+    StreamBatchReader(const StreamBatchReader&) = delete;
+    StreamBatchReader& operator=(const StreamBatchReader&) = delete;
 
     // Queues a fetch. The rows of the plan must be committed. Any thread may call this.
-    void add(GroupId set, replica::ReadRecords asked, state::RecordReadPlan plan);
+    void queue_fetch(GroupId set, replica::ReadRecords asked, state::RecordReadPlan plan);
     // Ends the thread. Fetches that are queued, or are added later, get no answer.
     void stop();
 

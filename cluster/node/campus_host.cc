@@ -12,10 +12,10 @@ namespace {
 campus::Options campus_options_of(const NodeOptions& node) {
     constexpr std::size_t kEntryOverheadBytes = 4'096;
     return {.name = node.campus.name,
-            .reference = node.campus.reference,
-            .grace_ms = node.campus.grace_ms,
+            .server_reference = node.campus.reference,
+            .session_grace_ms = node.campus.grace_ms,
             .order_bytes_max = node.log.segment_bytes / 2 - kEntryOverheadBytes,
-            .seed = node.random};
+            .random_seed = node.random};
 }
 
 }  // namespace
@@ -28,8 +28,8 @@ CampusHost::CampusHost(DataDirectory& data, io::Loop& loop, ControlHost& host, L
       campus_(campus_options_of(data.options()), host.core(), host.control(), *this) {}
 
 OpenResult CampusHost::open() {
-    control_host_.peers().add_handler(
-        campus::kMethod, [this](const std::string& body, PeerLinks::Reply reply) {
+    control_host_.peers().add_call_handler(
+        campus::kCampusRpcMethod, [this](const std::string& body, PeerLinks::Reply reply) {
             if (campus::Request request; decode(body, request)) {
                 campus_.handle_request(std::move(request), callback_guard_(std::move(reply)));
             } else {
@@ -46,13 +46,13 @@ OpenResult CampusHost::open() {
                     campus_.handle_request(std::move(asked), callback_guard_(std::move(then)));
                 });
         });
-    const Result<> opened = campus_link_->open();
+    const Result<> opened = campus_link_->listen_and_dial();
     return opened ? OpenResult() : refuse_start(OpenFault::kNotNow, opened.error().message);
 }
 
 void CampusHost::call_other_campus(const campus::Request& request,
                                    campus::AnswerCallback answered) {
-    auto then = on_loop(core_loop_, std::move(answered));
+    auto then = once_on_loop(core_loop_, std::move(answered));
     if (campus_link_) {
         campus_link_->call(request, std::move(then));
     } else {
@@ -64,7 +64,7 @@ void CampusHost::call_other_campus(const campus::Request& request,
 void CampusHost::read_set_state(GroupId set, StateRead reading, campus::AnswerCallback answered) {
     control_host_.core().tell_lane(
         set, [this, set, read = std::move(reading),
-              then = on_loop(core_loop_, std::move(answered))](Lane& lane) mutable {
+              then = once_on_loop(core_loop_, std::move(answered))](Lane& lane) mutable {
             if (lane.find_set(set) == nullptr) {
                 then(Result<std::string>(fail(group_text(set) + " has moved to another node")));
                 return;
@@ -77,7 +77,7 @@ void CampusHost::read_set_state(GroupId set, StateRead reading, campus::AnswerCa
 
 void CampusHost::run_on_reader_thread(ReaderTask work, campus::AnswerCallback answered) {
     reader_thread_.run(
-        [work = std::move(work), then = on_loop(core_loop_, std::move(answered))]() mutable {
+        [work = std::move(work), then = once_on_loop(core_loop_, std::move(answered))]() mutable {
             then(work());
         });
 }

@@ -29,7 +29,7 @@ public:
     void run_on_reader_thread(ReaderTask work, campus::AnswerCallback answered) override;
     std::unique_ptr<state::SnapshotReader> open_table_snapshot(GroupId set) override;
     [[nodiscard]] std::string missing_sealing_keys(const control::Model& other) const override;
-    void note(const std::string& line) override { data_directory_.log_line("campus: " + line); }
+    void log_line(const std::string& line) override { data_directory_.log_line("campus: " + line); }
 
 private:
     DataDirectory& data_directory_;
@@ -37,7 +37,7 @@ private:
     ControlHost& control_host_;
     Lanes& lanes_;
     std::unique_ptr<CampusLink> campus_link_;
-    Worker reader_thread_{"campus-reader"};
+    WorkerThread reader_thread_{"campus-reader"};
     campus::Campus campus_;
     campus::CallbackGuard callback_guard_;  // A request may be answered while the node shuts down.
 };

@@ -37,7 +37,7 @@ CampusLink::~CampusLink() {
 }
 
 // The campuses connect like joining nodes: they may make calls, but send no other frames.
-Result<> CampusLink::open() {
+Result<> CampusLink::listen_and_dial() {
     constexpr MonoMs kIdleMs = 600'000;
     link::LinkOptions options;
     options.name = options_.name;
@@ -69,10 +69,10 @@ Result<> CampusLink::open() {
     return {};
 }
 
-void CampusLink::set_contexts(std::shared_ptr<ssl_ctx_st> server,
-                              std::shared_ptr<ssl_ctx_st> client, bool again) {
-    loop_.post([this, server = std::move(server), client = std::move(client), again] {
-        links_->set_contexts(server, client, again);
+void CampusLink::set_tls_contexts(std::shared_ptr<ssl_ctx_st> server,
+                                  std::shared_ptr<ssl_ctx_st> client, bool trust_changed) {
+    loop_.post([this, server = std::move(server), client = std::move(client), trust_changed] {
+        links_->set_contexts(server, client, trust_changed);
     });
 }
 
@@ -96,8 +96,9 @@ void CampusLink::send_call(Call call) {
     }
     call.to = NodeId(current_peer_index_ + 1);
     std::string frame;
-    append(wire::Call{next_call_id_, std::string(campus::kMethod), compress_body(call.body)},
-           frame);
+    append(
+        wire::Call{next_call_id_, std::string(campus::kCampusRpcMethod), compress_body(call.body)},
+        frame);
     if (!links_->send(call.to, frame)) {
         const link::Status status = links_->status();
         const std::string why =
@@ -110,7 +111,7 @@ void CampusLink::send_call(Call call) {
     calls_in_flight_.emplace(next_call_id_++, std::move(call));
 }
 
-void CampusLink::on_tick() {
+void CampusLink::send_and_expire_calls() {
     const MonoMs now = loop_.now_ms();
     bandwidth_limit_.refill_credit(now, options_.bytes_per_s);
     for (; !throttled_calls_.empty() && bandwidth_limit_.allowed_bytes() != 0;
@@ -157,14 +158,15 @@ void CampusLink::on_reply(NodeId /*from*/, wire::Reply reply) {
 void CampusLink::on_call(link::ConnectionId connection, const link::Remote& /*from*/,
                          wire::Call call) {
     auto request = campus::decode_answer<campus::Request>(decompress_body(call.body));
-    if (call.method != campus::kMethod || !request || !request->is_allowed_from_other_campus()) {
+    if (call.method != campus::kCampusRpcMethod || !request ||
+        !request->is_allowed_from_other_campus()) {
         links_->reply(connection, {call.id, false, "this is the port for another campus"});
         return;
     }
     request->forwarded = false;
     handle_request_(
         std::move(*request),
-        on_loop(loop_, [this, connection, id = call.id](const Result<std::string>& answer) {
+        once_on_loop(loop_, [this, connection, id = call.id](const Result<std::string>& answer) {
             links_->reply(connection, {id, answer.has_value(),
                                        answer ? compress_body(*answer) : answer.error().message});
         }));

@@ -31,12 +31,11 @@ public:
     CampusLink(const CampusLink&) = delete;
     CampusLink& operator=(const CampusLink&) = delete;
 
-    // Listens, dials, and starts the thread.
-    Result<> open();
-    // Any thread may call this and set_contexts(). `answered` is called on the link's thread.
+    Result<> listen_and_dial();
+    // Any thread may call this and set_tls_contexts(). `answered` is called on the link's thread.
     void call(const campus::Request& request, campus::AnswerCallback answered);
-    void set_contexts(std::shared_ptr<ssl_ctx_st> server, std::shared_ptr<ssl_ctx_st> client,
-                      bool again);
+    void set_tls_contexts(std::shared_ptr<ssl_ctx_st> server, std::shared_ptr<ssl_ctx_st> client,
+                          bool trust_changed);
 
 private:
     struct Call {
@@ -56,7 +55,7 @@ private:
     void on_refused(std::string_view line) override;
 
     void send_call(Call call);
-    void on_tick();
+    void send_and_expire_calls();
     void fail_calls_to(NodeId peer, const std::string& why);
 
     const DataDirectory& data_directory_;
@@ -64,7 +63,7 @@ private:
     RequestHandler handle_request_;
     io::Loop loop_;
     std::unique_ptr<link::Links> links_;
-    io::Timer pending_calls_timer_{loop_, [this] { on_tick(); }};
+    io::Timer pending_calls_timer_{loop_, [this] { send_and_expire_calls(); }};
     CopyRateLimiter bandwidth_limit_;
     std::deque<Call> throttled_calls_;
     std::map<std::uint64_t, Call> calls_in_flight_;

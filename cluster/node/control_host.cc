@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "cluster/members/address.h"
-#include "cluster/members/admission.h"
 #include "cluster/members/level_mark.h"
 #include "cluster/members/sealed_control.h"
 #include "cluster/members/whole_file.h"
@@ -37,7 +36,7 @@ ControlOptions control_options_of(const DataDirectory& data) {
     for (const Member& member : node.members) {
         options.founders.push_back({member.name, address_text(member.host, member.port), kBoth});
     }
-    if (node.members.empty() && !data.joined()) {
+    if (node.members.empty() && !data.joined_existing_cluster()) {
         options.founders.push_back({node.name, options.address, kBoth});
     }
     return options;
@@ -56,21 +55,21 @@ ControlHost::ControlHost(DataDirectory& data, Clock& clock, io::Loop& loop, Gate
       control_(control_options_of(data), core_, clock, *this, *this),
       peer_links_(data, core_, control_, outgoing) {
     lanes.attach(core_);
-    level_file_.level = data.level_at_start();
-    control_.set_level_marked(level_file_.level);
+    level_file_.level_on_disk = data.level_on_disk_at_start();
+    control_.set_level_marked(level_file_.level_on_disk);
 }
 
-OpenResult ControlHost::open() {
-    const auto image = load_control(data_directory_.files());
+OpenResult ControlHost::recover_and_open_links() {
+    const auto image = load_control(data_directory_.metadata_files());
     if (!image) {
         return refuse_start(OpenFault::kDamage,
                             data_directory_.options().data_dir + ": " + image.error().message);
     }
-    Recovery recovery = data_directory_.recovery();
+    ReplicaRecovery recovery = data_directory_.recovery();
     auto reader = recover_control(recovery, data_directory_.replica_options(control::kControlGroup),
                                   *image, control_.group());
     if (!reader) {
-        return data_directory_.start_error_of_recovery_error(reader.error());
+        return data_directory_.open_error_of(reader.error());
     }
     control_log_reader_ = std::move(*reader);
     if (const auto opened = peer_links_.open(core_loop_); !opened) {
@@ -79,7 +78,7 @@ OpenResult ControlHost::open() {
     return {};
 }
 
-void ControlHost::watch(absl::AnyInvocable<void(const SharedModel&)> watcher) {
+void ControlHost::watch_model(absl::AnyInvocable<void(const SharedModel&)> watcher) {
     model_watchers_.push_back(std::move(watcher));
     model_watchers_.back()(model_);
 }
@@ -109,7 +108,7 @@ void ControlHost::control_changed(const SharedModel& model) {
     // This program was rolled back after the leader checked all versions and before the level rose.
     if (model->level_required > options.level) {
         data_directory_.exit_as_misconfigured(
-            too_old_message("its cluster", model->level_required, options.level));
+            program_too_old_message("its cluster", model->level_required, options.level));
     }
     // A key is agreed on only when every member has it, so a node that lacks it has joined or was
     // restarted with other keys. It could not authenticate devices, and must not serve.
@@ -117,13 +116,11 @@ void ControlHost::control_changed(const SharedModel& model) {
         data_directory_.exit_as_misconfigured("the cluster " + followed.error().message);
     }
     model_ = model;
-    lanes_.on_control_changed(model);
+    lanes_.sets().update_from(model);
     control_.on_changed();
-    if (std::exchange(logged_awaiting_level_raise_, control_.awaits_rise()) !=
-        control_.awaits_rise()) {
-        data_directory_.log_line(logged_awaiting_level_raise_
-                                     ? std::string(kAwaitsRise)
-                                     : "the control group has upgraded the data");
+    if (std::exchange(awaits_level_raise_, control_.awaits_rise()) != control_.awaits_rise()) {
+        data_directory_.log_line(awaits_level_raise_ ? std::string(kAwaitsRise)
+                                                     : "the control group has upgraded the data");
     }
     update_level_file();
     for (auto& watcher : model_watchers_) {
@@ -139,7 +136,7 @@ void ControlHost::open_group(GroupId group, bool to_vote) {
         });
     } else if (control_.group().replica() == nullptr) {
         control_log_reader_ = std::make_unique<replica::WalReader>(
-            data_directory_.writer().log(), group, replica::WalReader::New{});
+            data_directory_.wal_writer().log(), group, replica::WalReader::New{});
         control_.group().hold(data_directory_.replica_options(group), {}, *control_log_reader_,
                               control::Machine());
     }
@@ -147,7 +144,7 @@ void ControlHost::open_group(GroupId group, bool to_vote) {
 
 void ControlHost::measure(NodeReport& report) {
     report.zone = data_directory_.options().zone;
-    const wal::WriterStatus log = data_directory_.writer().status();
+    const wal::WriterStatus log = data_directory_.wal_writer().status();
     report.log_stalls = log.oldest_pending_ms > 1'000;
     report.log_writes = {log.syncs, log.sync_us};
     report.leaving = data_directory_.options().is_leaving && data_directory_.options().is_leaving();
@@ -158,7 +155,7 @@ void ControlHost::measure(NodeReport& report) {
     for (GroupReport& group : report.groups) {
         const ReplicaSizeAndLoad measured = lanes_.measurements().size_and_load_of(group.group);
         group.bytes = measured.bytes;
-        group.load = std::max(measured.lane_permille, measured.apply_permille);
+        group.load = std::max(measured.loop_load_permille, measured.apply_load_permille);
         if (measured.mirror_copy_ran_out_of_disk && control::is_mirror(*model_, group.group)) {
             report.room_bytes = 0;
         }
@@ -171,49 +168,44 @@ void ControlHost::reply(std::uint64_t connection, const wire::Reply& reply) {
 
 // --- the small files ---------------------------------------------------------------------------
 
-void ControlHost::save_control(ControlImage image) {
-    write_control_image(encode(image), image.applied, image.replica);
-}
-
 // A failed write is only retried, because the log holds the same state.
-void ControlHost::write_control_image(const std::string& bytes, Index applied, bool replica) {
+void ControlHost::save_control(ControlImage image) {
     static constexpr std::uint64_t kSaveAgainMs = 1'000;
-    data_directory_.run_on_file_writer([this, bytes, applied, replica] {
-        core_loop_.post([this, stored = store_control(data_directory_.files(), bytes), bytes,
-                         applied, replica] {
+    data_directory_.run_on_file_writer([this, image = std::move(image)] {
+        const Result<> stored = store_control(data_directory_.metadata_files(), encode(image));
+        core_loop_.post([this, stored, image] {
             if (stored) {
-                control_.on_saved(applied, replica);
+                control_.on_saved(image.applied, image.replica);
                 return;
             }
             data_directory_.log_line("the control state cannot be saved: " +
                                      stored.error().message);
-            save_retry_timer_ = std::make_unique<io::Timer>(
-                core_loop_,
-                [this, bytes, applied, replica] { write_control_image(bytes, applied, replica); });
+            save_retry_timer_ =
+                std::make_unique<io::Timer>(core_loop_, [this, image] { save_control(image); });
             save_retry_timer_->start(kSaveAgainMs);
         });
     });
 }
 
 void ControlHost::update_level_file() {
-    const std::uint32_t level =
-        level_for_level_file(control_.model(), data_directory_.options().self, level_file_.level);
-    if (level <= level_file_.level || std::exchange(level_file_.writing, true)) {
+    const std::uint32_t level = level_for_level_file(
+        control_.model(), data_directory_.options().self, level_file_.level_on_disk);
+    if (level <= level_file_.level_on_disk || std::exchange(level_file_.write_in_progress, true)) {
         return;
     }
     data_directory_.run_on_file_writer([this, level] {
         const Result<> written =
-            write_whole(data_directory_.files(), kLevelMarkFile,
-                        encode_level_mark(level, data_directory_.options().version));
+            write_whole(data_directory_.metadata_files(), kLevelFileName,
+                        encode_level_file(level, data_directory_.options().version));
         core_loop_.post([this, level, written] { on_level_file_written(level, written); });
     });
 }
 
 void ControlHost::on_level_file_written(std::uint32_t level, const Result<>& written) {
-    level_file_.writing = false;
-    level_file_.level = written ? level : level_file_.level;
-    control_.set_level_marked(level_file_.level);
-    const bool failed_before = std::exchange(level_file_.failed, !written);
+    level_file_.write_in_progress = false;
+    level_file_.level_on_disk = written ? level : level_file_.level_on_disk;
+    control_.set_level_marked(level_file_.level_on_disk);
+    const bool failed_before = std::exchange(level_file_.last_write_failed, !written);
     if (written && data_directory_.identity().boot > 1) {
         data_directory_.log_line("from now on the data needs a program that knows level " +
                                  std::to_string(level));

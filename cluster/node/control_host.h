@@ -18,8 +18,7 @@ public:
     ControlHost(DataDirectory& data, Clock& clock, io::Loop& loop, GatewayLoops& loops,
                 OutgoingFrames& outgoing, Lanes& lanes);
 
-    // Recovers the control state, and opens the links.
-    OpenResult open();
+    OpenResult recover_and_open_links();
 
     [[nodiscard]] Core& core() { return core_; }
     [[nodiscard]] Control& control() { return control_; }
@@ -27,7 +26,7 @@ public:
     // Returns the current control state. A model is immutable, so other threads may read it.
     [[nodiscard]] const SharedModel& model() const { return model_; }
     // Effect: `watcher` gets the control state now, and after every change.
-    void watch(absl::AnyInvocable<void(const SharedModel&)> watcher);
+    void watch_model(absl::AnyInvocable<void(const SharedModel&)> watcher);
     // Writes the required format level to DATA/level. Call it a few times a second.
     void update_level_file();
 
@@ -50,7 +49,6 @@ public:
     void reply(std::uint64_t connection, const wire::Reply& reply) override;
 
 private:
-    void write_control_image(const std::string& bytes, Index applied, bool replica);
     void on_level_file_written(std::uint32_t level, const Result<>& written);
 
     DataDirectory& data_directory_;
@@ -65,11 +63,11 @@ private:
     PeerLinks peer_links_;
     std::unique_ptr<io::Timer> save_retry_timer_;
     std::vector<absl::AnyInvocable<void(const SharedModel&)>> model_watchers_;
-    bool logged_awaiting_level_raise_ = false;
+    bool awaits_level_raise_ = false;
     struct {
-        std::uint32_t level = 0;  // the level that DATA/level holds
-        bool writing = false;
-        bool failed = false;
+        std::uint32_t level_on_disk = 0;
+        bool write_in_progress = false;
+        bool last_write_failed = false;
     } level_file_;
 };
 

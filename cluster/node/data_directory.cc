@@ -4,8 +4,9 @@
 #include <future>
 #include <utility>
 
-#include "cluster/members/departures.h"
+#include "cluster/members/admission.h"
 #include "cluster/members/level_mark.h"
+#include "cluster/members/replica_eraser.h"
 #include "cluster/members/whole_file.h"
 #include "cluster/node/data_fit.h"
 #include "cluster/node/disk_layers.h"
@@ -33,7 +34,8 @@ OpenResult ok_or_refuse(const Outcome& outcome, OpenFault fault) {
 std::uint32_t count_logged_sets(const wal::Log& log) {
     std::uint32_t logged = 0;
     for (std::uint32_t set = 1; set <= control::kSetsMax; ++set) {
-        const bool moved = replica::knows(log, Departures::departure_record_group_of(GroupId(set)));
+        const bool moved =
+            replica::knows(log, ReplicaEraser::erasure_record_group_of(GroupId(set)));
         logged += moved || replica::knows(log, GroupId(set)) ? 1U : 0U;
     }
     return logged;
@@ -46,7 +48,7 @@ tl::unexpected<OpenError> refuse_start(OpenFault fault, std::string line) {
 }
 
 OpenResult DataDirectory::open() {
-    auto files = open_layered_disk(options_.data_dir);
+    auto files = open_disk_with_test_layer(options_.data_dir);
     if (!files) {
         return refuse_start(OpenFault::kNotNow, files.error().message);
     }
@@ -68,12 +70,12 @@ OpenResult DataDirectory::open() {
 }
 
 OpenResult DataDirectory::read_level_file() {
-    const auto text = read_whole(*metadata_files_, kLevelMarkFile);
+    const auto text = read_whole(*metadata_files_, kLevelFileName);
     if (!text || !*text) {
         return ok_or_refuse(text, OpenFault::kNotNow);
     }
-    const auto level = check_level_mark(**text, options_.data_dir, options_.level);
-    level_at_start_ = level.value_or(0);
+    const auto level = check_level_file(**text, options_.data_dir, options_.level);
+    level_on_disk_at_start_ = level.value_or(0);
     return ok_or_refuse(level, OpenFault::kConfiguration);
 }
 
@@ -82,7 +84,7 @@ OpenResult DataDirectory::open_membership() {
     if (!known) {
         return refuse_start(OpenFault::kDamage, options_.data_dir + ": " + known.error().message);
     }
-    if (auto fits = check_membership(options_, *known, has_links(), *metadata_files_); !fits) {
+    if (auto fits = check_membership(options_, *known, has_peer_links(), *metadata_files_); !fits) {
         return refuse_start(OpenFault::kConfiguration, fits.error().message);
     }
     if (!*known) {
@@ -123,7 +125,7 @@ OpenResult DataDirectory::check_set_count() {
                 std::to_string(stored) +
                 (logged > stored ? " (or to " + std::to_string(logged) + ", if it last ran so)"
                                  : "") +
-                ", or begin with an empty data directory" + std::string{kFoundingSetsHint});
+                ", or begin with an empty data directory" + std::string{kChangedSetCountRemedy});
     }
     // A node without replicas has one lane, but its link threads follow the configured lanes.
     constexpr std::uint32_t kLinkLoopsMax = 4;
@@ -138,14 +140,14 @@ OpenResult DataDirectory::open_store() {
     log_disk_ = options_.disk;
     if (log_disk_ == nullptr) {
         // In a cluster the log uses the page cache, because lanes read it for lagging replicas.
-        auto opened =
-            open_layered_disk(options_.data_dir + "/wal",
-                              has_links() ? wal::Caching::kCached : wal::Caching::kDirect);
+        auto opened = open_disk_with_test_layer(
+            options_.data_dir + "/wal",
+            has_peer_links() ? wal::Caching::kCached : wal::Caching::kDirect);
         if (!opened) {
             return refuse_start(OpenFault::kNotNow, opened.error().message);
         }
-        separate_log_disk_ = std::move(*opened);
-        log_disk_ = separate_log_disk_.get();
+        owned_log_disk_ = std::move(*opened);
+        log_disk_ = owned_log_disk_.get();
     }
     if (const auto free_bytes = log_disk_->free_bytes();
         free_bytes && *free_bytes < kFreeBytesToStart) {
@@ -168,7 +170,7 @@ OpenResult DataDirectory::open_store() {
     store_options.open_files_max = options_.store_files_max;
     store_options.fatal = on_fatal_error_;
     store_options.note = options_.note;
-    store_options.layer = disk_layers().store;
+    store_options.layer = test_disk_layers().store_layer;
     const std::string directory = options_.data_dir + "/store";
     if (auto made = wal::make_directory(directory); !made) {
         return refuse_start(OpenFault::kNotNow, made.error().message);
@@ -212,12 +214,12 @@ void DataDirectory::close() {
     (void)store_->flush();  // A failure only means more replay at the next start.
 }
 
-bool DataDirectory::has_capacity_for(std::uint64_t bytes) const {
+bool DataDirectory::has_disk_space_for(std::uint64_t bytes) const {
     return log_disk_->free_bytes().value_or(UINT64_MAX) >
            options_.disk_reserve_bytes + store_->status().unflushed_bytes + bytes;
 }
 
-Recovery DataDirectory::recovery() {
+ReplicaRecovery DataDirectory::recovery() {
     raft::Configuration founders;
     for (const Member& member : options_.members) {
         founders.voters.push_back(member.id);
@@ -239,8 +241,7 @@ Recovery DataDirectory::recovery() {
     return {log_writer_->log(), std::move(founders), options_.sets, append_and_wait};
 }
 
-tl::unexpected<OpenError> DataDirectory::start_error_of_recovery_error(
-    const RecoveryError& error) const {
+tl::unexpected<OpenError> DataDirectory::open_error_of(const RecoveryError& error) const {
     if (error.fault == RecoveryFault::kWrittenByNewerVersion) {
         return refuse_start(OpenFault::kConfiguration, options_.data_dir + "/" + error.message);
     }
@@ -257,25 +258,25 @@ replica::ReplicaOptions DataDirectory::replica_options(GroupId group) const {
 }
 
 // A batch that grew while the log was stalled may exceed the log's limit, and is then split.
-void DataDirectory::append(wal::Batch batch, io::Task synced, bool wakes) {
+void DataDirectory::append(wal::Batch batch, io::Task synced, bool wakes_writer) {
     std::uint64_t bytes = 0;
     for (const wal::Entry& entry : batch.entries) {
         bytes += entry.payload.size();
     }
-    logged_bytes_.fetch_add(bytes, std::memory_order_relaxed);
+    wal_appended_bytes_.fetch_add(bytes, std::memory_order_relaxed);
     const std::uint64_t bytes_max = log_writer_->log().batch_bytes_max();
     if (wal::Log::staged_bytes_of(batch) > bytes_max) {
         std::vector<wal::Batch> parts = wal::in_parts(std::move(batch), bytes_max);
         batch = std::move(parts.back());
         parts.pop_back();
         for (wal::Batch& part : parts) {
-            append_batch_part(std::move(part), nullptr, wakes);
+            append_batch_part(std::move(part), nullptr, wakes_writer);
         }
     }
-    append_batch_part(std::move(batch), std::move(synced), wakes);
+    append_batch_part(std::move(batch), std::move(synced), wakes_writer);
 }
 
-void DataDirectory::append_batch_part(wal::Batch batch, io::Task synced, bool wakes) {
+void DataDirectory::append_batch_part(wal::Batch batch, io::Task synced, bool wakes_writer) {
     const auto queued = log_writer_->append(
         std::move(batch),
         [this, synced = std::move(synced)](const auto& outcome) mutable {
@@ -285,7 +286,7 @@ void DataDirectory::append_batch_part(wal::Batch batch, io::Task synced, bool wa
                 synced();
             }
         },
-        wakes);
+        wakes_writer);
     // This node's own limits admit only entries far below half a segment.
     if (!queued && queued.error() == wal::AppendRefusal::kTooLarge) {
         exit_as_misconfigured(

@@ -33,36 +33,32 @@ public:
     // Returns the options, with the node's id and the counts of sets and loops as they are in use.
     [[nodiscard]] const NodeOptions& options() const { return options_; }
     [[nodiscard]] const Identity& identity() const { return identity_; }
-    [[nodiscard]] bool joined() const { return membership_.joined; }
-    [[nodiscard]] bool has_links() const { return options_.link_server != nullptr; }
-    // Returns the level that DATA/level held at the start.
-    [[nodiscard]] std::uint32_t level_at_start() const { return level_at_start_; }
-    [[nodiscard]] wal::Disk& files() const { return *metadata_files_; }
+    [[nodiscard]] bool joined_existing_cluster() const { return membership_.joined; }
+    [[nodiscard]] bool has_peer_links() const { return options_.link_server != nullptr; }
+    [[nodiscard]] std::uint32_t level_on_disk_at_start() const { return level_on_disk_at_start_; }
+    [[nodiscard]] wal::Disk& metadata_files() const { return *metadata_files_; }
     [[nodiscard]] wal::Disk& log_disk() const { return *log_disk_; }
-    [[nodiscard]] wal::Writer& writer() const { return *log_writer_; }
+    [[nodiscard]] wal::Writer& wal_writer() const { return *log_writer_; }
     [[nodiscard]] store::Store& store() const { return *store_; }  // Call it only after open().
 
     // Returns what recovers the replicas from the log. Call it before the threads run.
-    Recovery recovery();
-    [[nodiscard]] tl::unexpected<OpenError> start_error_of_recovery_error(
-        const RecoveryError& error) const;
+    ReplicaRecovery recovery();
+    [[nodiscard]] tl::unexpected<OpenError> open_error_of(const RecoveryError& error) const;
     [[nodiscard]] replica::ReplicaOptions replica_options(GroupId group) const;
 
     // Appends in order with the caller's other appends. `synced`, unless it is empty, runs
     // on the log's thread once the batch is durable. A failure ends the process.
-    // If `wakes` is false, the caller wakes the log's thread later.
-    void append(wal::Batch batch, io::Task synced, bool wakes = true);
-    // Returns the bytes of the entries that were appended since the node started.
-    [[nodiscard]] std::uint64_t logged_bytes() const { return logged_bytes_; }
+    // If `wakes_writer` is false, the caller wakes the log's thread later.
+    void append(wal::Batch batch, io::Task synced, bool wakes_writer = true);
+    [[nodiscard]] std::uint64_t wal_appended_bytes() const { return wal_appended_bytes_; }
 
     // Runs long work on the store on a thread of its own, which is made when first needed.
     void run_on_eraser_thread(io::Task task) { eraser_thread_.run(std::move(task)); }
     // Writes a small file on a separate thread, so that it never waits for the eraser.
     void run_on_file_writer(io::Task task) { file_writer_thread_.run(std::move(task)); }
     // Returns whether `bytes` more would leave the disk reserve untouched. May wait for the store.
-    [[nodiscard]] bool has_capacity_for(std::uint64_t bytes) const;
+    [[nodiscard]] bool has_disk_space_for(std::uint64_t bytes) const;
 
-    // Logs a line for the operator.
     void log_line(const std::string& line) const;
     // Both end the process: the first for damage, the second for an unfit program or configuration.
     void exit_as_damaged(const std::string& line) const { on_fatal_error_(line); }
@@ -74,21 +70,21 @@ private:
     OpenResult check_set_count();
     OpenResult open_store();
     OpenResult open_log();
-    void append_batch_part(wal::Batch batch, io::Task synced, bool wakes);
+    void append_batch_part(wal::Batch batch, io::Task synced, bool wakes_writer);
 
     NodeOptions options_;
     Fatal on_fatal_error_;
     Identity identity_;
     Membership membership_;
-    std::uint32_t level_at_start_ = 0;
+    std::uint32_t level_on_disk_at_start_ = 0;
     std::shared_ptr<wal::Disk> metadata_files_;
-    std::shared_ptr<wal::Disk> separate_log_disk_;
+    std::shared_ptr<wal::Disk> owned_log_disk_;
     wal::Disk* log_disk_ = nullptr;
     std::unique_ptr<wal::Writer> log_writer_;
     std::unique_ptr<store::Store> store_;
-    std::atomic<std::uint64_t> logged_bytes_{0};
-    Worker eraser_thread_{"eraser"};
-    Worker file_writer_thread_{"small-files"};
+    std::atomic<std::uint64_t> wal_appended_bytes_{0};
+    WorkerThread eraser_thread_{"eraser"};
+    WorkerThread file_writer_thread_{"small-files"};
 };
 
 }  // namespace causeway::node

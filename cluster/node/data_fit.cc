@@ -79,7 +79,7 @@ Result<> check_data_directory(const NodeOptions& options, bool has_links, wal::D
         return fail("cluster.sets is " + std::to_string(options.sets) + ", but the data in " +
                     options.data_dir + " began with another number: set cluster.sets to " +
                     std::to_string(sets) + ", unless it last ran with this one" +
-                    std::string{kFoundingSetsHint});
+                    std::string{kChangedSetCountRemedy});
     }
     return {};
 }

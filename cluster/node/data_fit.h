@@ -12,8 +12,7 @@
 
 namespace causeway::node {
 
-// The end of the error message that refuses a changed cluster.sets.
-inline constexpr std::string_view kFoundingSetsHint =
+inline constexpr std::string_view kChangedSetCountRemedy =
     "; that key stays the number of the first day, and `causeway cluster grow --sets N` adds sets";
 
 // Checks the stored membership `known`. `has_links` says that the node has a peer certificate.

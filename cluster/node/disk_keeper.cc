@@ -27,7 +27,7 @@ void compact_retained(const std::vector<std::pair<replica::Replica*, Index>>& ke
 // Returns whether the log must retain nothing for absent replicas: it is beyond its limit, or it is
 // large while the disk is close to refusing publishes.
 bool log_must_shrink(DataDirectory& data) {
-    const wal::LogStatus log = data.writer().status().log;
+    const wal::LogStatus log = data.wal_writer().status().log;
     const NodeOptions& options = data.options();
     return log.over_limit ||
            (log.used_bytes > options.log.bytes_max / 4 &&
@@ -46,38 +46,39 @@ DiskUsageBySet sets_on_disk(Lane& lane) {
 
 }  // namespace
 
-DiskKeeper::DiskKeeper(DataDirectory& data, ControlHost& host, Lanes& lanes,
-                       const BackupSource& backups)
+DiskSpaceKeeper::DiskSpaceKeeper(DataDirectory& data, ControlHost& host, Lanes& lanes,
+                                 const BackupSource& backups)
     : data_directory_(data),
       control_host_(host),
       lanes_(lanes),
-      backups_(backups),
+      backup_source_(backups),
       disk_watch_(data.options().disk_reserve_bytes, data.options().log.segment_bytes),
-      disk_plan_(data.options().disk_plan),
-      flushed_at_(host.core().clock().mono_ms()) {}
+      disk_budget_(data.options().disk_plan),
+      store_flush_begun_at_(host.core().clock().mono_ms()) {}
 
-void DiskKeeper::on_tick() {
+void DiskSpaceKeeper::on_tick() {
     const MonoMs now = control_host_.core().clock().mono_ms();
     check_free_space(now);
     divide_disk_among_sets();
     throttle_publishers_during_snapshots(now);
     erase_moved_away_replicas();
-    release_retained_logs(now);
-    flush(now);
+    compact_logs_applied_by_all(now);
+    flush_store_if_due(now);
     measure_set_sizes(now);
 }
 
-void DiskKeeper::measure_set_sizes(MonoMs now) {
+void DiskSpaceKeeper::measure_set_sizes(MonoMs now) {
     constexpr MonoMs kMeasureMs = 2'000;
     constexpr MonoMs kIdleMs = 30'000;
-    const std::uint64_t work = data_directory_.logged_bytes() + data_directory_.store().pulse();
+    const std::uint64_t work =
+        data_directory_.wal_appended_bytes() + data_directory_.store().pulse();
     if (!data_directory_.options().core || !size_measurement_in_progress_.expired() ||
         now - set_sizes_measured_at_ <
-            (work == disk_activity_at_last_measurement_ ? kIdleMs : kMeasureMs)) {
+            (work == write_activity_at_last_sizing_ ? kIdleMs : kMeasureMs)) {
         return;
     }
     set_sizes_measured_at_ = now;
-    disk_activity_at_last_measurement_ = work;
+    write_activity_at_last_sizing_ = work;
     const std::shared_ptr<void> token = std::make_shared<char>();
     size_measurement_in_progress_ = token;
     lanes_.hosts().front()->tables().loader().run([this, token] {
@@ -88,43 +89,43 @@ void DiskKeeper::measure_set_sizes(MonoMs now) {
     });
 }
 
-void DiskKeeper::check_free_space(MonoMs now) {
+void DiskSpaceKeeper::check_free_space(MonoMs now) {
     const auto free_bytes = data_directory_.log_disk().free_bytes();
-    const auto line = disk_watch_.measure(free_bytes ? std::optional(*free_bytes) : std::nullopt,
-                                          data_directory_.writer().status(), now,
-                                          data_directory_.store().commits_wait());
+    const auto line = disk_watch_.update_free_space(
+        free_bytes ? std::optional(*free_bytes) : std::nullopt,
+        data_directory_.wal_writer().status(), now, data_directory_.store().commits_wait());
     control_host_.core().set_disk_low(disk_watch_.is_disk_low());
     if (line) {
         data_directory_.log_line(*line);
     }
-    if (disk_plan_.disk_bytes != 0) {
+    if (disk_budget_.disk_bytes != 0) {
         std::error_code unknown;
         const auto space = std::filesystem::space(data_directory_.options().data_dir, unknown);
-        disk_plan_.disk_bytes = unknown ? disk_plan_.disk_bytes : space.capacity;
+        disk_budget_.disk_bytes = unknown ? disk_budget_.disk_bytes : space.capacity;
     }
 }
 
-void DiskKeeper::update_backlog_forecast(const state::DiskBytes& backlogs) {
-    const std::uint64_t pool = pool_bytes_of(disk_plan_);
+void DiskSpaceKeeper::update_backlog_forecast(const state::DiskBytes& backlogs) {
+    const std::uint64_t pool = pool_bytes_of(disk_budget_);
     const std::uint64_t reserve =
         std::min(disk_watch_.free_bytes(), data_directory_.options().disk_reserve_bytes);
     const std::uint64_t free = std::min(disk_watch_.free_bytes() - reserve, pool);
-    if (!disk_watch_.is_space_scarce()) {
-        disk_plan_.backlog_bytes_max_in_shortage = 0;
-    } else if (disk_plan_.backlog_bytes_max_in_shortage == 0) {
-        disk_plan_.backlog_bytes_max_in_shortage =
+    if (!disk_watch_.is_nearly_full()) {
+        disk_budget_.scarce_disk_backlog_bytes_max = 0;
+    } else if (disk_budget_.scarce_disk_backlog_bytes_max == 0) {
+        disk_budget_.scarce_disk_backlog_bytes_max =
             1 + total_backlog_bytes(backlogs) + backlogs.deletable_stream_bytes + free - free / 4;
     }
-    backlog_forecast_.measure(backlogs, pool, free + backlogs.deletable_stream_bytes,
-                              control_host_.core().clock().mono_ms());
+    backlog_forecast_.add_sample(backlogs, pool, free + backlogs.deletable_stream_bytes,
+                                 control_host_.core().clock().mono_ms());
 }
 
-void DiskKeeper::send_disk_pressure_to_lanes() {
+void DiskSpaceKeeper::send_disk_pressure_to_lanes() {
     control_host_.core().tell_lanes(
         [pressure = disk_pressure_](Lane& lane) { lane.view().disk_pressure = pressure; });
 }
 
-void DiskKeeper::divide_disk_among_sets() {
+void DiskSpaceKeeper::divide_disk_among_sets() {
     if (!data_directory_.options().core || std::exchange(disk_division_in_progress_, true)) {
         return;
     }
@@ -136,7 +137,7 @@ void DiskKeeper::divide_disk_among_sets() {
         }
         const DiskUsageBySet before = all;
         update_backlog_forecast(total_backlogs_by_kind(all));
-        divide_disk(disk_plan_, all);
+        divide_disk(disk_budget_, all);
         for (const auto& [id, set] : all) {
             if (set.allowed != before.at(id).allowed) {
                 control_host_.core().tell_lane(id, [id = id, allowed = set.allowed](Lane& lane) {
@@ -149,28 +150,28 @@ void DiskKeeper::divide_disk_among_sets() {
     });
 }
 
-void DiskKeeper::erase_moved_away_replicas() {
-    if (backups_.has_open_cuts() ||
-        (!data_directory_.has_links() && !control_host_.model()->growth.last_child)) {
+void DiskSpaceKeeper::erase_moved_away_replicas() {
+    if (backup_source_.has_open_cuts() ||
+        (!data_directory_.has_peer_links() && !control_host_.model()->growth.last_child)) {
         return;  // A backup may still read a set that this node led when it began.
     }
     control_host_.core().tell_lanes([this, model = control_host_.model()](Lane& lane) {
         LaneHost& own = lanes_.host_of(lane);
-        if (!own.departures().tick(*model)) {
+        if (!own.replica_eraser().tick_needs_reports(*model)) {
             return;
         }
         lanes_.to_core([this, &own](Core&) {
             control_host_.control().view([&own](ClusterView view) {
                 own.post([&own, reports = std::move(view.reports)](Lane&) {
-                    own.departures().on_reports(reports);
+                    own.replica_eraser().on_reports(reports);
                 });
             });
         });
     });
 }
 
-void DiskKeeper::throttle_publishers_during_snapshots(MonoMs now) {
-    if (!data_directory_.options().core || !data_directory_.has_links()) {
+void DiskSpaceKeeper::throttle_publishers_during_snapshots(MonoMs now) {
+    if (!data_directory_.options().core || !data_directory_.has_peer_links()) {
         return;
     }
     const bool takes = !data_directory_.store().commits_wait() &&
@@ -179,8 +180,8 @@ void DiskKeeper::throttle_publishers_during_snapshots(MonoMs now) {
     if (std::exchange(disk_pressure_.has_space_for_snapshot_chunks, takes) != takes) {
         send_disk_pressure_to_lanes();
     }
-    if (!snapshot_throttle_.needs_reports(data_directory_.logged_bytes(), disk_watch_.free_bytes(),
-                                          now)) {
+    if (!snapshot_throttle_.should_request_reports(data_directory_.wal_appended_bytes(),
+                                                   disk_watch_.free_bytes(), now)) {
         return;
     }
     control_host_.control().view([this](const ClusterView& view) {
@@ -193,7 +194,7 @@ void DiskKeeper::throttle_publishers_during_snapshots(MonoMs now) {
     });
 }
 
-void DiskKeeper::flush(MonoMs now) {
+void DiskSpaceKeeper::flush_store_if_due(MonoMs now) {
     if (!flush_in_progress_.expired()) {
         control_host_.core().tell_lanes([this](Lane& lane) {
             lanes_.host_of(lane).tables().poll_flush(
@@ -202,18 +203,18 @@ void DiskKeeper::flush(MonoMs now) {
         return;
     }
     const NodeOptions& options = data_directory_.options();
-    const std::uint64_t logged = data_directory_.logged_bytes() - logged_bytes_at_last_flush_;
+    const std::uint64_t logged = data_directory_.wal_appended_bytes() - logged_bytes_at_last_flush_;
     // After growth a flush is due, since parents retained their logs and mirrors duplicated them.
     const bool growing = control::is_growing(*control_host_.model());
     const bool has_grown = std::exchange(cluster_is_growing_, growing) && !growing;
     const bool due = has_grown || logged >= options.flush.bytes ||
-                     now - flushed_at_ >= options.flush.interval_s * 1000ULL ||
+                     now - store_flush_begun_at_ >= options.flush.interval_s * 1000ULL ||
                      log_must_shrink(data_directory_);
     if (!due || logged == 0) {
         return;
     }
     logged_bytes_at_last_flush_ += logged;
-    flushed_at_ = now;
+    store_flush_begun_at_ = now;
     const std::shared_ptr<void> token = std::make_shared<char>();
     flush_in_progress_ = token;
     control_host_.core().tell_lanes(
@@ -222,27 +223,28 @@ void DiskKeeper::flush(MonoMs now) {
                                              [this] { data_directory_.store().flush_async(); });
 }
 
-void DiskKeeper::compact_log_to_flushed_index(Lane& lane, GroupId set) const {
+void DiskSpaceKeeper::compact_log_to_flushed_index(Lane& lane, GroupId set) const {
     SetReplica& own = *lane.find_set(set);
     replica::Replica& replica = own.replica();
     const Index flushed = lanes_.host_of(set).tables().flushed_index(set);
     std::uint64_t upto = std::min({flushed, replica.applied(), own.compaction_limit()}).value();
     // Some entries are retained, so that a briefly absent replica needs no snapshot.
-    const bool keeps = data_directory_.has_links() && !log_must_shrink(data_directory_);
+    const bool keeps = data_directory_.has_peer_links() && !log_must_shrink(data_directory_);
     upto -= std::min(upto, keeps ? data_directory_.options().kept_entries : 0);
-    upto = std::min(upto, backups_.compaction_limit_for_backups(own, lane.view().disk_low).value());
+    upto = std::min(upto,
+                    backup_source_.compaction_limit_for_backups(own, lane.view().disk_low).value());
     // Raft drops its cached entries first, and then the write-ahead log compacts them.
     if (auto batch = replica.compact(Index(upto))) {
         lane.view().ports.append(set, 0, std::move(*batch));
     }
 }
 
-DiskKeeper::RetainedLogs DiskKeeper::retained_logs(Lane& lane) const {
-    RetainedLogs kept;
+DiskSpaceKeeper::CompactionLimits DiskSpaceKeeper::logs_kept_for_replicas(Lane& lane) const {
+    CompactionLimits kept;
     for (const auto& [set, held] : lane.sets()) {
         const Index limit =
             std::min({lanes_.host_of(set).tables().flushed_index(set), held->compaction_limit(),
-                      backups_.compaction_limit_for_backups(*held, lane.view().disk_low)});
+                      backup_source_.compaction_limit_for_backups(*held, lane.view().disk_low)});
         if (limit > held->replica().raft().log().compacted()) {
             kept.emplace_back(&held->replica(), limit);
         }
@@ -250,7 +252,7 @@ DiskKeeper::RetainedLogs DiskKeeper::retained_logs(Lane& lane) const {
     return kept;
 }
 
-DiskKeeper::RetainedLogs DiskKeeper::retained_control_log() const {
+DiskSpaceKeeper::CompactionLimits DiskSpaceKeeper::kept_control_log() const {
     ControlGroup& group = control_host_.control().group();
     replica::Replica* replica = group.replica();
     if (replica == nullptr || group.compaction_limit() <= replica->raft().log().compacted()) {
@@ -261,26 +263,26 @@ DiskKeeper::RetainedLogs DiskKeeper::retained_control_log() const {
 
 // Retained entries are compacted once all replicas have applied them. Followers check this
 // themselves, because any of them may be the next leader.
-void DiskKeeper::release_retained_logs(MonoMs now) {
+void DiskSpaceKeeper::compact_logs_applied_by_all(MonoMs now) {
     constexpr MonoMs kReleaseMs = 5'000;
-    if (!data_directory_.has_links() || now - retained_logs_released_at_ < kReleaseMs) {
+    if (!data_directory_.has_peer_links() || now - kept_logs_checked_at_ < kReleaseMs) {
         return;
     }
-    retained_logs_released_at_ = now;
+    kept_logs_checked_at_ = now;
     const auto on_view = [this](ClusterView view) {
         const auto reports = std::make_shared<const Reports>(std::move(view.reports));
-        compact_retained(retained_control_log(), *reports, control_host_);
+        compact_retained(kept_control_log(), *reports, control_host_);
         control_host_.core().tell_lanes([this, reports](Lane& lane) {
-            compact_retained(retained_logs(lane), *reports, lane.view().ports);
+            compact_retained(logs_kept_for_replicas(lane), *reports, lane.view().ports);
         });
     };
-    control_host_.core().ask_lanes([this](Lane& lane) { return retained_logs(lane).size(); },
-                                   [this, on_view](const std::vector<std::size_t>& kept) {
-                                       if (*std::max_element(kept.begin(), kept.end()) != 0 ||
-                                           !retained_control_log().empty()) {
-                                           control_host_.control().view(on_view);
-                                       }
-                                   });
+    control_host_.core().ask_lanes(
+        [this](Lane& lane) { return logs_kept_for_replicas(lane).size(); },
+        [this, on_view](const std::vector<std::size_t>& kept) {
+            if (*std::max_element(kept.begin(), kept.end()) != 0 || !kept_control_log().empty()) {
+                control_host_.control().view(on_view);
+            }
+        });
 }
 
 }  // namespace causeway::node

@@ -16,21 +16,22 @@
 
 namespace causeway::node {
 
-class DiskKeeper {
+class DiskSpaceKeeper {
 public:
     // All arguments must outlive this object.
-    DiskKeeper(DataDirectory& data, ControlHost& host, Lanes& lanes, const BackupSource& backups);
+    DiskSpaceKeeper(DataDirectory& data, ControlHost& host, Lanes& lanes,
+                    const BackupSource& backups);
 
     // Runs all periodic checks of the disk. Call it a few times a second.
     void on_tick();
     [[nodiscard]] const DiskWatch& watch() const { return disk_watch_; }
-    [[nodiscard]] std::uint64_t disk_bytes() const { return disk_plan_.disk_bytes; }
+    [[nodiscard]] std::uint64_t file_system_bytes() const { return disk_budget_.disk_bytes; }
     [[nodiscard]] const BacklogCapacity& backlog_capacity() const {
         return backlog_forecast_.capacity();
     }
 
 private:
-    using RetainedLogs = std::vector<std::pair<replica::Replica*, Index>>;
+    using CompactionLimits = std::vector<std::pair<replica::Replica*, Index>>;
 
     void check_free_space(MonoMs now);
     void update_backlog_forecast(const state::DiskBytes& backlogs);
@@ -39,30 +40,30 @@ private:
     void erase_moved_away_replicas();
     void throttle_publishers_during_snapshots(MonoMs now);
     void measure_set_sizes(MonoMs now);
-    void flush(MonoMs now);
-    void release_retained_logs(MonoMs now);
-    [[nodiscard]] RetainedLogs retained_control_log() const;
+    void flush_store_if_due(MonoMs now);
+    void compact_logs_applied_by_all(MonoMs now);
+    [[nodiscard]] CompactionLimits kept_control_log() const;
     // These two run on the lane's loop.
     void compact_log_to_flushed_index(Lane& lane, GroupId set) const;
-    [[nodiscard]] RetainedLogs retained_logs(Lane& lane) const;
+    [[nodiscard]] CompactionLimits logs_kept_for_replicas(Lane& lane) const;
 
     DataDirectory& data_directory_;
     ControlHost& control_host_;
     Lanes& lanes_;
-    const BackupSource& backups_;
+    const BackupSource& backup_source_;
     DiskWatch disk_watch_;
-    NodeDiskBudget disk_plan_;  // It has the current size of the file system.
+    NodeDiskBudget disk_budget_;  // It has the current size of the file system.
     DiskForecast backlog_forecast_;
     SnapshotTransferThrottle snapshot_throttle_;
     DiskPressure disk_pressure_;             // the value that was last sent to the lanes
     std::weak_ptr<void> flush_in_progress_;  // It expires when every lane has flushed.
-    MonoMs flushed_at_;
+    MonoMs store_flush_begun_at_;
     std::uint64_t logged_bytes_at_last_flush_ = 0;
-    MonoMs retained_logs_released_at_ = 0;
+    MonoMs kept_logs_checked_at_ = 0;
     bool disk_division_in_progress_ = false;  // The lanes are being asked what their sets use.
     std::weak_ptr<void> size_measurement_in_progress_;
     MonoMs set_sizes_measured_at_ = 0;
-    std::uint64_t disk_activity_at_last_measurement_ = 0;
+    std::uint64_t write_activity_at_last_sizing_ = 0;
     bool cluster_is_growing_ = false;
 };
 

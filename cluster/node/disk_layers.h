@@ -11,22 +11,21 @@
 
 namespace causeway::node {
 
-struct DiskLayers {
-    std::function<std::shared_ptr<wal::Disk>(const std::shared_ptr<wal::Disk>&)> folder;
-    store::FileSystemLayer store;
-    std::function<void()> step;  // called between the steps of a backup or a restore
+struct TestDiskLayers {
+    std::function<std::shared_ptr<wal::Disk>(const std::shared_ptr<wal::Disk>&)> wrap_directory;
+    store::FileSystemLayer store_layer;
+    std::function<void()> on_backup_step;  // called between the steps of a backup or a restore
 };
 
-inline DiskLayers& disk_layers() {
-    static DiskLayers layers;
+inline TestDiskLayers& test_disk_layers() {
+    static TestDiskLayers layers;
     return layers;
 }
 
-// Opens the directory with wal::PosixDisk::open(), and wraps it in the test layer if one is set.
-inline wal::DiskResult<std::shared_ptr<wal::Disk>> open_layered_disk(
+inline wal::DiskResult<std::shared_ptr<wal::Disk>> open_disk_with_test_layer(
     const std::string& directory, wal::Caching caching = wal::Caching::kCached) {
     return wal::PosixDisk::open(directory, caching).map([](const std::shared_ptr<wal::Disk>& real) {
-        return disk_layers().folder ? disk_layers().folder(real) : real;
+        return test_disk_layers().wrap_directory ? test_disk_layers().wrap_directory(real) : real;
     });
 }
 

@@ -7,7 +7,7 @@
 
 namespace causeway::node {
 
-std::unique_ptr<GatewayLink> GatewayLoops::add(
+std::unique_ptr<GatewayLink> GatewayLoops::add_loop(
     absl::AnyInvocable<std::unique_ptr<GatewayLink>(wire::LoopId)> make) {
     const std::lock_guard lock(mutex_);
     CW_CHECK(loop_count_ < kLoopsMax, "a node has at most 256 gateway loops");
@@ -28,7 +28,7 @@ std::size_t GatewayLoops::largest_backlog_bytes(GroupId set) const {
     return most;
 }
 
-bool GatewayLoops::unlogged_waits(GroupId set) const {
+bool GatewayLoops::must_pause_qos0(GroupId set) const {
     for (wire::LoopId loop = 0; GatewayLink* link = link_of(loop); ++loop) {
         if (link->backlog().must_pause_qos0(set)) {
             return true;
@@ -46,10 +46,10 @@ bool GatewayLoops::any_loop_is_behind() const {
     return false;
 }
 
-bool GatewayLoops::poll_loop_backlogs() {
+bool GatewayLoops::poll_backlogs_for_progress() {
     bool goes_on = false;
     for (wire::LoopId loop = 0; GatewayLink* link = link_of(loop); ++loop) {
-        goes_on = link->backlog().check_progress() || goes_on;
+        goes_on = link->backlog().check_for_new_stall() || goes_on;
     }
     return goes_on;
 }
@@ -57,13 +57,14 @@ bool GatewayLoops::poll_loop_backlogs() {
 // `outputs` points to the outputs inside `notifications`.
 template <typename Notifications>
 void GatewayLoops::deliver_if_backlog_has_capacity(wire::LoopId loop, Notifications& notifications,
-                                                   const StreamOutputs* outputs, bool unlogged) {
+                                                   const StreamOutputs* outputs,
+                                                   bool carries_qos0) {
     GatewayLink* link = link_of(loop);
     if (link == nullptr) {
         return;
     }
     const NotificationBacklog::NotificationSize weight{
-        notifications.set, NotificationBacklog::bytes_of(outputs), unlogged};
+        notifications.set, NotificationBacklog::bytes_of(outputs), carries_qos0};
     const NotificationBacklog::Verdict verdict =
         link->backlog().admit(weight, notifications.attachment);
     if (verdict == NotificationBacklog::Verdict::kPass) {
@@ -87,8 +88,8 @@ void GatewayLoops::deliver_if_backlog_has_capacity(wire::LoopId loop, Notificati
 }
 
 void GatewayLoops::send_notifications(wire::LoopId loop, LocalNotifications notifications,
-                                      bool unlogged) {
-    deliver_if_backlog_has_capacity(loop, notifications, notifications.outputs.get(), unlogged);
+                                      bool carries_qos0) {
+    deliver_if_backlog_has_capacity(loop, notifications, notifications.outputs.get(), carries_qos0);
 }
 
 void GatewayLoops::send_to_loop(wire::LoopId loop, ToLoop message) {
@@ -111,10 +112,10 @@ void GatewayLoops::send_to_all(const ToLoop& message) {
     }
 }
 
-void GatewayLoops::watch_queues(std::shared_ptr<const std::atomic<std::size_t>> waiters,
+void GatewayLoops::watch_queues(std::shared_ptr<const std::atomic<std::size_t>> waiter_count,
                                 QueuesReady on_ready) {
     const std::lock_guard lock(mutex_);
-    queue_watchers_.push_back({std::move(waiters), std::move(on_ready)});
+    queue_watchers_.push_back({std::move(waiter_count), std::move(on_ready)});
 }
 
 void GatewayLoops::queues_ready(std::vector<std::string> queues) {
@@ -122,7 +123,7 @@ void GatewayLoops::queues_ready(std::vector<std::string> queues) {
     queues.erase(std::unique(queues.begin(), queues.end()), queues.end());
     const std::lock_guard lock(mutex_);
     for (QueueWatcher& watcher : queue_watchers_) {
-        if (watcher.waiters->load() != 0) {
+        if (watcher.waiter_count->load() != 0) {
             watcher.notify(queues);
         }
     }
@@ -130,8 +131,8 @@ void GatewayLoops::queues_ready(std::vector<std::string> queues) {
 
 bool GatewayLoops::any_consumer_waits_for_queues() {
     const std::lock_guard lock(mutex_);
-    return std::any_of(queue_watchers_.begin(), queue_watchers_.end(),
-                       [](const QueueWatcher& watcher) { return watcher.waiters->load() != 0; });
+    return std::ranges::any_of(
+        queue_watchers_, [](const QueueWatcher& one) { return one.waiter_count->load() != 0; });
 }
 
 }  // namespace causeway::node

@@ -21,27 +21,25 @@ public:
     explicit GatewayLoops(const DataDirectory& data) : data_directory_(data) {}
 
     // Adds a loop. `make` builds its link from its id. The link must live while the node runs.
-    std::unique_ptr<GatewayLink> add(
+    std::unique_ptr<GatewayLink> add_loop(
         absl::AnyInvocable<std::unique_ptr<GatewayLink>(wire::LoopId)> make);
 
     void send_to_loop(wire::LoopId loop, ToLoop message);
     void send_to_all(const ToLoop& message);
-    // Sends a set's notifications to a loop. `unlogged` says that they carry QoS 0 deliveries.
-    void send_notifications(wire::LoopId loop, LocalNotifications notifications, bool unlogged);
+    void send_notifications(wire::LoopId loop, LocalNotifications notifications, bool carries_qos0);
 
-    // Returns the largest number of bytes from this set that any loop has yet to process.
     [[nodiscard]] std::size_t largest_backlog_bytes(GroupId set) const;
-    [[nodiscard]] bool unlogged_waits(GroupId set) const;
+    [[nodiscard]] bool must_pause_qos0(GroupId set) const;
     // Returns whether some loop has a larger backlog than it can process in one turn.
     [[nodiscard]] bool any_loop_is_behind() const;
     // Returns whether work that waited for a loop may go on. Call it every 200 ms while one lags.
-    bool poll_loop_backlogs();
+    bool poll_backlogs_for_progress();
     // Returns how many QoS 0 deliveries were dropped because their command channel was cut.
-    [[nodiscard]] std::uint64_t unlogged_dropped() const { return dropped_qos0_deliveries_; }
+    [[nodiscard]] std::uint64_t dropped_qos0_count() const { return dropped_qos0_deliveries_; }
 
-    // `on_ready` gets the sorted names of ready queues while `waiters` is not 0. It must not block.
+    // `on_ready` gets the ready queues, sorted, while `waiter_count` is not 0. It must not block.
     using QueuesReady = absl::AnyInvocable<void(std::vector<std::string>)>;
-    void watch_queues(std::shared_ptr<const std::atomic<std::size_t>> waiters,
+    void watch_queues(std::shared_ptr<const std::atomic<std::size_t>> waiter_count,
                       QueuesReady on_ready);
     void queues_ready(std::vector<std::string> queues);
     [[nodiscard]] bool any_consumer_waits_for_queues();
@@ -49,14 +47,14 @@ public:
 private:
     static constexpr std::size_t kLoopsMax = 2 * 256 + 8;  // gateway loops and API loops
     struct QueueWatcher {
-        std::shared_ptr<const std::atomic<std::size_t>> waiters;
+        std::shared_ptr<const std::atomic<std::size_t>> waiter_count;
         QueuesReady notify;
     };
 
     [[nodiscard]] GatewayLink* link_of(wire::LoopId loop) const;
     template <typename Notifications>
     void deliver_if_backlog_has_capacity(wire::LoopId loop, Notifications& notifications,
-                                         const StreamOutputs* outputs, bool unlogged);
+                                         const StreamOutputs* outputs, bool carries_qos0);
 
     const DataDirectory& data_directory_;
     std::array<std::atomic<GatewayLink*>, kLoopsMax> link_by_loop_{};  // Each is set once.

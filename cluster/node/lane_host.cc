@@ -30,15 +30,15 @@ LaneHost::LaneHost(const LaneDependencies& share, const CoreOptions& options, st
               [this](LaneMail::LaneTask task) { post(std::move(task)); }),
       lane_(options, index, NodeView{.clock = share.clock, .router = router, .ports = *this},
             share.mail),
-      departures_(lane_, *this),
+      replica_eraser_(lane_, *this),
       tick_timer_(loop_, [this] { on_tick(); }) {
-    lane_.view().limits = share.data.options().limits;
+    lane_.view().configured_limits = share.data.options().limits;
     lane_.view().batching.beat_ms = share.data.options().batch_ms;
-    lane_.view().disk = share.data.options().disk_plan;
+    lane_.view().disk_budget = share.data.options().disk_plan;
 }
 
-BatchReader::Callbacks LaneHost::batch_reader_callbacks() {
-    BatchReader::Callbacks calls;
+StreamBatchReader::Callbacks LaneHost::batch_reader_callbacks() {
+    StreamBatchReader::Callbacks calls;
     calls.read_rows = [this](GroupId set, std::span<const std::string> keys, std::string& out) {
         return dependencies_.data.store().read_rows(set, keys, out);
     };
@@ -59,13 +59,13 @@ BatchReader::Callbacks LaneHost::batch_reader_callbacks() {
 
 // --- the start and the end ---------------------------------------------------------------------
 
-OpenResult LaneHost::open() {
+OpenResult LaneHost::recover_sets() {
     DataDirectory& data = dependencies_.data;
-    if (auto recovered = departures_.recover(data.writer().log().groups()); !recovered) {
+    if (auto recovered = replica_eraser_.recover(data.wal_writer().log().groups()); !recovered) {
         return refuse_start(OpenFault::kDamage, recovered.error().message);
     }
-    for (const GroupId set : data.recovery().sets(data.store().groups())) {
-        if (!lane_.is_lane_of(set) || departures_.has_moved_away(set)) {
+    for (const GroupId set : data.recovery().sets_to_open(data.store().groups())) {
+        if (!lane_.is_lane_of(set) || replica_eraser_.has_moved_away(set)) {
             continue;
         }
         auto machine = tables_.load_table(set);
@@ -76,12 +76,13 @@ OpenResult LaneHost::open() {
         if (const std::uint32_t level = (*machine)->limits().level; level > options.level) {
             return refuse_start(
                 OpenFault::kConfiguration,
-                too_old_message("the data in " + options.data_dir, level, options.level));
+                program_too_old_message("the data in " + options.data_dir, level, options.level));
         }
-        auto recovered = data.recovery().open_replica(replica_options(set), tables_.applied(set),
-                                                      data.store().snapshot_meta(set));
+        auto recovered =
+            data.recovery().open_replica(replica_options(set), tables_.stored_applied_index(set),
+                                         data.store().snapshot_meta(set));
         if (!recovered) {
-            return data.start_error_of_recovery_error(recovered.error());
+            return data.open_error_of(recovered.error());
         }
         add_set(set, recovered->start, std::move(recovered->reader), std::move(*machine));
     }
@@ -91,7 +92,7 @@ OpenResult LaneHost::open() {
 void LaneHost::open_empty_replica(GroupId set, bool to_vote) {
     const bool held = lane_.find_set(set) != nullptr;
     const auto start =
-        held ? std::nullopt : departures_.start_state_for_empty_replica(set, to_vote);
+        held ? std::nullopt : replica_eraser_.start_state_for_empty_replica(set, to_vote);
     if (!start) {
         return;
     }
@@ -101,14 +102,14 @@ void LaneHost::open_empty_replica(GroupId set, bool to_vote) {
         return;
     }
     add_set(set, *start,
-            std::make_unique<replica::WalReader>(dependencies_.data.writer().log(), set,
+            std::make_unique<replica::WalReader>(dependencies_.data.wal_writer().log(), set,
                                                  replica::WalReader::New{}),
             std::move(*machine));
 }
 
 replica::ReplicaOptions LaneHost::replica_options(GroupId set) const {
     replica::ReplicaOptions options = dependencies_.data.replica_options(set);
-    options.erased = departures_.erased_log_end(set);
+    options.erased = replica_eraser_.erased_log_end(set);
     options.recorder = dependencies_.data.options().recorder;
     return options;
 }
@@ -121,7 +122,7 @@ void LaneHost::add_set(GroupId set, const raft::Start& start,
     lane_.add_set(options, start, log, *machine);
     replica::RingLimits ring;
     // A single node keeps no outputs for resending, since its loops never attach to another leader.
-    ring.bytes_max = dependencies_.data.has_links() ? ring.bytes_max : 0;
+    ring.bytes_max = dependencies_.data.has_peer_links() ? ring.bytes_max : 0;
     auto applied = std::make_unique<replica::SetState>(set, std::move(machine), set_outputs_, ring);
     applied->record_steps(options.recorder, log.last_index());
     apply_thread_.adopt(set, std::move(applied));
@@ -137,7 +138,7 @@ void LaneHost::start() {
     has_threads_ = true;
     end_of_turn_hook_ = loop_.at_turn_end([this] {
         lane_.end_turn();
-        dependencies_.data.writer().wake();
+        dependencies_.data.wal_writer().wake();
         if (const MonoMs at = lane_.view().batching.delayed_entries_due_at;
             at != EntryBatching::kNever) {
             proposal_wake_timer_.start(at - std::min(at, dependencies_.clock.mono_ms()));
@@ -158,7 +159,7 @@ void LaneHost::stop_loop() {
         loop_.stop();
         thread_.join();
     }
-    if (const auto line = loss_log_.take_line()) {
+    if (const auto line = lost_message_log_.take_line_now()) {
         dependencies_.data.log_line(*line);
     }
 }
@@ -215,7 +216,7 @@ void LaneHost::process_mailbox_items(std::vector<MailboxItem>& items) {
     applied_results_.drain();
     for (MailboxItem& item : items) {
         if (const auto* appended = std::get_if<LogAppendSynced>(&item)) {
-            lane_.on_appended(appended->group, appended->seq);
+            lane_.on_wal_append_synced(appended->group, appended->seq);
         } else if (auto* arrived = std::get_if<ArrivedFrame>(&item)) {
             if (const std::string* unlogged = unlogged_items_of(arrived->frame)) {
                 queued_qos0_bytes_ -= unlogged->size();
@@ -232,7 +233,7 @@ void LaneHost::on_applied(std::vector<replica::Applied>& all) {
         // Every replica drops the same messages, so only the leader logs the loss.
         const SetReplica* held = applied.losses.empty() ? nullptr : lane_.find_set(applied.group);
         if (held != nullptr && held->serving()) {
-            loss_log_.add(applied.losses);
+            lost_message_log_.add(applied.losses);
         }
         if (applied.exchange.late_messages != 0 || !applied.covers.over.empty()) {
             report_covers_and_late_messages(applied);
@@ -272,12 +273,13 @@ void LaneHost::on_tick() {
     applied_results_.drain();
     apply_thread_.wake_for_queued();
     lane_.on_tick();
-    if (load_meter_.on_tick()) {
+    if (load_meter_.update_loads_if_due()) {
         tables_.reclaim_split_space(lane_);
     }
     const SetCounters counters = lane_.counters();
-    commands_received_.store(counters.commands + counters.unlogged, std::memory_order_relaxed);
-    if (const auto line = loss_log_.take_due_line(dependencies_.clock.mono_ms())) {
+    commands_received_.store(counters.commands + counters.qos0_publishes,
+                             std::memory_order_relaxed);
+    if (const auto line = lost_message_log_.take_line_if_due(dependencies_.clock.mono_ms())) {
         dependencies_.data.log_line(*line);
     }
 }
@@ -344,7 +346,7 @@ std::size_t LaneHost::loops_backlog(GroupId set) const {
 }
 
 void LaneHost::sinks_ready(GroupId set, std::vector<std::string> sinks) {
-    if (auto& ready = sink_watchers_[set].ready) {
+    if (auto& ready = sink_watchers_[set].on_sinks_ready) {
         std::sort(sinks.begin(), sinks.end());
         sinks.erase(std::unique(sinks.begin(), sinks.end()), sinks.end());
         ready(std::move(sinks));
@@ -352,13 +354,13 @@ void LaneHost::sinks_ready(GroupId set, std::vector<std::string> sinks) {
 }
 
 void LaneHost::role_changed(GroupId set, bool serving) {
-    if (auto& notify = sink_watchers_[set].serving) {
+    if (auto& notify = sink_watchers_[set].on_serving_changed) {
         notify(serving);
     }
     loop_.again();
 }
 
-// --- DeparturePorts ----------------------------------------------------------------------------
+// --- ReplicaEraserPorts ------------------------------------------------------------------------
 
 void LaneHost::append_durably(wal::Batch batch, std::function<void()> done) {
     dependencies_.data.append(std::move(batch),
@@ -367,10 +369,10 @@ void LaneHost::append_durably(wal::Batch batch, std::function<void()> done) {
 
 // The lane receives the old replica's last apply results before `done`, so none of them reaches a
 // replica that is opened later.
-void LaneHost::erase_state(GroupId set, std::function<void(bool)> done) {
+void LaneHost::erase_set_table(GroupId set, std::function<void(bool)> done) {
     const char* why =
         dependencies_.sets.slots()->count(set) == 0 ? " was made for a split that was given up: "
-        : departures_.is_erased_for_refill(set)     ? " makes room for its leader's copy: "
+        : replica_eraser_.is_erased_for_refill(set) ? " makes room for its leader's copy: "
                                                     : " was moved away from this node: ";
     const auto erase = [this, set, why, done = std::move(done)] {
         const Result<> freed = dependencies_.data.store().free_group(set);

@@ -16,7 +16,7 @@
 #include <variant>
 #include <vector>
 
-#include "cluster/members/departures.h"
+#include "cluster/members/replica_eraser.h"
 #include "cluster/node/lane_meter.h"
 #include "cluster/node/set_outputs.h"
 #include "cluster/node/set_tables.h"
@@ -39,20 +39,19 @@ struct LaneDependencies {
 };
 
 // Large because half of its methods are the lane's ports, most of which only pass a call on.
-class LaneHost final : public Ports, public DeparturePorts {
+class LaneHost final : public Ports, public ReplicaEraserPorts {
 public:
     // The callbacks that notify the sinks of a set. They must not block.
     struct SinkWatcher {
-        absl::AnyInvocable<void(std::vector<std::string>)> ready;
-        absl::AnyInvocable<void(bool)> serving;
+        absl::AnyInvocable<void(std::vector<std::string>)> on_sinks_ready;
+        absl::AnyInvocable<void(bool)> on_serving_changed;
     };
 
     LaneHost(const LaneDependencies& share, const CoreOptions& options, std::size_t index,
              Router& router);
 
     // --- the thread that opens and stops the node ----------------------------------------------
-    // Recovers the sets that the node holds.
-    OpenResult open();
+    OpenResult recover_sets();
     void start();
     // Call after the core loop has ended.
     void stop_loop();
@@ -67,7 +66,7 @@ public:
     [[nodiscard]] bool has_threads() const { return has_threads_; }
     // Returns how many commands and QoS 0 publishes the lane had received at its last tick.
     [[nodiscard]] std::uint64_t commands_received() const { return commands_received_; }
-    [[nodiscard]] std::uint64_t unlogged_dropped() const { return dropped_qos0_count_; }
+    [[nodiscard]] std::uint64_t dropped_qos0_count() const { return dropped_qos0_count_; }
 
     // Returns the lane if it runs on the core loop, and else null. Core loop.
     [[nodiscard]] Lane* lane_if_on_core_loop();
@@ -75,9 +74,9 @@ public:
     void on_tick();
     void on_frame(NodeId from, wire::Frame& frame) { load_meter_.on_frame(from, frame); }
     [[nodiscard]] SetTables& tables() { return tables_; }
-    [[nodiscard]] Departures& departures() { return departures_; }
+    [[nodiscard]] ReplicaEraser& replica_eraser() { return replica_eraser_; }
     [[nodiscard]] SinkWatcher& sink_watcher(GroupId set) { return sink_watchers_[set]; }
-    // Opens an empty replica of the set, if Departures::start_state_for_empty_replica() allows it.
+    // Opens an empty replica of the set, if the ReplicaEraser has a start state for it.
     void open_empty_replica(GroupId set, bool to_vote);
 
     // These implement Ports.
@@ -101,10 +100,10 @@ public:
     void sinks_ready(GroupId set, std::vector<std::string> sinks) override;
     void role_changed(GroupId set, bool serving) override;
 
-    // These implement DeparturePorts.
+    // These implement ReplicaEraserPorts.
     void append_durably(wal::Batch batch, std::function<void()> done) override;
     void close_set(GroupId set) override { tables_.close(set); }
-    void erase_state(GroupId set, std::function<void(bool)> done) override;
+    void erase_set_table(GroupId set, std::function<void(bool)> done) override;
 
 private:
     struct ArrivedFrame {
@@ -117,7 +116,7 @@ private:
     };
     using MailboxItem = std::variant<LogAppendSynced, ArrivedFrame, LaneMail::LaneTask>;
 
-    [[nodiscard]] BatchReader::Callbacks batch_reader_callbacks();
+    [[nodiscard]] StreamBatchReader::Callbacks batch_reader_callbacks();
     void enqueue(MailboxItem item);
     void process_mailbox_items(std::vector<MailboxItem>& items);
     void on_applied(std::vector<replica::Applied>& all);
@@ -132,17 +131,17 @@ private:
     io::Loop& loop_;
     io::Mailbox<MailboxItem> mailbox_;
     io::Mailbox<replica::Applied> applied_results_;
-    BatchReader batch_reader_;
-    SetOutputs set_outputs_;
+    StreamBatchReader batch_reader_;
+    SetOutputRouter set_outputs_;
     SetTables tables_;
     replica::ApplyThread& apply_thread_ = tables_.apply_thread();
     Lane lane_;
-    LaneMeter load_meter_{lane_, apply_thread_, dependencies_.measurements};
-    Departures departures_;
+    LaneLoadMeter load_meter_{lane_, apply_thread_, dependencies_.measurements};
+    ReplicaEraser replica_eraser_;
     std::map<GroupId, SinkWatcher> sink_watchers_;
-    LossLog loss_log_;
+    LostMessageLog lost_message_log_;
     io::Timer tick_timer_;
-    io::Timer proposal_wake_timer_{loop_, [] {}};  // This timer only wakes the loop.
+    io::Timer proposal_wake_timer_{loop_, [] {}};
     io::TurnHook end_of_turn_hook_;
     std::atomic<std::uint64_t> commands_received_{0};
     std::atomic<std::size_t> queued_qos0_bytes_{0};  // They come from other sets.

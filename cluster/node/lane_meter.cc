@@ -27,7 +27,7 @@ void update_moving_average(std::uint32_t& permille, double share) {
 
 }  // namespace
 
-void LaneMeter::on_frame(NodeId from, wire::Frame& frame) {
+void LaneLoadMeter::on_frame(NodeId from, wire::Frame& frame) {
     const GroupId set = set_of(frame);
     const auto began = SteadyClock::now();
     lane_.on_frame(from, frame);
@@ -36,7 +36,7 @@ void LaneMeter::on_frame(NodeId from, wire::Frame& frame) {
     }
 }
 
-bool LaneMeter::on_tick() {
+bool LaneLoadMeter::update_loads_if_due() {
     const auto now = SteadyClock::now();
     const Lane::Sets& held = std::as_const(lane_).sets();
     if (now - loop_measured_at_ < std::chrono::seconds(1) || held.empty()) {
@@ -54,7 +54,7 @@ bool LaneMeter::on_tick() {
     for (const GroupId set : sets) {
         const double share = busy * part_of_whole(frame_time_by_set_[set], all);
         replica_measurements_.update_size_and_load(set, [share](ReplicaSizeAndLoad& measured) {
-            update_moving_average(measured.lane_permille, share);
+            update_moving_average(measured.loop_load_permille, share);
         });
     }
     frame_time_by_set_.clear();
@@ -64,7 +64,7 @@ bool LaneMeter::on_tick() {
         for (const GroupId set : sets) {
             const double share = part_of_whole(spent[set], passed);
             replica_measurements_.update_size_and_load(set, [share](ReplicaSizeAndLoad& measured) {
-                update_moving_average(measured.apply_permille, share);
+                update_moving_average(measured.apply_load_permille, share);
             });
         }
     });

@@ -11,16 +11,16 @@
 
 namespace causeway::node {
 
-class LaneMeter {
+class LaneLoadMeter {
 public:
     // All arguments must outlive the meter, and the meter must outlive the run of `apply`.
-    LaneMeter(Lane& lane, replica::ApplyThread& apply, ReplicaMeasurements& measurements)
+    LaneLoadMeter(Lane& lane, replica::ApplyThread& apply, ReplicaMeasurements& measurements)
         : lane_(lane), apply_thread_(apply), replica_measurements_(measurements) {}
 
     // Calls Lane::on_frame(), and times it.
     void on_frame(NodeId from, wire::Frame& frame);
     // Updates the sets' loads once a second, and returns whether this call has done so.
-    bool on_tick();
+    bool update_loads_if_due();
 
 private:
     using SteadyClock = std::chrono::steady_clock;

@@ -10,6 +10,16 @@ namespace {
 
 using Fate = OutboxDone::Fate;
 
+void propose_on_lane(LaneHost& host, GroupId set, const OutboxDone& outcome) {
+    std::string command;
+    encode(CommandHeader{}, outcome, command);
+    host.post([set, command = std::move(command)](Lane& lane) {
+        if (SetReplica* held = lane.find_set(set)) {
+            held->propose(command);
+        }
+    });
+}
+
 // Reports the sinks whose outboxes already held messages before the watcher was registered.
 void notify_pending_sinks(LaneHost& host, GroupId set) {
     host.apply_thread().ask(set, [&host, set](replica::SetState& state) {
@@ -60,7 +70,7 @@ std::vector<OwedDelivery> read_pending_deliveries(state::Machine& machine, std::
 void LaneOutbox::read(std::string_view sink, std::uint64_t after, std::uint64_t bytes_max,
                       Take take) {
     lane_host_.post([&host = lane_host_, set = set_, name = std::string(sink), after, bytes_max,
-                     answer = on_loop(sink_loop_, std::move(take))](Lane& lane) mutable {
+                     answer = once_on_loop(sink_loop_, std::move(take))](Lane& lane) mutable {
         SetReplica* held = lane.find_set(set);
         if (held == nullptr || !held->serving()) {
             answer(std::vector<OwedDelivery>(), SetMs{0}, std::uint64_t{0});  // not the leader
@@ -78,26 +88,12 @@ void LaneOutbox::read(std::string_view sink, std::uint64_t after, std::uint64_t 
 
 void LaneOutbox::done(std::string_view sink, std::uint64_t number, bool delivered,
                       std::string_view reason, std::string_view dead_letter) {
-    std::string command;
-    encode(CommandHeader{}, OutboxDone{sink, number, delivered, reason, dead_letter}, command);
-    lane_host_.post([set = set_, command = std::move(command)](Lane& lane) {
-        if (SetReplica* held = lane.find_set(set)) {
-            held->propose(command);
-        }
-    });
+    propose_on_lane(lane_host_, set_, {sink, number, delivered, reason, dead_letter});
 }
 
 void LaneOutbox::park(std::string_view sink, std::uint64_t number, std::string_view reason,
                       std::string_view dead_letter) {
-    lane_host_.post([set = set_, name = std::string(sink), number, why = std::string(reason),
-                     queue = std::string(dead_letter)](Lane& lane) {
-        if (SetReplica* held = lane.find_set(set)) {
-            std::string command;
-            encode(CommandHeader{}, OutboxDone{name, number, false, why, queue, 0, Fate::kParked},
-                   command);
-            held->propose(command);
-        }
-    });
+    propose_on_lane(lane_host_, set_, {sink, number, false, reason, dead_letter, 0, Fate::kParked});
 }
 
 // Lets later deliveries pass this one. That is logged only if the child of a split waits for it.
@@ -107,17 +103,9 @@ void LaneOutbox::let_overtake(std::string_view sink, std::uint64_t number) {
             return;
         }
         host.apply_thread().ask(set, [&host, set, name, number](replica::SetState& state) {
-            if (state.machine().outbox_marks(name).awaited_upto > number) {
-                return;
+            if (state.machine().outbox_marks(name).awaited_upto <= number) {
+                propose_on_lane(host, set, {name, number, false, {}, {}, 0, Fate::kOvertaken});
             }
-            std::string command;
-            encode(CommandHeader{}, OutboxDone{name, number, false, {}, {}, 0, Fate::kOvertaken},
-                   command);
-            host.post([set, command = std::move(command)](Lane& later) {
-                if (SetReplica* held = later.find_set(set)) {
-                    held->propose(command);
-                }
-            });
         });
     });
 }
@@ -130,15 +118,9 @@ void LaneOutbox::delivered(std::string_view sink, std::uint64_t first, std::uint
         }
         std::string command;
         for (std::uint64_t number = first; number <= last; number += kOutboxFollowingMax + 1) {
+            const auto following = std::min<std::uint64_t>(last - number, kOutboxFollowingMax);
             command.clear();
-            encode(CommandHeader{},
-                   OutboxDone{name,
-                              number,
-                              true,
-                              {},
-                              {},
-                              std::min<std::uint64_t>(last - number, kOutboxFollowingMax)},
-                   command);
+            encode(CommandHeader{}, OutboxDone{name, number, true, {}, {}, following}, command);
             held->propose(command);
         }
     });
@@ -151,8 +133,8 @@ void LaneOutbox::on_ready(absl::AnyInvocable<void(std::string_view)> ready) {
         }
     };
     lane_host_.post([&host = lane_host_, set = set_,
-                     notify = watch_on_loop(sink_loop_, std::move(each))](Lane& lane) {
-        host.sink_watcher(set).ready = notify;
+                     notify = each_call_on_loop(sink_loop_, std::move(each))](Lane& lane) {
+        host.sink_watcher(set).on_sinks_ready = notify;
         if (lane.find_set(set) != nullptr) {
             notify_pending_sinks(host, set);
         }
@@ -161,8 +143,8 @@ void LaneOutbox::on_ready(absl::AnyInvocable<void(std::string_view)> ready) {
 
 void LaneOutbox::on_role(absl::AnyInvocable<void(bool)> changed) {
     lane_host_.post([&host = lane_host_, set = set_,
-                     notify = watch_on_loop(sink_loop_, std::move(changed))](Lane&) {
-        host.sink_watcher(set).serving = notify;
+                     notify = each_call_on_loop(sink_loop_, std::move(changed))](Lane&) {
+        host.sink_watcher(set).on_serving_changed = notify;
     });
 }
 

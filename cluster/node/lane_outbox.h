@@ -1,8 +1,6 @@
 // A sink loop's access to the outboxes of one set. Answers come back as tasks of that loop.
 #pragma once
 
-#include <memory>
-
 #include "cluster/node/lane_host.h"
 #include "core/message/outbox.h"
 

@@ -1,7 +1,6 @@
 #include "cluster/node/lanes.h"
 
 #include <algorithm>
-#include <atomic>
 #include <utility>
 
 #include "cluster/members/admission.h"
@@ -19,17 +18,17 @@ Lanes::Lanes(DataDirectory& data, Clock& clock, io::Loop& core_loop, GatewayLoop
     options_.uuid = data.identity().id;
     options_.boot = data.identity().boot;
     for (std::uint32_t set = 1; set <= node.sets; ++set) {
-        options_.sets.emplace_back(set);
+        options_.founding_sets.emplace_back(set);
     }
-    options_.slots = current_sets_.founding_slots();
-    if (const auto saved = read_stored_control_state(data.files())) {
+    options_.founding_slots = current_sets_.founding_slots();
+    if (const auto saved = read_stored_control_state(data.metadata_files())) {
         current_sets_.update_from(std::make_shared<const control::Model>(saved->model()));
     }
     options_.pick_lane = [this](GroupId set) { return current_sets_.lane_of(set); };
     options_.nodes = std::max<std::size_t>(1, node.members.size());
     options_.lanes = node.lanes;
     const auto send_to_local_set = [this](wire::Frame frame) {
-        route_frame({options_.self, std::move(frame)});
+        route_frame_to_set({options_.self, std::move(frame)});
     };
     const LaneDependencies share{data,
                                  clock,
@@ -45,11 +44,7 @@ Lanes::Lanes(DataDirectory& data, Clock& clock, io::Loop& core_loop, GatewayLoop
     }
 }
 
-void Lanes::on_control_changed(const std::shared_ptr<const control::Model>& model) {
-    current_sets_.update_from(model);
-}
-
-void Lanes::route_frame(FromLoop message) {
+void Lanes::route_frame_to_set(FrameFromLoop message) {
     if (message.to != options_.self) {
         outgoing_frames_.push(message.to, message.frame);
     } else if (const GroupId set = set_of(message.frame)) {
@@ -63,12 +58,12 @@ void Lanes::wake_apply_threads() const {
     }
 }
 
-void Lanes::run_after_applied_state_is_stored(bool apart, io::Task task) {
+void Lanes::run_after_applied_state_is_stored(bool skips_parked, io::Task task) {
     const auto one_less = [all = after_all(lane_hosts_.size(), std::move(task))] { all->arrive(); };
     for (const auto& host : lane_hosts_) {
-        host->post([&own = *host, &first = *lane_hosts_.front(), apart, one_less](Lane&) {
+        host->post([&own = *host, &first = *lane_hosts_.front(), skips_parked, one_less](Lane&) {
             replica::ApplyThread& apply = (own.has_threads() ? own : first).apply_thread();
-            apart ? apply.run_apart(one_less) : apply.run_there(one_less);
+            skips_parked ? apply.run_apart(one_less) : apply.run_there(one_less);
         });
     }
 }

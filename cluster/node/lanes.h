@@ -17,8 +17,6 @@ public:
           OutgoingFrames& outgoing, const Node::Routers& routers);
     // Makes to_core() deliver its tasks to `core`. Call before the core loop runs.
     void attach(Core& core) { core_ = &core; }
-    // Updates the current sets after a change of the control state. Core loop.
-    void on_control_changed(const std::shared_ptr<const control::Model>& model);
 
     // --- any thread ----------------------------------------------------------------------------
     // Returns the options as they were when the node started.
@@ -30,15 +28,15 @@ public:
         return *lane_hosts_[options_.lane_of(set)];
     }
     [[nodiscard]] LaneHost& host_of(const Lane& lane) const { return *lane_hosts_[lane.index()]; }
-    [[nodiscard]] const CurrentSets& sets() const { return current_sets_; }
+    [[nodiscard]] CurrentSets& sets() { return current_sets_; }
     [[nodiscard]] ReplicaMeasurements& measurements() { return replica_measurements_; }
     // Passes a gateway loop's frame to its set's lane, or to the link of another node.
-    void route_frame(FromLoop message);
+    void route_frame_to_set(FrameFromLoop message);
     // Wakes every apply thread, so that it resumes work that was waiting.
     void wake_apply_threads() const;
     // Effect: `task` runs on an apply thread, once the store has all that the lanes had given to
-    // their apply threads. With `apart` it does not wait for sets that are parked.
-    void run_after_applied_state_is_stored(bool apart, io::Task task);
+    // their apply threads.
+    void run_after_applied_state_is_stored(bool skips_parked, io::Task task);
 
     void to_lane(std::size_t lane, LaneTask task) override;
     void frame_to_lane(std::size_t lane, NodeId from, wire::Frame& frame) override;

@@ -53,23 +53,23 @@ std::unique_ptr<Submitter> Node::link(io::Loop& loop, SubmitterEvents& events) {
     options.batcher.beat_ms = parts.data.options().batch_ms;
     options.slots = slots();
     options.sets = options.slots.sets();
-    auto link = parts.loops.add([&](wire::LoopId id) {
+    auto link = parts.loops.add_loop([&](wire::LoopId id) {
         options.loop = id;
         return std::make_unique<GatewayLink>(
             loop, options, events,
-            [&parts](FromLoop message) { parts.lanes.route_frame(std::move(message)); },
+            [&parts](FrameFromLoop message) { parts.lanes.route_frame_to_set(std::move(message)); },
             [&parts] { parts.lanes.wake_apply_threads(); });
     });
     parts.lanes.to_core([id = options.loop](Core& core) { core.on_new_loop(id); });
-    parts.watch(
+    parts.watch_model(
         [&parts, id = options.loop, last = ClientRedirect{}](const SharedModel& model) mutable {
             if (ClientRedirect now = campus::client_redirect_of(model->campus);
-                now.reference != last.reference) {
+                now.server_reference != last.server_reference) {
                 last = now;
                 parts.loops.send_to_loop(id, std::move(now));
             }
         });
-    parts.watch(
+    parts.watch_model(
         [&parts, id = options.loop, last = std::size_t{0}](const SharedModel& model) mutable {
             const auto gateways = static_cast<std::size_t>(std::ranges::count_if(
                 model->nodes, [](const auto& node) { return node.second.roles.gateway; }));
@@ -90,7 +90,7 @@ void Node::declare_queues(const std::vector<QueueDeclaration>& queues) {
             lane.view().declared_queues = queues;
             for (const auto& [id, held] : lane.sets()) {
                 if (auto* leadership = held->leadership()) {
-                    leadership->declarations.propose_declared_queues();
+                    leadership->config_proposer.propose_declared_queues();
                 }
             }
         });
@@ -106,8 +106,8 @@ void Node::announce(const std::shared_ptr<const std::vector<AlarmAnnouncement>>&
                 if (set != nullptr &&
                     (!set->split().divided || owners->count(set->split().child) != 0)) {
                     if (auto* leadership = set->leadership()) {
-                        leadership->declarations.propose_announcement(
-                            {one.number, one.cleared, one.topic, one.body});
+                        leadership->config_proposer.propose_alarm_if_newer(
+                            {one.sequence_number, one.cleared, one.topic, one.body});
                     }
                 }
             }
@@ -117,7 +117,7 @@ void Node::announce(const std::shared_ptr<const std::vector<AlarmAnnouncement>>&
 
 void Node::watch_queues(io::Loop& loop, std::shared_ptr<const std::atomic<std::size_t>> waiters,
                         absl::AnyInvocable<void(const std::vector<std::string>&)> ready) {
-    runtime_->loops.watch_queues(std::move(waiters), watch_on_loop(loop, std::move(ready)));
+    runtime_->loops.watch_queues(std::move(waiters), each_call_on_loop(loop, std::move(ready)));
 }
 
 void Node::set_link_contexts(std::shared_ptr<ssl_ctx_st> server, std::shared_ptr<ssl_ctx_st> client,
@@ -132,7 +132,7 @@ void Node::set_link_contexts(std::shared_ptr<ssl_ctx_st> server, std::shared_ptr
 void Node::set_campus_contexts(std::shared_ptr<ssl_ctx_st> server,
                                std::shared_ptr<ssl_ctx_st> client, bool again) {
     if (CampusLink* link = runtime_->campus.link()) {
-        link->set_contexts(std::move(server), std::move(client), again);
+        link->set_tls_contexts(std::move(server), std::move(client), again);
     }
 }
 
@@ -155,31 +155,31 @@ std::uint64_t Node::apply_pulse(std::size_t lane) {
 }
 
 void Node::status(io::Loop& loop, absl::AnyInvocable<void(NodeStatus)> take) {
-    runtime_->loop.post([this, answer = on_loop(loop, std::move(take))]() mutable {
-        runtime_->queries.status(std::move(answer));
+    runtime_->loop.post([this, answer = once_on_loop(loop, std::move(take))]() mutable {
+        runtime_->queries.collect_status(std::move(answer));
     });
 }
 
 void Node::queues(io::Loop& loop, absl::AnyInvocable<void(std::vector<SetQueues>)> take) {
-    runtime_->loop.post([this, answer = on_loop(loop, std::move(take))]() mutable {
-        runtime_->queries.queues(std::move(answer));
+    runtime_->loop.post([this, answer = once_on_loop(loop, std::move(take))]() mutable {
+        runtime_->queries.collect_queues(std::move(answer));
     });
 }
 
 void Node::vitals(io::Loop& loop, absl::AnyInvocable<void(const Vitals&)> take) {
-    runtime_->loop.post([this, answer = on_loop(loop, std::move(take))]() mutable {
-        runtime_->queries.vitals(std::move(answer));
+    runtime_->loop.post([this, answer = once_on_loop(loop, std::move(take))]() mutable {
+        runtime_->queries.collect_vitals(std::move(answer));
     });
 }
 
-void Node::survey_queues(io::Loop& loop, const state::QueueSurvey& survey, Surveyed take) {
-    runtime_->queries.survey_queues(survey, on_loop(loop, std::move(take)));
+void Node::survey_queues(io::Loop& loop, const state::AlarmSurvey& survey, Surveyed take) {
+    runtime_->queries.survey_queues(survey, once_on_loop(loop, std::move(take)));
 }
 
 // --- the cluster -------------------------------------------------------------------------------
 
 void Node::stored_view(io::Loop& loop, absl::AnyInvocable<void(ClusterView)> take) {
-    runtime_->loop.post([this, answer = on_loop(loop, std::move(take))]() mutable {
+    runtime_->loop.post([this, answer = once_on_loop(loop, std::move(take))]() mutable {
         runtime_->host.control().view(std::move(answer));
     });
 }
@@ -187,7 +187,7 @@ void Node::stored_view(io::Loop& loop, absl::AnyInvocable<void(ClusterView)> tak
 void Node::view(io::Loop& loop, absl::AnyInvocable<void(ClusterView)> take) {
     stored_view(loop, [ring = runtime_->data.options().keys,
                        take = std::move(take)](ClusterView view) mutable {
-        open_secrets(*ring, view.model);
+        unseal_secrets(*ring, view.model);
         take(std::move(view));
     });
 }
@@ -195,17 +195,17 @@ void Node::view(io::Loop& loop, absl::AnyInvocable<void(ClusterView)> take) {
 void Node::propose(io::Loop& loop, control::Command command,
                    absl::AnyInvocable<void(Answer)> take) {
     seal_secrets(keys(), command);
-    runtime_->loop.post(
-        [this, command = std::move(command), answer = on_loop(loop, std::move(take))]() mutable {
-            if (const auto* moved = std::get_if<control::UpdateNode>(&command)) {
-                runtime_->host.peers().dial_operator_given_address(*moved);
-            }
-            runtime_->host.control().propose(command, std::move(answer));
-        });
+    runtime_->loop.post([this, command = std::move(command),
+                         answer = once_on_loop(loop, std::move(take))]() mutable {
+        if (const auto* moved = std::get_if<control::UpdateNode>(&command)) {
+            runtime_->host.peers().dial_operator_given_address(*moved);
+        }
+        runtime_->host.control().propose(command, std::move(answer));
+    });
 }
 
 void Node::transfer(io::Loop& loop, GroupId set, NodeId to, absl::AnyInvocable<void(Answer)> take) {
-    runtime_->loop.post([this, set, to, answer = on_loop(loop, std::move(take))]() mutable {
+    runtime_->loop.post([this, set, to, answer = once_on_loop(loop, std::move(take))]() mutable {
         runtime_->host.control().transfer(set, to, std::move(answer));
     });
 }
@@ -213,11 +213,11 @@ void Node::transfer(io::Loop& loop, GroupId set, NodeId to, absl::AnyInvocable<v
 void Node::watch_rules(io::Loop& loop, absl::AnyInvocable<void(control::RuleVersion)> take) {
     auto opened = [ring = runtime_->data.options().keys,
                    take = std::move(take)](control::RuleVersion rules) mutable {
-        open_secrets(*ring, rules);
+        unseal_secrets(*ring, rules);
         take(std::move(rules));
     };
-    runtime_->watch(
-        [notify = watch_on_loop(loop, std::move(opened)),
+    runtime_->watch_model(
+        [notify = each_call_on_loop(loop, std::move(opened)),
          last = std::pair<std::uint64_t, std::uint64_t>()](const SharedModel& model) mutable {
             const control::RuleVersion* rules = control::find_rules(*model, model->active_rules);
             // A second campus may get another version under the same number.
@@ -235,27 +235,28 @@ void Node::watch_documents(io::Loop& loop, absl::AnyInvocable<void(SharedDocumen
                            absl::AnyInvocable<void()> caught_up) {
     auto opened = [ring = runtime_->data.options().keys,
                    take = std::move(take)](SharedDocuments stored) mutable {
-        take(with_open_secrets(*ring, std::move(stored)));
+        take(with_unsealed_secrets(*ring, std::move(stored)));
     };
-    runtime_->watch([notify = watch_on_loop(loop, std::move(opened)),
-                     last = std::optional<std::uint64_t>()](const SharedModel& model) mutable {
-        // A node with an empty disk does not know yet whether there are documents.
-        if (!model->cluster_id.empty() &&
-            std::exchange(last, model->documents_revision) != model->documents_revision) {
-            notify(SharedDocuments(model, &model->documents));
-        }
-    });
+    runtime_->watch_model(
+        [notify = each_call_on_loop(loop, std::move(opened)),
+         last = std::optional<std::uint64_t>()](const SharedModel& model) mutable {
+            // A node with an empty disk does not know yet whether there are documents.
+            if (!model->cluster_id.empty() &&
+                std::exchange(last, model->documents_revision) != model->documents_revision) {
+                notify(SharedDocuments(model, &model->documents));
+            }
+        });
     if (caught_up) {
-        runtime_->loop.post([this, done = on_loop(loop, std::move(caught_up))]() mutable {
+        runtime_->loop.post([this, done = once_on_loop(loop, std::move(caught_up))]() mutable {
             runtime_->host.control().waits().await_catch_up_with_leader(std::move(done));
         });
     }
 }
 
 void Node::watch_sets(io::Loop& loop, absl::AnyInvocable<void(const std::vector<GroupId>&)> take) {
-    runtime_->watch([&current = runtime_->lanes.sets(),
-                     notify = watch_on_loop(loop, std::move(take)),
-                     last = std::shared_ptr<const SlotMap>()](const SharedModel&) mutable {
+    runtime_->watch_model([&current = runtime_->lanes.sets(),
+                           notify = each_call_on_loop(loop, std::move(take)),
+                           last = std::shared_ptr<const SlotMap>()](const SharedModel&) mutable {
         if (const auto now = current.slots(); std::exchange(last, now) != now) {
             notify(now->sets());
         }
@@ -263,12 +264,13 @@ void Node::watch_sets(io::Loop& loop, absl::AnyInvocable<void(const std::vector<
 }
 
 void Node::watch_level(io::Loop& loop, absl::AnyInvocable<void(std::uint32_t)> take) {
-    runtime_->watch([notify = watch_on_loop(loop, std::move(take)),
-                     last = std::optional<std::uint32_t>()](const SharedModel& model) mutable {
-        if (std::exchange(last, model->level) != model->level) {
-            notify(model->level);
-        }
-    });
+    runtime_->watch_model(
+        [notify = each_call_on_loop(loop, std::move(take)),
+         last = std::optional<std::uint32_t>()](const SharedModel& model) mutable {
+            if (std::exchange(last, model->level) != model->level) {
+                notify(model->level);
+            }
+        });
 }
 
 void Node::rules_active(std::uint64_t version) {
@@ -277,23 +279,24 @@ void Node::rules_active(std::uint64_t version) {
 
 void Node::answer_nodes(io::Loop& loop,
                         absl::AnyInvocable<void(const std::string&, Reply)> answer) {
-    const auto serve = [this, ask = watch_on_loop(loop, std::move(answer))](
+    const auto serve = [this, ask = each_call_on_loop(loop, std::move(answer))](
                            const std::string& question, PeerLinks::Reply reply) {
         auto bounded = [reply = std::move(reply)](std::string text) {
             text.size() <= kReplyBytesMax ? reply(std::move(text))
                                           : reply(fail("the answer is too long"));
         };
-        ask(question, Reply(on_loop(runtime_->loop, std::move(bounded))));
+        ask(question, Reply(once_on_loop(runtime_->loop, std::move(bounded))));
     };
-    runtime_->loop.post([this, serve] { runtime_->host.peers().add_handler(kAskMethod, serve); });
+    runtime_->loop.post(
+        [this, serve] { runtime_->host.peers().add_call_handler(kAskMethod, serve); });
 }
 
 void Node::ask_nodes(io::Loop& loop, std::string question,
                      absl::AnyInvocable<void(std::vector<NodeAnswer>)> take) {
-    runtime_->loop.post(
-        [this, question = std::move(question), answer = on_loop(loop, std::move(take))]() mutable {
-            runtime_->host.control().ask_nodes(question, std::move(answer));
-        });
+    runtime_->loop.post([this, question = std::move(question),
+                         answer = once_on_loop(loop, std::move(take))]() mutable {
+        runtime_->host.control().ask_nodes(question, std::move(answer));
+    });
 }
 
 // --- the disk ----------------------------------------------------------------------------------
@@ -301,32 +304,32 @@ void Node::ask_nodes(io::Loop& loop, std::string question,
 void Node::scrub(io::Loop& loop, std::vector<std::uint64_t> upto,
                  absl::AnyInvocable<void(std::string)> take) {
     runtime_->loop.post(
-        [this, upto = std::move(upto), answer = on_loop(loop, std::move(take))]() mutable {
+        [this, upto = std::move(upto), answer = once_on_loop(loop, std::move(take))]() mutable {
             runtime_->scrub.advance(upto, std::move(answer));
         });
 }
 
 void Node::backup(io::Loop& loop, const CutRequest& request, CutReplyCallback take) {
-    runtime_->loop.post([this, request, answer = on_loop(loop, std::move(take))]() mutable {
+    runtime_->loop.post([this, request, answer = once_on_loop(loop, std::move(take))]() mutable {
         runtime_->backup_taker.handle_request(request, std::move(answer));
     });
 }
 
-void Node::set_backup_files(const BackupFiles& files) {
+void Node::set_backup_files(const RuleAndAuditFiles& files) {
     runtime_->loop.post([this, files] { runtime_->backup_source.set_rule_and_audit_files(files); });
 }
 
 // --- a second campus ---------------------------------------------------------------------------
 
 void Node::campus(io::Loop& loop, const campus::Request& request, campus::AnswerCallback take) {
-    runtime_->loop.post([this, request, answer = on_loop(loop, std::move(take))]() mutable {
+    runtime_->loop.post([this, request, answer = once_on_loop(loop, std::move(take))]() mutable {
         runtime_->campus.campus().handle_request(request, std::move(answer));
     });
 }
 
 void Node::watch_campus(io::Loop& loop, absl::AnyInvocable<void(control::CampusRole)> take) {
-    runtime_->watch(
-        [notify = watch_on_loop(loop, std::move(take)),
+    runtime_->watch_model(
+        [notify = each_call_on_loop(loop, std::move(take)),
          last = std::optional<control::CampusRole>()](const SharedModel& model) mutable {
             if (std::exchange(last, model->campus.role) != model->campus.role) {
                 notify(model->campus.role);

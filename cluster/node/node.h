@@ -45,7 +45,7 @@ struct Request;
 namespace causeway::node {
 
 struct AlarmAnnouncement;
-struct BackupFiles;
+struct RuleAndAuditFiles;
 struct CutRequest;
 struct Vitals;
 
@@ -187,7 +187,7 @@ struct NodeStatus {
     bool serving = false;  // every set has a leader
     bool disk_low = false;
     BacklogCapacity backlogs;
-    std::string founding;    // Founding::problem()
+    std::string founding;    // Founding::why_not_in_cluster()
     bool stands_by = false;  // the other campus serves
     std::vector<SetStatus> sets;
     std::vector<PeerLink> peers;
@@ -321,9 +321,9 @@ public:
     void vitals(io::Loop& loop, absl::AnyInvocable<void(const Vitals&)> take);
     // Effect: `take` gets the survey when it has been through the sets led here, and those sets.
     using Surveyed =
-        absl::AnyInvocable<void(const state::QueueSurvey&, const std::vector<GroupId>&)>;
-    void survey_queues(io::Loop& loop, const state::QueueSurvey& survey, Surveyed take);
-    // Effect: ConfigurationProposer::propose_announcement() of each, which are in ascending order, in its topic's set.
+        absl::AnyInvocable<void(const state::AlarmSurvey&, const std::vector<GroupId>&)>;
+    void survey_queues(io::Loop& loop, const state::AlarmSurvey& survey, Surveyed take);
+    // Effect: ConfigurationProposer::propose_alarm_if_newer() of each, which are in ascending order, in its topic's set.
     void announce(const std::shared_ptr<const std::vector<AlarmAnnouncement>>& all);
 
     // --- sealing (sealed_control.h), any thread; answers on `loop` -----------------------------
@@ -332,7 +332,7 @@ public:
     [[nodiscard]] const keyring::Keyring& keys() const;
     // As view(), but sealed values stay sealed.
     void stored_view(io::Loop& loop, absl::AnyInvocable<void(ClusterView)> take);
-    // Effect: `take` gets what Scrub::advance() returns.
+    // Effect: `take` gets what OverwrittenValueScrub::advance() returns.
     void scrub(io::Loop& loop, std::vector<std::uint64_t> upto,
                absl::AnyInvocable<void(std::string)> take);
 
@@ -340,7 +340,7 @@ public:
     // Effect: `take` is called on `loop` with what BackupTaker::take() answers.
     void backup(io::Loop& loop, const CutRequest& request,
                 absl::AnyInvocable<void(Result<std::string>)> take);
-    void set_backup_files(const BackupFiles& files);
+    void set_backup_files(const RuleAndAuditFiles& files);
 
     // --- a second campus (cluster/campus/messages.h), any thread; answers on `loop` ------------
     void campus(io::Loop& loop, const campus::Request& request,

@@ -118,8 +118,8 @@ NodeStatus NodeQueries::status_of(const std::vector<LaneStatus>& lanes) const {
     status.backlogs = disk_keeper_.backlog_capacity();
     status.founding = control_host_.control().awaits_rise()
                           ? std::string(kAwaitsRise)
-                          : control_host_.control().founding().problem();
-    status.log = data_directory_.writer().status();
+                          : control_host_.control().founding().why_not_in_cluster();
+    status.log = data_directory_.wal_writer().status();
     status.store = data_directory_.store().status();
     if (const link::Links* links = control_host_.peers().links()) {
         const link::AcceptedStatus accepted = links->status().accepted;
@@ -148,27 +148,28 @@ NodeStatus NodeQueries::status_of(const std::vector<LaneStatus>& lanes) const {
     for (SetStatus& set : status.sets) {
         const ReplicaSizeAndLoad measured = lanes_.measurements().size_and_load_of(set.set);
         set.bytes = measured.bytes;
-        set.lane_permille = measured.lane_permille;
-        set.apply_permille = measured.apply_permille;
+        set.lane_permille = measured.loop_load_permille;
+        set.apply_permille = measured.apply_load_permille;
         const NodeId leader = core.leader_of(set.set).node;
         set.leader = core.hears(leader) ? leader : NodeId{};
         status.serving = status.serving && set.leader.value() != 0;
     }
     status.commands = counters.commands;
     status.publishes = counters.publishes;
-    status.unlogged = counters.unlogged;
-    status.unlogged_dropped = counters.unlogged_dropped + gateway_loops_.unlogged_dropped();
-    status.refused_disk = counters.refused_disk;
+    status.unlogged = counters.qos0_publishes;
+    status.unlogged_dropped =
+        counters.qos0_dropped_between_sets + gateway_loops_.dropped_qos0_count();
+    status.refused_disk = counters.refused_for_low_disk;
     status.braked_ms = counters.braked_ms;
-    status.gateways_down = counters.gateways_down;
+    status.gateways_down = counters.gateways_declared_dead;
     for (const auto& lane : lanes_.hosts()) {
         status.apply_latency.add(lane->apply_thread().latency());
-        status.unlogged_dropped += lane->unlogged_dropped();
+        status.unlogged_dropped += lane->dropped_qos0_count();
     }
     return status;
 }
 
-void NodeQueries::status(absl::AnyInvocable<void(NodeStatus)> take) {
+void NodeQueries::collect_status(absl::AnyInvocable<void(NodeStatus)> take) {
     const auto of_lane = [](Lane& lane) {
         LaneStatus status{{}, lane.counters()};
         for (const auto& [id, held] : lane.sets()) {
@@ -206,7 +207,7 @@ void NodeQueries::status(absl::AnyInvocable<void(NodeStatus)> take) {
     });
 }
 
-void NodeQueries::queues(absl::AnyInvocable<void(std::vector<SetQueues>)> take) {
+void NodeQueries::collect_queues(absl::AnyInvocable<void(std::vector<SetQueues>)> take) {
     using Sets = std::vector<SetQueues>;
     const auto of_lane = [](Lane& lane) {
         Sets sets;
@@ -283,14 +284,14 @@ void add_link_status(const link::Status& links, Vitals& vitals) {
     for (const link::PeerStatus& peer : links.peers) {
         if (const auto member = vitals.members.find(peer.id); member != vitals.members.end()) {
             member->second.lacks_direct_link = !peer.open || !peer.relay.empty();
-            member->second.relay = peer.relay;
+            member->second.relay_node_name = peer.relay;
         }
     }
 }
 
 }  // namespace
 
-void NodeQueries::vitals(absl::AnyInvocable<void(Vitals)> take) {
+void NodeQueries::collect_vitals(absl::AnyInvocable<void(Vitals)> take) {
     control_host_.control().own_report([this, take = std::move(take)](NodeReport own) mutable {
         const Core& core = control_host_.core();
         const control::Model& model = control_host_.control().model();
@@ -312,11 +313,9 @@ void NodeQueries::vitals(absl::AnyInvocable<void(Vitals)> take) {
             if_reachable(control_host_.control().leader());
         for (const GroupId set : lanes_.sets().slots()->sets()) {
             vitals.groups[set].leader = if_reachable(core.leader_of(set).node);
-            if (const MonoMs last_late_message_at =
-                    lanes_.measurements().size_and_load_of(set).last_late_message_at;
-                last_late_message_at != 0) {
-                vitals.groups[set].ms_since_last_late_message =
-                    core.clock().mono_ms() - last_late_message_at;
+            const MonoMs late_at = lanes_.measurements().size_and_load_of(set).last_late_message_at;
+            if (late_at != 0) {
+                vitals.groups[set].ms_since_last_late_message = core.clock().mono_ms() - late_at;
             }
         }
         for (const auto& [id, members] : model.groups) {
@@ -332,27 +331,27 @@ void NodeQueries::vitals(absl::AnyInvocable<void(Vitals)> take) {
             add_standby_leaders(core, vitals);
         }
         vitals.disk_low = disk_keeper_.watch().is_disk_low();
-        vitals.backlogs = disk_keeper_.backlog_capacity();
-        vitals.disk_bytes = disk_keeper_.disk_bytes();
+        vitals.backlog_capacity = disk_keeper_.backlog_capacity();
+        vitals.file_system_bytes = disk_keeper_.file_system_bytes();
         vitals.disk_free_bytes = disk_keeper_.watch().free_bytes();
         vitals.disk_reserve_bytes = data_directory_.options().disk_reserve_bytes;
-        vitals.log = data_directory_.writer().status();
+        vitals.wal_status = data_directory_.wal_writer().status();
         add_time_warnings(control_host_.core(), std::move(vitals), std::move(take));
     });
 }
 
 // A survey of the queues that moves from thread to thread. Only one thread uses it at a time.
 struct NodeQueries::QueueSurveyInProgress {
-    state::QueueSurvey survey;
-    absl::AnyInvocable<void(state::QueueSurvey, std::vector<GroupId>)> take;
+    state::AlarmSurvey survey;
+    absl::AnyInvocable<void(state::AlarmSurvey, std::vector<GroupId>)> take;
     std::vector<GroupId> sets{};
     std::vector<GroupId> done{};
     std::size_t at = 0;  // the position in `sets`
 };
 
 void NodeQueries::survey_queues(
-    const state::QueueSurvey& survey,
-    absl::AnyInvocable<void(state::QueueSurvey, std::vector<GroupId>)> take) {
+    const state::AlarmSurvey& survey,
+    absl::AnyInvocable<void(state::AlarmSurvey, std::vector<GroupId>)> take) {
     continue_queue_survey(std::make_shared<QueueSurveyInProgress>(
         QueueSurveyInProgress{survey, std::move(take), lanes_.sets().slots()->sets()}));
 }

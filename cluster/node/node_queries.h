@@ -14,19 +14,19 @@ class NodeQueries {
 public:
     // All arguments must outlive this object.
     NodeQueries(DataDirectory& data, ControlHost& host, Lanes& lanes, GatewayLoops& loops,
-                const DiskKeeper& disk)
+                const DiskSpaceKeeper& disk)
         : data_directory_(data),
           control_host_(host),
           lanes_(lanes),
           gateway_loops_(loops),
           disk_keeper_(disk) {}
 
-    // Each implements the method of Node with the same name.
-    void status(absl::AnyInvocable<void(NodeStatus)> take);
-    void queues(absl::AnyInvocable<void(std::vector<SetQueues>)> take);
-    void vitals(absl::AnyInvocable<void(Vitals)> take);
-    void survey_queues(const state::QueueSurvey& survey,
-                       absl::AnyInvocable<void(state::QueueSurvey, std::vector<GroupId>)> take);
+    // These implement Node::status(), queues(), vitals() and survey_queues().
+    void collect_status(absl::AnyInvocable<void(NodeStatus)> take);
+    void collect_queues(absl::AnyInvocable<void(std::vector<SetQueues>)> take);
+    void collect_vitals(absl::AnyInvocable<void(Vitals)> take);
+    void survey_queues(const state::AlarmSurvey& survey,
+                       absl::AnyInvocable<void(state::AlarmSurvey, std::vector<GroupId>)> take);
 
 private:
     struct LaneStatus;
@@ -42,7 +42,7 @@ private:
     ControlHost& control_host_;
     Lanes& lanes_;
     GatewayLoops& gateway_loops_;
-    const DiskKeeper& disk_keeper_;
+    const DiskSpaceKeeper& disk_keeper_;
 };
 
 }  // namespace causeway::node

@@ -10,7 +10,7 @@ namespace causeway::node {
 
 // Wraps `take` for a single call, which moves it to `loop`, where it runs and is destroyed.
 template <typename Take>
-auto on_loop(io::Loop& loop, Take take) {
+auto once_on_loop(io::Loop& loop, Take take) {
     return [&loop, take = std::move(take)](auto... values) mutable {
         loop.post([take = std::move(take), ... values = std::move(values)]() mutable {
             take(std::move(values)...);
@@ -18,9 +18,8 @@ auto on_loop(io::Loop& loop, Take take) {
     };
 }
 
-// Wraps `take` for any number of calls, each of which runs on `loop`.
 template <typename Take>
-auto watch_on_loop(io::Loop& loop, Take take) {
+auto each_call_on_loop(io::Loop& loop, Take take) {
     return [&loop, shared = std::make_shared<Take>(std::move(take))](auto... values) {
         loop.post([shared, ... values = std::move(values)]() mutable {
             (*shared)(std::move(values)...);

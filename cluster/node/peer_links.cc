@@ -40,7 +40,7 @@ PeerLinks::PeerLinks(const DataDirectory& data, Core& core, Control& control,
       peer_gate_(core, control, options_.version) {}
 
 Result<> PeerLinks::open(io::Loop& loop) {
-    if (!data_directory_.has_links()) {
+    if (!data_directory_.has_peer_links()) {
         return {};
     }
     link::LinkOptions options;
@@ -57,7 +57,7 @@ Result<> PeerLinks::open(io::Loop& loop) {
     options.host = apart ? options_.bind.host : options_.host;
     options.port = apart ? options_.bind.port : options_.port;
     options.announced = {options_.host, options_.port};
-    options.features = level_features(options_.level);
+    options.features = handshake_features_of(options_.level);
     options.features.emplace_back(link::kRelayFeature);
     if (!options_.restored_from.empty()) {
         options.features.push_back(std::string(kRestoredPrefix) + options_.restored_from);
@@ -98,7 +98,7 @@ void PeerLinks::update_dialed_peers() {
             }
         }
     }
-    for (const auto& [id, address] : peer_gate_.newcomers()) {
+    for (const auto& [id, address] : peer_gate_.unknown_peer_addresses()) {
         auto [host, port] = split_address(address);
         peers.push_back(link::PeerAddress{id, "", std::move(host), port});
     }
@@ -120,8 +120,8 @@ void PeerLinks::on_control_state_changed() {
     if (!links_) {
         return;
     }
-    peer_gate_
-        .forget_unknown_peers_now_known();  // Links closes a connection once its peer gets a name.
+    // Links closes a connection once its peer gets a name.
+    peer_gate_.forget_unknown_peers_now_known();
     update_dialed_peers();
     for (const NodeId peer : peer_gate_.former_members()) {
         links_->reject(peer, "it is no member of this cluster any more");
@@ -231,7 +231,7 @@ void PeerLinks::on_unknown(const link::Remote& peer) {
 }
 
 void PeerLinks::on_frame(NodeId from, std::uint8_t type, SharedBytes body) {
-    if (!peer_gate_.admitted().contains(from)) {
+    if (!peer_gate_.is_admitted(from)) {
         return;  // The peer was rejected, and its connection is about to be closed.
     }
     auto frame = wire::decode(type, body);
@@ -242,8 +242,7 @@ void PeerLinks::on_frame(NodeId from, std::uint8_t type, SharedBytes body) {
     core_.on_frame(from, *frame);
 }
 
-void PeerLinks::add_handler(std::string_view method,
-                            std::function<void(const std::string&, Reply)> answer) {
+void PeerLinks::add_call_handler(std::string_view method, CallHandler answer) {
     handler_by_method_[std::string(method)] = std::move(answer);
 }
 

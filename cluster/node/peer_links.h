@@ -6,7 +6,6 @@
 #include <map>
 #include <memory>
 #include <string>
-#include <vector>
 
 #include "cluster/link/links.h"
 #include "cluster/members/peer_gate.h"
@@ -29,13 +28,11 @@ public:
 
     // Has `answer` handle members' calls of this method. It must reply once, on the core loop.
     using Reply = std::function<void(const Result<std::string>&)>;
-    void add_handler(std::string_view method,
-                     std::function<void(const std::string&, Reply)> answer);
+    using CallHandler = std::function<void(const std::string&, Reply)>;
+    void add_call_handler(std::string_view method, CallHandler answer);
     void reply(std::uint64_t connection, const wire::Reply& reply);
 
-    // Updates the dialed peers, and rejects former members, after a change of the control state.
     void on_control_state_changed();
-    // Also dials the node at the address that an operator has given for it.
     void dial_operator_given_address(const control::UpdateNode& moved);
     // Dials the seeds if no link is open, and ends a cut-off gateway. Call it a few times a second.
     void check_connectivity();
@@ -64,9 +61,8 @@ private:
     OutgoingFrames& outgoing_frames_;
     PeerGate peer_gate_;
     std::unique_ptr<link::Links> links_;
-    std::map<std::string, std::function<void(const std::string&, Reply)>, std::less<>>
-        handler_by_method_;
-    std::map<NodeId, link::Place> operator_given_addresses_;  // Operators gave these addresses.
+    std::map<std::string, CallHandler, std::less<>> handler_by_method_;
+    std::map<NodeId, link::Place> operator_given_addresses_;
     bool dialing_seeds_ = false;  // no peer is reachable, so seeds are dialed
     MonoMs link_last_open_at_ = 0;
     MonoMs leader_seen_at_ = 0;  // when the control group last had a known leader

@@ -13,8 +13,8 @@ namespace causeway::node {
 
 struct ReplicaSizeAndLoad {
     std::uint64_t bytes = 0;
-    std::uint32_t lane_permille = 0;  // the recent load, in thousandths of a thread
-    std::uint32_t apply_permille = 0;
+    std::uint32_t loop_load_permille = 0;  // of one thread
+    std::uint32_t apply_load_permille = 0;
     bool mirror_copy_ran_out_of_disk = false;  // Erasing the mirror resets this.
     MonoMs last_late_message_at = 0;           // 0: the set has never marked a message as late
 };

@@ -18,22 +18,22 @@ Node::Runtime::Runtime(std::unique_ptr<DataDirectory> opened, Clock& clock, cons
                      [this](GroupId set) -> replica::ApplyThread& {
                          return lanes.host_of(set).apply_thread();
                      },
-                     data.store(), data.writer().log(), data.files(), data.options().name,
-                     data.options().log.bytes_max / 2}),
-      scrub({host.core(), host.control(), host, data.writer(), backup_source,
-             std::bind_front(&Runtime::rewrite_store, this)}) {}
+                     data.store(), data.wal_writer().log(), data.metadata_files(),
+                     data.options().name, data.options().log.bytes_max / 2}),
+      scrub({host.core(), host.control(), host, data.wal_writer(), backup_source,
+             std::bind_front(&Runtime::rewrite_store_files, this)}) {}
 
 OpenResult Node::Runtime::start() {
     for (const auto& lane : lanes.hosts()) {
-        if (auto opened = lane->open(); !opened) {
+        if (auto opened = lane->recover_sets(); !opened) {
             return opened;
         }
     }
-    if (auto opened = host.open(); !opened) {
+    if (auto opened = host.recover_and_open_links(); !opened) {
         return opened;
     }
-    host.peers().add_handler(
-        kBackupMethod, [this](const std::string& body, PeerLinks::Reply reply) {
+    host.peers().add_call_handler(
+        kBackupRpcMethod, [this](const std::string& body, PeerLinks::Reply reply) {
             CutRequest request;
             decode(body, request) ? backup_source.handle_request(request, std::move(reply))
                                   : reply(fail("a malformed request"));
@@ -83,8 +83,8 @@ void Node::Runtime::on_tick() {
         taken += lane->commands_received();
     }
     thread_scheduling_.set_busy(core_loop_load_.is_busy(taken, now));
-    if (now - tick_state_.maintained_at >= kMaintenanceMs) {
-        tick_state_.maintained_at = now;
+    if (now - tick_state_.last_maintenance_at >= kMaintenanceMs) {
+        tick_state_.last_maintenance_at = now;
         run_periodic_maintenance();
     }
     if (is_idle()) {
@@ -99,14 +99,14 @@ void Node::Runtime::run_periodic_maintenance() {
     if (const auto line = host.control().founding().problem_line_due_for_log()) {
         data.log_line(*line);
     }
-    if (loops.poll_loop_backlogs()) {
+    if (loops.poll_backlogs_for_progress()) {
         lanes.wake_apply_threads();
     }
     backup_source.on_tick();
     host.update_level_file();
 }
 
-void Node::Runtime::rewrite_store(const std::function<void(const Result<>&)>& done) {
+void Node::Runtime::rewrite_store_files(const std::function<void(const Result<>&)>& done) {
     lanes.run_after_applied_state_is_stored(false, [this, done] {
         data.run_on_eraser_thread([this, done] {
             loop.post([done, rewritten = data.store().rewrite_files()] { done(rewritten); });
@@ -116,9 +116,9 @@ void Node::Runtime::rewrite_store(const std::function<void(const Result<>&)>& do
 
 // --- the end -----------------------------------------------------------------------------------
 
-void Node::Runtime::wait_until(std::chrono::milliseconds limit,
-                               const std::function<bool()>& of_control,
-                               const std::function<bool(SetReplica&)>& of_set) {
+void Node::Runtime::poll_replicas_until(std::chrono::milliseconds limit,
+                                        const std::function<bool()>& of_control,
+                                        const std::function<bool(SetReplica&)>& of_set) {
     const auto of_lane = [&of_set](Lane& lane) {
         bool all = true;
         for (const auto& [id, held] : lane.sets()) {
@@ -160,11 +160,11 @@ void Node::Runtime::stop() {
         ControlGroup& control = host.control().group();
         // Wait up to 1 s for other nodes to take over the leaderships, and then up to 3 s for the
         // sets that are still led here to apply what was submitted.
-        wait_until(
+        poll_replicas_until(
             std::chrono::seconds(1),
             [&] { return control.replica() == nullptr || hand_over(*control.replica()); },
             [&](SetReplica& set) { return hand_over(set.replica()); });
-        wait_until(
+        poll_replicas_until(
             std::chrono::seconds(3), [&] { return !control.saving(); },
             [](const SetReplica& set) { return set.idle(); });
         loop.stop();

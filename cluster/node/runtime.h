@@ -28,9 +28,10 @@ public:
     OpenResult start();
     void stop();
     // Registers a watcher of the control state. Any thread may call this.
-    void watch(absl::AnyInvocable<void(const SharedModel&)> watcher) {
-        loop.post(
-            [this, watcher = std::move(watcher)]() mutable { host.watch(std::move(watcher)); });
+    void watch_model(absl::AnyInvocable<void(const SharedModel&)> watcher) {
+        loop.post([this, watcher = std::move(watcher)]() mutable {
+            host.watch_model(std::move(watcher));
+        });
     }
 
     DataDirectory& data = *data_directory_;
@@ -41,9 +42,9 @@ public:
     ControlHost host;
     BackupSource backup_source;
     BackupTaker backup_taker{host.core(), host.control(), backup_source};
-    Scrub scrub;
+    OverwrittenValueScrub scrub;
     CampusHost campus{data, loop, host, lanes};
-    DiskKeeper disk_keeper{data, host, lanes, backup_source};
+    DiskSpaceKeeper disk_keeper{data, host, lanes, backup_source};
     NodeQueries queries{data, host, lanes, loops, disk_keeper};
 
 private:
@@ -51,14 +52,15 @@ private:
     void run_periodic_maintenance();
     // A node without replicas has nothing to do at a tick while nothing waits.
     [[nodiscard]] bool is_idle();
-    void rewrite_store(const std::function<void(const Result<>&)>& done);
+    void rewrite_store_files(const std::function<void(const Result<>&)>& done);
     // Polls `of_control` on the core loop and `of_set` on each lane until true or timeout.
-    void wait_until(std::chrono::milliseconds limit, const std::function<bool()>& of_control,
-                    const std::function<bool(SetReplica&)>& of_set);
+    void poll_replicas_until(std::chrono::milliseconds limit,
+                             const std::function<bool()>& of_control,
+                             const std::function<bool(SetReplica&)>& of_set);
 
     io::Timer tick_timer_{loop, [this] { on_tick(); }};
     struct {
-        MonoMs maintained_at = 0;
+        MonoMs last_maintenance_at = 0;
         bool idle = false;  // The node ticks only as often as it pings.
     } tick_state_{};
     io::TurnHook end_of_turn_hook_;

@@ -6,7 +6,7 @@
 
 namespace causeway::node {
 
-void SetOutputs::on_applied(replica::Applied& applied) {
+void SetOutputRouter::on_applied(replica::Applied& applied) {
     // A queue with new messages wakes the lane only for a local consumer. Others wait for the tick.
     if (applied.urgent ||
         (!applied.ready.queues.empty() && gateway_loops_.any_consumer_waits_for_queues())) {
@@ -17,7 +17,7 @@ void SetOutputs::on_applied(replica::Applied& applied) {
 }
 
 template <typename Message>
-void SetOutputs::send_to_loop(const replica::Route& to, Message message) {
+void SetOutputRouter::send_to_loop(const replica::Route& to, Message message) {
     if (to.address.node == self_) {
         gateway_loops_.send_to_loop(to.address.loop, std::move(message));
     } else {
@@ -25,18 +25,20 @@ void SetOutputs::send_to_loop(const replica::Route& to, Message message) {
     }
 }
 
-void SetOutputs::on_opened(GroupId group, const replica::Route& to,
-                           const replica::OpenedStream& opened) {
+void SetOutputRouter::on_opened(GroupId group, const replica::Route& to,
+                                const replica::OpenedStream& opened) {
     send_to_loop(
         to, wire::StreamOpened{group, to.address.loop, to.attachment, opened.stream, opened.index,
                                opened.applied, opened.layout, opened.spread});
 }
 
-void SetOutputs::on_welcome(GroupId group, const replica::Route& to, std::uint64_t applied_seq) {
+void SetOutputRouter::on_welcome(GroupId group, const replica::Route& to,
+                                 std::uint64_t applied_seq) {
     send_to_loop(to, wire::Welcome{group, to.address.loop, to.attachment, applied_seq});
 }
 
-void SetOutputs::on_refused(GroupId group, const replica::Route& to, replica::AttachRefusal why) {
+void SetOutputRouter::on_refused(GroupId group, const replica::Route& to,
+                                 replica::AttachRefusal why) {
     using Reason = wire::StreamRefused::Reason;
     send_to_loop(
         to, wire::StreamRefused{group, to.address.loop, to.attachment,
@@ -44,8 +46,8 @@ void SetOutputs::on_refused(GroupId group, const replica::Route& to, replica::At
                                 NodeId{}});
 }
 
-void SetOutputs::on_news(GroupId group, const replica::Route& to, Index upto,
-                         std::shared_ptr<const StreamOutputs> outputs) {
+void SetOutputRouter::on_news(GroupId group, const replica::Route& to, Index upto,
+                              std::shared_ptr<const StreamOutputs> outputs) {
     const wire::LoopId loop = to.address.loop;
     if (to.address.node == self_) {
         gateway_loops_.send_notifications(loop, {group, to.attachment, upto, std::move(outputs)},
@@ -64,8 +66,8 @@ void SetOutputs::on_news(GroupId group, const replica::Route& to, Index upto,
     outgoing_frames_.push_encoded(to.address.node, std::move(frames));
 }
 
-void SetOutputs::on_unlogged_news(GroupId group, const replica::Route& to, Index upto,
-                                  std::shared_ptr<const StreamOutputs> outputs) {
+void SetOutputRouter::on_unlogged_news(GroupId group, const replica::Route& to, Index upto,
+                                       std::shared_ptr<const StreamOutputs> outputs) {
     if (to.address.node == self_) {
         gateway_loops_.send_notifications(to.address.loop,
                                           {group, to.attachment, upto, std::move(outputs)}, true);
@@ -74,8 +76,8 @@ void SetOutputs::on_unlogged_news(GroupId group, const replica::Route& to, Index
     }
 }
 
-void SetOutputs::on_records(GroupId group, const replica::Route& to, std::uint64_t question,
-                            RecordsFound found) {
+void SetOutputRouter::on_records(GroupId group, const replica::Route& to, std::uint64_t question,
+                                 RecordsFound found) {
     send_to_loop(
         to, wire::RecordsRead{group, to.address.loop, to.attachment, question, std::move(found)});
 }

@@ -11,11 +11,11 @@
 
 namespace causeway::node {
 
-class SetOutputs final : public replica::SetSink {
+class SetOutputRouter final : public replica::SetSink {
 public:
     // All arguments must outlive this object.
-    SetOutputs(NodeId self, GatewayLoops& loops, OutgoingFrames& outgoing,
-               io::Mailbox<replica::Applied>& applied, BatchReader& batches)
+    SetOutputRouter(NodeId self, GatewayLoops& loops, OutgoingFrames& outgoing,
+                    io::Mailbox<replica::Applied>& applied, StreamBatchReader& batches)
         : self_(self),
           gateway_loops_(loops),
           outgoing_frames_(outgoing),
@@ -36,10 +36,10 @@ public:
     [[nodiscard]] bool reads_batches() const override { return true; }
     void on_read_plan(GroupId set, replica::ReadRecords& asked,
                       state::RecordReadPlan& plan) override {
-        batch_reader_.add(set, std::move(asked), std::move(plan));
+        batch_reader_.queue_fetch(set, std::move(asked), std::move(plan));
     }
     [[nodiscard]] bool unlogged_waits(GroupId set) const override {
-        return gateway_loops_.unlogged_waits(set);
+        return gateway_loops_.must_pause_qos0(set);
     }
     [[nodiscard]] bool entries_wait(GroupId set) const override {
         return gateway_loops_.largest_backlog_bytes(set) > NotificationBacklog::kPauseApplyBytes;
@@ -53,7 +53,7 @@ private:
     GatewayLoops& gateway_loops_;
     OutgoingFrames& outgoing_frames_;
     io::Mailbox<replica::Applied>& applied_results_;
-    BatchReader& batch_reader_;
+    StreamBatchReader& batch_reader_;
 };
 
 }  // namespace causeway::node

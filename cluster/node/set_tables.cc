@@ -24,7 +24,7 @@ Result<std::unique_ptr<state::Machine>> SetTables::load_table(GroupId set, OpenT
 
 const replica::WalReader& SetTables::keep_log_reader(GroupId set,
                                                      std::unique_ptr<replica::WalReader> reader) {
-    return *(table_by_set_.at(set).reader = std::move(reader));
+    return *(table_by_set_.at(set).log_reader = std::move(reader));
 }
 
 // Tasks on the apply thread and the loader refer to the OpenTable, so it is destroyed after them.
@@ -59,14 +59,13 @@ void SetTables::reclaim_split_space(const Lane& lane) {
             std::exchange(table_by_set_.at(id).set_count_at_last_space_reclaim, split.sets) !=
                 split.sets) {
             apply_thread_.ask(id, [this, set = id](replica::SetState& state) {
-                reclaim_split_space(set, state);
+                reclaim_on_apply_thread(set, state);
             });
         }
     }
 }
 
-// This overload runs on the apply thread.
-void SetTables::reclaim_split_space(GroupId set, replica::SetState& state) {
+void SetTables::reclaim_on_apply_thread(GroupId set, replica::SetState& state) {
     const auto again = [this, set](Lane&) {
         if (const auto held = table_by_set_.find(set); held != table_by_set_.end()) {
             held->second.set_count_at_last_space_reclaim = 0;
@@ -89,7 +88,7 @@ void SetTables::reclaim_split_space(GroupId set, replica::SetState& state) {
         // During growth this can wait, because further copies need the processor and the disk.
         constexpr std::uint64_t kAmpleCopies = 16;
         const bool can_wait =
-            current_sets_.is_growing() && data_directory_.has_capacity_for(kAmpleCopies * bytes);
+            current_sets_.is_growing() && data_directory_.has_disk_space_for(kAmpleCopies * bytes);
         if (!fits || can_wait || !data_directory_.store().shrink_group(set, slots)) {
             post_to_lane_(again);
         }
@@ -99,7 +98,7 @@ void SetTables::reclaim_split_space(GroupId set, replica::SetState& state) {
 // --- snapshots ---------------------------------------------------------------------------------
 
 template <typename Notify>
-void SetTables::post_to_exchange(GroupId set, Notify notify) {
+void SetTables::post_to_snapshots(GroupId set, Notify notify) {
     post_to_lane_([set, notify = std::move(notify)](Lane& lane) {
         if (SetReplica* held = lane.find_set(set)) {
             notify(held->snapshots());
@@ -122,7 +121,7 @@ void SetTables::open_snapshot(GroupId group) {
 void SetTables::open_parent_snapshot(GroupId child, GroupId parent) {
     run_on_loader(child, [this, child, parent](OpenTable& held) {
         held.snapshot = data_directory_.store().snapshot_reader(parent);
-        post_to_exchange(child, [applied = held.snapshot->applied()](SnapshotExchange& exchange) {
+        post_to_snapshots(child, [applied = held.snapshot->applied()](SnapshotTransfers& exchange) {
             exchange.on_snapshot_reader_opened(applied);
         });
     });
@@ -138,10 +137,10 @@ void SetTables::read_snapshot(GroupId group, NodeId to, replica::TransferId tran
     static constexpr std::size_t kPieceBytes = 256U << 10;
     run_on_loader(group, [this, group, to, transfer, read](OpenTable& held) {
         if (held.snapshot) {
-            post_to_exchange(
+            post_to_snapshots(
                 group,
                 [to, transfer, pieces = replica::read_pieces(*held.snapshot, read, kPieceBytes)](
-                    SnapshotExchange& exchange) {
+                    SnapshotTransfers& exchange) {
                     exchange.on_snapshot_chunks_read(to, transfer, pieces);
                 });
         }
@@ -164,7 +163,7 @@ void SetTables::add_snapshot(GroupId group, replica::TransferId transfer, std::u
                              const SharedBytes& bytes) {
     run_on_loader(group, [this, group, transfer, number, bytes](OpenTable& held) {
         const bool added = held.installer && add_snapshot_chunk(group, held, bytes.view());
-        post_to_exchange(group, [transfer, number, added](SnapshotExchange& exchange) {
+        post_to_snapshots(group, [transfer, number, added](SnapshotTransfers& exchange) {
             exchange.on_received_chunk_stored(transfer, number, added);
         });
     });
@@ -176,8 +175,8 @@ bool SetTables::add_snapshot_chunk(GroupId set, OpenTable& held, std::string_vie
         if (replica_measurements_.size_and_load_of(set).mirror_copy_ran_out_of_disk) {
             return false;
         }
-        if (!data_directory_.has_capacity_for(chunk.size() +
-                                              data_directory_.options().disk_reserve_bytes / 4)) {
+        if (!data_directory_.has_disk_space_for(chunk.size() +
+                                                data_directory_.options().disk_reserve_bytes / 4)) {
             replica_measurements_.update_size_and_load(set, [](ReplicaSizeAndLoad& measured) {
                 measured.mirror_copy_ran_out_of_disk = true;
             });
@@ -218,7 +217,7 @@ void SetTables::install_on_loader(OpenTable& held, std::unique_ptr<replica::SetS
         return;
     }
     state->replace(std::move(*machine));
-    post_to_exchange(set, [](SnapshotExchange& exchange) { exchange.on_installed(); });
+    post_to_snapshots(set, [](SnapshotTransfers& exchange) { exchange.on_installed(); });
     apply_thread_.adopt(set, std::move(state));
 }
 
@@ -237,9 +236,9 @@ void SetTables::poll_flush(const std::function<void(Lane&, GroupId)>& flushed) {
             post_to_lane_([this, set, flushed,
                            durable = data_directory_.store().flushed_applied(set)](Lane& lane) {
                 const auto awaited = awaited_flushes_.find(set);
-                if (awaited != awaited_flushes_.end() && durable >= awaited->second.applied) {
+                if (awaited != awaited_flushes_.end() && durable >= awaited->second.applied_index) {
                     awaited_flushes_.erase(awaited);
-                    table_by_set_.at(set).flushed = durable;
+                    table_by_set_.at(set).flushed_index = durable;
                     flushed(lane, set);
                 }
             });

@@ -7,7 +7,6 @@
 #include <atomic>
 #include <map>
 #include <memory>
-#include <vector>
 
 #include "cluster/node/current_sets.h"
 #include "cluster/node/data_directory.h"
@@ -30,11 +29,13 @@ public:
 
     // The thread's set states use the tables, so the thread ends before the tables do.
     [[nodiscard]] replica::ApplyThread& apply_thread() { return apply_thread_; }
-    [[nodiscard]] Worker& loader() { return loader_thread_; }
+    [[nodiscard]] WorkerThread& loader() { return loader_thread_; }
     // Opens the set's table, and returns its state machine. Fails if the table is damaged.
     Result<std::unique_ptr<state::Machine>> load_table(GroupId set);
     // Returns the applied index of a table that was just loaded.
-    [[nodiscard]] Index applied(GroupId set) const { return table_by_set_.at(set).kv->applied(); }
+    [[nodiscard]] Index stored_applied_index(GroupId set) const {
+        return table_by_set_.at(set).kv->applied();
+    }
     // Keeps the set's log reader alive for as long as its table, and returns it.
     const replica::WalReader& keep_log_reader(GroupId set,
                                               std::unique_ptr<replica::WalReader> reader);
@@ -62,26 +63,27 @@ public:
     void await_flush(Lane& lane, const std::shared_ptr<void>& token);
     // Polls the store, and calls `flushed` for each set whose flush has ended.
     void poll_flush(const std::function<void(Lane&, GroupId)>& flushed);
-    // Returns the index that the set had applied at its last flush.
-    [[nodiscard]] Index flushed_index(GroupId set) const { return table_by_set_.at(set).flushed; }
+    [[nodiscard]] Index flushed_index(GroupId set) const {
+        return table_by_set_.at(set).flushed_index;
+    }
 
 private:
     struct OpenTable {
         std::unique_ptr<state::Kv> kv;
-        std::unique_ptr<replica::WalReader> reader;
-        Index flushed;
+        std::unique_ptr<replica::WalReader> log_reader;
+        Index flushed_index;
         std::uint32_t set_count_at_last_space_reclaim = 1;
         // Only the loader thread uses the following members.
         std::unique_ptr<state::SnapshotReader> snapshot;
         std::unique_ptr<state::SnapshotInstaller> installer;
     };
     struct AwaitedFlush {
-        Index applied;
-        std::shared_ptr<void> token;
+        Index applied_index;
+        std::shared_ptr<void> flush_in_progress;
     };
 
     Result<std::unique_ptr<state::Machine>> load_table(GroupId set, OpenTable& held);
-    void reclaim_split_space(GroupId set, replica::SetState& state);
+    void reclaim_on_apply_thread(GroupId set, replica::SetState& state);
     // Effect: `task` runs on the loader with the set's OpenTable, in order with the set's work.
     template <typename Task>
     void run_on_loader(GroupId set, Task task);
@@ -89,9 +91,9 @@ private:
     bool add_snapshot_chunk(GroupId set, OpenTable& held, std::string_view chunk);
     void install_on_loader(OpenTable& held, std::unique_ptr<replica::SetState> state, GroupId set,
                            const raft::SnapshotMeta& meta);
-    // Calls `notify` on the lane with the set's SnapshotExchange, if the set is still held.
+    // Calls `notify` on the lane with the set's SnapshotTransfers, if the set is still held.
     template <typename Notify>
-    void post_to_exchange(GroupId set, Notify notify);
+    void post_to_snapshots(GroupId set, Notify notify);
 
     DataDirectory& data_directory_;
     const CurrentSets& current_sets_;
@@ -99,10 +101,10 @@ private:
     PostToLane post_to_lane_;
     std::map<GroupId, OpenTable> table_by_set_;
     std::map<GroupId, AwaitedFlush> awaited_flushes_;
-    std::map<GroupId, io::Task> task_by_closing_set_;  // each with its run_when_set_closed() task
+    std::map<GroupId, io::Task> task_by_closing_set_;
     std::atomic<bool> stopping_{false};
     replica::ApplyThread apply_thread_;
-    Worker loader_thread_{"loader"};
+    WorkerThread loader_thread_{"loader"};
 };
 
 }  // namespace causeway::node

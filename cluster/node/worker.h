@@ -9,9 +9,9 @@
 
 namespace causeway::node {
 
-class Worker {
+class WorkerThread {
 public:
-    explicit Worker(std::string name) : thread_name_(std::move(name)) {}
+    explicit WorkerThread(std::string name) : thread_name_(std::move(name)) {}
 
     // Queues a task. The tasks of one caller run in order.
     void run(replica::ApplyThread::Task task) {

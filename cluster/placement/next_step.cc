@@ -57,7 +57,7 @@ private:
     // voter, so that no zone has too many while the next one is copied.
     std::optional<Step> leave() const {
         const auto urgency = [this](NodeId id) {
-            return std::pair(!contains(status_.alive, id), !zones_.allows_voter(status_.voters, id));
+            return std::pair(!contains(status_.alive, id), !zones_.zone_has_room_for_voter(status_.voters, id));
         };
         std::optional<NodeId> out;
         for (const NodeId id : status_.voters) {

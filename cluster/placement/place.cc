@@ -55,7 +55,7 @@ private:
     void drop_crowded() {
         for (auto& [group, voters] : placement_) {
             const auto is_crowded = [this, &all = voters](NodeId id) {
-                return !zones_.allows_voter(all, id);
+                return !zones_.zone_has_room_for_voter(all, id);
             };
             while (std::ranges::any_of(voters, is_crowded)) {
                 drop_most_loaded(group, voters);
@@ -74,7 +74,7 @@ private:
     // One in a zone that has too many goes first.
     void drop_most_loaded(GroupId group, std::vector<NodeId>& voters) {
         const auto most = std::ranges::max_element(voters, {}, [&](NodeId id) {
-            return std::tuple(!zones_.allows_voter(voters, id), load_.at(id), id);
+            return std::tuple(!zones_.zone_has_room_for_voter(voters, id), load_.at(id), id);
         });
         load_[*most] -= weight(group);
         voters.erase(most);
@@ -98,7 +98,7 @@ private:
         };
         NodeId best;
         for (const auto& [id, load] : load_) {
-            if (!contains(voters, id) && zones_.allows_voter(voters, id) &&
+            if (!contains(voters, id) && zones_.zone_has_room_for_voter(voters, id) &&
                 (!best || rank(id) < rank(best))) {
                 best = id;
             }
@@ -161,7 +161,7 @@ private:
 
     [[nodiscard]] bool may_replace(std::vector<NodeId> voters, NodeId from, NodeId to) const {
         std::erase(voters, from);
-        return zones_.allows_voter(voters, to);
+        return zones_.zone_has_room_for_voter(voters, to);
     }
 
     [[nodiscard]] std::size_t weight(GroupId group) const {
@@ -200,7 +200,7 @@ std::vector<NodeId> place_child(const control::Model& model, GroupId parent,
     const std::size_t wanted = voters_wanted(model);
     std::vector<NodeId> voters;
     for (const NodeId id : usable) {
-        if (voters.size() < wanted && zones.allows_voter(voters, id)) {
+        if (voters.size() < wanted && zones.zone_has_room_for_voter(voters, id)) {
             voters.push_back(id);
         }
     }

@@ -34,28 +34,28 @@ VotersPerZoneLimit::VotersPerZoneLimit(const control::Model& model) : model_(mod
     }
 }
 
-std::size_t VotersPerZoneLimit::voters_in_same_zone(const std::vector<NodeId>& voters,
-                                                    NodeId node) const {
+std::size_t VotersPerZoneLimit::other_voters_in_zone_of(const std::vector<NodeId>& voters,
+                                                        NodeId node) const {
     const std::string_view zone = zone_of(model_, node);
     const auto is_neighbour = [&](NodeId id) { return id != node && zone_of(model_, id) == zone; };
     return zone.empty() ? 0 : static_cast<std::size_t>(std::ranges::count_if(voters, is_neighbour));
 }
 
-FailureTolerance survival_of(const control::Model& model, const std::set<NodeId>& alive) {
-    FailureTolerance survival;
+FailureTolerance failure_tolerance_of(const control::Model& model, const std::set<NodeId>& alive) {
+    FailureTolerance tolerance;
     std::set<std::string> zones;
     for (const auto& [id, node] : model.nodes) {
         if (node.roles.core && !node.zone.empty()) {
             zones.insert(node.zone);
         } else if (node.roles.core) {
-            survival.nodes_without_zone.push_back(id);
+            tolerance.nodes_without_zone.push_back(id);
         }
     }
     for (const std::string& zone : zones) {
-        survival.zones.push_back({zone});
+        tolerance.zones.push_back({zone});
     }
     if (zones.empty()) {
-        survival.nodes_without_zone.clear();
+        tolerance.nodes_without_zone.clear();
     }
     std::optional<std::size_t> least_spare;
     for (const auto& [group, members] : model.groups) {
@@ -67,15 +67,15 @@ FailureTolerance survival_of(const control::Model& model, const std::set<NodeId>
         const std::size_t majority = members.voters.size() / 2 + 1;
         const std::size_t spare = left.size() - std::min(left.size(), majority);
         least_spare = std::min(least_spare.value_or(spare), spare);
-        for (ZoneFailureImpact& loss : survival.zones) {
+        for (ZoneFailureImpact& loss : tolerance.zones) {
             const auto is_outside = [&](NodeId id) { return zone_of(model, id) != loss.zone; };
             if (static_cast<std::size_t>(std::ranges::count_if(left, is_outside)) < majority) {
                 loss.groups_losing_majority.push_back(group);
             }
         }
     }
-    survival.nodes = least_spare.value_or(0);
-    return survival;
+    tolerance.tolerated_node_failures = least_spare.value_or(0);
+    return tolerance;
 }
 
 }  // namespace causeway::placement

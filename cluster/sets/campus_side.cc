@@ -20,7 +20,7 @@ void ReplicaCampusControl::on_entries_committed(std::vector<raft::Entry> entries
         last_given_to_apply_ = entry.index;
         recent_entry_bytes_ +=
             entry.payload.size() -
-            (recent_entry_count_ == kEntriesInMeanSizeMax ? mean_entry_bytes() : 0);
+            (recent_entry_count_ == kEntriesInMeanSizeMax ? mean_recent_entry_bytes() : 0);
         recent_entry_count_ = std::min(recent_entry_count_ + 1, kEntriesInMeanSizeMax);
         ByteReader fields(std::string_view{});
         const auto kind = first_command(entry.payload.view(), fields);
@@ -28,22 +28,21 @@ void ReplicaCampusControl::on_entries_committed(std::vector<raft::Entry> entries
             last_campus_or_split_entry_ = entry.index;
         }
     }
-    unlogged_order_.on_entries_committed(std::move(entries));
+    qos0_order_.on_entries_committed(std::move(entries));
 }
 
 void ReplicaCampusControl::on_applied(const CampusStatus& status) {
     applied_campus_status_ = status;
-    while (!proposed_campus_orders_.empty() &&
-           proposed_campus_orders_.front().index <= replica_.applied()) {
-        Applied applied = std::move(proposed_campus_orders_.front().applied);
-        proposed_campus_orders_.pop_front();
+    while (!proposed_commands_.empty() && proposed_commands_.front().index <= replica_.applied()) {
+        StatusCallback applied = std::move(proposed_commands_.front().callback);
+        proposed_commands_.pop_front();
         applied(&applied_campus_status_);
     }
 }
 
 void ReplicaCampusControl::on_replica_removed() {
-    for (ProposedCampusOrder& one : std::exchange(proposed_campus_orders_, {})) {
-        one.applied(nullptr);
+    for (ProposedCommand& one : std::exchange(proposed_commands_, {})) {
+        one.callback(nullptr);
     }
 }
 
@@ -78,9 +77,10 @@ void ReplicaCampusControl::release_held_entries() {
     }
 }
 
-bool ReplicaCampusControl::propose_order(std::string_view order, SetMs time, Applied& applied) {
+bool ReplicaCampusControl::propose_campus_command(std::string_view order, SetMs time,
+                                                  StatusCallback& applied) {
     constexpr std::size_t kProposedMax = 16;
-    if (!replica_.serving() || proposed_campus_orders_.size() >= kProposedMax) {
+    if (!replica_.serving() || proposed_commands_.size() >= kProposedMax) {
         return false;
     }
     std::string entry;
@@ -88,7 +88,7 @@ bool ReplicaCampusControl::propose_order(std::string_view order, SetMs time, App
     append_frame(order, entry);
     const auto index = replica_.propose(SharedBytes::take(std::move(entry)));
     if (index) {
-        proposed_campus_orders_.push_back({*index, std::move(applied)});
+        proposed_commands_.push_back({*index, std::move(applied)});
     }
     return index.has_value();
 }

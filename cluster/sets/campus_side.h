@@ -24,12 +24,10 @@ class ReplicaCampusControl {
 public:
     ReplicaCampusControl(replica::Replica& replica, Qos0CommandOrder& order,
                          const CampusStatus& status)
-        : replica_(replica), unlogged_order_(order), applied_campus_status_(status) {}
+        : replica_(replica), qos0_order_(order), applied_campus_status_(status) {}
 
-    // Returns the set's campus status, as applied on this node.
     [[nodiscard]] const CampusStatus& status() const { return applied_campus_status_; }
-    // Returns the mean size of the entries that were committed lately.
-    [[nodiscard]] std::uint64_t mean_entry_bytes() const {
+    [[nodiscard]] std::uint64_t mean_recent_entry_bytes() const {
         return recent_entry_bytes_ / std::max<std::uint64_t>(recent_entry_count_, 1);
     }
 
@@ -49,18 +47,18 @@ public:
     // Proposes the campus command in its own entry. `applied` gets the status once an entry at
     // that index is applied, which may be another leader's, or null if the replica ends first.
     // Returns false if the replica does not lead or is full, and the caller keeps `applied`.
-    using Applied = absl::AnyInvocable<void(const CampusStatus*)>;
-    bool propose_order(std::string_view order, SetMs time, Applied& applied);
+    using StatusCallback = absl::AnyInvocable<void(const CampusStatus*)>;
+    bool propose_campus_command(std::string_view order, SetMs time, StatusCallback& applied);
 
 private:
     static constexpr std::uint64_t kEntriesInMeanSizeMax = 256;
-    struct ProposedCampusOrder {
+    struct ProposedCommand {
         Index index;
-        Applied applied;
+        StatusCallback callback;
     };
 
     replica::Replica& replica_;
-    Qos0CommandOrder& unlogged_order_;
+    Qos0CommandOrder& qos0_order_;
     CampusStatus applied_campus_status_;
     Index last_given_to_apply_;
     Index last_campus_or_split_entry_;
@@ -69,7 +67,7 @@ private:
     std::uint64_t holding_cut_number_ = 0;  // It is 0 while apply is not held.
     MonoMs apply_held_until_ = 0;
     std::vector<raft::Entry> held_entries_;  // Raft's limit on unapplied entries bounds them.
-    std::deque<ProposedCampusOrder> proposed_campus_orders_;
+    std::deque<ProposedCommand> proposed_commands_;
 };
 
 }  // namespace causeway::node

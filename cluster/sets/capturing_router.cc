@@ -73,7 +73,7 @@ void CapturingRouter::append_captures(std::string_view topic, std::string& outpu
     }
 }
 
-void CapturingRouter::append_captures_of_redrive(std::string_view topic, std::string& outputs) {
+void CapturingRouter::capture_if_redrive_releases(std::string_view topic, std::string& outputs) {
     ByteReader in(outputs);
     for (RouteOutput output; next_route_output(in, output);) {
         if (output.kind == RouteKind::kRepublish && output.key == kReleasedKey) {

@@ -24,10 +24,9 @@ public:
     void set_declared_streams(const std::vector<std::string>& commands);
     // Returns the router for publishes. Without captures that is the rules' own router, so that a
     // message costs no more.
-    [[nodiscard]] Router& effective_router() { return streams_by_filter_ ? *this : rules_router_; }
+    [[nodiscard]] Router& publish_router() { return streams_by_filter_ ? *this : rules_router_; }
 
-    // Appends the streams' captures if the outputs of a redrive let a rejected message through.
-    void append_captures_of_redrive(std::string_view topic, std::string& outputs);
+    void capture_if_redrive_releases(std::string_view topic, std::string& outputs);
 
     std::uint64_t route(const Publish& publish, SetMs now, std::string& outputs) override;
     [[nodiscard]] bool interested(std::string_view topic) const override;

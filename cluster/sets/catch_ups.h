@@ -24,12 +24,12 @@ public:
     void clear() { followers_.clear(); }
     [[nodiscard]] bool empty() const { return followers_.empty(); }
 
-    // Notes how far each follower's log has come. `applied` is the leader's applied index.
-    void update_progress(std::span<const raft::PeerStatus> peers, Index applied, MonoMs now) {
+    void update_progress(std::span<const raft::PeerStatus> peers, Index leader_applied,
+                         MonoMs now) {
         for (auto at = followers_.begin(); at != followers_.end();) {
             const auto peer = std::ranges::find(peers, at->first, &raft::PeerStatus::id);
             const bool goes_on =
-                peer != peers.end() && at->second.is_catching_up(peer->match, applied, now);
+                peer != peers.end() && at->second.is_catching_up(peer->match, leader_applied, now);
             at = goes_on ? std::next(at) : followers_.erase(at);
         }
     }
@@ -48,10 +48,10 @@ private:
         MonoMs lag_last_shrank_at = 0;
         std::uint64_t lag_entries_min = UINT64_MAX;
 
-        bool is_catching_up(Index match, Index applied, MonoMs now) {
+        bool is_catching_up(Index match, Index leader_applied, MonoMs now) {
             last_stored_index = std::max(last_stored_index, match);
             const std::uint64_t lag =
-                applied.value() - std::min(last_stored_index, applied).value();
+                leader_applied.value() - std::min(last_stored_index, leader_applied).value();
             if (lag < lag_entries_min) {
                 lag_entries_min = lag;
                 lag_last_shrank_at = now;

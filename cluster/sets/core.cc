@@ -16,8 +16,8 @@ constexpr MonoMs kHearsMs = 1'500;
 Core::Core(const CoreOptions& options, Clock& clock, NodePorts& ports, LaneMail& mail)
     : options_(options), clock_(clock), ports_(ports), mail_(mail) {
     compare_clocks();
-    for (const GroupId set : options_.sets) {
-        leaders_[set] = LeaderIs{set, NodeId{}, Term{}};
+    for (const GroupId set : options_.founding_sets) {
+        leaders_[set] = LeaderOfSet{set, NodeId{}, Term{}};
     }
 }
 
@@ -129,12 +129,12 @@ void Core::set_wall_at_boot(std::uint64_t wall_ms, std::uint64_t error_ms) {
 
 // --- who leads ---------------------------------------------------------------------------------
 
-LeaderIs Core::leader_of(GroupId set) const {
+LeaderOfSet Core::leader_of(GroupId set) const {
     const auto found = leaders_.find(set);
-    return found == leaders_.end() ? LeaderIs{set, {}, {}} : found->second;
+    return found == leaders_.end() ? LeaderOfSet{set, {}, {}} : found->second;
 }
 
-void Core::on_led(const LeaderIs& leader) {
+void Core::on_led(const LeaderOfSet& leader) {
     if (leader.node) {
         led_[leader.set] = leader.term;
         learn_leader(leader);
@@ -146,12 +146,12 @@ void Core::on_led(const LeaderIs& leader) {
     }
 }
 
-void Core::learn_leader(const LeaderIs& leader) {
+void Core::learn_leader(const LeaderOfSet& leader) {
     // A child is heard of before the control state has it. No more sets than slots can exist.
     if (!leader.set || (leaders_.size() >= kSlots && !leaders_.contains(leader.set))) {
         return;
     }
-    const LeaderIs known = leader_of(leader.set);
+    const LeaderOfSet known = leader_of(leader.set);
     if (leader.term < known.term || (leader.term == known.term && leader.node == known.node)) {
         return;
     }
@@ -160,7 +160,7 @@ void Core::learn_leader(const LeaderIs& leader) {
     ports_.queues_ready({});  // what its predecessor had to say may be lost
 }
 
-void Core::set_leader(const LeaderIs& leader) {
+void Core::set_leader(const LeaderOfSet& leader) {
     leaders_[leader.set] = leader;
     tell_lanes([leader](Lane& lane) { lane.on_leader(leader); });
     ports_.tell_loops(leader);
@@ -195,7 +195,7 @@ void Core::on_new_loop(wire::LoopId loop) {
 
 void Core::on_connected(NodeId peer) {
     peers_.try_emplace(peer);
-    tell_lanes([peer](Lane& lane) { lane.on_connected(peer); });
+    tell_lanes([peer](Lane& lane) { lane.on_outgoing_link_open(peer); });
     if (control_ != nullptr) {
         control_->on_connected(peer);
     }
@@ -212,7 +212,7 @@ void Core::on_disconnected(NodeId peer) {
 }
 
 void Core::on_peer_up(NodeId id, std::uint64_t uuid, std::uint64_t boot, std::uint32_t level) {
-    tell_lanes([who = Sender{id, uuid, boot}, level](Lane& lane) { lane.on_peer_up(who, level); });
+    tell_lanes([who = NodeIncarnation{id, uuid, boot}, level](Lane& lane) { lane.on_incoming_link_open(who, level); });
     Peer& peer = peers_[id];
     peer.level = level;
     peer.uuid = uuid;
@@ -227,7 +227,7 @@ void Core::on_peer_down(NodeId id) {
     Peer& peer = peers_[id];
     peer.up = false;
     peer.down_at = clock_.mono_ms();
-    tell_lanes([id](Lane& lane) { lane.on_peer_down(id); });
+    tell_lanes([id](Lane& lane) { lane.on_incoming_link_closed(id); });
     if (control_ != nullptr) {
         control_->on_peer_down(id);
     }
@@ -299,7 +299,7 @@ void Core::on_frame(NodeId from, wire::Frame& frame) {
     // Before its ping, perhaps.
     if (const auto* items = std::get_if<wire::PeerItems>(&frame);
         items != nullptr && items->term > leader_of(items->from).term) {
-        learn_leader(LeaderIs{items->from, from, items->term});
+        learn_leader(LeaderOfSet{items->from, from, items->term});
     }
     if (const GroupId set = set_of(frame); set != control::kControlGroup) {
         const bool raft = std::holds_alternative<wire::RaftFrame>(frame);
@@ -328,7 +328,7 @@ void Core::take(NodeId from, wire::Ping& ping) {
         control_->on_ping(from, ping);
     }
     for (const wire::Led& led : ping.led) {
-        learn_leader(LeaderIs{led.group, from, led.term});
+        learn_leader(LeaderOfSet{led.group, from, led.term});
     }
     for (const auto& [set, leader] : leaders_) {
         if (leader.node == from && std::ranges::count(ping.led, set, &wire::Led::group) == 0) {
@@ -361,7 +361,7 @@ void Core::on_streams(GroupId set, MonoMs since, const std::vector<state::LiveSt
         if (silent || gone) {
             tell_lane(set, [set, since, dead = stream.stream](Lane& lane) {
                 SetReplica* led = lane.find_set(set);
-                if (led != nullptr && led->serving() && led->leadership()->since == since) {
+                if (led != nullptr && led->serving() && led->leadership()->leading_since == since) {
                     led->declare_dead(dead);
                 }
             });

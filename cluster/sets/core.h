@@ -72,7 +72,7 @@ public:
     [[nodiscard]] std::function<bool(NodeId)> heard_now() const;
     // Of the peer's wall clock, against ours; nullopt: it has not told it lately.
     [[nodiscard]] std::optional<std::int64_t> clock_ahead_ms(NodeId peer) const;
-    [[nodiscard]] LeaderIs leader_of(GroupId set) const;
+    [[nodiscard]] LeaderOfSet leader_of(GroupId set) const;
 
     // --- to the lanes --------------------------------------------------------------------------
 
@@ -123,7 +123,7 @@ public:
     // --- from the lanes ------------------------------------------------------------------------
 
     // This node began to serve the set, or with no node in `leader` ceased to.
-    void on_led(const LeaderIs& leader);
+    void on_led(const LeaderOfSet& leader);
     // For a set of which the node has no replica.
     void on_not_held(wire::RaftFrame& frame);
     // The streams of other processes to a set that is served here since `since`.
@@ -147,8 +147,8 @@ private:
     void take(NodeId from, wire::Ping& ping);
     template <typename Message>
     void take(NodeId from, Message& message);
-    void learn_leader(const LeaderIs& leader);
-    void set_leader(const LeaderIs& leader);
+    void learn_leader(const LeaderOfSet& leader);
+    void set_leader(const LeaderOfSet& leader);
     [[nodiscard]] wire::Ping ping() const;
     void compare_clocks();
     void notice_stall(MonoMs now);
@@ -161,7 +161,7 @@ private:
     LaneMail& mail_;
     ControlEnd* control_ = nullptr;
     std::map<NodeId, Peer> peers_;
-    std::map<GroupId, LeaderIs> leaders_;  // of the founding sets, and of all that were heard of
+    std::map<GroupId, LeaderOfSet> leaders_;  // of the founding sets, and of all that were heard of
     std::map<GroupId, Term> led_;          // the sets that are served here
     std::map<GroupId, MonoMs> led_at_;     // when a leader of each was last heard
     std::set<GroupId> leaderless_;

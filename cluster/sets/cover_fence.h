@@ -22,7 +22,7 @@ public:
 
     explicit CoverFence(CoverStatus status) : applied_cover_status_(std::move(status)) {}
 
-    [[nodiscard]] bool is_blocking_commands() const { return !awaited_covers_.empty(); }
+    [[nodiscard]] bool is_blocking_commands() const { return !awaited_by_partner_.empty(); }
     [[nodiscard]] const CoverStatus& status() const { return applied_cover_status_; }
     // Returns the number of this set's cover of `set` until its end is acknowledged, or else 0.
     [[nodiscard]] CoverNumber cover_number_for(GroupId set) const;
@@ -33,8 +33,7 @@ public:
     void on_items_handed_back(GroupId partner, std::uint64_t first, MonoMs now);
     // Returns true if the new status has taken the fence down.
     bool on_applied(CoverStatus status);
-    // Restarts the timeout of every awaited partner.
-    void restart_timeouts(MonoMs now);
+    void restart_partner_timeouts(MonoMs now);
     // Returns the commands to propose that stop the wait for silent partners, once per timeout.
     [[nodiscard]] std::vector<CoverOrder> take_partner_timeout_orders(MonoMs now);
 
@@ -46,7 +45,7 @@ private:
     };
 
     CoverStatus applied_cover_status_;
-    std::map<GroupId, AwaitedCover> awaited_covers_;  // The key is the partner.
+    std::map<GroupId, AwaitedCover> awaited_by_partner_;
 };
 
 }  // namespace causeway::node

@@ -9,7 +9,7 @@
 
 namespace causeway::node {
 
-void ConfigurationProposer::propose_layout() {
+void ConfigurationProposer::propose_founding_slot_map() {
     if (node_view_.founding_slot_map.sets().size() < 2) {
         return;  // A cluster of one set needs no layout, since that set owns every topic.
     }
@@ -39,14 +39,15 @@ void ConfigurationProposer::propose_declared_queues() {
 }
 
 void ConfigurationProposer::propose_limits() {
-    StateLimits wanted = node_view_.limits;
+    StateLimits wanted = node_view_.configured_limits;
     wanted.events = node_view_.router.events();
     // The level rises without waiting for offline replicas, since no older version can rejoin.
-    const std::uint32_t in_force = CAUSEWAY_BUG(kRiseBeforeTheCluster) ? kLevel : node_view_.level;
+    const std::uint32_t in_force =
+        CAUSEWAY_BUG(kRiseBeforeTheCluster) ? kLevel : node_view_.cluster_format_level;
     wanted.level = std::max({applied_limits_.level, proposed_level_, in_force});
     wanted = fill_in_limits_from_disk_share(wanted, proposed_limits_.value_or(applied_limits_),
                                             set_replica_.on_disk());
-    wanted.wills_skip_rules = !capturing_router_.effective_router().reads_messages();
+    wanted.wills_skip_rules = !capturing_router_.publish_router().reads_messages();
     wanted.disk_low = node_view_.disk_low;
     reset_limits_unknown_to_level(wanted);
     if (node_view_.disk_low) {
@@ -68,10 +69,10 @@ void ConfigurationProposer::propose_limits() {
 }
 
 // This does not wait for a tick, so that a new rule sees the wills of all later commands.
-void ConfigurationProposer::propose_for_new_rules() {
+void ConfigurationProposer::propose_what_new_rules_need() {
     propose_declared_streams();
     const StateLimits& limits = proposed_limits_ ? *proposed_limits_ : applied_limits_;
-    if (limits.wills_skip_rules && capturing_router_.effective_router().reads_messages()) {
+    if (limits.wills_skip_rules && capturing_router_.publish_router().reads_messages()) {
         propose_limits();
     }
 }
@@ -94,11 +95,11 @@ void ConfigurationProposer::propose_declared_streams() {
     }
 }
 
-void ConfigurationProposer::propose_announcement(const Announce& command) {
-    if (command.number <= last_proposed_announcement_) {
+void ConfigurationProposer::propose_alarm_if_newer(const Announce& command) {
+    if (command.number <= last_proposed_alarm_number_) {
         return;
     }
-    last_proposed_announcement_ = command.number;
+    last_proposed_alarm_number_ = command.number;
     set_replica_.propose_own(command);
 }
 

@@ -23,15 +23,14 @@ public:
           applied_limits_(applied_limits),
           proposed_level_(proposed_level) {}
 
-    void propose_layout();
+    void propose_founding_slot_map();
     void propose_declared_queues();
     // Proposes the set's limits and level, and the events that the rules ask for, if they changed.
     void propose_limits();
-    void propose_for_new_rules();
+    void propose_what_new_rules_need();
     // Proposes the limits and the streams of new rules, which must precede those rules' records.
     void propose_declared_streams();
-    // Proposes the announcement, unless this leader has proposed one with this or a later number.
-    void propose_announcement(const Announce& command);
+    void propose_alarm_if_newer(const Announce& command);
 
 private:
     SetReplica& set_replica_;
@@ -41,7 +40,7 @@ private:
     std::uint32_t& proposed_level_;                // The replica keeps it for the whole Raft term.
     std::uint64_t proposed_rules_generation_ = 0;  // It is a Router::generation().
     std::optional<StateLimits> proposed_limits_;
-    std::uint64_t last_proposed_announcement_ = 0;
+    std::uint64_t last_proposed_alarm_number_ = 0;
 };
 
 }  // namespace causeway::node

@@ -6,14 +6,14 @@
 
 namespace causeway::node {
 
-void DiskForecast::measure(const state::DiskBytes& held, std::uint64_t pool_bytes,
-                           std::uint64_t free_bytes, MonoMs now) {
+void DiskForecast::add_sample(const state::DiskBytes& held, std::uint64_t pool_bytes,
+                              std::uint64_t free_bytes, MonoMs now) {
     constexpr MonoMs kSampleMs = 5'000;
     constexpr MonoMs kWindowMs = 120'000;
     constexpr double kLongestMs = 1e15;
     const std::uint64_t bytes = total_backlog_bytes(held);
     // Loading a set or installing a snapshot makes the backlog jump, which is not growth.
-    if (!backlog_size_samples_.empty() && capacity_.held_bytes == 0 && bytes > pool_bytes / 8) {
+    if (!backlog_size_samples_.empty() && capacity_.used_bytes == 0 && bytes > pool_bytes / 8) {
         backlog_size_samples_.clear();
     }
     if (backlog_size_samples_.empty() || now - backlog_size_samples_.back().at >= kSampleMs) {

@@ -14,29 +14,28 @@
 namespace causeway::node {
 
 struct BacklogCapacity {
-    state::DiskBytes held{};  // as total_backlogs_by_kind() returns it
-    std::uint64_t held_bytes = 0;
+    state::DiskBytes used_by_kind{};  // as total_backlogs_by_kind() returns it
+    std::uint64_t used_bytes = 0;
     std::uint64_t pool_bytes = 0;
     std::uint64_t left_bytes = 0;  // It is the lesser of the unused pool and the free space.
     std::optional<MonoMs> until_full_ms{};  // nullopt: the backlogs do not grow
 
-    // Returns the bytes of each kind of backlog, with its name for operators.
-    [[nodiscard]] std::array<std::pair<std::uint64_t, const char*>, 7> by_kind() const {
-        return {{{held.inboxes, "inboxes"},
-                 {held.queues, "queues"},
-                 {held.outboxes, "outboxes"},
-                 {held.streams, "streams"},
-                 {held.parked, "parking"},
-                 {held.peer_channels, "ways"},
-                 {held.covers, "standbys"}}};
+    [[nodiscard]] std::array<std::pair<std::uint64_t, const char*>, 7> bytes_by_kind_name() const {
+        return {{{used_by_kind.inboxes, "inboxes"},
+                 {used_by_kind.queues, "queues"},
+                 {used_by_kind.outboxes, "outboxes"},
+                 {used_by_kind.streams, "streams"},
+                 {used_by_kind.parked, "parking"},
+                 {used_by_kind.peer_channels, "ways"},
+                 {used_by_kind.covers, "standbys"}}};
     }
 };
 
 class DiskForecast {
 public:
-    // Takes a measurement. `free_bytes` is the free space beyond the reserve.
-    void measure(const state::DiskBytes& held, std::uint64_t pool_bytes, std::uint64_t free_bytes,
-                 MonoMs now);
+    // `free_bytes` is the free space beyond the reserve.
+    void add_sample(const state::DiskBytes& held, std::uint64_t pool_bytes,
+                    std::uint64_t free_bytes, MonoMs now);
     [[nodiscard]] const BacklogCapacity& capacity() const { return capacity_; }
 
 private:

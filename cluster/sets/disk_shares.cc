@@ -94,9 +94,9 @@ void choose_inboxes_that_drop(const DiskBytes& all, DiskUsageBySet& sets) {
     });
     for (auto& [id, set] : sets) {
         const std::uint64_t held = set.used.inboxes;
-        set.allowed.inboxes_yield = is_largest && holds_most(set) && held > set.allowed.inboxes / 2;
+        set.allowed.inboxes_evict = is_largest && holds_most(set) && held > set.allowed.inboxes / 2;
         set.allowed.inbox_bytes_protected =
-            set.allowed.inboxes_yield && one_is_short ? held - held / 16 : kUnreachableLimit;
+            set.allowed.inboxes_evict && one_is_short ? held - held / 16 : kUnreachableLimit;
     }
 }
 
@@ -157,10 +157,10 @@ std::uint64_t total_backlog_bytes(const DiskBytes& backlogs) {
 void divide_disk(const NodeDiskBudget& plan, DiskUsageBySet& sets) {
     const std::uint64_t whole = pool_bytes_of(plan);
     const std::uint64_t refusing =
-        plan.backlog_bytes_max_in_shortage == 0
+        plan.scarce_disk_backlog_bytes_max == 0
             ? whole
             : std::min(whole,
-                       std::max(plan.backlog_bytes_max_in_shortage, kShortageBacklogBytesMin));
+                       std::max(plan.scarce_disk_backlog_bytes_max, kShortageBacklogBytesMin));
     const DiskBytes all = total_backlogs_by_kind(sets);
     for (auto& [id, set] : sets) {
         const DiskBytes own = backlogs_in(set);
@@ -177,7 +177,7 @@ void divide_disk(const NodeDiskBudget& plan, DiskUsageBySet& sets) {
             set.allowed.*kind = std::max(fair_capacity({others, pool}, 0),
                                          pool / kGuaranteedShareDivisor / sets.size());
         }
-        if (const std::uint64_t ways = plan.ways_bytes_max; ways != kLimitFromDiskSize) {
+        if (const std::uint64_t ways = plan.peer_channel_bytes_max; ways != kLimitFromDiskSize) {
             const std::uint64_t kept = ways / 4 / sets.size();
             set.allowed.peer_channels = std::max(
                 subtract_or_zero(ways, of_others(all.peer_channels, own.peer_channels)), kept);
@@ -197,7 +197,7 @@ StateLimits fill_in_limits_from_disk_share(StateLimits wanted, const StateLimits
         limit = limit == kLimitFromDiskSize ? by_disk : limit;
     };
     wanted.inboxes_yield =
-        wanted.all_inboxes_bytes_max != kLimitFromDiskSize || set.allowed.inboxes_yield;
+        wanted.all_inboxes_bytes_max != kLimitFromDiskSize || set.allowed.inboxes_evict;
     wanted.queues_bytes_max = std::min(wanted.queues_bytes_max, derived.queues_bytes_max);
     derive(wanted.inbox.bytes_max, derived.inbox.bytes_max);
     derive(wanted.all_inboxes_bytes_max, derived.all_inboxes_bytes_max);

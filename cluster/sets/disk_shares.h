@@ -17,10 +17,10 @@ inline constexpr std::uint64_t kLimitFromDiskSize = 0;
 struct NodeDiskBudget {
     std::uint64_t disk_bytes = 0;  // The size of the file system, or 0 if that is unknown.
     std::uint64_t log_and_reserve_bytes = 0;
-    std::uint64_t ways_bytes_max = kLimitFromDiskSize;
+    std::uint64_t peer_channel_bytes_max = kLimitFromDiskSize;
     // If free space is short, this is what the backlogs held then, plus most of the free space;
     // else 0. It limits queues, outboxes and streams, if it is less than the pool.
-    std::uint64_t backlog_bytes_max_in_shortage = 0;
+    std::uint64_t scarce_disk_backlog_bytes_max = 0;
 };
 
 // Returns the bytes that all backlogs of the node may hold together. The rest is left for retained
@@ -30,12 +30,11 @@ struct NodeDiskBudget {
 struct DiskAllowance : state::DiskBytes {
     // The set's inboxes keep up to these bytes even if other backlogs need the capacity.
     std::uint64_t inbox_bytes_protected = 0;
-    bool inboxes_yield = false;  // The set's inboxes drop messages when they are full.
+    bool inboxes_evict = false;
 
     friend bool operator==(const DiskAllowance&, const DiskAllowance&) = default;
 };
 
-// Returns the allowance of a set that has the disk to itself.
 [[nodiscard]] DiskAllowance allowance_of_sole_set(const NodeDiskBudget& plan);
 
 struct SetDiskUsage {

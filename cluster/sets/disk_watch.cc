@@ -12,25 +12,25 @@ std::string mib(std::uint64_t bytes) { return std::to_string(bytes >> 20U) + " M
 
 }  // namespace
 
-std::optional<std::string> DiskWatch::measure(std::optional<std::uint64_t> free_bytes,
-                                              const wal::WriterStatus& log, MonoMs now,
-                                              bool store_waits) {
+std::optional<std::string> DiskWatch::update_free_space(std::optional<std::uint64_t> free_bytes,
+                                                        const wal::WriterStatus& log, MonoMs now,
+                                                        bool store_waits) {
     free_bytes_ = free_bytes.value_or(free_bytes_);
     // The shortage ends only at twice the reserve, so that the state does not flap.
-    const bool little = free_bytes_ < (disk_low_ ? reserve_bytes_ * 2 : reserve_bytes_);
+    const bool little = free_bytes_ < (refusing_publishes_ ? reserve_bytes_ * 2 : reserve_bytes_);
     // The log can run out through a quota, or on a disk that was filled since the last measurement.
     const bool log_ends = !log.log.prepare_error.empty() &&
-                          (log.stalled || log.log.free_reserve_bytes < segment_bytes_ / 4);
-    disk_low_ = little || log_ends || store_waits;
+                          (log.stalled || log.log.free_reserve_bytes < wal_segment_bytes_ / 4);
+    refusing_publishes_ = little || log_ends || store_waits;
     const std::uint64_t cushion = std::min(2 * reserve_bytes_, kScarceMarginBytesMax);
-    space_scarce_ =
-        disk_low_ || free_bytes_ < reserve_bytes_ + (space_scarce_ ? 2 * cushion : cushion);
-    if (disk_low_ ? last_log_line_at_ && now - *last_log_line_at_ < kLogAgainMs
-                  : !last_line_said_full_) {
+    nearly_full_ = refusing_publishes_ ||
+                   free_bytes_ < reserve_bytes_ + (nearly_full_ ? 2 * cushion : cushion);
+    if (refusing_publishes_ ? last_log_line_at_ && now - *last_log_line_at_ < kLogAgainMs
+                            : !last_line_said_full_) {
         return std::nullopt;
     }
-    last_line_said_full_ = disk_low_;
-    if (!disk_low_) {
+    last_line_said_full_ = refusing_publishes_;
+    if (!refusing_publishes_) {
         return "there is room on the disk again, " + mib(free_bytes_) + ": publishes are taken";
     }
     last_log_line_at_ = now;

@@ -17,7 +17,7 @@ constexpr MonoMs kStandsStillMs = 5'000;
 void SetReplica::take(const wire::PeerItemsAck& ack) {
     const SplitStage stage = split().stage;
     const bool splitting = stage == SplitStage::kHalf || stage == SplitStage::kObserver;
-    if (leadership_ && leadership_->peer_channels.take(ack, splitting)) {
+    if (leadership_ && leadership_->peer_channels.on_ack(ack, splitting)) {
         delay_.add_peer_traffic(delay_.is_batching(), [&] {
             propose_own(PeerAcked{ack.to, ack.accepted});
         });
@@ -32,7 +32,7 @@ bool SetReplica::meets_cover(const wire::PeerItems& items) {
     }
     const auto moves = [this](GroupId set) {
         const MonoMs acked_at = leadership_->peer_channels.acked_at(set);
-        return view_.clock.mono_ms() - std::max(acked_at, leadership_->since) < kStandsStillMs;
+        return view_.clock.mono_ms() - std::max(acked_at, leadership_->leading_since) < kStandsStillMs;
     };
     // What has come back from a partner may have filled what it goes into.
     const bool waits = leadership_ && (leadership_->proposal_queue.size() > kForRulesMax ||
@@ -43,7 +43,7 @@ bool SetReplica::meets_cover(const wire::PeerItems& items) {
     return waits;
 }
 
-void SetReplica::take(const Sender& from, wire::PeerItems& items) {
+void SetReplica::take(const NodeIncarnation& from, wire::PeerItems& items) {
     if ((items.cover != 0 && meets_cover(items)) || !leadership_) {
         return;  // sent again, to whoever leads then
     }
@@ -53,16 +53,16 @@ void SetReplica::take(const Sender& from, wire::PeerItems& items) {
         if (leader != view_.leader_by_set.end() && items.term < leader->second.term) {
             return;
         }
-        if (from_peers_bytes_ + order_.waiting_peer_qos0_bytes() + leadership_->arrivals.waiting_bytes() >=
+        if (from_peers_bytes_ + order_.waiting_peer_qos0_bytes() + leadership_->peer_receiver.waiting_qos0_bytes() >=
             view_.peer_channel_limits.peer_qos0_bytes_max) {
             ByteReader in(items.items);
             std::string_view command;
             while (next_frame(in, command)) {
-                ++counters_.unlogged_dropped;
+                ++counters_.qos0_dropped_between_sets;
             }
             return;
         }
-        counters_.unlogged_dropped += leadership_->arrivals.take_qos0_publishes(items);
+        counters_.qos0_dropped_between_sets += leadership_->peer_receiver.take_qos0_publishes(items);
         return;
     }
     if (CAUSEWAY_BUG(kReceiverWaitsForWay) && leadership_->peer_channels.has_backlog_above_lowest_threshold()) {
@@ -77,20 +77,20 @@ void SetReplica::take(const Sender& from, wire::PeerItems& items) {
 }
 
 void SetReplica::propose_items(NodeId from, const wire::PeerItems& items) {
-    if (leadership_->arrivals.defer_if_unapplied_cost_high(from, items) ||
-        !leadership_->arrivals.is_in_sequence(items)) {
+    if (leadership_->peer_receiver.defer_if_unapplied_cost_high(from, items) ||
+        !leadership_->peer_receiver.is_in_sequence(items)) {
         return;
     }
     const auto assign_command_number = [&](bool feed) {
         return await([this, from, set = items.from, feed](const CommandResult& result) {
             leadership_->peer_channels.acknowledge(from, set, ByteReader(result.detail).varint(),
                                                    feed);
-            for (auto& held : leadership_->arrivals.on_proposed_items_applied(set)) {
-                take(Sender{held.from}, held.items);
+            for (auto& held : leadership_->peer_receiver.on_proposed_items_applied(set)) {
+                take(NodeIncarnation{held.from}, held.items);
             }
         });
     };
-    leadership_->arrivals.take_items(from, items, assign_command_number, now());
+    leadership_->peer_receiver.take_items(from, items, assign_command_number, now());
 }
 
 }  // namespace causeway::node

@@ -113,18 +113,18 @@ bool is_leaderless(GroupId set, const NodeView& view, const PeerChannels& peer_c
 
 }  // namespace
 
-Intake::Intake(const Dependencies& uses, PeerChannels& peer_channels, ConfigurationProposer& declarations)
+CommandAdmission::CommandAdmission(const Dependencies& uses, PeerChannels& peer_channels, ConfigurationProposer& config_proposer)
     : set_replica_(uses.set),
       node_view_(uses.view),
       replica_(uses.replica),
-      unlogged_order_(uses.order),
-      cover_fence_(uses.fence),
+      qos0_order_(uses.qos0_order),
+      cover_fence_(uses.cover_fence),
       publish_costs_(uses.costs),
-      capturing_router_(uses.capturing),
+      capturing_router_(uses.router),
       counters_(uses.counters),
       lane_last_ran_at_(uses.lane_last_ran_at),
       peer_channels_(peer_channels),
-      declarations_(declarations),
+      config_proposer_(config_proposer),
       prefix_sampler_(node_view_.clock.mono_ms()) {}
 
 // --- streams -----------------------------------------------------------------------------------
@@ -136,10 +136,10 @@ void refuse_attachment(const NodeView& view, const replica::Replica& replica, No
     refused.loop = loop;
     refused.attachment = attachment;
     refused.leader = replica.leader();
-    view.send_to_loop(node, refused);
+    view.send_to_gateway_loop(node, refused);
 }
 
-void Intake::take(const Sender& from, const wire::OpenStream& open) {
+void CommandAdmission::on_frame(const NodeIncarnation& from, const wire::OpenStream& open) {
     if (cover_fence_.is_blocking_commands()) {
         refuse_attachment(node_view_, replica_, from.node, open.loop, open.attachment);
         return;
@@ -149,91 +149,91 @@ void Intake::take(const Sender& from, const wire::OpenStream& open) {
             return;
         }
         const auto stream = static_cast<StreamId>(ByteReader(result.detail).varint());
-        LoopAttachment& attached = attachment_by_loop_[{from.node, open.loop}];
+        LoopAttachment& attached = last_attachment_by_loop_[{from.node, open.loop}];
         if (attached.newer_than(from, open.attachment)) {
             return;
         }
-        attached = LoopAttachment{from.uuid, from.boot, open.attachment, stream};
+        attached = LoopAttachment{from, open.attachment, stream};
         // The applied side answers, so that what it sends afterwards comes afterwards.
         const replica::Route route{{from.node, open.loop}, open.attachment};
         node_view_.ports.apply(set_replica_.id(), replica::OpenRoute{route, stream});
-        has_ever_braked_loops_ = false;
+        braked_since_last_attach_ = false;
     });
     std::string command;
     encode(CommandHeader{CommandKind::kHello, 0, seq},
-           Hello{from.uuid, from.boot, open.loop, open.attachment}, command);
+           Hello{from.data_directory_id, from.boot_number, open.loop, open.attachment}, command);
     set_replica_.propose(command);
 }
 
-void Intake::take(const Sender& from, const wire::AttachStream& attach) {
-    LoopAttachment& attached = attachment_by_loop_[{from.node, attach.loop}];
+void CommandAdmission::on_frame(const NodeIncarnation& from, const wire::AttachStream& attach) {
+    LoopAttachment& attached = last_attachment_by_loop_[{from.node, attach.loop}];
     if (attached.newer_than(from, attach.attachment)) {
         return;
     }
-    attached = LoopAttachment{from.uuid, from.boot, attach.attachment, attach.stream};
+    attached = LoopAttachment{from, attach.attachment, attach.stream};
     // The welcome waits behind all that apply has to do, and would be void if the loop tried again.
-    node_view_.send_to_loop(from.node,
+    node_view_.send_to_gateway_loop(from.node,
                       wire::StreamNews{set_replica_.id(), attach.loop, attach.attachment, {}, {}});
     const replica::Route route{{from.node, attach.loop}, attach.attachment};
     node_view_.ports.apply(set_replica_.id(), replica::AttachRoute{route, attach.stream, attach.received});
-    has_ever_braked_loops_ = false;
+    braked_since_last_attach_ = false;
 }
 
-void Intake::propose_commands(const Sender& from, wire::Commands& commands) {
+void CommandAdmission::propose_commands(const NodeIncarnation& from, wire::Commands& commands) {
     if (spread_pause_.is_paused()) {
         commands_held_for_spread_.emplace_back(from, std::move(commands));
         return;
     }
     drop_attachments_if_stalled();
-    const auto attached = attachment_by_loop_.find({from.node, commands.loop});
-    if (attached == attachment_by_loop_.end() || attached->second.attachment != commands.attachment ||
-        attached->second.stream != commands.stream) {
+    const auto attached = last_attachment_by_loop_.find({from.node, commands.loop});
+    if (attached == last_attachment_by_loop_.end() || attached->second.attachment != commands.attachment ||
+        attached->second.command_channel != commands.stream) {
         ++counters_.stale_attachment_commands;
-        if (attached == attachment_by_loop_.end()) {
+        if (attached == last_attachment_by_loop_.end()) {
             refuse_attachment(node_view_, replica_, from.node, commands.loop, commands.attachment);
         }
         return;
     }
-    declarations_.propose_for_new_rules();
+    config_proposer_.propose_what_new_rules_need();
     ByteReader in(commands.frames);
     ByteReader unlogged(commands.unlogged);
     std::string_view command;
     const SetMs arrived = set_replica_.now();
-    unlogged_order_.begin_qos0_batch(commands.stream);
-    while (next_frame(in, command) && !is_stopped_by_fence(command)) {
+    qos0_order_.begin_qos0_batch(commands.stream);
+    while (next_frame(in, command) && !must_wait_for_handback(command)) {
         take_qos0_publishes(unlogged, command);
         take_command(command, commands.stream, arrived);
     }
-    for (; cover_fence_.is_blocking_commands() && next_frame(unlogged, command); ++counters_.unlogged_dropped) {
-        unlogged_order_.remove_from_batch(command);
+    for (; cover_fence_.is_blocking_commands() && next_frame(unlogged, command); ++counters_.qos0_dropped_between_sets) {
+        qos0_order_.take_frame_from_batch(command);
     }
     take_qos0_publishes(unlogged, {});
-    unlogged_order_.end_qos0_batch(commands.unlogged);
+    qos0_order_.end_qos0_batch(commands.unlogged);
 }
 
-void Intake::add_unapplied_cost(std::uint64_t cost) {
+void CommandAdmission::add_unapplied_cost(std::uint64_t cost) {
     replica_.add_cost(cost);
     unapplied_cost_.add(cost);
 }
 
-void Intake::adjust_brake() {
+void CommandAdmission::adjust_brake() {
     if (!publish_costs_.has_filters_with_many_subscribers()) {
         return;
     }
     if (replica_.waiting_bytes() == 0) {
-        unapplied_cost_.on_proposed(replica_.raft().log().last());
+        unapplied_cost_.on_all_proposed_up_to(replica_.raft().log().last());
     }
     unapplied_cost_.on_applied(replica_.applied());
     // A loop that has met the brake starts slowly, so not even the first burst is large.
-    if (!std::exchange(has_ever_braked_loops_, true)) {
-        peer_channels_.set_apply_overloaded(true);
+    if (!std::exchange(braked_since_last_attach_, true)) {
+        peer_channels_.brake_if_apply_overloaded(true);
     }
-    peer_channels_.set_apply_overloaded(unapplied_cost_.exceeds_brake_threshold());
+    peer_channels_.brake_if_apply_overloaded(unapplied_cost_.exceeds_brake_threshold());
 }
 
-void Intake::update_spread_pause(std::optional<SpreadTurn> turn) {
+void CommandAdmission::update_spread_pause(std::optional<SpreadTurn> turn) {
     if (turn) {
-        spread_pause_.update_spread_turn(*turn);
+        spread_pause_.set_spread_stage(*turn);
     }
     const MonoMs now_ms = node_view_.clock.mono_ms();
     if (spread_pause_.is_paused() && spread_pause_.try_end_pause(now_ms, peer_channels_.is_any_receiver_silent())) {
@@ -251,7 +251,7 @@ void Intake::update_spread_pause(std::optional<SpreadTurn> turn) {
     }
 }
 
-bool Intake::is_stopped_by_fence(std::string_view command) {
+bool CommandAdmission::must_wait_for_handback(std::string_view command) {
     if (command.starts_with(static_cast<char>(CommandKind::kCover))) {
         ByteReader in(command);
         CommandHeader header;
@@ -264,13 +264,13 @@ bool Intake::is_stopped_by_fence(std::string_view command) {
 }
 
 // A frame from before may hold a publish that its loop has since given to the partner.
-void Intake::drop_attachments() {
+void CommandAdmission::drop_attachments() {
     std::map<std::pair<NodeId, wire::LoopId>, wire::Attachment> in_order;
-    for (const auto& [loop, attached] : attachment_by_loop_) {
+    for (const auto& [loop, attached] : last_attachment_by_loop_) {
         in_order.emplace(loop, attached.attachment);
     }
     if (!CAUSEWAY_BUG(kWithdrawnBehindCopy)) {
-        attachment_by_loop_.clear();
+        last_attachment_by_loop_.clear();
     }
     for (const auto& [loop, attachment] : in_order) {
         refuse_attachment(node_view_, replica_, loop.first, loop.second, attachment);
@@ -278,7 +278,7 @@ void Intake::drop_attachments() {
 }
 
 // Its sockets may be read before that of the partner.
-void Intake::drop_attachments_if_stalled() {
+void CommandAdmission::drop_attachments_if_stalled() {
     constexpr MonoMs kStallMs = 2'000;
     const MonoMs now_ms = node_view_.clock.mono_ms();
     if (now_ms - std::exchange(lane_last_ran_at_, now_ms) >= kStallMs && node_view_.leader_by_set.size() > 1) {
@@ -286,9 +286,9 @@ void Intake::drop_attachments_if_stalled() {
     }
 }
 
-void Intake::take(const Sender& from, wire::ReadRecords& read) {
-    const auto attached = attachment_by_loop_.find({from.node, read.loop});
-    if (attached == attachment_by_loop_.end()) {
+void CommandAdmission::on_frame(const NodeIncarnation& from, wire::ReadRecords& read) {
+    const auto attached = last_attachment_by_loop_.find({from.node, read.loop});
+    if (attached == last_attachment_by_loop_.end()) {
         refuse_attachment(node_view_, replica_, from.node, read.loop, read.attachment);
         return;
     }
@@ -301,7 +301,7 @@ void Intake::take(const Sender& from, wire::ReadRecords& read) {
 
 // --- commands ----------------------------------------------------------------------------------
 
-void Intake::take_command(std::string_view command, StreamId stream, SetMs arrived) {
+void CommandAdmission::take_command(std::string_view command, StreamId stream, SetMs arrived) {
     ByteReader in(command);
     CommandHeader header;
     // A gateway speaks for its own stream only.
@@ -309,14 +309,14 @@ void Intake::take_command(std::string_view command, StreamId stream, SetMs arriv
         return;
     }
     if (PublishRun run; header.kind == CommandKind::kRun && decode(in, run)) {
-        add_run(header, run, arrived);
+        add_run_to_entry(header, run, arrived);
         return;
     }
     ++counters_.commands;
     if (node_view_.disk_low && takes_space(header.kind, in)) {
-        add_refusal(header, in, replica_.open_entry(arrived));
+        add_low_disk_refusal(header, in, replica_.open_entry(arrived));
     } else if (header.kind == CommandKind::kPublish) {
-        add_publish(command, in, arrived);
+        add_publish_to_entry(command, in, arrived);
     } else if (CoverOrder order; header.kind == CommandKind::kCover && decode(in, order)) {
         if (order.action == CoverOrder::Action::kAsk &&
             is_leaderless(order.set, node_view_, peer_channels_)) {
@@ -325,8 +325,8 @@ void Intake::take_command(std::string_view command, StreamId stream, SetMs arriv
         frame_in_place(replica_.open_entry(arrived),
                        [&](std::string& out) { encode(header, order, out); });
     } else if (header.kind == CommandKind::kCursor) {
-        const std::string routed = run_rules_on_cursor_advance(command, router(), date_of(set_replica_));
-        declarations_.propose_declared_streams();
+        const std::string routed = run_rules_on_cursor_advance(command, router_with_captures(), date_of(set_replica_));
+        config_proposer_.propose_declared_streams();
         append_frame(routed, replica_.open_entry(arrived));
     } else {
         if (prefix_sampler_.should_sample() && takes_space(header.kind, in)) {
@@ -334,7 +334,7 @@ void Intake::take_command(std::string_view command, StreamId stream, SetMs arriv
         }
         const auto client = client_of(header.kind, in);
         append_frame(command,
-                     client ? unlogged_order_.open_entry(*client, arrived) : replica_.open_entry(arrived));
+                     client ? qos0_order_.open_entry(*client, arrived) : replica_.open_entry(arrived));
         for (const trace::Mark& mark : marks_of(header.kind, in)) {
             replica_.steps().add(mark);
         }
@@ -342,22 +342,22 @@ void Intake::take_command(std::string_view command, StreamId stream, SetMs arriv
 }
 
 // The publish goes into the entry together with what the rules make of it.
-void Intake::add_publish(std::string_view command, ByteReader fields, SetMs arrived) {
+void CommandAdmission::add_publish_to_entry(std::string_view command, ByteReader after_header, SetMs arrived) {
     ++counters_.publishes;
     Publish publish;
-    const bool sound = decode(fields, publish);
+    const bool sound = decode(after_header, publish);
     prefix_sampler_.count_publish(publish);
     rule_outputs_buffer_ = publish.outputs;  // a device's request, which its gateway has read
     std::uint64_t rule_version = 0;
-    if (sound && is_for_rules(router(), publish)) {
-        rule_version = router().route(publish, date_of(set_replica_), rule_outputs_buffer_);
-        declarations_.propose_declared_streams();
+    if (sound && is_for_rules(router_with_captures(), publish)) {
+        rule_version = router_with_captures().route(publish, date_of(set_replica_), rule_outputs_buffer_);
+        config_proposer_.propose_declared_streams();
     }
-    std::string& entry = unlogged_order_.open_entry(Qos0CommandOrder::key_of(publish.client_id), arrived);
+    std::string& entry = qos0_order_.open_entry(Qos0CommandOrder::key_of(publish.client_id), arrived);
     frame_in_place(entry, [&](std::string& out) {
         const bool has_more = rule_outputs_buffer_.size() != publish.outputs.size();
         append_routed_publish(command, has_more ? rule_outputs_buffer_ : std::string_view(), rule_version, out,
-                              node_view_.logs_senders_for_campus, holder_to_log(publish, rule_outputs_buffer_));
+                              node_view_.followed_by_other_campus, holder_to_log(publish, rule_outputs_buffer_));
     });
     add_unapplied_cost(publish_costs_.cost_of(publish.topic, rule_outputs_buffer_));
     if (const auto mark = trace::mark_in(publish.body)) {
@@ -366,7 +366,7 @@ void Intake::add_publish(std::string_view command, ByteReader fields, SetMs arri
 }
 
 // No message of a run is traced. On a low disk each is refused by itself.
-void Intake::add_run(const CommandHeader& header, const PublishRun& run, SetMs arrived) {
+void CommandAdmission::add_run_to_entry(const CommandHeader& header, const PublishRun& run, SetMs arrived) {
     if (node_view_.disk_low) {
         std::string single;
         for (RunReader reader(header, run); reader.next(); single.clear()) {
@@ -375,24 +375,24 @@ void Intake::add_run(const CommandHeader& header, const PublishRun& run, SetMs a
         }
         return;
     }
-    RunRuleEvaluator parts(router(), publish_costs_, header, run);
+    RunRuleEvaluator parts(router_with_captures(), publish_costs_, header, run);
     while (!parts.done()) {
-        const std::size_t count = parts.evaluate_rules_for_next_part(date_of(set_replica_), rule_outputs_buffer_, &prefix_sampler_);
+        const std::size_t count = parts.evaluate_next_subrun(date_of(set_replica_), rule_outputs_buffer_, &prefix_sampler_);
         if (count == 0) {
             break;
         }
-        declarations_.propose_declared_streams();
+        config_proposer_.propose_declared_streams();
         counters_.commands += count;
         counters_.publishes += count;
-        frame_in_place(unlogged_order_.open_entry(Qos0CommandOrder::key_of(run.client_id), arrived),
-                       [&](std::string& out) { parts.append_command_for_part(out, node_view_.logs_senders_for_campus); });
-        add_unapplied_cost(parts.part_apply_cost());
+        frame_in_place(qos0_order_.open_entry(Qos0CommandOrder::key_of(run.client_id), arrived),
+                       [&](std::string& out) { parts.append_subrun_command(out, node_view_.followed_by_other_campus); });
+        add_unapplied_cost(parts.subrun_apply_cost());
     }
 }
 
 // The refusal is logged in the command's place (docs/decisions/0005).
-void Intake::add_refusal(const CommandHeader& header, ByteReader fields, std::string& entry) {
-    ++counters_.refused_disk;
+void CommandAdmission::add_low_disk_refusal(const CommandHeader& header, ByteReader fields, std::string& entry) {
+    ++counters_.refused_for_low_disk;
     for (const trace::Mark& mark : marks_of(header.kind, fields)) {
         replica_.steps().refused(mark, kDiskNearlyFull);
     }
@@ -408,7 +408,7 @@ void Intake::add_refusal(const CommandHeader& header, ByteReader fields, std::st
 
 // Routes the QoS 0 publishes that were sent before `next`, or all, so that what they retain does
 // not undo a later publish. Those of older gateways have no place, and go behind all commands.
-void Intake::take_qos0_publishes(ByteReader& unlogged, std::string_view next) {
+void CommandAdmission::take_qos0_publishes(ByteReader& unlogged, std::string_view next) {
     if (unlogged.at_end()) {
         return;
     }
@@ -420,7 +420,7 @@ void Intake::take_qos0_publishes(ByteReader& unlogged, std::string_view next) {
     ByteReader ahead = unlogged;
     std::string_view command;
     while (next_frame(ahead, command) && (next.empty() || comes_before(command))) {
-        ++counters_.unlogged;
+        ++counters_.qos0_publishes;
         route_qos0_publish(command);
         unlogged = ahead;
     }
@@ -428,13 +428,13 @@ void Intake::take_qos0_publishes(ByteReader& unlogged, std::string_view next) {
 
 // What is owed to a queue or sink is logged, and subscribers do not wait for that. What is retained
 // they get from the log, unless that has no room for it.
-void Intake::route_qos0_publish(std::string_view command) {
+void CommandAdmission::route_qos0_publish(std::string_view command) {
     CommandHeader header;
     Publish publish;
     if (!decode_without_tags(command, header, publish)) {
         return;
     }
-    const bool for_rules = is_for_rules(router(), publish);
+    const bool for_rules = is_for_rules(router_with_captures(), publish);
     if (ByteReader fields(command); (for_rules || publish.retain) &&
                                     !(decode_header(fields, header) && decode(fields, publish))) {
         return;
@@ -442,15 +442,15 @@ void Intake::route_qos0_publish(std::string_view command) {
     prefix_sampler_.count_publish(publish);
     rule_outputs_buffer_.clear();
     if (for_rules) {
-        publish.rule_version = router().route(publish, date_of(set_replica_), rule_outputs_buffer_);
-        declarations_.propose_declared_streams();
+        publish.rule_version = router_with_captures().route(publish, date_of(set_replica_), rule_outputs_buffer_);
+        config_proposer_.propose_declared_streams();
     }
     const Qos0CommandOrder::Keys client{Qos0CommandOrder::key_of(publish.client_id), publish.epoch};
     // The log also decides about what is rejected, which so reaches no subscriber.
     publish.qos0.live = is_rejected(rule_outputs_buffer_) ||
                         (publish.retain && !node_view_.disk_low && !CAUSEWAY_BUG(kRetainBehindDelivery));
     if (!publish.qos0.live) {
-        unlogged_order_.defer_publish_if_needed(client, command);
+        qos0_order_.defer_if_client_uncommitted(client, command);
     }
     if (rule_outputs_buffer_.empty() && !publish.retain) {
         return;
@@ -463,12 +463,12 @@ void Intake::route_qos0_publish(std::string_view command) {
         if (mark) {
             replica_.steps().refused(*mark, kDiskNearlyFull);
         }
-        ++counters_.refused_disk;
+        ++counters_.refused_for_low_disk;
         if (publish.qos0.live) {  // Only an entry gives its gateway the credit back.
-            frame_in_place(unlogged_order_.open_entry(client[0], set_replica_.now()), [](std::string& out) {
+            frame_in_place(qos0_order_.open_entry(client[0], set_replica_.now()), [](std::string& out) {
                 encode(CommandHeader{}, Refused{ResultCode::kQuotaExceeded}, out);
             });
-            unlogged_order_.remove_logged_publish(command);
+            qos0_order_.remove_logged_publish(command);
         }
         return;
     }
@@ -479,34 +479,34 @@ void Intake::route_qos0_publish(std::string_view command) {
     publish.outputs = rule_outputs_buffer_;
     publish.outputs_only = true;
     publish.epoch = publish.qos0.live ? publish.epoch : 0;
-    if (!publish.retain || !node_view_.logs_senders_for_campus) {
+    if (!publish.retain || !node_view_.followed_by_other_campus) {
         publish.username = {};
         publish.peer_host = {};
         publish.device = {};
     }
     frame_in_place(
-        publish.qos0.live ? unlogged_order_.open_entry(client[0], set_replica_.now()) : replica_.open_entry(set_replica_.now()),
+        publish.qos0.live ? qos0_order_.open_entry(client[0], set_replica_.now()) : replica_.open_entry(set_replica_.now()),
         [&](std::string& out) { encode(CommandHeader{}, publish, out); });
     add_unapplied_cost(publish_costs_.cost_of(publish.qos0.live ? publish.topic : std::string_view(), rule_outputs_buffer_));
     if (publish.qos0.live) {
-        unlogged_order_.remove_logged_publish(command);
+        qos0_order_.remove_logged_publish(command);
     }
     if (mark) {
         replica_.steps().add(*mark);
     }
 }
 
-bool Intake::propose_will_or_event(const state::SelfItem& item) {
+bool CommandAdmission::propose_will_or_event(const state::SelfItem& item) {
     SelfPublish command;
     command.n = item.n;
     rule_outputs_buffer_.clear();
-    command.rule_version = item.event.empty() ? route_self(router(), item, date_of(set_replica_), rule_outputs_buffer_)
+    command.rule_version = item.event.empty() ? route_self(router_with_captures(), item, date_of(set_replica_), rule_outputs_buffer_)
                                               : route_event(node_view_.router, item, set_replica_, rule_outputs_buffer_);
     if (is_original(item.event)) {
-        capturing_router_.append_captures_of_redrive(item.topic, rule_outputs_buffer_);
+        capturing_router_.capture_if_redrive_releases(item.topic, rule_outputs_buffer_);
     }
     command.outputs = rule_outputs_buffer_;
-    declarations_.propose_declared_streams();
+    config_proposer_.propose_declared_streams();
     set_replica_.propose_own(command);
     replica_.add_cost(publish_costs_.cost_of({}, rule_outputs_buffer_));
     return command.rule_version != 0 || !item.event.empty();

@@ -27,49 +27,48 @@
 
 namespace causeway::node {
 
-// Names the node that sent a frame, with the uuid of its data directory and its boot number.
-struct Sender {
+struct NodeIncarnation {
     NodeId node;
-    std::uint64_t uuid = 0;
-    std::uint64_t boot = 0;
+    std::uint64_t data_directory_id = 0;
+    std::uint64_t boot_number = 0;
 };
 
 struct SetCounters {
     std::uint64_t commands = 0;
     std::uint64_t publishes = 0;
-    std::uint64_t unlogged = 0;
-    std::uint64_t unlogged_dropped = 0;  // It counts QoS 0 that was dropped between sets.
-    std::uint64_t refused_disk = 0;
+    std::uint64_t qos0_publishes = 0;
+    std::uint64_t qos0_dropped_between_sets = 0;
+    std::uint64_t refused_for_low_disk = 0;
     std::uint64_t braked_ms = 0;
     std::uint64_t stale_attachment_commands = 0;
-    std::uint64_t gateways_down = 0;
+    std::uint64_t gateways_declared_dead = 0;
 };
 
 // Tells a gateway loop that this replica has no such attachment, and which node leads the set.
 void refuse_attachment(const NodeView& view, const replica::Replica& replica, NodeId node,
                        wire::LoopId loop, wire::Attachment attachment);
 
-class Intake {
+class CommandAdmission {
 public:
     struct Dependencies {
         SetReplica& set;
         NodeView& view;
         replica::Replica& replica;
-        Qos0CommandOrder& order;
-        CoverFence& fence;
+        Qos0CommandOrder& qos0_order;
+        CoverFence& cover_fence;
         PublishCosts& costs;
-        CapturingRouter& capturing;
+        CapturingRouter& router;
         SetCounters& counters;
         MonoMs& lane_last_ran_at;  // The replica keeps it across changes of leader.
     };
-    Intake(const Dependencies& uses, PeerChannels& peer_channels,
-           ConfigurationProposer& declarations);
+    CommandAdmission(const Dependencies& uses, PeerChannels& peer_channels,
+                     ConfigurationProposer& config_proposer);
 
-    void take(const Sender& from, const wire::OpenStream& open);
-    void take(const Sender& from, const wire::AttachStream& attach);
-    void take(const Sender& from, wire::ReadRecords& read);
+    void on_frame(const NodeIncarnation& from, const wire::OpenStream& open);
+    void on_frame(const NodeIncarnation& from, const wire::AttachStream& attach);
+    void on_frame(const NodeIncarnation& from, wire::ReadRecords& read);
     // SetReplica calls these two when their input is next in the order of proposals.
-    void propose_commands(const Sender& from, wire::Commands& commands);
+    void propose_commands(const NodeIncarnation& from, wire::Commands& commands);
     // Proposes a will or an event with the outputs of its rules. Returns true if rules ran.
     bool propose_will_or_event(const state::SelfItem& item);
 
@@ -87,50 +86,46 @@ public:
 
 private:
     struct LoopAttachment {
-        // `uuid` and `boot` name the process that attached, whose attachments count upwards.
-        std::uint64_t uuid = 0;
-        std::uint64_t boot = 0;
+        NodeIncarnation process;  // Its attachments count upwards.
         wire::Attachment attachment = 0;
-        StreamId stream = 0;
+        StreamId command_channel = 0;
 
-        [[nodiscard]] bool newer_than(const Sender& from, wire::Attachment other) const {
-            return uuid == from.uuid &&
-                   (boot > from.boot || (boot == from.boot && attachment > other));
+        [[nodiscard]] bool newer_than(const NodeIncarnation& from, wire::Attachment other) const {
+            return process.data_directory_id == from.data_directory_id &&
+                   (process.boot_number > from.boot_number ||
+                    (process.boot_number == from.boot_number && attachment > other));
         }
     };
 
     // Returns true if this command and all after it must wait for the cover fence to come down.
-    bool is_stopped_by_fence(std::string_view command);
+    bool must_wait_for_handback(std::string_view command);
     void take_command(std::string_view command, StreamId stream, SetMs arrived);
-    // Adds a publish to the open entry. `fields` is the command after its header.
-    void add_publish(std::string_view command, ByteReader fields, SetMs arrived);
-    void add_run(const CommandHeader& header, const PublishRun& run, SetMs arrived);
-    void add_refusal(const CommandHeader& header, ByteReader fields, std::string& entry);
+    void add_publish_to_entry(std::string_view command, ByteReader after_header, SetMs arrived);
+    void add_run_to_entry(const CommandHeader& header, const PublishRun& run, SetMs arrived);
+    void add_low_disk_refusal(const CommandHeader& header, ByteReader fields, std::string& entry);
     void add_unapplied_cost(std::uint64_t cost);
     void take_qos0_publishes(ByteReader& unlogged, std::string_view next);
     void route_qos0_publish(std::string_view command);
-    // Returns the router of the rules, with the captures of streams.
-    Router& router() { return capturing_router_.effective_router(); }
+    Router& router_with_captures() { return capturing_router_.publish_router(); }
 
     SetReplica& set_replica_;
     NodeView& node_view_;
     replica::Replica& replica_;
-    Qos0CommandOrder& unlogged_order_;
+    Qos0CommandOrder& qos0_order_;
     CoverFence& cover_fence_;
     PublishCosts& publish_costs_;
     CapturingRouter& capturing_router_;
     SetCounters& counters_;
     MonoMs& lane_last_ran_at_;
     PeerChannels& peer_channels_;
-    ConfigurationProposer& declarations_;
-    // The newest attachment of each gateway loop, by {node, loop}.
-    absl::flat_hash_map<std::pair<NodeId, wire::LoopId>, LoopAttachment> attachment_by_loop_;
+    ConfigurationProposer& config_proposer_;
+    absl::flat_hash_map<std::pair<NodeId, wire::LoopId>, LoopAttachment> last_attachment_by_loop_;
     SpreadPause spread_pause_;
-    std::vector<std::pair<Sender, wire::Commands>>
+    std::vector<std::pair<NodeIncarnation, wire::Commands>>
         commands_held_for_spread_;  // The gateways' send windows bound its size.
     PrefixSampler prefix_sampler_;
     UnappliedCost unapplied_cost_;
-    bool has_ever_braked_loops_ = false;
+    bool braked_since_last_attach_ = false;
     std::string rule_outputs_buffer_;
 };
 

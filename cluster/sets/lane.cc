@@ -10,22 +10,22 @@ namespace causeway::node {
 void add_counters(SetCounters& sum, const SetCounters& one) {
     sum.commands += one.commands;
     sum.publishes += one.publishes;
-    sum.unlogged += one.unlogged;
-    sum.unlogged_dropped += one.unlogged_dropped;
-    sum.refused_disk += one.refused_disk;
+    sum.qos0_publishes += one.qos0_publishes;
+    sum.qos0_dropped_between_sets += one.qos0_dropped_between_sets;
+    sum.refused_for_low_disk += one.refused_for_low_disk;
     sum.braked_ms += one.braked_ms;
     sum.stale_attachment_commands += one.stale_attachment_commands;
-    sum.gateways_down += one.gateways_down;
+    sum.gateways_declared_dead += one.gateways_declared_dead;
 }
 
 Lane::Lane(const CoreOptions& options, std::size_t index, NodeView view, LaneMail& mail)
-    : options_(options), lane_index_(index), node_view_(std::move(view)), mail_(mail) {
+    : options_(options), lane_index_(index), node_view_(std::move(view)), mailbox_(mail) {
     node_view_.self = options.self;
-    node_view_.founding_slot_map = options.slots;
-    for (const GroupId set : options.sets) {
-        node_view_.leader_by_set[set] = LeaderIs{set, NodeId{}, Term{}};
+    node_view_.founding_slot_map = options.founding_slots;
+    for (const GroupId set : options.founding_sets) {
+        node_view_.leader_by_set[set] = LeaderOfSet{set, NodeId{}, Term{}};
     }
-    sender_by_node_[options.self] = Sender{options.self, options.uuid, options.boot};
+    incarnation_by_node_[options.self] = NodeIncarnation{options.self, options.uuid, options.boot};
 }
 
 SetReplica& Lane::add_set(const replica::ReplicaOptions& options, const raft::Start& start,
@@ -97,7 +97,7 @@ void Lane::on_tick() {
         held->tick(now);
         if (beats) {
             held->beat();
-            broadcast_slow_entries(*held);
+            broadcast_slow_entry_delay(*held);
         }
         if (watches && held->serving()) {
             node_view_.ports.list_streams(id);
@@ -106,42 +106,40 @@ void Lane::on_tick() {
     broadcast_queue_and_record_changes();
 }
 
-void Lane::broadcast_slow_entries(const SetReplica& set) {
+void Lane::broadcast_slow_entry_delay(const SetReplica& set) {
     constexpr MonoMs kMsPerTick = 10;
     const wire::SlowEntries slow{set.id(),
                                  set.replica().log_watch().slow_entry_ticks() * kMsPerTick};
     if (slow.delay_ms != 0) {
         node_view_.ports.tell_loops(slow);
-        mail_.to_core([slow](Core& core) { core.send_to_all(slow); });
+        mailbox_.to_core([slow](Core& core) { core.send_to_all(slow); });
     }
 }
 
 // Consumers and devices may be on any node, so all nodes get the changes, once per tick.
 void Lane::broadcast_queue_and_record_changes() {
     constexpr std::size_t kNames = 256;  // So many names keep a frame within 32 KiB.
-    while (!node_view_.pending_broadcast.ready_queues.empty()) {
+    absl::btree_set<std::string>& queues = node_view_.pending_broadcast.ready_queues;
+    while (!queues.empty()) {
         wire::QueuesReady ready;
-        while (!node_view_.pending_broadcast.ready_queues.empty() && ready.queues.size() < kNames) {
-            ready.queues.push_back(
-                std::move(node_view_.pending_broadcast.ready_queues
-                              .extract(node_view_.pending_broadcast.ready_queues.begin())
-                              .value()));
+        while (!queues.empty() && ready.queues.size() < kNames) {
+            ready.queues.push_back(std::move(queues.extract(queues.begin()).value()));
         }
-        if (sender_by_node_.size() > 1) {
-            mail_.to_core(
+        if (incarnation_by_node_.size() > 1) {
+            mailbox_.to_core(
                 [frame = wire::Frame(std::move(ready))](Core& core) { core.send_to_all(frame); });
         }
     }
     for (auto& [set, changed] : std::exchange(node_view_.pending_broadcast.changed_records, {})) {
-        wire::RecordsChanged told{set, changed.index, {}};
+        wire::RecordsChanged told{set, changed.applied_index, {}};
         told.keys.assign(changed.keys.begin(), changed.keys.end());
         node_view_.ports.tell_loops(told);
-        mail_.to_core(
+        mailbox_.to_core(
             [frame = wire::Frame(std::move(told))](Core& core) { core.send_to_all(frame); });
     }
 }
 
-void Lane::on_appended(GroupId set, std::uint64_t seq) {
+void Lane::on_wal_append_synced(GroupId set, std::uint64_t seq) {
     if (SetReplica* appended = find_set(set)) {
         appended->replica().on_append_done(seq);
     }
@@ -159,8 +157,8 @@ void Lane::on_command_channels_listed(GroupId set, std::vector<state::LiveStream
         return stream.node == options_.uuid && stream.boot == options_.boot;
     });
     if (led != nullptr && led->serving() && !streams.empty()) {
-        mail_.to_core([set, since = led->leadership()->since,
-                       all = std::move(streams)](Core& core) { core.on_streams(set, since, all); });
+        mailbox_.to_core([set, since = led->leadership()->leading_since, all = std::move(streams)](
+                             Core& core) { core.on_streams(set, since, all); });
     }
 }
 
@@ -184,7 +182,7 @@ void Lane::end_turn() {
 
 void Lane::drain_replica(SetReplica& set) {
     set.drain();
-    const LeaderIs leader = set.leader();
+    const LeaderOfSet leader = set.leader();
     const Term term = leader.node ? leader.term : Term{};
     if (std::exchange(term_by_led_set_[set.id()], term) == term) {
         return;
@@ -193,13 +191,13 @@ void Lane::drain_replica(SetReplica& set) {
     if (leader.node || node_view_.leader_of(set.id()).node == options_.self) {
         on_leader(leader);
     }
-    mail_.to_core([leader](Core& core) { core.on_led(leader); });
+    mailbox_.to_core([leader](Core& core) { core.on_led(leader); });
 }
 
 // --- peers -------------------------------------------------------------------------------------
 
-void Lane::on_leader(const LeaderIs& leader) {
-    const LeaderIs known = node_view_.leader_of(leader.set);
+void Lane::on_leader(const LeaderOfSet& leader) {
+    const LeaderOfSet known = node_view_.leader_of(leader.set);
     if (leader.term < known.term) {
         return;
     }
@@ -215,15 +213,15 @@ void Lane::on_leader(const LeaderIs& leader) {
     }
 }
 
-void Lane::on_connected(NodeId peer) {
+void Lane::on_outgoing_link_open(NodeId peer) {
     for (const auto& [id, held] : sets()) {
         held->snapshots().on_peer_reset(peer);
     }
 }
 
-void Lane::on_peer_up(const Sender& peer, std::uint32_t level) {
+void Lane::on_incoming_link_open(const NodeIncarnation& peer, std::uint32_t level) {
     node_view_.level_by_linked_peer[peer.node] = level;
-    if (std::exchange(sender_by_node_[peer.node], peer).boot == peer.boot) {
+    if (std::exchange(incarnation_by_node_[peer.node], peer).boot_number == peer.boot_number) {
         return;
     }
     // The peer has restarted, so all its further messages come from a new process.
@@ -232,21 +230,21 @@ void Lane::on_peer_up(const Sender& peer, std::uint32_t level) {
     }
 }
 
-void Lane::on_peer_down(NodeId peer) {
+void Lane::on_incoming_link_closed(NodeId peer) {
     node_view_.level_by_linked_peer.erase(peer);
     for (const auto& [id, held] : sets()) {
         held->replica().report_disconnected(peer);
     }
 }
 
-Sender Lane::sender_identity_of(NodeId node) const {
-    const auto found = sender_by_node_.find(node);
-    return found == sender_by_node_.end() ? Sender{node, 0, 0} : found->second;
+NodeIncarnation Lane::incarnation_of(NodeId node) const {
+    const auto found = incarnation_by_node_.find(node);
+    return found == incarnation_by_node_.end() ? NodeIncarnation{node, 0, 0} : found->second;
 }
 
 // --- frames ------------------------------------------------------------------------------------
 
-void Lane::take(NodeId from, wire::RaftFrame& frame) {
+void Lane::dispatch_frame(NodeId from, wire::RaftFrame& frame) {
     if (frame.message.from != from) {
         return;
     }
@@ -254,29 +252,29 @@ void Lane::take(NodeId from, wire::RaftFrame& frame) {
         to->step(std::move(frame.message));
         return;
     }
-    mail_.to_core([frame = std::move(frame)](Core& core) mutable { core.on_not_held(frame); });
+    mailbox_.to_core([frame = std::move(frame)](Core& core) mutable { core.on_not_held(frame); });
 }
 
-void Lane::take(NodeId from, wire::PeerItems& items) {
+void Lane::dispatch_frame(NodeId from, wire::PeerItems& items) {
     // Items may reveal a new leader before its ping does. Frames of the old one are stale then.
     const auto known = node_view_.leader_by_set.find(items.from);
     if (known != node_view_.leader_by_set.end() && items.term > known->second.term) {
-        on_leader(LeaderIs{items.from, from, items.term});
+        on_leader(LeaderOfSet{items.from, from, items.term});
     }
     if (SetReplica* to = find_set(items.to)) {
-        to->take(sender_identity_of(from), items);
+        to->take(incarnation_of(from), items);
     }
 }
 
 template <typename Message>
-void Lane::take(NodeId from, Message& message) {
+void Lane::dispatch_frame(NodeId from, Message& message) {
     if constexpr (kIsCommandChannelFrame<Message>) {
-        const Sender who = sender_identity_of(from);
-        if (SetReplica* to = find_set(message.set); to != nullptr && who.uuid != 0) {
+        const NodeIncarnation who = incarnation_of(from);
+        if (SetReplica* to = find_set(message.set); to != nullptr && who.data_directory_id != 0) {
             if constexpr (kIsOneOf<Message, wire::Commands>) {
                 to->take(who, message);
             } else if (Leadership* leadership = to->leadership()) {
-                leadership->intake.take(who, message);
+                leadership->admission.on_frame(who, message);
             } else {
                 refuse_attachment(node_view_, to->replica(), who.node, message.loop,
                                   message.attachment);
@@ -309,7 +307,7 @@ void Lane::take(NodeId from, Message& message) {
 }
 
 void Lane::on_frame(NodeId from, wire::Frame& frame) {
-    std::visit([this, from](auto& what) { this->take(from, what); }, frame);
+    std::visit([this, from](auto& what) { this->dispatch_frame(from, what); }, frame);
 }
 
 }  // namespace causeway::node

@@ -15,7 +15,6 @@
 #include <absl/container/btree_set.h>
 
 #include "cluster/sets/layout.h"
-#include "cluster/sets/ports.h"
 #include "cluster/sets/set_replica.h"
 
 namespace causeway::node {
@@ -43,7 +42,7 @@ public:
     // Returns the sums over all replicas, including those that were removed.
     [[nodiscard]] SetCounters counters() const;
     [[nodiscard]] NodeView& view() { return node_view_; }
-    void to_core(LaneMail::CoreTask task) { mail_.to_core(std::move(task)); }
+    void to_core(LaneMail::CoreTask task) { mailbox_.to_core(std::move(task)); }
     // Returns whether a replica on `peer` is stalled because its program lacks the set's level.
     [[nodiscard]] bool has_outdated_replica_on(NodeId peer) const;
 
@@ -51,7 +50,7 @@ public:
     void on_tick();
     // Takes a frame for a set of this lane, from a peer or from this node.
     void on_frame(NodeId from, wire::Frame& frame);
-    void on_appended(GroupId set, std::uint64_t seq);
+    void on_wal_append_synced(GroupId set, std::uint64_t seq);
     void on_applied(replica::Applied& applied);
     // Takes the set's live command channels, which its leader asks apply for every second.
     void on_command_channels_listed(GroupId set, std::vector<state::LiveStream> streams);
@@ -60,34 +59,34 @@ public:
     void end_turn();
 
     // --- from Core -----------------------------------------------------------------------------
-    void on_leader(const LeaderIs& leader);
-    // The outgoing link to a peer is open; what was in flight on the previous one is lost.
-    void on_connected(NodeId peer);
-    // A peer's incoming link is open. `level`: the highest format level that its program knows.
-    void on_peer_up(const Sender& peer, std::uint32_t level);
-    void on_peer_down(NodeId peer);
+    void on_leader(const LeaderOfSet& leader);
+    // What was in flight on the previous link is lost.
+    void on_outgoing_link_open(NodeId peer);
+    // `level` is the highest format level that the peer's program knows.
+    void on_incoming_link_open(const NodeIncarnation& peer, std::uint32_t level);
+    void on_incoming_link_closed(NodeId peer);
 
 private:
-    void take(NodeId from, wire::RaftFrame& frame);
-    void take(NodeId from, wire::PeerItems& items);
+    void dispatch_frame(NodeId from, wire::RaftFrame& frame);
+    void dispatch_frame(NodeId from, wire::PeerItems& items);
     template <typename Message>
-    void take(NodeId from, Message& message);
-    [[nodiscard]] Sender sender_identity_of(NodeId node) const;
+    void dispatch_frame(NodeId from, Message& message);
+    [[nodiscard]] NodeIncarnation incarnation_of(NodeId node) const;
     void divide_raft_send_window();
     void broadcast_queue_and_record_changes();
-    void broadcast_slow_entries(const SetReplica& set);
+    void broadcast_slow_entry_delay(const SetReplica& set);
     void drain_replica(SetReplica& set);
 
     CoreOptions options_;
     std::size_t lane_index_;
     NodeView node_view_;
-    LaneMail& mail_;
+    LaneMail& mailbox_;
     Sets sets_;
     absl::btree_set<GroupId> sets_with_work_;
     bool all_sets_have_work_ = false;
     std::map<GroupId, Term> term_by_led_set_;  // It is what the lane last reported to Core.
     SetCounters counters_of_removed_sets_;
-    std::map<NodeId, Sender> sender_by_node_;
+    std::map<NodeId, NodeIncarnation> incarnation_by_node_;
     MonoMs last_heartbeat_at_ = 0;
     MonoMs command_channels_listed_at_ = 0;
 };

@@ -20,10 +20,10 @@ struct CoreOptions {
     NodeId self;
     std::uint64_t uuid = 0;  // This random number identifies the data directory.
     std::uint64_t boot = 0;
-    std::vector<GroupId> sets;  // The cluster was founded with these; splits add others.
-    std::size_t nodes = 1;      // The whole cluster has this many nodes.
+    std::vector<GroupId> founding_sets;
+    std::size_t nodes = 1;  // The whole cluster has this many nodes.
     std::size_t lanes = 1;
-    SlotMap slots;  // It maps the slots to the founding sets.
+    SlotMap founding_slots;
     MonoMs ping_ms = 500;
     MonoMs gateway_silence_ms = 8'000;           // a gateway this silent is dead (INV-dead-gateway)
     MonoMs gateway_disconnect_grace_ms = 2'000;  // It counts from the close of the link.
@@ -39,7 +39,6 @@ struct CoreOptions {
 
 template <typename Frame, typename... Kinds>
 inline constexpr bool kIsOneOf = (std::is_same_v<Frame, Kinds> || ...);
-// Returns whether a frame belongs to a command channel, from a gateway loop to the leader of a set.
 template <typename Frame>
 inline constexpr bool kIsCommandChannelFrame =
     kIsOneOf<Frame, wire::OpenStream, wire::AttachStream, wire::Commands, wire::ReadRecords>;

@@ -19,7 +19,7 @@ namespace causeway::node {
 // SetReplica::on_applied(), so keep no pointer to a Leadership across a call of either.
 struct Leadership {
     struct QueuedCommands {
-        Sender from;
+        NodeIncarnation from;
         wire::Commands commands;
     };
     struct QueuedPeerItems {
@@ -28,27 +28,27 @@ struct Leadership {
     };
     using OnResult = absl::AnyInvocable<void(const CommandResult&)>;
 
-    Leadership(const Intake::Dependencies& uses, const ProposalDelay& delay,
+    Leadership(const CommandAdmission::Dependencies& uses, const ProposalDelay& delay,
                const StateLimits& applied_limits, std::uint32_t& proposed_level)
-        : since(uses.view.clock.mono_ms()),
-          peer_channels(uses.view, uses.replica, uses.fence, delay),
-          arrivals(uses.replica, uses.order, uses.costs, uses.view.peer_channel_limits),
-          declarations(uses.set, uses.view, uses.capturing, applied_limits, proposed_level),
-          intake(uses, peer_channels, declarations) {}
+        : leading_since(uses.view.clock.mono_ms()),
+          peer_channels(uses.view, uses.replica, uses.cover_fence, delay),
+          peer_receiver(uses.replica, uses.qos0_order, uses.costs, uses.view.peer_channel_limits),
+          config_proposer(uses.set, uses.view, uses.router, applied_limits, proposed_level),
+          admission(uses, peer_channels, config_proposer) {}
 
-    MonoMs since;
+    MonoMs leading_since;
     PeerChannels peer_channels;
-    PeerChannelReceiver arrivals;
-    ConfigurationProposer declarations;
-    Intake intake;
+    PeerChannelReceiver peer_receiver;
+    ConfigurationProposer config_proposer;
+    CommandAdmission admission;
     // The leader proposes these in order: the wills and events that wait for the rules, and what
     // gateways and other sets have sent since, which their windows bound (INV-self-stream).
     std::deque<std::variant<state::SelfItem, QueuedCommands, QueuedPeerItems>> proposal_queue;
-    absl::flat_hash_map<std::uint64_t, OnResult> awaited_results;  // by the command's number
-    LongWorkPacer step_pace;
-    SetMs next_step_at = 0;                // 0: no timer is set
-    MonoMs long_work_pending_since = 0;    // It is 0 unless long work waits for links.
-    bool has_work_without_output = false;  // Some of the long work sends nothing to gateways.
+    absl::flat_hash_map<std::uint64_t, OnResult> callback_by_command_seq;
+    LongWorkPacer step_pacer;
+    SetMs next_step_at = 0;              // 0: no timer is set
+    MonoMs long_work_pending_since = 0;  // It is 0 unless long work waits for links.
+    bool has_work_sending_nothing = false;
 };
 
 }  // namespace causeway::node

@@ -3,21 +3,17 @@
 #include <utility>
 
 namespace causeway::node {
-namespace {
 
-constexpr MonoMs kLineIntervalMs = 10'000;
-
-}  // namespace
-
-std::optional<std::string> LossLog::take_due_line(MonoMs now) {
+std::optional<std::string> LostMessageLog::take_line_if_due(MonoMs now) {
+    constexpr MonoMs kLineIntervalMs = 10'000;
     if (unreported_losses_.empty() || (last_line_at_ && now < *last_line_at_ + kLineIntervalMs)) {
         return std::nullopt;
     }
     last_line_at_ = now;
-    return take_line();
+    return take_line_now();
 }
 
-std::optional<std::string> LossLog::take_line() {
+std::optional<std::string> LostMessageLog::take_line_now() {
     if (unreported_losses_.empty()) {
         return std::nullopt;
     }

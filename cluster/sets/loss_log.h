@@ -10,13 +10,11 @@
 
 namespace causeway::node {
 
-class LossLog {
+class LostMessageLog {
 public:
     void add(const Losses& losses) { unreported_losses_.add(losses); }
-    // Returns the line that is due for the program's log now, if any.
-    std::optional<std::string> take_due_line(MonoMs now);
-    // Returns a line about the losses that were not logged yet, even if it is not due.
-    std::optional<std::string> take_line();
+    std::optional<std::string> take_line_if_due(MonoMs now);
+    std::optional<std::string> take_line_now();
 
 private:
     Losses unreported_losses_;

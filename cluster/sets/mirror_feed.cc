@@ -21,7 +21,7 @@ bool MirrorFeed::is_mirror_caught_up(Index followed) {
     return followed >= sampled_commit_index_;
 }
 
-std::optional<Split> MirrorFeed::take(NodeId from, const wire::FetchEntries& fetch) {
+std::optional<Split> MirrorFeed::on_fetch(NodeId from, const wire::FetchEntries& fetch) {
     constexpr MonoMs kReleaseMs = 1'000;
     // Allowing compaction takes a log entry itself, which must not trigger the next such entry.
     constexpr std::uint64_t kReleasedMin = 8;
@@ -46,14 +46,14 @@ std::optional<Split> MirrorFeed::take(NodeId from, const wire::FetchEntries& fet
     return std::nullopt;
 }
 
-void MirrorFeed::answer_fetches() {
+void MirrorFeed::answer_due_fetches() {
     for (auto at = pending_fetches_.begin(); at != pending_fetches_.end();) {
         const auto& [node, pending] = *at;
         const bool room = node_view_.ports.link_has_room(node);
         const bool waits = parent_replica_.raft().leads() &&
                            parent_replica_.raft().log().commit() <= pending.fetch.after;
-        if ((waits || !room) &&
-            node_view_.clock.mono_ms() - pending.at < node_view_.mirror_limits.fetch_long_poll_ms) {
+        if ((waits || !room) && node_view_.clock.mono_ms() - pending.received_at <
+                                    node_view_.mirror_limits.fetch_long_poll_ms) {
             ++at;
             continue;
         }

@@ -20,11 +20,10 @@ public:
     MirrorFeed(const replica::Replica& parent, const SplitStatus& split, const NodeView& view)
         : parent_replica_(parent), split_status_(split), node_view_(view) {}
 
-    // Keeps the fetch for answer_fetches(). Returns what the leader must propose because of it.
-    [[nodiscard]] std::optional<Split> take(NodeId from, const wire::FetchEntries& fetch);
-    // Answers the fetches that need not wait any longer. Call after each Replica::drain().
-    void answer_fetches();
-    // For the next second, take() asks to divide the set once the mirror has caught up.
+    // Keeps the fetch for answer_due_fetches(). Returns what the leader must propose because of it.
+    [[nodiscard]] std::optional<Split> on_fetch(NodeId from, const wire::FetchEntries& fetch);
+    void answer_due_fetches();  // Call it after each Replica::drain().
+    // For the next second, on_fetch() asks to divide the set once the mirror has caught up.
     void request_division();
     // Call when the replica's role has changed, or the split is given up.
     void cancel_division() { division_requested_until_ = 0; }
@@ -32,7 +31,7 @@ public:
 private:
     struct PendingFetch {
         wire::FetchEntries fetch{};
-        MonoMs at = 0;
+        MonoMs received_at = 0;
     };
 
     [[nodiscard]] wire::ParentEntries read_entries_for(const wire::FetchEntries& fetch) const;

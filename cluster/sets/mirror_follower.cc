@@ -8,7 +8,7 @@
 namespace causeway::node {
 
 // Committed entries are the same everywhere, so a late answer is as good as the one awaited.
-void MirrorFollower::take(NodeId from, const wire::ParentEntries& given) {
+void MirrorFollower::on_parent_entries(NodeId from, const wire::ParentEntries& given) {
     using Source = wire::ParentEntries::Source;
     if (given.after != last_proposed_parent_index_ || !fetched_entries_.empty()) {
         return;

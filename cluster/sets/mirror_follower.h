@@ -25,7 +25,7 @@ public:
           node_view_(view),
           last_proposed_parent_index_(split.followed) {}
 
-    void take(NodeId from, const wire::ParentEntries& given);
+    void on_parent_entries(NodeId from, const wire::ParentEntries& given);
     // Proposes the fetched entries, and asks for more. Call before each Replica::drain().
     void propose_and_fetch();
     // Returns whether the next entry has long been compacted on every replica that has answered.

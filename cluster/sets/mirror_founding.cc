@@ -5,17 +5,17 @@
 
 namespace causeway::node {
 
-bool MirrorFounding::begin_copying_parent(Index prepared) {
+bool MirrorFounding::begin_copying_parent(Index split_prepared_at) {
     if (in_progress() || child_replica_.term() || child_replica_.applied()) {
         return false;
     }
     copy_stage_ = CopyStage::kOpening;
-    parent_applied_index_ = prepared;
+    parent_applied_index_ = split_prepared_at;
     next_read_position_ = {};
     return true;
 }
 
-void MirrorFounding::begin_with_chunk(std::string chunk) {
+void MirrorFounding::found_from_single_chunk(std::string chunk) {
     if (begin_copying_parent(Index(1))) {
         copy_stage_ = CopyStage::kAllRead;
         snapshot_store_.take_snapshot(child_replica_.group(), true);

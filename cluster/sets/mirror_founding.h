@@ -25,13 +25,12 @@ public:
         : child_replica_(child), snapshot_store_(store), rate_limiter_(pace) {}
 
     // Returns true if the founding has begun. The caller then opens the parent's table, which must
-    // have applied the entry `prepared`.
-    [[nodiscard]] bool begin_copying_parent(Index prepared);
-    // Founds a set that a second campus lacks, with this one chunk as its table.
-    void begin_with_chunk(std::string chunk);
+    // have applied the entry `split_prepared_at`.
+    [[nodiscard]] bool begin_copying_parent(Index split_prepared_at);
+    void found_from_single_chunk(std::string chunk);
     // While this is true, the store answers this object, and the replica takes no Raft messages.
     [[nodiscard]] bool in_progress() const { return copy_stage_ != CopyStage::kIdle; }
-    void tick() { read_next_chunk(); }
+    void read_next_chunk();  // Call it at each tick.
 
     void on_parent_table_opened(Index applied);
     void on_chunks_read(const replica::SnapshotPieces& pieces);
@@ -48,7 +47,6 @@ private:
         kInstalling
     };
 
-    void read_next_chunk();
     void add_chunk_to_child(std::uint64_t number, const SharedBytes& chunk);
     void install_copied_table();
     void abort_founding();

@@ -17,7 +17,6 @@
 
 namespace causeway::node {
 
-// The timing of a mirror that follows its parent.
 struct MirrorLimits {
     MonoMs fetch_long_poll_ms = 50;    // The parent's leader waits this long for new entries.
     MonoMs fetch_timeout_ms = 300;     // After this long, the mirror asks another node.
@@ -26,7 +25,6 @@ struct MirrorLimits {
     std::uint64_t copy_bytes_per_s = 0;         // It limits the copy of the table; 0: no limit.
 };
 
-// The limits of the peer channels between sets.
 struct PeerChannelLimits {
     std::uint64_t batch_bytes = 256U << 10;  // It bounds a frame, unless one item is larger.
     // Bounds the QoS 0 from other sets that apply has not delivered: they get no backpressure.
@@ -57,7 +55,6 @@ struct DiskPressure {
     std::set<NodeId> nodes_with_filling_disk{};  // Their sets brake the publishers.
 };
 
-// The wall clock on which most nodes agree.
 struct AgreedWallClock {
     // The median of the nodes' wall clocks, minus this node's boot clock. 0: for a day, no majority
     // of the clocks was within 10 s of the median.
@@ -82,16 +79,15 @@ struct NodeView {
             agreed_wall_clock.date_at_boot_ms == 0 ? 0 : agreed_wall_clock.date_at_boot_ms + now,
             agreed_wall_clock.error_ms};
     }
-    StateLimits limits{};  // as configured, so some may be kLimitFromDiskSize
-    NodeDiskBudget disk{};
+    StateLimits configured_limits{};  // Some may be kLimitFromDiskSize.
+    NodeDiskBudget disk_budget{};
     std::vector<QueueDeclaration> declared_queues{};
-    SlotMap founding_slot_map{};                  // The cluster was founded with this map.
-    std::map<GroupId, LeaderIs> leader_by_set{};  // It has the last known leader of each set.
-    // Lists the records that have changed in a set which this node leads.
+    SlotMap founding_slot_map{};
+    std::map<GroupId, LeaderOfSet> leader_by_set{};  // It has the last known leader of each set.
     struct ChangedRecordKeys {
-        Index index;
+        Index applied_index;
         absl::btree_set<std::string> keys;
-        bool all = false;  // Too many records have changed to list their keys.
+        bool too_many_to_list = false;
     };
     // The lane sends these changes to the other nodes at its next tick.
     struct PendingBroadcast {
@@ -99,27 +95,26 @@ struct NodeView {
         std::map<GroupId, ChangedRecordKeys> changed_records{};
     } pending_broadcast{};
     std::map<NodeId, std::uint32_t> level_by_linked_peer{};  // It is the highest that each knows.
-    std::uint32_t level = kLevel;  // Sets rise to this format level of the cluster.
+    std::uint32_t cluster_format_level = kLevel;             // Sets rise to it.
     EntryBatching batching{};
     PeerChannelLimits peer_channel_limits{};
     MirrorLimits mirror_limits{};
     DiskPressure disk_pressure{};
     // Another campus follows this one, or has until lately. Publishes are then logged with their
     // senders, so that an export can give rules the same input again.
-    bool logs_senders_for_campus = false;
+    bool followed_by_other_campus = false;
     std::set<GroupId> leaderless_sets{};  // They have had no live leader for a while.
 
-    // Sends the frame to the gateway loop that it names, on this node or another.
-    void send_to_loop(NodeId node, const auto& frame) const {
+    void send_to_gateway_loop(NodeId node, const auto& frame) const {
         if (node == self) {
             ports.tell_loop(frame.loop, frame);
         } else {
             ports.send(node, frame);
         }
     }
-    [[nodiscard]] LeaderIs leader_of(GroupId set) const {
+    [[nodiscard]] LeaderOfSet leader_of(GroupId set) const {
         const auto found = leader_by_set.find(set);
-        return found == leader_by_set.end() ? LeaderIs{set, {}, {}} : found->second;
+        return found == leader_by_set.end() ? LeaderOfSet{set, {}, {}} : found->second;
     }
 };
 

@@ -32,7 +32,7 @@ void PeerChannelReceiver::set_applied_item_numbers(
     const std::map<GroupId, std::uint64_t>& accepted) {
     knows_applied_item_numbers_ = true;
     for (const auto& [set, item_number] : accepted) {
-        release_waiting_qos0(sending_sets_[set], item_number);
+        release_qos0_up_to(sending_sets_[set], item_number);
     }
 }
 
@@ -41,43 +41,43 @@ std::uint64_t PeerChannelReceiver::take_qos0_publishes(wire::PeerItems& publishe
     SendingSet& sender = sending_sets_[publishes.from];
     if (publishes.term != sender.term) {  // A new leader may refer to earlier items.
         sender.term = publishes.term;
-        for (const auto& [item_number, frames] : std::exchange(sender.waiting_qos0_frames, {})) {
+        for (const auto& [item_number, frames] : std::exchange(sender.qos0_by_awaited_item, {})) {
             waiting_qos0_bytes_ -= frames.size();
             for_each_publish(frames, [&](auto&&...) { ++dropped; });
         }
     }
-    unlogged_order_.begin_qos0_batch(0);
+    qos0_order_.begin_qos0_batch(0);
     for_each_publish(publishes.items, [&](std::string_view command, std::uint64_t behind,
                                           const Qos0CommandOrder::Keys& client) {
         if (behind <= sender.last_proposed_item) {
-            unlogged_order_.defer_publish_if_needed(client, command);
+            qos0_order_.defer_if_client_uncommitted(client, command);
             return;
         }
-        const std::string_view frame = unlogged_order_.remove_from_batch(command);
+        const std::string_view frame = qos0_order_.take_frame_from_batch(command);
         if (knows_applied_item_numbers_) {
-            sender.waiting_qos0_frames[behind].append(frame);
+            sender.qos0_by_awaited_item[behind].append(frame);
             waiting_qos0_bytes_ += frame.size();
         } else {
             ++dropped;
         }
     });
-    unlogged_order_.end_qos0_batch(publishes.items);
+    qos0_order_.end_qos0_batch(publishes.items);
     return dropped;
 }
 
-void PeerChannelReceiver::release_waiting_qos0(SendingSet& sender, std::uint64_t item_number) {
+void PeerChannelReceiver::release_qos0_up_to(SendingSet& sender, std::uint64_t item_number) {
     sender.last_proposed_item = std::max(sender.last_proposed_item, item_number);
-    while (!sender.waiting_qos0_frames.empty() &&
-           sender.waiting_qos0_frames.begin()->first <= item_number) {
+    while (!sender.qos0_by_awaited_item.empty() &&
+           sender.qos0_by_awaited_item.begin()->first <= item_number) {
         std::string frames = std::move(
-            sender.waiting_qos0_frames.extract(sender.waiting_qos0_frames.begin()).mapped());
+            sender.qos0_by_awaited_item.extract(sender.qos0_by_awaited_item.begin()).mapped());
         waiting_qos0_bytes_ -= frames.size();
-        unlogged_order_.begin_qos0_batch(0);
+        qos0_order_.begin_qos0_batch(0);
         for_each_publish(frames, [this](std::string_view command, std::uint64_t,
                                         const Qos0CommandOrder::Keys& client) {
-            unlogged_order_.defer_publish_if_needed(client, command);
+            qos0_order_.defer_if_client_uncommitted(client, command);
         });
-        unlogged_order_.end_qos0_batch(frames);
+        qos0_order_.end_qos0_batch(frames);
     }
 }
 
@@ -157,17 +157,17 @@ void PeerChannelReceiver::take_items(NodeId from, const wire::PeerItems& items,
                                        items.term, items.cover, true}});
             return;
         }
-        release_waiting_qos0(sender, item_number - 1);  // A gap in the numbers means evicted items.
+        release_qos0_up_to(sender, item_number - 1);  // A gap in the numbers means evicted items.
         if (PeerItem item; item_number > sender.last_proposed_item && decode(bytes, item)) {
             const Qos0CommandOrder::Key client = Qos0CommandOrder::key_of(item.client_id);
-            if (unlogged_order_.qos0_waits_for_last_entry(client) || replica_.entry_is_costly()) {
+            if (qos0_order_.qos0_waits_for_last_entry(client) || replica_.entry_is_costly()) {
                 add_part(part.items.size() - left,
                          part.items.size() == left ? 0 : assign_command_number(feed));
                 part.first = next;
                 replica_.close_entry();
                 entry = &replica_.open_entry(now);
             }
-            unlogged_order_.note_logged_command(client);
+            qos0_order_.note_logged_command(client);
             feed = feed || item.kind == PeerItemKind::kPublish ||
                    item.kind == PeerItemKind::kObservation || item.kind == PeerItemKind::kShadow;
             const std::uint64_t cost = publish_costs_.cost_of(item.topic);
@@ -176,7 +176,7 @@ void PeerChannelReceiver::take_items(NodeId from, const wire::PeerItems& items,
             sender.unapplied_cost += expected;
             part_cost += expected;
         }
-        release_waiting_qos0(sender, item_number);
+        release_qos0_up_to(sender, item_number);
         next = item_number + 1;
     }
     add_part(part.items.size(), assign_command_number(feed));

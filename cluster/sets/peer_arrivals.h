@@ -9,7 +9,6 @@
 #include <deque>
 #include <map>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include <absl/functional/function_ref.h>
@@ -25,7 +24,7 @@ class PeerChannelReceiver {
 public:
     PeerChannelReceiver(replica::Replica& replica, Qos0CommandOrder& order,
                         const PublishCosts& costs, const PeerChannelLimits& limits)
-        : replica_(replica), unlogged_order_(order), publish_costs_(costs), limits_(limits) {}
+        : replica_(replica), qos0_order_(order), publish_costs_(costs), limits_(limits) {}
 
     // Notes how far each peer channel was applied when the leadership began. Before this call, a
     // QoS 0 publish that would have to wait is dropped.
@@ -56,7 +55,7 @@ public:
     // Call when a proposal of take_items() is applied. Returns the deferred frames to retry.
     [[nodiscard]] std::vector<DeferredFrame> on_proposed_items_applied(GroupId sender);
 
-    [[nodiscard]] std::size_t waiting_bytes() const { return waiting_qos0_bytes_; }
+    [[nodiscard]] std::size_t waiting_qos0_bytes() const { return waiting_qos0_bytes_; }
 
 private:
     // At this assumed cost, a sender's first burst is no longer than a gateway loop's window.
@@ -65,18 +64,16 @@ private:
     struct SendingSet {
         std::uint64_t last_proposed_item = 0;
         Term term;  // The waiting frames were sent in this Raft term of the sender.
-        std::map<std::uint64_t, std::string>
-            waiting_qos0_frames;  // The key is the item that they follow.
+        std::map<std::uint64_t, std::string> qos0_by_awaited_item;
         std::deque<std::uint64_t> unapplied_proposal_costs;
         std::uint64_t unapplied_cost = 0;  // It sums `unapplied_proposal_costs`.
         std::uint64_t expected_item_cost = kAssumedItemApplyCost;
         std::vector<DeferredFrame> deferred_frames;
     };
-    // Passes on the QoS 0 publishes that wait for items up to `item_number`.
-    void release_waiting_qos0(SendingSet& sender, std::uint64_t item_number);
+    void release_qos0_up_to(SendingSet& sender, std::uint64_t item_number);
 
     replica::Replica& replica_;
-    Qos0CommandOrder& unlogged_order_;
+    Qos0CommandOrder& qos0_order_;
     const PublishCosts& publish_costs_;
     const PeerChannelLimits& limits_;
     std::map<GroupId, SendingSet> sending_sets_;

@@ -28,7 +28,7 @@ std::uint64_t PeerChannel::brake_threshold_items_min() const {
                     1 + limits_.brake_backlog_bytes / mean_item_bytes());
 }
 
-void PeerChannel::on_appended(const state::PeerStatus& status) {
+void PeerChannel::on_items_enqueued(const state::PeerStatus& status) {
     const bool first = durable_queue_status_.made == 0;
     durable_queue_status_ = status;
     raised_brake_threshold_items_ = first ? backlog_items() : raised_brake_threshold_items_;
@@ -99,7 +99,7 @@ bool PeerChannel::on_ack(const wire::PeerItemsAck& ack, MonoMs now) {
     raised_brake_threshold_items_ =
         std::min(raised_brake_threshold_items_ - std::min(raised_brake_threshold_items_, fall),
                  backlog_items() + brake_threshold_items_min());
-    for (; !frames_in_flight_.empty() && frames_in_flight_.front().last <= last_acked_item_;
+    for (; !frames_in_flight_.empty() && frames_in_flight_.front().last_item <= last_acked_item_;
          frames_in_flight_.pop_front()) {
         acked_since_last_resend_ = true;
     }
@@ -115,12 +115,12 @@ void PeerChannel::tick(MonoMs now) {
         raised_brake_threshold_items_ = backlog_items();
     }
     if (!frames_in_flight_.empty() && now >= resend_at_) {
-        resend_unacknowledged();
+        rewind_to_first_unacked();
         timed_out_since_last_ack_ = true;
     }
 }
 
-void PeerChannel::resend_unacknowledged() {
+void PeerChannel::rewind_to_first_unacked() {
     may_have_unread_items_ = may_have_unread_items_ || !frames_in_flight_.empty();
     frames_in_flight_.clear();
     last_sent_item_ = last_acked_item_;

@@ -18,7 +18,7 @@ public:
 
     // Notes that apply has appended items. The first status raises the threshold, so that a backlog
     // which a new leader finds does not stop publishers until it is gone.
-    void on_appended(const state::PeerStatus& status);
+    void on_items_enqueued(const state::PeerStatus& status);
 
     // Returns what to read from the state now, if anything. Without `pipelined`, and until the
     // receiver has acknowledged a frame, one frame is in flight at a time.
@@ -32,9 +32,7 @@ public:
     // Resends if nothing was acknowledged for a while, and raises the threshold to the backlog
     // while the receiver is silent.
     void tick(MonoMs now);
-    // Makes next_items_to_read() start again at the first unacknowledged item.
-    void resend_unacknowledged();
-    // Makes tick() resend the unacknowledged items within a moment.
+    void rewind_to_first_unacked();
     void resend_soon(MonoMs now);
 
     [[nodiscard]] bool has_backlog_above_lowest_threshold() const {
@@ -52,7 +50,7 @@ public:
 
 private:
     struct InFlightFrame {
-        std::uint64_t last = 0;
+        std::uint64_t last_item = 0;
         std::uint64_t bytes = 0;
     };
     [[nodiscard]] std::uint64_t items_after(std::uint64_t item_number) const;

@@ -19,7 +19,7 @@ bool has_node_with_filling_disk(const NodeView& view, const replica::Replica& re
 
 void PeerChannels::on_applied(replica::Applied& applied) {
     for (const state::PeerStatus& status : applied.ready.peers) {
-        channel_to(status.set).on_appended(status);
+        channel_to(status.set).on_items_enqueued(status);
     }
     for (replica::PeerRead& read : applied.exchange.peer_reads) {
         send_items(read);
@@ -39,7 +39,7 @@ void PeerChannels::read_next_items(GroupId set) {
     const bool pipelined =
         cover_fence_.cover_number_for(set) == 0 && leader && node_view_.ports.link_has_room(leader);
     if (const auto read = channel_to(set).next_items_to_read(pipelined)) {
-        node_view_.ports.apply(set_, *read);
+        node_view_.ports.apply(own_set_, *read);
     }
 }
 
@@ -53,14 +53,14 @@ void PeerChannels::send_items(replica::PeerRead& read) {
                          cover_fence_.cover_number_for(read.set) == 0;
     for (state::PeerBatch& batch : read.batches) {
         node_view_.ports.send(
-            leader,
-            wire::PeerItems{set_, read.set, batch.first, std::move(batch.items), replica_.term(),
-                            cover_fence_.cover_number_for(read.set), ahead, batched});
+            leader, wire::PeerItems{own_set_, read.set, batch.first, std::move(batch.items),
+                                    replica_.term(), cover_fence_.cover_number_for(read.set), ahead,
+                                    batched});
         ahead = true;
     }
 }
 
-bool PeerChannels::take(const wire::PeerItemsAck& ack, bool splitting) {
+bool PeerChannels::on_ack(const wire::PeerItemsAck& ack, bool splitting) {
     PeerChannel& channel = channel_to(ack.to);
     const MonoMs now = node_view_.clock.mono_ms();
     const bool progress = channel.on_ack(ack, now);
@@ -74,23 +74,22 @@ bool PeerChannels::take(const wire::PeerItemsAck& ack, bool splitting) {
 
 void PeerChannels::resend_to_new_leader(GroupId set) {
     if (channel_by_set_.contains(set)) {
-        channel_to(set).resend_unacknowledged();
+        channel_to(set).rewind_to_first_unacked();
         read_next_items(set);
     }
 }
 
-bool PeerChannels::tick(MonoMs now) {
+void PeerChannels::tick(MonoMs now) {
     for (auto& [set, channel] : channel_by_set_) {
         channel.tick(now);
         read_next_items(set);
     }
     adjust_brake();
-    return publishers_braked_;
 }
 
-void PeerChannels::renew_brake_requests() {
+void PeerChannels::ask_senders_to_keep_braking() {
     for (const auto& [set, leader] : leader_by_braked_sending_set_) {
-        node_view_.ports.send(leader, wire::PeerItemsAck{set, set_, 0, has_long_backlog_});
+        node_view_.ports.send(leader, wire::PeerItemsAck{set, own_set_, 0, has_long_backlog_});
     }
 }
 
@@ -99,10 +98,10 @@ void PeerChannels::acknowledge(NodeId leader, GroupId from, std::uint64_t accept
     if (behind) {
         leader_by_braked_sending_set_[from] = leader;
     }
-    node_view_.ports.send(leader, wire::PeerItemsAck{from, set_, accepted, behind});
+    node_view_.ports.send(leader, wire::PeerItemsAck{from, own_set_, accepted, behind});
 }
 
-void PeerChannels::set_apply_overloaded(bool overloaded) {
+void PeerChannels::brake_if_apply_overloaded(bool overloaded) {
     if (std::exchange(apply_overloaded_, overloaded) != overloaded) {
         adjust_brake();
     }
@@ -138,13 +137,13 @@ void PeerChannels::adjust_brake() {
     has_long_backlog_ = has_long_backlog_ || (feeds && CAUSEWAY_BUG(kBrakePassedOn));
     if (!has_long_backlog_) {
         for (const auto& [set, leader] : std::exchange(leader_by_braked_sending_set_, {})) {
-            node_view_.ports.send(leader, wire::PeerItemsAck{set, set_, 0, false});
+            node_view_.ports.send(leader, wire::PeerItemsAck{set, own_set_, 0, false});
         }
     }
     const bool disk_fills = has_node_with_filling_disk(node_view_, replica_);
     if (publishers_braked_ != (has_long_backlog_ || feeds || apply_overloaded_ || disk_fills)) {
         publishers_braked_ = !publishers_braked_;
-        node_view_.ports.apply(set_, replica::SetBrake{publishers_braked_});
+        node_view_.ports.apply(own_set_, replica::SetBrake{publishers_braked_});
     }
 }
 

@@ -18,7 +18,7 @@ class PeerChannels {
 public:
     PeerChannels(NodeView& view, const replica::Replica& replica, const CoverFence& fence,
                  const ProposalDelay& delay)
-        : set_(replica.group()),
+        : own_set_(replica.group()),
           node_view_(view),
           replica_(replica),
           cover_fence_(fence),
@@ -28,26 +28,21 @@ public:
     void on_applied(replica::Applied& applied);
     // Returns true if `ack` acknowledges more than before, which the caller logs. While a split is
     // in progress, items that the receiver could not accept yet are sent again soon.
-    bool take(const wire::PeerItemsAck& ack, bool splitting);
-    // Call when `set` has a new leader. Effect: its unacknowledged items are sent again now.
+    bool on_ack(const wire::PeerItemsAck& ack, bool splitting);
     void resend_to_new_leader(GroupId set);
-    // Returns whether the publishers are braked.
-    bool tick(MonoMs now);
-    // Tells the sets whose items add to this set's long backlog to keep braking their publishers.
-    void renew_brake_requests();
+    void tick(MonoMs now);
+    void ask_senders_to_keep_braking();
     // Acknowledges the items of `from` up to `accepted`. If they `feed` this set's peer channels
     // and one of those is above its threshold, `from` brakes its publishers too.
     void acknowledge(NodeId leader, GroupId from, std::uint64_t accepted, bool feed);
 
-    // Brakes the publishers also while the set itself has too much to apply.
-    void set_apply_overloaded(bool overloaded);
+    void brake_if_apply_overloaded(bool overloaded);
 
     // Returns when `set` last acknowledged items, or 0 if it never did.
     [[nodiscard]] MonoMs acked_at(GroupId set) const;
     [[nodiscard]] bool braked() const { return publishers_braked_; }
     // Returns whether some backlog is above the lowest threshold, even with a silent receiver.
     [[nodiscard]] bool has_backlog_above_lowest_threshold() const;
-    // Returns whether the receiver of some peer channel has stopped answering.
     [[nodiscard]] bool is_any_receiver_silent() const;
 
 private:
@@ -58,7 +53,7 @@ private:
     void send_items(replica::PeerRead& read);
     void adjust_brake();
 
-    GroupId set_;
+    GroupId own_set_;
     NodeView& node_view_;
     const replica::Replica& replica_;
     const CoverFence& cover_fence_;

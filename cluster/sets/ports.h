@@ -19,15 +19,15 @@ namespace causeway::node {
 class SnapshotStore {
 public:
     virtual ~SnapshotStore() = default;
-    // Effect: a reader of the state as it is then; SnapshotExchange::on_snapshot_reader_opened.
+    // Effect: a reader of the state as it is then; SnapshotTransfers::on_snapshot_reader_opened.
     virtual void open_snapshot(GroupId group) = 0;
     virtual void close_snapshot(GroupId group) = 0;
-    // Effect: reads chunks; SnapshotExchange::on_snapshot_chunks_read. Between open and close.
+    // Effect: reads chunks; SnapshotTransfers::on_snapshot_chunks_read. Between open and close.
     virtual void read_snapshot(GroupId group, NodeId to, replica::TransferId transfer,
                                const replica::SnapshotRead& read) = 0;
     // Effect: what was taken so far is dropped; `begin`: another one is taken from now on.
     virtual void take_snapshot(GroupId group, bool begin) = 0;
-    // Effect: adds one chunk; SnapshotExchange::on_received_chunk_stored.
+    // Effect: adds one chunk; SnapshotTransfers::on_received_chunk_stored.
     virtual void add_snapshot(GroupId group, replica::TransferId transfer, std::uint64_t number,
                               const SharedBytes& bytes) = 0;
 };
@@ -60,7 +60,7 @@ public:
     virtual void apply(GroupId group, replica::Work work) = 0;
     // Effect: Lane::on_command_channels_listed with the living streams of the set.
     virtual void list_streams(GroupId group) = 0;
-    // Effect: what was taken becomes the state; SnapshotExchange::on_installed when it is durable.
+    // Effect: what was taken becomes the state; SnapshotTransfers::on_installed when it is durable.
     virtual void install_snapshot(GroupId group, const raft::SnapshotMeta& meta) = 0;
     // Effect: as SnapshotStore::open_snapshot(child), but the reader is of the parent's table as
     // the store has it then. The parent may be on another lane, or be gone.

@@ -39,10 +39,10 @@ void PrefixSampler::tally_publish(const Publish& publish) {
     }
     PrefixTally& tally = tally_of(prefix);
     tally.messages += last_sample_weight_;
-    if (tally.clients.size() < PrefixLoad::kBusyClientsMin) {
+    if (tally.client_id_hashes.size() < PrefixLoad::kBusyClientsMin) {
         const std::size_t client = std::hash<std::string_view>{}(device_key(publish.client_id));
-        if (std::ranges::find(tally.clients, client) == tally.clients.end()) {
-            tally.clients.push_back(client);
+        if (std::ranges::find(tally.client_id_hashes, client) == tally.client_id_hashes.end()) {
+            tally.client_id_hashes.push_back(client);
         }
     }
 }
@@ -59,11 +59,11 @@ PrefixSampler::PrefixTally& PrefixSampler::tally_of(std::string_view prefix) {
             : *std::ranges::min_element(prefix_tallies_, {}, &PrefixTally::messages);
     tally.prefix = prefix;
     tally.messages_of_replaced_prefix = tally.messages;
-    tally.clients.clear();
+    tally.client_id_hashes.clear();
     return tally;
 }
 
-void PrefixSampler::tick(MonoMs now) {
+void PrefixSampler::end_window_if_over(MonoMs now) {
     if (now < window_started_at_ + kWindowMs) {
         return;
     }
@@ -73,7 +73,7 @@ void PrefixSampler::tick(MonoMs now) {
         PrefixLoad load{std::move(tally.prefix),
                         static_cast<std::uint32_t>(certain * 1'000 / (now - window_started_at_)),
                         static_cast<std::uint32_t>(certain * 100 / messages_in_window_),
-                        static_cast<std::uint32_t>(tally.clients.size())};
+                        static_cast<std::uint32_t>(tally.client_id_hashes.size())};
         if ((load.is_busy() || load.dominates_its_set()) && why_not_a_prefix(load.prefix).empty()) {
             hot_prefixes_.push_back(std::move(load));
         }

@@ -21,18 +21,18 @@ struct PrefixLoad {
     static constexpr std::uint32_t kDominantMessagesPerSMin = 200;
 
     std::string prefix{};
-    std::uint32_t per_s = 0;
-    std::uint32_t percent = 0;  // It is the prefix's share of its set's messages.
+    std::uint32_t messages_per_s = 0;
+    std::uint32_t percent_of_set = 0;
     // Counts up to kBusyClientsMin. Client ids with the same first two levels count as one.
     std::uint32_t clients = 0;
 
     // Returns whether the prefix is worth spreading, however much capacity its set has left.
     [[nodiscard]] bool is_busy() const {
-        return per_s >= kBusyMessagesPerSMin && clients >= kBusyClientsMin;
+        return messages_per_s >= kBusyMessagesPerSMin && clients >= kBusyClientsMin;
     }
     // Returns whether the prefix has most messages of its set, which a split would not divide.
     [[nodiscard]] bool dominates_its_set() const {
-        return per_s >= kDominantMessagesPerSMin && percent > 50;
+        return messages_per_s >= kDominantMessagesPerSMin && percent_of_set > 50;
     }
     bool operator==(const PrefixLoad&) const = default;
 };
@@ -54,8 +54,7 @@ public:
     bool should_sample() { return --commands_until_sample_ == 0 && schedule_next_sample(); }
     void tally_other_command() { messages_in_window_ += last_sample_weight_; }
 
-    // Ends the window if it is over.
-    void tick(MonoMs now);
+    void end_window_if_over(MonoMs now);
     // Returns the busy and the dominant prefixes of the last window, sorted by name.
     [[nodiscard]] const std::vector<PrefixLoad>& hot_prefixes() const { return hot_prefixes_; }
 
@@ -64,7 +63,7 @@ private:
         std::string prefix;
         std::uint64_t messages = 0;
         std::uint64_t messages_of_replaced_prefix = 0;  // They count in `messages` too.
-        std::vector<std::size_t> clients;               // It holds hashes of client ids.
+        std::vector<std::size_t> client_id_hashes;
     };
 
     bool schedule_next_sample();

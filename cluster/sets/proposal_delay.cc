@@ -3,7 +3,6 @@
 #include <algorithm>
 
 namespace causeway::node {
-
 namespace {
 
 // The timers of loops that share a beat differ by about a millisecond.

@@ -28,7 +28,6 @@ public:
 
     // Returns whether the last frame of a gateway was a batch, so that its effects may wait too.
     [[nodiscard]] bool is_batching() const { return last_frame_was_batch_; }
-    // Returns whether the open entry is kept back now.
     [[nodiscard]] bool is_delaying_open_entry();
 
 private:

@@ -23,7 +23,7 @@ void PublishCosts::update_subscription_counts(const state::SubscriberCountChange
     }
 }
 
-void PublishCosts::set_wanted_events(EventMask events) {
+void PublishCosts::price_in_delivery_events(EventMask events) {
     constexpr std::uint64_t kCostWithEvent = 8;
     constexpr EventMask kOfCopies =
         mask_of(EventKind::kMessageDelivered) | mask_of(EventKind::kMessageDropped);

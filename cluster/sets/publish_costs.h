@@ -14,10 +14,8 @@ namespace causeway::node {
 
 class PublishCosts {
 public:
-    // With `replace_all`, the known subscription counts are dropped before `changes` are added.
     void update_subscription_counts(const state::SubscriberCountChanges& changes, bool replace_all);
-    // Makes each copy cost more if rules want an event of its delivery or drop.
-    void set_wanted_events(EventMask events);
+    void price_in_delivery_events(EventMask events);
     // Returns whether some filter has had many subscriptions since this leader began.
     [[nodiscard]] bool has_filters_with_many_subscribers() const {
         return subscription_counts_ != nullptr;

@@ -15,16 +15,16 @@ tl::unexpected<RecoveryError> recovery_error(RecoveryFault fault, const Error& e
 
 }  // namespace
 
-bool Recovery::is_founder_of(GroupId group) const {
+bool ReplicaRecovery::is_founder_of(GroupId group) const {
     return !founding_voters_.voters.empty() &&
            (group.value() <= founding_set_count_ || CAUSEWAY_BUG(kFounderFoundsChild));
 }
 
-bool Recovery::has_replica(GroupId group) const {
+bool ReplicaRecovery::has_replica(GroupId group) const {
     return is_founder_of(group) || replica::knows(log_, group);
 }
 
-std::vector<GroupId> Recovery::sets(std::vector<GroupId> stored) const {
+std::vector<GroupId> ReplicaRecovery::sets_to_open(std::vector<GroupId> stored) const {
     for (std::uint32_t set = 1; set <= founding_set_count_ && !founding_voters_.voters.empty();
          ++set) {
         stored.emplace_back(set);
@@ -32,14 +32,14 @@ std::vector<GroupId> Recovery::sets(std::vector<GroupId> stored) const {
     for (const wal::GroupSummary& logged : log_.groups()) {
         stored.push_back(logged.group);
     }
-    std::erase_if(stored,
-                  [](GroupId group) { return !group || group.value() >= kDepartureRecordBit; });
+    std::erase_if(
+        stored, [](GroupId group) { return !group || group.value() >= kRemovedReplicaRecordBit; });
     std::sort(stored.begin(), stored.end());
     stored.erase(std::unique(stored.begin(), stored.end()), stored.end());
     return stored;
 }
 
-tl::expected<RecoveredReplica, RecoveryError> Recovery::open_replica(
+tl::expected<RecoveredReplica, RecoveryError> ReplicaRecovery::open_replica(
     const replica::ReplicaOptions& options, Index applied, std::string_view origin) {
     const GroupId group = options.group;
     const raft::Configuration first =

@@ -13,8 +13,8 @@
 
 namespace causeway::node {
 
-// Groups of the log that have this bit are no sets, but records about them (Departures).
-inline constexpr std::uint32_t kDepartureRecordBit = 1U << 31U;
+// Groups of the log that have this bit are no sets, but records about them (ReplicaEraser).
+inline constexpr std::uint32_t kRemovedReplicaRecordBit = 1U << 31U;
 
 enum class RecoveryFault : std::uint8_t {
     kLogAppendFailed,        // the log took no append
@@ -30,15 +30,14 @@ struct RecoveredReplica {
     std::unique_ptr<replica::WalReader> reader;  // must outlive the replica
 };
 
-class Recovery {
+class ReplicaRecovery {
 public:
-    // Appends to the log, and returns when that is durable.
-    using Append = absl::AnyInvocable<Result<>(wal::Batch)>;
+    using AppendDurably = absl::AnyInvocable<Result<>(wal::Batch)>;
 
     // `founders`: the voters that the control group and the sets 1 to `founding_sets` begin with;
     // none on a node that joined.
-    Recovery(const wal::Log& log, raft::Configuration founders, std::uint32_t founding_sets,
-             Append append)
+    ReplicaRecovery(const wal::Log& log, raft::Configuration founders, std::uint32_t founding_sets,
+                    AppendDurably append)
         : log_(log),
           founding_voters_(std::move(founders)),
           founding_set_count_(founding_sets),
@@ -46,9 +45,9 @@ public:
 
     // Returns whether this node founds the group or has it in its log. Others are opened later.
     [[nodiscard]] bool has_replica(GroupId group) const;
-    // Returns the sets to open, ascending: those of has_replica(), and those with a table in the
+    // Returns, ascending, the sets of has_replica(), and those with a table in the
     // store, which a crash may have left unrecorded in the log.
-    [[nodiscard]] std::vector<GroupId> sets(std::vector<GroupId> stored) const;
+    [[nodiscard]] std::vector<GroupId> sets_to_open(std::vector<GroupId> stored) const;
 
     // Opens a replica, and records in the log a new group or a snapshot that was installed just
     // before a crash. `applied` and `origin` are those of the group's durable state.
@@ -61,7 +60,7 @@ private:
     const wal::Log& log_;
     raft::Configuration founding_voters_;
     std::uint32_t founding_set_count_;
-    Append append_durably_;
+    AppendDurably append_durably_;
 };
 
 }  // namespace causeway::node

@@ -2,64 +2,64 @@
 
 namespace causeway::node {
 
-std::size_t RunRuleEvaluator::evaluate_rules_for_next_part(SetMs now, std::string& outputs,
-                                                           PrefixSampler* prefixes) {
+std::size_t RunRuleEvaluator::evaluate_next_subrun(SetMs now, std::string& outputs,
+                                                   PrefixSampler* prefixes) {
     const std::string_view messages = run_reader_.rest();
     std::size_t count = 0;
-    std::size_t noted = 0;  // It counts the messages in routed_messages_.
-    routed_messages_.clear();
-    part_apply_cost_ = 0;
-    while (routed_messages_.size() < kRunBytesMax && part_apply_cost_ < state::kApplyCostPerSlice &&
-           run_reader_.next()) {
+    std::size_t noted = 0;  // It counts the messages in encoded_rule_outputs_.
+    encoded_rule_outputs_.clear();
+    subrun_apply_cost_ = 0;
+    while (encoded_rule_outputs_.size() < kRunBytesMax &&
+           subrun_apply_cost_ < state::kApplyCostPerSlice && run_reader_.next()) {
         const Publish& publish = run_reader_.publish();
         if (prefixes != nullptr) {
             prefixes->count_publish(publish);
         }
         if (count++ == 0) {
-            part_header_ = run_reader_.header();
-            current_part_.topic = publish.topic;
+            subrun_header_ = run_reader_.header();
+            subrun_.topic = publish.topic;
         }
         last_topic_cost_ =
             run_reader_.repeats_topic() ? last_topic_cost_ : publish_costs_.cost_of(publish.topic);
-        part_apply_cost_ += last_topic_cost_;
+        subrun_apply_cost_ += last_topic_cost_;
         rules_match_last_topic_ = run_reader_.repeats_topic() ? rules_match_last_topic_
                                                               : router_.interested(publish.topic);
         if (!rules_match_last_topic_) {
-            if (publish.retain && tenant_and_member_.empty()) {
-                tenant_and_member_ = holder_to_log(publish, {});
+            if (publish.retain && retaining_device_key_.empty()) {
+                retaining_device_key_ = holder_to_log(publish, {});
             }
             continue;
         }
         while (++noted < count) {
-            append_run_routed({}, routed_messages_);
+            append_run_routed({}, encoded_rule_outputs_);
         }
         outputs.clear();
         const std::uint64_t rule_version = router_.route(publish, now, outputs);
-        append_run_routed({outputs, rule_version}, routed_messages_);
-        if (tenant_and_member_.empty()) {
-            tenant_and_member_ = holder_to_log(publish, outputs);
+        append_run_routed({outputs, rule_version}, encoded_rule_outputs_);
+        if (retaining_device_key_.empty()) {
+            retaining_device_key_ = holder_to_log(publish, outputs);
         }
-        part_apply_cost_ += publish_costs_.cost_of({}, outputs);
+        subrun_apply_cost_ += publish_costs_.cost_of({}, outputs);
     }
-    current_part_.epoch = run_.epoch;
-    current_part_.client_id = run_.client_id;
-    current_part_.of_version_5 = run_.of_version_5;
-    current_part_.cover = run_.cover;
-    current_part_.at_home = run_.at_home;
-    current_part_.routed = routed_messages_;
-    current_part_.messages = messages.substr(0, messages.size() - run_reader_.rest().size());
+    subrun_.epoch = run_.epoch;
+    subrun_.client_id = run_.client_id;
+    subrun_.of_version_5 = run_.of_version_5;
+    subrun_.cover = run_.cover;
+    subrun_.at_home = run_.at_home;
+    subrun_.routed = encoded_rule_outputs_;
+    subrun_.messages = messages.substr(0, messages.size() - run_reader_.rest().size());
     return count;
 }
 
-void RunRuleEvaluator::append_command_for_part(std::string& out, bool with_context) const {
-    PublishRun part = current_part_;
-    part.tenant_and_member = tenant_and_member_;
+void RunRuleEvaluator::append_subrun_command(std::string& out, bool with_context) const {
+    PublishRun subrun = subrun_;
+    subrun.tenant_and_member = retaining_device_key_;
     if (with_context) {
-        part.username = run_.username;
-        part.peer_host = run_.peer_host;
-        part.device = run_.device;
+        subrun.username = run_.username;
+        subrun.peer_host = run_.peer_host;
+        subrun.device = run_.device;
     }
-    encode(part_header_, part, out);
+    encode(subrun_header_, subrun, out);
 }
 
 }  // namespace causeway::node

@@ -23,25 +23,24 @@ public:
         : router_(router), publish_costs_(costs), run_(run), run_reader_(header, run) {}
 
     [[nodiscard]] bool done() const { return run_reader_.rest().empty(); }
-    // Evaluates the rules for the next part. Returns how many messages it has; 0: the remaining
+    // Evaluates the rules for the next command's messages. Returns their count; 0: the remaining
     // bytes are no messages. `outputs` is scratch. `prefixes` counts each message.
-    std::size_t evaluate_rules_for_next_part(SetMs now, std::string& outputs,
-                                             PrefixSampler* prefixes = nullptr);
-    // Appends the command for the part that evaluate_rules_for_next_part() has last routed.
-    void append_command_for_part(std::string& out, bool with_context = false) const;
-    [[nodiscard]] std::uint64_t part_apply_cost() const { return part_apply_cost_; }
+    std::size_t evaluate_next_subrun(SetMs now, std::string& outputs,
+                                     PrefixSampler* prefixes = nullptr);
+    void append_subrun_command(std::string& out, bool with_context = false) const;
+    [[nodiscard]] std::uint64_t subrun_apply_cost() const { return subrun_apply_cost_; }
 
 private:
     Router& router_;
     const PublishCosts& publish_costs_;
-    std::uint64_t part_apply_cost_ = 0;
+    std::uint64_t subrun_apply_cost_ = 0;
     std::uint64_t last_topic_cost_ = 0;
     PublishRun run_;
     RunReader run_reader_;
-    CommandHeader part_header_;
-    PublishRun current_part_;
-    std::string routed_messages_;
-    std::string tenant_and_member_;  // It is set once a message of the run is retained.
+    CommandHeader subrun_header_;
+    PublishRun subrun_;
+    std::string encoded_rule_outputs_;
+    std::string retaining_device_key_;
     bool rules_match_last_topic_ = false;
 };
 

@@ -25,9 +25,9 @@ void note_changed(NodeView& view, GroupId set, Index applied, std::vector<std::s
     }
     constexpr std::size_t kNamed = 1'024;
     NodeView::ChangedRecordKeys& changed = view.pending_broadcast.changed_records[set];
-    changed.index = applied;
-    changed.all = changed.all || changed.keys.size() + keys.size() > kNamed;
-    if (changed.all) {
+    changed.applied_index = applied;
+    changed.too_many_to_list = changed.too_many_to_list || changed.keys.size() + keys.size() > kNamed;
+    if (changed.too_many_to_list) {
         changed.keys.clear();
         return;
     }
@@ -96,17 +96,17 @@ SetReplica::SetReplica(const replica::ReplicaOptions& options, const raft::Start
       campus_(replica_, order_, machine.campus()),
       fence_(machine.covers()),
       applied_limits_(machine.limits()),
-      on_disk_{.used = machine.disk_use(), .allowed = allowance_of_sole_set(view.disk)} {
+      on_disk_{.used = machine.disk_use(), .allowed = allowance_of_sole_set(view.disk_budget)} {
     replica_.observe_time(machine.time(), view_.clock.mono_ms());
     time_.observe_applied_state(machine.time(), machine.calendar(), level(), view_.read_clocks());
     had_time_at_ = view_.clock.mono_ms();
 }
 
-LeaderIs SetReplica::leader() const {
+LeaderOfSet SetReplica::leader() const {
     if (leadership_) {
-        return LeaderIs{id(), view_.self, replica_.term()};
+        return LeaderOfSet{id(), view_.self, replica_.term()};
     }
-    return LeaderIs{id(), NodeId{}, replica_.term()};
+    return LeaderOfSet{id(), NodeId{}, replica_.term()};
 }
 
 SetMs SetReplica::now() {
@@ -116,7 +116,7 @@ SetMs SetReplica::now() {
 
 void SetReplica::tick(MonoMs now_ms) {
     if (leadership_) {
-        leadership_->intake.drop_attachments_if_stalled();
+        leadership_->admission.drop_attachments_if_stalled();
     } else {
         awake_at_ = view_.clock.mono_ms();
     }
@@ -130,8 +130,10 @@ void SetReplica::tick(MonoMs now_ms) {
         handed_over_at_ = now_ms;
         replica_.hand_over();
     }
-    const bool braked = leadership_ && leadership_->peer_channels.tick(now_ms);
-    counters_.braked_ms += braked ? now_ms - ticked_at_ : 0;
+    if (leadership_) {
+        leadership_->peer_channels.tick(now_ms);
+        counters_.braked_ms += leadership_->peer_channels.braked() ? now_ms - ticked_at_ : 0;
+    }
     ticked_at_ = now_ms;
     snapshots_.tick(now_ms, is_mirror() ? std::optional(view_.mirror_limits.copy_bytes_per_s) : std::nullopt);
     if (!leadership_) {
@@ -141,20 +143,20 @@ void SetReplica::tick(MonoMs now_ms) {
     if (lead.next_step_at != 0 && lead.next_step_at <= now()) {
         propose_step();
     }
-    if (lead.long_work_pending_since != 0 && (lead.has_work_without_output || !sending_waits()) &&
-        !lead.step_pace.must_delay_long_work(now_ms)) {
+    if (lead.long_work_pending_since != 0 && (lead.has_work_sending_nothing || !sending_waits()) &&
+        !lead.step_pacer.must_delay_long_work(now_ms)) {
         propose_step();
     }
-    if (const auto command = time_.tick(now(), view_.read_clocks())) {
+    if (const auto command = time_.correction_if_due(now(), view_.read_clocks())) {
         propose_own(*command);
     }
-    lead.declarations.propose_limits();  // the rules may ask for other events than before
-    lead.declarations.propose_declared_streams();
+    lead.config_proposer.propose_limits();  // the rules may ask for other events than before
+    lead.config_proposer.propose_declared_streams();
     for (const CoverOrder& order : fence_.take_partner_timeout_orders(now_ms)) {
         propose_own(order);
     }
-    lead.intake.update_spread_pause();
-    lead.intake.prefix_sampler().tick(now_ms);
+    lead.admission.update_spread_pause();
+    lead.admission.prefix_sampler().end_window_if_over(now_ms);
 }
 
 void SetReplica::step(raft::Message message) {
@@ -165,17 +167,17 @@ void SetReplica::step(raft::Message message) {
 }
 
 void SetReplica::drain() {
-    replica_.know_time(time_.knows_time(view_.read_clocks()));
+    replica_.know_time(time_.can_stamp_entries(view_.read_clocks()));
     propose_in_order();
     if (follower_) {
         follower_->propose_and_fetch();
     }
     replica_.drain(delay_.is_delaying_open_entry());
     if (leadership_) {
-        leadership_->intake.adjust_brake();
+        leadership_->admission.adjust_brake();
     }
-    snapshots_.after_drain();
-    feed_.answer_fetches();
+    snapshots_.drop_unwanted_snapshot();
+    feed_.answer_due_fetches();
 }
 
 void SetReplica::nudge() {
@@ -193,14 +195,14 @@ Index SetReplica::compaction_limit() const {
 
 // What follows from an entry is proposed behind what the entry left for the rules: apply tells of
 // that first. So a device's "online" comes behind what rules make of its last connection's will.
-void SetReplica::take(const Sender& from, wire::Commands& commands) {
+void SetReplica::take(const NodeIncarnation& from, wire::Commands& commands) {
     if (leadership_ && !leadership_->proposal_queue.empty()) {
         leadership_->proposal_queue.emplace_back(Leadership::QueuedCommands{from, std::move(commands)});
         return;
     }
     delay_.add_commands(commands.batched, [&] {
         if (leadership_) {
-            leadership_->intake.propose_commands(from, commands);
+            leadership_->admission.propose_commands(from, commands);
         } else {
             refuse_attachment(view_, replica_, from.node, commands.loop, commands.attachment);
         }
@@ -215,22 +217,22 @@ void SetReplica::propose(std::string_view command) {
 
 std::uint64_t SetReplica::await(Leadership::OnResult done) {
     CW_CHECK(serving());
-    leadership_->awaited_results[next_seq_] = std::move(done);
+    leadership_->callback_by_command_seq[next_seq_] = std::move(done);
     return next_seq_++;
 }
 
 void SetReplica::propose_step() {
-    if (!leadership_ || leadership_->step_pace.in_flight()) {
+    if (!leadership_ || leadership_->step_pacer.is_step_in_flight()) {
         return;
     }
-    leadership_->declarations.propose_for_new_rules();
+    leadership_->config_proposer.propose_what_new_rules_need();
     const bool quiet = sending_waits();
-    leadership_->step_pace.on_proposed(view_.clock.mono_ms());
+    leadership_->step_pacer.on_step_proposed(view_.clock.mono_ms());
     leadership_->next_step_at = 0;
     leadership_->long_work_pending_since = quiet ? leadership_->long_work_pending_since : 0;
     scratch_.clear();
     const auto answered = [this](const CommandResult& result) {
-        leadership_->step_pace.on_answered(!result.detail.empty(), view_.clock.mono_ms());
+        leadership_->step_pacer.on_step_applied(!result.detail.empty(), view_.clock.mono_ms());
     };
     encode_step(await(answered), scratch_, quiet);
     propose(scratch_);
@@ -246,12 +248,12 @@ void SetReplica::propose_in_order() {
     while (leadership_ && items < kTurn && !leadership_->proposal_queue.empty()) {
         auto& next = leadership_->proposal_queue.front();
         if (auto* behind = std::get_if<Leadership::QueuedCommands>(&next)) {
-            leadership_->intake.propose_commands(behind->from, behind->commands);
+            leadership_->admission.propose_commands(behind->from, behind->commands);
         } else if (const auto* sent = std::get_if<Leadership::QueuedPeerItems>(&next)) {
             propose_items(sent->from, sent->items);
         } else {
             const auto& item = std::get<state::SelfItem>(next);
-            items += leadership_->intake.propose_will_or_event(item) ? kEvaluated : 1;
+            items += leadership_->admission.propose_will_or_event(item) ? kEvaluated : 1;
         }
         leadership_->proposal_queue.pop_front();
     }
@@ -261,7 +263,7 @@ void SetReplica::declare_dead(StreamId stream) {
     if (!leadership_ || fence_.is_blocking_commands()) {  // A will comes behind what its client has published.
         return;
     }
-    ++counters_.gateways_down;
+    ++counters_.gateways_declared_dead;
     scratch_.clear();
     encode_gateway_down(stream, scratch_);
     propose(scratch_);
@@ -316,14 +318,14 @@ void SetReplica::found(GroupId parent, Index prepared) {
 }
 
 void SetReplica::take(NodeId from, const wire::FetchEntries& fetch) {
-    if (const auto command = feed_.take(from, fetch)) {
+    if (const auto command = feed_.on_fetch(from, fetch)) {
         propose_split(*command);
     }
 }
 
 void SetReplica::take(NodeId from, const wire::ParentEntries& given) {
     if (follower_) {
-        follower_->take(from, given);
+        follower_->on_parent_entries(from, given);
     }
 }
 
@@ -374,15 +376,15 @@ void SetReplica::on_role(GroupId group, bool leads) {
         return;
     }
     leadership_.reset();  // who leads next reads the items anew, and is sent the commands
-    fence_.restart_timeouts(view_.clock.mono_ms());
-    order_.reset();
+    fence_.restart_partner_timeouts(view_.clock.mono_ms());
+    order_.drop_waiting_qos0();
     // Numbers no other leader uses: what it proposed may still come to be applied here.
     // In the same term they go on: what it proposed before it tried to hand over is in flight.
     const std::uint64_t first = (replica_.term().value() << 32U) + 1;
     if (serving) {
         CW_CHECK(replica_.serving(), "INV-reattach: an entry of the own term comes first");
         proposed_level_ = next_seq_ < first ? 0 : proposed_level_;
-        const Intake::Dependencies uses{*this,  view_,      replica_,  order_,   fence_,
+        const CommandAdmission::Dependencies uses{*this,  view_,      replica_,  order_,   fence_,
                                 costs_, capturing_, counters_, awake_at_};
         leadership_ = std::make_unique<Leadership>(uses, delay_, applied_limits_, proposed_level_);
     }
@@ -393,10 +395,10 @@ void SetReplica::on_role(GroupId group, bool leads) {
         if (const auto command = time_.correction_for_new_leader(now(), view_.read_clocks())) {
             propose_own(*command);
         }
-        leadership_->declarations.propose_layout();
-        leadership_->declarations.propose_limits();
-        leadership_->declarations.propose_declared_queues();
-        leadership_->declarations.propose_declared_streams();
+        leadership_->config_proposer.propose_founding_slot_map();
+        leadership_->config_proposer.propose_limits();
+        leadership_->config_proposer.propose_declared_queues();
+        leadership_->config_proposer.propose_declared_streams();
     }
 }
 
@@ -411,7 +413,7 @@ void SetReplica::on_applied(replica::Applied& applied) {
     replica_.on_applied(applied.index);
     split_ = applied.split;
     if (fence_.on_applied(std::move(applied.covers)) && leadership_) {
-        leadership_->intake.drop_attachments();
+        leadership_->admission.drop_attachments();
     }
     const bool stood_by = campus_.status().standby;
     campus_.on_applied(applied.campus);
@@ -419,28 +421,28 @@ void SetReplica::on_applied(replica::Applied& applied) {
     if (born || (stood_by != applied.campus.standby && replica_.serving())) {
         on_role(id(), true);
     }
-    counters_.unlogged_dropped += applied.exchange.unlogged_dropped;
+    counters_.qos0_dropped_between_sets += applied.exchange.unlogged_dropped;
     from_peers_bytes_ -= std::min(from_peers_bytes_, applied.exchange.from_peers_done);
     if (!leadership_) {
         return;
     }
     Leadership& lead = *leadership_;
-    lead.arrivals.update_item_costs(applied.exchange.item_costs);
+    lead.peer_receiver.update_item_costs(applied.exchange.item_costs);
     for (const CommandResult& result : applied.leader) {
-        if (auto found = lead.awaited_results.extract(result.seq)) {
+        if (auto found = lead.callback_by_command_seq.extract(result.seq)) {
             found.mapped()(result);
         }
     }
     if (other_captures) {
-        lead.declarations.propose_for_new_rules();
+        lead.config_proposer.propose_what_new_rules_need();
     }
     if (applied.reign == reign_) {
         costs_.update_subscription_counts(applied.exchange.widths, applied.exchange.accepted.has_value());
-        costs_.set_wanted_events(applied.limits.events);
+        costs_.price_in_delivery_events(applied.limits.events);
         std::move(applied.self_items.begin(), applied.self_items.end(),
                   std::back_inserter(lead.proposal_queue));
         if (applied.exchange.accepted) {
-            lead.arrivals.set_applied_item_numbers(*applied.exchange.accepted);
+            lead.peer_receiver.set_applied_item_numbers(*applied.exchange.accepted);
         }
     }
     if (!applied.ready.queues.empty()) {
@@ -451,10 +453,10 @@ void SetReplica::on_applied(replica::Applied& applied) {
         view_.ports.sinks_ready(id(), std::move(applied.ready.sinks));
     }
     // In front of the items that came behind it.
-    counters_.unlogged_dropped +=
+    counters_.qos0_dropped_between_sets +=
         send_unlogged(view_, id(), replica_.term(), applied.exchange.unlogged_peers);
     lead.peer_channels.on_applied(applied);
-    lead.intake.update_spread_pause(applied.exchange.spread_turn);
+    lead.admission.update_spread_pause(applied.exchange.spread_turn);
     note_changed(view_, id(), replica_.applied(), applied.changed_records);
     note_refused_qos0(view_, applied.exchange.refused_qos0);
     lead.next_step_at = applied.next_timer;
@@ -463,9 +465,9 @@ void SetReplica::on_applied(replica::Applied& applied) {
         return;
     }
     lead.long_work_pending_since = lead.long_work_pending_since == 0 ? view_.clock.mono_ms() : lead.long_work_pending_since;
-    lead.has_work_without_output = applied.work.quiet;
-    if ((lead.has_work_without_output || !sending_waits()) &&
-        !lead.step_pace.must_delay_long_work(view_.clock.mono_ms())) {
+    lead.has_work_sending_nothing = applied.work.quiet;
+    if ((lead.has_work_sending_nothing || !sending_waits()) &&
+        !lead.step_pacer.must_delay_long_work(view_.clock.mono_ms())) {
         propose_step();
     }
 }
@@ -501,7 +503,7 @@ void SetReplica::beat() {
         return;
     }
     view_.ports.apply(id(), replica::Beat{});
-    leadership_->peer_channels.renew_brake_requests();
+    leadership_->peer_channels.ask_senders_to_keep_braking();
     // Whichever replica of a covered set leads next must know before a gateway reaches it.
     for (const auto& [set, cover] : fence_.status().held) {
         const wire::Frame frame = wire::PeerItems{id(), set, 0, {}, replica_.term(), cover};

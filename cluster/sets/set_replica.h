@@ -1,5 +1,5 @@
 // One set on this node: its replica, and, while it leads, the one order in which everything goes
-// into its entries. Intake takes the commands of gateways, ConfigurationProposer proposes settings,
+// into its entries. CommandAdmission takes the commands of gateways, ConfigurationProposer proposes settings,
 // and exchange.cc has the items of other sets. What only a leader has is in its Leadership.
 // Deterministic; its lane's loop only.
 #pragma once
@@ -50,7 +50,7 @@ public:
     [[nodiscard]] Leadership* leadership() { return leadership_.get(); }
     [[nodiscard]] const SetCounters& counters() const { return counters_; }
     // Who leads as far as the replica knows: 0 nobody.
-    [[nodiscard]] LeaderIs leader() const;
+    [[nodiscard]] LeaderOfSet leader() const;
     [[nodiscard]] std::uint32_t level() const { return applied_limits_.level; }
     // The set keeps its use of the disk true, and the node tells it what it is allowed.
     SetDiskUsage& on_disk() { return on_disk_; }
@@ -63,19 +63,19 @@ public:
     void drain();
     void on_applied(replica::Applied& applied);
 
-    // From gateway loops. The leader's intake takes all their other frames.
-    void take(const Sender& from, wire::Commands& commands);
+    // From gateway loops. The leader's CommandAdmission takes all their other frames.
+    void take(const NodeIncarnation& from, wire::Commands& commands);
 
     // Between replicas.
     void step(raft::Message message);
     [[nodiscard]] std::uint64_t messages_heard() const { return messages_heard_; }
-    SnapshotExchange& snapshots() { return snapshots_; }
-    [[nodiscard]] const SnapshotExchange& snapshots() const { return snapshots_; }
+    SnapshotTransfers& snapshots() { return snapshots_; }
+    [[nodiscard]] const SnapshotTransfers& snapshots() const { return snapshots_; }
     // The log may be compacted up to here and no further.
     [[nodiscard]] Index compaction_limit() const;
 
     // Between sets.
-    void take(const Sender& from, wire::PeerItems& items);
+    void take(const NodeIncarnation& from, wire::PeerItems& items);
     void take(const wire::PeerItemsAck& ack);
     [[nodiscard]] const CoverStatus& covers() const { return fence_.status(); }
 
@@ -100,7 +100,7 @@ public:
     [[nodiscard]] const ReplicaCampusControl& campus() const { return campus_; }
     // Its log is kept behind this entry for the other campus, while there is room; 0: it is not.
     [[nodiscard]] Index kept_for_campus() const {
-        return view_.logs_senders_for_campus ? campus_.status().kept : Index{};
+        return view_.followed_by_other_campus ? campus_.status().kept : Index{};
     }
 
     // Effect: proposes a command of the node's own; dropped when this node does not lead.
@@ -153,7 +153,7 @@ private:
     NodeView& view_;
     replica::Replica replica_;
     ProposalDelay delay_{replica_, view_};
-    SnapshotExchange snapshots_;
+    SnapshotTransfers snapshots_;
     Qos0CommandOrder order_{replica_, [this](replica::Work work) { give_to_apply(std::move(work)); }};
     PublishCosts costs_;
     SplitStatus split_;

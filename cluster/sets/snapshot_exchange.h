@@ -20,27 +20,27 @@
 
 namespace causeway::node {
 
-class SnapshotExchange {
+class SnapshotTransfers {
 public:
     // Returns whether a node's program can read this state. If it cannot, it is sent no chunk.
     using CanPeerReadState = std::function<bool(NodeId)>;
 
     // Only send() and link_has_room() of `network` are used.
-    SnapshotExchange(replica::Replica& replica, SnapshotStore& store, NodePorts& network,
-                     CanPeerReadState can_read);
+    SnapshotTransfers(replica::Replica& replica, SnapshotStore& store, NodePorts& network,
+                      CanPeerReadState can_read);
 
     // `bytes_per_s`: the limit on all reads of the table together; 0: no limit. Without it, only
     // the copy for a replica that is moved has one, which is kReplicaMoveBytesPerS.
     void tick(MonoMs now, std::optional<std::uint64_t> bytes_per_s = std::nullopt);
     static constexpr std::uint64_t kReplicaMoveBytesPerS = 50U << 20U;
     // Founds a mirror from this node's table of its parent. Returns true if that has begun.
-    [[nodiscard]] bool begin_founding_mirror(Index prepared) {
-        return !is_receiving() && mirror_founding_.begin_copying_parent(prepared);
+    [[nodiscard]] bool begin_founding_mirror(Index split_prepared_at) {
+        return !is_receiving() && mirror_founding_.begin_copying_parent(split_prepared_at);
     }
     // Founds a set that a second campus lacks, with this one chunk as its table.
     void found_set_from_single_chunk(std::string chunk) {
         if (!is_receiving()) {
-            mirror_founding_.begin_with_chunk(std::move(chunk));
+            mirror_founding_.found_from_single_chunk(std::move(chunk));
         }
     }
     [[nodiscard]] bool is_founding_mirror() const { return mirror_founding_.in_progress(); }
@@ -50,11 +50,9 @@ public:
     }
     // Gives the message to the replica, unless it names a snapshot that has not arrived.
     void step(raft::Message message);
-    // Call after Replica::drain(). Drops a snapshot that the replica did not want.
-    void after_drain();
+    void drop_unwanted_snapshot();  // Call it after Replica::drain().
     // Begins the transfer that ReplicaPorts::send_snapshot asks for.
     void begin_sending(raft::Message install);
-    // Drops what has been received, as when this replica begins to lead.
     void discard_received_snapshot();
     // Keeps the replica from standing for election, as arriving chunks do too.
     void hold_elections(bool held);
@@ -73,7 +71,6 @@ public:
     // Call when the snapshot that ReplicaPorts::install asked for is durably installed.
     void on_installed();
 
-    // Returns the highest index up to which the log may be compacted.
     [[nodiscard]] Index compaction_limit() const;
     // Returns whether a snapshot is arriving or being installed.
     [[nodiscard]] bool is_receiving() const {
@@ -85,12 +82,12 @@ public:
     }
 
 private:
+    enum class SnapshotState : std::uint8_t { kNone, kOpening, kOpen, kOffered };
     // The snapshot this leader can send: one reader, for all followers that need it.
     struct OutgoingSnapshot {
-        enum class State : std::uint8_t { kNone, kOpening, kOpen, kOffered };
-        State state = State::kNone;
-        Index applied;
-        MonoMs used_at = 0;
+        SnapshotState state = SnapshotState::kNone;
+        Index index;
+        MonoMs last_used_at = 0;
     };
     [[nodiscard]] bool sends_only_to_learners() const;
     void advance_outgoing_snapshot(MonoMs now);
@@ -99,17 +96,17 @@ private:
     void execute_receiver_actions(const replica::SnapshotReceiver::Actions& actions);
 
     replica::Replica& replica_;
-    SnapshotStore& store_;
+    SnapshotStore& snapshot_store_;
     NodePorts& network_;
     CanPeerReadState peer_can_read_state_;
-    bool elections_held_ = false;
+    bool campaigning_forbidden_ = false;
     CopyRateLimiter rate_limiter_;
-    MirrorFounding mirror_founding_{replica_, store_, rate_limiter_};
+    MirrorFounding mirror_founding_{replica_, snapshot_store_, rate_limiter_};
 
     OutgoingSnapshot outgoing_snapshot_;
     std::uint32_t pending_snapshot_opens_ = 0;  // Only the newest reader is used.
     std::map<NodeId, replica::SnapshotSender> sender_by_follower_;
-    std::map<NodeId, std::uint64_t> first_unsent_chunk_;  // The key is the follower.
+    std::map<NodeId, std::uint64_t> unsent_chunk_by_follower_;
     std::uint64_t resent_chunk_bytes_ = 0;
     std::uint32_t transfers_begun_ = 0;
     SnapshotCatchUps followers_catching_up_;

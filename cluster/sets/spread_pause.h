@@ -21,11 +21,11 @@ public:
     static constexpr MonoMs kRetryMsMax = 16'000;
 
     [[nodiscard]] bool is_paused() const { return paused_; }
-    void update_spread_turn(SpreadTurn turn) { spread_turn_ = turn; }
+    void set_spread_stage(SpreadTurn turn) { spread_stage_ = turn; }
 
     // Returns true if a pause has begun. The caller then proposes SpreadOrder::Action::kClose.
     bool try_begin_pause(MonoMs now) {
-        if (paused_ || spread_turn_ == SpreadTurn::kNone ||
+        if (paused_ || spread_stage_ == SpreadTurn::kNone ||
             now < pause_began_or_ended_at_ + retry_delay_ms_) {
             return false;
         }
@@ -36,7 +36,7 @@ public:
     // Returns true if the pause has ended, and its commands may be proposed. `is_stuck` means that
     // another set takes no items, so a long pause would not help.
     bool try_end_pause(MonoMs now, bool is_stuck) {
-        const bool is_spread = spread_turn_ == SpreadTurn::kNone;
+        const bool is_spread = spread_stage_ == SpreadTurn::kNone;
         if (!paused_ || (!is_spread && now < pause_began_or_ended_at_ +
                                                  (is_stuck ? kPauseMsMin : pause_limit_ms_))) {
             return false;
@@ -49,7 +49,7 @@ public:
     }
 
 private:
-    SpreadTurn spread_turn_ = SpreadTurn::kNone;
+    SpreadTurn spread_stage_ = SpreadTurn::kNone;
     bool paused_ = false;
     MonoMs pause_began_or_ended_at_ = 0;  // the start of the pause, or of the wait for the next
     MonoMs pause_limit_ms_ = kPauseMsMin;

@@ -14,20 +14,19 @@ public:
     static constexpr MonoMs kSlowStepMs = 50;
     static constexpr MonoMs kPauseAfterSlowStepMsMax = 2'000;
 
-    void on_proposed(MonoMs now) {
+    void on_step_proposed(MonoMs now) {
         step_in_flight_ = true;
         step_proposed_at_ = now;
     }
-    // `can_wait` means that apply has reported the remaining work as not urgent.
-    void on_answered(bool can_wait, MonoMs now) {
+    void on_step_applied(bool rest_can_wait, MonoMs now) {
         const MonoMs took_ms = now - step_proposed_at_;
         step_in_flight_ = false;
-        next_step_allowed_at_ = can_wait && took_ms >= kSlowStepMs
+        next_step_allowed_at_ = rest_can_wait && took_ms >= kSlowStepMs
                                     ? now + std::min(3 * took_ms, kPauseAfterSlowStepMsMax)
                                     : 0;
     }
 
-    [[nodiscard]] bool in_flight() const { return step_in_flight_; }
+    [[nodiscard]] bool is_step_in_flight() const { return step_in_flight_; }
     // Returns whether long work must wait. A timer that is due never waits.
     [[nodiscard]] bool must_delay_long_work(MonoMs now) const {
         return now < next_step_allowed_at_;

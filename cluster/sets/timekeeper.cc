@@ -22,7 +22,7 @@ std::uint64_t distance_ms(DateMs a, DateMs b) { return std::max(a, b) - std::min
 
 }  // namespace
 
-bool Timekeeper::knows_time(const ClockReading& clock) const {
+bool Timekeeper::can_stamp_entries(const ClockReading& clock) const {
     return clock.agreed_date != 0 ||
            (clock.mono_ms - started_at_ >= kAgreementWaitMs && applied_set_time_ != 0);
 }
@@ -67,7 +67,7 @@ std::optional<SetClock> Timekeeper::correction_for_new_leader(SetMs now,
     return make_clock_correction(now, gap ? applied_set_time_ : 0);
 }
 
-std::optional<SetClock> Timekeeper::tick(SetMs now, const ClockReading& clock) {
+std::optional<SetClock> Timekeeper::correction_if_due(SetMs now, const ClockReading& clock) {
     set_time_at_boot_ = now - clock.mono_ms;
     if (!level_has_calendar()) {
         return std::nullopt;
@@ -112,11 +112,11 @@ TimeWarnings Timekeeper::warnings(SetMs now, const ClockReading& clock) const {
             result.recent_date_correction_ms = step;
         }
         if (now < calendar_.doubted_until && change.at >= calendar_.doubted_from) {
-            result.unconfirmed_gap_ms += change.gap_ms - change.void_ms;
+            result.unconfirmed_jump_ms += change.gap_ms - change.void_ms;
         }
     }
-    result.unconfirmed_gap_ms =
-        result.unconfirmed_gap_ms >= Calendar::kGapMinMs ? result.unconfirmed_gap_ms : 0;
+    result.unconfirmed_jump_ms =
+        result.unconfirmed_jump_ms >= Calendar::kGapMinMs ? result.unconfirmed_jump_ms : 0;
     return result;
 }
 

@@ -13,17 +13,16 @@
 
 namespace causeway::node {
 
-// Holds what a node's clocks show at one moment.
 struct ClockReading {
     MonoMs mono_ms = 0;
     DateMs agreed_date = 0;      // 0: no majority agrees
     std::uint64_t error_ms = 0;  // The agreeing clocks differ from that date by up to this.
 };
 
-// Holds the warnings for operators about a set's time. All are 0 if the time is right.
+// All fields are 0 if the set's time is right.
 struct TimeWarnings {
     std::int64_t date_ahead_of_clock_ms = 0;  // The set cannot correct this difference.
-    std::uint64_t unconfirmed_gap_ms = 0;     // Deletions by age wait after this jump in time.
+    std::uint64_t unconfirmed_jump_ms = 0;    // Deletions by age wait after this jump in time.
     std::int64_t recent_date_correction_ms = 0;
 };
 
@@ -35,9 +34,7 @@ public:
 
     explicit Timekeeper(MonoMs started_at) : started_at_(started_at) {}
 
-    // Returns whether a leader has a time to stamp entries with.
-    [[nodiscard]] bool knows_time(const ClockReading& clock) const;
-    // Notes the set's state as apply has left it.
+    [[nodiscard]] bool can_stamp_entries(const ClockReading& clock) const;
     void observe_applied_state(SetMs time, const Calendar& calendar, std::uint32_t level,
                                const ClockReading& clock);
     [[nodiscard]] const Calendar& calendar() const { return calendar_; }
@@ -47,7 +44,7 @@ public:
     // Both return the clock correction that the leader must propose first. `now` is its time stamp.
     [[nodiscard]] std::optional<SetClock> correction_for_new_leader(SetMs now,
                                                                     const ClockReading& clock);
-    [[nodiscard]] std::optional<SetClock> tick(SetMs now, const ClockReading& clock);
+    [[nodiscard]] std::optional<SetClock> correction_if_due(SetMs now, const ClockReading& clock);
     // Returns the date at the leader's stamp, with the corrections that it has proposed.
     [[nodiscard]] DateMs date(SetMs now) const { return now + date_offset_ms_; }
     [[nodiscard]] TimeWarnings warnings(SetMs now, const ClockReading& clock) const;

@@ -17,8 +17,7 @@ public:
         total_cost_ += cost;
         unproposed_cost_ += cost;
     }
-    // Call when all that was added is in the log up to `last`.
-    void on_proposed(Index last) {
+    void on_all_proposed_up_to(Index last) {
         if (unproposed_cost_ != 0) {
             cost_by_proposed_entry_.emplace_back(last, std::exchange(unproposed_cost_, 0));
         }

@@ -31,13 +31,12 @@ public:
     using Keys = std::array<Key, 2>;
     [[nodiscard]] static Key key_of(std::string_view client_id);
 
-    // `apply` hands work to the set's apply thread.
-    using Apply = absl::AnyInvocable<void(replica::Work)>;
-    Qos0CommandOrder(replica::Replica& replica, Apply apply)
+    using SubmitToApply = absl::AnyInvocable<void(replica::Work)>;
+    Qos0CommandOrder(replica::Replica& replica, SubmitToApply apply)
         : replica_(replica), submit_to_apply_(std::move(apply)) {}
 
-    // Drops the QoS 0 that waits, because the replica has begun or ceased to lead.
-    void reset();
+    // Call when the replica has begun or ceased to lead.
+    void drop_waiting_qos0();
 
     // Returns whether the client's QoS 0 waits for the last entry, which its commands must avoid.
     [[nodiscard]] bool qos0_waits_for_last_entry(Key client) const;
@@ -52,47 +51,40 @@ public:
     // Begins a batch of framed QoS 0 publishes from a command channel or, with 0, from another set.
     // Until the batch ends, each `command` is a view into those frames, in their order.
     void begin_qos0_batch(StreamId stream);
-    // Removes the publish from the batch if it must wait for an entry of its client.
-    void defer_publish_if_needed(const Keys& client, std::string_view command);
+    void defer_if_client_uncommitted(const Keys& client, std::string_view command);
     // Removes a logged publish from the batch. Its gateway is credited when the entry is applied.
     void remove_logged_publish(std::string_view command);
-    // Removes the publish from the batch, and returns its frame.
-    std::string_view remove_from_batch(std::string_view command);
+    std::string_view take_frame_from_batch(std::string_view command);
     // Gives the rest of the batch to apply. `frames` may be moved from.
     void end_qos0_batch(std::string& frames);
 
     // Gives the entries to apply, and between them the QoS 0 that waited for each.
     void on_entries_committed(std::vector<raft::Entry> entries);
 
-    // Returns the bytes of QoS 0 from other sets that wait here.
     [[nodiscard]] std::size_t waiting_peer_qos0_bytes() const { return waiting_peer_qos0_bytes_; }
 
 private:
-    struct ClientLastSeen {
+    struct ClientPosition {
         std::uint64_t entry = 0;  // The client's last command is in it, or its QoS 0 waits for it.
         std::uint64_t batch = 0;  // The client's last QoS 0 is in it; 0: a command followed.
     };
     struct Qos0Batch {
-        StreamId stream = 0;
+        StreamId channel = 0;  // It is a command channel, or 0 for another set.
         std::uint64_t number = 0;
         std::string frames;
-        std::size_t logged_bytes = 0;
+        std::size_t bytes_moved_to_log = 0;
     };
     struct Qos0BatchesAroundEntry {
-        std::uint64_t first = 0;  // the batch that goes in front of the entry; 0: none
+        std::uint64_t batch_number_before = 0;  // 0: none
         std::vector<Qos0Batch> batches_after;
     };
-    [[nodiscard]] ClientLastSeen& position_of(Key client) {
-        return position_by_client_hash_[client % position_by_client_hash_.size()];
-    }
     Qos0Batch& batch_after_entry(std::uint64_t entry);
     void give_to_apply(Qos0Batch batch);
 
     replica::Replica& replica_;
-    Apply submit_to_apply_;
-    std::vector<ClientLastSeen> position_by_client_hash_;  // It is empty on a follower.
-    std::map<std::uint64_t, Qos0BatchesAroundEntry>
-        batches_at_entry_;  // by the number of the entry
+    SubmitToApply submit_to_apply_;
+    std::vector<ClientPosition> position_by_client_hash_;  // It is empty on a follower.
+    std::map<std::uint64_t, Qos0BatchesAroundEntry> batches_by_entry_number_;
     std::uint64_t last_committed_entry_ = 0;
     std::uint64_t last_batch_number_ = 0;
     Qos0Batch open_batch_;  // The caller keeps this batch's frames until it ends.

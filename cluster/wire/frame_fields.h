@@ -188,23 +188,22 @@ void fields(auto& a, flat::Is<SnapshotAck> auto& v) {
     a.boolean("refused", v.refused);
 }
 
-// The fields with which every frame of a command channel begins.
-void command_channel_frame_head(auto& a, auto& v) {
+void command_channel_header_fields(auto& a, auto& v) {
     a.varint("set", v.set);
     a.varint("loop", v.loop);
     a.varint("attachment", v.attachment);
 }
 
-void fields(auto& a, flat::Is<OpenStream> auto& v) { command_channel_frame_head(a, v); }
+void fields(auto& a, flat::Is<OpenStream> auto& v) { command_channel_header_fields(a, v); }
 
 void fields(auto& a, flat::Is<AttachStream> auto& v) {
-    command_channel_frame_head(a, v);
+    command_channel_header_fields(a, v);
     a.varint("stream", v.stream);
     a.varint("received", v.received);
 }
 
 void fields(auto& a, flat::Is<Commands> auto& v) {
-    command_channel_frame_head(a, v);
+    command_channel_header_fields(a, v);
     a.varint("stream", v.stream);
     a.string("framed commands", v.frames);
     a.string("framed QoS 0 publishes", v.unlogged);
@@ -213,7 +212,7 @@ void fields(auto& a, flat::Is<Commands> auto& v) {
 }
 
 void fields(auto& a, flat::Is<StreamOpened> auto& v) {
-    command_channel_frame_head(a, v);
+    command_channel_header_fields(a, v);
     a.varint("stream", v.stream);
     a.varint("index", v.index);
     a.trailing("the set knows of a split or a spread prefix, from level 9", !v.layout.empty(), [&] {
@@ -226,12 +225,12 @@ void fields(auto& a, flat::Is<StreamOpened> auto& v) {
 }
 
 void fields(auto& a, flat::Is<Welcome> auto& v) {
-    command_channel_frame_head(a, v);
+    command_channel_header_fields(a, v);
     a.varint("applied", v.applied);
 }
 
 void fields(auto& a, flat::Is<StreamRefused> auto& v) {
-    command_channel_frame_head(a, v);
+    command_channel_header_fields(a, v);
     a.fixed("reason (0 not leader, 1 gap, 2 dead)", v.reason);
     a.check("one of these", v.reason <= StreamRefused::Reason::kDead);
     a.varint("leader", v.leader);
@@ -239,7 +238,7 @@ void fields(auto& a, flat::Is<StreamRefused> auto& v) {
 
 // The outputs may lie apart from the frame: they are shared, and not copied to be sent.
 void fields(auto& a, flat::Is<StreamNews> auto& v, flat::Is<StreamOutputs> auto& outputs) {
-    command_channel_frame_head(a, v);
+    command_channel_header_fields(a, v);
     a.varint("upto", v.upto);
     a.varint("QoS 0 publishes dropped", v.unlogged_dropped);
     fields(a, outputs);
@@ -298,7 +297,7 @@ void fields(auto& a, flat::Is<Reply> auto& v) {
 void fields(auto& a, flat::Is<QueuesReady> auto& v) { a.list("queues", v.queues, flat::kAnyCount); }
 
 void fields(auto& a, flat::Is<ReadRecords> auto& v) {
-    command_channel_frame_head(a, v);
+    command_channel_header_fields(a, v);
     a.varint("question", v.question);
     a.string("key", v.query.key);
     a.boolean("prefix", v.query.prefix);
@@ -307,7 +306,7 @@ void fields(auto& a, flat::Is<ReadRecords> auto& v) {
 }
 
 void fields(auto& a, flat::Is<RecordsRead> auto& v) {
-    command_channel_frame_head(a, v);
+    command_channel_header_fields(a, v);
     a.varint("question", v.question);
     a.varint("index applied", v.found.index);
     a.boolean("more", v.found.more);

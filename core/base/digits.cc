@@ -80,6 +80,14 @@ std::optional<std::string> read_sextets_strictly(std::string_view text, const Se
     return is_exact ? std::optional(std::move(out)) : std::nullopt;
 }
 
+// The value of a hexadecimal digit, or -1.
+int hex_value(char c) {
+    return c >= '0' && c <= '9'   ? c - '0'
+           : c >= 'a' && c <= 'f' ? c - 'a' + 10
+           : c >= 'A' && c <= 'F' ? c - 'A' + 10
+                                  : -1;
+}
+
 }  // namespace
 
 void append_hex(std::string_view bytes, std::string& out) {
@@ -104,27 +112,22 @@ std::string hex_of(std::uint64_t number) {
     return out;
 }
 
-std::optional<std::string> from_hex(std::string_view text) {
-    if (text.size() % 2 != 0) {
-        return std::nullopt;
-    }
-    const auto digit = [](char c) {
-        return c >= '0' && c <= '9'   ? c - '0'
-               : c >= 'a' && c <= 'f' ? c - 'a' + 10
-               : c >= 'A' && c <= 'F' ? c - 'A' + 10
-                                      : -1;
-    };
-    std::string out;
-    out.reserve(text.size() / 2);
-    for (std::size_t i = 0; i < text.size(); i += 2) {
-        const int high = digit(text[i]);
-        const int low = digit(text[i + 1]);
+bool decode_hex(std::string_view text, std::string& out) {
+    for (; text.size() >= 2; text.remove_prefix(2)) {
+        const int high = hex_value(text[0]);
+        const int low = hex_value(text[1]);
         if (high < 0 || low < 0) {
-            return std::nullopt;
+            return false;
         }
         out.push_back(static_cast<char>(high * 16 + low));
     }
-    return out;
+    return text.empty();
+}
+
+std::optional<std::string> from_hex(std::string_view text) {
+    std::string out;
+    out.reserve(text.size() / 2);
+    return decode_hex(text, out) ? std::optional(std::move(out)) : std::nullopt;
 }
 
 void append_base64(std::string_view bytes, std::string& out) {
@@ -177,6 +180,19 @@ void append_percent_encoded(std::string_view text, std::string& out) {
             append_percent(c, out);
         }
     }
+}
+
+bool decode_percent(std::string_view text, bool plus_is_space, std::string& out) {
+    for (std::size_t i = 0; i < text.size(); ++i) {
+        if (text[i] != '%') {
+            out.push_back(plus_is_space && text[i] == '+' ? ' ' : text[i]);
+        } else if (i + 2 < text.size() && decode_hex(text.substr(i + 1, 2), out)) {
+            i += 2;
+        } else {
+            return false;
+        }
+    }
+    return true;
 }
 
 }  // namespace causeway

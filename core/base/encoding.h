@@ -15,6 +15,15 @@ namespace causeway {
 
 static_assert(std::endian::native == std::endian::little, "the flat encodings are little-endian");
 
+// The number in at most eight big-endian bytes.
+[[nodiscard]] constexpr std::uint64_t from_big_endian(std::string_view bytes) {
+    std::uint64_t number = 0;
+    for (const char byte : bytes) {
+        number = number << 8U | static_cast<unsigned char>(byte);
+    }
+    return number;
+}
+
 // Appends to a string owned by the caller.
 class ByteWriter {
 public:

@@ -11,6 +11,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "core/base/bytes.h"
 #include "core/base/check.h"
@@ -172,6 +173,31 @@ template <Refuse Refuses, typename T>
 [[gnu::flatten]] bool read(std::string_view bytes, T& record) {
     ByteReader in(bytes);
     return read<Refuses>(in, record);
+}
+
+// As read() with Refuse::kOverflow, but does not inline the descriptions into one large function.
+bool read_large(ByteReader& in, auto& record) {
+    Reader<Refuse::kOverflow> reader(in);
+    fields(reader, record);
+    return !in.failed();
+}
+
+bool read_large(std::string_view bytes, auto& record) {
+    ByteReader in(bytes);
+    return read_large(in, record);
+}
+
+// Reads what prefixed() wrote. Nothing: `bytes` begin otherwise, or the record is invalid.
+template <typename T, Refuse Refuses = Refuse::kOverflow>
+std::optional<T> read_prefixed(std::string_view prefix, std::string_view bytes) {
+    if (!bytes.starts_with(prefix)) {
+        return std::nullopt;
+    }
+    ByteReader in(bytes.substr(prefix.size()));
+    Reader<Refuses> reader(in);
+    T record;
+    fields(reader, record);
+    return in.failed() ? std::nullopt : std::optional<T>(std::move(record));
 }
 
 // Reads a record that must fill `bytes` exactly. False: it is invalid, or bytes are left.

@@ -217,6 +217,13 @@ void write(const T& record, std::string& out, Level level = {}) {
     fields(writer, record);
 }
 
+// Returns `prefix` followed by the record, which is how a query travels as the key of a record.
+[[nodiscard]] std::string prefixed(std::string_view prefix, const auto& record) {
+    std::string bytes(prefix);
+    flat::write(record, bytes);
+    return bytes;
+}
+
 // How many bytes write() appends.
 template <typename T, typename Level = NoLevel>
 [[nodiscard]] std::size_t size_of(const T& record, Level level = {}) {

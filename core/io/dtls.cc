@@ -13,17 +13,9 @@ namespace {
 constexpr std::size_t kDtlsRecordHead = 13;
 constexpr char kDtlsHandshake = 22;
 
-std::size_t big_endian(std::string_view bytes) {
-    std::size_t number = 0;
-    for (const char byte : bytes) {
-        number = number << 8U | static_cast<std::uint8_t>(byte);
-    }
-    return number;
-}
-
 bool is_handshake_of_epoch(std::string_view record, std::size_t epoch) {
     return !record.empty() && record[0] == kDtlsHandshake &&
-           big_endian(record.substr(3, 2)) == epoch;
+           from_big_endian(record.substr(3, 2)) == epoch;
 }
 
 // A message: type, size (3), number (2), offset (3) and size (3) of the fragment. Returns the first
@@ -33,8 +25,8 @@ std::string_view first_fragment(std::string_view record, std::uint8_t type) {
     while (!in.at_end()) {
         const bool is_wanted = in.u8() == type;
         in.raw(5);
-        const std::size_t offset = big_endian(in.raw(3));
-        const std::string_view fragment = in.raw(big_endian(in.raw(3)));
+        const std::size_t offset = from_big_endian(in.raw(3));
+        const std::string_view fragment = in.raw(from_big_endian(in.raw(3)));
         if (is_wanted && offset == 0) {
             return fragment;
         }
@@ -51,7 +43,7 @@ void accept_datagrams(ssl_ctx_st* context) {
 std::string_view take_dtls_record(std::string_view& datagram) {
     const std::size_t size =
         kDtlsRecordHead +
-        (datagram.size() < kDtlsRecordHead ? 0 : big_endian(datagram.substr(11, 2)));
+        (datagram.size() < kDtlsRecordHead ? 0 : from_big_endian(datagram.substr(11, 2)));
     const std::string_view record = datagram.substr(0, size <= datagram.size() ? size : 0);
     datagram.remove_prefix(record.size());
     return record;
@@ -87,7 +79,7 @@ std::optional<std::string_view> dtls_psk_identity(std::string_view datagram) {
     for (auto record = take_dtls_record(datagram); !record.empty();
          record = take_dtls_record(datagram)) {
         ByteReader in(first_fragment(record, kClientKeyExchange));
-        const std::string_view identity = in.raw(big_endian(in.raw(2)));
+        const std::string_view identity = in.raw(from_big_endian(in.raw(2)));
         if (!in.failed()) {
             return identity;
         }

@@ -5,18 +5,12 @@
 #include <boost/beast/http/status.hpp>
 #include <ostream>  // Beast's string_view needs the whole of it.
 
+#include "core/base/digits.h"
+
 namespace causeway::io {
 namespace {
 
 char lower_case(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
-
-int hex_value(char c) {
-    if (c >= '0' && c <= '9') {
-        return c - '0';
-    }
-    const char lower = lower_case(c);
-    return lower >= 'a' && lower <= 'f' ? lower - 'a' + 10 : -1;
-}
 
 bool breaks_line(std::string_view text) {
     return std::any_of(text.begin(), text.end(),
@@ -81,20 +75,8 @@ std::optional<std::string> HttpRequest::query_value(std::string_view name) const
 std::optional<std::string> percent_decode(std::string_view text, bool plus_is_space) {
     std::string decoded;
     decoded.reserve(text.size());
-    for (std::size_t i = 0; i < text.size(); ++i) {
-        if (text[i] != '%') {
-            decoded += plus_is_space && text[i] == '+' ? ' ' : text[i];
-            continue;
-        }
-        const int high = i + 2 < text.size() ? hex_value(text[i + 1]) : -1;
-        const int low = i + 2 < text.size() ? hex_value(text[i + 2]) : -1;
-        if (high < 0 || low < 0) {
-            return std::nullopt;
-        }
-        decoded += static_cast<char>(high << 4 | low);
-        i += 2;
-    }
-    return decoded;
+    return decode_percent(text, plus_is_space, decoded) ? std::optional(std::move(decoded))
+                                                        : std::nullopt;
 }
 
 std::string http_response_head(const HttpResponse& response, bool keep_alive, bool endless) {

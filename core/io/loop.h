@@ -7,7 +7,6 @@
 // loop blocks. A hook that leaves work behind calls again() and is not left waiting.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <memory>
 

@@ -1,10 +1,8 @@
 // A typed queue from any thread to one loop: two vectors swapped under a lock and drained outside
-// it. One lock per batch and one wake-up while undrained, so it is fit for the hot paths between
-// loops.
+// it. There is one wake-up while it is undrained, so it is fit for the hot paths between loops.
 #pragma once
 
 #include <cstddef>
-#include <iterator>
 #include <mutex>
 #include <utility>
 #include <vector>
@@ -47,28 +45,6 @@ public:
     void push_quietly(T item) {
         const std::lock_guard lock(mutex_);
         items_.push_back(std::move(item));
-    }
-    // Effect: moves all of `batch` in and leaves it empty with its capacity or another's. Any
-    // thread.
-    void push_batch(std::vector<T>& batch) {
-        if (batch.empty()) {
-            return;
-        }
-        bool wake = false;
-        {
-            const std::lock_guard lock(mutex_);
-            if (items_.empty()) {
-                items_.swap(batch);
-            } else {
-                items_.insert(items_.end(), std::make_move_iterator(batch.begin()),
-                              std::make_move_iterator(batch.end()));
-            }
-            wake = !std::exchange(signalled_, true);
-        }
-        batch.clear();
-        if (wake) {
-            loop_.notify(this);
-        }
     }
     // Items pushed and not yet handed to the receiver. Any thread.
     [[nodiscard]] std::size_t queued() const {

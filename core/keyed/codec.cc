@@ -20,10 +20,12 @@ bool decode_record(std::string_view bytes, Record& out) {
 
 }  // namespace
 
-Totals& Totals::operator+=(const Totals& other) {
+RuleStateTotals& RuleStateTotals::operator+=(const RuleStateTotals& other) {
+    using Totals = RuleStateTotals;
     for (const auto member :
          {&Totals::keys, &Totals::bytes, &Totals::fired_timers, &Totals::suppressed_by_once_per,
-          &Totals::late, &Totals::repeated, &Totals::refused, &Totals::expired, &Totals::dropped}) {
+          &Totals::late_messages, &Totals::duplicate_messages, &Totals::refused_messages,
+          &Totals::expired_keys, &Totals::dropped_runs}) {
         this->*member += other.*member;
     }
     return *this;
@@ -31,21 +33,21 @@ Totals& Totals::operator+=(const Totals& other) {
 
 void encode(const Observation& observation, std::string& out) { flat::write(observation, out); }
 void encode(const DeferredRun& run, std::string& out) { flat::write(run, out); }
-void encode(const Row& row, std::string& out) { flat::write(row, out); }
-void encode(const View& view, std::string& out) { flat::write(view, out); }
+void encode(const KeyState& row, std::string& out) { flat::write(row, out); }
+void encode(const RuleStateView& view, std::string& out) { flat::write(view, out); }
 bool decode(std::string_view in, Observation& out) { return decode_record(in, out); }
 bool decode(std::string_view in, DeferredRun& out) { return decode_record(in, out); }
-bool decode(std::string_view in, Row& out) { return decode_record(in, out); }
-bool decode(std::string_view in, View& out) { return decode_record(in, out); }
+bool decode(std::string_view in, KeyState& out) { return decode_record(in, out); }
+bool decode(std::string_view in, RuleStateView& out) { return decode_record(in, out); }
 
-std::string record_key_of(const Query& query) {
+std::string record_key_of(const RuleStateQuery& query) {
     std::string key(kQueryPrefix);
     flat::write(query, key);
     return key;
 }
 
-std::optional<Query> query_of(std::string_view record_key) {
-    Query query;
+std::optional<RuleStateQuery> query_of(std::string_view record_key) {
+    RuleStateQuery query;
     if (!record_key.starts_with(kQueryPrefix) ||
         !decode_record(record_key.substr(kQueryPrefix.size()), query)) {
         return std::nullopt;

@@ -17,15 +17,16 @@ void time_field(auto& a, const char* name, auto& value) {
 
 void function_field(auto& a, auto& function) {
     a.fixed("function", function);
-    a.check("1 to 12", function >= Function::kChanged && function <= Function::kCatalog);
+    a.check("1 to 12",
+            function >= StatefulFunction::kChanged && function <= StatefulFunction::kCatalog);
 }
 
-void fields(auto& a, flat::Is<Bucket> auto& v) {
+void fields(auto& a, flat::Is<PercentileBucket> auto& v) {
     a.varint("place", v.sort_key);
     a.varint("count", v.count);
 }
 
-void fields(auto& a, flat::Is<Summary> auto& v) {
+void fields(auto& a, flat::Is<ValueSummary> auto& v) {
     bool has_values = !v.last.empty();
     bool has_buckets = !v.buckets.empty();
     a.packed(flat::bits<0x01>("has numbers", v.has_numbers),
@@ -53,12 +54,12 @@ void fields(auto& a, flat::Is<Summary> auto& v) {
     });
 }
 
-void fields(auto& a, flat::Is<Name> auto& v) {
+void fields(auto& a, flat::Is<RuleStateName> auto& v) {
     a.string("rule", v.rule);
     a.fixed("grouping", v.key_expression_hash);
 }
 
-void fields(auto& a, flat::Is<ZoneShift> auto& v) {
+void fields(auto& a, flat::Is<TimeZoneShift> auto& v) {
     time_field(a, "from", v.from);
     time_field(a, "offset", v.offset);
 }
@@ -70,29 +71,29 @@ void fields(auto& a, flat::Is<Window> auto& v) {
         a.check("at most 1,024 in the size",
                 v.hop == 0 || (v.hop <= v.size && v.size / v.hop <= 1'024));
         time_field(a, "offset", v.offset);
-        time_field(a, "late", v.late);
+        time_field(a, "late", v.allowed_lateness);
     });
 }
 
-void fields(auto& a, flat::Is<Message> auto& v) {
+void fields(auto& a, flat::Is<SavedMessage> auto& v) {
     a.string("topic", v.topic);
     a.string("client id", v.client_id);
     a.string("kept message", v.encoded_for_rules);
 }
 
-void fields(auto& a, flat::Is<Input> auto& v) {
-    a.fixed("cell", v.cell);
+void fields(auto& a, flat::Is<FunctionArguments> auto& v) {
+    a.fixed("cell", v.function_id);
     function_field(a, v.function);
     time_field(a, "period", v.period);
-    a.packed(flat::bits<0x01>("given", v.has_argument), flat::bits<0x02>("flag", v.flag),
+    a.packed(flat::bits<0x01>("given", v.has_argument), flat::bits<0x02>("flag", v.condition),
              flat::bits<0x04>("number is a decimal", v.number.is_decimal));
     a.varint("number", v.number.value_bits);
     a.string("value", v.value);
 }
 
-void fields(auto& a, flat::Is<Result> auto& v) {
-    a.fixed("cell", v.cell);
-    a.boolean("flag", v.flag);
+void fields(auto& a, flat::Is<FunctionResult> auto& v) {
+    a.fixed("cell", v.function_id);
+    a.boolean("flag", v.boolean_value);
     fields(a, v.summary);
 }
 
@@ -102,13 +103,13 @@ void fields(auto& a, flat::Is<DeferredRun> auto& v) {
     a.constant("mark", kDeferredRunFirstByte);
     fields(a, v.name);
     a.string("key", v.key);
-    a.packed(flat::bits<0x03>("occasion (0 late, 1 message, 2 timer, 3 no room)", v.occasion),
-             flat::bits<0x04>("let through", v.let_through),
+    a.packed(flat::bits<0x03>("occasion (0 late, 1 message, 2 timer, 3 no room)", v.trigger),
+             flat::bits<0x04>("let through", v.passed_once_per_or_window),
              flat::bits<0x08>("has start", has_start),
              flat::bits<0x10>("has all cells, from level 22", v.covers_all_rule_functions),
              flat::bits<0x20>("has payload, from level 22", has_payload));
     time_field(a, "at", v.at);
-    a.varint("cell of the timer, or own time", v.cause);
+    a.varint("cell of the timer, or own time", v.timer_function_or_event_time);
     time_field(a, "end of the window", v.window_end);
     a.list("results", v.results, kStatefulFunctionsPerRuleMax);
     fields(a, v.message);
@@ -117,7 +118,7 @@ void fields(auto& a, flat::Is<DeferredRun> auto& v) {
 }
 
 void fields(auto& a, flat::Is<Observation> auto& v) {
-    bool has_identity = v.identity.has_value();
+    bool has_identity = v.deduplication_id.has_value();
     bool has_time = v.event_time.has_value();
     bool waits = v.run_awaiting_once_per.has_value();
     bool has_shifts = !v.window.shifts.empty();
@@ -136,16 +137,16 @@ void fields(auto& a, flat::Is<Observation> auto& v) {
              flat::bits<0x20>("has shifts", has_shifts),
              flat::bits<0x40>("cuts windows, from level 22", v.rule_edit_closes_windows),
              flat::bits<0x80>("has payload, from level 22", has_payload));
-    a.optional("has identity", has_identity, v.identity);
+    a.optional("has identity", has_identity, v.deduplication_id);
     a.optional("has own time", has_time, v.event_time);
     fields(a, v.window);
     a.list("inputs", v.inputs, kStatefulFunctionsPerRuleMax);
     fields(a, v.message);
-    time_field(a, "once per", v.once_per);
+    time_field(a, "once per", v.once_per_period);
     a.optional("waits", waits, v.run_awaiting_once_per);
     a.when("has shifts", has_shifts, [&] { a.list("shifts", v.window.shifts, kZoneShiftsMax); });
     a.when("has own time and no window", has_time && v.window.size == 0,
-           [&] { time_field(a, "late", v.window.late); });
+           [&] { time_field(a, "late", v.window.allowed_lateness); });
     a.optional("has payload", has_payload, v.payload);
     a.trailing("a device has sent the birth, from level 17", !v.device_key.empty(),
                [&] { a.string("key of the device", v.device_key); });
@@ -156,7 +157,7 @@ void fields(auto& a, flat::Is<Pane> auto& v) {
     fields(a, v.summary);
 }
 
-void fields(auto& a, flat::Is<Cell> auto& v) {
+void fields(auto& a, flat::Is<FunctionState> auto& v) {
     bool has_since = v.condition_or_silence_since.has_value();
     a.fixed("id", v.id);
     function_field(a, v.function);
@@ -167,15 +168,15 @@ void fields(auto& a, flat::Is<Cell> auto& v) {
     a.list("panes", v.panes, flat::kAnyCount);
 }
 
-void fields(auto& a, flat::Is<Row> auto& v) {
+void fields(auto& a, flat::Is<KeyState> auto& v) {
     a.varint("last message at", v.last_message_at);
     a.varint("expire", v.key_expiry_ms);
-    a.list("cells", v.cells, kStatefulFunctionsPerRuleMax);
+    a.list("cells", v.functions, kStatefulFunctionsPerRuleMax);
     a.list("recent identities", v.recent_ids_for_deduplication, kRecentMessageIdsMax);
     fields(a, v.window);
     a.varint("open from", v.first_open_window_end);
     fields(a, v.message);
-    a.varint("once per", v.once_per);
+    a.varint("once per", v.once_per_period);
     a.varint("let through at", v.once_per_passed_at);
     bool has_shifts = !v.window.shifts.empty();
     bool has_time = v.event_time.has_value();
@@ -192,43 +193,43 @@ void fields(auto& a, flat::Is<Row> auto& v) {
         a.when("has shifts", has_shifts,
                [&] { a.list("shifts", v.window.shifts, kZoneShiftsMax); });
         a.optional("has own time", has_time, v.event_time);
-        a.when("has own time", has_time, [&] { a.varint("late", v.window.late); });
+        a.when("has own time", has_time, [&] { a.varint("late", v.window.allowed_lateness); });
         a.when("is cut", is_cut, [&] { a.varint("cut at", v.rule_edited_at); });
     });
 }
 
-void fields(auto& a, flat::Is<Totals> auto& v) {
+void fields(auto& a, flat::Is<RuleStateTotals> auto& v) {
     a.varint("keys", v.keys);
     a.varint("bytes", v.bytes);
     a.varint("timers", v.fired_timers);
     a.varint("held back", v.suppressed_by_once_per);
-    a.varint("late", v.late);
-    a.varint("repeated", v.repeated);
-    a.varint("refused", v.refused);
-    a.varint("expired", v.expired);
-    a.varint("dropped", v.dropped);
+    a.varint("late", v.late_messages);
+    a.varint("repeated", v.duplicate_messages);
+    a.varint("refused", v.refused_messages);
+    a.varint("expired", v.expired_keys);
+    a.varint("dropped", v.dropped_runs);
 }
 
-void fields(auto& a, flat::Is<Query> auto& v) {
-    bool has_after = v.after.has_value();
+void fields(auto& a, flat::Is<RuleStateQuery> auto& v) {
+    bool has_after = v.after_key.has_value();
     fields(a, v.name);
-    a.string("prefix", v.prefix);
+    a.string("prefix", v.key_prefix);
     a.boolean("has after", has_after);
-    a.optional("has after", has_after, v.after);
-    a.varint("max", v.max);
+    a.optional("has after", has_after, v.after_key);
+    a.varint("max", v.keys_max);
 }
 
-void fields(auto& a, flat::Is<View::RuleTotals> auto& v) {
+void fields(auto& a, flat::Is<RuleStateView::RuleTotals> auto& v) {
     fields(a, v.name);
     fields(a, v.totals);
 }
 
-void fields(auto& a, flat::Is<View::Key> auto& v) {
+void fields(auto& a, flat::Is<RuleStateView::Key> auto& v) {
     a.string("key", v.key);
-    a.string("row", v.row);
+    a.string("row", v.encoded_state);
 }
 
-void fields(auto& a, flat::Is<View> auto& v) {
+void fields(auto& a, flat::Is<RuleStateView> auto& v) {
     a.list("rules", v.rule_totals, flat::kAnyCount);
     a.list("keys", v.keys, flat::kAnyCount);
     a.boolean("more", v.has_more_keys);

@@ -1,7 +1,7 @@
 // Declares the state that rules keep by key, with its inputs and outputs. The leader evaluates the
-// arguments of a rule's functions and logs them as an Observation. Apply changes the key's Row by
-// that and by time (key.h), and asks for the rest of the rule with a DeferredRun. So no SQL runs in
-// apply: docs/decisions/0034-rules-with-memory.md. Plain values; any thread.
+// arguments of a rule's functions and logs them as an Observation. Apply changes the key's KeyState
+// by that and by time (key.h), and asks for the rest of the rule with a DeferredRun. So no SQL runs
+// in apply: docs/decisions/0034-rules-with-memory.md. Plain values; any thread.
 #pragma once
 
 #include <cstddef>
@@ -19,15 +19,14 @@ namespace causeway::keyed {
 inline constexpr std::size_t kKeyBytesMax = 256;
 inline constexpr std::size_t kStatefulFunctionsPerRuleMax = 32;
 inline constexpr std::size_t kRowBytesMax = 1U << 20;
-// How many recent messages of a key are remembered, to recognize repeats.
-inline constexpr std::size_t kRecentMessageIdsMax = 32;
+inline constexpr std::size_t kRecentMessageIdsMax = 32;  // per key
 // The most moments that a sliding window tells apart. Beyond that, it groups messages into this
 // many panes.
 inline constexpr std::uint64_t kSlidingPanesMax = 128;
 inline constexpr std::size_t kZoneShiftsMax = 64;
 
 // Stored: never renumber.
-enum class Function : std::uint8_t {
+enum class StatefulFunction : std::uint8_t {
     kChanged = 1,
     kPrevious,
     kCounter,
@@ -38,61 +37,61 @@ enum class Function : std::uint8_t {
     // The functions over a window.
     kCount,
     kNumericAggregates,  // sum, average, least and greatest
-    kFirstAndLast,       // first and last
-    kPercentiles,        // percentiles
-    // A catalog (catalog.h), the only input of its observation. With `flag`, the input's value is
-    // the key's new catalog. Without, the value lists ids, and their excerpt is returned.
+    kFirstAndLast,
+    kPercentiles,
+    // A catalog (catalog.h), the only input of its observation. With `condition`, the input's value
+    // is the key's new catalog. Without, the value lists ids, and their excerpt is returned.
     kCatalog,
 };
 
-// Identifies the state of one rule. A rule that computes its key differently gets a new Name.
-struct Name {
+// Identifies the state of one rule. A rule that computes its key differently gets a new name.
+struct RuleStateName {
     std::string rule;
     std::uint64_t key_expression_hash = 0;
 
-    auto operator<=>(const Name&) const = default;  // NOLINT(modernize-use-nullptr): no pointer
+    // NOLINTNEXTLINE(modernize-use-nullptr): no pointer
+    auto operator<=>(const RuleStateName&) const = default;
 };
 
 // From this moment on, the clocks of a zone show the time plus `offset`.
-struct ZoneShift {
+struct TimeZoneShift {
     SetMs from = 0;
     SetMs offset = 0;
 
-    friend bool operator==(const ZoneShift&, const ZoneShift&) = default;
+    friend bool operator==(const TimeZoneShift&, const TimeZoneShift&) = default;
 };
 
 // A tumbling window has hop = size. A sliding one has no hop, and ends with each message.
 struct Window {
     SetMs size = 0;  // 0: none
     SetMs hop = 0;
-    SetMs offset = 0;  // a window ends where time + offset is a multiple of hop
-    SetMs late = 0;    // grace after a window's end; without a window, the delay of timers
+    SetMs offset = 0;            // a window ends where time + offset is a multiple of hop
+    SetMs allowed_lateness = 0;  // Without a window, it is the delay of timers.
     // The shifts ascend, the first from 0. With shifts, panes end in the zone's local time.
-    std::vector<ZoneShift> shifts{};
+    std::vector<TimeZoneShift> shifts{};
 
     friend bool operator==(const Window&, const Window&) = default;
 };
 
 // Holds a message while it waits for a later run of its rule.
-struct Message {
+struct SavedMessage {
     std::string topic;
     std::string client_id;
     std::string encoded_for_rules;
 };
 
-// Holds the arguments of one function for one message.
-struct Input {
-    std::uint64_t cell = 0;  // a hash of the function and its expressions
-    Function function = Function::kChanged;
-    SetMs period = 0;  // 0: the cell keeps its period
+struct FunctionArguments {
+    std::uint64_t function_id = 0;  // a hash of the function and its expressions
+    StatefulFunction function = StatefulFunction::kChanged;
+    SetMs period = 0;  // 0: the function keeps its period
     bool has_argument = false;
-    // Holds the condition. For a counter it means "reset"; for kChanged, the first value's result.
-    bool flag = false;
+    // For a counter it means "reset"; for kChanged, the first value's result.
+    bool condition = false;
     Number number;
     std::string value;
 };
 
-struct Budget {
+struct RuleStateLimits {
     std::uint64_t keys_max = 0;
     std::uint64_t bytes_max = 0;
     SetMs key_expiry_ms = 0;  // A key is erased this long after its last message.
@@ -100,17 +99,17 @@ struct Budget {
 
 // The state that holds Sparkplug's births. No rule can have this id.
 inline constexpr std::string_view kSparkplugBirthsRuleId = "$sparkplug";
-inline constexpr Budget kSparkplugBirthsBudget{1'000'000, 1U << 30U, SetMs{366} * 86'400'000};
+inline constexpr RuleStateLimits kSparkplugBirthsBudget{1'000'000, 1U << 30U,
+                                                        SetMs{366} * 86'400'000};
 
-// Holds the result of one stateful function for one run of its rule.
-struct Result {
-    std::uint64_t cell = 0;
-    bool flag = false;
-    Summary summary;  // a counter's value is in `sum`, and a previous value in `last`
+struct FunctionResult {
+    std::uint64_t function_id = 0;
+    bool boolean_value = false;
+    ValueSummary summary;  // a counter's value is in `sum`, and a previous value in `last`
 };
 
 // Stored: never renumber.
-enum class Occasion : std::uint8_t {
+enum class RunTrigger : std::uint8_t {
     kLate,  // the message's own time kept it out of the state, or out of some of its windows
     kMessage,
     kTimer,       // a timer has fired or a window has ended; the message is the key's last one
@@ -120,45 +119,44 @@ enum class Occasion : std::uint8_t {
 // Asks the leader to run a rule's condition and actions with the results of its stateful functions.
 // Apply makes it.
 struct DeferredRun {
-    Name name;
+    RuleStateName name;
     std::string key;
-    Occasion occasion = Occasion::kMessage;
-    bool let_through = false;  // once_per() lets it pass; kLate: open windows took the message
+    RunTrigger trigger = RunTrigger::kMessage;
+    bool passed_once_per_or_window = false;  // kLate: open windows took the message
     SetMs at = 0;
-    std::uint64_t cause = 0;  // the cell whose timer it is; kLate: the message's own time
+    std::uint64_t timer_function_or_event_time = 0;  // the event time only for kLate
     // For kLate: the end of the last window that the message missed, or else the key's own time. It
     // is 0 if the message's time lies ahead.
     SetMs window_end = 0;
-    std::vector<Result> results;
-    Message message;
+    std::vector<FunctionResult> results;
+    SavedMessage message;
     bool from_event = false;              // an event led to the run; stored beside these bytes
     std::optional<SetMs> window_start{};  // It is set if a zone shift or a rule edit may move it.
     // `results` then has each function of the rule that filled the window.
     bool covers_all_rule_functions = false;
     std::optional<std::string> payload{};  // Observation::payload, if late or refused
 
-    // Returns whether the message was late, or the budget has refused it.
     [[nodiscard]] bool is_late_or_refused() const {
-        return occasion == Occasion::kLate || occasion == Occasion::kOverBudget;
+        return trigger == RunTrigger::kLate || trigger == RunTrigger::kOverBudget;
     }
 };
 
 struct Observation {
-    Name name;
+    RuleStateName name;
     std::string key;
-    Budget budget;
+    RuleStateLimits budget;
     SetMs at = 0;
-    // If true, the rest of the rule always runs; otherwise only if a function's flag is true.
+    // If true, the rest of the rule always runs; otherwise only if a function returns true.
     bool runs_rule_for_every_message = false;
-    std::optional<std::uint64_t> identity;  // equal in a message and its repeats
+    std::optional<std::uint64_t> deduplication_id;
     Window window;
     // The message's own time. If set, it replaces the arrival time.
     std::optional<SetMs> event_time;
-    std::vector<Input> inputs;
-    Message message;
+    std::vector<FunctionArguments> inputs;
+    SavedMessage message;
     // With a period of once_per(), nothing else is observed. `run_awaiting_once_per` then runs
     // unless another run was let through within the period.
-    SetMs once_per = 0;
+    SetMs once_per_period = 0;
     std::optional<DeferredRun> run_awaiting_once_per;
     bool from_event = false;         // an event led to the observation
     bool runs_rule_if_late = false;  // else a late message is only counted
@@ -168,75 +166,81 @@ struct Observation {
     // Holds the payload (from level 22 on), so that a late or refused message can be parked. It is
     // empty if `message` has it, and points into the message or the decoded bytes.
     std::optional<std::string_view> payload{};
+
+    [[nodiscard]] bool is_for_catalog() const {
+        return !inputs.empty() && inputs[0].function == StatefulFunction::kCatalog;
+    }
 };
 
 // Summarizes a window's values that came in one hop, or a sliding window's at one moment.
 struct Pane {
     SetMs end = 0;
-    Summary summary;
+    ValueSummary summary;
 };
 
-// Holds the state of one function for one key.
-struct Cell {
+struct FunctionState {
     std::uint64_t id = 0;
-    Function function = Function::kChanged;
+    StatefulFunction function = StatefulFunction::kChanged;
     SetMs period = 0;
     std::optional<SetMs> condition_or_silence_since;
     bool has_fired = false;  // For a function without a timer, it says that the period has passed.
-    Summary kept_value;
+    ValueSummary kept_value;
     std::vector<Pane> panes;  // ascending
 };
 
-// Holds the state of one key.
-struct Row {
+struct KeyState {
     SetMs last_message_at = 0;
     SetMs key_expiry_ms = 0;
-    std::vector<Cell> cells;
+    std::vector<FunctionState> functions;
     std::vector<std::uint64_t> recent_ids_for_deduplication;  // The newest is last.
     Window window;
     SetMs first_open_window_end = 0;  // Windows that end before it are closed.
-    Message message;                  // It is the key's last one, kept while a timer runs.
-    SetMs once_per = 0;               // the period of once_per(); 0: no run passed it lately
+    SavedMessage message;             // It is the key's last one, kept while a timer runs.
+    SetMs once_per_period = 0;        // 0: no run passed once_per() lately
     SetMs once_per_passed_at = 0;
     SetMs once_per_kept_until = 0;  // Timers that fire late still find the last pass until then.
     bool from_event = false;        // an event led to `message`
     std::optional<SetMs> event_time{};  // The last message's own time, if the rule uses that.
-    // While a window is open, its empty cells are kept too.
+    // While a window is open, the empty states of its functions are kept too.
     bool covers_all_rule_functions = false;
     SetMs rule_edited_at = 0;  // No window begins before this date.
+
+    [[nodiscard]] bool has_state() const {
+        return !functions.empty() || !recent_ids_for_deduplication.empty() || event_time;
+    }
 };
 
-// Sums up the keys of one Name in one set.
-struct Totals {
+// Sums up the keys of one RuleStateName in one set.
+struct RuleStateTotals {
     std::uint64_t keys = 0;
     std::uint64_t bytes = 0;
     std::uint64_t fired_timers = 0;  // It includes windows that have closed.
     std::uint64_t suppressed_by_once_per = 0;
-    std::uint64_t late = 0;  // messages whose own time lay in no open window
-    std::uint64_t repeated = 0;
-    std::uint64_t refused = 0;  // messages that the budget has refused
-    std::uint64_t expired = 0;  // keys that have expired
-    std::uint64_t dropped = 0;  // deferred runs dropped because too many waited
+    std::uint64_t late_messages = 0;  // messages whose own time lay in no open window
+    std::uint64_t duplicate_messages = 0;
+    std::uint64_t refused_messages = 0;  // messages that the budget has refused
+    std::uint64_t expired_keys = 0;
+    std::uint64_t dropped_runs = 0;  // deferred runs dropped because too many waited
 
-    Totals& operator+=(const Totals& other);
+    RuleStateTotals& operator+=(const RuleStateTotals& other);
 };
 
 // Asks a set for the totals of all rules, and for some keys of `name`.
-struct Query {
-    Name name;
-    std::string prefix;
-    std::optional<std::string> after;
-    std::uint32_t max = 0;
+struct RuleStateQuery {
+    RuleStateName name;
+    std::string key_prefix;
+    std::optional<std::string> after_key;
+    std::uint32_t keys_max = 0;
 };
 
-struct View {
+struct RuleStateView {
     struct RuleTotals {
-        Name name;
-        Totals totals;
+        RuleStateName name;
+        RuleStateTotals totals;
     };
     struct Key {
         std::string key;
-        std::string row;
+        std::string encoded_state;
     };
     std::vector<RuleTotals> rule_totals;  // If the query names a rule, it has only that rule's.
     std::vector<Key> keys;                // ascending
@@ -246,12 +250,12 @@ struct View {
 // encode() appends to `out`. decode() returns false for invalid bytes.
 void encode(const Observation& observation, std::string& out);
 void encode(const DeferredRun& run, std::string& out);
-void encode(const Row& row, std::string& out);
-void encode(const View& view, std::string& out);
+void encode(const KeyState& row, std::string& out);
+void encode(const RuleStateView& view, std::string& out);
 bool decode(std::string_view in, Observation& out);
 bool decode(std::string_view in, DeferredRun& out);
-bool decode(std::string_view in, Row& out);
-bool decode(std::string_view in, View& out);
+bool decode(std::string_view in, KeyState& out);
+bool decode(std::string_view in, RuleStateView& out);
 
 // A deferred run is queued among its set's events, and no event begins with this byte.
 inline constexpr std::uint8_t kDeferredRunFirstByte = 0x80;
@@ -261,7 +265,7 @@ inline constexpr std::uint8_t kDeferredRunFirstByte = 0x80;
 
 // Returns the query encoded as a record key that no device can have, so that it is sent like the
 // read of a record.
-[[nodiscard]] std::string record_key_of(const Query& query);
-[[nodiscard]] std::optional<Query> query_of(std::string_view record_key);
+[[nodiscard]] std::string record_key_of(const RuleStateQuery& query);
+[[nodiscard]] std::optional<RuleStateQuery> query_of(std::string_view record_key);
 
 }  // namespace causeway::keyed

@@ -13,7 +13,7 @@
 
 namespace causeway::keyed {
 
-class OfflineKeys {
+class InMemoryRuleState {
 public:
     // Moves the clock forward, never back, to the observation's time. Call advance() first.
     std::vector<DeferredRun> observe(const Observation& observation);
@@ -22,20 +22,20 @@ public:
     std::optional<std::vector<DeferredRun>> advance(SetMs until);
 
     [[nodiscard]] SetMs now() const { return now_; }
-    [[nodiscard]] const std::map<Name, Totals>& totals() const { return totals_; }
+    [[nodiscard]] const std::map<RuleStateName, RuleStateTotals>& totals() const { return totals_; }
 
 private:
-    using Id = std::pair<Name, std::string>;
+    using Id = std::pair<RuleStateName, std::string>;
     struct StoredRow {
-        std::string row;
-        SetMs due = 0;
+        std::string encoded_state;
+        SetMs next_due_at = 0;
     };
-    std::vector<DeferredRun> store_change(const Id& id, Change change);
+    std::vector<DeferredRun> store_change(const Id& id, KeyChange change);
 
     SetMs now_ = 0;
     std::map<Id, StoredRow> rows_;
     std::set<std::pair<SetMs, Id>> keys_by_due_time_;
-    std::map<Name, Totals> totals_;
+    std::map<RuleStateName, RuleStateTotals> totals_;
 };
 
 }  // namespace causeway::keyed

@@ -5,22 +5,21 @@
 
 namespace causeway::keyed {
 
-// Returns whether any cell has a pane. The first cell counts all messages, so it has them all.
-[[nodiscard]] inline bool has_window_values(const Row& row) {
-    return !row.cells.empty() && !row.cells[0].panes.empty();
+// Returns whether any function has a pane. The first counts all messages, so it has them all.
+[[nodiscard]] inline bool has_window_values(const KeyState& row) {
+    return !row.functions.empty() && !row.functions[0].panes.empty();
 }
 
 // Returns the end of the hop in which `time` lies, on the window's clocks.
 [[nodiscard]] SetMs end_of_hop(const Window& window, SetMs time);
-void add_to_pane(Cell& cell, SetMs end, const Summary& one);
+void add_to_pane(FunctionState& state, SetMs end, const ValueSummary& one);
 // Forgets the panes that are in no window which ends at `end` or later.
-void drop_panes_before(Row& row, SetMs end);
-// Forgets the cells that hold nothing, unless Row::covers_all_rule_functions keeps them.
-void drop_empty_cells(Row& row);
+void drop_panes_before(KeyState& row, SetMs end);
+// Forgets the function states that hold nothing, unless covers_all_rule_functions keeps them.
+void drop_empty_functions(KeyState& row);
 
 // Returns whether the observation has no window, or a function that the open windows lack.
-[[nodiscard]] bool is_from_edited_rule(const Row& row, const Observation& observation);
-// Returns the date at which the run's window begins.
+[[nodiscard]] bool is_from_edited_rule(const KeyState& row, const Observation& observation);
 [[nodiscard]] SetMs window_start_of(const DeferredRun& run, const Window& window);
 
 }  // namespace causeway::keyed

@@ -14,15 +14,15 @@ void move_time(SetMs& time, std::uint64_t by) {
     }
 }
 
-void move_times(Row& row, std::uint64_t by, std::uint64_t once_per_by) {
+void move_times(KeyState& row, std::uint64_t by, std::uint64_t once_per_by) {
     move_time(row.last_message_at, by);
     move_time(row.once_per_passed_at, once_per_by);
     move_time(row.once_per_kept_until, once_per_by);
-    for (Cell& cell : row.cells) {
-        if (cell.condition_or_silence_since && !row.event_time) {
-            move_time(*cell.condition_or_silence_since, by);
+    for (FunctionState& state : row.functions) {
+        if (state.condition_or_silence_since && !row.event_time) {
+            move_time(*state.condition_or_silence_since, by);
         }
-        for (Pane& pane : cell.panes) {
+        for (Pane& pane : state.panes) {
             if (row.window.hop == 0) {
                 move_time(pane.end, by);
                 move_time(pane.summary.first_at, by);
@@ -34,7 +34,7 @@ void move_times(Row& row, std::uint64_t by, std::uint64_t once_per_by) {
 
 }  // namespace
 
-void to_dates(Row& row, const Calendar& calendar) {
+void to_dates(KeyState& row, const Calendar& calendar) {
     if (!calendar.changes.empty()) {
         move_times(row, calendar.offset() + calendar.void_since(row.last_message_at),
                    calendar.offset());
@@ -42,7 +42,7 @@ void to_dates(Row& row, const Calendar& calendar) {
 }
 
 std::string with_dates(std::string_view row, const Calendar& calendar) {
-    Row read;
+    KeyState read;
     if (calendar.changes.empty() || !decode(row, read)) {
         return std::string(row);
     }
@@ -52,7 +52,7 @@ std::string with_dates(std::string_view row, const Calendar& calendar) {
     return bytes;
 }
 
-void to_set_times(Row& row, SetMs last_message_at, const Calendar& calendar) {
+void to_set_times(KeyState& row, SetMs last_message_at, const Calendar& calendar) {
     if (!calendar.changes.empty()) {
         move_times(row, -(calendar.offset() + calendar.void_since(last_message_at)),
                    -calendar.offset());

@@ -9,8 +9,8 @@
 namespace causeway::keyed {
 
 // Converts each set time in the row to a date, and preserves its age.
-void to_dates(Row& row, const Calendar& calendar);
+void to_dates(KeyState& row, const Calendar& calendar);
 // Converts the row's dates back to set times. `last_message_at` is a set time.
-void to_set_times(Row& row, SetMs last_message_at, const Calendar& calendar);
+void to_set_times(KeyState& row, SetMs last_message_at, const Calendar& calendar);
 
 }  // namespace causeway::keyed

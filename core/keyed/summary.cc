@@ -19,7 +19,7 @@ std::uint64_t sort_key_of(double value) {
 }
 
 // Returns the middle of the bucket, clamped to the summary's minimum and maximum.
-double value_of(const Summary& summary, const Bucket& bucket) {
+double value_of(const ValueSummary& summary, const PercentileBucket& bucket) {
     const std::uint64_t half = (std::uint64_t{1} << summary.bucket_low_bits_dropped) / 2;
     const std::uint64_t place = bucket.sort_key << summary.bucket_low_bits_dropped | half;
     const auto value = std::bit_cast<double>((place & kSign) != 0 ? place & ~kSign : ~place);
@@ -27,9 +27,9 @@ double value_of(const Summary& summary, const Bucket& bucket) {
 }
 
 // Drops `bits` more low bits of each bucket's sort key, and merges buckets that become equal.
-void coarsen(std::vector<Bucket>& buckets, unsigned bits) {
+void coarsen(std::vector<PercentileBucket>& buckets, unsigned bits) {
     std::size_t kept = 0;
-    for (Bucket bucket : buckets) {
+    for (PercentileBucket bucket : buckets) {
         bucket.sort_key >>= bits;
         if (kept != 0 && buckets[kept - 1].sort_key == bucket.sort_key) {
             buckets[kept - 1].count += bucket.count;
@@ -40,19 +40,21 @@ void coarsen(std::vector<Bucket>& buckets, unsigned bits) {
     buckets.resize(kept);
 }
 
-void merge_buckets(Summary& into, const Summary& other) {
+void merge_buckets(ValueSummary& into, const ValueSummary& other) {
     if (other.bucket_low_bits_dropped > into.bucket_low_bits_dropped) {
         coarsen(into.buckets, other.bucket_low_bits_dropped - into.bucket_low_bits_dropped);
         into.bucket_low_bits_dropped = other.bucket_low_bits_dropped;
     }
     const auto own = static_cast<std::ptrdiff_t>(into.buckets.size());
-    for (const Bucket& bucket : other.buckets) {
+    for (const PercentileBucket& bucket : other.buckets) {
         into.buckets.push_back(
             {bucket.sort_key >> (into.bucket_low_bits_dropped - other.bucket_low_bits_dropped),
              bucket.count});
     }
     std::inplace_merge(into.buckets.begin(), into.buckets.begin() + own, into.buckets.end(),
-                       [](const Bucket& a, const Bucket& b) { return a.sort_key < b.sort_key; });
+                       [](const PercentileBucket& a, const PercentileBucket& b) {
+                           return a.sort_key < b.sort_key;
+                       });
     coarsen(into.buckets, 0);
     for (; into.buckets.size() > kPercentileBucketsMax && into.bucket_low_bits_dropped < 63;
          ++into.bucket_low_bits_dropped) {
@@ -61,11 +63,11 @@ void merge_buckets(Summary& into, const Summary& other) {
 }
 
 // Returns the value at this position in ascending order, counted from 0.
-double value_at_rank(const Summary& summary, std::uint64_t rank) {
+double value_at_rank(const ValueSummary& summary, std::uint64_t rank) {
     if (rank == 0 || rank + 1 >= summary.count) {
         return (rank == 0 ? summary.min : summary.max).decimal();
     }
-    for (const Bucket& bucket : summary.buckets) {
+    for (const PercentileBucket& bucket : summary.buckets) {
         if (rank < bucket.count) {
             return value_of(summary, bucket);
         }
@@ -85,8 +87,8 @@ Number operator+(Number a, Number b) {
     return Number::of(std::isfinite(sum) ? sum : std::numeric_limits<double>::infinity());
 }
 
-Summary summary_of(Number number, bool with_bucket) {
-    Summary one;
+ValueSummary summary_of(Number number, bool with_bucket) {
+    ValueSummary one;
     one.count = 1;
     one.has_numbers = true;
     one.sum = one.min = one.max = number;
@@ -96,7 +98,7 @@ Summary summary_of(Number number, bool with_bucket) {
     return one;
 }
 
-void merge(Summary& into, const Summary& later) {
+void merge(ValueSummary& into, const ValueSummary& later) {
     into.count += later.count;
     if (later.has_numbers) {
         into.sum = into.has_numbers ? into.sum + later.sum : later.sum;
@@ -117,7 +119,7 @@ void merge(Summary& into, const Summary& later) {
     }
 }
 
-double percentile(const Summary& summary, double fraction) {
+double percentile(const ValueSummary& summary, double fraction) {
     const double place = fraction * static_cast<double>(summary.count - 1);
     const auto below = static_cast<std::uint64_t>(place);
     const double weight = place - static_cast<double>(below);

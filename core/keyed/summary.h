@@ -29,8 +29,8 @@ struct Number {
 // A sum beyond the largest decimal is infinite, and stays so.
 [[nodiscard]] Number operator+(Number a, Number b);
 
-// Counts the values that are equal except for their last Summary::bucket_low_bits_dropped bits.
-struct Bucket {
+// Counts the values that are equal except for their last `bucket_low_bits_dropped` bits.
+struct PercentileBucket {
     std::uint64_t sort_key = 0;  // It ascends with the value.
     std::uint64_t count = 0;
 };
@@ -38,7 +38,7 @@ struct Bucket {
 // A summary has at most this many buckets. Beyond that, values lose low bits until they fit.
 inline constexpr std::size_t kPercentileBucketsMax = 512;
 
-struct Summary {
+struct ValueSummary {
     std::uint64_t count = 0;
     bool has_numbers = false;
     Number sum;
@@ -50,15 +50,15 @@ struct Summary {
     SetMs first_at = 0;
     SetMs last_at = 0;
     std::uint8_t bucket_low_bits_dropped = 0;
-    std::vector<Bucket> buckets;  // ascending
+    std::vector<PercentileBucket> buckets;  // ascending
 };
 
 // Returns the summary of one finite number. With `with_bucket` it has the number's bucket too.
-[[nodiscard]] Summary summary_of(Number number, bool with_bucket);
+[[nodiscard]] ValueSummary summary_of(Number number, bool with_bucket);
 // Adds the values of `later` to `into`. Of two values with one time, that of `later` is last.
-void merge(Summary& into, const Summary& later);
+void merge(ValueSummary& into, const ValueSummary& later);
 // Returns the value below which `fraction` (0 to 1) of all lie, interpolated between its two
 // neighbours. Precondition: there are buckets.
-[[nodiscard]] double percentile(const Summary& summary, double fraction);
+[[nodiscard]] double percentile(const ValueSummary& summary, double fraction);
 
 }  // namespace causeway::keyed

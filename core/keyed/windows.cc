@@ -9,7 +9,7 @@ namespace {
 
 // Returns the highest local time reached by `time`. It stands still during a repeated hour.
 SetMs local_time(const Window& window, SetMs time) {
-    const std::vector<ZoneShift>& shifts = window.shifts;
+    const std::vector<TimeZoneShift>& shifts = window.shifts;
     SetMs local = shifts.empty() ? time : 0;
     for (std::size_t i = 0; i < shifts.size() && shifts[i].from <= time; ++i) {
         const SetMs last = i + 1 == shifts.size() ? time : std::min(time, shifts[i + 1].from - 1);
@@ -26,7 +26,7 @@ SetMs end_of_hop(const Window& window, SetMs time) {
 }
 
 SetMs date_of_zone_local_time(const Window& window, SetMs local) {
-    const std::vector<ZoneShift>& shifts = window.shifts;
+    const std::vector<TimeZoneShift>& shifts = window.shifts;
     for (std::size_t i = 0; i < shifts.size(); ++i) {
         const SetMs time = std::max(shifts[i].from, local - std::min(local, shifts[i].offset));
         if (i + 1 == shifts.size() || time < shifts[i + 1].from) {
@@ -36,16 +36,16 @@ SetMs date_of_zone_local_time(const Window& window, SetMs local) {
     return local;
 }
 
-std::optional<SetMs> next_window_end(const Row& row) {
+std::optional<SetMs> next_window_end(const KeyState& row) {
     if (row.window.hop == 0 || !has_window_values(row)) {
         return std::nullopt;
     }
-    return std::max(row.first_open_window_end, row.cells[0].panes.front().end);
+    return std::max(row.first_open_window_end, row.functions[0].panes.front().end);
 }
 
-Summary window_summary(const Cell& cell, const Window& window, SetMs end) {
-    Summary all;
-    for (const Pane& pane : cell.panes) {
+ValueSummary window_summary(const FunctionState& state, const Window& window, SetMs end) {
+    ValueSummary all;
+    for (const Pane& pane : state.panes) {
         if (pane.end <= end && pane.end + window.size > end) {
             merge(all, pane.summary);
         }
@@ -53,34 +53,35 @@ Summary window_summary(const Cell& cell, const Window& window, SetMs end) {
     return all;
 }
 
-void add_to_pane(Cell& cell, SetMs end, const Summary& one) {
-    auto pane = std::lower_bound(cell.panes.begin(), cell.panes.end(), end,
+void add_to_pane(FunctionState& state, SetMs end, const ValueSummary& one) {
+    auto pane = std::lower_bound(state.panes.begin(), state.panes.end(), end,
                                  [](const Pane& other, SetMs time) { return other.end < time; });
-    if (pane == cell.panes.end() || pane->end != end) {
-        pane = cell.panes.insert(pane, Pane{end, {}});
+    if (pane == state.panes.end() || pane->end != end) {
+        pane = state.panes.insert(pane, Pane{end, {}});
     }
     merge(pane->summary, one);
 }
 
-void drop_panes_before(Row& row, SetMs end) {
-    for (Cell& cell : row.cells) {
-        std::erase_if(cell.panes,
+void drop_panes_before(KeyState& row, SetMs end) {
+    for (FunctionState& state : row.functions) {
+        std::erase_if(state.panes,
                       [&](const Pane& pane) { return pane.end + row.window.size <= end; });
     }
 }
 
-void drop_empty_cells(Row& row) {
+void drop_empty_functions(KeyState& row) {
     if (!row.covers_all_rule_functions || !has_window_values(row)) {
-        std::erase_if(row.cells, [](const Cell& cell) {
-            return !cell.condition_or_silence_since && cell.kept_value.count == 0 &&
-                   cell.panes.empty();
+        std::erase_if(row.functions, [](const FunctionState& state) {
+            return !state.condition_or_silence_since && state.kept_value.count == 0 &&
+                   state.panes.empty();
         });
     }
 }
 
-bool is_from_edited_rule(const Row& row, const Observation& observation) {
-    const auto is_new = [&](const Input& input) {
-        return std::ranges::find(row.cells, input.cell, &Cell::id) == row.cells.end();
+bool is_from_edited_rule(const KeyState& row, const Observation& observation) {
+    const auto is_new = [&](const FunctionArguments& input) {
+        return std::ranges::find(row.functions, input.function_id, &FunctionState::id) ==
+               row.functions.end();
     };
     return row.covers_all_rule_functions && has_window_values(row) &&
            (observation.window.size == 0 || std::ranges::any_of(observation.inputs, is_new));

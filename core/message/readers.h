@@ -5,7 +5,6 @@
 #include <string>
 #include <string_view>
 
-#include "core/base/bytes.h"
 #include "core/message/read_filter.h"
 #include "core/message/topic.h"
 

@@ -13,19 +13,10 @@ constexpr flat::Refuse kRefuses = flat::Refuse::kOverflow;
 
 }  // namespace
 
-std::string record_key_of(const Query& query) {
-    std::string key(kQueryPrefix);
-    flat::write(query, key);
-    return key;
-}
+std::string record_key_of(const Query& query) { return flat::prefixed(kQueryPrefix, query); }
 
 std::optional<Query> query_of(std::string_view record_key) {
-    Query query;
-    if (!record_key.starts_with(kQueryPrefix) ||
-        !flat::read<kRefuses>(record_key.substr(kQueryPrefix.size()), query)) {
-        return std::nullopt;
-    }
-    return query;
+    return flat::read_prefixed<Query>(kQueryPrefix, record_key);
 }
 
 void encode(const View& view, std::string& out) { flat::write(view, out); }

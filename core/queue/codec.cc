@@ -9,13 +9,6 @@ namespace {
 
 constexpr std::string_view kQueryPrefix{"\0?", 2};
 
-// Not flat::read(), which would inline these large records into one function.
-bool read_record(ByteReader& in, auto& out) {
-    flat::Reader<flat::Refuse::kOverflow> reader(in);
-    fields(reader, out);
-    return !in.failed();
-}
-
 // A string that grew by itself would copy the payloads again and again.
 void write_sized(const auto& record, std::string& out) {
     out.reserve(out.size() + flat::size_of(record));
@@ -26,7 +19,7 @@ template <typename T>
 std::vector<T> read_all(std::string_view bytes) {
     std::vector<T> all;
     for (ByteReader in(bytes); !in.at_end();) {
-        if (!read_record(in, all.emplace_back())) {
+        if (!flat::read_large(in, all.emplace_back())) {
             all.pop_back();
         }
     }
@@ -52,32 +45,17 @@ void encode(const CommandHeader& header, const Command& command, std::string& ou
     encode(command, out);
 }
 void encode(const Command& command, std::string& out) { write_sized(command, out); }
-bool decode(ByteReader& in, Command& out) { return read_record(in, out); }
+bool decode(ByteReader& in, Command& out) { return flat::read_large(in, out); }
 
 void encode(const Answer& answer, std::string& out) { write_sized(answer, out); }
-bool decode(std::string_view in, Answer& out) {
-    ByteReader reader(in);
-    return read_record(reader, out);
-}
+bool decode(std::string_view in, Answer& out) { return flat::read_large(in, out); }
 
-std::string record_key_of(const Query& query) {
-    std::string key(kQueryPrefix);
-    flat::write(query, key);
-    return key;
-}
+std::string record_key_of(const Query& query) { return flat::prefixed(kQueryPrefix, query); }
 std::optional<Query> query_of(std::string_view record_key) {
-    if (!record_key.starts_with(kQueryPrefix)) {
-        return std::nullopt;
-    }
-    ByteReader in(record_key.substr(kQueryPrefix.size()));
-    Query query;
-    return read_record(in, query) ? std::optional(query) : std::nullopt;
+    return flat::read_prefixed<Query>(kQueryPrefix, record_key);
 }
 
 void encode(const View& view, std::string& out) { flat::write(view, out); }
-bool decode(std::string_view in, View& out) {
-    ByteReader reader(in);
-    return read_record(reader, out);
-}
+bool decode(std::string_view in, View& out) { return flat::read_large(in, out); }
 
 }  // namespace causeway::mq

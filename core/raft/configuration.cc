@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <iterator>
 #include <string>
-#include <utility>
 
 #include "core/base/flat_reader.h"
 #include "core/base/flat_writer.h"

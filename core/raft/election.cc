@@ -192,7 +192,6 @@ bool Raft::meet_higher_term(const Message& message) {
             arm_election_timer(options_.election_ticks_min, options_.election_ticks_max);
         }
         if (leader_is_alive() && !request->transfer) {
-            ++counters_.lease_refusals;
             return false;
         }
         if (request->pre) {

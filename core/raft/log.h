@@ -84,7 +84,6 @@ public:
     void take_committed(std::size_t bytes_max, std::vector<Entry>& out);
     // Effect: entries that could not be read ("not now") are asked for again.
     void retry_reads() { read_waits_ = false; }
-    [[nodiscard]] Index apply_handed() const { return apply_handed_; }
     void on_apply_done(Index index);
 
     // Effect: entries <= index will not be read again. Precondition: index <= applied().

@@ -34,8 +34,6 @@ public:
     [[nodiscard]] ProgressState state() const { return state_; }
     [[nodiscard]] Index match() const { return match_; }
     [[nodiscard]] Index next() const { return next_; }
-    [[nodiscard]] Index commit_sent() const { return commit_sent_; }
-    [[nodiscard]] Index pending_snapshot() const { return pending_snapshot_; }
     [[nodiscard]] std::size_t window_count() const { return window_.size(); }
     [[nodiscard]] std::size_t window_bytes() const { return window_bytes_; }
     // The peer has restarted, and has not confirmed its match since.

@@ -47,7 +47,6 @@ struct Counters {
     std::uint64_t malformed = 0;        // Breaks the protocol or its own lengths.
     std::uint64_t stale = 0;            // Of an older term.
     std::uint64_t unexpected = 0;       // From a node, or to a role, that has no use for it.
-    std::uint64_t lease_refusals = 0;   // Asked for a vote while the leader is alive.
     std::uint64_t entries_refused = 0;  // Appends not taken because too much is unapplied.
     std::uint64_t truncations = 0;
     std::uint64_t snapshots_sent = 0;

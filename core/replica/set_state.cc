@@ -365,7 +365,7 @@ void SetState::perform(ReadRecords& work) {
                                ? machine_->plan_read(work.query)
                                : state::RecordReadPlan{machine_->read_records(work.query), {}};
     if (plan.rows.empty()) {
-        sink_.on_records(group_, work.route, work.question, std::move(plan.found));
+        sink_.on_records(group_, work.route, work.question, std::move(plan.partial_answer));
     } else {
         store();
         sink_.on_read_plan(group_, work, plan);
@@ -529,7 +529,7 @@ void SetState::report() {
     news_.disk_use = machine_->disk_use();
     news_.exchange.widths = machine_->take_width_changes(news_.exchange.accepted.has_value());
     news_.exchange.item_costs = std::exchange(meter_.item_costs, {});
-    news_.exchange.spread_turn = machine_->spread().turn;
+    news_.exchange.spread_turn = machine_->spread().leader_action;
     news_.captures = reported_captures_ = machine_->captures();
     for (const GroupId set : outputs_.ready_peers) {
         if (serving_) {

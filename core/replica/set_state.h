@@ -327,7 +327,7 @@ private:
     SetSink& sink_;
     RingLimits limits_;
     state::Outputs outputs_;
-    state::CostMeter meter_;
+    state::ApplyCostMeter meter_;
     std::uint64_t finished_at_cost_ = 0;
     std::uint64_t stored_at_cost_ = 0;
     std::optional<Index> before_entry_;  // While an entry is applied, this is the one before it.

@@ -2,7 +2,6 @@
 // started with.
 #pragma once
 
-#include <cstdint>
 #include <optional>
 #include <vector>
 

@@ -14,19 +14,10 @@ namespace {
 constexpr std::string_view kQueryPrefix{"\0$", 2};
 constexpr std::string_view kSearchPrefix{"\0*", 2};
 
-// Without flat::read(), which would inline each of these descriptions.
 template <typename Record>
-bool read_anew(ByteReader& in, Record& out) {
+bool read_anew(auto&& in, Record& out) {
     out = Record{};
-    flat::Reader<flat::Refuse::kOverflow> reader(in);
-    fields(reader, out);
-    return !in.failed();
-}
-
-template <typename Record>
-bool read_anew(std::string_view bytes, Record& out) {
-    ByteReader in(bytes);
-    return read_anew(in, out);
+    return flat::read_large(in, out);
 }
 
 }  // namespace
@@ -77,34 +68,16 @@ bool decode(std::string_view in, JobRow& out) { return read_anew(in, out); }
 bool decode(std::string_view in, JobDeviceRow& out) { return read_anew(in, out); }
 bool decode(std::string_view in, Totals& out) { return read_anew(in, out); }
 
-std::string record_key_of(const Query& query) {
-    std::string key(kQueryPrefix);
-    flat::write(query, key);
-    return key;
-}
+std::string record_key_of(const Query& query) { return flat::prefixed(kQueryPrefix, query); }
 
 std::optional<Query> query_of(std::string_view record_key) {
-    Query query;
-    if (!record_key.starts_with(kQueryPrefix) ||
-        !read_anew(record_key.substr(kQueryPrefix.size()), query)) {
-        return std::nullopt;
-    }
-    return query;
+    return flat::read_prefixed<Query>(kQueryPrefix, record_key);
 }
 
-std::string record_key_of(const Search& search) {
-    std::string key(kSearchPrefix);
-    flat::write(search, key);
-    return key;
-}
+std::string record_key_of(const Search& search) { return flat::prefixed(kSearchPrefix, search); }
 
 std::optional<Search> search_of(std::string_view record_key) {
-    Search search;
-    if (!record_key.starts_with(kSearchPrefix) ||
-        !read_anew(record_key.substr(kSearchPrefix.size()), search)) {
-        return std::nullopt;
-    }
-    return search;
+    return flat::read_prefixed<Search>(kSearchPrefix, record_key);
 }
 
 void encode(const SearchSlice& slice, std::string& out) { flat::write(slice, out); }

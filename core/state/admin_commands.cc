@@ -108,7 +108,7 @@ session_admin::Answer AdminCommands::clear_inbox(Session& session,
             steps::trace_removed_from_inbox(context_, item_store_, session, item.n,
                                             "an operator cleared its inbox");
         }
-        session_parts_.inboxes.withdraw_item(session, item.n, item.body_id, item.bytes);
+        session_parts_.inboxes.erase_inbox_item(session, item.n, item.body_id, item.bytes);
     }
     context_.counters().inbox.evicted += found.size();
     answer.removed = found.size();

@@ -1,7 +1,6 @@
 // Answers operators' queries about sessions and retained messages (admin_commands.h).
 #include <algorithm>
 #include <iterator>
-#include <utility>
 
 #include "core/message/body.h"
 #include "core/message/records.h"
@@ -171,7 +170,7 @@ session_admin::SessionView AdminCommands::session_detail_view(const Session& ses
 }
 
 session_admin::View AdminCommands::list_sessions(const session_admin::Query& query) const {
-    const SessionLists& lists = session_parts_.table.sorted_lists();
+    const SortedSessionLists& lists = session_parts_.table.sorted_lists();
     const SessionList& list = query.dropped   ? lists.with_dropped_messages
                               : query.backlog ? lists.with_backlog
                                               : lists.all;

@@ -79,7 +79,7 @@ private:
             apply_pending_items(id, child_set_);
             apply_pending_items(id, parent_set_);
             while (row.phase == SplitPhase::kSendInterests &&
-                   !set.interests.fit_slice(row.phase_cursor)) {
+                   !set.announced_filters.fit_slice(row.phase_cursor)) {
             }
             row.reset_for_split(SplitStage::kSettled, parent_set_, child_set_, true);
         }
@@ -114,7 +114,7 @@ private:
             if (batch.last == 0) {
                 return;
             }
-            receiver.exchange.accept({from, batch.first, batch.items}, answer);
+            receiver.peer_item_receiver.accept({from, batch.first, batch.items}, answer);
             discarded_outputs_.clear();
         }
     }

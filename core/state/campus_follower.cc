@@ -16,7 +16,6 @@ namespace {
 using CampusAction = CampusOrder::Action;
 
 constexpr std::uint64_t kEntriesWithRefusalNotesMax = 65'536;
-// These limits bound the work that one order does to bring the table to a cut.
 constexpr std::size_t kRowsErasedPerOrderMax = 8'192;
 constexpr std::size_t kBytesAppliedPerOrderMax = 2U << 20;
 
@@ -27,7 +26,6 @@ std::string campus_key(char kind, std::uint64_t number) {
 }
 std::string staged_key(std::uint64_t number) { return campus_key('s', number); }
 std::string unapplied_note_key(Index index) { return campus_key('u', index.value()); }
-bool is_campus_key(std::string_view key) { return key.starts_with(key_of(Table::kCampus)); }
 
 }  // namespace
 
@@ -173,16 +171,16 @@ void CampusFollower::apply_order_as_standby(const CampusOrder& order) {
     } else if (order.action == CampusAction::kChunk || last) {
         if (const auto number = check_chunk(order.bytes);
             status.awaits_chunks && number && *number == status.chunks) {
-            kv_.put(staged_key(campus_row_.next_staged_row++), order.bytes);
+            kv_.put(staged_key(campus_row_.next_staged_number++), order.bytes);
             ++status.chunks;
-            campus_row_.first_staged_row_after_snapshot = campus_row_.next_staged_row;
+            campus_row_.staged_snapshot_end_number = campus_row_.next_staged_number;
             status.awaits_chunks = !last;
         }
     } else if (order.action == CampusAction::kEntries && !status.awaits_chunks) {
         status.staged.index = Index(status.staged.index.value() + order.value);
         std::string bundle;
         ByteWriter(bundle).varint(status.staged.index.value());
-        kv_.put(staged_key(campus_row_.next_staged_row++), bundle.append(order.bytes));
+        kv_.put(staged_key(campus_row_.next_staged_number++), bundle.append(order.bytes));
     }
 }
 
@@ -202,11 +200,12 @@ void CampusFollower::begin_staging_from_primary(const CampusOrder& order) {
 }
 
 void CampusFollower::discard_staged_rows() {
-    if (campus_row_.first_staged_row != campus_row_.next_staged_row) {
-        kv_.drop(staged_key(campus_row_.first_staged_row), staged_key(campus_row_.next_staged_row));
+    if (campus_row_.first_staged_number != campus_row_.next_staged_number) {
+        kv_.drop(staged_key(campus_row_.first_staged_number),
+                 staged_key(campus_row_.next_staged_number));
     }
-    campus_row_.first_staged_row = campus_row_.first_staged_row_after_snapshot =
-        campus_row_.next_staged_row;
+    campus_row_.first_staged_number = campus_row_.staged_snapshot_end_number =
+        campus_row_.next_staged_number;
     campus_row_.first_staged_entry_is_promotion = false;
     CampusStatus& status = campus_row_.status;
     status.staged = {};
@@ -267,25 +266,25 @@ void CampusFollower::erase_slice_of_replaced_table() {
 
 SharedBytes CampusFollower::read_first_staged_row() const {
     std::string bytes;
-    CW_CHECK(kv_.get(staged_key(campus_row_.first_staged_row), bytes),
+    CW_CHECK(kv_.get(staged_key(campus_row_.first_staged_number), bytes),
              "what is staged stays until it is used");
     return SharedBytes::take(std::move(bytes));
 }
 
 void CampusFollower::unpack_staged_snapshot_chunks() {
     for (std::size_t bytes = 0;
-         campus_row_.first_staged_row != campus_row_.first_staged_row_after_snapshot &&
+         campus_row_.first_staged_number != campus_row_.staged_snapshot_end_number &&
          bytes < kBytesAppliedPerOrderMax;) {
         const SharedBytes chunk = read_first_staged_row();
         visit_chunk(chunk.view(), [this](std::string_view key, std::string_view value) {
-            if (!is_campus_key(key)) {
+            if (!key.starts_with(key_of(Table::kCampus))) {
                 kv_.put(key, value);
             }
         });
         bytes += chunk.size();
-        kv_.erase_large(staged_key(campus_row_.first_staged_row++), chunk.size());
+        kv_.erase_large(staged_key(campus_row_.first_staged_number++), chunk.size());
     }
-    if (campus_row_.first_staged_row == campus_row_.first_staged_row_after_snapshot) {
+    if (campus_row_.first_staged_number == campus_row_.staged_snapshot_end_number) {
         CW_CHECK(machine_parts_->load(), "the table of a set that served can be loaded");
         campus_row_.table_replacement_phase = CampusRow::TableReplacementPhase::kNotBegun;
         campus_row_.status.table_sender_node = 0;
@@ -298,7 +297,7 @@ void CampusFollower::unpack_staged_snapshot_chunks() {
 // entries up to that point and no further.
 void CampusFollower::apply_staged_entries(Index last_index) {
     CampusStatus& status = campus_row_.status;
-    for (std::size_t bytes = 0; campus_row_.first_staged_row != campus_row_.next_staged_row &&
+    for (std::size_t bytes = 0; campus_row_.first_staged_number != campus_row_.next_staged_number &&
                                 bytes < kBytesAppliedPerOrderMax;) {
         const SharedBytes bundle = read_first_staged_row();
         ByteReader in(bundle.view());
@@ -321,7 +320,7 @@ void CampusFollower::apply_staged_entries(Index last_index) {
             }
         }
         bytes += bundle.size();
-        kv_.erase_large(staged_key(campus_row_.first_staged_row++), bundle.size());
+        kv_.erase_large(staged_key(campus_row_.first_staged_number++), bundle.size());
     }
 }
 

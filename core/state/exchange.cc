@@ -64,7 +64,7 @@ ResultCode Exchange::accept(const PeerItems& command, std::string& answer) {
         ByteReader in(command.items);
         std::uint64_t n = 0;
         std::string_view item;
-        CostMeter* meter = context_.out->meter;
+        ApplyCostMeter* meter = context_.out->meter;
         const std::uint64_t spent_before = meter == nullptr ? 0 : meter->total_cost;
         std::uint64_t count = 0;
         while (next_peer_item(in, n, item)) {
@@ -95,7 +95,7 @@ void Exchange::apply(GroupId from, std::string_view bytes) {
     }
     if (context_.has_expired(context_.calendar().time_of(item.expires_at))) {
         ++counters.peer.expired;
-        context_.note_expiry(Expiry::kMessage, item.topic, item.qos == 0 ? 0 : 1);
+        context_.note_expiry(ExpiryCause::kMessage, item.topic, item.qos == 0 ? 0 : 1);
         steps::trace_step(context_, item.body, steps::Kind::kExpired, {},
                           "on the way between two sets");
         // Even one that is over replaces the retained message before it.
@@ -105,7 +105,7 @@ void Exchange::apply(GroupId from, std::string_view bytes) {
         return;
     }
     ++counters.peer.done;
-    splitting_.before_peer_item(from, item.kind);
+    splitting_.note_item_from_split_peer(from, item.kind);
     if (item.kind == PeerItemKind::kShortage) {
         shortages_.receive_shortage(from, item.body);
     } else if (item.kind == PeerItemKind::kSpread) {
@@ -151,13 +151,13 @@ void Exchange::perform(GroupId from, const PeerItem& item) {
             replays_.receive_page(from, item);
             break;
         case PeerItemKind::kMark:
-            sessions_.deferred_replies.receive_barrier_mark(from, item);
+            sessions_.deferred_replies.receive_barrier(from, item);
             break;
         case PeerItemKind::kMarkPassed:
-            sessions_.deferred_replies.receive_barrier_mark_reply(from, item);
+            sessions_.deferred_replies.receive_barrier_reply(from, item);
             break;
         case PeerItemKind::kPresence:
-            if (sessions_.subscription_index.set_presence(from, item.filter, item.presence)) {
+            if (sessions_.subscription_index.set_peer_member_counts(from, item.filter, item.presence)) {
                 sessions_.shared_subscriptions.reassign_messages_of_offline_members(item.filter,
                                                                                     nullptr);
             }

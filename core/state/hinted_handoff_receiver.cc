@@ -84,7 +84,7 @@ void HintedHandoffReceiver::apply_held_publish(GroupId partner, const Publish& p
     if (context_.half.for_both && context_.is_ghost(publish.key())) {
         return;
     }
-    uses_.spreading.on_publish(publish);
+    uses_.spreading.cancel_drain_if_direct(publish);
     // Since the prefix was spread, the client's later publishes have bypassed this set.
     const bool passed = !publish.at_home && context_.spread.spread_prefixes.covers(publish.topic);
     count_held_message_and_set_late(is_connection_superseded(publish) || late || passed ||

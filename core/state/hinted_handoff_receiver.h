@@ -47,7 +47,6 @@ private:
     // Encodes the publish and its outputs marked as late, except for queue outputs, which their
     // queues mark. The retain flag is cleared where a newer message is retained.
     [[nodiscard]] std::string marked_as_late(Publish publish) const;
-    // Sets Context::late, and counts the message as late or returned.
     void count_held_message_and_set_late(bool late);
 
     Context& context_;

@@ -89,39 +89,39 @@ void KeyedState::send_observation(std::string_view key, std::string_view observa
 }
 
 void KeyedState::apply_observation(std::string_view observation, bool from_event) {
-    const bool sound = decode(observation, observation_);
-    if (sound && context_.has_moved(observation_.key)) {
+    const bool sound = decode(observation, decoded_observation_);
+    if (sound && context_.has_moved(decoded_observation_.key)) {
         if (!context_.half.for_both) {  // Only a recovery leaves such an item.
-            send_observation(observation_.key, observation, from_event);
+            send_observation(decoded_observation_.key, observation, from_event);
         }
         return;
     }
-    RuleStateRow* rule = sound ? find_or_add_rule(observation_.name) : nullptr;
+    RuleStateRow* rule = sound ? find_or_add_rule(decoded_observation_.name) : nullptr;
     if (rule == nullptr) {
         ++context_.counters().events_dropped;
         context_.lose(sound ? Loss::kRuleFull : Loss::kUnreadable,
-                      sound ? observation_.name.rule : "");
+                      sound ? decoded_observation_.name.rule : "");
         return;
     }
-    observation_.from_event = from_event;
+    decoded_observation_.from_event = from_event;
     // The observation is from before the clock was put back, or from a set that was put forward.
-    if (!context_.below_level_22() && observation_.at > context_.date() + kSetDateSkewMs) {
-        observation_.at = context_.date();
+    if (!context_.below_level_22() && decoded_observation_.at > context_.date() + kSetDateSkewMs) {
+        decoded_observation_.at = context_.date();
     }
-    const RuleKeyRow before = read_key_row(*rule, observation_.key);
-    if (is_sparkplug_birth(observation_) && !context_.below_level_21()) {
-        store_key_row(*rule, observation_.key, before,
+    const RuleKeyRow before = read_key_row(*rule, decoded_observation_.key);
+    if (is_sparkplug_birth(decoded_observation_) && !context_.below_level_21()) {
+        store_key_row(*rule, decoded_observation_.key, before,
                       store_sparkplug_birth_within_quota(context_, before.encoded_state,
-                                                         observation_, rule->totals),
-                      observation_.device_key);
+                                                         decoded_observation_, rule->totals),
+                      decoded_observation_.device_key);
         return;
     }
-    store_key_row(*rule, observation_.key, before,
-                  keyed::observe(before.encoded_state, observation_, context_.now(), rule->totals,
-                                 context_.calendar()));
+    store_key_row(*rule, decoded_observation_.key, before,
+                  keyed::apply_observation(before.encoded_state, decoded_observation_,
+                                           context_.now(), rule->totals, context_.calendar()));
 }
 
-RuleStateRow* KeyedState::find_or_add_rule(const keyed::Name& name) {
+RuleStateRow* KeyedState::find_or_add_rule(const keyed::RuleStateName& name) {
     if (const auto found = storage_id_by_rule_.find(name); found != storage_id_by_rule_.end()) {
         return &rule_states_by_storage_id_.at(found->second);
     }
@@ -132,14 +132,14 @@ RuleStateRow* KeyedState::find_or_add_rule(const keyed::Name& name) {
         if (idle == rule_states_by_storage_id_.end()) {
             return nullptr;
         }
-        drop_rule(keyed::Name(idle->second.name));
+        forget_rule(keyed::RuleStateName(idle->second.name));
     }
     const std::uint64_t storage = context_.meta.next_id++;
     storage_id_by_rule_[name] = storage;
     return &(rule_states_by_storage_id_[storage] = RuleStateRow{storage, name, {}});
 }
 
-void KeyedState::drop_rule(const keyed::Name& name) {
+void KeyedState::forget_rule(const keyed::RuleStateName& name) {
     const std::uint64_t storage = storage_id_by_rule_.extract(name).mapped();
     if (rule_states_by_storage_id_.extract(storage).mapped().totals.keys != 0) {
         erase_cursor_by_forgotten_storage_id_[storage] = {};
@@ -156,26 +156,27 @@ RuleKeyRow KeyedState::read_key_row(const RuleStateRow& rule, std::string_view k
 }
 
 void KeyedState::store_key_row(RuleStateRow& rule, std::string_view key, RuleKeyRow before,
-                               const keyed::Change& change,
-                               std::optional<std::string_view> tenant_member) {
+                               const keyed::KeyChange& change,
+                               std::optional<std::string_view> owner_and_member) {
     dirty_storage_ids_.insert(rule.storage_id);
     const std::string row_key = key_of(Table::kKeptKey, rule.storage_id, key);
-    if ((tenant_member || change.row.size() != before.encoded_state.size()) &&
+    if ((owner_and_member || change.encoded_state.size() != before.encoded_state.size()) &&
         rule.name.rule == keyed::kSparkplugBirthsRuleId) {
-        update_sparkplug_birth_usage(
-            context_, row_key,
-            {bytes_of_key(key.size(), before.encoded_state), bytes_of_key(key.size(), change.row)},
-            tenant_member);
+        update_sparkplug_birth_usage(context_, row_key,
+                                     {bytes_of_key(key.size(), before.encoded_state),
+                                      bytes_of_key(key.size(), change.encoded_state)},
+                                     owner_and_member);
     }
-    RuleKeyRow after{before.timer_at, before.timer_id, change.row};
-    if (after.timer_at != 0 && (change.row.empty() || change.due < after.timer_at)) {
+    RuleKeyRow after{before.timer_at, before.timer_id, change.encoded_state};
+    if (after.timer_at != 0 &&
+        (change.encoded_state.empty() || change.next_due_at < after.timer_at)) {
         key_timers_.erase(context_.kv, timer_prefix(), after.timer_at, after.timer_id);
         is_next_timer_stale_ = true;
         after.timer_at = 0;
     }
-    if (!change.row.empty()) {
+    if (!change.encoded_state.empty()) {
         if (after.timer_at == 0) {
-            after.timer_at = change.due;
+            after.timer_at = change.next_due_at;
             after.timer_id = context_.meta.next_id++;
             key_timers_.put(context_.kv, timer_prefix(), after.timer_at, after.timer_id, row_key);
             is_next_timer_stale_ = true;
@@ -194,22 +195,21 @@ void KeyedState::store_key_row(RuleStateRow& rule, std::string_view key, RuleKey
     }
 }
 
-void KeyedState::enqueue_deferred_run(RuleStateRow& rule, const keyed::DeferredRun& recall) {
-    SelfItem told{0,  recall.message.topic, {}, recall.message.client_id, 0, false,
-                  {}, context_.now()};
-    encode(recall, told.event);
+void KeyedState::enqueue_deferred_run(RuleStateRow& rule, const keyed::DeferredRun& run) {
+    SelfItem told{0, run.message.topic, {}, run.message.client_id, 0, false, {}, context_.now()};
+    encode(run, told.event);
     Item item;
     item.message.topic = told.topic;
     item.message.client_id = told.client_id;
     item.event = told.event;
-    item.from_event = recall.from_event;
+    item.from_event = run.from_event;
     // A deferred rule run that no event caused is owed to an acknowledged message or a will, so it
     // is never dropped. Its sources are bounded: publishes are refused, sets wait, timers pause.
-    const bool is_owed = !recall.from_event && !context_.below_level_21();
+    const bool is_owed = !run.from_event && !context_.below_level_21();
     if (!is_owed &&
         !is_rule_backlog_below(queues_, 2 * kDeferredRunsMax, 2 * kDeferredRunBytesMax) &&
         !queues_.keeps_more_for_rules({}, item.message.client_id, item.bytes())) {
-        ++rule.totals.dropped;
+        ++rule.totals.dropped_runs;
         context_.lose(Loss::kRuleFull, rule.name.rule);
         return;
     }
@@ -240,7 +240,7 @@ ResultCode KeyedState::forget_rule_state(const Forget& command, std::string& det
             keys += forget_key(rule, *command.key) ? 1 : 0;
         } else {
             keys += rule.totals.keys;
-            drop_rule(keyed::Name(rule.name));
+            forget_rule(keyed::RuleStateName(rule.name));
         }
     }
     ByteWriter(detail).varint(keys);
@@ -276,10 +276,10 @@ void KeyedState::fire_timer(const DueTimeIndex::Row& timer) {
     }
     RuleKeyRow before = read_key_row(kept, key);
     before.timer_at = 0;
-    keyed::Change change = keyed::advance(before.encoded_state, kept.name, key, context_.now(),
-                                          kept.totals, context_.calendar());
-    if (CAUSEWAY_BUG(kTimerNotSetAgain) && !change.row.empty()) {
-        change.due += 3'600'000;
+    keyed::KeyChange change = keyed::fire_due_timers(
+        before.encoded_state, kept.name, key, context_.now(), kept.totals, context_.calendar());
+    if (CAUSEWAY_BUG(kTimerNotSetAgain) && !change.encoded_state.empty()) {
+        change.next_due_at += 3'600'000;
     }
     store_key_row(kept, key, before, change);
 }
@@ -312,7 +312,7 @@ void KeyedState::erase_forgotten_rules_slice() {
     }
 }
 
-void KeyedState::apply_split() {
+void KeyedState::reset_counters_in_split_child() {
     if (!context_.half.child) {
         return;
     }
@@ -356,29 +356,29 @@ bool KeyedState::has_work() const {
     return !erase_cursor_by_forgotten_storage_id_.empty() || (next != 0 && next <= context_.now());
 }
 
-keyed::Totals KeyedState::sparkplug_birth_totals() const {
+keyed::RuleStateTotals KeyedState::sparkplug_birth_totals() const {
     const auto found = storage_id_by_rule_.find({std::string(keyed::kSparkplugBirthsRuleId), 0});
-    return found == storage_id_by_rule_.end() ? keyed::Totals{}
+    return found == storage_id_by_rule_.end() ? keyed::RuleStateTotals{}
                                               : rule_states_by_storage_id_.at(found->second).totals;
 }
 
-keyed::View KeyedState::read(const keyed::Query& query) const {
-    keyed::View view;
+keyed::RuleStateView KeyedState::read(const keyed::RuleStateQuery& query) const {
+    keyed::RuleStateView view;
     for (const auto& [name, storage] : storage_id_by_rule_) {
         if (query.name.rule.empty() || name.rule == query.name.rule) {
             view.rule_totals.push_back({name, rule_states_by_storage_id_.at(storage).totals});
         }
     }
     const auto found = storage_id_by_rule_.find(query.name);
-    if (found == storage_id_by_rule_.end() || query.max == 0) {
+    if (found == storage_id_by_rule_.end() || query.keys_max == 0) {
         return view;
     }
     const std::string all = key_of(Table::kKeptKey, found->second);
-    const std::string first = all + query.prefix;
+    const std::string first = all + query.key_prefix;
     std::size_t bytes = 0;
     const auto visit = [&](std::string_view key, std::string_view value) {
-        view.has_more_keys =
-            view.keys.size() >= std::min(query.max, kRecordScanMax) || bytes >= kRecordScanBytes;
+        view.has_more_keys = view.keys.size() >= std::min(query.keys_max, kRecordScanMax) ||
+                             bytes >= kRecordScanBytes;
         if (RuleKeyRow row; !view.has_more_keys && !context_.is_ghost(key.substr(all.size())) &&
                             decode(value, row)) {
             view.keys.push_back({std::string(key.substr(all.size())),
@@ -387,7 +387,7 @@ keyed::View KeyedState::read(const keyed::Query& query) const {
         }
         return !view.has_more_keys;
     };
-    context_.kv.scan(query.after ? std::max(first, all + *query.after + '\0') : first,
+    context_.kv.scan(query.after_key ? std::max(first, all + *query.after_key + '\0') : first,
                      after_prefix(first), visit);
     return view;
 }

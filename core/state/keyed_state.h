@@ -45,26 +45,26 @@ public:
     [[nodiscard]] SetMs next_timer() const;
     [[nodiscard]] bool has_work() const;
 
-    // Applies a split. The child resets its counters, so past counts stay with the parent.
-    void apply_split();
+    // Call at a split, so that past counts stay with the parent.
+    void reset_counters_in_split_child();
     // Erases a slice of what a split has given to the other half. Returns true if nothing is left.
     bool erase_keys_moved_by_split(std::string& cursor);
 
-    [[nodiscard]] keyed::View read(const keyed::Query& query) const;
-    [[nodiscard]] keyed::Totals sparkplug_birth_totals() const;
+    [[nodiscard]] keyed::RuleStateView read(const keyed::RuleStateQuery& query) const;
+    [[nodiscard]] keyed::RuleStateTotals sparkplug_birth_totals() const;
 
 private:
     void send_observation(std::string_view key, std::string_view observation, bool from_event);
-    RuleStateRow* find_or_add_rule(const keyed::Name& name);
-    void drop_rule(const keyed::Name& name);
+    RuleStateRow* find_or_add_rule(const keyed::RuleStateName& name);
+    void forget_rule(const keyed::RuleStateName& name);
     // Returns the key's row. Its views point into read_buffer_, and are valid until the next call.
     RuleKeyRow read_key_row(const RuleStateRow& rule, std::string_view key);
-    // Writes the key's row and timer. `tenant_member` is the sender of a new Sparkplug birth.
+    // Writes the key's row and timer. `owner_and_member` is the sender of a new Sparkplug birth.
     void store_key_row(RuleStateRow& rule, std::string_view key, RuleKeyRow before,
-                       const keyed::Change& change,
-                       std::optional<std::string_view> tenant_member = {});
+                       const keyed::KeyChange& change,
+                       std::optional<std::string_view> owner_and_member = {});
     bool forget_key(RuleStateRow& rule, std::string_view key);
-    void enqueue_deferred_run(RuleStateRow& rule, const keyed::DeferredRun& recall);
+    void enqueue_deferred_run(RuleStateRow& rule, const keyed::DeferredRun& run);
     void fire_timer(const DueTimeIndex::Row& timer);
     void erase_forgotten_rules_slice();
 
@@ -72,13 +72,13 @@ private:
     Queues& queues_;
     Peers& peer_channels_;
     std::map<std::uint64_t, RuleStateRow> rule_states_by_storage_id_;
-    std::map<keyed::Name, std::uint64_t> storage_id_by_rule_;
+    std::map<keyed::RuleStateName, std::uint64_t> storage_id_by_rule_;
     std::set<std::uint64_t> dirty_storage_ids_;
     std::map<std::uint64_t, std::string> erase_cursor_by_forgotten_storage_id_;
     DueTimeIndex key_timers_;
     SetMs next_timer_at_ = 0;
     bool is_next_timer_stale_ = false;
-    keyed::Observation observation_;
+    keyed::Observation decoded_observation_;
     std::string read_buffer_;
     std::string encode_buffer_;
 };

@@ -44,8 +44,8 @@ bool Machine::Parts::load() {
                         load_session_grace_after_promotion();
     retained.load();
     return placed && context.ledger.load() && command_channels.load() && queues.load() &&
-           work_list.load() && peer_channels.load() && interests.load() && fences.load() &&
-           sessions.load() && records.load() && refused_publishes.load() && queue_service.load() &&
+           work_list.load() && peer_channels.load() && announced_filters.load() && publisher_fences.load() &&
+           sessions.load() && device_records.load() && refused_publishes.load() && queue_service.load() &&
            keyed_state.load() && stream_service.load() && shadows.load() && shortages.load();
 }
 
@@ -80,7 +80,7 @@ void Machine::Parts::apply_parent_entry_in_mirror(const SharedBytes& entry, Outp
 void Machine::Parts::apply(const SharedBytes& entry, Outputs& out) {
     ByteReader in(entry.view());
     if (in.at_end()) {
-        fences.new_leader();  // or a change of the configuration, which does no harm
+        publisher_fences.new_leader();  // or a change of the configuration, which does no harm
         return;
     }
     context.begin_entry(entry, out);
@@ -103,7 +103,7 @@ void Machine::Parts::apply(const SharedBytes& entry, Outputs& out) {
             sessions.shared_subscriptions.end_entry();
             sessions.inbox_overflow.end_entry();
             shortages.end_entry();
-        } while (splitting.end_entry(applied_index));
+        } while (splitting.divide_if_requested(applied_index));
         spreading.end_entry();
     }
     for (StreamOutputs& stream : out.streams) {
@@ -253,7 +253,7 @@ CommandResult Machine::Parts::dispatch_command(const CommandHeader& header, Byte
             result.code = apply_session_command(header, in, result.detail);
             break;
     }
-    publish_wills();
+    publish_pending_wills();
     return result;
 }
 
@@ -273,7 +273,7 @@ ResultCode Machine::Parts::set_limits(const StateLimits& limits) {
     }
     if (was_below_12 && !context.below_level_12() &&
         sessions.subscription_groups.after({}) != nullptr) {
-        exchange.fit();  // shared subscriptions reach all sets from now on, and know what waits
+        peer_item_receiver.fit();  // shared subscriptions reach all sets from now on, and know what waits
     }
     if (!was_below_3 || !context.below_level_3()) {
         queue_service.upgrade_legacy_queues();
@@ -283,7 +283,7 @@ ResultCode Machine::Parts::set_limits(const StateLimits& limits) {
 }
 
 // With the command that ended the connection: whoever is told of its end comes behind the will.
-void Machine::Parts::publish_wills() {
+void Machine::Parts::publish_pending_wills() {
     if (!sessions.wills.has_fired_wills()) {
         return;
     }
@@ -343,7 +343,7 @@ ResultCode Machine::Parts::apply_session_command(const CommandHeader& header, By
 ResultCode Machine::Parts::apply_open(const Open& command, const CommandHeader& header,
                                 std::string& detail) {
     const ResultCode code = sessions.lifecycle.open(command, header.stream, detail);
-    publish_wills();
+    publish_pending_wills();
     if (code != ResultCode::kOk) {
         return code;
     }
@@ -408,11 +408,11 @@ ResultCode Machine::Parts::apply_rule_state_command(const CommandHeader& header,
     switch (header.kind) {
         case CommandKind::kRecordPut:
             return decode_and_apply<RecordPut>(in,
-                                      [&](const RecordPut& c) { return records.put(c, detail); });
+                                      [&](const RecordPut& c) { return device_records.put(c, detail); });
         case CommandKind::kRecordDelete:
             return decode_and_apply<RecordDelete>(in, [&](const RecordDelete& c) {
-                const ResultCode code = records.erase(c);
-                exchange.on_device_deleted(code == ResultCode::kOk ? c.key : std::string_view());
+                const ResultCode code = device_records.erase(c);
+                peer_item_receiver.on_device_deleted(code == ResultCode::kOk ? c.key : std::string_view());
                 return code;
             });
         case CommandKind::kShadow:
@@ -422,7 +422,7 @@ ResultCode Machine::Parts::apply_rule_state_command(const CommandHeader& header,
                 in, [&](const SetQuota& c) { return set_quota(context, c); });
         case CommandKind::kSeen:
             return decode_and_apply<DevicesSeen>(
-                in, [&](const auto& c) { return records.note_seen(c); });
+                in, [&](const auto& c) { return device_records.note_seen(c); });
         default:
             return decode_and_apply<Forget>(
                 in, [&](const Forget& c) { return keyed_state.forget_rule_state(c, detail); });
@@ -448,13 +448,13 @@ ResultCode Machine::Parts::apply_peer_command(const CommandHeader& header, ByteR
             });
         case CommandKind::kSetLayout:
             return decode_and_apply<SetLayout>(in,
-                                      [&](const SetLayout& c) { return exchange.set_layout(c); });
+                                      [&](const SetLayout& c) { return peer_item_receiver.set_layout(c); });
         case CommandKind::kPeerItems:
             return decode_and_apply<PeerItems>(in,
-                                   [&](const PeerItems& c) { return exchange.accept(c, detail); });
+                                   [&](const PeerItems& c) { return peer_item_receiver.accept(c, detail); });
         case CommandKind::kPeerAcked:
             return decode_and_apply<PeerAcked>(
-                in, [&](const PeerAcked& c) { return exchange.acknowledged(c, detail); });
+                in, [&](const PeerAcked& c) { return peer_item_receiver.acknowledged(c, detail); });
         default:
             return ResultCode::kInvalid;
     }
@@ -484,7 +484,7 @@ std::uint32_t Machine::Parts::run_work_slice(WorkItem item, std::uint32_t budget
             done = sessions.shared_subscriber_counts.resend_slice(item, budget, more);
             break;
         case WorkItem::Kind::kTrim:
-            done = exchange.trim_slice(item, budget, more);
+            done = peer_item_receiver.trim_slice(item, budget, more);
             break;
         case WorkItem::Kind::kFit:
             done = sessions.subscriptions.refresh_interests_slice(item, budget, more);
@@ -565,7 +565,7 @@ void Machine::Parts::flush() {
     queue_service.flush();
     command_channels.flush();
     peer_channels.flush();
-    records.flush();
+    device_records.flush();
     keyed_state.flush();
     shadows.flush();
     stream_service.flush();

@@ -31,7 +31,7 @@
 namespace causeway::state {
 
 class CampusFollower;
-struct QueueSurvey;
+struct AlarmSurvey;
 
 // The streams between this set and another one. made = acknowledged + pending + evicted.
 struct PeerStatus {
@@ -178,7 +178,7 @@ public:
     // Returns how the wide filters have changed since the last call, or with `all` from nothing.
     [[nodiscard]] SubscriberCountChanges take_width_changes(bool all);
     // Effect: takes the survey one slice further.
-    void survey_queues(QueueSurvey& survey) const;
+    void survey_queues(AlarmSurvey& survey) const;
 
     [[nodiscard]] const CampusStatus& campus() const;
     // Of an entry behind CampusStatus::kept.

@@ -25,15 +25,15 @@ void advance_all_end_offsets(const Context& context, StreamService& streams, std
 
 void Machine::skip_numbers(Index index, std::uint64_t count, std::optional<std::uint64_t> offsets) {
     parts_->applied_index = index;
-    parts_->skip_numbers(count);
+    parts_->skip_ids_after_restore(count);
     advance_all_end_offsets(parts_->context, parts_->stream_service, count,
                             {parts_->context.now(), std::nullopt, offsets});
 }
 
-void Machine::Parts::skip_numbers(std::uint64_t count) {
+void Machine::Parts::skip_ids_after_restore(std::uint64_t count) {
     context.meta.next_id += count;
     queues.skip_numbers(count);
-    queue_service.skip_numbers(count);
+    queue_service.skip_message_numbers(count);
 }
 
 // The old command channels end now, but their sessions are detached only after a grace period.
@@ -47,7 +47,7 @@ void Machine::Parts::finish_promotion(const CampusOrder& promotion) {
     context.kv.put(key_of(Table::kGrace), row);
     context.kv.erase(key_of(Table::kAnnounced));  // Each campus numbers its own alarms.
     if (promotion.action == CampusOrder::Action::kForce) {
-        skip_numbers(kSkippedNumbers);
+        skip_ids_after_restore(kSkippedNumbers);
         // The other campus may go on serving, so nothing limits how many stream offsets it may
         // still assign.
         advance_all_end_offsets(context, stream_service, kSkippedNumbers,
@@ -120,14 +120,15 @@ std::vector<UnappliedCommand> Machine::undone_in(Index index) const {
 }
 
 std::string Machine::stream_name(streaming::Id id) const {
-    return parts_->stream_service.name_of(id);
+    return parts_->stream_service.stream_name_of(id);
 }
 
 bool Machine::holds_data() const {
     const Parts& p = *parts_;
     const Counters& counters = p.context.meta.counters;
-    return p.sessions.table.size() != 0 || p.records.count() != 0 || counters.publishes != 0 ||
-           counters.queue.made != 0 || p.stream_service.totals().records.appended != 0;
+    return p.sessions.table.size() != 0 || p.device_records.count() != 0 ||
+           counters.publishes != 0 || counters.queue.made != 0 ||
+           p.stream_service.totals().records.appended != 0;
 }
 
 }  // namespace causeway::state

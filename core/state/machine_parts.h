@@ -39,22 +39,24 @@ struct Machine::Parts {
           work_list(context),
           peer_channels(context, items),
           queue_service(context, items, queues, peer_channels),
-          interests(context, peer_channels),
-          fences(context),
+          announced_filters(context, peer_channels),
+          publisher_fences(context),
           refused_publishes(context),
-          sessions(context, {items, queues, command_channels, work_list, peer_channels, interests}),
+          sessions(context,
+                   {items, queues, command_channels, work_list, peer_channels, announced_filters}),
           retained(context),
           retained_replays(context, {sessions.table, work_list, peer_channels, retained,
                                      sessions.inbox_store, sessions.inboxes}),
-          records(context),
+          device_records(context),
           keyed_state(context, queues, peer_channels),
           publisher(context,
-                    {queues, peer_channels, fences, retained, sessions.table,
+                    {queues, peer_channels, publisher_fences, retained, sessions.table,
                      sessions.incoming_qos2_ids, sessions.shared_subscriptions, sessions.fanout,
                      keyed_state, stream_service, handoff_holder, shadows, shortages}),
-          exchange(context, {peer_channels, work_list, publisher, sessions, queue_service,
-                             keyed_state, retained_replays, stream_service, queues, splitting,
-                             split_observer, handoff_receiver, shadows, shortages, spreading}) {}
+          peer_item_receiver(
+              context, {peer_channels, work_list, publisher, sessions, queue_service, keyed_state,
+                        retained_replays, stream_service, queues, splitting, split_observer,
+                        handoff_receiver, shadows, shortages, spreading}) {}
 
     Context context;
     Items items;
@@ -63,13 +65,13 @@ struct Machine::Parts {
     WorkList work_list;
     Peers peer_channels;
     QueueService queue_service;
-    Interests interests;
-    Fences fences;
+    Interests announced_filters;
+    Fences publisher_fences;
     RefusedPublishes refused_publishes;
     SessionParts sessions;
     Retained retained;
     RetainedReplays retained_replays;
-    Records records;
+    Records device_records;
     KeyedState keyed_state;
     StreamService stream_service{context, peer_channels};
     HintedHandoffHolder handoff_holder{context, peer_channels};
@@ -84,14 +86,15 @@ struct Machine::Parts {
         {command_channels, peer_channels, queues, sessions, refused_publishes, stream_service}};
     HintedHandoffReceiver handoff_receiver{
         context,
-        {peer_channels, handoff_holder, publisher, queue_service, sessions.table, fences, retained,
-         spreading, refused_publishes}};
-    Splitting splitting{context,
-                        {command_channels, work_list, peer_channels, interests, sessions, queues,
-                         queue_service, keyed_state, stream_service, retained, records, shadows}};
-    SplitObserver split_observer{context,
-                                 {work_list, peer_channels, interests, sessions, stream_service}};
-    Exchange exchange;
+        {peer_channels, handoff_holder, publisher, queue_service, sessions.table, publisher_fences,
+         retained, spreading, refused_publishes}};
+    Splitting splitting{
+        context,
+        {command_channels, work_list, peer_channels, announced_filters, sessions, queues,
+         queue_service, keyed_state, stream_service, retained, device_records, shadows}};
+    SplitObserver split_observer{
+        context, {work_list, peer_channels, announced_filters, sessions, stream_service}};
+    Exchange peer_item_receiver;
     AdminCommands admin_commands{context, items, command_channels, sessions, retained};
     Index applied_index;
     // This lists the commands that the current entry refused, so that an export to another campus
@@ -101,7 +104,7 @@ struct Machine::Parts {
     // Returns false if a row is damaged.
     bool load();
     void flush();
-    void skip_numbers(std::uint64_t count);
+    void skip_ids_after_restore(std::uint64_t count);
     void apply(const SharedBytes& entry, Outputs& out);
     void apply_parent_entry_in_mirror(const SharedBytes& entry, Outputs& out);
     void apply_command(std::string_view command);
@@ -125,7 +128,7 @@ struct Machine::Parts {
                                         std::string& detail);
     ResultCode apply_peer_command(const CommandHeader& header, ByteReader& in, std::string& detail);
     ResultCode open_command_channel(const Hello& command, std::string& detail);
-    void publish_wills();
+    void publish_pending_wills();
     ResultCode set_limits(const StateLimits& limits);
     // Applies a publish without a sequence number, which is the logged part of a QoS 0 publish.
     ResultCode apply_logged_part_of_qos0_publish(const Publish& publish, StreamId stream);

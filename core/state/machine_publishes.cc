@@ -90,7 +90,7 @@ CommandResult Machine::Parts::apply_keeping_refusal_order(const CommandHeader& h
             outputs = publish.outputs;
             return publish_keeping_refusal_order(header, publish, stream, known, refused_publisher);
         });
-        shadows.take_device_answer(result.detail);
+        shadows.move_device_answer_into(result.detail);
         if (result.code == ResultCode::kRejected) {
             set_reason(result, outputs);
         }
@@ -115,7 +115,7 @@ ResultCode Machine::Parts::publish_keeping_refusal_order(const CommandHeader& he
     if (publish.cover != 0 && !handoff_holder.covered_set(publish.cover)) {
         return ResultCode::kMoved;
     }
-    spreading.on_publish(publish);
+    spreading.cancel_drain_if_direct(publish);
     const bool follows = header.behind != 0 && !stream.not_ok.empty() && publish.epoch != 0 &&
                          !CAUSEWAY_BUG(kAcceptBehindRefused) &&
                          Streams::follows_refusal(stream, header, publisher_of(publish));
@@ -139,7 +139,7 @@ ResultCode Machine::Parts::publish_keeping_refusal_order(const CommandHeader& he
         refused_publishes.on_accepted(publish);
     }
     if (!for_order) {
-        publish_wills();
+        publish_pending_wills();
     } else if (code == ResultCode::kOk) {
         steps::trace_duplicate(context, publish.body);
         context.repeated = true;
@@ -164,7 +164,7 @@ ResultCode Machine::Parts::apply_logged_part_of_qos0_publish(const Publish& publ
         ++context.counters().publishes_refused;
         return ResultCode::kMoved;
     }
-    spreading.on_publish(publish);
+    spreading.cancel_drain_if_direct(publish);
     Publisher::Known known;
     const ResultCode code = publisher.publish(publish, stream, known);
     if (code == ResultCode::kQuotaExceeded && publish.outputs_only && publish.qos == 0) {

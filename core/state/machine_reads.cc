@@ -22,7 +22,7 @@ SetAlarmFigures set_figures(const Context& context, const Peers& peers) {
         fullest = std::max(fullest, percent_full(bytes, limits.peer.bytes_max));
     }
     // One peer channel may be full before the shared limit is, as the others have a reserved part.
-    figures.ways_full_percent = peers.any_is_full(false) ? 100 : fullest;
+    figures.peer_channels_full_percent = peers.any_is_full(false) ? 100 : fullest;
     return figures;
 }
 
@@ -45,7 +45,7 @@ SetMs Machine::next_timer() const {
     for (const SetMs at :
          {p.stream_service.next_timer(), p.queue_service.next_timer(), p.keyed_state.next_timer(),
           p.shadows.next_timer(), p.splitting.next_timer(), p.context.grace.ends_at,
-          p.sessions.inbox_overflow.next_timer()}) {
+          p.sessions.inbox_overflow.next_reader_timeout_at()}) {
         first = earlier(first, at);
     }
     return p.splitting.is_mirror() ? 0 : first;
@@ -64,7 +64,7 @@ bool Machine::has_quiet_work() const {
            (p.work_list.has_quiet() || p.queue_service.has_due_work() || p.keyed_state.has_work() ||
             (of_streams != 0 && of_streams <= time()) || p.splitting.has_work() ||
             p.split_observer.has_work() || p.spreading.has_work() ||
-            p.sessions.inbox_overflow.has_work());
+            p.sessions.inbox_overflow.has_drops_due());
 }
 
 std::optional<std::uint64_t> Machine::stream_position(StreamId id) const {
@@ -121,18 +121,20 @@ PeerBatch Machine::read_peer(GroupId set, std::uint64_t after, std::uint64_t byt
 RecordsFound Machine::read_records(const RecordQuery& query) const {
     RecordReadPlan plan = plan_read(query);
     std::string batch;
-    for (const RecordReadPlan::Row& row : plan.rows) {
+    for (const RecordReadPlan::BatchRow& row : plan.rows) {
         CW_CHECK(parts_->context.kv.get(row.key, batch));
-        plan.found.records[row.record].value += batch;
+        plan.partial_answer.records[row.record_index].value += batch;
     }
-    return std::move(plan.found);
+    return std::move(plan.partial_answer);
 }
 
-const streaming::Captures& Machine::captures() const { return parts_->stream_service.captures(); }
+const streaming::Captures& Machine::captures() const {
+    return parts_->stream_service.topic_capture_filters();
+}
 
 RecordReadPlan Machine::plan_read(const RecordQuery& query) const {
     RecordReadPlan plan;
-    RecordsFound& found = plan.found;
+    RecordsFound& found = plan.partial_answer;
     if (auto of_streams = parts_->stream_service.plan_query_read(query.key)) {
         plan = std::move(*of_streams);
     } else if (auto view = parts_->queue_service.answer_query(query.key)) {
@@ -148,29 +150,29 @@ RecordReadPlan Machine::plan_read(const RecordQuery& query) const {
         const std::uint32_t max =
             search->conditions.empty() ? kRecordScanMax : shadow::kSliceDevicesMax;
         const RecordQuery devices{search->prefix, true, search->after, std::min(search->max, max)};
-        shadow::SearchSlice slice = parts_->shadows.search(*search, parts_->records.read(devices));
-        parts_->records.read_last_seen(slice);
+        shadow::SearchSlice slice =
+            parts_->shadows.search(*search, parts_->device_records.read(devices));
+        parts_->device_records.read_last_seen(slice);
         encode(slice, found.records.emplace_back().value);
     } else if (query.key == kUsageQuery && !parts_->context.below_level_21()) {
         const Parts& p = *parts_;
         const Meta& meta = p.context.meta;
         std::array<std::uint64_t, kBudgets> totals{meta.retained_messages,
                                                    meta.retained_bytes,
-                                                   p.records.count(),
-                                                   p.records.bytes(),
+                                                   p.device_records.count(),
+                                                   p.device_records.bytes(),
                                                    p.shadows.totals().bytes,
                                                    p.sessions.table.size(),
                                                    p.sessions.inbox_store.total_bytes(),
                                                    p.stream_service.totals().records.bytes};
-        totals[static_cast<std::size_t>(Budget::kBirths)] =
-            p.keyed_state.sparkplug_birth_totals().keys;
-        totals[static_cast<std::size_t>(Budget::kBirthBytes)] =
-            p.keyed_state.sparkplug_birth_totals().bytes;
-        encode(usage_of(p.context, totals), found.records.emplace_back().value);
+        const keyed::RuleStateTotals births = p.keyed_state.sparkplug_birth_totals();
+        totals[static_cast<std::size_t>(Budget::kBirths)] = births.keys;
+        totals[static_cast<std::size_t>(Budget::kBirthBytes)] = births.bytes;
+        encode(usage_view_of_owners(p.context, totals), found.records.emplace_back().value);
     } else if (query.key == kSpreadQuery && !parts_->context.below_level_21()) {
         encode(parts_->spreading.view(), found.records.emplace_back().value);
     } else {
-        found = parts_->records.read(query);
+        found = parts_->device_records.read(query);
     }
     found.index = parts_->applied_index;
     return plan;
@@ -201,7 +203,7 @@ Memory& Memory::operator+=(const Memory& other) {
     return *this;
 }
 
-void Machine::survey_queues(QueueSurvey& survey) const {
+void Machine::survey_queues(AlarmSurvey& survey) const {
     if (survey.queue_cursor.empty()) {
         const SessionParts& sessions = parts_->sessions;
         survey_inboxes(parts_->context, sessions.table, sessions.inbox_store,
@@ -215,14 +217,14 @@ void Machine::survey_queues(QueueSurvey& survey) const {
         figures.expiries = parts_->context.meta.expiries;
         figures.abandoned =
             parts_->sessions.offline_sessions.survey_abandoned_sessions(figures.now);
-        parts_->shadows.collect_stopped_jobs(survey.stopped_jobs);
+        parts_->shadows.collect_auto_stopped_jobs(survey.stop_reason_by_job);
         for (const QueueStatus& outbox : parts_->queues.status(QueueKind::kOutbox)) {
             std::uint64_t& full = survey.outboxes_full_percent[outbox.name];
             full = std::max({full, percent_full(outbox.messages, limits().outbox.messages_max),
                              percent_full(outbox.bytes, limits().outbox.bytes_max)});
         }
     }
-    parts_->queue_service.continue_survey(survey);
+    parts_->queue_service.scan_next_queues_for_alarms(survey);
 }
 
 DiskBytes Machine::disk_use() const {
@@ -243,7 +245,7 @@ DiskBytes Machine::disk_use() const {
 }
 
 SubscriberCountChanges Machine::take_width_changes(bool all) {
-    return parts_->sessions.subscription_index.take_width_changes(all);
+    return parts_->sessions.subscription_index.take_subscriber_count_changes(all);
 }
 
 Statistics Machine::statistics() const {
@@ -257,17 +259,17 @@ Statistics Machine::statistics() const {
     all.retained_messages = p.context.meta.retained_messages;
     all.retained_bytes = p.context.meta.retained_bytes;
     all.bodies = p.items.bodies();
-    all.records = p.records.count();
-    all.records_bytes = p.records.bytes();
+    all.records = p.device_records.count();
+    all.records_bytes = p.device_records.bytes();
     all.counters = p.context.meta.counters;
     all.losses = p.context.meta.losses;
     all.queues = p.context.below_level_3() ? p.queues.status(QueueKind::kOperator)
                                            : p.queue_service.queue_statuses();
     all.outboxes = p.queues.status(QueueKind::kOutbox);
     all.exchange.held_interests = p.sessions.subscription_index.remote_interest_count();
-    all.exchange.asked_interests = p.interests.asked();
-    all.exchange.waiting_subscribes = p.interests.waiting();
-    all.exchange.fences = p.fences.size();
+    all.exchange.asked_interests = p.announced_filters.asked();
+    all.exchange.waiting_subscribes = p.announced_filters.waiting();
+    all.exchange.fences = p.publisher_fences.size();
     all.parked_work = p.work_list.parked().size();
     all.streams = p.stream_service.totals();
     all.shadows = p.shadows.totals();

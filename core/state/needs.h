@@ -60,8 +60,8 @@ public:
     }
     // Returns a description of the target that is too full, or nullopt if everything fits.
     [[nodiscard]] std::optional<std::string> find_full_target(
-        const Queues& queues, const Peers& peers, std::string_view tenant_member) const {
-        if (!retained_messages_.has_room(retained_need, tenant_member)) {
+        const Queues& queues, const Peers& peers, std::string_view owner_and_member) const {
+        if (!retained_messages_.has_room(retained_need, owner_and_member)) {
             return "the table of retained messages";
         }
         for (const QueueNeed& need : queue_needs_) {

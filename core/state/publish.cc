@@ -97,7 +97,7 @@ std::optional<std::string> Publisher::lack(const Publish& command, const Origin&
             const bool observes = output.kind == RouteKind::kObservation;
             if (!context_.layout.owns(output.target)) {
                 needs.add_forwarded_publish(output.target, output.body, {});
-            } else if (observes ? !keys_.can_defer_rule_run() : !shadows_.has_output_capacity()) {
+            } else if (observes ? !keys_.can_defer_rule_run() : !shadows_.entry_has_answer_capacity()) {
                 return observes ? "too much waits for the rules" : "too many ask at once";
             }
         } else if (output.kind < RouteKind::kParked) {
@@ -195,7 +195,7 @@ void Publisher::perform_outputs(std::string_view outputs, const Origin& origin) 
             continue;
         }
         if (output.kind == RouteKind::kShadow) {
-            shadows_.route_request(output.target, output.body);
+            shadows_.apply_or_forward_request(output.target, output.body);
             continue;
         }
         if (is_for_stream(output)) {
@@ -277,7 +277,7 @@ void Publisher::hold_sinks(const Publish& command) {
     ByteReader in(command.outputs);
     for (RouteOutput output; next_route_output(in, output);) {
         if (output.kind == RouteKind::kSink && !CAUSEWAY_BUG(kHomeCallsSinkEarly)) {
-            Outboxes(queues_).make_sink_await_owner(output.target, context_.layout.owner(command.topic));
+            Outboxes(queues_).pause_sink_for_prefix_owner(output.target, context_.layout.owner(command.topic));
         }
     }
 }
@@ -391,7 +391,7 @@ void Publisher::note_refusal(std::string_view outputs) {
         if (output.kind == RouteKind::kSink) {
             Outboxes(queues_).set_parking_age(output.target, output.delay_s);
         } else if (output.kind == RouteKind::kShadow && CAUSEWAY_BUG(kRefusedUpdateApplied)) {
-            shadows_.route_request(output.target, output.body);
+            shadows_.apply_or_forward_request(output.target, output.body);
         }
     }
 }
@@ -450,7 +450,7 @@ void Publisher::publish_held(const Publish& command) {
     if (expired) {
         --context_.counters().peer.done;
         ++context_.counters().peer.expired;
-        context_.note_expiry(Expiry::kMessage, command.topic);
+        context_.note_expiry(ExpiryCause::kMessage, command.topic);
         steps::trace_step(context_, command.body, steps::Kind::kExpired, {}, "while its set was away");
     } else if (!deliver(message, !ours) && command.outputs.empty()) {
         steps::trace_no_subscribers(context_, message.body);

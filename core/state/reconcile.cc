@@ -81,7 +81,6 @@ private:
         GroupId id;
         Machine& machine;
         Machine::Parts& parts;
-        // These two members keep the set's state from before the reconciliation.
         Meta original_meta;
         QueueParts original_queues;
         Outputs outputs;  // A recovery sends no outputs.
@@ -91,7 +90,7 @@ private:
     void begin_entry(Set& set) {
         set.parts.context.begin_entry(empty_entry_, set.outputs);
         if (sets_.size() > 1) {
-            set.parts.exchange.set_layout(SetLayout{set.id, slot_map_});
+            set.parts.peer_item_receiver.set_layout(SetLayout{set.id, slot_map_});
         }
         // A set that knows of no split would take the founding layout from its next leader.
         if (SplitRow& split = set.parts.context.split; has_split_ && !split.child) {
@@ -110,7 +109,7 @@ private:
         parts.context.kv.erase(key_of(Table::kAnnounced));
         parts.shortages.reset_after_recovery();
         parts.queue_service.end_entry();
-        parts.stream_service.resend_notices_after_recovery();
+        parts.stream_service.resync_sets_after_recovery();
         parts.stream_service.end_entry();
         parts.context.out = nullptr;
         parts.context.entry = nullptr;
@@ -135,7 +134,7 @@ private:
                 set.parts.queues.open(QueueKind::kOutbox, sink);
             }
             set.parts.applied_index = set.machine.applied().next();
-            set.parts.skip_numbers(count);
+            set.parts.skip_ids_after_restore(count);
             if (leaps_until) {
                 set.parts.stream_service.plan_offset_leaps(
                     {set.original_meta.time, *leaps_until - set.original_meta.calendar.offset()});
@@ -143,7 +142,7 @@ private:
                 set.parts.stream_service.advance_all_end_offsets(count);
             }
             set.parts.context.meta.next_epoch += count;
-            set.parts.records.skip_revisions(count);
+            set.parts.device_records.skip_revisions(count);
         }
     }
 
@@ -161,7 +160,7 @@ private:
         } else if (accepted > (sender == nullptr ? 0 : sender->tail)) {
             from.parts.peer_channels.open(to.id)->tail = accepted;
             std::string answer;
-            from.parts.exchange.acknowledged(PeerAcked{to.id, accepted}, answer);
+            from.parts.peer_item_receiver.acknowledged(PeerAcked{to.id, accepted}, answer);
         }
     }
 
@@ -320,8 +319,9 @@ private:
     std::vector<LostPeerItems> missed_items_;
 };
 
-std::vector<LostPeerItems> reconcile(const std::vector<Machine*>& sets, std::uint64_t skip_count,
-                                     const SlotMap* split_layout, SetMs now) {
+std::vector<LostPeerItems> reconcile_recovered_sets(const std::vector<Machine*>& sets,
+                                                    std::uint64_t skip_count,
+                                                    const SlotMap* split_layout, SetMs now) {
     return Reconciler(sets, split_layout).run(skip_count, now);
 }
 

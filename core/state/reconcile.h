@@ -33,7 +33,9 @@ struct LostPeerItems {
 // - from level 21 on, partitions leap by what they can have taken until `now`;
 // - no packet id of a client's QoS 2 publish is held, since its PUBREL may have been lost.
 // Returns the items that no set has any more.
-std::vector<LostPeerItems> reconcile(const std::vector<Machine*>& sets, std::uint64_t skip_count,
-                                     const SlotMap* split_layout = nullptr, SetMs now = 0);
+std::vector<LostPeerItems> reconcile_recovered_sets(const std::vector<Machine*>& sets,
+                                                    std::uint64_t skip_count,
+                                                    const SlotMap* split_layout = nullptr,
+                                                    SetMs now = 0);
 
 }  // namespace causeway::state

@@ -58,13 +58,13 @@ void Records::enter(std::string_view key, const Held& held, std::uint64_t bytes)
     if (context_.below_level_21()) {
         return;
     }
-    totals_.first_revision_in_ledger = totals_.first_revision_in_ledger != 0
-                                           ? totals_.first_revision_in_ledger
+    totals_.first_revision_with_owner = totals_.first_revision_with_owner != 0
+                                           ? totals_.first_revision_with_owner
                                            : totals_.next_revision;
-    const bool was_entered = held.revision >= totals_.first_revision_in_ledger;
+    const bool was_entered = held.revision >= totals_.first_revision_with_owner;
     if (!product_in(key).empty() && (was_entered || bytes != 0)) {
         UsageLedger& ledger = context_.ledger;
-        TenantAccount& account = ledger.open_account(key);
+        OwnerAccount& account = ledger.open_account(key);
         ledger.record_change(account, Budget::kDevices,
                              {was_entered ? 1U : 0U, bytes != 0 ? 1U : 0U});
         ledger.record_change(account, Budget::kDeviceBytes,
@@ -93,7 +93,7 @@ ResultCode Records::put(const RecordPut& command, std::string& detail) {
     const bool fresh = held.revision == 0;
     const std::uint64_t freed = fresh ? 0 : record_bytes(command.key, held.value);
     const std::uint64_t bytes = totals_.bytes - freed + record_bytes(command.key, command.value);
-    const TenantAccount& account = context_.ledger.find_account(product_in(command.key));
+    const OwnerAccount& account = context_.ledger.find_account(product_in(command.key));
     const bool new_device = fresh && !is_client_id_record(command.key);
     if ((new_device &&
          !is_within_share_and_quota(context_, {Budget::kDevices, totals_.count, account}, 1)) ||
@@ -107,7 +107,7 @@ ResultCode Records::put(const RecordPut& command, std::string& detail) {
     totals_.count += new_device ? 1 : 0;
     const std::uint64_t revision = totals_.next_revision++;
     record_.clear();
-    encode(RecordRow{revision, command.value}, record_);
+    encode(DeviceRecordRow{revision, command.value}, record_);
     context_.kv.put(key_of(Table::kRecord, command.key), record_);
     ByteWriter(detail).varint(revision);
     changed(command.key);
@@ -199,7 +199,7 @@ RecordsFound Records::read(const RecordQuery& query) const {
             return false;
         }
         Record record;
-        RecordRow row;
+        DeviceRecordRow row;
         if (!context_.is_ghost(key.substr(1)) && decode(value, row)) {
             record.key = key.substr(1);
             record.revision = row.revision;

@@ -41,8 +41,8 @@ public:
     [[nodiscard]] std::uint64_t bytes() const { return totals_.bytes; }
 
 private:
-    using Totals = RecordTotalsRow;
-    using Held = RecordRow;
+    using Totals = DeviceRecordTotalsRow;
+    using Held = DeviceRecordRow;
     // The views live in scratch_, until the next call. revision 0: there is none.
     Held find(std::string_view key);
     void remove(std::string_view key, const Held& held);

@@ -30,7 +30,6 @@ public:
     bool load();
 
     [[nodiscard]] bool empty() const { return rows_by_refusal_number_.empty(); }
-    // Returns whether the publish repeats a refused one, and a later one was accepted meanwhile.
     [[nodiscard]] bool is_retry_after_later_publish(const PublishMark& mark) const;
     void on_refused(const PublishMark& mark);
     void on_accepted(const Publish& publish);

@@ -22,9 +22,9 @@ constexpr std::size_t kFullInboxesMax = 64;
 constexpr std::size_t kFullInboxFilterBytesMax = 16U << 10;
 // The list of slow readers that gateways receive ends when it has this many bytes.
 constexpr std::size_t kSlowReadersBytesMax = 32U << 10;
-// Once this many of its devices or streams are listed, a tenant that is beyond its share or quota
+// Once this many of its devices or streams are listed, an owner that is beyond its share or quota
 // is listed in their place.
-constexpr std::ptrdiff_t kExhaustedSharesPerTenantMax = 16;
+constexpr std::ptrdiff_t kExhaustedSharesPerOwnerMax = 16;
 
 // Returns whether the session is offline and a connected member of the group takes its messages.
 bool has_connected_substitute(const Group* group, const Session& session) {
@@ -77,8 +77,8 @@ void Shortages::receive_shortage(GroupId set, std::string_view bytes) {
 
 void Shortages::copy_shortage_to_child(GroupId parent, GroupId child) {
     Shortage inherited;
-    inherited.exhausted_tenant_shares =
-        shortage_row_.shortage_reported_by(parent).exhausted_tenant_shares;
+    inherited.exhausted_owner_shares =
+        shortage_row_.shortage_reported_by(parent).exhausted_owner_shares;
     const SetLayout* layout = context_.layout.held();
     if (!inherited.empty() && layout != nullptr && layout->slots.count(child) == 0) {
         shortage_row_.peer_shortages.push_back({child, std::move(inherited)});
@@ -173,8 +173,8 @@ void Shortages::update_full_inboxes() {
             inboxes.push_back(describe_full_inbox(*session));
         }
     }
-    if (uses_.inbox_overflow.exceeds_limit(shortage_row_.own_shortage.full_inboxes.empty() ? 16
-                                                                                           : 32)) {
+    if (uses_.inbox_overflow.exceeds_total_limit(
+            shortage_row_.own_shortage.full_inboxes.empty() ? 16 : 32)) {
         for (const Session* session : uses_.inbox_overflow.sessions_over_fair_inbox_share()) {
             if (inboxes.size() < kFullInboxesMax && !session->connection.refuses_when_full &&
                 !context_.is_ghost(session->client_id)) {
@@ -188,7 +188,7 @@ void Shortages::update_full_inboxes() {
     shortage_row_.own_shortage.full_inboxes = std::move(inboxes);
 }
 
-void Shortages::list_slow_readers() {
+void Shortages::output_slow_readers() {
     std::string& list = context_.out->slow_readers;
     list.clear();
     for (const Session* session : uses_.inbox_overflow.slow_readers()) {
@@ -200,31 +200,31 @@ void Shortages::list_slow_readers() {
 }
 
 // Full shares are listed only for other sets, since this set can ask its own ledger.
-void Shortages::update_exhausted_tenant_shares() {
+void Shortages::update_exhausted_owner_shares() {
     Shortage& own = shortage_row_.own_shortage;
-    const auto has_ended = [this](const ExhaustedTenantShare& full) {
+    const auto has_ended = [this](const ExhaustedOwnerShare& full) {
         return full.budget == Budget::kStreamBytes
-                   ? uses_.streams.has_capacity_again(full.tenant_member)
-                   : !uses_.retained_messages.is_beyond(full.tenant_member);
+                   ? uses_.streams.has_capacity_again(full.owner_and_member)
+                   : !uses_.retained_messages.is_beyond(full.owner_and_member);
     };
     own_shortage_changed_ =
-        std::erase_if(own.exhausted_tenant_shares, has_ended) != 0 || own_shortage_changed_;
-    for (ExhaustedTenantShare& full : std::exchange(context_.pushes.filled_shares, {})) {
-        if (context_.layout.others().empty() || own.refuses(full.budget, full.tenant_member) ||
+        std::erase_if(own.exhausted_owner_shares, has_ended) != 0 || own_shortage_changed_;
+    for (ExhaustedOwnerShare& full : std::exchange(context_.pushes.filled_shares, {})) {
+        if (context_.layout.others().empty() || own.refuses(full.budget, full.owner_and_member) ||
             has_ended(full)) {
             continue;
         }
-        ExhaustedTenantShare whole{full.budget, std::string(owner_in(full.tenant_member))};
+        ExhaustedOwnerShare whole{full.budget, std::string(owner_in(full.owner_and_member))};
         const auto members = std::ranges::count_if(
-            own.exhausted_tenant_shares, [&whole](const ExhaustedTenantShare& one) {
+            own.exhausted_owner_shares, [&whole](const ExhaustedOwnerShare& one) {
                 return one.budget == whole.budget &&
-                       owner_in(one.tenant_member) == whole.tenant_member;
+                       owner_in(one.owner_and_member) == whole.owner_and_member;
             });
-        if (own.exhausted_tenant_shares.size() == Shortage::kExhaustedSharesMax) {
-            own.exhausted_tenant_shares.erase(own.exhausted_tenant_shares.begin());
+        if (own.exhausted_owner_shares.size() == Shortage::kExhaustedSharesMax) {
+            own.exhausted_owner_shares.erase(own.exhausted_owner_shares.begin());
         }
-        own.exhausted_tenant_shares.push_back(
-            std::move(members >= kExhaustedSharesPerTenantMax && !has_ended(whole) ? whole : full));
+        own.exhausted_owner_shares.push_back(
+            std::move(members >= kExhaustedSharesPerOwnerMax && !has_ended(whole) ? whole : full));
         own_shortage_changed_ = true;
     }
 }
@@ -265,16 +265,16 @@ void Shortages::end_entry() {
     const bool above = meta.retained_messages > meta.limits.retained.messages_max ||
                        meta.retained_bytes > meta.limits.retained.bytes_max;
     set_flag(own.is_retained_table_full, above && uses_.retained_messages.is_beyond({}));
-    if (!own.exhausted_tenant_shares.empty() || !context_.pushes.filled_shares.empty()) {
-        update_exhausted_tenant_shares();
+    if (!own.exhausted_owner_shares.empty() || !context_.pushes.filled_shares.empty()) {
+        update_exhausted_owner_shares();
     }
     if (!own.full_inboxes.empty() || !context_.pushes.filled_inboxes.empty() ||
-        uses_.inbox_overflow.exceeds_limit(16)) {
+        uses_.inbox_overflow.exceeds_total_limit(16)) {
         update_full_inboxes();
     }
     set_flag(own.are_all_inboxes_full,
-             uses_.inbox_overflow.exceeds_limit(own.are_all_inboxes_full ? 10 : 8));
-    list_slow_readers();
+             uses_.inbox_overflow.exceeds_total_limit(own.are_all_inboxes_full ? 10 : 8));
+    output_slow_readers();
     const auto has_ended = [this](const FullRuleTarget& one) {
         return target_has_capacity(one.kind, one.name);
     };
@@ -302,16 +302,16 @@ std::string Shortages::find_full_target(const Outgoing& message, bool at_home) c
     if (!ours &&
         (!at_home || message.retain || uses_.fanout.is_wanted_by_prefix_owner(message.topic))) {
         const GroupId owner = context_.layout.owner(message.topic);
-        if (shortage_row_.shortage_reported_by(owner).has_full_peer_channel && message.qos != 0 &&
+        const Shortage& there = shortage_row_.shortage_reported_by(owner);
+        if (there.has_full_peer_channel && message.qos != 0 &&
             !uses_.peer_channels.reserves().is_lending()) {
             return "a way from set " + std::to_string(owner.value());
         }
-        const std::string_view tenant_member = context_.holder_of(message.holder);
+        const std::string_view owner_and_member = context_.holder_of(message.holder);
         if (message.retain && !parse_body(message.body).payload.empty() &&
-            (tenant_member.empty()
-                 ? shortage_row_.shortage_reported_by(owner).is_retained_table_full
-                 : shortage_row_.shortage_reported_by(owner).refuses(Budget::kRetainedMessages,
-                                                                     tenant_member))) {
+            (owner_and_member.empty()
+                 ? there.is_retained_table_full
+                 : there.refuses(Budget::kRetainedMessages, owner_and_member))) {
             return "the table of retained messages";
         }
     }

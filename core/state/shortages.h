@@ -41,7 +41,7 @@ public:
     // Returns false if the row is damaged.
     bool load();
     void receive_shortage(GroupId set, std::string_view bytes);
-    // Call before another set's split mark is applied. The tenants, devices and streams that the
+    // Call before another set's split mark is applied. The owners, devices and streams that the
     // parent refuses then count as refused by the child too, until the child sends its own notice.
     void copy_shortage_to_child(GroupId parent, GroupId child);
     // Notes which outputs of this deferred rule run have full targets. The targets of a parked
@@ -63,8 +63,8 @@ private:
     [[nodiscard]] bool target_has_capacity(RouteKind kind, std::string_view name) const;
     [[nodiscard]] FullInbox describe_full_inbox(const Session& session) const;
     void update_full_inboxes();
-    void list_slow_readers();
-    void update_exhausted_tenant_shares();
+    void output_slow_readers();
+    void update_exhausted_owner_shares();
     void refill_peer_channel_reserves();
     void store_row();
 

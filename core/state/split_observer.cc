@@ -1,7 +1,6 @@
 #include "core/state/split_observer.h"
 
 #include <algorithm>
-#include <utility>
 
 #include "core/base/seeded_bug.h"
 

@@ -41,7 +41,7 @@ bool Splitting::load() {
         return false;
     }
     flushed_split_row_ = split_row_;
-    update_half_in_context();
+    update_split_role_in_context();
     return true;
 }
 
@@ -59,7 +59,7 @@ void Splitting::flush() {
     }
 }
 
-void Splitting::update_half_in_context() {
+void Splitting::update_split_role_in_context() {
     const bool child = context_.layout.self() == split_row_.child;
     context_.half = split_row_.stage == SplitStage::kHalf
                         ? Half{child ? split_row_.parent : split_row_.child, child, false,
@@ -126,7 +126,7 @@ ResultCode Splitting::apply(const Split& command, Index index) {
     return ResultCode::kOk;
 }
 
-bool Splitting::end_entry(Index index) {
+bool Splitting::divide_if_requested(Index index) {
     if (!std::exchange(divides_at_entry_end_, false) || split_row_.stage != SplitStage::kPrepared) {
         return false;
     }
@@ -150,7 +150,7 @@ void Splitting::divide_set(Index index) {
     for (const GroupId set : context_.layout.others()) {
         const std::uint64_t mark =
             peers.signal(set, PeerItemKind::kSplit, split_row_.child.value());
-        split_row_.peer_channels.push_back({set, mark, peers.find(set)->accepted, mark, false});
+        split_row_.observers.push_back({set, mark, peers.find(set)->accepted, mark, false});
     }
     const SetLayout* before = context_.layout.held();
     SetLayout layout{child ? split_row_.child : split_row_.parent,
@@ -162,7 +162,7 @@ void Splitting::divide_set(Index index) {
     split_row_.first_epoch_after_split = context_.meta.next_epoch;
     split_row_.gateway_layout_switch_deadline = context_.now() + kLayoutSwitchTimeoutMs;
     split_row_.command_channels_on_old_layout = uses_.command_channels.leap();
-    update_half_in_context();
+    update_split_role_in_context();
     for (const StreamId stream : split_row_.command_channels_on_old_layout) {
         context_.out->stream(stream).child = split_row_.child;
     }
@@ -172,7 +172,7 @@ void Splitting::divide_set(Index index) {
         split_row_.log_kept_from = {};
         split_row_.mirror_end_index = index;
         reset_child_counters();
-        for (const SplitObserverProgress& channel : split_row_.peer_channels) {
+        for (const SplitObserverProgress& channel : split_row_.observers) {
             peers.inherit(channel.set);
         }
         peers.signal(split_row_.parent, PeerItemKind::kMark);
@@ -182,7 +182,7 @@ void Splitting::divide_set(Index index) {
     divide_shared_subscriptions();
     uses_.queues.divide();
     uses_.queue_service.apply_split();
-    uses_.keyed_state.apply_split();
+    uses_.keyed_state.reset_counters_in_split_child();
     uses_.shadows.apply_split();
     uses_.stream_service.apply_split();
 }
@@ -226,13 +226,12 @@ ResultCode Splitting::on_gateway_switched_layout(StreamId stream) {
     return context_.below_level_12() ? ResultCode::kInvalid : ResultCode::kOk;
 }
 
-void Splitting::before_peer_item(GroupId from, PeerItemKind kind) {
+void Splitting::note_item_from_split_peer(GroupId from, PeerItemKind kind) {
     if (split_row_.stage != SplitStage::kHalf) {
         return;
     }
-    const auto channel =
-        std::ranges::find(split_row_.peer_channels, from, &SplitObserverProgress::set);
-    if (channel != split_row_.peer_channels.end()) {
+    const auto channel = std::ranges::find(split_row_.observers, from, &SplitObserverProgress::set);
+    if (channel != split_row_.observers.end()) {
         context_.half.for_both = !channel->knows_of_split;
         channel->knows_of_split = channel->knows_of_split || kind == PeerItemKind::kSplitKnown;
     } else if (from == context_.half.other) {
@@ -265,7 +264,7 @@ bool Splitting::has_work() const {
                        [this](StreamId id) { return uses_.command_channels.alive(id); });
         case SplitPhase::kAwaitObservers:
             return std::ranges::all_of(
-                split_row_.peer_channels, [this](const SplitObserverProgress& channel) {
+                split_row_.observers, [this](const SplitObserverProgress& channel) {
                     return channel.knows_of_split &&
                            uses_.peer_channels.acknowledged(
                                channel.set, channel.item_awaited_before_erasing_orphans);
@@ -315,7 +314,6 @@ bool Splitting::run_phase_slice() {
     }
 }
 
-// Erases a slice of the orphaned sessions, or sends the interests of the other sessions.
 bool Splitting::erase_or_announce_sessions_slice(bool orphans) {
     SessionParts& sessions = uses_.sessions;
     std::uint64_t after = ByteReader(split_row_.phase_cursor).varint();
@@ -344,11 +342,11 @@ void Splitting::end_phase() {
     if (split_row_.phase == SplitPhase::kEraseShadows ||
         (split_row_.phase == SplitPhase::kErasePartitions && uses_.shadows.totals().rows == 0)) {
         split_row_.reset_for_split(SplitStage::kSettled, split_row_.parent, split_row_.child, true);
-        update_half_in_context();
+        update_split_role_in_context();
         return;
     }
     if (split_row_.phase == SplitPhase::kAwaitGateways && context_.half.child) {
-        for (SplitObserverProgress& channel : split_row_.peer_channels) {
+        for (SplitObserverProgress& channel : split_row_.observers) {
             channel.item_awaited_before_erasing_orphans =
                 uses_.peer_channels.signal(channel.set, PeerItemKind::kSplitReady);
         }
@@ -370,7 +368,7 @@ void Splitting::skip_waiting_phases() {
     }
     while (split_row_.phase == SplitPhase::kSendInterests && !run_phase_slice()) {
     }
-    for (SplitObserverProgress& channel : split_row_.peer_channels) {
+    for (SplitObserverProgress& channel : split_row_.observers) {
         channel.knows_of_split = true;
     }
     split_row_.has_received_split_interests = true;

@@ -11,7 +11,6 @@
 #pragma once
 
 #include <cstdint>
-#include <string>
 
 #include "core/state/keyed_state.h"
 #include "core/state/partition/service.h"
@@ -54,12 +53,11 @@ public:
     // Applies a Split command. `index` is that of the current entry, in this set's own log.
     ResultCode apply(const Split& command, Index index);
     // Returns true if the set has divided, and the parts must end the entry once more.
-    bool end_entry(Index index);
+    bool divide_if_requested(Index index);
 
     ResultCode on_gateway_switched_layout(StreamId stream);
     // Call before each item from another set. Sets Half::for_both.
-    void before_peer_item(GroupId from, PeerItemKind kind);
-    // Returns the number up to which this set confirms the peer's items as applied.
+    void note_item_from_split_peer(GroupId from, PeerItemKind kind);
     [[nodiscard]] std::uint64_t last_peer_item_to_acknowledge(const Peer& peer) const;
 
     [[nodiscard]] bool has_work() const;
@@ -72,7 +70,7 @@ public:
     void skip_waiting_phases();
 
 private:
-    void update_half_in_context();
+    void update_split_role_in_context();
     void divide_set(Index index);
     void reset_child_counters();
     void divide_shared_subscriptions();

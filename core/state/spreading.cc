@@ -46,9 +46,9 @@ void PrefixSpreading::update_derived_fields() {
     }
     const bool is_due = spread_row_.phase == SpreadPhase::kReady &&
                         context_.layout.owns(prefix_being_spread()) && !first_unready_set();
-    spread_row_.turn = spread_row_.phase == SpreadPhase::kClosing ? SpreadTurn::kClosing
-                       : is_due                                   ? SpreadTurn::kDue
-                                                                  : SpreadTurn::kNone;
+    spread_row_.leader_action = spread_row_.phase == SpreadPhase::kClosing ? SpreadTurn::kClosing
+                                : is_due                                   ? SpreadTurn::kDue
+                                                                           : SpreadTurn::kNone;
 }
 
 ResultCode PrefixSpreading::apply(const SpreadOrder& command) {
@@ -56,7 +56,7 @@ ResultCode PrefixSpreading::apply(const SpreadOrder& command) {
         return ResultCode::kInvalid;
     }
     if (command.action == SpreadOrder::Action::kClose) {
-        begins_draining_at_entry_end_ = spread_row_.turn != SpreadTurn::kNone;
+        begins_draining_at_entry_end_ = spread_row_.leader_action != SpreadTurn::kNone;
         return ResultCode::kOk;
     }
     if (!why_not_a_prefix(command.prefix).empty() ||
@@ -69,18 +69,16 @@ ResultCode PrefixSpreading::apply(const SpreadOrder& command) {
     if (spread_row_.prefixes.size() == kSpreadPrefixesMax) {
         return ResultCode::kQuotaExceeded;
     }
-    std::string notice;
-    encode(SpreadNotice{SpreadNotice::Kind::kListed, spread_row_.prefixes.size(),
-                        std::string(command.prefix)},
-           notice);
+    const SpreadNotice notice{SpreadNotice::Kind::kListed, spread_row_.prefixes.size(),
+                              std::string(command.prefix)};
     for (const GroupId set : context_.layout.others()) {
         send_notice(set, notice);
     }
-    add_prefix(std::string(command.prefix));
+    list_pending_prefix(std::string(command.prefix));
     return ResultCode::kOk;
 }
 
-void PrefixSpreading::add_prefix(std::string prefix) {
+void PrefixSpreading::list_pending_prefix(std::string prefix) {
     spread_row_.prefixes.push_back(std::move(prefix));
     store_row();
 }
@@ -94,7 +92,7 @@ void PrefixSpreading::receive_notice(GroupId from, std::string_view bytes) {
     switch (notice.kind) {
         case SpreadNotice::Kind::kListed:
             if (notice.place == spread_row_.prefixes.size() && notice.place < kSpreadPrefixesMax) {
-                add_prefix(std::move(notice.prefix));
+                list_pending_prefix(std::move(notice.prefix));
             }
             break;
         case SpreadNotice::Kind::kReady:
@@ -181,10 +179,8 @@ void PrefixSpreading::advance_phase() {
     if (spread_row_.phase == SpreadPhase::kAwaitHintsApplied && !first_set_lacking_awaited_item() &&
         !is_splitting() && Outboxes(uses_.queues).first_sink_paused_for_other_set().empty()) {
         if (!context_.layout.owns(prefix_being_spread())) {
-            std::string notice;
-            encode(SpreadNotice{SpreadNotice::Kind::kReady, spread_row_.spread_prefix_count},
-                   notice);
-            send_notice(context_.layout.owner(prefix_being_spread()), notice);
+            send_notice(context_.layout.owner(prefix_being_spread()),
+                        {SpreadNotice::Kind::kReady, spread_row_.spread_prefix_count});
         }
         spread_row_.phase = SpreadPhase::kReady;
         spread_row_.awaited_items.clear();
@@ -198,16 +194,16 @@ void PrefixSpreading::advance_phase() {
     }
     if (spread_row_.phase == SpreadPhase::kClosing &&
         (!first_set_lacking_awaited_item() || CAUSEWAY_BUG(kSpreadUndrained))) {
-        spread_prefix();
+        switch_prefix_to_spread();
     }
 }
 
 void PrefixSpreading::begin_draining_prefix() {
     spread_row_.phase = SpreadPhase::kClosing;
-    send_to_all_sets({SpreadNotice::Kind::kClosing,
-                      spread_row_.spread_prefix_count,
-                      {},
-                      uses_.refused_publishes.newest_refusals(kSentRefusalsMax)});
+    send_awaited_notice({SpreadNotice::Kind::kClosing,
+                         spread_row_.spread_prefix_count,
+                         {},
+                         uses_.refused_publishes.newest_refusals(kSentRefusalsMax)});
     store_row();
 }
 
@@ -226,13 +222,9 @@ void PrefixSpreading::send_newest_refusals(GroupId set) {
 
 void PrefixSpreading::send_refusals(GroupId set, std::vector<RefusalMark> marks) {
     if (!marks.empty() && uses_.peer_channels.has_room_for_control(set)) {
-        std::string bytes;
-        encode(SpreadNotice{SpreadNotice::Kind::kClosing,
-                            spread_row_.spread_prefix_count,
-                            {},
-                            std::move(marks)},
-               bytes);
-        send_notice(set, bytes);
+        send_notice(
+            set,
+            {SpreadNotice::Kind::kClosing, spread_row_.spread_prefix_count, {}, std::move(marks)});
     }
 }
 
@@ -244,13 +236,13 @@ void PrefixSpreading::cancel_draining_of_prefix() {
     }
 }
 
-void PrefixSpreading::spread_prefix() {
+void PrefixSpreading::switch_prefix_to_spread() {
     Outboxes outboxes(uses_.queues);
-    send_to_all_sets({SpreadNotice::Kind::kSpread,
-                      spread_row_.spread_prefix_count,
-                      {},
-                      {},
-                      outboxes.sinks_with_backlog()});
+    send_awaited_notice({SpreadNotice::Kind::kSpread,
+                         spread_row_.spread_prefix_count,
+                         {},
+                         {},
+                         outboxes.sinks_with_backlog()});
     outboxes.make_sets_await_outbox_backlog(context_.layout.others());
     for (const StreamId stream : uses_.command_channels.leap()) {
         context_.out->stream(stream).spread = prefix_being_spread();
@@ -266,19 +258,19 @@ void PrefixSpreading::finish_spreading_prefix() {
     store_row();
 }
 
-void PrefixSpreading::send_to_all_sets(const SpreadNotice& notice) {
-    std::string bytes;
-    encode(notice, bytes);
+void PrefixSpreading::send_awaited_notice(const SpreadNotice& notice) {
     spread_row_.awaited_items.clear();
     for (const GroupId set : context_.layout.others()) {
-        spread_row_.awaited_items.push_back({set, send_notice(set, bytes)});
+        spread_row_.awaited_items.push_back({set, send_notice(set, notice)});
     }
 }
 
-std::uint64_t PrefixSpreading::send_notice(GroupId set, std::string_view notice) {
+std::uint64_t PrefixSpreading::send_notice(GroupId set, const SpreadNotice& notice) {
+    std::string bytes;
+    encode(notice, bytes);
     PeerItem item;
     item.kind = PeerItemKind::kSpread;
-    item.body = notice;
+    item.body = bytes;
     return uses_.peer_channels.append(set, item);
 }
 
@@ -308,7 +300,7 @@ std::string PrefixSpreading::describe_what_spreading_awaits() const {
 SpreadView PrefixSpreading::view() const {
     return {spread_row_.prefixes, spread_row_.spread_prefix_count,
             spread_row_.has_prefix_being_spread() ? describe_what_spreading_awaits() : "",
-            uses_.sessions.routing_hints.view()};
+            uses_.sessions.routing_hints.hints_for_api()};
 }
 
 void PrefixSpreading::catch_up_after_recovery(std::vector<std::string> listed,

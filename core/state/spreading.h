@@ -43,7 +43,7 @@ public:
 
     ResultCode apply(const SpreadOrder& command);
     void receive_notice(GroupId from, std::string_view notice);
-    void on_publish(const Publish& publish) {
+    void cancel_drain_if_direct(const Publish& publish) {
         if (spread_row_.phase == SpreadPhase::kClosing && !publish.at_home && publish.qos != 2 &&
             device_key(publish.topic) == prefix_being_spread()) {
             cancel_draining_of_prefix();
@@ -92,17 +92,17 @@ private:
     [[nodiscard]] GroupId first_unready_set() const;
     [[nodiscard]] std::string describe_what_spreading_awaits() const;
 
-    void add_prefix(std::string prefix);
+    void list_pending_prefix(std::string prefix);
     // Gives hints to the next `count` sessions and subscriptions. Returns true at the end.
     bool send_hints(std::uint64_t count);
     void advance_phase();
     void begin_draining_prefix();
-    void spread_prefix();
+    void switch_prefix_to_spread();
     void finish_spreading_prefix();
     // Sends the notice to all other sets, and records the items in SpreadRow::awaited_items.
-    void send_to_all_sets(const SpreadNotice& notice);
+    void send_awaited_notice(const SpreadNotice& notice);
     void send_refusals(GroupId set, std::vector<RefusalMark> marks);
-    std::uint64_t send_notice(GroupId set, std::string_view notice);
+    std::uint64_t send_notice(GroupId set, const SpreadNotice& notice);
     void store_row();
     void update_derived_fields();
 

@@ -19,7 +19,6 @@ public:
           fanout_(sessions.fanout),
           shared_subscriptions_(sessions.shared_subscriptions) {}
 
-    // Delivers the publish. `from_peer` says that another set has forwarded it.
     void publish(const Publish& command, bool from_peer);
 
 private:

@@ -1,6 +1,5 @@
 // The keys of the store, and the generations of the sets' tables.
 #include <algorithm>
-#include <optional>
 
 #include "core/base/encoding.h"
 #include "core/store/store_impl.h"
@@ -18,11 +17,7 @@ bool holds_any(rocksdb::Iterator& it, const std::string& from, const std::string
 }  // namespace
 
 GroupId group_of(std::string_view key) {
-    std::uint32_t group = 0;
-    for (const char byte : key.substr(0, kGroupBytes)) {
-        group = group << 8 | static_cast<unsigned char>(byte);
-    }
-    return GroupId(group);
+    return GroupId(static_cast<std::uint32_t>(from_big_endian(key.substr(0, kGroupBytes))));
 }
 
 rocksdb::Status read_number(rocksdb::DB& db, const rocksdb::ReadOptions& how,

@@ -3,7 +3,6 @@
 // row that was appended and erased in one batch.
 #include <algorithm>
 #include <functional>
-#include <map>
 #include <memory_resource>
 #include <optional>
 #include <vector>

@@ -13,7 +13,6 @@
 #include <span>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "core/store/extent_fields.h"
 #include "core/store/store.h"

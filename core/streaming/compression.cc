@@ -10,6 +10,7 @@
 #include <memory>
 
 #include "core/base/check.h"
+#include "core/base/encoding.h"
 #include "core/base/gzip.h"
 
 namespace causeway::streaming {
@@ -91,10 +92,7 @@ Inflated from_snappy(std::string_view in, std::size_t bytes_max) {
     }
     Inflated out;
     for (in.remove_prefix(kXerialHeadBytes); out && !in.empty();) {
-        std::size_t size = 0;
-        for (const char byte : in.substr(0, 4)) {
-            size = size << 8 | static_cast<unsigned char>(byte);
-        }
+        const std::size_t size = from_big_endian(in.substr(0, 4));
         if (4 + size > in.size()) {
             return tl::unexpected(BatchError::kCorrupt);
         }

@@ -42,19 +42,10 @@ bool decode(std::string_view in, Cursor& out) { return flat::read<kStrictness>(i
 void encode(const View& view, std::string& out) { flat::write(view, out); }
 bool decode(std::string_view in, View& out) { return flat::read<kStrictness>(in, out); }
 
-std::string record_key_of(const Query& query) {
-    std::string key(kJobsPrefix);
-    flat::write(query, key);
-    return key;
-}
+std::string record_key_of(const Query& query) { return flat::prefixed(kJobsPrefix, query); }
 
 std::optional<Query> query_of(std::string_view record_key) {
-    Query query;
-    if (!record_key.starts_with(kJobsPrefix) ||
-        !flat::read<kStrictness>(record_key.substr(kJobsPrefix.size()), query)) {
-        return std::nullopt;
-    }
-    return query;
+    return flat::read_prefixed<Query>(kJobsPrefix, record_key);
 }
 
 }  // namespace causeway::streaming::cursor

@@ -96,19 +96,10 @@ bool decode(ByteReader& in, Command& out) { return flat::read<kStrictly>(in, out
 void encode(const Answer& answer, std::string& out) { flat::write(answer, out); }
 bool decode(std::string_view in, Answer& out) { return flat::read<kStrictly>(in, out); }
 
-std::string record_key_of(const Query& query) {
-    std::string key(kPrefix);
-    flat::write(query, key);
-    return key;
-}
+std::string record_key_of(const Query& query) { return flat::prefixed(kPrefix, query); }
 
 std::optional<Query> query_of(std::string_view record_key) {
-    Query query;
-    if (!record_key.starts_with(kPrefix) ||
-        !flat::read<kStrictly>(record_key.substr(kPrefix.size()), query)) {
-        return std::nullopt;
-    }
-    return query;
+    return flat::read_prefixed<Query, kStrictly>(kPrefix, record_key);
 }
 
 void encode(const Page& page, std::string& out) { flat::write(page, out); }

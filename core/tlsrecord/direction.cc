@@ -4,6 +4,7 @@
 #include <limits>
 
 #include "core/base/check.h"
+#include "core/base/encoding.h"
 
 namespace causeway::tlsrecord {
 namespace {
@@ -18,14 +19,6 @@ void put_number(std::uint64_t number, std::span<char> to) {
     for (std::size_t i = to.size(); i-- > 0; number >>= 8U) {
         to[i] = static_cast<char>(number & 0xFFU);
     }
-}
-
-std::uint64_t number_of(std::string_view bytes) {
-    std::uint64_t number = 0;
-    for (const char byte : bytes) {
-        number = number << 8U | static_cast<unsigned char>(byte);
-    }
-    return number;
 }
 
 // HKDF-Expand-Label with an empty context («RFC 8446» §7.1).
@@ -50,7 +43,7 @@ tl::expected<std::size_t, Alert> record_bytes(Version version, std::string_view 
         static_cast<ContentType>(header[0]) != ContentType::kApplicationData) {
         return tl::unexpected(Alert::kUnexpectedMessage);
     }
-    const std::size_t body = number_of(header.substr(3, 2));
+    const std::size_t body = from_big_endian(header.substr(3, 2));
     if (body > kBodyBytesMax) {
         return tl::unexpected(Alert::kRecordOverflow);
     }
@@ -191,7 +184,7 @@ bool Direction::follow(Crypto& crypto, std::string_view record) {
     }
     // OpenSSL counts its explicit nonces up from a random one, which the sequence number might
     // meet.
-    explicit_nonce_ = number_of(record.substr(kHeaderBytes, explicit_bytes())) + 1;
+    explicit_nonce_ = from_big_endian(record.substr(kHeaderBytes, explicit_bytes())) + 1;
     return true;
 }
 

@@ -8,12 +8,10 @@
 // absent.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <optional>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include <absl/container/btree_map.h>

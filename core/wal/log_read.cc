@@ -1,7 +1,6 @@
 // Reading entries back. A reader copies the places of the entries under the lock and reads without
 // it; a segment may be recycled meanwhile, so every record is verified to be the one that was
 // looked up, and the lookup is repeated if it is not.
-#include <algorithm>
 #include <utility>
 
 #include "core/wal/log.h"

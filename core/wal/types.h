@@ -2,7 +2,6 @@
 // (log.h), its writer thread (writer.h) and recovery.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>

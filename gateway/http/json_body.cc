@@ -1,10 +1,10 @@
 #include "gateway/http/json_body.h"
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/base/digits.h"
 
 namespace causeway::api {
 namespace {
@@ -160,13 +160,7 @@ std::optional<std::uint64_t> number(const Json& json, const char* key, std::uint
 std::optional<std::uint64_t> number_of(const io::HttpRequest& request, std::string_view name,
                                        std::uint64_t fallback) {
     const auto text = request.query_value(name);
-    if (!text) {
-        return fallback;
-    }
-    std::uint64_t number = 0;
-    const char* end = text->data() + text->size();
-    const auto [at, fault] = std::from_chars(text->data(), end, number);
-    return fault == std::errc{} && at == end ? std::optional(number) : std::nullopt;
+    return text ? whole_number(*text) : fallback;
 }
 
 }  // namespace causeway::api

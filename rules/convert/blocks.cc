@@ -326,8 +326,7 @@ std::optional<bool> Block::flag() const {
 }
 
 const Block& Block::named(std::string_view name) const {
-    const auto found = std::find_if(children.begin(), children.end(),
-                                    [&](const Block& one) { return one.key == name; });
+    const auto found = std::ranges::find(children, name, &Block::key);
     return found == children.end() ? no_block() : *found;
 }
 

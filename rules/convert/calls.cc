@@ -187,8 +187,7 @@ Sql Rewriter::emqx_coalesce(const sql::Expr& expr, bool skips_empty) {
 std::optional<Sql> Rewriter::aws_collection_call(const std::string& function,
                                                  std::vector<Sql>& args) {
     const auto any_is = [&](StaticType type) {
-        return std::any_of(args.begin(), args.end(),
-                           [&](const Sql& arg) { return arg.type == type; });
+        return std::ranges::count(args, type, &Sql::type) != 0;
     };
     if (function == "concat" && any_is(StaticType::kArray)) {
         return call_of("array_concat", args);

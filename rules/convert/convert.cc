@@ -6,6 +6,7 @@
 #include <utility>
 
 #include <absl/strings/str_cat.h>
+#include <absl/strings/str_join.h>
 
 #include "core/message/topic.h"
 #include "rules/convert/actions.h"
@@ -19,14 +20,6 @@
 
 namespace causeway::rules {
 namespace {
-
-std::string joined(const std::vector<std::string>& parts, std::string_view between) {
-    std::string text;
-    for (const std::string& part : parts) {
-        text.append(text.empty() ? "" : between).append(part);
-    }
-    return text;
-}
 
 // Each line of the text as a comment.
 std::string commented(std::string_view text) {
@@ -69,11 +62,11 @@ struct NativeRule {
              {std::pair("actions", &actions.actions),
               std::pair("error_actions", &actions.error_actions), std::pair("tests", &tests)}) {
             if (!list->empty()) {
-                members.push_back(json_string(key) + ": [\n      " + joined(*list, ",\n      ") +
-                                  "]");
+                members.push_back(json_string(key) + ": [\n      " +
+                                  absl::StrJoin(*list, ",\n      ") + "]");
             }
         }
-        return "{ " + joined(members, ",\n    ") + " }";
+        return "{ " + absl::StrJoin(members, ",\n    ") + " }";
     }
 };
 
@@ -200,7 +193,7 @@ private:
         for (const auto& [id, json] : needed) {
             objects.push_back(json);
         }
-        const SourceFile file{"", "[" + joined(objects, ",") + "]"};
+        const SourceFile file{"", "[" + absl::StrJoin(objects, ",") + "]"};
         auto set = RuleSet::compile_new({&file, 1});
         if (set) {
             return *set;

@@ -1,7 +1,5 @@
 #include "rules/convert/http_actions.h"
 
-#include <algorithm>
-
 #include "rules/engine/signatures.h"
 
 namespace causeway::rules {

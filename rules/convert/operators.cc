@@ -5,7 +5,6 @@
 
 #include "rules/convert/rewriter.h"
 #include "rules/engine/functions.h"
-#include "rules/sql/printer.h"
 
 namespace causeway::rules {
 namespace {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include <absl/strings/str_join.h>
 #include <re2/re2.h>
 
 #include "rules/sql/parser.h"
@@ -64,10 +65,9 @@ Rewriter::Rewriter(Dialect dialect, const sql::Query& query, Notes& notes)
             events_.push_back(*event);
         }
     }
-    hides_payload_ =
-        std::any_of(query.items.begin(), query.items.end(), [&](const sql::Item& item) {
-            return dialect != Dialect::kEmqx && !item.alias.empty() && item.alias[0] == "payload";
-        });
+    hides_payload_ = std::ranges::any_of(query.items, [&](const sql::Item& item) {
+        return dialect != Dialect::kEmqx && !item.alias.empty() && item.alias[0] == "payload";
+    });
 }
 
 void Rewriter::add_alias(std::vector<std::string> name, Sql value) {
@@ -93,10 +93,7 @@ Sql Rewriter::operand(sql::ExprId id) {
 }
 
 Sql Rewriter::settled(Sql value) {
-    std::string all;
-    for (const std::string& need : value.needs) {
-        all.append(all.empty() ? "" : " AND ").append(need);
-    }
+    const std::string all = absl::StrJoin(value.needs, " AND ");
     if (all.empty()) {
         return value;
     }
@@ -106,8 +103,7 @@ Sql Rewriter::settled(Sql value) {
 bool Rewriter::is_constant(sql::ExprId id) const {
     const sql::Expr& expr = query_.nodes[id];
     return expr.kind <= ExprKind::kObject &&
-           std::all_of(expr.args.begin(), expr.args.end(),
-                       [this](sql::ExprId part) { return is_constant(part); });
+           std::ranges::all_of(expr.args, [this](sql::ExprId part) { return is_constant(part); });
 }
 
 Sql Rewriter::object(sql::ExprId id) {

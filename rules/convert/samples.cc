@@ -5,7 +5,9 @@
 #include <optional>
 #include <utility>
 
+#include "core/base/concat.h"
 #include "core/message/topic.h"
+#include "rules/convert/native.h"
 #include "rules/engine/replay.h"
 #include "rules/engine/signatures.h"
 #include "rules/engine/value.h"
@@ -36,14 +38,14 @@ struct Shape {
 
     // The first try takes what the SQL names first.
     [[nodiscard]] std::string json(Random& random, bool first) const {
-        std::string parts;
+        Members object;
         for (const auto& [key, member] : members) {
-            parts.append(parts.empty() ? "" : ", ").append(json_string(key)).append(": ");
-            parts += member.json(random, first);
+            object.raw(key, member.json(random, first));
         }
-        if (!members.empty()) {
-            return "{" + parts + "}";
+        if (!object.empty()) {
+            return object.json();
         }
+        std::string parts;
         for (std::int64_t i = 0; i < elements; ++i) {
             parts.append(i == 0 ? "" : ", ").append(element[0].json(random, first));
         }
@@ -221,11 +223,10 @@ std::string failure_of(const std::string& expression) {
 std::vector<std::string> sample_tests(const std::shared_ptr<const RuleSet>& set) {
     const std::string& text = set->rules()[0].sql;
     const sql::Query query = *sql::parse(text);
-    const bool by_chance =
-        std::any_of(query.nodes.begin(), query.nodes.end(), [](const auto& expr) {
-            return expr.kind == sql::ExprKind::kCall &&
-                   (expr.text.starts_with("rand") || expr.text.find("uuid") != std::string::npos);
-        });
+    const bool by_chance = std::ranges::any_of(query.nodes, [](const auto& expr) {
+        return expr.kind == sql::ExprKind::kCall &&
+               (expr.text.starts_with("rand") || expr.text.find("uuid") != std::string::npos);
+    });
     const Sampler sampler(query);
     std::string fires;
     std::string rests;
@@ -243,11 +244,7 @@ std::vector<std::string> sample_tests(const std::shared_ptr<const RuleSet>& set)
             expect.append(expect.empty() ? "" : ", ").append(expectation(*set, output, by_chance));
         }
         if (std::string& test = expect.empty() ? rests : fires; test.empty()) {
-            test.append("{")
-                .append(members)
-                .append(",\n       \"expect\": [")
-                .append(expect)
-                .append("]}");
+            append_all(test, "{", members, ",\n       \"expect\": [", expect, "]}");
         }
     }
     std::vector<std::string> tests = {fires, rests};

@@ -50,8 +50,8 @@ std::string only_named_drops(const std::vector<sql::Source>& sources) {
                     : "NOT reason = 'no_subscribers'";
 }
 
-// The filters of ours that stand for one of theirs.
-std::vector<std::string> sources_for(const std::string& filter, Notes& notes) {
+// The filter of ours that stands for one of theirs.
+std::string source_for(const std::string& filter, Notes& notes) {
     if (const auto event = event_of(filter)) {
         if (name(*event) != filter) {
             notes.changed(filter + " is " + std::string(name(*event)));
@@ -61,10 +61,10 @@ std::vector<std::string> sources_for(const std::string& filter, Notes& notes) {
                          ", and test clientId in WHERE");
         }
         report_event(*event, notes);
-        return {std::string(name(*event))};
+        return std::string(name(*event));
     }
     if (filter == "message.publish") {
-        return {"#"};
+        return "#";
     }
     if (filter.starts_with("$events/") || filter.starts_with("$aws/events/") ||
         filter.starts_with("$bridges/")) {
@@ -78,7 +78,7 @@ std::vector<std::string> sources_for(const std::string& filter, Notes& notes) {
                filter.starts_with("$state/") || filter.starts_with("$shadow/")) {
         notes.check("the hub itself publishes nothing to " + filter + ", so a client must");
     }
-    return {filter};
+    return filter;
 }
 
 // AWS IoT has a level for the kind of event, which a wildcard can cover.
@@ -214,10 +214,9 @@ void Statement::rewrite_items(Rewriter& rewriter) {
                           ", so the output lacks it");
             continue;
         }
-        const bool added_to =
-            std::any_of(query_.items.begin(), query_.items.end(), [&](const auto& other) {
-                return other.alias.size() > 1 && other.alias[0] == column.name[0];
-            });
+        const bool added_to = std::ranges::any_of(query_.items, [&](const auto& other) {
+            return other.alias.size() > 1 && other.alias[0] == column.name[0];
+        });
         if (column.value.whole_payload && added_to) {
             column.value = rewriter.parsed(item.expr);
         } else if (column.value.whole_payload && dialect_ == Dialect::kEmqx) {
@@ -289,9 +288,8 @@ void Statement::report_late_star(std::string_view text) {
 void Statement::rewrite_sources() {
     std::string list;
     for (const sql::Source& source : query_.sources) {
-        for (const std::string& filter : sources_for(source.filter, notes_)) {
-            list.append(list.empty() ? "" : ", ").append(sql::print_string(filter));
-        }
+        const std::string filter = source_for(source.filter, notes_);
+        list.append(list.empty() ? "" : ", ").append(sql::print_string(filter));
     }
     rest_.push_back({"FROM " + list, query_.sources[0].offset});
 }
@@ -306,9 +304,8 @@ bool Statement::has_qos(bool all) const {
         const auto event = event_of(source.filter);
         return !event || event_has(*event, Field::kQos);
     };
-    const auto& sources = query_.sources;
-    return all ? std::all_of(sources.begin(), sources.end(), has)
-               : std::any_of(sources.begin(), sources.end(), has);
+    return all ? std::ranges::all_of(query_.sources, has)
+               : std::ranges::any_of(query_.sources, has);
 }
 
 bool Statement::selects_payload_as(std::string_view name) const {
@@ -377,10 +374,9 @@ std::string Statement::object_of(std::size_t level,
         }
         keys.push_back(key);
         std::vector<const Column*> below;
-        std::copy_if(columns.begin(), columns.end(), std::back_inserter(below),
-                     [&](const Column* one) {
-                         return one->name[level] == key && one->name.size() > level + 1;
-                     });
+        std::ranges::copy_if(columns, std::back_inserter(below), [&](const Column* one) {
+            return one->name[level] == key && one->name.size() > level + 1;
+        });
         members.append(members.empty() ? "" : ", ").append(sql::print_string(key)).append(": ");
         members += below.empty() ? column->value.text : object_of(level + 1, below);
     }

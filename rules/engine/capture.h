@@ -3,7 +3,6 @@
 // "Tests".
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <optional>

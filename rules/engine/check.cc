@@ -1,6 +1,5 @@
 #include "rules/engine/check.h"
 
-#include <algorithm>
 #include <array>
 #include <cstdio>
 #include <set>

@@ -12,7 +12,6 @@
 #include "rules/engine/functions.h"
 #include "rules/engine/other_dialect.h"
 #include "rules/engine/signatures.h"
-#include "rules/sql/lexer.h"
 #include "rules/sql/printer.h"
 
 namespace causeway::rules {

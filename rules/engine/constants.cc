@@ -6,7 +6,6 @@
 #include <string>
 #include <utility>
 
-#include "rules/engine/evaluator.h"
 #include "rules/engine/functions.h"
 #include "rules/engine/json_text.h"
 #include "rules/engine/machine.h"

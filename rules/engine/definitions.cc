@@ -1,6 +1,5 @@
 #include "rules/engine/definitions.h"
 
-#include <optional>
 #include <utility>
 #include <vector>
 

@@ -5,7 +5,6 @@
 // docs/rules/rules.md.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <span>

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "core/message/topic.h"
-#include "rules/engine/evaluator.h"
 #include "rules/engine/machine.h"
 #include "rules/engine/memory/rehearsal.h"
 #include "rules/engine/replay.h"

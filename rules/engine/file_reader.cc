@@ -3,6 +3,7 @@
 
 #include "core/base/quantity.h"
 #include "rules/engine/rule_reader.h"
+#include "rules/engine/signatures.h"
 
 namespace causeway::rules {
 namespace {
@@ -169,10 +170,7 @@ bool valid_header_name(std::string_view name) {
 }
 
 bool settable_header(std::string_view name) {
-    std::string lower(name);
-    std::transform(lower.begin(), lower.end(), lower.begin(), [](char c) {
-        return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-    });
+    const std::string lower = lower_case(name);
     return valid_header_name(name) && lower != "host" && lower != "content-length" &&
            lower != "transfer-encoding" && lower != "connection" && lower != "upgrade" &&
            lower != "expect" && lower != "te" && lower != "trailer";

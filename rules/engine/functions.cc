@@ -1,7 +1,5 @@
 #include "rules/engine/functions.h"
 
-#include <algorithm>
-#include <array>
 #include <cmath>
 #include <string>
 

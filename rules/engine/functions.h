@@ -14,7 +14,8 @@
 
 namespace causeway::rules {
 
-using Function = Value (*)(Machine& machine, std::span<const Value> args);
+using Args = std::span<const Value>;
+using Function = Value (*)(Machine& machine, Args args);
 
 enum class Absent : std::uint8_t {
     kPropagates,  // an undefined argument gives undefined, a null one null; the function sees

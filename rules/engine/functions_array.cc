@@ -10,8 +10,6 @@
 namespace causeway::rules {
 namespace {
 
-using Args = std::span<const Value>;
-
 // sublist(length, array), sublist(start, length, array).
 Value sublist(Machine& machine, Args args) {
     const auto first = want_integer(machine, args[0]);

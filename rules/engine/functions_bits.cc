@@ -7,8 +7,6 @@
 namespace causeway::rules {
 namespace {
 
-using Args = std::span<const Value>;
-
 std::uint64_t bits_of(std::int64_t value) { return static_cast<std::uint64_t>(value); }
 Value integer_of(std::uint64_t bits) { return Value::integer(static_cast<std::int64_t>(bits)); }
 

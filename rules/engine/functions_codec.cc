@@ -7,21 +7,18 @@
 #include "rules/engine/codecs/codec.h"
 #include "rules/engine/definitions.h"
 #include "rules/engine/functions.h"
+#include "rules/engine/signatures.h"
 
 namespace causeway::rules {
 namespace {
 
-using Args = std::span<const Value>;
-
-Value hex(Machine& machine, std::string_view bytes) {
-    std::string& out = machine.scratch();
-    append_hex(bytes, out);
-    return machine.new_string(out);
-}
-
 Value sum_in_hex(Machine& machine, std::string_view sum) {
-    return sum.empty() ? machine.fail(FailReason::kType, "the digest is not available")
-                       : hex(machine, sum);
+    if (sum.empty()) {
+        return machine.fail(FailReason::kType, "the digest is not available");
+    }
+    std::string& out = machine.scratch();
+    append_hex(sum, out);
+    return machine.new_string(out);
 }
 
 template <crypto::Digest kAlgorithm>
@@ -33,40 +30,21 @@ Value digest(Machine& machine, Args args) {
     return sum_in_hex(machine, crypto::hash(kAlgorithm, bytes));
 }
 
-Value to_hex(Machine& machine, Args args) {
-    const std::string_view bytes = want_bytes(machine, args[0]);
-    return machine.failed() ? Value{} : hex(machine, bytes);
-}
-
-int hex_digit(char c) {
-    if (c >= '0' && c <= '9') {
-        return c - '0';
-    }
-    const int letter = c | 0x20;
-    return letter >= 'a' && letter <= 'f' ? letter - 'a' + 10 : -1;
-}
-
 Value from_hex(Machine& machine, Args args) {
     const std::string_view text = want_text(machine, args[0]);
     std::string& out = machine.scratch();
-    bool good = text.size() % 2 == 0;
-    for (std::size_t i = 0; good && i < text.size(); i += 2) {
-        const int high = hex_digit(text[i]);
-        const int low = hex_digit(text[i + 1]);
-        good = high >= 0 && low >= 0;
-        out.push_back(static_cast<char>((high & 15) << 4 | (low & 15)));
-    }
-    return good ? machine.new_bytes(out)
-                : machine.fail(FailReason::kType, "the text is not hexadecimal");
+    return decode_hex(text, out) ? machine.new_bytes(out)
+                                 : machine.fail(FailReason::kType, "the text is not hexadecimal");
 }
 
-Value base64_encode(Machine& machine, Args args) {
+template <void (*kAppend)(std::string_view, std::string&)>
+Value bytes_as_text(Machine& machine, Args args) {
     const std::string_view bytes = want_bytes(machine, args[0]);
     if (machine.failed()) {
         return {};
     }
     std::string& out = machine.scratch();
-    append_base64(bytes, out);
+    kAppend(bytes, out);
     return machine.new_string(out);
 }
 
@@ -86,7 +64,8 @@ Value named_codec(Machine& machine, Args args) {
     const std::string_view format = want_text(machine, args[1]);
     const std::string_view type = args.size() > 2 ? want_text(machine, args[2]) : "";
     if (format == "base64") {
-        return (kEncodes ? base64_encode : base64_decode)(machine, args.first(1));
+        return kEncodes ? bytes_as_text<append_base64>(machine, args.first(1))
+                        : base64_decode(machine, args.first(1));
     }
     const Codec* codec = find_codec(machine.definitions(), format);
     if (codec == nullptr) {
@@ -141,10 +120,7 @@ std::optional<crypto::Digest> algorithm_of(Machine& machine, const Value& value)
         {"sha256", crypto::Digest::kSha256}, {"sha384", crypto::Digest::kSha384},
         {"sha512", crypto::Digest::kSha512},
     };
-    std::string name(value.text_like() ? value.text() : std::string_view{});
-    for (char& c : name) {
-        c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-    }
+    const std::string name = lower_case(value.text_like() ? value.text() : std::string_view{});
     for (const auto& [known, algorithm] : kAlgorithms) {
         if (name == known) {
             return algorithm;
@@ -179,37 +155,15 @@ Value hmac(Machine& machine, Args args) {
     return sum_in_hex(machine, crypto::hmac(*algorithm, key, bytes));
 }
 
-// RFC 3986: all but letters, digits and -._~ becomes %XX.
-Value url_encode(Machine& machine, Args args) {
-    const std::string_view bytes = want_bytes(machine, args[0]);
-    if (machine.failed()) {
-        return {};
-    }
-    std::string& out = machine.scratch();
-    append_percent_encoded(bytes, out);
-    return machine.new_string(out);
-}
-
 Value url_decode(Machine& machine, Args args) {
     const std::string_view text = want_text(machine, args[0]);
     if (machine.failed()) {
         return {};
     }
     std::string& out = machine.scratch();
-    for (std::size_t i = 0; i < text.size(); ++i) {
-        if (text[i] != '%') {
-            out.push_back(text[i] == '+' ? ' ' : text[i]);
-            continue;
-        }
-        const int high = i + 2 <= text.size() - 1 ? hex_digit(text[i + 1]) : -1;
-        const int low = i + 2 <= text.size() - 1 ? hex_digit(text[i + 2]) : -1;
-        if (high < 0 || low < 0) {
-            return machine.fail(FailReason::kType, "'%' needs two hexadecimal digits");
-        }
-        out.push_back(static_cast<char>(high << 4 | low));
-        i += 2;
-    }
-    return machine.new_bytes(out);
+    return decode_percent(text, true, out)
+               ? machine.new_bytes(out)
+               : machine.fail(FailReason::kType, "'%' needs two hexadecimal digits");
 }
 
 constexpr FunctionSpec kCodecFunctions[] = {
@@ -223,12 +177,12 @@ constexpr FunctionSpec kCodecFunctions[] = {
     {"hash", named_digest<false>, 2, 2},
     {"crypto", named_digest<true>, 2, 2},
     {"hmac", hmac, 3, 3},
-    {"to_hex", to_hex, 1, 1},
-    {"url_encode", url_encode, 1, 1},
+    {"to_hex", bytes_as_text<append_hex>, 1, 1},
+    {"url_encode", bytes_as_text<append_percent_encoded>, 1, 1},
     {"url_decode", url_decode, 1, 1},
-    {"bin2hexstr", to_hex, 1, 1},
+    {"bin2hexstr", bytes_as_text<append_hex>, 1, 1},
     {"hexstr2bin", from_hex, 1, 1},
-    {"base64_encode", base64_encode, 1, 1},
+    {"base64_encode", bytes_as_text<append_base64>, 1, 1},
     {"base64_decode", base64_decode, 1, 1},
     {"encode", named_codec<true>, 2, 3},
     {"decode", named_codec<false>, 2, 3},

@@ -10,8 +10,6 @@
 namespace causeway::rules {
 namespace {
 
-using Args = std::span<const Value>;
-
 bool charge(Machine& machine, std::string_view bytes) {
     return !machine.failed() && machine.charge(64 + bytes.size() / 8);
 }

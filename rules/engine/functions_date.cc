@@ -9,8 +9,6 @@
 namespace causeway::rules {
 namespace {
 
-using Args = std::span<const Value>;
-
 constexpr std::int64_t kSecondsMin = -62'167'219'200;  // year 0
 constexpr std::int64_t kSecondsMax = 253'402'300'799;  // the end of 9999
 constexpr std::int64_t kNs = 1'000'000'000;

@@ -2,13 +2,12 @@
 #include <algorithm>
 #include <charconv>
 
+#include "core/base/text.h"
 #include "core/message/topic.h"
 #include "rules/engine/functions.h"
 
 namespace causeway::rules {
 namespace {
-
-using Args = std::span<const Value>;
 
 // tokens(text, separators [, 'nocrlf']): the parts between any of the characters, without empty
 // ones.
@@ -84,27 +83,6 @@ Value join_sql(Machine& machine, Args args) {
     }
     return valid_utf8(out) ? machine.new_string(out)
                            : machine.fail(FailReason::kType, "the bytes are not UTF-8");
-}
-
-void append_utf8(std::uint32_t code, std::string& out) {
-    const auto tail = [code](unsigned shift) {
-        return static_cast<char>(0x80U | (code >> shift & 0x3FU));
-    };
-    if (code < 0x80) {
-        out.push_back(static_cast<char>(code));
-    } else if (code < 0x800) {
-        out.push_back(static_cast<char>(0xC0U | code >> 6));
-        out.push_back(tail(0));
-    } else if (code < 0x10000) {
-        out.push_back(static_cast<char>(0xE0U | code >> 12));
-        out.push_back(tail(6));
-        out.push_back(tail(0));
-    } else {
-        out.push_back(static_cast<char>(0xF0U | code >> 18));
-        out.push_back(tail(12));
-        out.push_back(tail(6));
-        out.push_back(tail(0));
-    }
 }
 
 Value chr(Machine& machine, Args args) { return character_of(machine, args[0]); }

@@ -6,8 +6,6 @@
 namespace causeway::rules {
 namespace {
 
-using Args = std::span<const Value>;
-
 constexpr std::size_t kLevelsMax = 16;
 
 Value map_new(Machine&, Args) { return Value::object({}); }

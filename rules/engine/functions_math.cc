@@ -11,8 +11,6 @@
 namespace causeway::rules {
 namespace {
 
-using Args = std::span<const Value>;
-
 template <double (*kRun)(double)>
 Value of_one(Machine& machine, Args args) {
     const auto x = want_number(machine, args[0]);

@@ -7,8 +7,6 @@
 namespace causeway::rules {
 namespace {
 
-using Args = std::span<const Value>;
-
 template <Field kField>
 Value field(Machine& machine, Args) {
     return machine.field(kField, {});

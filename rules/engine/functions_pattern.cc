@@ -10,8 +10,6 @@
 namespace causeway::rules {
 namespace {
 
-using Args = std::span<const Value>;
-
 constexpr int kGroupsMax = 16;
 
 bool charge_match(Machine& machine, std::string_view text) {

@@ -13,8 +13,6 @@
 namespace causeway::rules {
 namespace {
 
-using Args = std::span<const Value>;
-
 // %[-0+#][width][.precision]kind, or ~[-][width][.precision[.fill]]kind in those terms.
 struct Directive {
     bool erlang = false;

@@ -9,8 +9,6 @@
 namespace causeway::rules {
 namespace {
 
-using Args = std::span<const Value>;
-
 bool continues(char c) { return (static_cast<unsigned char>(c) & 0xC0U) == 0x80U; }
 
 std::int64_t characters(std::string_view text) {

@@ -10,8 +10,6 @@
 namespace causeway::rules {
 namespace {
 
-using Args = std::span<const Value>;
-
 // Year 0 to 9999, which is what RFC 3339 can say.
 constexpr std::int64_t kSecondsMin = -62'167'219'200;
 constexpr std::int64_t kSecondsMax = 253'402'300'799;

@@ -5,11 +5,10 @@
 #include "core/message/topic.h"
 #include "rules/engine/codecs/codec.h"
 #include "rules/engine/functions.h"
+#include "rules/engine/signatures.h"
 
 namespace causeway::rules {
 namespace {
-
-using Args = std::span<const Value>;
 
 Value str(Machine& machine, Args args) {
     const Value& value = args[0];
@@ -169,10 +168,7 @@ Value cast(Machine& machine, Args args) {
         {"boolean", to_boolean},
     };
     const std::string_view wanted = args[1].text_like() ? args[1].text() : std::string_view{};
-    std::string lower(wanted);
-    for (char& c : lower) {
-        c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-    }
+    const std::string lower = lower_case(wanted);
     for (const auto& [type, run] : kTypes) {
         if (lower == type) {
             return run(machine, args.first(1));

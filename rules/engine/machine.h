@@ -116,7 +116,6 @@ public:
     [[nodiscard]] const MessageView& message() const { return *message_; }
     [[nodiscard]] const EvalContext& context() const { return *context_; }
     [[nodiscard]] const re2::RE2& pattern(const Value& index) const;
-    [[nodiscard]] std::uint8_t sql_version() const { return program_->sql_version; }
     Arena& arena() { return arena_; }
     Document& document() { return document_; }
     // Keeps its memory between calls; empty when handed out.

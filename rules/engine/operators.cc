@@ -6,7 +6,6 @@
 #include <limits>
 
 #include "core/message/topic.h"
-#include "rules/engine/functions.h"
 
 namespace causeway::rules::operators {
 namespace {

@@ -1,7 +1,6 @@
 #include "rules/engine/original.h"
 
 #include <algorithm>
-#include <iterator>
 
 #include "core/base/flat_reader.h"
 #include "core/base/flat_writer.h"

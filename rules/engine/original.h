@@ -39,8 +39,8 @@ struct OwedOutputs {
 struct Original {
     std::string rule;
     OwedOutputs owed;
-    keyed::Message message;    // by keep_message()
-    bool has_payload = false;  // false: the payload is that of the parked message
+    keyed::SavedMessage message;  // by keep_message()
+    bool has_payload = false;     // false: the payload is that of the parked message
     std::string recall;     // an encoded keyed::DeferredRun without its message; empty: a first run
     bool rejected = false;  // Nobody has had the message, so all rules and subscribers are owed it.
 };

@@ -56,7 +56,7 @@ bool is_of_sources(const RuleSetImpl& set, const RuleRun& run) {
 bool is_to_park(const RuleRun& run, const EvalContext& context, const EvalLimits& limits) {
     // Where open windows have counted a late message, a redrive would count it twice.
     if (run.recall != nullptr && run.recall->is_late_or_refused() &&
-        (run.recall->let_through || context.level < kLevelOfKeptFailures)) {
+        (run.recall->passed_once_per_or_window || context.level < kLevelOfKeptFailures)) {
         return false;
     }
     return run.owed != nullptr || (context.parks && limits.parks);

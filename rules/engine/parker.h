@@ -2,7 +2,6 @@
 // Source: docs/decisions/0066-parking.md.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <string>
 

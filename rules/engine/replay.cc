@@ -158,7 +158,7 @@ std::vector<std::string> Replay::lines() const {
 }
 
 bool Replay::exhausted() const { return impl_->rehearsal.exhausted(); }
-const keyed::OfflineKeys& Replay::keys() const { return impl_->rehearsal.keys(); }
+const keyed::InMemoryRuleState& Replay::keys() const { return impl_->rehearsal.keys(); }
 const std::vector<RuleCounters>& Replay::counters() const { return impl_->rehearsal.counters(); }
 const RuleSet& Replay::set() const { return *impl_->set; }
 

@@ -3,7 +3,6 @@
 // in the message. Pure; one thread.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <set>
@@ -41,7 +40,7 @@ public:
     // is none by `until_ms`. Call it up to each message's time stamp before run().
     const Evaluation* next_timer(std::uint64_t until_ms);
     // With the time that has been reached, and what the rules' memory has counted.
-    [[nodiscard]] const keyed::OfflineKeys& keys() const;
+    [[nodiscard]] const keyed::InMemoryRuleState& keys() const;
     // The outputs and failures of the last run or timer, as JSON objects in order.
     [[nodiscard]] std::vector<std::string> lines() const;
     // Per rule, since the beginning.

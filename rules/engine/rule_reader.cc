@@ -10,7 +10,6 @@
 #include "rules/engine/signatures.h"
 #include "rules/engine/suspicions.h"
 #include "rules/sql/parser.h"
-#include "rules/sql/printer.h"
 
 namespace causeway::rules {
 namespace {

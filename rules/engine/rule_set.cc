@@ -529,7 +529,7 @@ std::optional<std::uint32_t> RuleSet::rule_for(const keyed::DeferredRun& recall)
     if (recall.name.rule == kSparkplugBirthsRuleId) {
         const auto& askers = impl_->with_births;
         const auto asker =
-            recall.results.empty() ? askers.end() : askers.find(recall.results[0].cell);
+            recall.results.empty() ? askers.end() : askers.find(recall.results[0].function_id);
         return asker == askers.end() ? std::nullopt : std::optional(asker->second);
     }
     const auto found = impl_->with_memory.find(recall.name.rule);
@@ -538,10 +538,10 @@ std::optional<std::uint32_t> RuleSet::rule_for(const keyed::DeferredRun& recall)
     }
     const Keeping& kept = *impl_->rules[found->second].program.keeping;
     const auto answered = [&](const KeptCell& cell) {
-        return std::ranges::count(recall.results, cell.id, &keyed::Result::cell) != 0;
+        return std::ranges::count(recall.results, cell.id, &keyed::FunctionResult::function_id) != 0;
     };
-    const bool fits = recall.occasion == keyed::Occasion::kTimer
-                          ? std::ranges::count(kept.cells, recall.cause, &KeptCell::id) != 0 &&
+    const bool fits = recall.trigger == keyed::RunTrigger::kTimer
+                          ? std::ranges::count(kept.cells, recall.timer_function_or_event_time, &KeptCell::id) != 0 &&
                                 (!recall.covers_all_rule_functions || std::ranges::all_of(kept.cells, answered))
                           : recall.is_late_or_refused() || std::ranges::all_of(kept.cells, answered);
     return fits && kept.grouping == recall.name.key_expression_hash ? std::optional(found->second)

@@ -174,7 +174,7 @@ struct StateInfo {
     std::string key;  // its expressions
     bool key_is_of_one_client = false;
     std::vector<std::pair<std::uint64_t, SetMs>> cells;  // with their periods
-    keyed::Budget budget;
+    keyed::RuleStateLimits budget;
 };
 struct RuleInfo {
     std::string id;

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "core/base/digits.h"
-#include "core/message/topic.h"
 #include "rules/engine/memory/rehearsal.h"
 #include "rules/engine/rule.h"
 

@@ -1,7 +1,6 @@
 // The output of the action `shadow`. Inside this module. Pure; any thread.
 #pragma once
 
-#include <cstdint>
 #include <optional>
 
 #include "rules/engine/evaluation.h"

@@ -1,8 +1,9 @@
 #include "rules/engine/signatures.h"
 
-#include <algorithm>
 #include <array>
 #include <utility>
+
+#include <absl/strings/ascii.h>
 
 namespace causeway::rules {
 namespace {
@@ -184,9 +185,7 @@ std::span<const std::string_view> reasons_of(EventKind kind) {
 
 std::string lower_case(std::string_view text) {
     std::string out(text);
-    std::transform(out.begin(), out.end(), out.begin(), [](char c) {
-        return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-    });
+    absl::AsciiStrToLower(&out);
     return out;
 }
 

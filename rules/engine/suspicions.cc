@@ -1,7 +1,6 @@
 #include "rules/engine/suspicions.h"
 
 #include <algorithm>
-#include <optional>
 #include <string>
 #include <utility>
 
@@ -150,10 +149,11 @@ private:
         for (const std::uint32_t operand : operands(node)) {
             if (const Node& part = meant(operand); part.op == Op::kKept) {
                 const KeptCall& kept = program_.keeping->calls[part.extra];
-                const keyed::Function function = program_.keeping->cells[kept.cell].function;
+                const keyed::StatefulFunction function =
+                    program_.keeping->cells[kept.cell].function;
                 flags += kept.reading == Reading::kFlag ? 1 : 0;
-                timer = timer || function == keyed::Function::kHeldFor ||
-                        function == keyed::Function::kAbsentFor;
+                timer = timer || function == keyed::StatefulFunction::kHeldFor ||
+                        function == keyed::StatefulFunction::kAbsentFor;
             }
         }
         if (timer && flags > 1) {

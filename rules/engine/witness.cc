@@ -6,7 +6,6 @@
 
 #include "core/message/topic.h"
 #include "rules/engine/bridges.h"
-#include "rules/engine/evaluator.h"
 #include "rules/engine/failure_place.h"
 #include "rules/engine/machine.h"
 #include "rules/engine/rule.h"

@@ -32,13 +32,11 @@
 // again. Any answer that is not a retriable failure closes it.
 #pragma once
 
-#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include <absl/container/btree_map.h>

@@ -1,7 +1,6 @@
 #include "rules/runner/runner.h"
 
 #include <algorithm>
-#include <array>
 #include <limits>
 #include <map>
 #include <optional>

@@ -100,18 +100,11 @@ private:
     Result<> write_in_turn(std::string_view lines) {
         const std::lock_guard lock(*turn_);
         look_again();
-        if (auto good = ready(); !good) {
-            return good;
+        Result<> good = ready();
+        if (good && size_ > 0 && size_ + lines.size() > options_.rotate_bytes) {
+            good = rotate().and_then([this] { return ready(); });
         }
-        if (size_ > 0 && size_ + lines.size() > options_.rotate_bytes) {
-            if (auto good = rotate(); !good) {
-                return good;
-            }
-            if (auto good = ready(); !good) {
-                return good;
-            }
-        }
-        return append(lines);
+        return good ? append(lines) : good;
     }
     Result<> ready() {
         if (descriptor_ < 0) {
@@ -207,40 +200,44 @@ struct Job {
     Sink::Completion completion;
 };
 
-// What the two threads share.
-struct Shared {
-    std::mutex mutex;
-    std::condition_variable changed;
-    std::vector<Job> waiting;
-    bool stop = false;
-};
-
 }  // namespace file_sink
 
-struct FileSink::Impl {
+struct FileSink::Impl final : FileSink {
     Impl(io::Loop& on, FileSinkOptions options) : loop(on), file(std::move(options)) {}
 
+    ~Impl() override {
+        close();
+        if (writer.joinable()) {
+            writer.join();
+        }
+    }
+
+    void deliver(Delivery delivery, Completion completion) override;
+    [[nodiscard]] std::size_t in_flight() const override { return unfinished; }
+    void close() override;
     void write_all();
-    void finish(std::vector<file_sink::Job> jobs, const DeliveryOutcome& outcome);
 
     io::Loop& loop;
     file_sink::AppendedFile file;
-    file_sink::Shared shared;
+    std::mutex mutex;  // guards `waiting` and `stop`, which the two threads share
+    std::condition_variable changed;
+    std::vector<file_sink::Job> waiting;
+    bool stop = false;
     std::thread writer;
-    std::size_t in_flight = 0;  // loop thread
+    std::size_t unfinished = 0;  // loop thread
     std::shared_ptr<bool> open = std::make_shared<bool>(true);
     const std::weak_ptr<bool> still_open = open;  // for the writer, which must not touch `open`
 };
 
 // The writer's thread.
 void FileSink::Impl::write_all() {
-    std::unique_lock lock(shared.mutex);
+    std::unique_lock lock(mutex);
     while (true) {
-        shared.changed.wait(lock, [this] { return shared.stop || !shared.waiting.empty(); });
-        if (shared.stop) {
+        changed.wait(lock, [this] { return stop || !waiting.empty(); });
+        if (stop) {
             return;
         }
-        std::vector<file_sink::Job> jobs = std::exchange(shared.waiting, {});
+        std::vector<file_sink::Job> jobs = std::exchange(waiting, {});
         lock.unlock();
         std::string lines;
         for (const file_sink::Job& job : jobs) {
@@ -253,27 +250,16 @@ void FileSink::Impl::write_all() {
         loop.post([this, still = still_open, done = std::move(jobs),
                    with = std::move(outcome)]() mutable {
             if (!still.expired()) {
-                finish(std::move(done), with);
+                unfinished -= done.size();
+            }
+            for (file_sink::Job& job : done) {
+                if (!still.expired()) {  // A completion may close the sink.
+                    job.completion(with);
+                }
             }
         });
         lock.lock();
     }
-}
-
-void FileSink::Impl::finish(std::vector<file_sink::Job> jobs, const DeliveryOutcome& outcome) {
-    in_flight -= jobs.size();
-    for (file_sink::Job& job : jobs) {
-        if (!still_open.expired()) {  // A completion may close the sink.
-            job.completion(outcome);
-        }
-    }
-}
-
-FileSink::FileSink(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
-
-FileSink::~FileSink() {
-    close();
-    impl_->writer.join();
 }
 
 Result<std::unique_ptr<FileSink>> FileSink::make(io::Loop& loop, const FileSinkOptions& options) {
@@ -281,45 +267,38 @@ Result<std::unique_ptr<FileSink>> FileSink::make(io::Loop& loop, const FileSinkO
     if (auto good = impl->file.open(); !good) {
         return fail(good.error().message);
     }
-    Impl* on = impl.get();
-    impl->writer = std::thread([on] {
+    impl->writer = std::thread([on = impl.get()] {
         io::name_thread("file-sink");
         on->write_all();
     });
-    return std::unique_ptr<FileSink>(new FileSink(std::move(impl)));
+    return std::unique_ptr<FileSink>(std::move(impl));
 }
 
-void FileSink::deliver(Delivery delivery, Completion completion) {
+void FileSink::Impl::deliver(Delivery delivery, Completion completion) {
     const auto request = parse_http_request(delivery.request.view());
-    ++impl_->in_flight;
-    file_sink::Job job{std::string(request ? request->body : std::string_view{}) + "\n",
-                       std::move(completion)};
+    ++unfinished;
     if (!request) {
-        impl_->loop.post([impl = impl_.get(), still = std::weak_ptr(impl_->open),
-                          done = std::move(job)]() mutable {
+        loop.post([this, still = still_open, done = std::move(completion)]() mutable {
             if (!still.expired()) {
-                std::vector<file_sink::Job> one;
-                one.push_back(std::move(done));
-                impl->finish(std::move(one),
-                             {OutcomeKind::kPermanent, 0, "request: not a request"});
+                --unfinished;
+                done({OutcomeKind::kPermanent, 0, "request: not a request"});
             }
         });
         return;
     }
-    const std::lock_guard lock(impl_->shared.mutex);
-    impl_->shared.waiting.push_back(std::move(job));
-    impl_->shared.changed.notify_one();
+    file_sink::Job job{std::string(request->body) + "\n", std::move(completion)};
+    const std::lock_guard lock(mutex);
+    waiting.push_back(std::move(job));
+    changed.notify_one();
 }
 
-std::size_t FileSink::in_flight() const { return impl_->in_flight; }
-
-void FileSink::close() {
-    impl_->open.reset();
-    impl_->in_flight = 0;
-    const std::lock_guard lock(impl_->shared.mutex);
-    impl_->shared.stop = true;
-    impl_->shared.waiting.clear();
-    impl_->shared.changed.notify_one();
+void FileSink::Impl::close() {
+    open.reset();
+    unfinished = 0;
+    const std::lock_guard lock(mutex);
+    stop = true;
+    waiting.clear();
+    changed.notify_one();
 }
 
 }  // namespace causeway::rules

@@ -25,24 +25,15 @@ struct FileSinkOptions {
     std::uint32_t keep = 0;
 };
 
-class FileSink final : public Sink {
+// Its destructor waits for a write that is under way.
+class FileSink : public Sink {
 public:
     // Effect: opens the file, makes it if need be. Errors: one line: it cannot be opened or
     // written.
     static Result<std::unique_ptr<FileSink>> make(io::Loop& loop, const FileSinkOptions& options);
-    // Waits for a write that is under way.
-    ~FileSink() override;
-    FileSink(const FileSink&) = delete;
-    FileSink& operator=(const FileSink&) = delete;
-
-    void deliver(Delivery delivery, Completion completion) override;
-    [[nodiscard]] std::size_t in_flight() const override;
-    void close() override;
 
 private:
     struct Impl;
-    explicit FileSink(std::unique_ptr<Impl> impl);
-    std::unique_ptr<Impl> impl_;
 };
 
 }  // namespace causeway::rules

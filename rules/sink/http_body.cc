@@ -5,16 +5,6 @@
 
 namespace causeway::rules {
 
-void append_json_array(std::span<const std::string_view> bodies, std::string& out) {
-    out.push_back('[');
-    std::string_view between;
-    for (const std::string_view body : bodies) {
-        out.append(between).append(body);
-        between = ",";
-    }
-    out.push_back(']');
-}
-
 Result<std::string> gzip(std::string_view bytes) {
     auto out = deflated(bytes, Deflate::kGzip);
     return out ? Result<std::string>(std::move(*out)) : fail("gzip: out of memory");

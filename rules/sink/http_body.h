@@ -1,21 +1,15 @@
-// The bytes that an HTTP sink sends: bodies of one or more deliveries, compressed and signed as the
-// sink says. Pure but for the time that is given. Internal to rules/sink.
+// The bytes that an HTTP sink sends: a body that is compressed and signed as the sink says.
+// Pure but for the time that is given. Internal to rules/sink.
 #pragma once
 
 #include <cstdint>
-#include <span>
 #include <string>
 #include <string_view>
-#include <utility>
-#include <vector>
 
 #include "core/base/result.h"
 #include "core/crypto/crypto.h"
 
 namespace causeway::rules {
-
-// Effect: appends "[a,b,…]". Precondition: each is a JSON text.
-void append_json_array(std::span<const std::string_view> bodies, std::string& out);
 
 // RFC 1952. Errors: zlib has no memory.
 [[nodiscard]] Result<std::string> gzip(std::string_view bytes);

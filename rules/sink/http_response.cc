@@ -30,8 +30,7 @@ bool all_digits(std::string_view text) {
 bool is_retried(std::uint32_t status, const RetryClasses& classes) {
     const bool login_refused = status == 401 || status == 407;
     return login_refused || (status >= 500 && status <= 599) ||
-           std::find(classes.statuses.begin(), classes.statuses.end(), status) !=
-               classes.statuses.end();
+           std::ranges::count(classes.statuses, status) != 0;
 }
 
 std::string_view advice_on(std::uint32_t status) {

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <string_view>
-#include <utility>
 
 #include "core/curl/url.h"
 #include "rules/sink/http_sink.h"
@@ -18,7 +17,7 @@ bool tells_of_secret(std::string_view name) {
     return std::any_of(std::begin(kWords), std::end(kWords), [name](std::string_view word) {
         const auto at =
             std::search(name.begin(), name.end(), word.begin(), word.end(), [](char a, char b) {
-                return equal_no_case({&a, 1}, {&b, 1});
+                return io::equals_ignoring_case({&a, 1}, {&b, 1});
             });
         return at != name.end();
     });
@@ -26,7 +25,8 @@ bool tells_of_secret(std::string_view name) {
 
 bool comes_from_outside(std::string_view name, const HttpSinkOptions& options) {
     return std::any_of(options.headers.begin(), options.headers.end(), [name](const auto& header) {
-        return header.value.from != SecretSource::From::kText && equal_no_case(header.name, name);
+        return header.value.from != SecretSource::From::kText &&
+               io::equals_ignoring_case(header.name, name);
     });
 }
 

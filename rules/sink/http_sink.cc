@@ -42,7 +42,7 @@ struct Transfer {
 
 }  // namespace
 
-struct HttpSink::Impl {
+struct HttpSink::Impl final : HttpSink {
     Impl(io::Loop& on, HttpTarget to, const HttpSinkOptions& with)
         : loop(on),
           target(std::move(to)),
@@ -51,14 +51,17 @@ struct HttpSink::Impl {
           batcher(with.batch),
           batch_timer(on, [this] { send_due(); }),
           held_timer(on, [this] { start_waiting(); }) {}
-    ~Impl() { close(); }
+    ~Impl() override { close(); }
 
-    void deliver(Delivery delivery, Completion completion);
-    void close();
+    void deliver(Delivery delivery, Completion completion) override;
+    [[nodiscard]] std::size_t in_flight() const override {
+        return sending + batcher.waiting() + failed_at_once;
+    }
+    void retire() override;
+    void close() override;
     void send(Batch batch);
     void send_due();
     void start_waiting();
-    void retire();
     void start(Batch batch);
     Result<> make_request(Transfer& transfer) const;
     [[nodiscard]] DeliveryOutcome outcome_of(const Transfer& transfer, curl::Reply reply) const;
@@ -185,12 +188,10 @@ Result<> HttpSink::Impl::make_request(Transfer& transfer) const {
     transfer.call.headers.emplace_back(kDeliveryHeader, std::move(ids));
     transfer.body = transfer.items[0].body;
     if (options.batch.items_max > 1) {
-        std::vector<std::string_view> bodies;
         for (const BatchItem& item : transfer.items) {
-            bodies.push_back(item.body);
+            transfer.made.append(transfer.made.empty() ? "[" : ",").append(item.body);
         }
-        append_json_array(bodies, transfer.made);
-        transfer.body = transfer.made;
+        transfer.body = transfer.made.append("]");
     }
     if (transfer.call.method == "GET") {
         transfer.body = {};
@@ -276,9 +277,6 @@ void HttpSink::Impl::close() {
     client.close();
 }
 
-HttpSink::HttpSink(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
-HttpSink::~HttpSink() = default;
-
 Result<std::unique_ptr<HttpSink>> HttpSink::make(io::Loop& loop, const HttpSinkOptions& options) {
     Result<HttpTarget> target = HttpTarget::make(options);
     if (!target) {
@@ -292,18 +290,7 @@ Result<std::unique_ptr<HttpSink>> HttpSink::make(io::Loop& loop, const HttpSinkO
         }
         impl->signing_key = std::move(*key);
     }
-    return std::unique_ptr<HttpSink>(new HttpSink(std::move(impl)));
+    return std::unique_ptr<HttpSink>(std::move(impl));
 }
-
-void HttpSink::deliver(Delivery delivery, Completion completion) {
-    impl_->deliver(std::move(delivery), std::move(completion));
-}
-
-std::size_t HttpSink::in_flight() const {
-    return impl_->sending + impl_->batcher.waiting() + impl_->failed_at_once;
-}
-
-void HttpSink::retire() { impl_->retire(); }
-void HttpSink::close() { impl_->close(); }
 
 }  // namespace causeway::rules

@@ -56,25 +56,15 @@ struct HttpSinkOptions {
     std::string user_agent = "causeway";
 };
 
-class HttpSink final : public Sink {
+// Destroyed on the loop's thread (or while the loop does not run), before the loop.
+class HttpSink : public Sink {
 public:
     // Effect: resolves the secrets. Errors, one line without any secret: as of resolve(), an URL or
     // a header that cannot be used, a CA file that cannot be read.
     static Result<std::unique_ptr<HttpSink>> make(io::Loop& loop, const HttpSinkOptions& options);
-    // Destroyed on the loop's thread (or while the loop does not run), before the loop.
-    ~HttpSink() override;
-    HttpSink(const HttpSink&) = delete;
-    HttpSink& operator=(const HttpSink&) = delete;
-
-    void deliver(Delivery delivery, Completion completion) override;
-    [[nodiscard]] std::size_t in_flight() const override;
-    void retire() override;
-    void close() override;
 
 private:
     struct Impl;
-    explicit HttpSink(std::unique_ptr<Impl> impl);
-    std::unique_ptr<Impl> impl_;
 };
 
 }  // namespace causeway::rules

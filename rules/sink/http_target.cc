@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstdio>
+#include <iterator>
+#include <span>
 #include <system_error>
 #include <utility>
 
@@ -18,7 +20,7 @@ namespace {
 bool reserved(std::string_view name) {
     for (const std::string_view one : {"host", "content-length", "transfer-encoding", "connection",
                                        "upgrade", "expect", "te", "trailer", "causeway-delivery"}) {
-        if (equal_no_case(name, one)) {
+        if (io::equals_ignoring_case(name, one)) {
             return true;
         }
     }
@@ -95,14 +97,6 @@ Result<> check_file(std::string_view what, const std::string& path) {
 }
 
 }  // namespace
-
-bool equal_no_case(std::string_view a, std::string_view b) {
-    const auto lower = [](char c) {
-        return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-    };
-    return std::equal(a.begin(), a.end(), b.begin(), b.end(),
-                      [&](char x, char y) { return lower(x) == lower(y); });
-}
 
 Result<HttpTarget> HttpTarget::make(const HttpSinkOptions& options) {
     HttpTarget target;
@@ -186,20 +180,16 @@ Result<curl::Call> HttpTarget::call(const HttpRequestView& request) const {
         }
         call.headers.emplace_back(header.name, header.value);
     }
-    const auto has = [&](std::string_view name) {
-        return std::any_of(call.headers.begin(), call.headers.end(),
-                           [&](const auto& header) { return equal_no_case(header.first, name); });
+    // Whether one of the first `count` headers has this name.
+    const auto has = [&](std::string_view name, std::size_t count) {
+        return std::ranges::any_of(std::span(call.headers).first(count), [&](const auto& header) {
+            return io::equals_ignoring_case(header.first, name);
+        });
     };
     const std::size_t own = call.headers.size();
-    for (const auto& header : headers_) {
-        const bool replaced = std::any_of(
-            call.headers.begin(), call.headers.begin() + static_cast<std::ptrdiff_t>(own),
-            [&](const auto& one) { return equal_no_case(one.first, header.first); });
-        if (!replaced) {
-            call.headers.push_back(header);
-        }
-    }
-    if (!request.body.empty() && !has("content-type")) {
+    std::ranges::copy_if(headers_, std::back_inserter(call.headers),
+                         [&](const auto& header) { return !has(header.first, own); });
+    if (!request.body.empty() && !has("content-type", call.headers.size())) {
         call.headers.emplace_back("Content-Type", "application/json");
     }
     return call;

@@ -9,6 +9,7 @@
 
 #include "core/base/result.h"
 #include "core/curl/client.h"
+#include "core/io/http_message.h"
 #include "rules/sink/http_request.h"
 
 namespace causeway::rules {
@@ -16,9 +17,8 @@ namespace causeway::rules {
 struct HttpSinkOptions;
 
 // Without regard to the case of ASCII letters: names of headers, schemes, hex digits.
-[[nodiscard]] bool equal_no_case(std::string_view a, std::string_view b);
 [[nodiscard]] inline bool begins_no_case(std::string_view text, std::string_view with) {
-    return equal_no_case(text.substr(0, with.size()), with);
+    return io::equals_ignoring_case(text.substr(0, with.size()), with);
 }
 
 class HttpTarget {

@@ -25,14 +25,14 @@ bool set_layers() {
     const bool ignore_sync = mode != nullptr && std::string_view(mode) == "noop";
     const std::chrono::milliseconds sync_time(
         mode != nullptr && std::string_view(mode) == "slow" ? 30 : 0);
-    node::DiskLayers& layers = node::disk_layers();
-    layers.store = store::write_behind(ignore_sync);
-    layers.folder = [ignore_sync, sync_time](const std::shared_ptr<wal::Disk>& real) {
+    node::TestDiskLayers& layers = node::test_disk_layers();
+    layers.store_layer = store::write_behind(ignore_sync);
+    layers.wrap_directory = [ignore_sync, sync_time](const std::shared_ptr<wal::Disk>& real) {
         return std::shared_ptr<wal::Disk>(new wal::WriteBehindDisk(*real, ignore_sync, sync_time),
                                           [real](wal::Disk* above) { delete above; });
     };
     if (cut != nullptr) {
-        layers.step = [left = std::strtol(cut, nullptr, 10)]() mutable {
+        layers.on_backup_step = [left = std::strtol(cut, nullptr, 10)]() mutable {
             if (--left == 0) {
                 std::raise(SIGKILL);
             }

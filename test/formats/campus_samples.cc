@@ -43,7 +43,7 @@ void add_campus_samples(std::vector<Sample>& all) {
                                  4,
                                  cut,
                                  {},
-                                 campus::Heartbeat::Intent::kResume,
+                                 campus::Heartbeat::RequestedAction::kResume,
                                  10,
                                  {5},
                                  true,
@@ -61,21 +61,21 @@ void add_campus_samples(std::vector<Sample>& all) {
     all.push_back(flat_sample("campus/grace", state::SessionGraceAfterPromotionRow{1, 300}));
     all.push_back(flat_sample("campus/undone", state::UnappliedCommand{1, 300, {2, 3}}));
     all.push_back(
-        campus_word("request", campus::Request{campus::Step::kChunk, NodeId(1), GroupId(2), 3,
-                                               Index(4), Index(300), 5, true, true, "bytes"}));
+        campus_word("request", campus::Request{campus::RequestKind::kChunk, NodeId(1), GroupId(2),
+                                               3, Index(4), Index(300), 5, true, true, "bytes"}));
     all.push_back(campus_word("request_hold", campus::Request{.apply_hold_ms_max = 300}));
     all.push_back(campus_word("word", word));
     all.push_back(campus_word("word_with_sets", campus::Heartbeat{.sets = {1, cut}}));
     all.push_back(campus_word(
         "status", campus::Status{{"east"}, {"west"}, "west", 300, {"a"}, {"b"}, {"c"}}));
-    all.push_back(campus_word("piece", campus::Piece{true, true, 300, "bytes"}));
+    all.push_back(campus_word("piece", campus::LogOrTablePiece{true, true, 300, "bytes"}));
     all.push_back(campus_word(
         "replicas",
-        campus::HoldOrOrderReply{
+        campus::ReplicaProgressList{
             {{GroupId(1), NodeId(2), Term(3), {NodeId(4)}, true, Index(300), 5, 10, 6, status}}}));
     all.push_back(campus_word(
         "tail",
-        campus::Tail{
+        campus::TailPage{
             GroupId(1), Index(300), {{Index(2), "entry", "undone"}}, {{3, "stream"}}, {"gap"}}));
 }
 

@@ -101,18 +101,18 @@ std::string state_rows() {
         row<state::SessionLoginRow>("login"),
         row<state::SessionUserRow>("user"),
         row<state::SessionDeviceRow>("owner"),
-        row<state::RecordRow>("record"),
+        row<state::DeviceRecordRow>("record"),
         row<state::DeviceLastSeenRow>("last seen"),
-        row<state::RecordTotalsRow>("record totals"),
+        row<state::DeviceRecordTotalsRow>("record totals"),
         row<state::LastAlarmAnnouncementRow>("announced"),
         row<state::SplitRow>("split"),
         row<state::MirrorRow>("mirror"),
         row<state::Shortage>("shortage, in an item for another set"),
         row<state::ShortageRow>("shortages"),
         row<state::SpreadRow>("spread"),
-        row<state::AccountRow>("account"),
-        row<state::DeviceUsageRow>("retainer"),
-        row<state::ReserveRow>("reserve"),
+        row<state::OwnerAccountRow>("account"),
+        row<state::RetainedOrBirthUsageRow>("retainer"),
+        row<state::ReserveLoansRow>("reserve"),
     });
 }
 
@@ -141,12 +141,12 @@ std::string campus_words() {
         tagged<campus::Request>("request"),
         tagged<campus::Heartbeat>("word"),
         tagged<campus::Status>("status"),
-        tagged<campus::Piece>("piece"),
-        tagged<campus::HoldOrOrderReply>("replicas"),
+        tagged<campus::LogOrTablePiece>("piece"),
+        tagged<campus::ReplicaProgressList>("replicas"),
         tagged<campus::ReplicaProgress>("replica"),
-        tagged<campus::Tail>("tail"),
-        tagged<campus::Tail::Entry>("entry of a tail"),
-        tagged<campus::Tail::Stream>("stream of a tail"),
+        tagged<campus::TailPage>("tail"),
+        tagged<campus::TailPage::Entry>("entry of a tail"),
+        tagged<campus::TailPage::AppendedStream>("stream of a tail"),
     });
 }
 
@@ -168,7 +168,7 @@ std::string consumer_group_records() {
 
 std::string consumer_group_rows() {
     return records({row<state::ConsumerGroupRow>("group"),
-                    row<state::AvailableTimeClockRow>("clock"),
+                    row<state::MemberTimeoutClockRow>("clock"),
                     row<state::MemberJoinAndHeartbeatRow>("attendance"),
                     row<state::MemberRow>("member"), row<streaming::group::Position>("position")});
 }
@@ -239,9 +239,9 @@ std::vector<Table> tables() {
                   row<rules::KeptMessage>("kept message"), row<rules::Original>("original")})},
         {"rule-state.md", "rows",
          records({row<state::RuleStateRow>("kept rule"), row<state::RuleKeyRow>("kept key"),
-                  row<keyed::Row>("row")})},
+                  row<keyed::KeyState>("row")})},
         {"rule-state.md", "reading",
-         records({row<keyed::Query>("query"), row<keyed::View>("view")})},
+         records({row<keyed::RuleStateQuery>("query"), row<keyed::RuleStateView>("view")})},
         {"streams.md", "actions", kinds("action", streaming::kActionKinds)},
         {"streams.md", "notices", kinds("notice", streaming::kNoticeKinds)},
         {"streams.md", "queries", kinds("query", streaming::kQueryKinds)},
@@ -258,7 +258,8 @@ std::vector<Table> tables() {
         {"cursors.md", "actions", kinds("action", streaming::cursor::kCursorKinds)},
         {"cursors.md", "records", cursor_records()},
         {"snapshot.md", "chunk",
-         records({row<state::ChunkHead>("head"), row<state::ChunkRecord>("record")})},
+         records(
+             {row<state::SnapshotChunkHeader>("head"), row<state::SnapshotChunkRow>("record")})},
         {"segments.md", "extent", records({row<store::Extent>("extent")})},
         {"snapshot.md", "origin", records({row<raft::SnapshotMeta>("origin")})},
         {"wal.md", "header",
@@ -269,7 +270,7 @@ std::vector<Table> tables() {
                   row<raft::Configuration>("configuration"), row<wal::GroupHead>("group head")})},
         {"wire.md", "frames", kinds("type", wire::kFrameKinds)},
         {"wire.md", "raft messages", kinds("raft kind", raft::kMessageKinds)},
-        {"control.md", "commands", kinds<TaggedDescriber>("kind", control::kControlKinds)},
+        {"control.md", "commands", kinds<TaggedDescriber>("kind", control::kControlCommandKinds)},
         {"control.md", "records", control_records()},
         {"control.md", "snapshot", records({tagged<control::Model>("snapshot")})},
         {"campus.md", "rows",

@@ -88,17 +88,18 @@ void add_owner_samples(std::vector<Sample>& all) {
 
     all.push_back(
         record_sample("owners/retained", state::RetainedRow{"", "c", 0, 1, 300, "red/d1", 301}));
-    all.push_back(record_sample("owners/record_totals", state::RecordTotalsRow{5, 2, 300, 4}));
-    all.push_back(flat_sample("owners/retainer", state::DeviceUsageRow{2, 300}));
     all.push_back(
-        flat_sample("owners/account", state::AccountRow{{{3, {0, 1, 2}, "d1", 2}}, allowances}));
-    all.push_back(flat_sample("owners/reserve", state::ReserveRow{300, {{7, 200}}}));
+        record_sample("owners/record_totals", state::DeviceRecordTotalsRow{5, 2, 300, 4}));
+    all.push_back(flat_sample("owners/retainer", state::RetainedOrBirthUsageRow{2, 300}));
+    all.push_back(flat_sample("owners/account",
+                              state::OwnerAccountRow{{{3, {0, 1, 2}, "d1", 2}}, allowances}));
+    all.push_back(flat_sample("owners/reserve", state::ReserveLoansRow{300, {{7, 200}}}));
     all.push_back(
         record_sample("owners/waiting", state::WaitingSubscribe{0, 1, 2, 3, 4, 300, "a", {}, 7}));
     all.push_back(record_sample("owners/waiting_holder",
                                 state::WaitingSubscribe{0, 1, 2, 3, 4, 300, "a", {}, 7, "red/d1"}));
     state::Shortage shortage;
-    shortage.exhausted_tenant_shares = {{Budget::kStreamBytes, "@token:a/s"}};
+    shortage.exhausted_owner_shares = {{Budget::kStreamBytes, "@token:a/s"}};
     all.push_back(flat_sample("owners/shortage", shortage));
     state::Meta meta;
     meta.limits.level = 21;

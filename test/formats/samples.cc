@@ -396,8 +396,8 @@ void add_rows(Samples& all) {
     plain(all, "row/fence_leader", state::PublisherFenceAgeRow{kTime});
     plain(all, "row/former_owner", state::FormerOwnerRow{300, 2, kTime});
     plain(all, "row/group", state::SharedSubscriptionTurnRow{1ULL << 63 | 2});
-    plain(all, "row/record", state::RecordRow{300, "value"});
-    plain(all, "row/record_totals", state::RecordTotalsRow{300, 2, 70'000});
+    plain(all, "row/record", state::DeviceRecordRow{300, "value"});
+    plain(all, "row/record_totals", state::DeviceRecordTotalsRow{300, 2, 70'000});
     plain(all, "row/retained", state::RetainedRow{kBody, "c", kTime, 1});
     plain(all, "row/retained_timer", state::RetainedExpiryTimerRow{kTime});
     plain(all, "row/announced", state::LastAlarmAnnouncementRow{kTime});
@@ -405,7 +405,7 @@ void add_rows(Samples& all) {
     split.reset_for_split(SplitStage::kHalf, GroupId(2), GroupId(300), true);
     split.phase_cursor = "c";
     split.command_channels_on_old_layout = {1, 300};
-    split.peer_channels = {{GroupId(1), 2, 3, 300, true}};
+    split.observers = {{GroupId(1), 2, 3, 300, true}};
     plain(all, "row/split", split);
     plain(all, "row/mirror", state::MirrorRow{GroupId(2), Index(300)});
     all.push_back(command_sample(

@@ -68,7 +68,7 @@ void add_consumer_group_samples(std::vector<Sample>& all) {
     all.push_back(stream_row_sample("group-row", row));
     all.push_back(stream_row_sample("group-attendance", attendance));
     all.push_back(stream_row_sample("group-member", state::MemberRow{"i", profile, "share"}));
-    all.push_back(stream_row_sample("group-clock", state::AvailableTimeClockRow{300, 1, 2}));
+    all.push_back(stream_row_sample("group-clock", state::MemberTimeoutClockRow{300, 1, 2}));
 }
 
 }  // namespace

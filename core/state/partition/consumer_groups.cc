@@ -11,7 +11,7 @@
 namespace causeway::state {
 
 template struct RowCodec<ConsumerGroupRow>;
-template struct RowCodec<AvailableTimeClockRow>;
+template struct RowCodec<MemberTimeoutClockRow>;
 template struct RowCodec<MemberJoinAndHeartbeatRow>;
 template struct RowCodec<MemberRow>;
 
@@ -47,16 +47,6 @@ std::string position_key(std::uint64_t group, streaming::PartitionId partition) 
 }
 
 std::size_t position_bytes_of(const cg::Position& position) { return 112 + position.note.size(); }
-
-// Returns false if `take` has refused a row.
-bool load_group_rows(Kv& kv, const std::string& prefix, Kv::Visitor take) {
-    bool ok = true;
-    kv.scan(prefix, after_prefix(prefix), [&](std::string_view key, std::string_view row) {
-        ok = take(key, row);
-        return ok;
-    });
-    return ok;
-}
 
 bool load_member(std::string_view key, std::string_view row, Membership& group) {
     if (key.size() <= kGroupKeyBytes) {
@@ -109,8 +99,8 @@ std::optional<cg::Answer> answer_without_group(const cg::Command& command, bool 
 bool ConsumerGroups::load() {
     Kv& kv = context_.kv;
     std::string clock;
-    bool ok = !kv.get(key_of(Table::kGroupMember), clock) || read_row(clock, available_time_clock_);
-    ok = ok && load_group_rows(kv, key_of(Table::kConsumerGroup), [this](auto key, auto row) {
+    bool ok = !kv.get(key_of(Table::kGroupMember), clock) || read_row(clock, timeout_clock_);
+    ok = ok && load_rows_with_prefix(kv, key_of(Table::kConsumerGroup), [this](auto key, auto row) {
              return read_row<ConsumerGroupRow>(row, groups_[std::string(key.substr(1))]);
          });
     for (auto& named : groups_) {
@@ -126,10 +116,10 @@ bool ConsumerGroups::load() {
             groups_by_stream_.emplace(position.partition.stream, named.first);
             return is_valid;
         };
-        ok = ok && load_group_rows(kv, key_of(Table::kGroupMember, group.id), member) &&
-             load_group_rows(kv, key_of(Table::kGroupOffset, group.id), offset);
+        ok = ok && load_rows_with_prefix(kv, key_of(Table::kGroupMember, group.id), member) &&
+             load_rows_with_prefix(kv, key_of(Table::kGroupOffset, group.id), offset);
         group.name = named.first;
-        group.membership_bytes = group.membership.memory_bytes();
+        group.membership_bytes = group.membership.estimated_memory_bytes();
         update_ledger(group, Budget::kGroups, {0, 1});
         update_ledger(group, Budget::kGroupMemberBytes, {0, group.membership_bytes});
         update_ledger(group, Budget::kOffsetBytes, {0, group.committed_offset_bytes});
@@ -138,15 +128,15 @@ bool ConsumerGroups::load() {
             membership_deadlines_.emplace(group.member_timeout_check_at, group.name);
         }
     }
-    apply_split();
+    drop_timers_of_moved_groups();
     return ok;
 }
 
-std::size_t ConsumerGroups::available_bytes(const Group& group, Budget budget,
-                                            std::size_t held) const {
+std::size_t ConsumerGroups::budget_bytes_left(const Group& group, Budget budget,
+                                              std::size_t used) const {
     return std::min<std::size_t>(
-        cg::kGroupBytesMax - std::min(held, cg::kGroupBytesMax),
-        capacity_left_for(context_, claim_of(context_, budget, group.tenant)));
+        cg::kGroupBytesMax - std::min(used, cg::kGroupBytesMax),
+        capacity_left_for(context_, claim_for_owner(context_, budget, group.tenant)));
 }
 
 void ConsumerGroups::update_ledger(const Group& group, Budget budget, UsageChange change) {
@@ -155,7 +145,7 @@ void ConsumerGroups::update_ledger(const Group& group, Budget budget, UsageChang
     }
 }
 
-void ConsumerGroups::apply_split() {
+void ConsumerGroups::drop_timers_of_moved_groups() {
     const auto is_of_orphan = [this](const auto& timer) { return context_.is_ghost(timer.second); };
     std::erase_if(membership_deadlines_, is_of_orphan);
     std::erase_if(offset_expiry_checks_, is_of_orphan);
@@ -178,21 +168,21 @@ bool ConsumerGroups::erase_orphaned_rows(std::string& cursor) {
     return true;
 }
 
-void ConsumerGroups::advance_available_time_clock() {
-    const SetMs gap = context_.now() - std::min(available_time_clock_.read_at, context_.now());
+void ConsumerGroups::advance_member_timeout_clock() {
+    const SetMs gap = context_.now() - std::min(timeout_clock_.last_advanced_at, context_.now());
     if (gap == 0) {
         return;
     }
-    available_time_clock_.read_at = context_.now();
-    available_time_clock_.available_time_ms += std::min(gap, kCountedGapMsMax);
+    timeout_clock_.last_advanced_at = context_.now();
+    timeout_clock_.elapsed_outage_free_ms += std::min(gap, kCountedGapMsMax);
     if (membership_deadlines_.empty()) {
-        available_time_clock_.reconnect_grace_until = 0;
+        timeout_clock_.reconnect_grace_until = 0;
     } else if (gap > kOutageMs) {
-        available_time_clock_.reconnect_grace_until =
-            std::max(available_time_clock_.reconnect_grace_until,
-                     available_time_clock_.available_time_ms + std::min(gap, kGraceMsMax));
+        timeout_clock_.reconnect_grace_until =
+            std::max(timeout_clock_.reconnect_grace_until,
+                     timeout_clock_.elapsed_outage_free_ms + std::min(gap, kGraceMsMax));
     }
-    put_row(context_.kv, key_of(Table::kGroupMember), available_time_clock_);
+    put_row(context_.kv, key_of(Table::kGroupMember), timeout_clock_);
 }
 
 ResultCode ConsumerGroups::apply(ByteReader& in, std::string& detail) {
@@ -221,7 +211,7 @@ cg::Answer ConsumerGroups::apply(const cg::Command& command) {
         evict_unused_group_if_tenant_full(tenant);
     }
     const bool has_capacity =
-        is_within_share_and_quota(context_, claim_of(context_, Budget::kGroups, tenant), 1);
+        is_within_share_and_quota(context_, claim_for_owner(context_, Budget::kGroups, tenant), 1);
     if (auto answer = answer_without_group(command, has_capacity)) {
         return std::move(*answer);
     }
@@ -256,9 +246,9 @@ cg::Answer ConsumerGroups::apply(const cg::Command& command, Group& group) {
         }
         return {};
     }
-    advance_available_time_clock();
-    Rebalancer members(group.membership, available_time_clock_.available_time_ms,
-                       available_bytes(group, Budget::kGroupMemberBytes, group.membership_bytes));
+    advance_member_timeout_clock();
+    Rebalancer members(group.membership, timeout_clock_.elapsed_outage_free_ms,
+                       budget_bytes_left(group, Budget::kGroupMemberBytes, group.membership_bytes));
     cg::Answer answer;
     if (const auto* heartbeat = std::get_if<cg::Heartbeat>(what)) {
         answer.refusal = members.heartbeat(*heartbeat);
@@ -269,7 +259,7 @@ cg::Answer ConsumerGroups::apply(const cg::Command& command, Group& group) {
         if (const auto* join = std::get_if<cg::Join>(what)) {
             answer = members.join(*join, context_.meta.next_id++);
         } else if (const auto* again = std::get_if<cg::AwaitJoin>(what)) {
-            answer = members.await_join(again->who);
+            answer = members.poll_pending_join(again->who);
         } else if (const auto* sync = std::get_if<cg::Sync>(what)) {
             answer = members.sync(*sync);
         } else {
@@ -294,7 +284,7 @@ cg::Refusal ConsumerGroups::commit_offsets(const cg::Commit& command, Group& gro
         after += position_bytes_of(*position);
     }
     if (after >
-        before + available_bytes(group, Budget::kOffsetBytes, group.committed_offset_bytes)) {
+        before + budget_bytes_left(group, Budget::kOffsetBytes, group.committed_offset_bytes)) {
         return cg::Refusal::kOffsetsFull;
     }
     group.committed_offset_bytes = group.committed_offset_bytes - before + after;
@@ -303,9 +293,9 @@ cg::Refusal ConsumerGroups::commit_offsets(const cg::Commit& command, Group& gro
         cg::Position& kept = group.committed_offsets[partition];
         if (groups_by_stream_.emplace(partition.stream, group.name).second ||
             first_unread(*position) < first_unread(kept)) {
-            readers_.on_readers_changed(partition.stream);
+            unread_tracker_.on_readers_changed(partition.stream);
         } else if (position->offset != kept.offset) {
-            readers_.on_reader_advanced(partition.stream);
+            unread_tracker_.on_local_reader_advanced(partition.stream);
         }
         kept = *position;
         kept.note.shrink_to_fit();
@@ -345,7 +335,7 @@ void ConsumerGroups::store_group(Group& group) {
         membership_deadlines_.emplace(group.member_timeout_check_at, group.name);
     }
     const std::size_t before =
-        std::exchange(group.membership_bytes, group.membership.memory_bytes());
+        std::exchange(group.membership_bytes, group.membership.estimated_memory_bytes());
     update_ledger(group, Budget::kGroupMemberBytes, {before, group.membership_bytes});
     put_row<ConsumerGroupRow>(context_.kv, key_of(Table::kConsumerGroup, group.name), group);
 }
@@ -366,7 +356,7 @@ void ConsumerGroups::drop_offsets(Group& group,
         if (other == group.committed_offsets.end() || other->first.stream != stream) {
             groups_by_stream_.erase({stream, group.name});
         }
-        readers_.on_readers_changed(stream);
+        unread_tracker_.on_readers_changed(stream);
     }
 }
 
@@ -392,7 +382,7 @@ void ConsumerGroups::expire_offsets(Group& group) {
         const SetMs at = position.committed_at;
         return (expires &&
                 now >= std::max(at, group.last_had_members_at) + cg::kOffsetRetentionMs) ||
-               (now >= at + kUnknownStreamMs && !has_stream_(position.partition.stream));
+               (now >= at + kUnknownStreamMs && !stream_exists_(position.partition.stream));
     });
     if (unused && group.committed_offsets.empty()) {
         erase_group(group);
@@ -407,8 +397,10 @@ void ConsumerGroups::expire_offsets(Group& group) {
 void ConsumerGroups::evict_unused_group_if_tenant_full(std::string_view tenant) {
     constexpr std::size_t kOffsetBytesPerGroupMax = 128U << 10;  // enough for the largest stream
     if (context_.below_level_22() ||
-        (is_within_share_and_quota(context_, claim_of(context_, Budget::kGroups, tenant), 1) &&
-         is_within_share_and_quota(context_, claim_of(context_, Budget::kOffsetBytes, tenant),
+        (is_within_share_and_quota(context_, claim_for_owner(context_, Budget::kGroups, tenant),
+                                   1) &&
+         is_within_share_and_quota(context_,
+                                   claim_for_owner(context_, Budget::kOffsetBytes, tenant),
                                    kOffsetBytesPerGroupMax))) {
         return;
     }
@@ -455,17 +447,16 @@ streaming::Unread ConsumerGroups::unread_offsets(streaming::Id stream) const {
 void ConsumerGroups::run_due_timers() {
     constexpr std::size_t kGroupVisitCostInRows = 16;
     if (!membership_deadlines_.empty()) {
-        advance_available_time_clock();
+        advance_member_timeout_clock();
     }
     std::size_t rows = 0;
     while (rows < kGroupStepRows && !membership_deadlines_.empty() &&
-           std::max(membership_deadlines_.begin()->first,
-                    available_time_clock_.reconnect_grace_until) <=
-               available_time_clock_.available_time_ms) {
+           std::max(membership_deadlines_.begin()->first, timeout_clock_.reconnect_grace_until) <=
+               timeout_clock_.elapsed_outage_free_ms) {
         Group& group = groups_.at(membership_deadlines_.begin()->second);
         rows += kGroupVisitCostInRows + group.membership.members.size();
-        Rebalancer members(group.membership, available_time_clock_.available_time_ms, 0);
-        members.expire_members();
+        Rebalancer members(group.membership, timeout_clock_.elapsed_outage_free_ms, 0);
+        members.remove_timed_out_members();
         store_members(group, members.changes());
         store_group(group);
     }
@@ -483,12 +474,12 @@ SetMs ConsumerGroups::next_timer() const {
     if (membership_deadlines_.empty()) {
         return offset_expiry_check_at;
     }
-    const AvailableTimeMs due =
-        std::max({membership_deadlines_.begin()->first, available_time_clock_.reconnect_grace_until,
-                  available_time_clock_.available_time_ms});
+    const OutageFreeTimeMs due =
+        std::max({membership_deadlines_.begin()->first, timeout_clock_.reconnect_grace_until,
+                  timeout_clock_.elapsed_outage_free_ms});
     return earlier(offset_expiry_check_at,
-                   available_time_clock_.read_at +
-                       std::min(due - available_time_clock_.available_time_ms, kClockReadMs));
+                   timeout_clock_.last_advanced_at +
+                       std::min(due - timeout_clock_.elapsed_outage_free_ms, kClockReadMs));
 }
 
 std::optional<std::string> ConsumerGroups::answer_query(std::string_view record_key) const {

@@ -16,31 +16,31 @@
 
 namespace causeway::state {
 
-class Readers;
+class UnreadTracker;
 
 struct ConsumerGroupRow {
     std::uint64_t id = 0;  // It is part of the keys of the group's other rows.
     Membership membership{};
     // It is never later than membership.next_deadline().
-    AvailableTimeMs member_timeout_check_at = 0;
+    OutageFreeTimeMs member_timeout_check_at = 0;
     SetMs last_had_members_at = 0;
     SetMs offset_expiry_check_at = 0;
     std::string tenant{};  // The tenant that created the group, stored from level 21 on.
 };
 
-struct AvailableTimeClockRow {
-    SetMs read_at = 0;
-    AvailableTimeMs available_time_ms = 0;
+struct MemberTimeoutClockRow {
+    SetMs last_advanced_at = 0;
+    OutageFreeTimeMs elapsed_outage_free_ms = 0;
     // After an outage, members get until then to reconnect.
-    AvailableTimeMs reconnect_grace_until = 0;
+    OutageFreeTimeMs reconnect_grace_until = 0;
 };
 
 class ConsumerGroups {
 public:
-    using HasStream = std::function<bool(streaming::Id stream)>;
+    using StreamExists = std::function<bool(streaming::Id stream)>;
 
-    ConsumerGroups(Context& context, Readers& readers, HasStream has_stream)
-        : context_(context), readers_(readers), has_stream_(std::move(has_stream)) {}
+    ConsumerGroups(Context& context, UnreadTracker& readers, StreamExists stream_exists)
+        : context_(context), unread_tracker_(readers), stream_exists_(std::move(stream_exists)) {}
 
     // Returns false if a row is damaged.
     bool load();
@@ -55,8 +55,7 @@ public:
     // in which such a group has no offset is wholly unread.
     [[nodiscard]] streaming::Unread unread_offsets(streaming::Id stream) const;
 
-    // Drops the timers of the groups that a split gives to the other half.
-    void apply_split();
+    void drop_timers_of_moved_groups();
     // Erases some of the groups that a split gave to the other half. Returns true if none is left.
     bool erase_orphaned_rows(std::string& cursor);
 
@@ -78,23 +77,22 @@ private:
     // was unused for at least kOffsetRetentionMs of running time.
     void evict_unused_group_if_tenant_full(std::string_view tenant);
     void erase_group(Group& group);
-    void advance_available_time_clock();
-    // Returns how much more of the budget the group may use, given that it uses `held`.
-    [[nodiscard]] std::size_t available_bytes(const Group& group, Budget budget,
-                                              std::size_t held) const;
+    void advance_member_timeout_clock();
+    [[nodiscard]] std::size_t budget_bytes_left(const Group& group, Budget budget,
+                                                std::size_t used) const;
     void update_ledger(const Group& group, Budget budget, UsageChange change);
     void store_members(const Group& group, const Rebalancer::Changes& changes);
     // Updates the group's timer, byte count and row from its membership.
     void store_group(Group& group);
 
     Context& context_;
-    Readers& readers_;
-    HasStream has_stream_;
+    UnreadTracker& unread_tracker_;
+    StreamExists stream_exists_;
     std::map<std::string, Group> groups_;
     // Maps each stream to the groups that have an offset in it. Orphaned groups are left out.
     std::set<std::pair<streaming::Id, std::string>> groups_by_stream_;
-    AvailableTimeClockRow available_time_clock_;
-    GroupNamesByTime membership_deadlines_;  // Its times are AvailableTimeMs.
+    MemberTimeoutClockRow timeout_clock_;
+    GroupNamesByTime membership_deadlines_;  // Its times are OutageFreeTimeMs.
     GroupNamesByTime offset_expiry_checks_;  // Its times are set times.
 };
 

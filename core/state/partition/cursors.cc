@@ -64,8 +64,8 @@ bool is_backfill_done(Kv& kv, const cursor::JobId& backfill) {
 
 }  // namespace
 
-void Cursors::start_or_end_jobs_by_definition(const streaming::Definition& stream,
-                                              const std::vector<cursor::Cursor>& ends) {
+void StreamJobs::start_or_end_jobs_by_definition(const streaming::Definition& stream,
+                                                 const std::vector<cursor::Cursor>& ends) {
     const bool publishes = !stream.settings.publish_topic.empty();
     for (const auto& [kind, wanted] :
          {std::pair(cursor::Kind::kPublishing, publishes),
@@ -90,8 +90,8 @@ void Cursors::start_or_end_jobs_by_definition(const streaming::Definition& strea
     }
 }
 
-void Cursors::end_jobs(streaming::Id stream) {
-    readers_.on_readers_changed(stream);
+void StreamJobs::end_jobs_of_deleted_stream(streaming::Id stream) {
+    unread_tracker_.on_readers_changed(stream);
     for (Job& job : job_rows<Job>(context_.kv, job_prefix("j", stream))) {
         if (job.state == cursor::State::kRunning) {
             end_job(job, cursor::State::kStreamDeleted);
@@ -99,7 +99,7 @@ void Cursors::end_jobs(streaming::Id stream) {
     }
 }
 
-void Cursors::apply_split() {
+void StreamJobs::apply_split() {
     for (Job& job : job_rows<Job>(context_.kv, job_prefix("j", 0))) {
         if (job.id.kind != cursor::Kind::kBackfill || context_.half.child) {
             apply_split(job);
@@ -107,7 +107,7 @@ void Cursors::apply_split() {
     }
 }
 
-void Cursors::apply_split(Job& job) {
+void StreamJobs::apply_split(Job& job) {
     const streaming::Definition* stream = definitions_.find(job.id.stream);
     const auto works_in = [&](GroupId set) {
         return job.id.kind != cursor::Kind::kBackfill && stream != nullptr &&
@@ -131,13 +131,13 @@ void Cursors::apply_split(Job& job) {
     put_job_row(context_.kv, job_key(job.id), job);
 }
 
-void Cursors::store_and_wake_leader(const Job& job) {
-    readers_.on_readers_changed(job.id.stream);
+void StreamJobs::store_and_wake_leader(const Job& job) {
+    unread_tracker_.on_readers_changed(job.id.stream);
     put_job_row(context_.kv, job_key(job.id), job);
     context_.out->changed_records.push_back(std::string(streaming::kStreamChanged) + job.stream);
 }
 
-void Cursors::end_job(Job& job, cursor::State state) {
+void StreamJobs::end_job(Job& job, cursor::State state) {
     for (const auto& one : job_rows<cursor::Cursor>(context_.kv, job_key(job.id, "c"))) {
         context_.kv.erase(cursor_key(job.id, one.partition));
     }
@@ -150,7 +150,7 @@ void Cursors::end_job(Job& job, cursor::State state) {
     }
 }
 
-ResultCode Cursors::apply(ByteReader& in, RecordPublisher publish, std::string& detail) {
+ResultCode StreamJobs::apply(ByteReader& in, RecordPublisher publish, std::string& detail) {
     cursor::Command command;
     if (!cursor::decode(in, command)) {
         return ResultCode::kInvalid;
@@ -164,7 +164,7 @@ ResultCode Cursors::apply(ByteReader& in, RecordPublisher publish, std::string& 
         }
         answer = start_backfill(std::move(started->job));
     } else if (const auto* admin = std::get_if<cursor::Steer>(&command)) {
-        answer = apply_admin_command(*admin);
+        answer = update_or_end_backfill(*admin);
     } else if (const auto* marked = std::get_if<cursor::Mark>(&command)) {
         if (definitions_.other_set_owning_partition(marked->partition)) {
             return ResultCode::kMoved;
@@ -175,7 +175,7 @@ ResultCode Cursors::apply(ByteReader& in, RecordPublisher publish, std::string& 
     return ResultCode::kOk;
 }
 
-cursor::Answer Cursors::advance_cursor(const cursor::Advance& command, RecordPublisher publish) {
+cursor::Answer StreamJobs::advance_cursor(const cursor::Advance& command, RecordPublisher publish) {
     const std::string key = cursor_key(command.job, command.partition);
     Job job;
     cursor::Cursor at;
@@ -192,7 +192,7 @@ cursor::Answer Cursors::advance_cursor(const cursor::Advance& command, RecordPub
     job.counts.missed += command.missed ? passed : 0;
     job.waits = at.next != command.to;
     put_job_row(context_.kv, key, at);
-    readers_.on_reader_advanced(job.id.stream);
+    unread_tracker_.on_local_reader_advanced(job.id.stream);
     if (job.id.kind == cursor::Kind::kBackfill && job.counts.passed >= job.backfill.offsets &&
         is_backfill_done(context_.kv, job.id)) {
         end_job(job, cursor::State::kDone);
@@ -203,9 +203,9 @@ cursor::Answer Cursors::advance_cursor(const cursor::Advance& command, RecordPub
 }
 
 // A record can wait in its partition, so it is not published while the peer channel is busy.
-streaming::Offset Cursors::publish_records_to_mqtt(const cursor::Advance& command,
-                                                   RecordPublisher publish,
-                                                   cursor::Counts& counts) {
+streaming::Offset StreamJobs::publish_records_to_mqtt(const cursor::Advance& command,
+                                                      RecordPublisher publish,
+                                                      cursor::Counts& counts) {
     using cursor::Outcome;
     const auto applies = [&](const cursor::Effect& effect) {
         return std::none_of(peers_.all().begin(), peers_.all().end(),
@@ -224,7 +224,7 @@ streaming::Offset Cursors::publish_records_to_mqtt(const cursor::Advance& comman
     return command.to;
 }
 
-cursor::Answer Cursors::start_backfill(Job job) {
+cursor::Answer StreamJobs::start_backfill(Job job) {
     if (definitions_.find(job.id.stream) == nullptr) {
         return {streaming::Fault::kNotFound};
     }
@@ -259,7 +259,7 @@ cursor::Answer Cursors::start_backfill(Job job) {
     return {streaming::Fault::kNone, job.id.number};
 }
 
-cursor::Answer Cursors::apply_admin_command(const cursor::Steer& command) {
+cursor::Answer StreamJobs::update_or_end_backfill(const cursor::Steer& command) {
     Job job;
     if (command.job.kind != cursor::Kind::kBackfill ||
         !get_job_row(context_.kv, job_key(command.job), job)) {
@@ -277,7 +277,7 @@ cursor::Answer Cursors::apply_admin_command(const cursor::Steer& command) {
     return {streaming::Fault::kNone, job.id.number};
 }
 
-cursor::Answer Cursors::record_compaction_progress(const cursor::Mark& command) {
+cursor::Answer StreamJobs::record_compaction_progress(const cursor::Mark& command) {
     const cursor::JobId id{command.partition.stream, cursor::Kind::kCompaction, 0};
     if (Job job; !get_job_row(context_.kv, job_key(id), job)) {
         return {streaming::Fault::kNotFound};
@@ -287,7 +287,7 @@ cursor::Answer Cursors::record_compaction_progress(const cursor::Mark& command) 
     return {};
 }
 
-streaming::Unread Cursors::unread_offsets(streaming::Id stream) const {
+streaming::Unread StreamJobs::unread_offsets(streaming::Id stream) const {
     streaming::Unread all;
     for (const Job& job : job_rows<Job>(context_.kv, job_prefix("j", stream))) {
         if (job.id.kind == cursor::Kind::kCompaction) {
@@ -305,7 +305,7 @@ streaming::Unread Cursors::unread_offsets(streaming::Id stream) const {
     return all;
 }
 
-std::optional<std::string> Cursors::answer_query(std::string_view record_key) const {
+std::optional<std::string> StreamJobs::answer_query(std::string_view record_key) const {
     const auto query = cursor::query_of(record_key);
     if (!query) {
         return std::nullopt;

@@ -15,24 +15,23 @@
 namespace causeway::state {
 
 class Peers;
-class Readers;
+class UnreadTracker;
 class StreamDefinitions;
 
 // Applies a publish that a record of a stream leads to.
 using RecordPublisher = absl::FunctionRef<ResultCode(const Publish& command)>;
 
-class Cursors {
+class StreamJobs {
 public:
-    Cursors(Context& context, const Peers& peers, const StreamDefinitions& definitions,
-            Readers& readers)
-        : context_(context), peers_(peers), definitions_(definitions), readers_(readers) {}
+    StreamJobs(Context& context, const Peers& peers, const StreamDefinitions& definitions,
+               UnreadTracker& readers)
+        : context_(context), peers_(peers), definitions_(definitions), unread_tracker_(readers) {}
 
     // Starts and ends the stream's jobs as its definition asks. `ends` has each partition of this
     // set with its end offset, where publishing begins.
     void start_or_end_jobs_by_definition(const streaming::Definition& stream,
                                          const std::vector<streaming::cursor::Cursor>& ends);
-    // Ends the running jobs of a deleted stream.
-    void end_jobs(streaming::Id stream);
+    void end_jobs_of_deleted_stream(streaming::Id stream);
     // At a split, moves the cursors with their partitions. Backfills stay in the parent set.
     void apply_split();
 
@@ -54,17 +53,16 @@ private:
                                               streaming::cursor::Counts& counts);
     void apply_split(Job& job);
     Answer start_backfill(Job job);
-    Answer apply_admin_command(const streaming::cursor::Steer& command);
+    Answer update_or_end_backfill(const streaming::cursor::Steer& command);
     Answer record_compaction_progress(const streaming::cursor::Mark& command);
     // Ends the job and erases its cursors. Only a backfill is remembered.
     void end_job(Job& job, streaming::cursor::State state);
-    // Stores the job, and has the leader look at its jobs again.
     void store_and_wake_leader(const Job& job);
 
     Context& context_;
     const Peers& peers_;
     const StreamDefinitions& definitions_;
-    Readers& readers_;
+    UnreadTracker& unread_tracker_;
 };
 
 }  // namespace causeway::state

@@ -7,9 +7,18 @@
 namespace causeway::state {
 namespace {
 
-// Fills in `partition_by`. A change breaks the stream's order once, so it must be explicit.
-streaming::Settings with_partitioning(const Context& context, streaming::Settings wanted,
-                                      const streaming::Definition* known) {
+streaming::Settings with_defaults(const Context& context, streaming::Settings wanted,
+                                  const streaming::Definition* known) {
+    using streaming::RetentionKind;
+    RetentionKind& kind = wanted.retention_kind;
+    if (context.below_level_22()) {
+        kind = RetentionKind::kUnset;
+    } else if (kind == RetentionKind::kUnset && known != nullptr) {
+        kind = known->settings.retention_kind;
+    } else if (kind == RetentionKind::kUnset) {
+        kind = has_written_age(wanted) ? RetentionKind::kWritten : RetentionKind::kDefault;
+    }
+    // A change of `partition_by` breaks the stream's order once, so it must be explicit.
     using streaming::PartitionBy;
     PartitionBy& by = wanted.partition_by;
     if (context.below_level_21()) {
@@ -22,27 +31,7 @@ streaming::Settings with_partitioning(const Context& context, streaming::Setting
     return wanted;
 }
 
-// Returns the settings, with the values that the command left unset filled in.
-streaming::Settings with_defaults(const Context& context, streaming::Settings wanted,
-                                  const streaming::Definition* known) {
-    using streaming::RetentionKind;
-    RetentionKind& kind = wanted.retention_kind;
-    if (context.below_level_22()) {
-        kind = RetentionKind::kUnset;
-    } else if (kind == RetentionKind::kUnset && known != nullptr) {
-        kind = known->settings.retention_kind;
-    } else if (kind == RetentionKind::kUnset) {
-        kind = has_written_age(wanted) ? RetentionKind::kWritten : RetentionKind::kDefault;
-    }
-    return with_partitioning(context, std::move(wanted), known);
-}
-
 }  // namespace
-
-bool StreamLifecycle::can_send_to_other_sets() const {
-    return std::ranges::all_of(context_.layout.others(),
-                               [this](GroupId set) { return peers_.has_room_for_control(set); });
-}
 
 streaming::Answer StreamLifecycle::define_stream(const streaming::Define& command, bool declared) {
     using streaming::Fault;
@@ -71,7 +60,7 @@ streaming::Answer StreamLifecycle::define_stream(const streaming::Define& comman
                                       settings.holder)) {
         return {Fault::kTooMany};
     }
-    if (!declared && !can_send_to_other_sets()) {
+    if (!declared && !can_send_to_other_sets(context_, peers_)) {
         return {Fault::kFull};
     }
     return {Fault::kNone, broadcast_new_revision(command.name, settings)};
@@ -82,12 +71,12 @@ streaming::Answer StreamLifecycle::erase_stream(std::string_view name) {
     if (!context_.layout.owns(name) || definitions_.find(name) == nullptr) {
         return {Fault::kNotFound};
     }
-    if (!can_send_to_other_sets()) {
+    if (!can_send_to_other_sets(context_, peers_)) {
         return {Fault::kFull};
     }
     const streaming::Erased erased{name, context_.meta.next_id++};
     apply_home_set_decision(erased);
-    intake_.send_to_other_sets(erased);
+    record_intake_.send_to_other_sets(erased);
     return {Fault::kNone, erased.revision};
 }
 
@@ -100,7 +89,7 @@ streaming::Answer StreamLifecycle::apply_rule_declaration(const streaming::Decla
             if (context_.below_level_22()) {
                 passed.settings.retention_kind = {};
             }
-            intake_.send_to_set(context_.layout.owner(command.name), passed);
+            record_intake_.send_to_set(context_.layout.owner(command.name), passed);
         }
         return {};
     }
@@ -127,7 +116,7 @@ streaming::Answer StreamLifecycle::apply_rule_declaration(const streaming::Decla
 
 void StreamLifecycle::create_stream_with_defaults(std::string_view name) {
     if (!context_.layout.owns(name)) {
-        intake_.send_to_set(context_.layout.owner(name), streaming::Wanted{name});
+        record_intake_.send_to_set(context_.layout.owner(name), streaming::Wanted{name});
     } else if (definitions_.find(name) == nullptr) {
         broadcast_new_revision(name, with_defaults(context_, {}, nullptr));
     }
@@ -136,7 +125,7 @@ void StreamLifecycle::create_stream_with_defaults(std::string_view name) {
 std::uint64_t StreamLifecycle::broadcast_new_revision(std::string_view name,
                                                       const streaming::Settings& settings) {
     const streaming::Definition definition = definitions_.revised_definition(name, settings);
-    intake_.send_to_other_sets(definition);
+    record_intake_.send_to_other_sets(definition);
     apply_home_set_decision(definition);
     return definition.revision;
 }
@@ -156,7 +145,7 @@ void StreamLifecycle::apply_home_set_decision(const streaming::Erased& erased) {
 }
 
 void StreamLifecycle::install_definition(const streaming::Definition& definition) {
-    intake_.flush_batches();
+    record_intake_.flush_batches();
     if (const streaming::Definition* known = definitions_.find(definition.name);
         known != nullptr && known->id != definition.id) {
         remove_stream(*known);
@@ -170,13 +159,13 @@ void StreamLifecycle::install_definition(const streaming::Definition& definition
                 {index, partitions_.find_or_create_partition({definition.id, index}).end});
         }
     }
-    cursors_.start_or_end_jobs_by_definition(definition, ends);
-    intake_.release_held_records(*definitions_.find(definition.name));
+    stream_jobs_.start_or_end_jobs_by_definition(definition, ends);
+    record_intake_.release_held_records(*definitions_.find(definition.name));
 }
 
 void StreamLifecycle::remove_stream(const streaming::Definition& definition) {
-    intake_.flush_batches();
-    cursors_.end_jobs(definition.id);
+    record_intake_.flush_batches();
+    stream_jobs_.end_jobs_of_deleted_stream(definition.id);
     partitions_.mark_deleted(definition.id);
     definitions_.erase_definition(definition);
 }
@@ -203,22 +192,22 @@ void StreamLifecycle::copy_newer_definitions(const StreamDefinitions& other) {
     }
 }
 
-void StreamLifecycle::resend_notices_after_recovery() {
+void StreamLifecycle::resync_sets_after_recovery() {
     for (const auto& [id, partition] : partitions_.by_id()) {
         if (!partition.is_deleted && definitions_.find(id.stream) == nullptr) {
             partitions_.mark_deleted(id.stream);
         }
     }
-    for (const std::string& name : intake_.undefined_stream_names()) {
+    for (const std::string& name : record_intake_.undefined_stream_names()) {
         create_stream_with_defaults(name);
     }
     // A set that is still full announces that again at the end of the entry.
     if (!definitions_.by_name().empty()) {
-        intake_.send_to_other_sets(streaming::Crowded{false});
+        record_intake_.send_to_other_sets(streaming::Crowded{false});
     }
-    intake_.mark_set_full(context_.layout.self(), false);
+    record_intake_.mark_set_full(context_.layout.self(), false);
     for (const GroupId set : context_.layout.others()) {
-        intake_.mark_set_full(set, false);
+        record_intake_.mark_set_full(set, false);
     }
 }
 

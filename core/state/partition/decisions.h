@@ -13,13 +13,13 @@ namespace causeway::state {
 class StreamLifecycle {
 public:
     StreamLifecycle(Context& context, const Peers& peers, StreamDefinitions& definitions,
-                    Partitions& partitions, Intake& intake, Cursors& cursors)
+                    Partitions& partitions, RecordIntake& intake, StreamJobs& stream_jobs)
         : context_(context),
           peers_(peers),
           definitions_(definitions),
           partitions_(partitions),
-          intake_(intake),
-          cursors_(cursors) {}
+          record_intake_(intake),
+          stream_jobs_(stream_jobs) {}
 
     // Creates or changes a stream. A `declared` one is never retried, so full channels are ignored.
     streaming::Answer define_stream(const streaming::Define& command, bool declared = false);
@@ -29,17 +29,15 @@ public:
     // acknowledged records wait for it.
     void create_stream_with_defaults(std::string_view name);
 
-    // Both overloads apply a definition or deletion that the stream's home set has sent.
     void apply_home_set_decision(const streaming::Definition& definition);
     void apply_home_set_decision(const streaming::Erased& erased);
 
     // Adopts the definitions and deletions of which `other` has a newer revision (reconcile.h).
     void copy_newer_definitions(const StreamDefinitions& other);
     // Repeats the notices that a recovery may have lost. Call it after copy_newer_definitions().
-    void resend_notices_after_recovery();
+    void resync_sets_after_recovery();
 
 private:
-    [[nodiscard]] bool can_send_to_other_sets() const;
     std::uint64_t broadcast_new_revision(std::string_view name,
                                          const streaming::Settings& settings);
     void install_definition(const streaming::Definition& definition);
@@ -49,8 +47,8 @@ private:
     const Peers& peers_;
     StreamDefinitions& definitions_;
     Partitions& partitions_;
-    Intake& intake_;
-    Cursors& cursors_;
+    RecordIntake& record_intake_;
+    StreamJobs& stream_jobs_;
 };
 
 }  // namespace causeway::state

@@ -57,13 +57,13 @@ bool StreamDefinitions::may_add_streams(std::size_t streams, std::size_t partiti
                                         std::string_view tenant) const {
     const auto fits = [&](Budget budget, std::size_t need) {
         return need == 0 ||
-               is_within_share_and_quota(context_, claim_of(context_, budget, tenant), need);
+               is_within_share_and_quota(context_, claim_for_owner(context_, budget, tenant), need);
     };
     return fits(Budget::kStreams, streams) && fits(Budget::kPartitions, partitions);
 }
 
 void StreamDefinitions::update_ledger(const streaming::Definition& definition, bool added) {
-    TenantAccount& account = context_.ledger.open_account(definition.settings.holder);
+    OwnerAccount& account = context_.ledger.open_account(definition.settings.holder);
     const auto change = [added](std::size_t count) {
         return added ? UsageChange{0, count} : UsageChange{count, 0};
     };
@@ -71,17 +71,17 @@ void StreamDefinitions::update_ledger(const streaming::Definition& definition, b
     context_.ledger.record_change(account, Budget::kPartitions, change(definition.slots.size()));
 }
 
-const streaming::Captures& StreamDefinitions::captures() const {
-    if (std::exchange(captures_stale_, false)) {
+const streaming::Captures& StreamDefinitions::topic_capture_filters() const {
+    if (std::exchange(capture_filters_stale_, false)) {
         auto captures = std::make_shared<std::vector<streaming::Capture>>();
         for (const auto& [name, stream] : by_name_) {
             for (const std::string& filter : stream.settings.captures) {
                 captures->push_back({.filter = filter, .stream = name});
             }
         }
-        captures_ = captures->empty() ? nullptr : std::move(captures);
+        cached_capture_filters_ = captures->empty() ? nullptr : std::move(captures);
     }
-    return captures_;
+    return cached_capture_filters_;
 }
 
 streaming::Definition StreamDefinitions::revised_definition(std::string_view name,
@@ -107,7 +107,8 @@ void StreamDefinitions::add_to_memory(const streaming::Definition& definition) {
         update_ledger(kept, false);
     }
     update_ledger(definition, true);
-    captures_stale_ = captures_stale_ || kept.settings.captures != definition.settings.captures;
+    capture_filters_stale_ =
+        capture_filters_stale_ || kept.settings.captures != definition.settings.captures;
     kept = definition;
     by_id_[kept.id] = &kept;
 }
@@ -115,19 +116,19 @@ void StreamDefinitions::add_to_memory(const streaming::Definition& definition) {
 void StreamDefinitions::store_definition(const streaming::Definition& definition) {
     add_to_memory(definition);
     put_row(context_.kv, key_of(Table::kStreamDefinition, definition.name), definition);
-    notify_changed(definition.name);
+    notify_gateways_of_change(definition.name);
 }
 
 void StreamDefinitions::erase_definition(const streaming::Definition& definition) {
     context_.kv.erase(key_of(Table::kStreamDefinition, definition.name));
-    notify_changed(definition.name);
+    notify_gateways_of_change(definition.name);
     update_ledger(definition, false);
-    captures_stale_ = captures_stale_ || !definition.settings.captures.empty();
+    capture_filters_stale_ = capture_filters_stale_ || !definition.settings.captures.empty();
     by_id_.erase(definition.id);
     by_name_.erase(by_name_.find(definition.name));
 }
 
-void StreamDefinitions::notify_changed(std::string_view name) {
+void StreamDefinitions::notify_gateways_of_change(std::string_view name) {
     context_.out->changed_records.push_back(std::string(streaming::kStreamChanged).append(name));
 }
 

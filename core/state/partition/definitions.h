@@ -8,7 +8,6 @@
 #include <cstdint>
 #include <functional>
 #include <map>
-#include <memory>
 #include <string>
 #include <string_view>
 
@@ -34,7 +33,7 @@ public:
     [[nodiscard]] std::uint64_t latest_revision_of_slot(Slot slot) const;
     [[nodiscard]] bool may_add_streams(std::size_t streams, std::size_t partitions,
                                        std::string_view tenant) const;
-    [[nodiscard]] const streaming::Captures& captures() const;
+    [[nodiscard]] const streaming::Captures& topic_capture_filters() const;
 
     // Returns the stream's definition under a new revision. The partitions must not become fewer.
     [[nodiscard]] streaming::Definition revised_definition(std::string_view name,
@@ -47,17 +46,15 @@ public:
 
 private:
     void add_to_memory(const streaming::Definition& definition);
-    void notify_changed(std::string_view name);
-    // Adds the stream and its partitions to the ledger, or removes them.
+    void notify_gateways_of_change(std::string_view name);
     void update_ledger(const streaming::Definition& definition, bool added);
 
     Context& context_;
     ByName by_name_;
     std::map<streaming::Id, const streaming::Definition*> by_id_;
     std::map<std::uint64_t, std::uint64_t> latest_revision_by_slot_;
-    // captures() rebuilds this cache from the definitions when it is stale.
-    mutable streaming::Captures captures_;
-    mutable bool captures_stale_ = false;
+    mutable streaming::Captures cached_capture_filters_;
+    mutable bool capture_filters_stale_ = false;
 };
 
 }  // namespace causeway::state

@@ -12,7 +12,7 @@ void fields(auto& a, flat::Is<BatchRow> auto& v) {
     a.varint("bytes", v.bytes);
     a.varint("records", v.record_count);
     a.varint("last offset minus base offset", v.last_offset_delta);
-    a.boolean("of a producer", v.is_from_producer);
+    a.boolean("of a producer", v.is_appended_by_app);
     a.varint("appended at", v.appended_at);
     a.varint("highest timestamp", v.max_timestamp);
     a.varint("highest timestamp so far", v.max_timestamp_so_far);
@@ -31,14 +31,14 @@ void fields(auto& a, Row& v) {
     a.varint("swept at", v.retention_checked_at);
     a.boolean("its stream was deleted", v.is_deleted);
     const bool more =
-        v.offset_rate_limit_paid_until != 0 || !v.leaps.empty() || v.cumulative_bytes != 0;
+        v.offset_allowance_used_until != 0 || !v.leaps.empty() || v.cumulative_bytes != 0;
     a.trailing("it has moved, or more follows", v.is_moved_to_other_set || more, [&] {
         a.boolean("a split gave it to another set", v.is_moved_to_other_set);
         a.trailing("either is set, from level 15", more, [&] {
             a.varint(
                 "its offsets are paid until, in 0.5 µs of set time; or 2⁶³ and the set time from "
                 "which it owes a leap",
-                v.offset_rate_limit_paid_until);
+                v.offset_allowance_used_until);
             a.list("leaps", v.leaps, streaming::kLeapsMax);
             a.trailing("it has grown at level 22 or later", v.cumulative_bytes != 0,
                        [&] { a.varint("bytes so far", v.cumulative_bytes); });
@@ -48,7 +48,7 @@ void fields(auto& a, Row& v) {
 
 void fields(auto& a, flat::Is<ProducerRow::Batch> auto& v) {
     a.varint("first sequence", v.base_sequence);
-    a.varint("records", v.count);
+    a.varint("records", v.record_count);
     a.varint("base offset", v.base_offset);
 }
 
@@ -81,12 +81,12 @@ void fields(auto& a, flat::Is<StreamTotalsRow> auto& v) {
     a.varint("waiting", v.waiting);
     a.varint("dropped", v.dropped);
     a.list("sets that are full", v.sets_refusing_records, flat::kAnyCount);
-    const bool more = v.last_producer_id_number != 0 || v.low_disk_eviction_at != 0;
+    const bool more = v.last_producer_id_number != 0 || v.last_low_disk_eviction_at != 0;
     a.trailing("some have moved, or more follows", v.moved != 0 || more, [&] {
         a.varint("moved", v.moved);
         a.trailing("either is set, from level 22", more, [&] {
             a.varint("newest producer id ÷ 4,096", v.last_producer_id_number);
-            a.varint("records last gave way on a low disk at", v.low_disk_eviction_at);
+            a.varint("records last gave way on a low disk at", v.last_low_disk_eviction_at);
         });
     });
 }

@@ -37,9 +37,9 @@ void fields(auto& a, flat::Is<MemberRow> auto& v) {
     a.string("assignment", v.assignment);
 }
 
-void fields(auto& a, flat::Is<AvailableTimeClockRow> auto& v) {
-    a.varint("read at", v.read_at);
-    a.varint("served", v.available_time_ms);
+void fields(auto& a, flat::Is<MemberTimeoutClockRow> auto& v) {
+    a.varint("read at", v.last_advanced_at);
+    a.varint("served", v.elapsed_outage_free_ms);
     a.varint("grace until", v.reconnect_grace_until);
 }
 

@@ -37,29 +37,29 @@ std::uint64_t pending_bytes_of(const streaming::MqttRecord& record) {
 
 }  // namespace
 
-bool Intake::load() {
+bool RecordIntake::load() {
     return load_table_rows<UndefinedStreamRecordRow>(
         context_.kv, Table::kUnplaced, [this](ByteReader key, const UndefinedStreamRecordRow& row) {
             UndefinedStreamRecords& of_stream =
                 records_by_undefined_stream_[std::string(row.stream)];
             of_stream.row_numbers.push_back(key.key_u64());
             of_stream.bytes += pending_bytes_of(row.record);
-            pending_bytes_ += pending_bytes_of(row.record);
+            undefined_stream_bytes_ += pending_bytes_of(row.record);
         });
 }
 
-bool Intake::is_set_full_for_stream(GroupId set, const streaming::Definition& stream) const {
+bool RecordIntake::is_set_full_for_stream(GroupId set, const streaming::Definition& stream) const {
     if (set == context_.layout.self()) {
-        return is_set_full_for_all_streams(0) || !stream_bytes_.has_capacity(stream);
+        return is_set_full_for_all_streams(0) || !disk_usage_.has_capacity(stream);
     }
     const Shortage& there = context_.shortages.shortage_reported_by(set);
     return std::ranges::binary_search(totals_.sets_refusing_records, set.value()) ||
-           (!there.exhausted_tenant_shares.empty() &&
+           (!there.exhausted_owner_shares.empty() &&
             there.refuses(Budget::kStreamBytes, ledger_key_of(stream)));
 }
 
 // From level 21 on each stream is judged by its share, unless the leader's disk is nearly full.
-bool Intake::is_set_full_for_all_streams(std::uint64_t margin) const {
+bool RecordIntake::is_set_full_for_all_streams(std::uint64_t margin) const {
     const StateLimits& limits = context_.meta.limits;
     return (context_.below_level_21() || limits.disk_low) &&
            totals_.records.bytes >= limits.streams_bytes_max - margin;
@@ -67,8 +67,8 @@ bool Intake::is_set_full_for_all_streams(std::uint64_t margin) const {
 
 // Each undefined stream has a fixed part of the reserve. It does not depend on how far the other
 // streams exceed the limit, since records of wills and events can exceed it by any amount.
-bool Intake::has_capacity_for_undefined_stream(std::string_view stream) const {
-    if (pending_bytes_ < kUndefinedStreamRecordBytesMax) {
+bool RecordIntake::has_capacity_for_undefined_stream(std::string_view stream) const {
+    if (undefined_stream_bytes_ < kUndefinedStreamRecordBytesMax) {
         return true;
     }
     const auto found = records_by_undefined_stream_.find(stream);
@@ -78,8 +78,8 @@ bool Intake::has_capacity_for_undefined_stream(std::string_view stream) const {
                                       records_by_undefined_stream_.size());
 }
 
-std::string Intake::rejection_reason(std::string_view stream,
-                                     const streaming::MqttRecord& record) const {
+std::string RecordIntake::rejection_reason(std::string_view stream,
+                                           const streaming::MqttRecord& record) const {
     const streaming::Definition* known = definitions_.find(stream);
     if (known == nullptr) {
         const std::size_t wanted = records_by_undefined_stream_.size() + 1;
@@ -101,7 +101,7 @@ std::string Intake::rejection_reason(std::string_view stream,
     return full ? absl::StrCat("the way to set ", set.value()) : "";
 }
 
-bool Intake::has_capacity(std::string_view stream) const {
+bool RecordIntake::has_capacity(std::string_view stream) const {
     const streaming::Definition* known = definitions_.find(stream);
     if (known == nullptr) {
         return rejection_reason(stream, {}).empty();
@@ -112,11 +112,12 @@ bool Intake::has_capacity(std::string_view stream) const {
     });
 }
 
-void Intake::add_record(const streaming::Definition& stream, const streaming::MqttRecord& record) {
+void RecordIntake::add_record(const streaming::Definition& stream,
+                              const streaming::MqttRecord& record) {
     const std::uint32_t index = partition_for(stream, record);
     const GroupId set = context_.layout.owner(stream.slots[index]);
     UnflushedBatchesForSet& gathered = unflushed_batches_by_set_[set];
-    UnflushedBatch& open = gathered.partitions[{stream.id, index}];
+    UnflushedBatch& open = gathered.batches_by_partition[{stream.id, index}];
     open.stream_name = stream.name;
     if (is_marked(record.body)) {
         open.traced_records.push_back(
@@ -131,19 +132,20 @@ void Intake::add_record(const streaming::Definition& stream, const streaming::Mq
     }
 }
 
-bool Intake::hold_until_defined(std::string_view stream, const streaming::MqttRecord& record) {
+bool RecordIntake::hold_until_defined(std::string_view stream,
+                                      const streaming::MqttRecord& record) {
     UndefinedStreamRecords& of_stream = records_by_undefined_stream_[std::string(stream)];
     std::vector<std::uint64_t>& rows = of_stream.row_numbers;
     rows.push_back(context_.meta.next_id++);
     put_row(context_.kv, key_of(Table::kUnplaced, rows.back()),
             UndefinedStreamRecordRow{stream, record});
     of_stream.bytes += pending_bytes_of(record);
-    pending_bytes_ += pending_bytes_of(record);
+    undefined_stream_bytes_ += pending_bytes_of(record);
     ++totals_.waiting;
     return rows.size() == 1;
 }
 
-void Intake::release_held_records(const streaming::Definition& stream) {
+void RecordIntake::release_held_records(const streaming::Definition& stream) {
     const auto waiting = records_by_undefined_stream_.extract(stream.name);
     if (!waiting) {
         return;
@@ -154,13 +156,13 @@ void Intake::release_held_records(const streaming::Definition& stream) {
         UndefinedStreamRecordRow row;
         CW_CHECK(context_.kv.get(key, bytes) && read_row(bytes, row));
         context_.kv.erase(key);
-        pending_bytes_ -= pending_bytes_of(row.record);
+        undefined_stream_bytes_ -= pending_bytes_of(row.record);
         --totals_.waiting;
         add_record(stream, row.record);
     }
 }
 
-std::vector<std::string> Intake::undefined_stream_names() const {
+std::vector<std::string> RecordIntake::undefined_stream_names() const {
     std::vector<std::string> names;
     names.reserve(records_by_undefined_stream_.size());
     for (const auto& [name, of_stream] : records_by_undefined_stream_) {
@@ -169,17 +171,17 @@ std::vector<std::string> Intake::undefined_stream_names() const {
     return names;
 }
 
-void Intake::flush_batches() {
+void RecordIntake::flush_batches() {
     for (auto& [set, gathered] : unflushed_batches_by_set_) {
         flush_batches(set, gathered);
     }
     unflushed_batches_by_set_.clear();
 }
 
-void Intake::flush_batches(GroupId set, UnflushedBatchesForSet& gathered) {
+void RecordIntake::flush_batches(GroupId set, UnflushedBatchesForSet& gathered) {
     std::deque<std::string> bytes;
     streaming::Forwarded forwarded;
-    for (auto& [id, open] : gathered.partitions) {
+    for (auto& [id, open] : gathered.batches_by_partition) {
         const std::uint32_t count = open.batch.count();
         streaming::Forwarded::Batch batch{id, open.stream_name,
                                           bytes.emplace_back(open.batch.finish()),
@@ -204,8 +206,8 @@ void Intake::flush_batches(GroupId set, UnflushedBatchesForSet& gathered) {
     }
 }
 
-bool Intake::append_batch(const streaming::Forwarded::Batch& batch,
-                          const streaming::BatchHead& head) {
+bool RecordIntake::append_batch(const streaming::Forwarded::Batch& batch,
+                                const streaming::BatchHead& head) {
     streaming::PartitionId id = batch.partition;
     if (CAUSEWAY_BUG(kRecordIntoNamesake) && definitions_.find(batch.name) != nullptr) {
         id.stream = definitions_.find(batch.name)->id;
@@ -226,7 +228,7 @@ bool Intake::append_batch(const streaming::Forwarded::Batch& batch,
     return true;
 }
 
-void Intake::receive_forwarded(const streaming::Forwarded& forwarded) {
+void RecordIntake::receive_forwarded(const streaming::Forwarded& forwarded) {
     for (const streaming::Forwarded::Batch& batch : forwarded.batches) {
         if (const auto head = streaming::head_of(batch.bytes);
             head && head->size == batch.bytes.size()) {
@@ -237,8 +239,8 @@ void Intake::receive_forwarded(const streaming::Forwarded& forwarded) {
 
 // The halves of a split may know different things about the stream. So the parent counts a batch
 // that goes to both, as if it had come just before the split.
-void Intake::receive_forwarded(const streaming::Forwarded::Batch& batch,
-                               const streaming::BatchHead& head) {
+void RecordIntake::receive_forwarded(const streaming::Forwarded::Batch& batch,
+                                     const streaming::BatchHead& head) {
     const Half& half = context_.half;
     const std::uint32_t counted = half.for_both && half.child ? 0 : head.count;
     totals_.arrived += counted;
@@ -254,8 +256,8 @@ void Intake::receive_forwarded(const streaming::Forwarded::Batch& batch,
     }
 }
 
-bool Intake::erase_record_if_moved_by_split(std::uint64_t number,
-                                            UndefinedStreamRecords& of_stream) {
+bool RecordIntake::erase_record_if_moved_by_split(std::uint64_t number,
+                                                  UndefinedStreamRecords& of_stream) {
     const std::string key = key_of(Table::kUnplaced, number);
     std::string bytes;
     UndefinedStreamRecordRow row;
@@ -268,11 +270,11 @@ bool Intake::erase_record_if_moved_by_split(std::uint64_t number,
     }
     context_.kv.erase(key);
     of_stream.bytes -= pending_bytes_of(row.record);
-    pending_bytes_ -= pending_bytes_of(row.record);
+    undefined_stream_bytes_ -= pending_bytes_of(row.record);
     return true;
 }
 
-void Intake::apply_split() {
+void RecordIntake::apply_split() {
     const Half& half = context_.half;
     std::uint64_t kept = 0;
     for (auto at = records_by_undefined_stream_.begin();
@@ -302,7 +304,7 @@ void Intake::apply_split() {
 }
 
 // The set stays "full" until a hundredth is free, or every batch would cause a notice.
-void Intake::end_entry() {
+void RecordIntake::end_entry() {
     flush_batches();
     const GroupId self = context_.layout.self();
     const std::uint64_t limit = context_.meta.limits.streams_bytes_max;
@@ -314,7 +316,7 @@ void Intake::end_entry() {
     }
 }
 
-void Intake::mark_set_full(GroupId set, bool full) {
+void RecordIntake::mark_set_full(GroupId set, bool full) {
     std::vector<std::uint32_t>& sets = totals_.sets_refusing_records;
     std::erase(sets, set.value());
     if (full) {
@@ -322,7 +324,7 @@ void Intake::mark_set_full(GroupId set, bool full) {
     }
 }
 
-void Intake::send_to_set(GroupId set, const streaming::Notice& notice) {
+void RecordIntake::send_to_set(GroupId set, const streaming::Notice& notice) {
     std::string bytes;
     streaming::encode(notice, bytes);
     PeerItem item;
@@ -331,7 +333,7 @@ void Intake::send_to_set(GroupId set, const streaming::Notice& notice) {
     peers_.append(set, item);
 }
 
-void Intake::send_to_other_sets(const streaming::Notice& notice) {
+void RecordIntake::send_to_other_sets(const streaming::Notice& notice) {
     for (const GroupId set : context_.layout.others()) {
         send_to_set(set, notice);
     }

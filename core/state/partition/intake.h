@@ -18,19 +18,19 @@
 
 namespace causeway::state {
 
-class Intake {
+class RecordIntake {
 public:
     // Limits the records that wait for a stream's definition, since one entry places them all. From
     // level 21 on it has a reserve, which the awaited streams share in equal parts.
     static constexpr std::uint64_t kUndefinedStreamRecordBytesMax = 16U << 20;
 
-    Intake(Context& context, Peers& peers, const StreamDefinitions& definitions,
-           Partitions& partitions, const StreamBytes& bytes, StreamTotalsRow& totals)
+    RecordIntake(Context& context, Peers& peers, const StreamDefinitions& definitions,
+                 Partitions& partitions, const StreamDiskUsage& bytes, StreamTotalsRow& totals)
         : context_(context),
           peers_(peers),
           definitions_(definitions),
           partitions_(partitions),
-          stream_bytes_(bytes),
+          disk_usage_(bytes),
           totals_(totals) {}
     bool load();
 
@@ -74,7 +74,7 @@ private:
         std::vector<streaming::Forwarded::Traced> traced_records;
     };
     struct UnflushedBatchesForSet {
-        std::map<streaming::PartitionId, UnflushedBatch> partitions;
+        std::map<streaming::PartitionId, UnflushedBatch> batches_by_partition;
         std::size_t bytes = 0;
     };
 
@@ -83,18 +83,18 @@ private:
     bool append_batch(const streaming::Forwarded::Batch& batch, const streaming::BatchHead& head);
     void receive_forwarded(const streaming::Forwarded::Batch& batch,
                            const streaming::BatchHead& head);
-    // Erases a pending record if the other half of a split owns it. Returns whether it did.
+    // Returns whether it erased the record.
     bool erase_record_if_moved_by_split(std::uint64_t number, UndefinedStreamRecords& of_stream);
 
     Context& context_;
     Peers& peers_;
     const StreamDefinitions& definitions_;
     Partitions& partitions_;
-    const StreamBytes& stream_bytes_;
+    const StreamDiskUsage& disk_usage_;
     StreamTotalsRow& totals_;
     std::map<GroupId, UnflushedBatchesForSet> unflushed_batches_by_set_;
     std::map<std::string, UndefinedStreamRecords, std::less<>> records_by_undefined_stream_;
-    std::uint64_t pending_bytes_ = 0;
+    std::uint64_t undefined_stream_bytes_ = 0;
 };
 
 }  // namespace causeway::state

@@ -10,16 +10,16 @@ constexpr SetMs kIdleOffsetCreditMsMax = 1'000;  // An idle partition earns at m
 // No batch costs this much time, so a greater debt comes from a wrong clock, and is forgiven.
 constexpr SetMs kDebtMaxMs = 1'500;
 constexpr SetMs kClocksDifferMs = 10'000;
-// In offset_rate_limit_paid_until, this bit marks an owed leap. The others hold the restored
+// In offset_allowance_used_until, this bit marks an owed leap. The others hold the restored
 // state's time.
 constexpr std::uint64_t kOwesLeap = std::uint64_t{1} << 63U;
 
 // Returns up to when the partition's offsets are paid for, in units of one offset's time.
 std::uint64_t paid_until(const Partition& partition, SetMs now) {
     const bool forgiven =
-        partition.offset_rate_limit_paid_until > (now + kDebtMaxMs) * kOffsetsPerMs;
+        partition.offset_allowance_used_until > (now + kDebtMaxMs) * kOffsetsPerMs;
     return forgiven ? now * kOffsetsPerMs
-                    : std::max(partition.offset_rate_limit_paid_until,
+                    : std::max(partition.offset_allowance_used_until,
                                (now - std::min(now, kIdleOffsetCreditMsMax)) * kOffsetsPerMs);
 }
 
@@ -35,17 +35,16 @@ bool exceeds_offset_rate(const Partition& partition, SetMs now) {
 }
 
 void charge_offsets_to_rate(Partition& partition, std::uint64_t count, SetMs now) {
-    partition.offset_rate_limit_paid_until = paid_until(partition, now) + count;
+    partition.offset_allowance_used_until = paid_until(partition, now) + count;
 }
 
 // A leap uses up the partition's credit of time. So a later restore of the same state leaps past
 // all offsets that this restored hub can have assigned meanwhile.
 void plan_offset_leap(Partition& partition, const PeriodLostByRestore& lost) {
-    const SetMs from = owes_offset_leap(partition)
-                           ? partition.offset_rate_limit_paid_until - kOwesLeap
-                           : lost.from;
+    const SetMs from =
+        owes_offset_leap(partition) ? partition.offset_allowance_used_until - kOwesLeap : lost.from;
     if (!lost.until && !lost.operator_chosen_offset_leap) {
-        partition.offset_rate_limit_paid_until = kOwesLeap + from;
+        partition.offset_allowance_used_until = kOwesLeap + from;
         return;
     }
     const SetMs until = lost.until.value_or(from);
@@ -59,11 +58,11 @@ void plan_offset_leap(Partition& partition, const PeriodLostByRestore& lost) {
         leaps.push_back({partition.end, to});
     }
     leaps.back().to = to;
-    partition.offset_rate_limit_paid_until = until * kOffsetsPerMs;
+    partition.offset_allowance_used_until = until * kOffsetsPerMs;
 }
 
 bool owes_offset_leap(const Partition& partition) {
-    return partition.offset_rate_limit_paid_until >= kOwesLeap;
+    return partition.offset_allowance_used_until >= kOwesLeap;
 }
 
 // The leaps in `id` keep a campus that was promoted by force apart from one that still serves. The

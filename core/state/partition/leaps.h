@@ -22,7 +22,6 @@ struct PeriodLostByRestore {
     std::optional<std::uint64_t> operator_chosen_offset_leap{};  // If it is set, none is computed.
 };
 
-// Returns the most offsets that a partition can have assigned between the two times.
 [[nodiscard]] std::uint64_t most_offsets_assigned_between(SetMs from, SetMs until);
 [[nodiscard]] bool exceeds_offset_rate(const Partition& partition, SetMs now);
 void charge_offsets_to_rate(Partition& partition, std::uint64_t count, SetMs now);

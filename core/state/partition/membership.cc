@@ -11,8 +11,8 @@ namespace {
 
 // A new consumer group waits kGatherMs after each join for another consumer, and at most
 // kGatherMsMax in all.
-constexpr AvailableTimeMs kGatherMs = 500;
-constexpr AvailableTimeMs kGatherMsMax = 3'000;
+constexpr OutageFreeTimeMs kGatherMs = 500;
+constexpr OutageFreeTimeMs kGatherMsMax = 3'000;
 constexpr std::uint32_t kGenerationMax = 0x7FFF'FFFF;  // Kafka's generation is signed
 
 bool is_admitted(const ConsumerMember& member) {
@@ -50,7 +50,7 @@ std::string member_id_for(const cg::Join& join, std::uint64_t serial) {
 }
 
 // Returns until when members may join, or, in the next phase, ask for their assignments.
-AvailableTimeMs phase_deadline(const Membership& group) {
+OutageFreeTimeMs phase_deadline(const Membership& group) {
     std::uint32_t longest = kGatherMs;
     for (const auto& [id, member] : group.members) {
         longest = std::max(longest, member.profile.rebalance_ms);
@@ -60,7 +60,7 @@ AvailableTimeMs phase_deadline(const Membership& group) {
 
 }  // namespace
 
-std::size_t Membership::memory_bytes() const {
+std::size_t Membership::estimated_memory_bytes() const {
     std::size_t sum = 0;
     for (const auto& [id, member] : members) {
         sum +=
@@ -69,10 +69,10 @@ std::size_t Membership::memory_bytes() const {
     return sum;
 }
 
-AvailableTimeMs Membership::next_deadline() const {
-    AvailableTimeMs first = generation.initial_rebalance_delay_ends_at != 0
-                                ? generation.initial_rebalance_delay_ends_at
-                                : ~AvailableTimeMs{0};
+OutageFreeTimeMs Membership::next_deadline() const {
+    OutageFreeTimeMs first = generation.initial_rebalance_delay_ends_at != 0
+                                 ? generation.initial_rebalance_delay_ends_at
+                                 : ~OutageFreeTimeMs{0};
     bool waits = generation.phase == cg::Phase::kJoining;
     for (const auto& [id, member] : members) {
         first = std::min(first, member.last_seen_at + member.profile.session_ms);
@@ -206,7 +206,7 @@ cg::Refusal Rebalancer::check_join(const cg::Join& command, const std::string& f
     const std::size_t had =
         known ? membership_bytes(command.who.instance, found->second.profile) : 0;
     const bool fits =
-        membership_bytes(command.who.instance, command.profile) <= had + growth_bytes_max_ &&
+        membership_bytes(command.who.instance, command.profile) <= had + added_memory_bytes_max_ &&
         (known || membership_.members.size() < cg::kMembersMax);
     return fits ? cg::Refusal::kNone : cg::Refusal::kFull;
 }
@@ -241,7 +241,7 @@ cg::Answer Rebalancer::join(const cg::Join& command, std::uint64_t serial) {
         begin_join_phase();
     }
     member.profile = cg::Profile(command.profile);
-    return complete_join(id);
+    return enter_generation_or_wait(id);
 }
 
 // A static member has started again. In a stable group it inherits its assignment.
@@ -264,18 +264,18 @@ cg::Answer Rebalancer::replace_static_member(const std::string& former, const st
                 .protocol = generation_.protocol};
     }
     begin_join_phase();
-    return complete_join(id);
+    return enter_generation_or_wait(id);
 }
 
-cg::Answer Rebalancer::await_join(const cg::Identity& who) {
+cg::Answer Rebalancer::poll_pending_join(const cg::Identity& who) {
     if (const cg::Refusal refusal = check_identity(who); refusal != cg::Refusal::kNone) {
         return {.refusal = refusal, .member = who.member};
     }
-    return complete_join(who.member);
+    return enter_generation_or_wait(who.member);
 }
 
 // A member that has missed a whole generation while it waited joins the next one.
-cg::Answer Rebalancer::complete_join(const std::string& id) {
+cg::Answer Rebalancer::enter_generation_or_wait(const std::string& id) {
     ConsumerMember& own = renew_member_session(id);
     if (generation_.phase == cg::Phase::kJoining) {
         own.join_step = JoinStep::kJoined;
@@ -357,7 +357,7 @@ bool Rebalancer::store_assignments(const cg::Sync& command) {
         before += member.assignment.size();
         after += shares[id].size();
     }
-    if (after > before + growth_bytes_max_) {
+    if (after > before + added_memory_bytes_max_) {
         return false;
     }
     for (auto& [id, member] : membership_.members) {
@@ -429,7 +429,7 @@ cg::Answer Rebalancer::leave(const cg::Leave& command) {
     return answer;
 }
 
-void Rebalancer::expire_members() {
+void Rebalancer::remove_timed_out_members() {
     const bool overdue = now_ >= phase_deadline(membership_);
     const bool joining = generation_.phase == cg::Phase::kJoining;
     std::vector<std::string> gone;

@@ -17,7 +17,7 @@ namespace causeway::state {
 namespace cg = streaming::group;
 
 // Counts set time, less the outages in which members could not reach the set.
-using AvailableTimeMs = std::uint64_t;
+using OutageFreeTimeMs = std::uint64_t;
 
 struct GenerationRow {
     cg::Phase phase{};
@@ -25,9 +25,9 @@ struct GenerationRow {
     std::string protocol_type{};
     std::string protocol{};
     std::string leader{};
-    AvailableTimeMs phase_began_at = 0;  // The joining or syncing phase began then.
+    OutageFreeTimeMs phase_began_at = 0;  // The joining or syncing phase began then.
     // The first consumers of an empty group wait for others until then.
-    AvailableTimeMs initial_rebalance_delay_ends_at = 0;
+    OutageFreeTimeMs initial_rebalance_delay_ends_at = 0;
 };
 
 // A consumer group's member has two rows, so that a heartbeat writes only this small one.
@@ -39,7 +39,7 @@ struct MemberJoinAndHeartbeatRow {
         kSynced,
     };
     JoinStep join_step{};
-    AvailableTimeMs last_seen_at = 0;
+    OutageFreeTimeMs last_seen_at = 0;
 };
 struct MemberRow {
     std::string group_instance_id{};
@@ -52,10 +52,9 @@ struct Membership {
     GenerationRow generation{};
     std::map<std::string, ConsumerMember> members{};  // by id
 
-    // Returns an estimate of the membership's memory.
-    [[nodiscard]] std::size_t memory_bytes() const;
-    // Returns when Rebalancer::expire_members() must next be called; 0: there are no members.
-    [[nodiscard]] AvailableTimeMs next_deadline() const;
+    [[nodiscard]] std::size_t estimated_memory_bytes() const;
+    // Returns when remove_timed_out_members() must next be called; 0: there are no members.
+    [[nodiscard]] OutageFreeTimeMs next_deadline() const;
     [[nodiscard]] cg::Description describe(bool with_members) const;
 };
 
@@ -65,24 +64,21 @@ public:
     struct Changes {
         std::set<std::string> members_with_changed_heartbeat_row{};
         std::set<std::string> changed_or_removed_member_ids{};
-        // Members with a pending answer should ask again.
         bool wakes_pending_joins_and_syncs = false;
     };
 
-    // The membership grows by at most `growth_bytes_max` bytes.
-    Rebalancer(Membership& group, AvailableTimeMs now, std::size_t growth_bytes_max)
+    Rebalancer(Membership& group, OutageFreeTimeMs now, std::size_t added_memory_bytes_max)
         : generation_(group.generation),
           membership_(group),
           now_(now),
-          growth_bytes_max_(growth_bytes_max) {}
+          added_memory_bytes_max_(added_memory_bytes_max) {}
 
     // A new member's id is made from `serial`, which must never be used again.
     cg::Answer join(const cg::Join& command, std::uint64_t serial);
-    cg::Answer await_join(const cg::Identity& who);
+    cg::Answer poll_pending_join(const cg::Identity& who);
     cg::Answer sync(const cg::Sync& command);
     cg::Answer leave(const cg::Leave& command);
-    // Removes the consumers whose session or rebalance timeout has passed.
-    void expire_members();
+    void remove_timed_out_members();
     // These two change only a MemberJoinAndHeartbeatRow, so next_deadline() does not come earlier.
     cg::Refusal heartbeat(const cg::Heartbeat& command);
     cg::Refusal check_offset_commit(const cg::Commit& command);
@@ -106,15 +102,15 @@ private:
     [[nodiscard]] std::string elect_protocol() const;
     cg::Answer replace_static_member(const std::string& former, const std::string& id,
                                      const cg::Join& command);
-    cg::Answer complete_join(const std::string& id);
+    cg::Answer enter_generation_or_wait(const std::string& id);
     [[nodiscard]] bool store_assignments(const cg::Sync& command);
     void begin_join_phase();
     void end_join_phase(bool overdue);
 
     GenerationRow& generation_;
     Membership& membership_;
-    AvailableTimeMs now_;
-    std::size_t growth_bytes_max_;
+    OutageFreeTimeMs now_;
+    std::size_t added_memory_bytes_max_;
     Changes changes_;
 };
 

@@ -20,7 +20,7 @@ struct BatchRow {
     std::uint32_t bytes = 0;
     std::uint32_t record_count = 0;
     std::uint32_t last_offset_delta = 0;
-    bool is_from_producer = false;  // If it is false, rules have made the batch.
+    bool is_appended_by_app = false;  // Otherwise rules have made the batch.
     SetMs appended_at = 0;
     std::uint64_t max_timestamp = 0;
     std::uint64_t max_timestamp_so_far = 0;  // It includes all earlier batches.
@@ -36,16 +36,16 @@ struct Partition : streaming::PartitionStatus {
     SetMs retention_checked_at = 0;      // Retention last found nothing more to erase then.
     bool is_deleted = false;             // Its stream was deleted, and steps erase its rows.
     bool is_moved_to_other_set = false;  // It is deleted here, and is not in the totals.
-    std::uint64_t offset_rate_limit_paid_until = 0;  // leaps.h explains this limit.
-    std::uint64_t cumulative_bytes = 0;              // It equals that of its last batch.
+    std::uint64_t offset_allowance_used_until = 0;  // leaps.h explains this limit.
+    std::uint64_t cumulative_bytes = 0;             // It equals that of its last batch.
     // The remaining fields are kept only in memory.
     streaming::Offset first_unread_offset = streaming::Unread::kNothing;
-    std::uint64_t unread_bytes = 0;     // It may be an estimate, so apply decides nothing by it.
-    std::uint64_t evictable_bytes = 0;  // Apply depends only on whether it is 0.
-    SetMs evictable_since = 0;          // StreamBytes orders the partitions by it.
+    std::uint64_t unread_bytes = 0;       // It may be an estimate, so apply decides nothing by it.
+    std::uint64_t evictable_bytes = 0;    // Apply depends only on whether it is 0.
+    SetMs oldest_evictable_batch_at = 0;  // StreamDiskUsage orders the partitions by it.
     SetMs retention_due_at = 0;
     std::uint64_t ledger_bytes = 0;  // The ledger counts this many bytes for it.
-    bool needs_flush = false;
+    bool has_unwritten_row = false;
 };
 
 struct ProducerRow {
@@ -53,7 +53,7 @@ struct ProducerRow {
     static constexpr std::size_t kBatchesMax = 5;
     struct Batch {
         std::uint32_t base_sequence = 0;
-        std::uint32_t count = 0;
+        std::uint32_t record_count = 0;
         streaming::Offset base_offset = 0;
     };
     std::uint16_t epoch = 0;
@@ -73,7 +73,7 @@ struct StreamTotalsRow : streaming::Totals {
     std::vector<std::uint32_t> sets_refusing_records;  // It ascends, and may include this set.
     // The next two fields are stored from level 22 on.
     std::uint64_t last_producer_id_number = 0;  // It is the newest id without the set's number.
-    SetMs low_disk_eviction_at = 0;
+    SetMs last_low_disk_eviction_at = 0;
 };
 
 struct UnreadOffsetsRow {
@@ -86,17 +86,14 @@ struct UnreadOffsetsRow {
 // Returns false if a row is damaged.
 template <typename Row>
 bool load_table_rows(Kv& kv, Table table, auto take) {
-    bool ok = true;
-    const std::string prefix = key_of(table);
-    kv.scan(prefix, after_prefix(prefix), [&](std::string_view key, std::string_view value) {
+    return load_rows_with_prefix(kv, key_of(table), [&](auto key, auto value) {
         Row row{};
-        ok = read_row(value, row);
+        const bool ok = read_row(value, row);
         if (ok) {
             take(ByteReader(key.substr(1)), row);
         }
         return ok;
     });
-    return ok;
 }
 
 }  // namespace causeway::state

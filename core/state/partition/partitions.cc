@@ -40,26 +40,26 @@ void Partitions::refresh_retention(streaming::Id stream) {
     for (auto at = by_id_.lower_bound({stream, 0});
          at != by_id_.end() && (stream == 0 || at->first.stream == stream); ++at) {
         Partition& partition = at->second;
-        const streaming::Offset from = readers_.first_unread_offset(partition.id);
+        const streaming::Offset from = unread_tracker_.first_unread_offset(partition.id);
         if (std::exchange(partition.first_unread_offset, from) != from) {
             partition.unread_bytes = bytes_from_offset(*this, partition, from);
         }
         schedule_retention_check(partition);
-        stream_bytes_.update_ledger(partition);
+        disk_usage_.update_ledger(partition);
     }
 }
 
 void Partitions::flush() {
-    for (const streaming::PartitionId id : partitions_to_flush_) {
+    for (const streaming::PartitionId id : ids_with_unwritten_row_) {
         const std::string key = key_of(Table::kPartition, id.stream, id.index);
         if (const auto found = by_id_.find(id); found != by_id_.end()) {
-            found->second.needs_flush = false;
+            found->second.has_unwritten_row = false;
             put_row(context_.kv, key, found->second);
         } else {
             context_.kv.erase(key);
         }
     }
-    partitions_to_flush_.clear();
+    ids_with_unwritten_row_.clear();
 }
 
 const Partition* Partitions::find(streaming::PartitionId id) const {
@@ -75,7 +75,7 @@ Partition& Partitions::find_or_create_partition(streaming::PartitionId id) {
     Partition& partition = by_id_[id];
     if (partition.storage_id == 0) {
         partition.id = id;
-        partition.first_unread_offset = readers_.first_unread_offset(id);
+        partition.first_unread_offset = unread_tracker_.first_unread_offset(id);
         partition.storage_id = context_.meta.next_id++;
         // If the stream is older than a restore, the lost hub may have had this partition.
         const std::uint64_t leaps = partition.storage_id / kRestoreOffsetLeapBelowLevel21;
@@ -181,15 +181,15 @@ streaming::Offset Partitions::append_batch(Partition& partition, const streaming
     partition.unread_bytes += last < partition.first_unread_offset ? 0 : row.bytes;
     mark_changed(partition);
     // Steps usually evict in time. If they have not, the new batch evicts older batches now.
-    if (stream_bytes_.evictable_bytes() != 0) {
-        if (stream_bytes_.is_at_quota(partition.id.stream)) {
+    if (disk_usage_.evictable_bytes() != 0) {
+        if (disk_usage_.is_at_quota(partition.id.stream)) {
             evict_oldest_batches(partition.id.stream, row.bytes, kNoBudget);
         }
         if (totals_.records.bytes >= context_.meta.limits.streams_bytes_max) {
             evict_oldest_batches(0, row.bytes, kNoBudget);
         }
     }
-    stream_bytes_.announce_if_full(partition.id.stream);
+    disk_usage_.announce_if_full(partition.id.stream);
     context_.out->ready_queues.push_back(streaming::news_of(partition.id));
     return base;
 }
@@ -339,16 +339,16 @@ void Partitions::mark_changed(Partition& partition) {
     if (partition.counts.bytes == 0) {
         set_oldest(partition, 0, {});
     }
-    stream_bytes_.update_ledger(partition);
+    disk_usage_.update_ledger(partition);
     schedule_retention_check(partition);
-    if (!std::exchange(partition.needs_flush, true)) {
-        partitions_to_flush_.push_back(partition.id);
+    if (!std::exchange(partition.has_unwritten_row, true)) {
+        ids_with_unwritten_row_.push_back(partition.id);
     }
 }
 
 SetMs Partitions::next_timer() const {
     return earlier(retention_timers_.empty() ? 0 : retention_timers_.begin()->first,
-                   stream_bytes_.evictable_bytes() == 0 ? 0 : next_eviction_at(context_, totals_));
+                   disk_usage_.evictable_bytes() == 0 ? 0 : next_eviction_at(context_, totals_));
 }
 
 void Partitions::run_retention() {
@@ -358,7 +358,7 @@ void Partitions::run_retention() {
         const streaming::PartitionId id = retention_timers_.begin()->second;
         Partition& partition = by_id_.at(id);
         if (partition.is_moved_to_other_set && partition.counts.retained >= kDroppedRecordsMin) {
-            drop_batch_rows(partition);
+            drop_all_batch_rows(partition);
         }
         const streaming::Definition* stream = definitions_.find(id.stream);
         erase_oldest_batches(partition, budget,
@@ -377,10 +377,10 @@ void Partitions::run_retention() {
         budget -= std::min(budget, kPartitionVisitCostInBatches);
     }
     const SetMs needed_at = next_eviction_at(context_, totals_);
-    if (stream_bytes_.evictable_bytes() == 0 || needed_at == 0 || needed_at > context_.now()) {
+    if (disk_usage_.evictable_bytes() == 0 || needed_at == 0 || needed_at > context_.now()) {
         return;
     }
-    totals_.low_disk_eviction_at = context_.meta.limits.disk_low ? context_.now() : 0;
+    totals_.last_low_disk_eviction_at = context_.meta.limits.disk_low ? context_.now() : 0;
     evict_oldest_batches(0, bytes_to_evict(context_, totals_), kBatchesErasedPerStepMax);
 }
 
@@ -389,14 +389,14 @@ void Partitions::evict_oldest_batches(streaming::Id stream, std::uint64_t bytes,
                                       std::uint32_t budget) {
     const std::uint64_t aim = totals_.records.bytes - std::min(totals_.records.bytes, bytes);
     while (budget != 0 && totals_.records.bytes > aim) {
-        Partition* partition = find(stream_bytes_.oldest_evictable_partition(stream));
+        Partition* partition = find(disk_usage_.oldest_evictable_partition(stream));
         if (partition == nullptr) {
             return;
         }
         const SetMs until = partition->oldest_at + kRetentionCheckIntervalMs;
         erase_oldest_batches(*partition, budget, [&] {
             return totals_.records.bytes > aim && partition->oldest_at <= until &&
-                   stream_bytes_.evictable_bytes_of(*partition) != 0;
+                   disk_usage_.evictable_bytes_of(*partition) != 0;
         });
         mark_changed(*partition);
         budget -= std::min(budget, kPartitionVisitCostInBatches);
@@ -429,12 +429,13 @@ void Partitions::erase_oldest_batches(Partition& partition, std::uint32_t& budge
         erase_batch(context_.kv, partition, last, bytes);
     }
     if (unread != 0) {
-        context_.note_expiry(Expiry::kStream, definitions_.find(partition.id.stream)->name, unread);
+        context_.note_expiry(ExpiryCause::kStream, definitions_.find(partition.id.stream)->name,
+                             unread);
     }
 }
 
 // The partition's records were counted as moved, so no batch needs to be read.
-void Partitions::drop_batch_rows(Partition& partition) {
+void Partitions::drop_all_batch_rows(Partition& partition) {
     for (const Table table : {Table::kBatchIndex, Table::kBatch}) {
         const std::string rows = key_of(table, partition.storage_id);
         context_.kv.drop(rows, after_prefix(rows));

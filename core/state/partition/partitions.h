@@ -24,13 +24,13 @@ namespace causeway::state {
 
 class Partitions {
 public:
-    Partitions(Context& context, const StreamDefinitions& definitions, const Readers& readers,
-               Producers& producers, StreamBytes& bytes, StreamTotalsRow& totals)
+    Partitions(Context& context, const StreamDefinitions& definitions, const UnreadTracker& readers,
+               Producers& producers, StreamDiskUsage& bytes, StreamTotalsRow& totals)
         : context_(context),
           definitions_(definitions),
-          readers_(readers),
+          unread_tracker_(readers),
           producers_(producers),
-          stream_bytes_(bytes),
+          disk_usage_(bytes),
           totals_(totals) {}
     // Call after the stream definitions and the readers are loaded.
     bool load();
@@ -63,7 +63,6 @@ public:
                              std::uint64_t& swapped);
     // Raises each partition's end offset by `count` at once, for a restore below level 21.
     void advance_all_end_offsets(std::uint64_t count);
-    // Makes each partition's next record skip the offsets that may have been lost.
     void plan_offset_leaps(const PeriodLostByRestore& lost);
     // Plans the leaps that partitions owe, with the set's time as the lost period's end.
     void plan_owed_offset_leaps();
@@ -91,19 +90,19 @@ private:
     // free or `budget` is spent.
     void evict_oldest_batches(streaming::Id stream, std::uint64_t bytes, std::uint32_t budget);
     streaming::Fault replace_batch(Partition& partition, const streaming::Compact::Swap& with);
-    void drop_batch_rows(Partition& partition);
+    void drop_all_batch_rows(Partition& partition);
     void count_removed_records(Partition& partition, RemovedRecordsCounterField counter,
                                std::uint64_t records, std::uint64_t bytes);
 
     Context& context_;
     const StreamDefinitions& definitions_;
-    const Readers& readers_;
+    const UnreadTracker& unread_tracker_;
     Producers& producers_;
-    StreamBytes& stream_bytes_;
+    StreamDiskUsage& disk_usage_;
     StreamTotalsRow& totals_;
     std::map<streaming::PartitionId, Partition> by_id_;
     absl::btree_set<std::pair<SetMs, streaming::PartitionId>> retention_timers_;
-    std::vector<streaming::PartitionId> partitions_to_flush_;
+    std::vector<streaming::PartitionId> ids_with_unwritten_row_;
     std::string batch_buffer_;
     bool may_owe_offset_leaps_ = true;
 };

@@ -8,8 +8,8 @@
 
 namespace causeway::state {
 
-void Producers::ProducerCountRanking::count_row(std::uint64_t parent, std::uint64_t child,
-                                                bool added) {
+void Producers::ProducerCountRanking::adjust_row_count(std::uint64_t parent, std::uint64_t child,
+                                                       bool added) {
     std::int64_t& pairs = row_counts_[{parent, child}];
     children_by_row_count_.erase({parent, -pairs, child});
     pairs += added ? 1 : -1;
@@ -65,7 +65,7 @@ Producers::SequenceCheck Producers::check_sequence(const Partition& partition,
         return {sequence == 0 || resumes ? Fault::kNone : Fault::kOutOfSequence};
     }
     for (const ProducerRow::Batch& batch : row.batches) {
-        if (batch.base_sequence == sequence && batch.count == head.count) {
+        if (batch.base_sequence == sequence && batch.record_count == head.count) {
             return CAUSEWAY_BUG(kRepeatAppendedAgain)
                        ? SequenceCheck{}
                        : SequenceCheck{Fault::kNone, batch.base_offset};
@@ -73,7 +73,7 @@ Producers::SequenceCheck Producers::check_sequence(const Partition& partition,
     }
     // Sequences have 31 bits, and wrap around.
     const std::uint32_t next =
-        (row.batches.back().base_sequence + row.batches.back().count) & 0x7FFFFFFFU;
+        (row.batches.back().base_sequence + row.batches.back().record_count) & 0x7FFFFFFFU;
     const bool follows = sequence == next || (CAUSEWAY_BUG(kBatchBehindRefused) && sequence > next);
     return {follows || resumes ? Fault::kNone : Fault::kOutOfSequence};
 }
@@ -146,8 +146,8 @@ void Producers::update_last_append_indexes(Key key, const ProducerRow& row, bool
 }
 
 void Producers::update_tenant_rankings(const ProducerRow& row, bool added) {
-    tenants_by_producer_count_.count_row(0, row.tenant_hash, added);
-    streams_by_producer_count_.count_row(row.tenant_hash, row.stream, added);
+    tenants_by_producer_count_.adjust_row_count(0, row.tenant_hash, added);
+    streams_by_producer_count_.adjust_row_count(row.tenant_hash, row.stream, added);
 }
 
 void Producers::erase_producer_row(Key key) {

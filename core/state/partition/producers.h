@@ -31,7 +31,6 @@ public:
 
     struct SequenceCheck {
         streaming::Fault fault{};
-        // It is set for a repeated batch.
         std::optional<streaming::Offset> duplicate_base_offset{};
     };
     // Checks the batch's epoch and sequence. streaming::Append explains `is_first`.
@@ -50,7 +49,7 @@ private:
     // Ranks the children of each parent by their producer rows, such as the streams of a tenant.
     class ProducerCountRanking {
     public:
-        void count_row(std::uint64_t parent, std::uint64_t child, bool added);
+        void adjust_row_count(std::uint64_t parent, std::uint64_t child, bool added);
         // Precondition: a child of this parent has a producer row.
         [[nodiscard]] std::uint64_t child_with_most_rows(std::uint64_t parent) const;
 
@@ -62,7 +61,6 @@ private:
     };
 
     [[nodiscard]] Key next_row_to_evict() const;
-    // Both functions add the row to their indexes, or remove it.
     void update_last_append_indexes(Key key, const ProducerRow& row, bool added);
     void update_tenant_rankings(const ProducerRow& row, bool added);
     void erase_producer_row(Key key);

@@ -19,17 +19,19 @@
 
 namespace causeway::state {
 
-class Readers {
+[[nodiscard]] bool can_send_to_other_sets(const Context& context, const Peers& peers);
+
+class UnreadTracker {
 public:
     struct Ports {
-        // Returns what this set's readers have not read now.
-        std::function<streaming::Unread(streaming::Id stream)> collect_unread_offsets;
-        std::function<void(GroupId set, const streaming::Awaited& notice)> send_to;
+        std::function<streaming::Unread(streaming::Id stream)> unread_by_local_readers;
+        std::function<void(GroupId set, const streaming::Awaited& notice)> send_unread_offsets_to;
         // Is called when first_unread_offset() may have changed for the stream's partitions.
-        std::function<void(streaming::Id stream)> on_unread_changed;
+        std::function<void(streaming::Id stream)> recheck_stream_retention;
     };
 
-    Readers(Context& context, const Peers& peers, const StreamDefinitions& definitions, Ports ports)
+    UnreadTracker(Context& context, const Peers& peers, const StreamDefinitions& definitions,
+                  Ports ports)
         : context_(context), peers_(peers), definitions_(definitions), ports_(std::move(ports)) {}
     // Returns false if a row is damaged.
     bool load();
@@ -37,8 +39,7 @@ public:
     // Returns the first offset that some reader has not read; Unread::kNothing without readers.
     [[nodiscard]] streaming::Offset first_unread_offset(streaming::PartitionId partition) const;
 
-    // Call when a reader in this set has moved forward.
-    void on_reader_advanced(streaming::Id stream);
+    void on_local_reader_advanced(streaming::Id stream);
     // Call when a reader was added, removed or moved back, and when the stream is deleted.
     void on_readers_changed(streaming::Id stream);
     void end_entry();
@@ -55,13 +56,12 @@ public:
     void apply_split();
     void on_other_set_split(GroupId parent, GroupId child);
     // In a recovery, replaces the offsets received from `set` with those that `other` has stored.
-    void copy_unread_offsets(GroupId set, const Readers& other);
+    void copy_unread_offsets(GroupId set, const UnreadTracker& other);
 
 private:
     using Key = std::pair<streaming::Id, GroupId>;  // The set 0 is this one.
 
     [[nodiscard]] UnreadOffsetsRow unread_row_of_local_readers(streaming::Id stream) const;
-    [[nodiscard]] bool can_send_to_other_sets() const;
     // Sends `unread` to the other sets and stores it. The row keeps its timer.
     void send_unread_offsets(streaming::Id stream, const streaming::Unread& unread);
     // Stores the row, or erases it if it is empty.

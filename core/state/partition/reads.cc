@@ -15,7 +15,7 @@ public:
     StreamRead(const Context& context, const StreamDefinitions& definitions,
                const Partitions& partitions)
         : context_(context), definitions_(definitions), partitions_(partitions) {
-        plan_.found.records.emplace_back();
+        plan_.partial_answer.records.emplace_back();
     }
 
     void operator()(const streaming::FindStream& query) {
@@ -50,7 +50,7 @@ public:
 
     void operator()(const streaming::Fetch& query) {
         for (const streaming::Fetch::From& from : query.partitions) {
-            plan_.found.records.emplace_back();
+            plan_.partial_answer.records.emplace_back();
             streaming::Fetched& fetched = view_.fetched.emplace_back();
             fetched.next = from.offset;
             const Partition* partition = partitions_.find(from.partition);
@@ -95,7 +95,7 @@ public:
             partition.oldest_at = context_.calendar().date(partition.oldest_at);
             partition.newest_at = context_.calendar().date(partition.newest_at);
         }
-        encode(view_, plan_.found.records.front().value);
+        encode(view_, plan_.partial_answer.records.front().value);
         return std::move(plan_);
     }
 
@@ -107,7 +107,7 @@ private:
         bool cut = false;
         partitions_.scan_batches(
             partition, from.offset, [&](streaming::Offset last, const BatchRow& row) {
-                const bool wanted = row.is_from_producer || !query.produced_only;
+                const bool wanted = row.is_appended_by_app || !query.produced_only;
                 const bool bounded = wanted && bytes_ != 0;
                 exhausted_ = ++batches_ > streaming::kFetchBatchesMax ||
                              (bounded && bytes_ + row.bytes > all_max);
@@ -130,7 +130,8 @@ private:
         if (!cut) {
             fetched.next = partition.end;
             if (bytes_ == before && !query.produced_only) {
-                streaming::append_empty_batch(partition.end - 1, plan_.found.records.back().value);
+                streaming::append_empty_batch(partition.end - 1,
+                                              plan_.partial_answer.records.back().value);
             }
         }
     }

@@ -55,7 +55,6 @@ SetMs expiry_of_oldest(const Context& context, const streaming::Definition* stre
 
 bool is_past(const Context& context, SetMs at) { return at != 0 && at <= context.now(); }
 
-// Returns the total size of the partition's batches after this one.
 std::uint64_t bytes_of_later_batches(const Partition& partition, streaming::Offset last,
                                      const BatchRow& row) {
     const streaming::RecordCounts& held = partition.counts;
@@ -113,8 +112,9 @@ SetMs next_eviction_at(const Context& context, const StreamTotalsRow& totals) {
     if (totals.records.bytes <= limit - limit / kHeadroomParts) {
         return 0;
     }
-    return context.meta.limits.disk_low ? totals.low_disk_eviction_at + kRetentionCheckIntervalMs
-                                        : kDueNow;
+    return context.meta.limits.disk_low
+               ? totals.last_low_disk_eviction_at + kRetentionCheckIntervalMs
+               : kDueNow;
 }
 
 std::uint64_t bytes_to_evict(const Context& context, const StreamTotalsRow& totals) {

@@ -21,25 +21,28 @@ struct StreamService::Components {
     std::string stored_totals;  // Totals that have their initial values have no row.
     StreamDefinitions definitions{context};
     Producers producers{context};
-    StreamBytes stream_bytes{context, definitions, totals};
-    Readers readers{
+    StreamDiskUsage disk_usage{context, definitions, totals};
+    UnreadTracker unread_tracker{
         context,
         peers,
         definitions,
-        {.collect_unread_offsets =
+        {.unread_by_local_readers =
              [this](streaming::Id id) {
                  streaming::Unread unread = groups.unread_offsets(id);
-                 unread.add(cursors.unread_offsets(id));
+                 unread.add(stream_jobs.unread_offsets(id));
                  return unread;
              },
-         .send_to = [this](GroupId set,
-                           const streaming::Awaited& notice) { intake.send_to_set(set, notice); },
-         .on_unread_changed = [this](streaming::Id id) { partitions.refresh_retention(id); }}};
-    Partitions partitions{context, definitions, readers, producers, stream_bytes, totals};
-    Intake intake{context, peers, definitions, partitions, stream_bytes, totals};
-    Cursors cursors{context, peers, definitions, readers};
-    StreamLifecycle decisions{context, peers, definitions, partitions, intake, cursors};
-    ConsumerGroups groups{context, readers,
+         .send_unread_offsets_to =
+             [this](GroupId set, const streaming::Awaited& notice) {
+                 intake.send_to_set(set, notice);
+             },
+         .recheck_stream_retention =
+             [this](streaming::Id id) { partitions.refresh_retention(id); }}};
+    Partitions partitions{context, definitions, unread_tracker, producers, disk_usage, totals};
+    RecordIntake intake{context, peers, definitions, partitions, disk_usage, totals};
+    StreamJobs stream_jobs{context, peers, definitions, unread_tracker};
+    StreamLifecycle lifecycle{context, peers, definitions, partitions, intake, stream_jobs};
+    ConsumerGroups groups{context, unread_tracker,
                           [this](streaming::Id id) { return definitions.find(id) != nullptr; }};
 
     template <typename Action>
@@ -57,10 +60,10 @@ struct StreamService::Components {
         return context.half.for_both && !context.layout.owns(name);
     }
 
-    Answer apply(const streaming::Define& command) { return decisions.define_stream(command); }
-    Answer apply(const streaming::Delete& command) { return decisions.erase_stream(command.name); }
+    Answer apply(const streaming::Define& command) { return lifecycle.define_stream(command); }
+    Answer apply(const streaming::Delete& command) { return lifecycle.erase_stream(command.name); }
     Answer apply(const streaming::Declare& command) {
-        return decisions.apply_rule_declaration(command);
+        return lifecycle.apply_rule_declaration(command);
     }
     Answer apply(const streaming::NewProducer& /*command*/) {
         constexpr unsigned kSetBits = 12;
@@ -135,17 +138,17 @@ struct StreamService::Components {
     }
 
     void receive(GroupId /*from*/, const auto& decision) {
-        decisions.apply_home_set_decision(decision);
+        lifecycle.apply_home_set_decision(decision);
     }
     void receive(GroupId /*from*/, const streaming::Wanted& wanted) {
         if (!is_for_other_half(wanted.name)) {
-            decisions.create_stream_with_defaults(wanted.name);
+            lifecycle.create_stream_with_defaults(wanted.name);
         }
     }
     // A forwarded declaration only creates the stream: the home may have newer settings.
     void receive(GroupId /*from*/, const streaming::Declare& declared) {
         if (definitions.find(declared.name) == nullptr && !is_for_other_half(declared.name)) {
-            decisions.apply_rule_declaration(declared);
+            lifecycle.apply_rule_declaration(declared);
         }
     }
     void receive(GroupId /*from*/, const streaming::Forwarded& forwarded) {
@@ -156,7 +159,7 @@ struct StreamService::Components {
         intake.mark_set_full(from, crowded.full);
     }
     void receive(GroupId from, const streaming::Awaited& awaited) {
-        readers.receive_unread_offsets(from, awaited);
+        unread_tracker.receive_unread_offsets(from, awaited);
     }
 
     // A leader may capture for a stream that an earlier entry deletes. `retain` says that the
@@ -179,7 +182,7 @@ bool StreamService::load() {
         p.stored_totals = row;
     }
     return read_row(p.stored_totals, p.totals) && p.definitions.load() && p.producers.load() &&
-           p.readers.load() && p.partitions.load() && p.intake.load() && p.groups.load();
+           p.unread_tracker.load() && p.partitions.load() && p.intake.load() && p.groups.load();
 }
 
 void StreamService::flush() {
@@ -207,7 +210,7 @@ void StreamService::begin_entry() { components_->partitions.plan_owed_offset_lea
 void StreamService::on_calendar_changed() { components_->partitions.refresh_retention(0); }
 
 void StreamService::end_entry() {
-    components_->readers.end_entry();
+    components_->unread_tracker.end_entry();
     components_->intake.end_entry();
 }
 
@@ -215,22 +218,22 @@ void StreamService::on_limits_changed(bool was_below_level_22) {
     Components& p = *components_;
     if (was_below_level_22) {
         for (const auto& [name, stream] : p.definitions.by_name()) {
-            p.readers.on_readers_changed(stream.id);
+            p.unread_tracker.on_readers_changed(stream.id);
         }
-        p.readers.end_entry();
+        p.unread_tracker.end_entry();
     }
     p.partitions.refresh_retention(0);
 }
 
 void StreamService::run_due_work() {
-    components_->readers.send_due_reader_progress();
+    components_->unread_tracker.send_due_reader_progress();
     components_->partitions.run_retention();
     components_->groups.run_due_timers();
 }
 
 SetMs StreamService::next_timer() const {
     return earlier(earlier(components_->partitions.next_timer(), components_->groups.next_timer()),
-                   components_->readers.next_timer());
+                   components_->unread_tracker.next_timer());
 }
 
 ResultCode StreamService::apply(CommandKind kind, ByteReader& in, RecordPublisher publish,
@@ -243,7 +246,7 @@ ResultCode StreamService::apply(CommandKind kind, ByteReader& in, RecordPublishe
         return p.groups.apply(in, detail);
     }
     if (kind == CommandKind::kCursor) {
-        return p.cursors.apply(in, publish, detail);
+        return p.stream_jobs.apply(in, publish, detail);
     }
     streaming::Command command;
     if (kind != CommandKind::kStreaming || !decode(in, command)) {
@@ -274,17 +277,18 @@ bool StreamService::has_capacity(std::string_view stream) const {
 }
 
 bool StreamService::has_capacity_again(std::string_view ledger_key) const {
-    return components_->stream_bytes.has_capacity_again(ledger_key);
+    return components_->disk_usage.has_capacity_again(ledger_key);
 }
 
 void StreamService::add_rule_output(const RouteOutput& output, const streaming::MqttRecord& record,
-                                    bool checked) {
+                                    bool capacity_is_checked) {
     Components& p = *components_;
     if (p.is_for_deleted_stream(output)) {
         return;
     }
     ++p.totals.made;
-    if (const std::string full = checked ? "" : rejection_reason(output, record); !full.empty()) {
+    if (const std::string full = capacity_is_checked ? "" : rejection_reason(output, record);
+        !full.empty()) {
         ++p.totals.dropped;
         p.context.lose(Loss::kStreamFull, output.target);
         steps::trace_dropped(p.context, record.body, {trace::Branch::kStream, output.target},
@@ -292,7 +296,7 @@ void StreamService::add_rule_output(const RouteOutput& output, const streaming::
     } else if (const streaming::Definition* stream = p.definitions.find(output.target)) {
         p.intake.add_record(*stream, record);
     } else if (p.intake.hold_until_defined(output.target, record)) {
-        p.decisions.create_stream_with_defaults(output.target);
+        p.lifecycle.create_stream_with_defaults(output.target);
     }
 }
 
@@ -303,11 +307,11 @@ std::optional<RecordReadPlan> StreamService::plan_query_read(std::string_view re
     }
     auto page = p.groups.answer_query(record_key);
     if (!page) {
-        page = p.cursors.answer_query(record_key);
+        page = p.stream_jobs.answer_query(record_key);
     }
     if (page) {
         RecordReadPlan plan;
-        plan.found.records.emplace_back().value = std::move(*page);
+        plan.partial_answer.records.emplace_back().value = std::move(*page);
         return plan;
     }
     if (const auto query = streaming::query_of(record_key)) {
@@ -319,20 +323,20 @@ std::optional<RecordReadPlan> StreamService::plan_query_read(std::string_view re
 const streaming::Totals& StreamService::totals() const { return components_->totals; }
 
 std::uint64_t StreamService::evictable_bytes() const {
-    return components_->stream_bytes.evictable_bytes();
+    return components_->disk_usage.evictable_bytes();
 }
 
-const streaming::Captures& StreamService::captures() const {
-    return components_->definitions.captures();
+const streaming::Captures& StreamService::topic_capture_filters() const {
+    return components_->definitions.topic_capture_filters();
 }
 
 void StreamService::apply_split() {
     Components& p = *components_;
     p.partitions.apply_split();
     p.intake.apply_split();
-    p.cursors.apply_split();
-    p.groups.apply_split();
-    p.readers.apply_split();
+    p.stream_jobs.apply_split();
+    p.groups.drop_timers_of_moved_groups();
+    p.unread_tracker.apply_split();
 }
 
 // This erases only the groups. run_due_work() erases the partitions.
@@ -342,13 +346,13 @@ bool StreamService::erase_orphaned_rows(std::string& cursor) {
 }
 
 void StreamService::on_other_set_split(GroupId parent, GroupId child) {
-    components_->readers.on_other_set_split(parent, child);
+    components_->unread_tracker.on_other_set_split(parent, child);
     components_->intake.mark_set_full(
         child,
         std::ranges::binary_search(components_->totals.sets_refusing_records, parent.value()));
 }
 
-std::string StreamService::name_of(streaming::Id id) const {
+std::string StreamService::stream_name_of(streaming::Id id) const {
     const streaming::Definition* definition = components_->definitions.find(id);
     return definition == nullptr ? "" : definition->name;
 }
@@ -366,15 +370,15 @@ void StreamService::plan_offset_leaps_after_recovery(SetMs now) {
 }
 
 void StreamService::copy_newer_definitions(const StreamService& other) {
-    components_->decisions.copy_newer_definitions(other.components_->definitions);
+    components_->lifecycle.copy_newer_definitions(other.components_->definitions);
 }
 
-void StreamService::resend_notices_after_recovery() {
-    components_->decisions.resend_notices_after_recovery();
+void StreamService::resync_sets_after_recovery() {
+    components_->lifecycle.resync_sets_after_recovery();
 }
 
 void StreamService::copy_unread_offsets(GroupId set, const StreamService& other) {
-    components_->readers.copy_unread_offsets(set, other.components_->readers);
+    components_->unread_tracker.copy_unread_offsets(set, other.components_->unread_tracker);
 }
 
 }  // namespace causeway::state

@@ -32,7 +32,6 @@ public:
     // Call before the commands of an entry that has a time stamp.
     void begin_entry();
     void end_entry();
-    // Call when the set's limits have changed.
     void on_limits_changed(bool was_below_level_22);
     void run_due_work();
     // Reschedules the retention timers after the clock was corrected.
@@ -51,18 +50,17 @@ public:
     [[nodiscard]] bool has_capacity(std::string_view stream) const;
     // Returns whether a stream or tenant that was announced as full takes records again.
     [[nodiscard]] bool has_capacity_again(std::string_view ledger_key) const;
-    // Adds the record to its stream. Unless `checked`, it is dropped and counted if that is full.
+    // Adds the record to its stream. If that is full, an unchecked one is dropped and counted.
     void add_rule_output(const RouteOutput& output, const streaming::MqttRecord& record,
-                         bool checked);
+                         bool capacity_is_checked);
 
     // Plans the read for a query of streams. Returns nullopt if the key is no such query.
     [[nodiscard]] std::optional<RecordReadPlan> plan_query_read(std::string_view record_key) const;
     [[nodiscard]] const streaming::Totals& totals() const;
-    // Returns the bytes of the records that may be evicted when capacity is needed.
     [[nodiscard]] std::uint64_t evictable_bytes() const;
-    [[nodiscard]] const streaming::Captures& captures() const;
+    [[nodiscard]] const streaming::Captures& topic_capture_filters() const;
     // Returns the stream's name; empty if there is no such stream.
-    [[nodiscard]] std::string name_of(streaming::Id id) const;
+    [[nodiscard]] std::string stream_name_of(streaming::Id id) const;
 
     // Keeps only what this half of a split owns. Call it in both halves, with the new layout.
     void apply_split();
@@ -77,7 +75,7 @@ public:
     void plan_offset_leaps_after_recovery(SetMs now);
     // A recovery calls these two, to adopt another set's newer definitions and to resend notices.
     void copy_newer_definitions(const StreamService& other);
-    void resend_notices_after_recovery();
+    void resync_sets_after_recovery();
     // In a recovery, copies what the readers in the other set have not read (reconcile.h).
     void copy_unread_offsets(GroupId set, const StreamService& other);
 

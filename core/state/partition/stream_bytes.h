@@ -20,10 +20,10 @@ namespace causeway::state {
     return stream.settings.holder + "/" + stream.name;
 }
 
-class StreamBytes {
+class StreamDiskUsage {
 public:
-    StreamBytes(Context& context, const StreamDefinitions& definitions,
-                const streaming::Totals& totals)
+    StreamDiskUsage(Context& context, const StreamDefinitions& definitions,
+                    const streaming::Totals& totals)
         : context_(context), definitions_(definitions), totals_(totals) {}
 
     // Updates the ledger after a change of the partition, which counts while its stream has it.

@@ -19,8 +19,8 @@ std::size_t memory_of(const MessageBlock& block) {
 
 void list_as_ready(const DeliveryState& delivery, std::string_view tags,
                    MessageBlock::DueListEntries& entries) {
-    if (delivery.is_ahead_of_leased_followers) {
-        entries.emplace_back(DueList::kReadyAheadOfLeasedFollowers, 0);
+    if (delivery.has_leased_key_successors) {
+        entries.emplace_back(DueList::kReadyWithLeasedSuccessors, 0);
         return;
     }
     const std::string_view consumer =
@@ -242,7 +242,7 @@ std::int64_t Blocks::convert_legacy_items(QueuePart& part) {
         cost += block->scan_cost();
     }
     part.last_converted_legacy_number = all ? part.last_legacy_item_number : numbers.back();
-    queue_parts_.mark_dirty(part);
+    queue_parts_.mark_changed(part);
     write_changes();
     return cost;
 }
@@ -252,7 +252,7 @@ DeliveryState& Blocks::mutable_delivery_state(const MessageRef& ref) {
         ref.block.has_unwritten_changes = true;
         changed_blocks_.emplace_back(&ref.part, &ref.block);
         changed_blocks_scan_cost_ += ref.block.scan_cost();
-        queue_parts_.mark_dirty(ref.part);
+        queue_parts_.mark_changed(ref.part);
     }
     return ref.block.delivery_states[ref.index_in_block];
 }

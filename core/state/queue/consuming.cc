@@ -41,7 +41,7 @@ bool is_earlier_lease(const MessageRef& ref, std::uint64_t lease) {
 
 }  // namespace
 
-struct Consuming::ReceiveCommandProgress {
+struct ConsumerLeases::ReceiveCommandProgress {
     const mq::Receive& command;
     SetMs until = 0;
     std::uint32_t left = 0;
@@ -58,9 +58,9 @@ struct Consuming::ReceiveCommandProgress {
     }
     // Compares due lists and not names, so that a listed block always has a matching message.
     [[nodiscard]] bool matches(const MessageRef& ref) const {
-        if (ref.delivery_state().is_ahead_of_leased_followers) {
+        if (ref.delivery_state().has_leased_key_successors) {
             return std::find(due_lists.begin(), due_lists.end(),
-                             DueList::kReadyAheadOfLeasedFollowers) != due_lists.end();
+                             DueList::kReadyWithLeasedSuccessors) != due_lists.end();
         }
         const std::string_view consumer = ref.delivery_state().is_reserved_for_consumer
                                               ? ref.delivery_state().consumer
@@ -77,12 +77,13 @@ struct Consuming::ReceiveCommandProgress {
     }
 };
 
-bool Consuming::wants_more_messages(const ReceiveCommandProgress& progress) const {
+bool ConsumerLeases::wants_more_messages(const ReceiveCommandProgress& progress) const {
     return progress.left != 0 && encoded_answer_messages_.size() < kAnswerBytes &&
            returned_message_bytes_in_entry_ < kEntryAnswerBytes;
 }
 
-void Consuming::receive_messages(QueuePart& part, const mq::Receive& command, mq::Answer& answer) {
+void ConsumerLeases::receive_messages(QueuePart& part, const mq::Receive& command,
+                                      mq::Answer& answer) {
     const std::uint32_t timeout_s =
         command.visibility_timeout_s.value_or(part.settings().visibility_timeout_s);
     ReceiveCommandProgress progress{command, context_.now() + ms_of(timeout_s),
@@ -92,7 +93,7 @@ void Consuming::receive_messages(QueuePart& part, const mq::Receive& command, mq
         progress.add_due_lists(command.consumer);
     }
     if (command.runs && command.tags.empty()) {
-        progress.due_lists.push_back(DueList::kReadyAheadOfLeasedFollowers);
+        progress.due_lists.push_back(DueList::kReadyWithLeasedSuccessors);
     }
     encoded_answer_messages_.clear();
     std::int64_t for_time = kReceiveBudget / 4;
@@ -120,7 +121,7 @@ void Consuming::receive_messages(QueuePart& part, const mq::Receive& command, mq
 
 // Older messages in the format from below level 3 come first. The messages that this entry has sent
 // come last, and are written only when needed, so that they can share a block.
-std::uint64_t Consuming::next_ready_block(QueuePart& part, ReceiveCommandProgress& progress) {
+std::uint64_t ConsumerLeases::next_ready_block(QueuePart& part, ReceiveCommandProgress& progress) {
     while (progress.budget > 0) {
         std::uint64_t last = 0;
         for (const DueList list : progress.due_lists) {
@@ -141,7 +142,7 @@ std::uint64_t Consuming::next_ready_block(QueuePart& part, ReceiveCommandProgres
     return 0;
 }
 
-void Consuming::lease_if_receivable(const MessageRef& ref, ReceiveCommandProgress& progress) {
+void ConsumerLeases::lease_if_receivable(const MessageRef& ref, ReceiveCommandProgress& progress) {
     if (ref.delivery_state().standing != mq::Standing::kReady || !progress.matches(ref)) {
         return;
     }
@@ -167,19 +168,19 @@ void Consuming::lease_if_receivable(const MessageRef& ref, ReceiveCommandProgres
     }
 }
 
-void Consuming::lease_to_consumer(const MessageRef& ref, ReceiveCommandProgress& progress) {
+void ConsumerLeases::lease_to_consumer(const MessageRef& ref, ReceiveCommandProgress& progress) {
     queue_messages_.start_lease(ref, progress.until, progress.command.consumer);
     mq::append(queue_messages_.read_message(ref), encoded_answer_messages_);
     --progress.left;
 }
 
-void Consuming::make_dead_letter(const MessageRef& ref, std::string_view reason) {
+void ConsumerLeases::make_dead_letter(const MessageRef& ref, std::string_view reason) {
     const std::string& target = ref.part.settings().dead_letter;
     mq::Message message = queue_messages_.read_message(ref).message;
     message.reason = reason;
     message.source = ref.part.name;
     message.delay_s = 0;
-    if (!target.empty() && !sending_.has_capacity(target, message)) {
+    if (!target.empty() && !enqueuer_.has_capacity(target, message)) {
         queue_messages_.requeue_message(ref, context_.now() + kDeadLetterWaitMs);
         return;
     }
@@ -193,7 +194,7 @@ void Consuming::make_dead_letter(const MessageRef& ref, std::string_view reason)
         event.queue = ref.part.name;
         event.dead_letter = target;
         event.key = message.key;
-        event_queues_.emit(event);
+        rule_event_channel_.emit(event);
     }
     // To reject a parked message is to discard it.
     const bool parks = target.empty() && !ref.part.is_parking_queue && context_.parks() &&
@@ -203,13 +204,13 @@ void Consuming::make_dead_letter(const MessageRef& ref, std::string_view reason)
     if (parks) {
         queue_messages_.park_message(to, StoredMessage{message});
     } else if (!target.empty()) {
-        sending_.store_or_forward(target, StoredMessage{message}, 0, ref.part.settings().holder);
+        enqueuer_.store_or_forward(target, StoredMessage{message}, 0, ref.part.settings().holder);
     }
     queue_messages_.remove_message(ref, QueueMessages::RemovalReason::kDeadLetter);
 }
 
-mq::Fault Consuming::check_receipt(const QueuePart& part, const std::optional<MessageRef>& ref,
-                                   const mq::Receipt& receipt) const {
+mq::Fault ConsumerLeases::check_receipt(const QueuePart& part, const std::optional<MessageRef>& ref,
+                                        const mq::Receipt& receipt) const {
     if (part.was_moved_by_split(receipt)) {
         return mq::Fault::kMoved;
     }
@@ -229,8 +230,8 @@ mq::Fault Consuming::check_receipt(const QueuePart& part, const std::optional<Me
 }
 
 // Returns whether all receipts and sends would succeed. If not, `answer` has the reasons.
-bool Consuming::check_receipts_and_sends(QueuePart& part, const mq::Settle& command,
-                                         mq::Answer& answer) {
+bool ConsumerLeases::check_receipts_and_sends(QueuePart& part, const mq::Settle& command,
+                                              mq::Answer& answer) {
     const auto note = [&answer](mq::Fault fault, std::string_view queue) {
         answer.outcomes.push_back({fault});
         if (answer.fault == mq::Fault::kNone && fault != mq::Fault::kNone) {
@@ -249,18 +250,19 @@ bool Consuming::check_receipts_and_sends(QueuePart& part, const mq::Settle& comm
         }
         blocks_.write_changes_if_large();
     }
-    std::map<std::string_view, Sending::Amount> amounts;
+    std::map<std::string_view, Enqueuer::SendVolume> amounts;
     for (const mq::Addressed& send : command.sends) {
         note(is_queue_name(send.queue)
-                 ? sending_.check_send_limits(send.queue, send.message, amounts[send.queue],
-                                              part.settings().holder)
+                 ? enqueuer_.check_send_limits(send.queue, send.message, amounts[send.queue],
+                                               part.settings().holder)
                  : mq::Fault::kInvalid,
              send.queue);
     }
     return answer.fault == mq::Fault::kNone;
 }
 
-void Consuming::settle_receipts(QueuePart& part, const mq::Settle& command, mq::Answer& answer) {
+void ConsumerLeases::settle_receipts(QueuePart& part, const mq::Settle& command,
+                                     mq::Answer& answer) {
     mq::Settle moved;
     std::copy_if(command.receipts.begin(), command.receipts.end(),
                  std::back_inserter(moved.receipts),
@@ -289,12 +291,12 @@ void Consuming::settle_receipts(QueuePart& part, const mq::Settle& command, mq::
         blocks_.write_changes_if_large();
     }
     for (const mq::Addressed& send : command.sends) {
-        answer.outcomes.push_back(sending_.store_or_forward(send.queue, StoredMessage{send.message},
-                                                            0, part.settings().holder));
+        answer.outcomes.push_back(enqueuer_.store_or_forward(
+            send.queue, StoredMessage{send.message}, 0, part.settings().holder));
     }
 }
 
-void Consuming::apply_receipt(const MessageRef& ref, const mq::Receipt& receipt) {
+void ConsumerLeases::apply_receipt(const MessageRef& ref, const mq::Receipt& receipt) {
     using Action = mq::Receipt::Action;
     const SetMs until = context_.now() + ms_of(receipt.seconds);
     switch (receipt.action) {
@@ -326,7 +328,7 @@ void Consuming::apply_receipt(const MessageRef& ref, const mq::Receipt& receipt)
     }
 }
 
-void Consuming::release_lease(const MessageRef& ref, const mq::Receipt& receipt) {
+void ConsumerLeases::release_lease(const MessageRef& ref, const mq::Receipt& receipt) {
     using End = mq::Attempt::End;
     const bool retry = receipt.action == mq::Receipt::Action::kRetry;
     const std::uint32_t delay_s =

@@ -10,22 +10,21 @@
 
 namespace causeway::state {
 
-class Consuming {
+class ConsumerLeases {
 public:
-    // `events` holds the set's channel to itself, which takes events for the rules.
-    Consuming(Context& context, DueLists& due_lists, Blocks& blocks, QueueMessages& messages,
-              Sending& sending, Queues& events)
+    ConsumerLeases(Context& context, DueLists& due_lists, Blocks& blocks, QueueMessages& messages,
+                   Enqueuer& enqueuer, Queues& events)
         : context_(context),
           due_lists_(due_lists),
           blocks_(blocks),
           queue_messages_(messages),
-          sending_(sending),
-          event_queues_(events) {}
+          enqueuer_(enqueuer),
+          rule_event_channel_(events) {}
 
     // The messages in the answer of these two functions are valid until the next call of either.
     void receive_messages(QueuePart& part, const mq::Receive& command, mq::Answer& answer);
     void settle_receipts(QueuePart& part, const mq::Settle& command, mq::Answer& answer);
-    void end_entry() { returned_message_bytes_in_entry_ = 0; }
+    void reset_entry_answer_bytes() { returned_message_bytes_in_entry_ = 0; }
 
 private:
     struct ReceiveCommandProgress;
@@ -45,8 +44,8 @@ private:
     DueLists& due_lists_;
     Blocks& blocks_;
     QueueMessages& queue_messages_;
-    Sending& sending_;
-    Queues& event_queues_;
+    Enqueuer& enqueuer_;
+    Queues& rule_event_channel_;
     std::string encoded_answer_messages_;
     std::size_t returned_message_bytes_in_entry_ = 0;
 };

@@ -32,15 +32,12 @@ std::string DedupWindow::row_key(char kind, std::uint64_t number, std::string_vi
 
 bool DedupWindow::load() {
     get_row(context_.kv, key_of(table_), arrival_numbers_);
-    bool ok = true;
-    const std::string prefix = key_of(table_) + 't';
-    context_.kv.scan(prefix, after_prefix(prefix), [&](std::string_view, std::string_view row) {
+    return load_rows_with_prefix(context_.kv, key_of(table_) + 't', [this](auto, auto row) {
         DedupScopeBytes usage;
-        ok = read_row(row, usage);
+        const bool ok = read_row(row, usage);
         set_charged_bytes(usage, std::exchange(usage.bytes, 0));
         return ok;
     });
-    return ok;
 }
 
 void DedupWindow::flush() {
@@ -52,7 +49,7 @@ void DedupWindow::flush() {
         }
     }
     changed_usage_by_scope_.clear();
-    if (std::exchange(arrival_numbers_need_flush_, false)) {
+    if (std::exchange(has_unwritten_numbers_row_, false)) {
         put_row(context_.kv, key_of(table_), arrival_numbers_);
     }
 }
@@ -68,13 +65,13 @@ std::optional<DedupEntry> DedupWindow::find_id(std::uint64_t scope, std::string_
     return found;
 }
 
-bool DedupWindow::has_capacity(const Scope& scope, std::string_view id) const {
+bool DedupWindow::fits_tenant_budget(const Scope& scope, std::string_view id) const {
     if (id.empty() || context_.below_level_21()) {
         return true;
     }
-    BudgetClaim claim = claim_of(context_, kIdsBudget, scope.tenant);
+    BudgetClaim claim = claim_for_owner(context_, kIdsBudget, scope.tenant);
     if (limit_of(context_, kIdsBudget) == kNoLimit &&
-        claim.account[kIdsBudget].tenant_quota == kNoLimit) {
+        claim.account[kIdsBudget].owner_quota == kNoLimit) {
         return true;
     }
     claim.claimant_usage = usage_of(scope.id).bytes;
@@ -140,8 +137,9 @@ void DedupWindow::remember_id(const Scope& scope, std::string_view id, std::uint
     std::string row;
     ByteWriter(row).varint(until);
     context_.kv.put(row_key('n', arrival_numbers_.end_number++), row.append(by_id));
-    arrival_numbers_.timer_at = earlier(arrival_numbers_.timer_at, until + kForgetLaterMs);
-    arrival_numbers_need_flush_ = true;
+    arrival_numbers_.next_erasure_at =
+        earlier(arrival_numbers_.next_erasure_at, until + kForgetLaterMs);
+    has_unwritten_numbers_row_ = true;
     if (!context_.below_level_21()) {
         charge_id_to_tenant(scope, id);
     }
@@ -149,10 +147,10 @@ void DedupWindow::remember_id(const Scope& scope, std::string_view id, std::uint
 
 void DedupWindow::erase_expired_ids(std::uint32_t max) {
     std::string row;
-    for (;
-         max != 0 && arrival_numbers_.timer_at != 0 && arrival_numbers_.timer_at <= context_.now();
+    for (; max != 0 && arrival_numbers_.next_erasure_at != 0 &&
+           arrival_numbers_.next_erasure_at <= context_.now();
          --max) {
-        arrival_numbers_need_flush_ = true;
+        has_unwritten_numbers_row_ = true;
         const std::string by_number = row_key('n', arrival_numbers_.first_number);
         if (!context_.kv.get(by_number, row)) {
             skip_erased_arrival_numbers();
@@ -161,7 +159,7 @@ void DedupWindow::erase_expired_ids(std::uint32_t max) {
         ByteReader in(row);
         const SetMs until = in.varint();
         if (until > context_.now()) {
-            arrival_numbers_.timer_at = until + kForgetLaterMs;
+            arrival_numbers_.next_erasure_at = until + kForgetLaterMs;
             return;
         }
         // The id may have been added again since, with a later expiry.
@@ -171,7 +169,7 @@ void DedupWindow::erase_expired_ids(std::uint32_t max) {
         context_.kv.erase(by_number);
         refund_id_to_tenant(in.rest());
         if (++arrival_numbers_.first_number == arrival_numbers_.end_number) {
-            arrival_numbers_.timer_at = 0;
+            arrival_numbers_.next_erasure_at = 0;
         }
     }
 }
@@ -185,7 +183,7 @@ void DedupWindow::skip_erased_arrival_numbers() {
                          return false;
                      });
     if (arrival_numbers_.first_number == arrival_numbers_.end_number) {
-        arrival_numbers_.timer_at = 0;
+        arrival_numbers_.next_erasure_at = 0;
     }
 }
 

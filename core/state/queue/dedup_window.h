@@ -39,14 +39,12 @@ public:
 
     // Returns the id's entry, unless it has expired. The empty id is never remembered.
     [[nodiscard]] std::optional<DedupEntry> find_id(std::uint64_t scope, std::string_view id) const;
-    // Returns whether the tenant's share and quota allow remembering the id.
-    [[nodiscard]] bool has_capacity(const Scope& scope, std::string_view id) const;
+    [[nodiscard]] bool fits_tenant_budget(const Scope& scope, std::string_view id) const;
     void remember_id(const Scope& scope, std::string_view id, std::uint64_t number,
                      std::uint64_t uid);
 
-    // Erases up to `max` ids that have expired.
     void erase_expired_ids(std::uint32_t max);
-    [[nodiscard]] SetMs next_timer() const { return arrival_numbers_.timer_at; }
+    [[nodiscard]] SetMs next_timer() const { return arrival_numbers_.next_erasure_at; }
     // Erases the ids of orphaned scopes in one slice of the numbers from `from` up to `end`.
     // Returns where the next slice begins.
     std::uint64_t erase_orphaned_rows(std::uint64_t from, std::uint64_t end,
@@ -67,7 +65,7 @@ private:
     Table table_;
     SetMs window_ms_;
     DedupArrivalNumbers arrival_numbers_;
-    bool arrival_numbers_need_flush_ = false;
+    bool has_unwritten_numbers_row_ = false;
     std::map<std::uint64_t, DedupScopeBytes> changed_usage_by_scope_;
 };
 

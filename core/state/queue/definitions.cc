@@ -64,8 +64,8 @@ mq::Settings without_former_defaults(mq::Settings settings) {
 
 }  // namespace
 
-mq::Fault Definitions::define_queue(std::string_view name, const mq::Define& command,
-                                    mq::Answer& answer) {
+mq::Fault QueueDefinitions::define_queue(std::string_view name, const mq::Define& command,
+                                         mq::Answer& answer) {
     const std::string& dead_letter = command.settings.dead_letter;
     if (dead_letter == name || (!dead_letter.empty() && !is_queue_name(dead_letter))) {
         return mq::Fault::kInvalid;
@@ -87,7 +87,7 @@ mq::Fault Definitions::define_queue(std::string_view name, const mq::Define& com
     if (known == nullptr && !queue_parts_.may_create_queue(settings.holder)) {
         return mq::Fault::kTooMany;
     }
-    if (!sending_.can_send_to_other_sets()) {
+    if (!enqueuer_.can_send_to_other_sets()) {
         return mq::Fault::kFull;
     }
     QueuePart& part = queue_parts_.find_or_create_part(name);
@@ -97,24 +97,25 @@ mq::Fault Definitions::define_queue(std::string_view name, const mq::Define& com
 }
 
 // Every set gets the declaration from its own leader, before what the rules put into the queue.
-void Definitions::apply_rule_declaration(const QueueDeclare& command) {
+void QueueDefinitions::apply_rule_declaration(const QueueDeclare& command) {
     QueuePart& part = queue_parts_.find_or_create_part(command.queue);
     const bool is_empty = part.counts.messages == 0 && context_.layout.others().empty();
-    apply_derived_settings(part, context_.below_level_22()
+    store_self_computed_settings(part,
+                                 context_.below_level_22()
                                      ? with_declared(part.settings(), command)
                                      : with_explicit_settings(part.settings(), command, is_empty));
 }
 
-void Definitions::remove_pre_level_22_default_limits() {
+void QueueDefinitions::remove_pre_level_22_default_limits() {
     for (auto& [name, part] : queue_parts_.by_name()) {
         if (mq::Settings settings = without_former_defaults(part.settings());
             settings != part.settings()) {
-            apply_derived_settings(part, std::move(settings));
+            store_self_computed_settings(part, std::move(settings));
         }
     }
 }
 
-void Definitions::apply_derived_settings(QueuePart& part, mq::Settings settings) {
+void QueueDefinitions::store_self_computed_settings(QueuePart& part, mq::Settings settings) {
     const bool changes = settings != part.settings();
     if (context_.layout.owns(part.name) && (changes || part.definition.revision.number == 0)) {
         broadcast_new_revision(part, std::move(settings));
@@ -123,17 +124,17 @@ void Definitions::apply_derived_settings(QueuePart& part, mq::Settings settings)
     }
 }
 
-void Definitions::broadcast_new_revision(QueuePart& part, mq::Settings settings) {
+void QueueDefinitions::broadcast_new_revision(QueuePart& part, mq::Settings settings) {
     const mq::Revision revision{context_.meta.next_id++, part.definition.revision.created_at,
                                 context_.date()};
     store_definition(part, {revision, std::move(settings)});
-    sending_.send_to_other_sets({part.name, part.definition});
+    enqueuer_.send_to_other_sets({part.name, part.definition});
 }
 
-void Definitions::store_definition(QueuePart& part, mq::Defined definition) {
+void QueueDefinitions::store_definition(QueuePart& part, mq::Defined definition) {
     queue_messages_.write_staged_block(part);
     part.definition = std::move(definition);
-    queue_parts_.add_to_ledger(part);
+    queue_parts_.charge_to_its_tenant(part);
     put_row(context_.kv, key_of(Table::kDefinition, part.name), part.definition);
     context_.out->changed_records.push_back(std::string(mq::kQueueChanged) + part.name);
     // A retention or a timeout may be shorter now.
@@ -142,7 +143,7 @@ void Definitions::store_definition(QueuePart& part, mq::Defined definition) {
     }
 }
 
-void Definitions::convert_legacy_queue(const Queue& queue) {
+void QueueDefinitions::convert_legacy_queue(const Queue& queue) {
     QueuePart& part = queue_parts_.find_or_create_part(queue.name);
     part.storage_id = queue.id;
     part.newest_message_number = queue.tail;
@@ -157,77 +158,79 @@ void Definitions::convert_legacy_queue(const Queue& queue) {
     store_definition(part, {part.definition.revision, with_declared({}, queue.declared)});
 }
 
-std::uint64_t Definitions::purge_messages(QueuePart& part) {
+std::uint64_t QueueDefinitions::purge_messages(QueuePart& part) {
     queue_messages_.write_staged_blocks();
     mq::Counts& counts = part.counts;
     const std::uint64_t purged = counts.messages;
     if (purged + counts.kept != 0) {
-        trash_.schedule_erasure(std::exchange(part.storage_id, context_.meta.next_id++), part.name);
+        row_eraser_.schedule_erasure(std::exchange(part.storage_id, context_.meta.next_id++),
+                                     part.name);
     }
     counts.purged += purged;
     context_.counters().queue.evicted += purged;
     counts.messages = counts.leased = counts.delayed = counts.behind = counts.bytes = 0;
     counts.kept = counts.kept_bytes = 0;
     part.last_converted_legacy_number = part.last_legacy_item_number = 0;
-    queue_parts_.mark_dirty(part);
+    queue_parts_.mark_changed(part);
     return purged;
 }
 
-mq::Fault Definitions::erase_queue_in_all_sets(std::string_view name) {
-    if (!sending_.can_send_to_other_sets()) {
+mq::Fault QueueDefinitions::erase_queue_in_all_sets(std::string_view name) {
+    if (!enqueuer_.can_send_to_other_sets()) {
         return mq::Fault::kFull;
     }
-    sending_.send_to_other_sets({name, mq::Delete{}});
+    enqueuer_.send_to_other_sets({name, mq::Delete{}});
     return erase_local_part(name);
 }
 
-mq::Fault Definitions::erase_local_part(std::string_view name) {
+mq::Fault QueueDefinitions::erase_local_part(std::string_view name) {
     QueuePart* part = queue_parts_.find_part(name);
     if (part == nullptr) {
         return mq::Fault::kNotFound;
     }
     purge_messages(*part);
     if (part->counts.transactions != 0) {
-        trash_.schedule_erasure(part->id);
+        row_eraser_.schedule_erasure(part->id);
     }
     queue_parts_.erase_part(*part);
     context_.out->changed_records.push_back(std::string(mq::kQueueChanged).append(name));
     return mq::Fault::kNone;
 }
 
-void Definitions::apply_split(QueuePart& part) {
+void QueueDefinitions::apply_split(QueuePart& part) {
     const bool child = context_.half.child;
     if (child ? context_.layout.owns(part.name) : !context_.is_ghost(part.name)) {
-        keep_messages_after_split(part);
+        preserve_uids_after_split(part);
         return;
     }
     context_.counters().queue.moved += part.counts.messages;
     if (part.counts.messages + part.counts.kept != 0) {
-        trash_.schedule_erasure(part.storage_id);
+        row_eraser_.schedule_erasure(part.storage_id);
     }
     if (part.counts.transactions != 0) {
-        trash_.schedule_erasure(part.id);
+        row_eraser_.schedule_erasure(part.id);
     }
     queue_parts_.reset_part_to_empty(part);
     if (!child) {
         part.has_been_split = true;
         part.uid_origin_set = context_.layout.self();
         // its place in browsing left with the messages
-        part.browse_sort_set_id = context_.half.other;
+        part.set_id_for_browse_order = context_.half.other;
         part.last_number_moved_by_split = part.newest_message_number;
     }
 }
 
 // The messages keep their uids and their places in browsing, though the set's id may be new.
-void Definitions::keep_messages_after_split(QueuePart& part) {
+void QueueDefinitions::preserve_uids_after_split(QueuePart& part) {
     const bool was_alone = context_.layout.others().size() == 1;  // a single set had no id
     if (part.has_been_split || !(was_alone || context_.half.child)) {
         return;
     }
     part.has_been_split = true;
-    part.browse_sort_set_id = context_.half.child ? context_.half.other : context_.layout.self();
-    part.uid_origin_set = was_alone ? GroupId() : part.browse_sort_set_id;
-    queue_parts_.mark_dirty(part);
+    part.set_id_for_browse_order =
+        context_.half.child ? context_.half.other : context_.layout.self();
+    part.uid_origin_set = was_alone ? GroupId() : part.set_id_for_browse_order;
+    queue_parts_.mark_changed(part);
 }
 
 }  // namespace causeway::state

@@ -11,20 +11,19 @@
 
 namespace causeway::state {
 
-class Definitions {
+class QueueDefinitions {
 public:
-    Definitions(Context& context, QueueParts& parts, QueueMessages& messages, Sending& sending,
-                Trash& trash)
+    QueueDefinitions(Context& context, QueueParts& parts, QueueMessages& messages,
+                     Enqueuer& enqueuer, PurgedRowEraser& row_eraser)
         : context_(context),
           queue_parts_(parts),
           queue_messages_(messages),
-          sending_(sending),
-          trash_(trash) {}
+          enqueuer_(enqueuer),
+          row_eraser_(row_eraser) {}
 
     mq::Fault define_queue(std::string_view name, const mq::Define& command, mq::Answer& answer);
     // Replaces the settings that a rule file declares, and keeps the others.
     void apply_rule_declaration(const QueueDeclare& command);
-    // Removes the default limits on age and size from all queues, on reaching level 22.
     void remove_pre_level_22_default_limits();
     // Stores `definition` as the part's definition, and notifies the gateways.
     void store_definition(QueuePart& part, mq::Defined definition);
@@ -39,16 +38,16 @@ public:
     void apply_split(QueuePart& part);
 
 private:
-    void keep_messages_after_split(QueuePart& part);
+    void preserve_uids_after_split(QueuePart& part);
     // Applies settings that every set computes by itself. Only the home counts a revision.
-    void apply_derived_settings(QueuePart& part, mq::Settings settings);
+    void store_self_computed_settings(QueuePart& part, mq::Settings settings);
     void broadcast_new_revision(QueuePart& part, mq::Settings settings);
 
     Context& context_;
     QueueParts& queue_parts_;
     QueueMessages& queue_messages_;
-    Sending& sending_;
-    Trash& trash_;
+    Enqueuer& enqueuer_;
+    PurgedRowEraser& row_eraser_;
 };
 
 }  // namespace causeway::state

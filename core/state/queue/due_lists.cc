@@ -12,8 +12,8 @@ namespace {
 constexpr std::size_t kFrontsMax = 50'000;
 constexpr std::size_t kFrontRowsMax = 400'000;
 
-std::string due_list_key(std::uint64_t owner_id, DueList list) {
-    return key_of(Table::kDueList, owner_id, static_cast<std::uint64_t>(list));
+std::string due_list_key(std::uint64_t prefix_id, DueList list) {
+    return key_of(Table::kDueList, prefix_id, static_cast<std::uint64_t>(list));
 }
 
 }  // namespace
@@ -24,55 +24,54 @@ DueList ready_list(std::string_view consumer, std::string_view tag) {
                                            : DueList{hash64(tag, hash64(consumer)) | kNamed};
 }
 
-void DueLists::with_cached_list_head(std::uint64_t owner_id, DueList list, auto use) {
-    if (recently_used_list_heads_.size() >= kFrontsMax ||
-        recently_used_head_row_count_ >= kFrontRowsMax) {
-        earlier_used_list_heads_ = std::exchange(recently_used_list_heads_, {});
-        recently_used_head_row_count_ = 0;
+void DueLists::with_cached_list_head(std::uint64_t prefix_id, DueList list, auto use) {
+    if (new_cache_generation_.size() >= kFrontsMax || new_generation_row_count_ >= kFrontRowsMax) {
+        old_cache_generation_ = std::exchange(new_cache_generation_, {});
+        new_generation_row_count_ = 0;
     }
-    const auto [at, fresh] = recently_used_list_heads_.try_emplace({owner_id, list});
-    recently_used_head_row_count_ -= at->second.cached_row_count();
+    const auto [at, fresh] = new_cache_generation_.try_emplace({prefix_id, list});
+    new_generation_row_count_ -= at->second.cached_row_count();
     if (const auto known =
-            fresh ? earlier_used_list_heads_.find(at->first) : earlier_used_list_heads_.end();
-        known != earlier_used_list_heads_.end()) {
+            fresh ? old_cache_generation_.find(at->first) : old_cache_generation_.end();
+        known != old_cache_generation_.end()) {
         at->second = std::move(known->second);
-        earlier_used_list_heads_.erase(known);
+        old_cache_generation_.erase(known);
     }
-    use(at->second, due_list_key(owner_id, list));
-    recently_used_head_row_count_ += at->second.cached_row_count();
+    use(at->second, due_list_key(prefix_id, list));
+    new_generation_row_count_ += at->second.cached_row_count();
 }
 
-void DueLists::add_row(std::uint64_t owner_id, DueList list, Row row) {
-    with_cached_list_head(owner_id, list, [&](DueTimeIndex& rows, const auto& key) {
+void DueLists::add_row(std::uint64_t prefix_id, DueList list, Row row) {
+    with_cached_list_head(prefix_id, list, [&](DueTimeIndex& rows, const auto& key) {
         rows.put(kv_, key, row.at, row.n);
     });
 }
 
-void DueLists::erase_row(std::uint64_t owner_id, DueList list, Row row) {
-    with_cached_list_head(owner_id, list, [&](DueTimeIndex& rows, const auto& key) {
+void DueLists::erase_row(std::uint64_t prefix_id, DueList list, Row row) {
+    with_cached_list_head(prefix_id, list, [&](DueTimeIndex& rows, const auto& key) {
         rows.erase(kv_, key, row.at, row.n);
         // Advance the cached front now, or the next lookup would scan all the erased rows.
         static_cast<void>(rows.earliest_row(kv_, key));
     });
 }
 
-DueLists::Row DueLists::first_row(std::uint64_t owner_id, DueList list) {
+DueLists::Row DueLists::first_row(std::uint64_t prefix_id, DueList list) {
     Row row;
-    with_cached_list_head(owner_id, list, [&](DueTimeIndex& rows, const auto& key) {
+    with_cached_list_head(prefix_id, list, [&](DueTimeIndex& rows, const auto& key) {
         row = rows.earliest_row(kv_, key);
     });
     return row;
 }
 
-std::vector<DueLists::Row> DueLists::rows_after(std::uint64_t owner_id, DueList list, Row row,
+std::vector<DueLists::Row> DueLists::rows_after(std::uint64_t prefix_id, DueList list, Row row,
                                                 std::size_t max) {
     std::vector<Row> rows;
-    const Row front = first_row(owner_id, list);
+    const Row front = first_row(prefix_id, list);
     if (front.n == 0) {
         return rows;
     }
     const Row from = std::max(front, Row{row.at, row.n + 1});
-    const std::string prefix = due_list_key(owner_id, list);
+    const std::string prefix = due_list_key(prefix_id, list);
     std::string begin = prefix;
     ByteWriter(begin).key_u64(from.at);
     ByteWriter(begin).key_u64(from.n);

@@ -11,7 +11,7 @@ void fields(auto& a, flat::Is<QueuePartRow> auto& v) {
     a.varint("id", v.id);
     a.varint("storage", v.storage_id);
     a.varint("tail", v.newest_message_number);
-    a.varint("timer at", v.timer_at);
+    a.varint("timer at", v.next_work_due_at);
     a.varint("adopted", v.last_converted_legacy_number);
     a.varint("adopt upto", v.last_legacy_item_number);
     a.boolean("crowded", v.home_is_full);
@@ -20,7 +20,7 @@ void fields(auto& a, flat::Is<QueuePartRow> auto& v) {
     a.trailing("any of it is set, from level 9", v.has_been_split || timed, [&] {
         a.boolean("divided", v.has_been_split);
         a.varint("origin", v.uid_origin_set);
-        a.varint("rank", v.browse_sort_set_id);
+        a.varint("rank", v.set_id_for_browse_order);
         a.varint("moved upto", v.last_number_moved_by_split);
         a.trailing("it is known, from level 10", timed, [&] {
             a.varint("last send came at", v.last_send_at);
@@ -34,7 +34,7 @@ void fields(auto& a, flat::Is<QueuePartRow> auto& v) {
 
 void fields(auto& a, flat::Is<QueueJobsRow> auto& v) {
     a.list("jobs", v.jobs, flat::kAnyCount);
-    fields(a, v.cursor);
+    fields(a, v.scan_position);
     a.varint("upto", v.job_last_message_number);
     a.varint("next at us", v.rate_allows_next_message_at_us);
 }
@@ -54,7 +54,7 @@ void fields(auto& a, flat::Is<DeliveryState> auto& v) {
              flat::bits<0x10>("reserved", v.is_reserved_for_consumer),
              flat::bits<0x20>("has attempts", v.has_attempt_history),
              flat::bits<0x40>("timed", timed),
-             flat::bits<0x80>("ahead, from level 6", v.is_ahead_of_leased_followers));
+             flat::bits<0x80>("ahead, from level 6", v.has_leased_key_successors));
     a.when("timed", timed, [&] {
         a.varint("lease", v.lease_number);
         a.varint("at", v.leased_or_acknowledged_at);
@@ -73,10 +73,10 @@ void fields(auto& a, flat::Is<OrderingKeyRow> auto& v) {
     a.varint("out", v.unblocked_message_count);
     a.varint("behind", v.blocked_message_count);
     a.varint("from", v.first_blocked_number);
-    a.trailing("it has followers, from level 6", !v.leased_follower_numbers.empty(), [&] {
-        a.list("followers", v.leased_follower_numbers, flat::kAnyCount,
+    a.trailing("it has followers, from level 6", !v.leased_successor_numbers.empty(), [&] {
+        a.list("followers", v.leased_successor_numbers, flat::kAnyCount,
                [&](auto& n) { a.varint("", n); });
-        a.varint("ahead", v.message_ahead_of_followers);
+        a.varint("ahead", v.requeued_predecessor_number);
     });
 }
 
@@ -99,11 +99,11 @@ void fields(auto& a, flat::Is<DedupScopeBytes> auto& v) {
 void fields(auto& a, flat::Is<DedupArrivalNumbers> auto& v) {
     a.varint("first", v.first_number);
     a.varint("end", v.end_number);
-    a.varint("timer at", v.timer_at);
+    a.varint("timer at", v.next_erasure_at);
 }
 
 void fields(auto& a, flat::Is<TopicCounts> auto& v) {
-    a.varint("id", v.id);
+    a.varint("id", v.dedup_scope_id);
     a.varint("published", v.published);
     a.varint("unmatched", v.published_without_match);
     a.varint("copies", v.queued_copies);

@@ -40,19 +40,19 @@ Tally tally_of(std::string_view outputs) {
 bool will_be_parked(const SelfItem& item) {
     keyed::DeferredRun run;
     return keyed::is_deferred_run(item.event) && decode(item.event, run) &&
-           run.is_late_or_refused() && !run.let_through;
+           run.is_late_or_refused() && !run.passed_once_per_or_window;
 }
 
 }  // namespace
 
-SetMs Jobs::next_due_at(const QueuePart& part) {
+SetMs QueueJobs::next_due_at(const QueuePart& part) {
     const QueueJobsRow& jobs_row = part.jobs_row;
     return jobs_row.jobs.empty() || !jobs_row.jobs.back().active()
                ? 0
                : std::max<SetMs>(jobs_row.rate_allows_next_message_at_us / 1000, 1);
 }
 
-mq::Fault Jobs::start_job(QueuePart& part, const mq::JobOrder& order) {
+mq::Fault QueueJobs::start_job(QueuePart& part, const mq::JobOrder& order) {
     if (part.was_moved_by_split(order.filter.n)) {
         return mq::Fault::kMoved;
     }
@@ -82,12 +82,12 @@ mq::Fault Jobs::start_job(QueuePart& part, const mq::JobOrder& order) {
     }
     job.started_at = context_.now();
     job.total = rewind ? part.counts.kept : part.counts.messages;
-    jobs_row.cursor = {sent_time_bounds(order.filter, context_.calendar()).first, 0};
+    jobs_row.scan_position = {sent_time_bounds(order.filter, context_.calendar()).first, 0};
     jobs_row.job_last_message_number = part.newest_message_number;
     jobs_row.rate_allows_next_message_at_us = context_.now() * 1000;
     if (order.filter.n != 0) {
         const std::optional<MessageRef> only = blocks_.find_message(part, order.filter.n);
-        jobs_row.cursor = {only ? only->block.sent_at : 0, order.filter.n - 1};
+        jobs_row.scan_position = {only ? only->block.sent_at : 0, order.filter.n - 1};
         jobs_row.job_last_message_number = only ? order.filter.n : 0;
         job.total = only ? 1 : 0;
         blocks_.write_changes();
@@ -96,7 +96,7 @@ mq::Fault Jobs::start_job(QueuePart& part, const mq::JobOrder& order) {
     return mq::Fault::kNone;
 }
 
-mq::Fault Jobs::cancel_job(QueuePart& part, std::uint64_t id) {
+mq::Fault QueueJobs::cancel_job(QueuePart& part, std::uint64_t id) {
     if (next_due_at(part) == 0 || (id != 0 && part.jobs_row.jobs.back().order.id != id)) {
         return mq::Fault::kNoJob;
     }
@@ -106,7 +106,7 @@ mq::Fault Jobs::cancel_job(QueuePart& part, std::uint64_t id) {
     return mq::Fault::kNone;
 }
 
-void Jobs::run_due_work(QueuePart& part, std::int64_t& budget) {
+void QueueJobs::advance_active_job(QueuePart& part, std::int64_t& budget) {
     if (next_due_at(part) == 0 || next_due_at(part) > context_.now() || part.has_legacy_items()) {
         return;
     }
@@ -120,9 +120,9 @@ void Jobs::run_due_work(QueuePart& part, std::int64_t& budget) {
         job.order.kind == JobKind::kRewind ? DueList::kKeptForRewind : DueList::kUnacknowledged;
     const SetMs sent_before = sent_time_bounds(job.order.filter, context_.calendar()).second;
     for (bool goes_on = true; goes_on && budget > 0;) {
-        const auto next = due_lists_.rows_after(part.storage_id, list,
-                                                {jobs_row.cursor.at, jobs_row.cursor.n}, 1);
-        if (next.empty() || jobs_row.cursor.n >= jobs_row.job_last_message_number ||
+        const auto next = due_lists_.rows_after(
+            part.storage_id, list, {jobs_row.scan_position.at, jobs_row.scan_position.n}, 1);
+        if (next.empty() || jobs_row.scan_position.n >= jobs_row.job_last_message_number ||
             (sent_before != 0 && next.front().at >= sent_before)) {
             if (job.reruns.waiting != 0) {
                 jobs_row.rate_allows_next_message_at_us = (context_.now() + kRerunsWaitMs) * 1000;
@@ -140,14 +140,14 @@ void Jobs::run_due_work(QueuePart& part, std::int64_t& budget) {
     put_row(context_.kv, key_of(Table::kJobs, part.name), jobs_row);
 }
 
-bool Jobs::process_block(QueuePart& part, MessageBlock& block, mq::Job& job) {
+bool QueueJobs::process_block(QueuePart& part, MessageBlock& block, mq::Job& job) {
     QueueJobsRow& jobs_row = part.jobs_row;
     const mq::JobOrder& order = job.order;
     const bool rewind = order.kind == JobKind::kRewind;
-    for (std::uint64_t n = std::max(block.first_number(), jobs_row.cursor.n + 1);
+    for (std::uint64_t n = std::max(block.first_number(), jobs_row.scan_position.n + 1);
          n <= block.last_number; ++n) {
         // If the job pauses here, it need not scan the erased rows before this block again.
-        jobs_row.cursor = {block.sent_at, n - 1};
+        jobs_row.scan_position = {block.sent_at, n - 1};
         const MessageRef ref{part, block, n - block.first_number()};
         const DeliveryState& delivery = ref.delivery_state();
         // A rewind skips the messages that were acknowledged after it began.
@@ -173,12 +173,12 @@ bool Jobs::process_block(QueuePart& part, MessageBlock& block, mq::Job& job) {
             }
         }
         job.seen += static_cast<std::uint64_t>(counts);
-        jobs_row.cursor.n = n;
+        jobs_row.scan_position.n = n;
     }
     return true;
 }
 
-Jobs::MessageOutcome Jobs::process_message(const MessageRef& ref, mq::Job& job) {
+QueueJobs::MessageOutcome QueueJobs::process_message(const MessageRef& ref, mq::Job& job) {
     const mq::JobOrder& order = job.order;
     if (order.kind == JobKind::kRedrive) {
         return redrive_message(ref, job);
@@ -196,7 +196,8 @@ Jobs::MessageOutcome Jobs::process_message(const MessageRef& ref, mq::Job& job) 
     return MessageOutcome::kDone;
 }
 
-bool Jobs::submit_for_rule_rerun(const mq::Message& message, const QueuePart& part, mq::Job& job) {
+bool QueueJobs::submit_for_rule_rerun(const mq::Message& message, const QueuePart& part,
+                                      mq::Job& job) {
     Queue& self = outboxes_.open(QueueKind::kSelf, "self");
     const auto of_redrive = [](const FullRuleTarget& one) { return one.rule.empty(); };
     if (std::ranges::any_of(context_.shortages.own_shortage.full_rule_targets, of_redrive) ||
@@ -220,8 +221,8 @@ bool Jobs::submit_for_rule_rerun(const mq::Message& message, const QueuePart& pa
     return true;
 }
 
-void Jobs::end_rerun(QueuePart* part, const Item& item, std::string_view outputs,
-                     absl::FunctionRef<void()> apply) {
+void QueueJobs::end_rerun(QueuePart* part, const Item& item, std::string_view outputs,
+                          absl::FunctionRef<void()> apply) {
     const std::span<mq::Job> jobs = part == nullptr ? std::span<mq::Job>() : part->jobs_row.jobs;
     const auto job =
         std::ranges::find_if(jobs, [&](const mq::Job& one) { return one.order.id == item.lease; });
@@ -246,7 +247,7 @@ void Jobs::end_rerun(QueuePart* part, const Item& item, std::string_view outputs
     put_row(context_.kv, key_of(Table::kJobs, part->name), part->jobs_row);
 }
 
-void Jobs::apply_split(QueuePart& part) {
+void QueueJobs::stop_waiting_for_reruns(QueuePart& part) {
     for (mq::Job& job : part.jobs_row.jobs) {
         if (std::exchange(job.reruns.waiting, 0) != 0) {
             put_row(context_.kv, key_of(Table::kJobs, part.name), part.jobs_row);
@@ -254,7 +255,7 @@ void Jobs::apply_split(QueuePart& part) {
     }
 }
 
-Jobs::MessageOutcome Jobs::redrive_message(const MessageRef& ref, mq::Job& job) {
+QueueJobs::MessageOutcome QueueJobs::redrive_message(const MessageRef& ref, mq::Job& job) {
     const mq::JobOrder& order = job.order;
     mq::Message message = queue_messages_.read_message(ref).message;
     const std::string_view target = order.target.empty() ? message.source : order.target;
@@ -279,8 +280,8 @@ Jobs::MessageOutcome Jobs::redrive_message(const MessageRef& ref, mq::Job& job) 
             return MessageOutcome::kTargetFull;
         }
         outboxes_.put(QueueKind::kOutbox, sink, item, 0);
-    } else if (sending_.has_capacity(target, message)) {
-        sending_.store_or_forward(target, StoredMessage{message}, 0, ref.part.settings().holder);
+    } else if (enqueuer_.has_capacity(target, message)) {
+        enqueuer_.store_or_forward(target, StoredMessage{message}, 0, ref.part.settings().holder);
     } else if (!CAUSEWAY_BUG(kRedriveIntoFull)) {
         return MessageOutcome::kTargetFull;
     }

@@ -9,28 +9,28 @@
 
 namespace causeway::state {
 
-class Jobs {
+class QueueJobs {
 public:
-    Jobs(Context& context, DueLists& due_lists, Blocks& blocks, QueueMessages& messages,
-         Sending& sending, Queues& outboxes)
+    QueueJobs(Context& context, DueLists& due_lists, Blocks& blocks, QueueMessages& messages,
+              Enqueuer& enqueuer, Queues& outboxes)
         : context_(context),
           due_lists_(due_lists),
           blocks_(blocks),
           queue_messages_(messages),
-          sending_(sending),
+          enqueuer_(enqueuer),
           outboxes_(outboxes) {}
 
     mq::Fault start_job(QueuePart& part, const mq::JobOrder& order);
     mq::Fault cancel_job(QueuePart& part, std::uint64_t id);
     // Advances the part's job while `budget` is above 0 and the job's rate allows.
-    void run_due_work(QueuePart& part, std::int64_t& budget);
+    void advance_active_job(QueuePart& part, std::int64_t& budget);
     [[nodiscard]] static SetMs next_due_at(const QueuePart& part);
     // Counts a rerun's outcome for its job, and calls `apply` unless the job discards the message.
     // `part` is the redriven queue, or null if it is gone.
     void end_rerun(QueuePart* part, const Item& item, std::string_view outputs,
                    absl::FunctionRef<void()> apply);
-    // At a split, stops jobs from waiting for reruns, which may now be in the other half.
-    void apply_split(QueuePart& part);
+    // A split calls it, as the reruns may now be in the other half.
+    void stop_waiting_for_reruns(QueuePart& part);
 
 private:
     enum class MessageOutcome : std::uint8_t { kDone, kSkipped, kTargetFull };
@@ -46,7 +46,7 @@ private:
     DueLists& due_lists_;
     Blocks& blocks_;
     QueueMessages& queue_messages_;
-    Sending& sending_;
+    Enqueuer& enqueuer_;
     Queues& outboxes_;
 };
 

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <utility>
 
 #include "core/base/hash.h"
 #include "core/base/seeded_bug.h"
@@ -49,7 +48,7 @@ std::uint64_t QueueMessages::stage_message(QueuePart& part, StoredMessage stored
     if (part.staged_message_count == 0) {
         ByteWriter(part.staged_block_row).varint(context_.now());
         parts_with_staged_messages_.push_back(&part);
-        queue_parts_.mark_dirty(part);
+        queue_parts_.mark_changed(part);
     }
     if (!stored.message.delay_s && part.settings().delay_s != 0) {
         stored.message.delay_s = part.settings().delay_s;
@@ -73,7 +72,7 @@ void QueueMessages::park_message(std::string_view queue, StoredMessage stored) {
     QueuePart& part = queue_parts_.find_or_create_part(queue);
     part.is_parking_queue = true;
     stored.message.delay_s = 0;
-    parked_bytes_ += stored.bytes() + kParkedMessageOverheadBytes;
+    newly_parked_bytes_ += stored.bytes() + kParkedMessageOverheadBytes;
     stage_message(part, stored);
 }
 
@@ -174,7 +173,7 @@ void QueueMessages::enqueue_in_key_order(const MessageRef& ref) {
     } else {
         add_to_backlog(ref, backlog);
     }
-    advance_backlog(ref.part, backlog);
+    unblock_next_in_backlog(ref.part, backlog);
 }
 
 void QueueMessages::start_lease(const MessageRef& ref, SetMs until, std::string_view consumer) {
@@ -184,10 +183,10 @@ void QueueMessages::start_lease(const MessageRef& ref, SetMs until, std::string_
         backlog.row.first_blocked_number = ref.number() + 1;
         ++backlog.row.unblocked_message_count;
         if (!context_.below_level_12()) {
-            std::vector<std::uint64_t>& all = backlog.row.leased_follower_numbers;
+            std::vector<std::uint64_t>& all = backlog.row.leased_successor_numbers;
             all.insert(std::lower_bound(all.begin(), all.end(), ref.number()), ref.number());
         }
-        advance_backlog(ref.part, backlog);
+        unblock_next_in_backlog(ref.part, backlog);
     }
     set_standing(ref, Standing::kLeased);
     DeliveryState& delivery = blocks_.mutable_delivery_state(ref);
@@ -229,10 +228,10 @@ void QueueMessages::requeue_message(const MessageRef& ref, SetMs at) {
     OrderingKeyBacklog backlog = backlog_of(ref);
     leave_backlog(ref, backlog);
     if (CAUSEWAY_BUG(kKeyFreedByRetry) && at > context_.now()) {
-        advance_backlog(ref.part, backlog);
+        unblock_next_in_backlog(ref.part, backlog);
     }
     add_to_backlog(ref, backlog);
-    advance_backlog(ref.part, backlog);
+    unblock_next_in_backlog(ref.part, backlog);
 }
 
 void QueueMessages::hide_message_until(const MessageRef& ref, SetMs at) {
@@ -255,7 +254,7 @@ void QueueMessages::remove_message(const MessageRef& ref, RemovalReason why) {
     if (ref.delivery_state().is_ordered_by_key) {
         OrderingKeyBacklog backlog = backlog_of(ref);
         leave_backlog(ref, backlog);
-        advance_backlog(ref.part, backlog);
+        unblock_next_in_backlog(ref.part, backlog);
     }
     if (ref.delivery_state().has_attempt_history) {
         context_.kv.erase(attempts_key(ref));
@@ -273,7 +272,7 @@ void QueueMessages::remove_message(const MessageRef& ref, RemovalReason why) {
         case RemovalReason::kExpired:
             ++counts.expired;
             ++all.queue.expired;
-            context_.note_expiry(Expiry::kRetention, ref.part.name);
+            context_.note_expiry(ExpiryCause::kRetention, ref.part.name);
             break;
         case RemovalReason::kDeadLetter:
             ++counts.dead_lettered;
@@ -315,8 +314,6 @@ void QueueMessages::restore_message_for_rewind(const MessageRef& ref, std::strin
     enqueue_in_key_order(ref);
 }
 
-// --- time ---------------------------------------------------------------------------------------
-
 SetMs QueueMessages::next_expiry_at(const QueuePart& part) {
     if (part.settings().retention_s == 0) {
         return 0;
@@ -339,7 +336,7 @@ void QueueMessages::run_due_work(QueuePart& part, std::int64_t& budget) {
         budget -= block.scan_cost();
         for (std::size_t i = 0; i < block.message_count(); ++i) {
             if (list == DueList::kDue) {
-                run_due_work(MessageRef{part, block, i});
+                end_lease_delay_or_keep_if_due(MessageRef{part, block, i});
             } else if (block.delivery_states[i].is_unacknowledged()) {
                 expire_message(MessageRef{part, block, i});
             }
@@ -366,7 +363,7 @@ void QueueMessages::expire_message(const MessageRef& ref) {
     remove_message(ref, RemovalReason::kDeadLetter);
 }
 
-void QueueMessages::run_due_work(const MessageRef& ref) {
+void QueueMessages::end_lease_delay_or_keep_if_due(const MessageRef& ref) {
     const DeliveryState& delivery = ref.delivery_state();
     if (delivery.lease_delay_or_keep_ends_at > context_.now()) {
         return;
@@ -389,8 +386,6 @@ void QueueMessages::run_due_work(const MessageRef& ref) {
         set_standing(ref, Standing::kGone);
     }
 }
-
-// --- the backlogs of keys -----------------------------------------------------------------------
 
 // Two keys with one hash would share a backlog, which keeps the order of both.
 QueueMessages::OrderingKeyBacklog QueueMessages::backlog_of(const MessageRef& ref) {
@@ -428,41 +423,41 @@ void QueueMessages::leave_backlog(const MessageRef& ref, OrderingKeyBacklog& bac
         return;
     }
     --backlog.row.unblocked_message_count;
-    std::erase(backlog.row.leased_follower_numbers, ref.number());
-    if (ref.delivery_state().is_ahead_of_leased_followers) {
-        blocks_.mutable_delivery_state(ref).is_ahead_of_leased_followers = false;
-        backlog.row.message_ahead_of_followers = 0;
+    std::erase(backlog.row.leased_successor_numbers, ref.number());
+    if (ref.delivery_state().has_leased_key_successors) {
+        blocks_.mutable_delivery_state(ref).has_leased_key_successors = false;
+        backlog.row.requeued_predecessor_number = 0;
     }
 }
 
-void QueueMessages::advance_backlog(QueuePart& part, OrderingKeyBacklog& backlog) {
+void QueueMessages::unblock_next_in_backlog(QueuePart& part, OrderingKeyBacklog& backlog) {
     OrderingKeyRow& row = backlog.row;
-    if (row.message_ahead_of_followers != 0 && row.leased_follower_numbers.empty()) {
+    if (row.requeued_predecessor_number != 0 && row.leased_successor_numbers.empty()) {
         const std::optional<MessageRef> alone =
-            blocks_.find_message(part, std::exchange(row.message_ahead_of_followers, 0));
+            blocks_.find_message(part, std::exchange(row.requeued_predecessor_number, 0));
         CW_CHECK(alone.has_value());
-        blocks_.mutable_delivery_state(*alone).is_ahead_of_leased_followers = false;
+        blocks_.mutable_delivery_state(*alone).has_leased_key_successors = false;
         if (alone->delivery_state().standing == Standing::kReady) {
             make_ready_or_delayed(*alone);  // wakes consumers that take one message per key
         }
     }
     if (row.blocked_message_count != 0 &&
-        row.unblocked_message_count == row.leased_follower_numbers.size() &&
+        row.unblocked_message_count == row.leased_successor_numbers.size() &&
         (row.unblocked_message_count == 0 ||
-         row.first_blocked_number < row.leased_follower_numbers.front())) {
+         row.first_blocked_number < row.leased_successor_numbers.front())) {
         const MessageRef first = first_in_backlog(part, backlog);
-        // A rewound message has no leased followers, so it waits until no other message of its key
+        // A rewound message has no leased successors, so it waits until no other message of its key
         // is unblocked.
         const bool ahead = row.unblocked_message_count != 0 &&
-                           first.number() < row.leased_follower_numbers.front() &&
+                           first.number() < row.leased_successor_numbers.front() &&
                            first.delivery_state().lease_number != 0 &&
                            !first.delivery_state().is_reserved_for_consumer;
         if (row.unblocked_message_count == 0 || ahead) {
             leave_backlog(first, backlog);
             row.first_blocked_number = first.number() + 1;
-            row.message_ahead_of_followers = ahead ? first.number() : 0;
+            row.requeued_predecessor_number = ahead ? first.number() : 0;
             ++row.unblocked_message_count;
-            blocks_.mutable_delivery_state(first).is_ahead_of_leased_followers = ahead;
+            blocks_.mutable_delivery_state(first).has_leased_key_successors = ahead;
             make_ready_or_delayed(first);
         }
     }
@@ -480,7 +475,7 @@ std::optional<MessageRef> QueueMessages::next_in_key_backlog(const MessageRef& r
         return std::nullopt;
     }
     const MessageRef next = first_in_backlog(ref.part, backlog);
-    const std::vector<std::uint64_t>& leased = backlog.row.leased_follower_numbers;
+    const std::vector<std::uint64_t>& leased = backlog.row.leased_successor_numbers;
     const auto later = std::upper_bound(leased.begin(), leased.end(), last);
     return later != leased.end() && *later < next.number() ? std::nullopt : std::optional(next);
 }

@@ -33,11 +33,9 @@ public:
     std::uint64_t stage_message(QueuePart& part, StoredMessage stored);
     // Stages the message in this set's part of the parking queue `queue`, ignoring its limits.
     void park_message(std::string_view queue, StoredMessage stored);
-    // Returns the bytes that were parked since the last call.
     [[nodiscard]] std::uint64_t take_newly_parked_bytes() {
-        return std::exchange(parked_bytes_, 0);
+        return std::exchange(newly_parked_bytes_, 0);
     }
-    // Writes the part's staged messages as a block.
     void write_staged_block(QueuePart& part);
     // Writes the staged messages of all parts as blocks, and calls Blocks::write_changes().
     void write_staged_blocks();
@@ -51,7 +49,6 @@ public:
 
     // Precondition: the message is ready, or comes from next_in_key_backlog().
     void start_lease(const MessageRef& ref, SetMs until, std::string_view consumer);
-    // Records how the message's lease ended.
     void record_delivery_attempt(const MessageRef& ref, mq::Attempt::End end,
                                  std::string_view note);
     // Makes a ready, leased or delayed message receivable from `at` on, in the order of its key.
@@ -61,7 +58,6 @@ public:
     void hide_message_until(const MessageRef& ref, SetMs at);
     // Removes an unacknowledged message from its queue, and counts the reason.
     void remove_message(const MessageRef& ref, RemovalReason why);
-    // Puts a message that was kept for a rewind back into its queue.
     void restore_message_for_rewind(const MessageRef& ref, std::string_view consumer);
 
     // Returns the first message in the backlog of this message's key; nullopt if there is none, or
@@ -83,7 +79,7 @@ private:
     void set_standing(const MessageRef& ref, mq::Standing standing);
     void enqueue_in_key_order(const MessageRef& ref);
     void make_ready_or_delayed(const MessageRef& ref);
-    void run_due_work(const MessageRef& ref);
+    void end_lease_delay_or_keep_if_due(const MessageRef& ref);
     void expire_message(const MessageRef& ref);
     [[nodiscard]] SetMs next_expiry_at(const QueuePart& part);
     OrderingKeyBacklog backlog_of(const MessageRef& ref);
@@ -91,15 +87,15 @@ private:
     void add_to_backlog(const MessageRef& ref, OrderingKeyBacklog& backlog);
     void leave_backlog(const MessageRef& ref, OrderingKeyBacklog& backlog);
     // Stores the key's backlog. Its first blocked message becomes available if no message of the
-    // key is unblocked, and also if it was given back and only its leased followers are unblocked.
-    void advance_backlog(QueuePart& part, OrderingKeyBacklog& backlog);
+    // key is unblocked, and also if it was given back and only its leased successors are unblocked.
+    void unblock_next_in_backlog(QueuePart& part, OrderingKeyBacklog& backlog);
 
     Context& context_;
     QueueParts& queue_parts_;
     DueLists& due_lists_;
     Blocks& blocks_;
     std::vector<QueuePart*> parts_with_staged_messages_;
-    std::uint64_t parked_bytes_ = 0;
+    std::uint64_t newly_parked_bytes_ = 0;
     std::string shared_body_buffer_;
     std::string attempts_buffer_;
 };

@@ -2,6 +2,7 @@
 
 #include "core/state/queue/fields.h"
 #include "core/state/table/row_codec.h"
+#include "core/state/table/tables.h"
 
 namespace causeway::state {
 
@@ -18,5 +19,14 @@ template struct RowCodec<DedupScopeBytes>;
 template struct RowCodec<DedupArrivalNumbers>;
 template struct RowCodec<TopicRow>;
 template struct RowCodec<TopicCounts>;
+
+bool load_rows_with_prefix(Kv& kv, const std::string& prefix, Kv::Visitor take) {
+    bool ok = true;
+    kv.scan(prefix, after_prefix(prefix), [&](std::string_view key, std::string_view row) {
+        ok = take(key, row);
+        return ok;
+    });
+    return ok;
+}
 
 }  // namespace causeway::state

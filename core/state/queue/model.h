@@ -3,7 +3,6 @@
 
 #include <cstdint>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "core/base/check.h"
@@ -17,12 +16,15 @@ namespace causeway::state {
 
 constexpr SetMs ms_of(std::uint32_t seconds) { return SetMs{seconds} * 1000; }
 
+// Calls `take` for each row whose key begins with `prefix`. Returns false if it has refused a row.
+bool load_rows_with_prefix(Kv& kv, const std::string& prefix, Kv::Visitor take);
+
 // Holds the fields of a QueuePart that change with every message.
 struct QueuePartRow {
     std::uint64_t id = 0;
     std::uint64_t storage_id = 0;  // It is part of its messages' row keys. A purge changes it.
     std::uint64_t newest_message_number = 0;
-    SetMs timer_at = 0;  // Nothing is due before this time; 0: nothing ever is.
+    SetMs next_work_due_at = 0;  // Nothing is due before this time; 0: nothing ever is.
     // Messages with numbers between these two may still be stored as items from below level 3.
     std::uint64_t last_converted_legacy_number = 0;
     std::uint64_t last_legacy_item_number = 0;
@@ -30,8 +32,8 @@ struct QueuePartRow {
     mq::Counts counts;
     // The next four fields are for a part that has been through a split.
     bool has_been_split = false;
-    GroupId uid_origin_set{};      // The uids of its messages are made from this set's id.
-    GroupId browse_sort_set_id{};  // Browsing orders the parts of a queue by it.
+    GroupId uid_origin_set{};  // The uids of its messages are made from this set's id.
+    GroupId set_id_for_browse_order{};
     // The messages up to this number went to the home.
     std::uint64_t last_number_moved_by_split = 0;
     // The next three fields track apps' sends to an ordered queue that has a standby.
@@ -44,7 +46,7 @@ struct QueuePartRow {
 // Only the last job can be active, and the rest of the row is about it.
 struct QueueJobsRow {
     std::vector<mq::Job> jobs;
-    mq::Cursor cursor;
+    mq::Cursor scan_position;
     std::uint64_t job_last_message_number = 0;
     std::uint64_t rate_allows_next_message_at_us = 0;
 };
@@ -58,10 +60,10 @@ struct QueuePart : QueuePartRow {
     std::string staged_block_row;
     std::uint32_t staged_message_count = 0;
     std::uint64_t staged_bytes = 0;
-    bool needs_flush = false;
+    bool has_unwritten_row = false;
     bool changed_in_entry = false;
-    TenantAccount* account = nullptr;  // the ledger account of its tenant
-    std::uint64_t ledger_bytes = 0;    // The ledger counts this many bytes for it.
+    OwnerAccount* account = nullptr;  // the ledger account of its tenant
+    std::uint64_t ledger_bytes = 0;   // The ledger counts this many bytes for it.
 
     [[nodiscard]] const mq::Settings& settings() const { return definition.settings; }
     [[nodiscard]] std::uint64_t occupied_bytes() const {
@@ -95,7 +97,7 @@ struct DeliveryState {
     bool is_reserved_for_consumer = false;  // Only `consumer` may receive the message.
     bool has_attempt_history = false;
     // Later messages of its key are leased, so only an mq::Receive with `runs` gets it.
-    bool is_ahead_of_leased_followers = false;
+    bool has_leased_key_successors = false;
     std::uint32_t receive_count = 0;
     std::uint64_t lease_number = 0;
     SetMs leased_or_acknowledged_at = 0;
@@ -118,10 +120,10 @@ struct OrderingKeyRow {
     std::uint64_t blocked_message_count = 0;
     std::uint64_t first_blocked_number = 0;  // No blocked message has a lower number.
     // From level 12 on, one receive may lease several messages of a key, and all but the first are
-    // *followers*. They ascend here. At most one other message is unblocked, and it is older.
-    std::vector<std::uint64_t> leased_follower_numbers{};
+    // *successors*. They ascend here. At most one other message is unblocked, and it is older.
+    std::vector<std::uint64_t> leased_successor_numbers{};
     // That older one, if it was unblocked after them, or 0.
-    std::uint64_t message_ahead_of_followers = 0;
+    std::uint64_t requeued_predecessor_number = 0;
 };
 
 struct TransactionRow {
@@ -142,7 +144,7 @@ struct DedupScopeBytes {
 struct DedupArrivalNumbers {
     std::uint64_t first_number = 0;
     std::uint64_t end_number = 0;
-    SetMs timer_at = 0;
+    SetMs next_erasure_at = 0;
 };
 
 struct TopicRow {
@@ -151,7 +153,7 @@ struct TopicRow {
     std::string tenant{};
 };
 struct TopicCounts {
-    std::uint64_t id = 0;
+    std::uint64_t dedup_scope_id = 0;
     std::uint64_t published = 0;
     std::uint64_t published_without_match = 0;
     std::uint64_t queued_copies = 0;

@@ -36,7 +36,8 @@ ParkingDiskUsage parking_disk_usage(QueueParts& parts) {
     return use;
 }
 
-void Parking::park_sink_delivery(std::string_view sink, const Item& item, std::string_view reason) {
+void ParkingQueues::park_sink_delivery(std::string_view sink, const Item& item,
+                                       std::string_view reason) {
     const std::string source = std::string(mq::kSinkSource).append(sink);
     StoredMessage stored{queue_message_of(item)};
     stored.message.source = source;
@@ -45,7 +46,7 @@ void Parking::park_sink_delivery(std::string_view sink, const Item& item, std::s
     blocks_.write_changes();
 }
 
-void Parking::park_failures(std::string_view outputs, const ItemMessage& message) {
+void ParkingQueues::park_failures(std::string_view outputs, const ItemMessage& message) {
     std::vector<ItemMessage> failed_on{message};  // the message, and then its republishes
     std::vector<RouteOutput> failures;
     std::map<std::uint32_t, std::uint64_t> users;  // how many failures share each body
@@ -85,7 +86,7 @@ void Parking::park_failures(std::string_view outputs, const ItemMessage& message
     blocks_.write_changes();
 }
 
-void Parking::end_entry() {
+void ParkingQueues::evict_oldest_beyond_share() {
     const std::uint64_t parked = queue_messages_.take_newly_parked_bytes();
     if (parked == 0 || !context_.parks()) {
         return;

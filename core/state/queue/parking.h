@@ -15,10 +15,10 @@ struct ParkingDiskUsage {
 };
 [[nodiscard]] ParkingDiskUsage parking_disk_usage(QueueParts& parts);
 
-class Parking {
+class ParkingQueues {
 public:
-    Parking(Context& context, QueueParts& parts, DueLists& due_lists, Blocks& blocks,
-            QueueMessages& messages)
+    ParkingQueues(Context& context, QueueParts& parts, DueLists& due_lists, Blocks& blocks,
+                  QueueMessages& messages)
         : context_(context),
           queue_parts_(parts),
           due_lists_(due_lists),
@@ -29,9 +29,8 @@ public:
     void park_sink_delivery(std::string_view sink, const Item& item, std::string_view reason);
     void park_failures(std::string_view outputs, const ItemMessage& message);
 
-    // Drops the oldest messages of the largest parking queue while parking exceeds its share.
-    // Precondition: nothing is staged.
-    void end_entry();
+    // It evicts from the largest parking queue. Precondition: nothing is staged.
+    void evict_oldest_beyond_share();
 
 private:
     Context& context_;

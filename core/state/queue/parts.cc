@@ -9,12 +9,9 @@ namespace causeway::state {
 bool QueueParts::load() {
     bool ok = true;
     const auto each = [&](Table table, auto read) {
-        const std::string prefix = key_of(table);
-        context_.kv.scan(prefix, after_prefix(prefix),
-                         [&](std::string_view key, std::string_view row) {
-                             ok = ok && read(row, by_name_[std::string(key.substr(1))]);
-                             return ok;
-                         });
+        ok = ok && load_rows_with_prefix(context_.kv, key_of(table), [&](auto key, auto row) {
+                 return read(row, by_name_[std::string(key.substr(1))]);
+             });
     };
     each(Table::kPart, [](auto row, QueuePart& part) { return read_row<QueuePartRow>(row, part); });
     each(Table::kDefinition,
@@ -23,20 +20,20 @@ bool QueueParts::load() {
     for (auto& [name, part] : by_name_) {
         part.name = name;
         ok = ok && part.id != 0;
-        if (part.timer_at != 0) {
-            parts_by_timer_[{part.timer_at, part.id}] = &part;
+        if (part.next_work_due_at != 0) {
+            parts_by_timer_[{part.next_work_due_at, part.id}] = &part;
         }
     }
     return ok;
 }
 
-void QueueParts::add_all_to_ledger() {
+void QueueParts::charge_all_to_tenants() {
     for (auto& [name, part] : by_name_) {
-        add_to_ledger(part);
+        charge_to_its_tenant(part);
     }
 }
 
-void QueueParts::add_to_ledger(QueuePart& part) {
+void QueueParts::charge_to_its_tenant(QueuePart& part) {
     remove_from_ledger(part);
     part.account = &context_.ledger.open_account(part.settings().holder);
     context_.ledger.record_change(*part.account, Budget::kQueues, {0, 1});
@@ -58,7 +55,7 @@ void QueueParts::set_ledger_bytes(QueuePart& part, std::uint64_t bytes) {
     }
 }
 
-void QueueParts::end_entry() {
+void QueueParts::charge_changed_parts() {
     for (QueuePart* part : parts_changed_in_entry_) {
         part->changed_in_entry = false;
         set_ledger_bytes(*part, part->occupied_bytes());
@@ -67,13 +64,14 @@ void QueueParts::end_entry() {
 }
 
 bool QueueParts::may_create_queue(std::string_view tenant) const {
-    return is_within_share_and_quota(context_, claim_of(context_, Budget::kQueues, tenant), 1);
+    return is_within_share_and_quota(context_, claim_for_owner(context_, Budget::kQueues, tenant),
+                                     1);
 }
 
 std::uint64_t QueueParts::bytes_left_in_tenant_budget(const QueuePart& part) const {
     constexpr Budget kBudget = Budget::kQueueBytes;
     if (context_.meta.limits.queues_bytes_max == kNoLimit &&
-        (*part.account)[kBudget].tenant_quota == kNoLimit) {
+        (*part.account)[kBudget].owner_quota == kNoLimit) {
         return kNoLimit;
     }
     const std::uint64_t with_entered =
@@ -86,7 +84,7 @@ std::uint64_t QueueParts::bytes_left_in_tenant_budget(const QueuePart& part) con
 std::uint64_t QueueParts::free_bytes_of_new_queue() const {
     return context_.below_level_22()
                ? kNoLimit
-               : capacity_left_for(context_, claim_of(context_, Budget::kQueueBytes, {}));
+               : capacity_left_for(context_, claim_for_owner(context_, Budget::kQueueBytes, {}));
 }
 
 // The largest queue holds at least the average, so some queue is always reported when the budget is
@@ -105,11 +103,11 @@ std::uint64_t QueueParts::budget_full_percent(const QueuePart& part) const {
 }
 
 void QueueParts::flush() {
-    for (QueuePart* part : parts_to_flush_) {
+    for (QueuePart* part : parts_with_unwritten_row_) {
         put_row<QueuePartRow>(context_.kv, key_of(Table::kPart, part->name), *part);
-        part->needs_flush = false;
+        part->has_unwritten_row = false;
     }
-    parts_to_flush_.clear();
+    parts_with_unwritten_row_.clear();
 }
 
 QueuePart* QueueParts::find_part(std::string_view name) {
@@ -127,18 +125,18 @@ QueuePart& QueueParts::find_or_create_part(std::string_view name, std::string_vi
     part.storage_id = context_.meta.next_id++;
     part.definition.revision = {0, context_.date(), context_.date()};
     part.definition.settings.holder = context_.holder_of(tenant);
-    add_to_ledger(part);
+    charge_to_its_tenant(part);
     put_row(context_.kv, key_of(Table::kDefinition, name), part.definition);
     context_.out->changed_records.push_back(std::string(mq::kQueueChanged).append(name));
-    mark_dirty(part);
+    mark_changed(part);
     return part;
 }
 
 void QueueParts::erase_part(QueuePart& part) {
     remove_from_ledger(part);
     std::erase(parts_changed_in_entry_, &part);
-    std::erase(parts_to_flush_, &part);
-    parts_by_timer_.erase({part.timer_at, part.id});
+    std::erase(parts_with_unwritten_row_, &part);
+    parts_by_timer_.erase({part.next_work_due_at, part.id});
     for (const Table table : {Table::kPart, Table::kDefinition, Table::kJobs}) {
         context_.kv.erase(key_of(table, part.name));
     }
@@ -146,7 +144,7 @@ void QueueParts::erase_part(QueuePart& part) {
 }
 
 void QueueParts::reset_part_to_empty(QueuePart& part) {
-    parts_by_timer_.erase({part.timer_at, part.id});
+    parts_by_timer_.erase({part.next_work_due_at, part.id});
     QueuePartRow row;
     row.id = context_.meta.next_id++;
     row.storage_id = context_.meta.next_id++;
@@ -156,26 +154,26 @@ void QueueParts::reset_part_to_empty(QueuePart& part) {
     if (!std::exchange(part.jobs_row, {}).jobs.empty()) {
         context_.kv.erase(key_of(Table::kJobs, part.name));
     }
-    mark_dirty(part);
+    mark_changed(part);
 }
 
-void QueueParts::mark_dirty(QueuePart& part) {
+void QueueParts::mark_changed(QueuePart& part) {
     if (!part.changed_in_entry) {
         part.changed_in_entry = true;
         parts_changed_in_entry_.push_back(&part);
     }
-    if (!part.needs_flush) {
-        part.needs_flush = true;
-        parts_to_flush_.push_back(&part);
+    if (!part.has_unwritten_row) {
+        part.has_unwritten_row = true;
+        parts_with_unwritten_row_.push_back(&part);
     }
 }
 
 void QueueParts::schedule_step_at(QueuePart& part, SetMs at) {
-    if (earlier(part.timer_at, at) != part.timer_at) {
-        parts_by_timer_.erase({part.timer_at, part.id});
-        part.timer_at = at;
+    if (earlier(part.next_work_due_at, at) != part.next_work_due_at) {
+        parts_by_timer_.erase({part.next_work_due_at, part.id});
+        part.next_work_due_at = at;
         parts_by_timer_[{at, part.id}] = &part;
-        mark_dirty(part);
+        mark_changed(part);
     }
 }
 
@@ -185,8 +183,8 @@ QueuePart* QueueParts::take_part_with_expired_timer() {
     }
     QueuePart* part = parts_by_timer_.begin()->second;
     parts_by_timer_.erase(parts_by_timer_.begin());
-    part->timer_at = 0;
-    mark_dirty(*part);
+    part->next_work_due_at = 0;
+    mark_changed(*part);
     return part;
 }
 

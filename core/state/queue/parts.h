@@ -22,33 +22,27 @@ public:
     explicit QueueParts(Context& context) : context_(context) {}
     // Returns false if a row is damaged.
     bool load();
-    // Adds all parts to the ledger. Call it once after load().
-    void add_all_to_ledger();
-    // Updates the ledger with the bytes of the parts that the entry has changed.
-    void end_entry();
+    // Call it once after load().
+    void charge_all_to_tenants();
+    void charge_changed_parts();
     void flush();
 
     [[nodiscard]] QueuePart* find_part(std::string_view name);
-    // Returns the part, and creates it for this tenant if there is none.
     QueuePart& find_or_create_part(std::string_view name, std::string_view tenant = {});
     [[nodiscard]] bool may_create_queue(std::string_view tenant = {}) const;
-    // Returns how many more bytes the tenant's share and quota allow the part.
     [[nodiscard]] std::uint64_t bytes_left_in_tenant_budget(const QueuePart& part) const;
-    // Returns how many bytes a queue may hold that does not exist yet.
     [[nodiscard]] std::uint64_t free_bytes_of_new_queue() const;
     // Returns how full the set's or the tenant's budget for queues is. The result is 0 for a part
     // that holds little of that budget.
     [[nodiscard]] std::uint64_t budget_full_percent(const QueuePart& part) const;
-    // Charges the part to the tenant that its definition names.
-    void add_to_ledger(QueuePart& part);
-    // Erases only the part's own rows. The Trash erases those of its messages.
+    void charge_to_its_tenant(QueuePart& part);
+    // Erases only the part's own rows. PurgedRowEraser erases those of its messages.
     void erase_part(QueuePart& part);
     // Gives the part new ids, and clears its counts and jobs. Definition, tail and fullness stay.
     void reset_part_to_empty(QueuePart& part);
     [[nodiscard]] ByName& by_name() { return by_name_; }
 
-    // Makes the next flush() write the QueuePartRow.
-    void mark_dirty(QueuePart& part);
+    void mark_changed(QueuePart& part);
     // Makes a step visit the part no later than `at`. The time 0 has no effect.
     void schedule_step_at(QueuePart& part, SetMs at);
     // Clears the timer of the part that is due longest, and returns it; null if none is due.
@@ -64,7 +58,7 @@ private:
     Context& context_;
     ByName by_name_;
     absl::btree_map<std::pair<SetMs, std::uint64_t>, QueuePart*> parts_by_timer_;
-    std::vector<QueuePart*> parts_to_flush_;
+    std::vector<QueuePart*> parts_with_unwritten_row_;
     std::vector<QueuePart*> parts_changed_in_entry_;
 };
 

@@ -85,7 +85,7 @@ mq::View QueueReads::answer_query(const mq::Query& query, const Calendar& calend
             job.started_at = calendar.date(job.started_at);
         }
     } else if (query.kind == QueryKind::kTransaction) {
-        transactions_.view_transaction(*part, query.after, view);
+        transactions_.add_transaction_to_view(*part, query.after, view);
     } else if (query.kind == QueryKind::kTransactions) {
         transactions_.list_transactions(*part, query, view);
     } else if (part->was_moved_by_split(query.filter.n)) {
@@ -138,7 +138,7 @@ void QueueReads::list_topics(const mq::Query& query, mq::View& view) const {
             view.more = true;
             return;
         }
-        const Topics::Topic& topic = at->second;
+        const FanOutTopics::Topic& topic = at->second;
         view.topics.push_back({at->first, topic.revision, topic.settings, topic.counts.published,
                                topic.counts.published_without_match, topic.counts.queued_copies});
         RowCodec<TopicRow>::write(topic, encoded);
@@ -194,7 +194,7 @@ void QueueReads::count_older_messages(QueuePart& part, const mq::Query& query,
 void QueueReads::browse_messages(QueuePart& part, const mq::Query& query, const Calendar& calendar,
                                  mq::View& view) {
     view.cursor = query.cursor;
-    view.rank = part.browse_sort_set_id;
+    view.rank = part.set_id_for_browse_order;
     if (query.filter.n != 0) {
         if (const std::optional<MessageRef> only = blocks_.find_message(part, query.filter.n)) {
             add_message_to_view(*only, query, calendar, view);

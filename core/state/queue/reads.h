@@ -9,7 +9,7 @@ namespace causeway::state {
 class QueueReads {
 public:
     QueueReads(QueueParts& parts, DueLists& due_lists, Blocks& blocks, QueueMessages& messages,
-               Transactions& transactions, const Topics& topics)
+               Transactions& transactions, const FanOutTopics& topics)
         : queue_parts_(parts),
           due_lists_(due_lists),
           blocks_(blocks),
@@ -36,7 +36,7 @@ private:
     Blocks& blocks_;
     QueueMessages& queue_messages_;
     Transactions& transactions_;
-    const Topics& topics_;
+    const FanOutTopics& topics_;
 };
 
 }  // namespace causeway::state

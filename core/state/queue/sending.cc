@@ -17,7 +17,7 @@ std::string_view deduplication_id_of(const mq::Message& message) {
 
 }  // namespace
 
-void Sending::load() {
+void Enqueuer::load_full_queue_names() {
     for (const auto& [name, part] : queue_parts_.by_name()) {
         if (part.home_is_full) {
             queues_announced_as_full_.insert(name);
@@ -25,7 +25,7 @@ void Sending::load() {
     }
 }
 
-bool Sending::must_forward_to_home(std::string_view queue, const mq::Message& message) const {
+bool Enqueuer::must_forward_to_home(std::string_view queue, const mq::Message& message) const {
     if (context_.layout.owns(queue)) {
         return false;
     }
@@ -33,9 +33,9 @@ bool Sending::must_forward_to_home(std::string_view queue, const mq::Message& me
     return !deduplication_id_of(message).empty() || (part != nullptr && part->settings().ordered);
 }
 
-Sending::Amount Sending::free_capacity_of(const QueuePart* part) const {
+Enqueuer::SendVolume Enqueuer::free_capacity_of(const QueuePart* part) const {
     const StateLimits& limits = context_.meta.limits;
-    Amount capacity{limits.queue.messages_max, limits.queue.bytes_max};
+    SendVolume capacity{limits.queue.messages_max, limits.queue.bytes_max};
     if (part != nullptr) {
         const mq::Settings& settings = part->settings();
         const mq::Counts& counts = part->counts;
@@ -50,7 +50,7 @@ Sending::Amount Sending::free_capacity_of(const QueuePart* part) const {
     return capacity;
 }
 
-bool Sending::has_capacity(std::string_view queue, bool forwarded, Amount amount) const {
+bool Enqueuer::has_capacity(std::string_view queue, bool forwarded, SendVolume amount) const {
     const QueuePart* part = queue_parts_.find_part(queue);
     if (forwarded) {
         const GroupId home = context_.layout.owner(queue);
@@ -59,12 +59,12 @@ bool Sending::has_capacity(std::string_view queue, bool forwarded, Amount amount
                     ? HintedHandoffHolder(context_, peers_).has_capacity(home, amount.bytes)
                     : peers_.has_room(home, amount.messages, amount.bytes));
     }
-    const Amount capacity = free_capacity_of(part);
+    const SendVolume capacity = free_capacity_of(part);
     return amount.messages <= capacity.messages && amount.bytes <= capacity.bytes;
 }
 
-mq::Fault Sending::check_send_limits(std::string_view queue, const mq::Message& message,
-                                     Amount& before, std::string_view tenant) const {
+mq::Fault Enqueuer::check_send_limits(std::string_view queue, const mq::Message& message,
+                                      SendVolume& before, std::string_view tenant) const {
     const QueuePart* part = queue_parts_.find_part(queue);
     if (part == nullptr && !queue_parts_.may_create_queue(context_.holder_of(tenant))) {
         return mq::Fault::kTooMany;
@@ -78,7 +78,7 @@ mq::Fault Sending::check_send_limits(std::string_view queue, const mq::Message& 
     const bool forwarded = must_forward_to_home(queue, message);
     if (const std::string_view id = deduplication_id_of(message);
         !id.empty() && !forwarded && part != nullptr &&
-        !deduplication_ids_.has_capacity(DedupWindow::Scope::of(*part), id)) {
+        !deduplication_ids_.fits_tenant_budget(DedupWindow::Scope::of(*part), id)) {
         return mq::Fault::kFull;
     }
     const auto fits = [&] { return has_capacity(queue, forwarded, before); };
@@ -92,8 +92,8 @@ mq::Fault Sending::check_send_limits(std::string_view queue, const mq::Message& 
     return fits() || (forwarded && borrows()) ? mq::Fault::kNone : mq::Fault::kFull;
 }
 
-mq::Outcome Sending::store_or_forward(std::string_view queue, StoredMessage stored,
-                                      CoverNumber cover, std::string_view tenant) {
+mq::Outcome Enqueuer::store_or_forward(std::string_view queue, StoredMessage stored,
+                                       CoverNumber cover, std::string_view tenant) {
     mq::Message& message = stored.message;
     std::string attributes;
     if (context_.late) {
@@ -117,7 +117,7 @@ mq::Outcome Sending::store_or_forward(std::string_view queue, StoredMessage stor
         ++part.counts.duplicates;
         steps::trace_skipped_copy(context_, message.body, steps::queue_copy(queue),
                                   "its deduplication id is known");
-        queue_parts_.mark_dirty(part);
+        queue_parts_.mark_changed(part);
         return {{}, true, first->message_number, first->uid};
     }
     const std::uint64_t n = queue_messages_.stage_message(part, stored);
@@ -129,8 +129,8 @@ mq::Outcome Sending::store_or_forward(std::string_view queue, StoredMessage stor
 }
 
 // The partner set deduplicates too, because the home will get all held messages at once.
-mq::Outcome Sending::hold_for_leaderless_home(std::string_view queue, const mq::Message& message,
-                                              CoverNumber cover) {
+mq::Outcome Enqueuer::hold_for_leaderless_home(std::string_view queue, const mq::Message& message,
+                                               CoverNumber cover) {
     const auto scope = DedupWindow::Scope::of(queue_parts_.find_or_create_part(queue));
     const std::string_view id = deduplication_id_of(message);
     if (const auto first = deduplication_ids_.find_id(scope.id, id)) {
@@ -147,17 +147,17 @@ mq::Outcome Sending::hold_for_leaderless_home(std::string_view queue, const mq::
     return {{}, false, 0, message.uid};
 }
 
-void Sending::record_last_send(QueuePart& part, GroupId by) {
-    if (std::exchange(part.last_send_accepting_set, by) != by) {
+void Enqueuer::record_send_time_and_set(QueuePart& part, GroupId accepted_by) {
+    if (std::exchange(part.last_send_accepting_set, accepted_by) != accepted_by) {
         part.last_send_via_other_set_at = part.last_send_at;
     }
     part.last_send_at = std::max({part.last_send_at, context_.now(), context_.held_since});
-    queue_parts_.mark_dirty(part);
+    queue_parts_.mark_changed(part);
 }
 
 // If the send were forwarded, the app's next one could go straight to the queue's home set and
 // arrive first.
-bool Sending::must_redirect_send_to_home(std::string_view queue, const mq::Send& command) const {
+bool Enqueuer::must_redirect_send_to_home(std::string_view queue, const mq::Send& command) const {
     const QueuePart* part = queue_parts_.find_part(queue);
     return part == nullptr || !part->settings().spread ||
            std::any_of(
@@ -165,7 +165,7 @@ bool Sending::must_redirect_send_to_home(std::string_view queue, const mq::Send&
                [&](const mq::Message& message) { return must_forward_to_home(queue, message); });
 }
 
-void Sending::apply_send(std::string_view queue, const mq::Send& command, mq::Answer& answer) {
+void Enqueuer::apply_send(std::string_view queue, const mq::Send& command, mq::Answer& answer) {
     QueuePart* known = queue_parts_.find_part(queue);
     if (!command.creates && known == nullptr) {
         answer.fault = mq::Fault::kNotFound;
@@ -181,12 +181,12 @@ void Sending::apply_send(std::string_view queue, const mq::Send& command, mq::An
     if (command.cover != 0) {
         answer.number = context_.layout.self().value();
     } else if (known != nullptr && known->settings().standby && known->settings().ordered) {
-        record_last_send(*known, context_.layout.self());
+        record_send_time_and_set(*known, context_.layout.self());
     }
     std::set<std::string_view> refused_keys;
     answer.outcomes.reserve(command.messages.size());
     for (const mq::Message& message : command.messages) {
-        Amount alone{0, 0, command.cover};
+        SendVolume alone{0, 0, command.cover};
         const mq::Fault fault = refused_keys.contains(message.key)
                                     ? mq::Fault::kFull
                                     : check_send_limits(queue, message, alone);
@@ -207,7 +207,7 @@ void Sending::apply_send(std::string_view queue, const mq::Send& command, mq::An
     }
 }
 
-void Sending::receive_forwarded(std::string_view queue, const mq::Send& command) {
+void Enqueuer::receive_forwarded(std::string_view queue, const mq::Send& command) {
     if (context_.half.for_both && context_.is_ghost(queue)) {
         return;
     }
@@ -222,16 +222,16 @@ void Sending::receive_forwarded(std::string_view queue, const mq::Send& command)
     }
 }
 
-void Sending::set_home_full(QueuePart& part, bool full) {
+void Enqueuer::set_home_full(QueuePart& part, bool full) {
     part.home_is_full = full;
-    queue_parts_.mark_dirty(part);
+    queue_parts_.mark_changed(part);
     if (full) {
         queues_announced_as_full_.insert(part.name);
     }
 }
 
 // A queue stays "full" until a tenth is free, or every message would cause two notices.
-void Sending::end_entry() {
+void Enqueuer::announce_queues_no_longer_full() {
     std::erase_if(queues_announced_as_full_, [this](const std::string& name) {
         QueuePart* part = queue_parts_.find_part(name);
         if (part == nullptr || !part->home_is_full) {
@@ -247,7 +247,7 @@ void Sending::end_entry() {
     });
 }
 
-void Sending::send_to_set(GroupId set, const mq::Command& command) {
+void Enqueuer::send_to_set(GroupId set, const mq::Command& command) {
     std::string bytes;
     mq::encode(command, bytes);
     PeerItem item;
@@ -256,16 +256,15 @@ void Sending::send_to_set(GroupId set, const mq::Command& command) {
     peers_.append(set, item);
 }
 
-void Sending::send_to_other_sets(const mq::Command& command) {
+void Enqueuer::send_to_other_sets(const mq::Command& command) {
     for (const GroupId set : context_.layout.others()) {
         send_to_set(set, command);
     }
 }
 
-bool Sending::can_send_to_other_sets() const {
-    const std::vector<GroupId>& others = context_.layout.others();
-    return std::all_of(others.begin(), others.end(),
-                       [this](GroupId set) { return peers_.has_room_for_control(set); });
+bool Enqueuer::can_send_to_other_sets() const {
+    return std::ranges::all_of(context_.layout.others(),
+                               [this](GroupId set) { return peers_.has_room_for_control(set); });
 }
 
 }  // namespace causeway::state

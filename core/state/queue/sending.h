@@ -18,41 +18,41 @@
 
 namespace causeway::state {
 
-class Sending {
+class Enqueuer {
 public:
-    struct Amount {
+    struct SendVolume {
         std::uint64_t messages = 0;
         std::uint64_t bytes = 0;
         CoverNumber cover = 0;  // the cover under which the messages come
     };
 
-    Sending(Context& context, QueueParts& parts, QueueMessages& messages, DedupWindow& ids,
-            Peers& peers)
+    Enqueuer(Context& context, QueueParts& parts, QueueMessages& messages, DedupWindow& ids,
+             Peers& peers)
         : context_(context),
           queue_parts_(parts),
           queue_messages_(messages),
           deduplication_ids_(ids),
           peers_(peers) {}
     // Call after QueueParts::load().
-    void load();
+    void load_full_queue_names();
 
     [[nodiscard]] bool must_forward_to_home(std::string_view queue,
                                             const mq::Message& message) const;
-    [[nodiscard]] bool has_capacity(std::string_view queue, bool forwarded, Amount amount) const;
+    [[nodiscard]] bool has_capacity(std::string_view queue, bool forwarded,
+                                    SendVolume amount) const;
     [[nodiscard]] bool has_capacity(std::string_view queue, const mq::Message& message) const {
         return has_capacity(queue, must_forward_to_home(queue, message), {1, message.bytes()});
     }
     // Returns whether an app may send the message after the amount `before`, to which it is added.
     [[nodiscard]] mq::Fault check_send_limits(std::string_view queue, const mq::Message& message,
-                                              Amount& before, std::string_view tenant = {}) const;
+                                              SendVolume& before,
+                                              std::string_view tenant = {}) const;
     // Stores or forwards the message even if the queue is full. Creates the queue, for `tenant`, if
     // there is none.
     mq::Outcome store_or_forward(std::string_view queue, StoredMessage stored,
                                  CoverNumber cover = 0, std::string_view tenant = {});
-    // Records the current message as the queue's last send. The set `by` has taken it.
-    void record_last_send(QueuePart& part, GroupId by);
+    void record_send_time_and_set(QueuePart& part, GroupId accepted_by);
 
-    // Returns whether an app's send must go to the queue's home set, and not to this one.
     [[nodiscard]] bool must_redirect_send_to_home(std::string_view queue,
                                                   const mq::Send& command) const;
     void apply_send(std::string_view queue, const mq::Send& command, mq::Answer& answer);
@@ -60,11 +60,10 @@ public:
     void set_home_full(QueuePart& part, bool full);
     void send_to_other_sets(const mq::Command& command);
     [[nodiscard]] bool can_send_to_other_sets() const;
-    // Tells the other sets which queues are no longer full.
-    void end_entry();
+    void announce_queues_no_longer_full();
 
 private:
-    [[nodiscard]] Amount free_capacity_of(const QueuePart* part) const;
+    [[nodiscard]] SendVolume free_capacity_of(const QueuePart* part) const;
     void send_to_set(GroupId set, const mq::Command& command);
     mq::Outcome hold_for_leaderless_home(std::string_view queue, const mq::Message& message,
                                          CoverNumber cover);

@@ -66,15 +66,15 @@ struct QueueService::Components {
     DedupWindow ids{context, Table::kDeduplication, mq::kDeduplicationMs};
     DedupWindow decisions{context, Table::kDecision, mq::kDecisionMs};
     Blocks blocks{context, items, parts, due_lists};
-    Trash trash{context, blocks};
+    PurgedRowEraser row_eraser{context, blocks};
     QueueMessages messages{context, parts, due_lists, blocks};
-    Parking parking{context, parts, due_lists, blocks, messages};
-    Sending sending{context, parts, messages, ids, peers};
-    Consuming consuming{context, due_lists, blocks, messages, sending, legacy_queues};
-    Transactions transactions{context, parts, due_lists, sending, decisions};
-    Topics topics{context, blocks, messages, sending, ids};
-    Jobs jobs{context, due_lists, blocks, messages, sending, legacy_queues};
-    Definitions definitions{context, parts, messages, sending, trash};
+    ParkingQueues parking{context, parts, due_lists, blocks, messages};
+    Enqueuer enqueuer{context, parts, messages, ids, peers};
+    ConsumerLeases leases{context, due_lists, blocks, messages, enqueuer, legacy_queues};
+    Transactions transactions{context, parts, due_lists, enqueuer, decisions};
+    FanOutTopics topics{context, blocks, messages, enqueuer, ids};
+    QueueJobs jobs{context, due_lists, blocks, messages, enqueuer, legacy_queues};
+    QueueDefinitions definitions{context, parts, messages, enqueuer, row_eraser};
     QueueReads reads{parts, due_lists, blocks, messages, transactions, topics};
 
     template <typename Action>
@@ -107,9 +107,9 @@ struct QueueService::Components {
     template <typename Action>
     void apply_to_part(QueuePart& part, const Action& action, mq::Answer& answer) {
         if constexpr (kIsAnyOf<Action, mq::Receive>) {
-            consuming.receive_messages(part, action, answer);
+            leases.receive_messages(part, action, answer);
         } else if constexpr (kIsAnyOf<Action, mq::Settle>) {
-            consuming.settle_receipts(part, action, answer);
+            leases.settle_receipts(part, action, answer);
         } else if constexpr (kIsAnyOf<Action, mq::TakeChecks>) {
             transactions.take_due_check_backs(part, action, answer);
         } else if constexpr (kIsAnyOf<Action, mq::Purge>) {
@@ -127,7 +127,7 @@ struct QueueService::Components {
     mq::Answer apply_action(std::string_view name, const Action& action) {
         mq::Answer answer;
         if constexpr (kIsAnyOf<Action, mq::Send>) {
-            sending.apply_send(name, action, answer);
+            enqueuer.apply_send(name, action, answer);
         } else if constexpr (kIsAnyOf<Action, mq::Receive, mq::Settle, mq::TakeChecks, mq::Purge,
                                       mq::CancelJob, mq::StartJob>) {
             if (QueuePart* part = parts.find_part(name)) {
@@ -151,7 +151,7 @@ struct QueueService::Components {
     [[nodiscard]] bool belongs_to_other_set(std::string_view name, const Action& action) const {
         if constexpr (kIsAnyOf<Action, mq::Send>) {
             return action.cover == 0 && has_remote_home(name) &&
-                   sending.must_redirect_send_to_home(name, action);
+                   enqueuer.must_redirect_send_to_home(name, action);
         } else {
             return kIsAnyOf<Action, mq::Define, mq::Delete, mq::Prepare, mq::Decide, mq::TakeChecks,
                             mq::DefineTopic, mq::DeleteTopic, mq::FanOut> &&
@@ -258,11 +258,12 @@ void QueueService::Components::run_due_work(QueuePart& part, std::int64_t& budge
         budget -= blocks.convert_legacy_items(part);
         context.out->ready_queues.push_back(part.name);
     }
-    transactions.run_due_work(part, budget);
+    transactions.roll_back_timed_out(part, budget);
     messages.run_due_work(part, budget);
-    jobs.run_due_work(part, budget);
-    const SetMs next = earlier(earlier(messages.next_due_at(part), transactions.next_due_at(part)),
-                               Jobs::next_due_at(part));
+    jobs.advance_active_job(part, budget);
+    const SetMs next =
+        earlier(earlier(messages.next_due_at(part), transactions.next_timeout_at(part)),
+                QueueJobs::next_due_at(part));
     if (part.has_legacy_items() || next != 0) {
         parts.schedule_step_at(
             part, part.has_legacy_items() ? context.now() : std::max(next, context.now()));
@@ -281,12 +282,12 @@ bool QueueService::load() {
     if (!w.parts.load() || !w.topics.load()) {
         return false;
     }
-    w.parts.add_all_to_ledger();
+    w.parts.charge_all_to_tenants();
     if (!w.ids.load() || !w.decisions.load()) {
         return false;
     }
-    w.trash.load();
-    w.sending.load();
+    w.row_eraser.load();
+    w.enqueuer.load_full_queue_names();
     return true;
 }
 
@@ -309,26 +310,26 @@ void QueueService::upgrade_legacy_queues() {
     }
 }
 
-void QueueService::skip_numbers(std::uint64_t count) {
+void QueueService::skip_message_numbers(std::uint64_t count) {
     for (auto& [name, part] : components_->parts.by_name()) {
         part.newest_message_number += count;
-        components_->parts.mark_dirty(part);
+        components_->parts.mark_changed(part);
     }
 }
 
 void QueueService::apply_split() {
     for (auto& [name, part] : components_->parts.by_name()) {
         components_->definitions.apply_split(part);
-        components_->jobs.apply_split(part);
+        components_->jobs.stop_waiting_for_reruns(part);
     }
-    components_->topics.apply_split();
+    components_->topics.erase_topics_moved_by_split();
 }
 
 // For each DedupWindow, the cursor has the next number and the end at the first call.
 bool QueueService::erase_orphaned_rows(std::string& cursor) {
     Components& w = *components_;
-    if (!w.trash.empty()) {
-        w.trash.erase_rows_within_budget(kQueueStepBudget);
+    if (!w.row_eraser.empty()) {
+        w.row_eraser.erase_rows_within_budget(kQueueStepBudget);
         return false;
     }
     absl::flat_hash_set<std::uint64_t> owners;
@@ -336,7 +337,7 @@ bool QueueService::erase_orphaned_rows(std::string& cursor) {
         owners.insert(part.id);
     }
     for (const auto& [name, topic] : w.topics.by_name()) {
-        owners.insert(topic.counts.id);
+        owners.insert(topic.counts.dedup_scope_id);
     }
     const std::string before = std::exchange(cursor, {});
     ByteReader in(before);
@@ -370,7 +371,7 @@ std::uint64_t QueueService::parked_bytes() const {
     return parking_disk_usage(components_->parts).bytes;
 }
 
-void QueueService::discard(std::uint64_t id) { components_->trash.schedule_erasure(id); }
+void QueueService::discard(std::uint64_t id) { components_->row_eraser.schedule_erasure(id); }
 
 ResultCode QueueService::apply(CommandKind kind, ByteReader& in, std::string& detail) {
     const auto as = [&](auto command) {
@@ -406,12 +407,12 @@ void QueueService::receive_from_peer(std::string_view bytes) {
         upgrade_legacy_queues();
     }
     if (const auto* send = std::get_if<mq::Send>(&command.action)) {
-        w.sending.receive_forwarded(command.name, *send);
+        w.enqueuer.receive_forwarded(command.name, *send);
     } else if (const auto* defined = std::get_if<mq::Defined>(&command.action)) {
         w.definitions.store_definition(w.parts.find_or_create_part(command.name), *defined);
     } else if (const auto* crowded = std::get_if<mq::Crowded>(&command.action);
                crowded != nullptr && !w.context.layout.owns(command.name)) {
-        w.sending.set_home_full(w.parts.find_or_create_part(command.name), crowded->full);
+        w.enqueuer.set_home_full(w.parts.find_or_create_part(command.name), crowded->full);
     } else if (std::holds_alternative<mq::Delete>(command.action)) {
         w.definitions.erase_local_part(command.name);
     }
@@ -428,18 +429,18 @@ void QueueService::run_due_work() {
         }
         w.run_due_work(*part, budget);
     }
-    w.trash.erase_rows_within_budget(kQueueStepBudget);
+    w.row_eraser.erase_rows_within_budget(kQueueStepBudget);
     w.ids.erase_expired_ids(kExpiredIdsInStep);
     w.decisions.erase_expired_ids(kExpiredIdsInStep);
 }
 
 void QueueService::end_entry() {
     components_->messages.write_staged_blocks();
-    components_->parking.end_entry();
-    components_->parts.end_entry();
-    components_->sending.end_entry();
-    components_->consuming.end_entry();
-    components_->parts.end_entry();
+    components_->parking.evict_oldest_beyond_share();
+    components_->parts.charge_changed_parts();
+    components_->enqueuer.announce_queues_no_longer_full();
+    components_->leases.reset_entry_answer_bytes();
+    components_->parts.charge_changed_parts();
 }
 
 SetMs QueueService::next_timer() const {
@@ -449,7 +450,7 @@ SetMs QueueService::next_timer() const {
 
 bool QueueService::has_due_work() const {
     const SetMs next = next_timer();
-    return !components_->trash.empty() || (next != 0 && next <= components_->context.now());
+    return !components_->row_eraser.empty() || (next != 0 && next <= components_->context.now());
 }
 
 std::optional<std::string> QueueService::answer_query(std::string_view record_key) const {
@@ -479,18 +480,18 @@ std::vector<QueueStatus> QueueService::queue_statuses() const {
     return all;
 }
 
-void QueueService::continue_survey(QueueSurvey& survey) const {
-    survey_next_queues(components_->parts, components_->due_lists, components_->blocks,
-                       components_->context.meta.limits, components_->context.calendar(), survey);
+void QueueService::scan_next_queues_for_alarms(AlarmSurvey& survey) const {
+    scan_for_alarms(components_->parts, components_->due_lists, components_->blocks,
+                    components_->context.meta.limits, components_->context.calendar(), survey);
 }
 
 bool QueueService::has_room(std::string_view name, std::uint64_t messages,
                             std::uint64_t bytes) const {
-    return components_->sending.has_capacity(name, forwards(name), {messages, bytes});
+    return components_->enqueuer.has_capacity(name, forwards(name), {messages, bytes});
 }
 
 bool QueueService::forwards(std::string_view name) const {
-    return components_->sending.must_forward_to_home(name, {});
+    return components_->enqueuer.must_forward_to_home(name, {});
 }
 
 bool QueueService::is_ordered(std::string_view name) const {
@@ -504,7 +505,7 @@ bool QueueService::record_standby_send_and_check_order(std::string_view name, Gr
     if (part == nullptr || !part->settings().ordered) {
         return true;
     }
-    components_->sending.record_last_send(*part, partner);
+    components_->enqueuer.record_send_time_and_set(*part, partner);
     return part->last_send_via_other_set_at + apart_ms <= components_->context.held_since;
 }
 
@@ -517,7 +518,7 @@ void QueueService::put(std::string_view name, const Item& item, std::uint32_t de
     if (delay_s != 0 || !sink.empty()) {
         stored.message.delay_s = delay_s;
     }
-    components_->sending.store_or_forward(name, stored);
+    components_->enqueuer.store_or_forward(name, stored);
     components_->blocks.write_changes();
 }
 

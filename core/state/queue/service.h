@@ -14,7 +14,7 @@
 
 namespace causeway::state {
 
-struct QueueSurvey;
+struct AlarmSurvey;
 
 class QueueService final : OperatorQueues {
 public:
@@ -27,7 +27,7 @@ public:
     // Raises the set to level 3 at least, and takes over its operator queues.
     void upgrade_legacy_queues();
     // Raises each queue's next message number by `count`, so that a restore reuses no number.
-    void skip_numbers(std::uint64_t count);
+    void skip_message_numbers(std::uint64_t count);
     // Runs in both halves of a split, and leaves each part and each topic with one of them.
     void apply_split();
     // Erases a slice of the rows that a split gave to the other half. Returns true if none is left.
@@ -50,7 +50,7 @@ public:
     [[nodiscard]] std::optional<std::string> answer_query(std::string_view record_key) const;
     // Returns the status of all queues, sorted by name.
     [[nodiscard]] std::vector<QueueStatus> queue_statuses() const;
-    void continue_survey(QueueSurvey& survey) const;
+    void scan_next_queues_for_alarms(AlarmSurvey& survey) const;
     [[nodiscard]] std::uint64_t parked_bytes() const;
 
 private:

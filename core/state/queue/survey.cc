@@ -17,7 +17,7 @@ struct SurveySlice {
     Blocks& blocks;
     const StateLimits& limits;
     const Calendar& calendar;
-    QueueSurvey& survey;
+    AlarmSurvey& survey;
     std::int64_t budget = kSurveyBudget;
 
     void note(const QueuePart& part, std::uint64_t QueueAlarmFigures::*figure,
@@ -25,10 +25,10 @@ struct SurveySlice {
         auto known = survey.figures_by_reported_queue.find(part.name);
         if (known == survey.figures_by_reported_queue.end()) {
             if (survey.queue_thresholds.*figure == 0 || value < survey.queue_thresholds.*figure ||
-                survey.found_queue_counts.*figure >= QueueSurvey::kReportedPerFigureMax) {
+                survey.queues_over_threshold.*figure >= AlarmSurvey::kReportedPerFigureMax) {
                 return;
             }
-            ++(survey.found_queue_counts.*figure);
+            ++(survey.queues_over_threshold.*figure);
             known = survey.figures_by_reported_queue.try_emplace(part.name).first;
         }
         known->second.*figure = std::max(known->second.*figure, value);
@@ -89,15 +89,15 @@ struct SurveySlice {
 
 }  // namespace
 
-void survey_next_queues(QueueParts& parts, DueLists& due_lists, Blocks& blocks,
-                        const StateLimits& limits, const Calendar& calendar, QueueSurvey& survey) {
+void scan_for_alarms(QueueParts& parts, DueLists& due_lists, Blocks& blocks,
+                     const StateLimits& limits, const Calendar& calendar, AlarmSurvey& survey) {
     SurveySlice slice{parts, due_lists, blocks, limits, calendar, survey};
     if (survey.queue_cursor.empty()) {
         survey.sets[survey.current_set].parking_full_percent =
             limits.parked_bytes_max == kNoParking
                 ? 0
                 : percent_full(parking_disk_usage(parts).bytes, limits.parked_bytes_max);
-        for (const std::string& queue : survey.sink_dead_letters) {
+        for (const std::string& queue : survey.sink_dead_letter_queues) {
             slice.note_dead_letters(queue);
         }
     }

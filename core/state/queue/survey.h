@@ -1,4 +1,4 @@
-// Does one slice of a QueueSurvey. It changes no state. Apply thread only, between entries.
+// Does one slice of a AlarmSurvey. It changes no state. Apply thread only, between entries.
 #pragma once
 
 #include "core/state/queue/blocks.h"
@@ -6,7 +6,7 @@
 
 namespace causeway::state {
 
-void survey_next_queues(QueueParts& parts, DueLists& due_lists, Blocks& blocks,
-                        const StateLimits& limits, const Calendar& calendar, QueueSurvey& survey);
+void scan_for_alarms(QueueParts& parts, DueLists& due_lists, Blocks& blocks,
+                     const StateLimits& limits, const Calendar& calendar, AlarmSurvey& survey);
 
 }  // namespace causeway::state

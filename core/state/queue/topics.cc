@@ -31,12 +31,9 @@ std::uint64_t cost_of_matching(const mq::Subscription& subscription, const mq::M
 
 }  // namespace
 
-bool Topics::load() {
-    bool ok = true;
-    const std::string prefix = key_of(Table::kTopic);
-    context_.kv.scan(prefix, after_prefix(prefix), [&](std::string_view key, std::string_view row) {
-        ok = read_row<TopicRow>(row, topics_[std::string(key.substr(1))]);
-        return ok;
+bool FanOutTopics::load() {
+    bool ok = load_rows_with_prefix(context_.kv, key_of(Table::kTopic), [this](auto key, auto row) {
+        return read_row<TopicRow>(row, topics_[std::string(key.substr(1))]);
     });
     for (auto& [name, topic] : topics_) {
         ok = ok && get_row(context_.kv, key_of(Table::kTopicCounts, name), topic.counts);
@@ -45,13 +42,13 @@ bool Topics::load() {
     return ok;
 }
 
-void Topics::update_ledger(const Topic& topic, UsageChange count) {
+void FanOutTopics::update_ledger(const Topic& topic, UsageChange count) {
     context_.ledger.record_change(context_.ledger.open_account(topic.tenant), Budget::kTopics,
                                   count);
 }
 
-mq::Fault Topics::define_topic(std::string_view name, const mq::DefineTopic& command,
-                               mq::Answer& answer) {
+mq::Fault FanOutTopics::define_topic(std::string_view name, const mq::DefineTopic& command,
+                                     mq::Answer& answer) {
     for (const mq::Subscription& subscription : command.settings.subscriptions) {
         if (!is_queue_name(subscription.queue)) {
             return mq::Fault::kInvalid;
@@ -67,8 +64,8 @@ mq::Fault Topics::define_topic(std::string_view name, const mq::DefineTopic& com
         return mq::Fault::kConflict;
     }
     const std::string_view tenant = context_.holder_of(command.holder);
-    if (fresh &&
-        !is_within_share_and_quota(context_, claim_of(context_, Budget::kTopics, tenant), 1)) {
+    if (fresh && !is_within_share_and_quota(
+                     context_, claim_for_owner(context_, Budget::kTopics, tenant), 1)) {
         return mq::Fault::kTooMany;
     }
     Topic& topic = topics_[std::string(name)];
@@ -80,14 +77,14 @@ mq::Fault Topics::define_topic(std::string_view name, const mq::DefineTopic& com
     topic.revision = {answer.number, earlier(topic.revision.created_at, context_.date()),
                       context_.date()};
     topic.settings = command.settings;
-    topic.counts.id = fresh ? answer.number : topic.counts.id;
+    topic.counts.dedup_scope_id = fresh ? answer.number : topic.counts.dedup_scope_id;
     put_row<TopicRow>(context_.kv, key_of(Table::kTopic, name), topic);
     put_row(context_.kv, key_of(Table::kTopicCounts, name), topic.counts);
     context_.out->changed_records.push_back(std::string(mq::kTopicChanged).append(name));
     return mq::Fault::kNone;
 }
 
-mq::Fault Topics::erase_topic(std::string_view name) {
+mq::Fault FanOutTopics::erase_topic(std::string_view name) {
     const auto found = topics_.find(name);
     if (found == topics_.end()) {
         return mq::Fault::kNotFound;
@@ -100,7 +97,7 @@ mq::Fault Topics::erase_topic(std::string_view name) {
     return mq::Fault::kNone;
 }
 
-void Topics::apply_split() {
+void FanOutTopics::erase_topics_moved_by_split() {
     std::erase_if(topics_, [this](const auto& topic) {
         const bool is_orphaned = context_.is_ghost(topic.first);
         if (is_orphaned) {
@@ -112,21 +109,22 @@ void Topics::apply_split() {
     });
 }
 
-mq::Fault Topics::fan_out(std::string_view name, const mq::FanOut& command, mq::Answer& answer) {
+mq::Fault FanOutTopics::fan_out(std::string_view name, const mq::FanOut& command,
+                                mq::Answer& answer) {
     const auto found = topics_.find(name);
     if (found == topics_.end()) {
         return mq::Fault::kNotFound;
     }
     Topic& topic = found->second;
     std::set<std::string_view> refused_keys;  // some of its queues may be ordered
-    const DedupWindow::Scope scope{topic.counts.id, topic.tenant, name};
+    const DedupWindow::Scope scope{topic.counts.dedup_scope_id, topic.tenant, name};
     std::uint64_t cost = 0;
     for (const mq::Message& message : command.messages) {
         mq::Outcome outcome{mq::Fault::kFull};
         if (const auto first = deduplication_ids_.find_id(scope.id, message.deduplication_id)) {
             outcome = {{}, true, first->message_number, first->uid};
         } else if (cost < kFanOutCostMax && !refused_keys.contains(message.key) &&
-                   deduplication_ids_.has_capacity(scope, message.deduplication_id)) {
+                   deduplication_ids_.fits_tenant_budget(scope, message.deduplication_id)) {
             outcome = fan_out(topic, message, answer.blamed, cost);
             if (outcome.fault == mq::Fault::kNone) {
                 deduplication_ids_.remember_id(scope, message.deduplication_id, outcome.n,
@@ -143,8 +141,8 @@ mq::Fault Topics::fan_out(std::string_view name, const mq::FanOut& command, mq::
     return mq::Fault::kNone;
 }
 
-mq::Outcome Topics::fan_out(Topic& topic, mq::Message message, std::string& blamed,
-                            std::uint64_t& cost) {
+mq::Outcome FanOutTopics::fan_out(Topic& topic, mq::Message message, std::string& blamed,
+                                  std::uint64_t& cost) {
     if (message.topic.size() > mq::kIdBytesMax) {
         return {mq::Fault::kInvalid};
     }
@@ -157,11 +155,11 @@ mq::Outcome Topics::fan_out(Topic& topic, mq::Message message, std::string& blam
             std::find(queues.begin(), queues.end(), one.queue) != queues.end()) {
             continue;
         }
-        Sending::Amount alone;
-        if (const auto fault = sending_.check_send_limits(one.queue, message, alone, topic.tenant);
+        Enqueuer::SendVolume alone;
+        if (const auto fault = enqueuer_.check_send_limits(one.queue, message, alone, topic.tenant);
             fault == mq::Fault::kNone) {
             queues.push_back(one.queue);
-            here += sending_.must_forward_to_home(one.queue, message) ? 0 : 1;
+            here += enqueuer_.must_forward_to_home(one.queue, message) ? 0 : 1;
         } else if (!CAUSEWAY_BUG(kFanOutInPart)) {
             blamed = one.queue;
             return {fault};
@@ -177,9 +175,9 @@ mq::Outcome Topics::fan_out(Topic& topic, mq::Message message, std::string& blam
     }
     for (const std::string_view queue : queues) {
         const StoredMessage copy =
-            sending_.must_forward_to_home(queue, message) ? StoredMessage{message} : shared;
+            enqueuer_.must_forward_to_home(queue, message) ? StoredMessage{message} : shared;
         cost += copy.message.bytes() / 4;
-        sending_.store_or_forward(queue, copy, 0, topic.tenant);
+        enqueuer_.store_or_forward(queue, copy, 0, topic.tenant);
     }
     ++topic.counts.published;
     topic.counts.published_without_match += queues.empty() ? 1 : 0;

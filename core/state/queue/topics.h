@@ -11,19 +11,19 @@
 
 namespace causeway::state {
 
-class Topics {
+class FanOutTopics {
 public:
     struct Topic : TopicRow {
         TopicCounts counts;
     };
     using ByName = std::map<std::string, Topic, std::less<>>;
 
-    Topics(Context& context, Blocks& blocks, QueueMessages& messages, Sending& sending,
-           DedupWindow& ids)
+    FanOutTopics(Context& context, Blocks& blocks, QueueMessages& messages, Enqueuer& enqueuer,
+                 DedupWindow& ids)
         : context_(context),
           blocks_(blocks),
           queue_messages_(messages),
-          sending_(sending),
+          enqueuer_(enqueuer),
           deduplication_ids_(ids) {}
     // Returns false if a row is damaged.
     bool load();
@@ -32,8 +32,7 @@ public:
                            mq::Answer& answer);
     mq::Fault erase_topic(std::string_view name);
     mq::Fault fan_out(std::string_view name, const mq::FanOut& command, mq::Answer& answer);
-    // Erases the topics that a split gives to the other half.
-    void apply_split();
+    void erase_topics_moved_by_split();
     [[nodiscard]] const ByName& by_name() const { return topics_; }
 
 private:
@@ -44,7 +43,7 @@ private:
     Context& context_;
     Blocks& blocks_;
     QueueMessages& queue_messages_;
-    Sending& sending_;
+    Enqueuer& enqueuer_;
     DedupWindow& deduplication_ids_;
     ByName topics_;
 };

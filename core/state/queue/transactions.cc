@@ -38,14 +38,14 @@ std::uint64_t Transactions::prepared_number_of(const QueuePart& part, std::strin
     return number;
 }
 
-TransactionRow Transactions::row_of(const QueuePart& part, std::uint64_t number) {
+TransactionRow Transactions::load_prepared(const QueuePart& part, std::uint64_t number) {
     TransactionRow row;
     CW_CHECK(get_row(context_.kv, key_of(Table::kTransaction, part.id, number), row));
     return row;
 }
 
-void Transactions::schedule_check_back(const QueuePart& part, std::uint64_t number,
-                                       TransactionRow& row) {
+void Transactions::store_with_next_check_back(const QueuePart& part, std::uint64_t number,
+                                              TransactionRow& row) {
     const mq::Settings& settings = part.settings();
     mq::Transaction& transaction = row.transaction;
     transaction.check_at = 0;
@@ -67,27 +67,27 @@ mq::Fault Transactions::prepare_transaction(std::string_view queue, const mq::Pr
                                                     : hash64(without_trace(message.body), seed);
     }
     if (const QueuePart* found = queue_parts_.find_part(queue)) {
-        if (const auto decided =
-                recent_commits_and_rollbacks_.find_id(found->id, command.transaction);
+        if (const auto decided = recent_decisions_by_id_.find_id(found->id, command.transaction);
             decided && !CAUSEWAY_BUG(kForgetDecision)) {
             return fault_of(*decided);
         }
         if (const std::uint64_t known = prepared_number_of(*found, command.transaction)) {
-            return row_of(*found, known).content_hash == row.content_hash ? mq::Fault::kNone
-                                                                          : mq::Fault::kConflict;
+            return load_prepared(*found, known).content_hash == row.content_hash
+                       ? mq::Fault::kNone
+                       : mq::Fault::kConflict;
         }
-        if (!recent_commits_and_rollbacks_.has_capacity(DedupWindow::Scope::of(*found),
+        if (!recent_decisions_by_id_.fits_tenant_budget(DedupWindow::Scope::of(*found),
                                                         command.transaction)) {
             return mq::Fault::kFull;
         }
-    } else if (!recent_commits_and_rollbacks_.has_capacity(
+    } else if (!recent_decisions_by_id_.fits_tenant_budget(
                    {0, context_.holder_of(command.holder), queue}, command.transaction)) {
         return mq::Fault::kFull;
     }
-    Sending::Amount amount;
+    Enqueuer::SendVolume amount;
     std::string messages;
     for (const mq::Message& message : command.messages) {
-        if (const auto fault = sending_.check_send_limits(queue, message, amount, command.holder);
+        if (const auto fault = enqueuer_.check_send_limits(queue, message, amount, command.holder);
             fault != mq::Fault::kNone) {
             return fault;
         }
@@ -103,12 +103,12 @@ mq::Fault Transactions::prepare_transaction(std::string_view queue, const mq::Pr
     context_.kv.put(key_of(Table::kPrepared, part.id, number), messages);
     put_row(context_.kv, key_of(Table::kTransactionId, part.id, command.transaction), number);
     due_lists_.add_row(part.id, DueList::kPrepared, {context_.now(), number});
-    schedule_check_back(part, number, row);
+    store_with_next_check_back(part, number, row);
     ++part.counts.transactions;
     part.counts.prepared += amount.messages;
     part.counts.prepared_bytes += amount.bytes;
-    queue_parts_.mark_dirty(part);
-    queue_parts_.schedule_step_at(part, next_due_at(part));
+    queue_parts_.mark_changed(part);
+    queue_parts_.schedule_step_at(part, next_timeout_at(part));
     if (due_lists_.first_row(part.id, DueList::kCheckBacks).n == number) {
         context_.out->ready_queues.push_back(std::string(mq::kChecksOf) + part.name);
     }
@@ -120,19 +120,18 @@ mq::Fault Transactions::commit_or_roll_back(QueuePart& part, const mq::Decide& c
     const auto decision = command.commit ? mq::Decision::kCommitted : mq::Decision::kRolledBack;
     const std::uint64_t number = prepared_number_of(part, command.transaction);
     if (number == 0) {
-        if (const auto decided =
-                recent_commits_and_rollbacks_.find_id(part.id, command.transaction)) {
+        if (const auto decided = recent_decisions_by_id_.find_id(part.id, command.transaction)) {
             return is_commit(*decided) == command.commit ? mq::Fault::kNone : fault_of(*decided);
         }
         if (command.commit) {
             return mq::Fault::kNoTransaction;
         }
         const auto scope = DedupWindow::Scope::of(part);
-        if (!recent_commits_and_rollbacks_.has_capacity(scope, command.transaction)) {
+        if (!recent_decisions_by_id_.fits_tenant_budget(scope, command.transaction)) {
             return mq::Fault::kFull;
         }
-        recent_commits_and_rollbacks_.remember_id(scope, command.transaction,
-                                                  static_cast<std::uint64_t>(decision), 0);
+        recent_decisions_by_id_.remember_id(scope, command.transaction,
+                                            static_cast<std::uint64_t>(decision), 0);
         return mq::Fault::kNone;
     }
     std::string messages;
@@ -141,14 +140,14 @@ mq::Fault Transactions::commit_or_roll_back(QueuePart& part, const mq::Decide& c
     for (ByteReader in(messages); !in.at_end();) {
         StoredMessage stored;
         CW_CHECK(RowCodec<StoredMessage>::read(in, stored));
-        answer.outcomes.push_back(sending_.store_or_forward(part.name, stored));
+        answer.outcomes.push_back(enqueuer_.store_or_forward(part.name, stored));
     }
     end_transaction(part, number, decision);
     return mq::Fault::kNone;
 }
 
 void Transactions::end_transaction(QueuePart& part, std::uint64_t number, mq::Decision decision) {
-    const mq::Transaction transaction = row_of(part, number).transaction;
+    const mq::Transaction transaction = load_prepared(part, number).transaction;
     if (decision == mq::Decision::kRolledBack) {
         steps::trace_rolled_back(context_, part, number);
     }
@@ -159,12 +158,12 @@ void Transactions::end_transaction(QueuePart& part, std::uint64_t number, mq::De
     if (transaction.check_at != 0) {
         due_lists_.erase_row(part.id, DueList::kCheckBacks, {transaction.check_at, number});
     }
-    recent_commits_and_rollbacks_.remember_id(DedupWindow::Scope::of(part), transaction.id,
-                                              static_cast<std::uint64_t>(decision), 0);
+    recent_decisions_by_id_.remember_id(DedupWindow::Scope::of(part), transaction.id,
+                                        static_cast<std::uint64_t>(decision), 0);
     --part.counts.transactions;
     part.counts.prepared -= transaction.messages;
     part.counts.prepared_bytes -= transaction.bytes;
-    queue_parts_.mark_dirty(part);
+    queue_parts_.mark_changed(part);
 }
 
 void Transactions::take_due_check_backs(QueuePart& part, const mq::TakeChecks& command,
@@ -177,14 +176,14 @@ void Transactions::take_due_check_backs(QueuePart& part, const mq::TakeChecks& c
             return;
         }
         due_lists_.erase_row(part.id, DueList::kCheckBacks, next);
-        TransactionRow row = row_of(part, next.n);
+        TransactionRow row = load_prepared(part, next.n);
         ++row.transaction.checks;
-        schedule_check_back(part, next.n, row);
+        store_with_next_check_back(part, next.n, row);
         answer.transactions.push_back(with_dates(std::move(row.transaction), context_.calendar()));
     }
 }
 
-SetMs Transactions::next_due_at(const QueuePart& part) {
+SetMs Transactions::next_timeout_at(const QueuePart& part) {
     const std::uint32_t timeout_s = part.settings().transaction_timeout_s;
     if (timeout_s == 0 || part.counts.transactions == 0) {
         return 0;
@@ -193,20 +192,21 @@ SetMs Transactions::next_due_at(const QueuePart& part) {
     return context_.calendar().end_of(prepared_at, prepared_at + ms_of(timeout_s));
 }
 
-void Transactions::run_due_work(QueuePart& part, std::int64_t& budget) {
+void Transactions::roll_back_timed_out(QueuePart& part, std::int64_t& budget) {
     constexpr std::int64_t kCost = 8;
-    for (; budget > 0 && next_due_at(part) != 0 && next_due_at(part) <= context_.now();
+    for (; budget > 0 && next_timeout_at(part) != 0 && next_timeout_at(part) <= context_.now();
          budget -= kCost) {
         end_transaction(part, due_lists_.first_row(part.id, DueList::kPrepared).n,
                         mq::Decision::kRolledBack);
     }
 }
 
-void Transactions::view_transaction(const QueuePart& part, std::string_view id, mq::View& view) {
+void Transactions::add_transaction_to_view(const QueuePart& part, std::string_view id,
+                                           mq::View& view) {
     if (const std::uint64_t number = prepared_number_of(part, id)) {
         view.transactions.push_back(
-            with_dates(row_of(part, number).transaction, context_.calendar()));
-    } else if (const auto decided = recent_commits_and_rollbacks_.find_id(part.id, id)) {
+            with_dates(load_prepared(part, number).transaction, context_.calendar()));
+    } else if (const auto decided = recent_decisions_by_id_.find_id(part.id, id)) {
         mq::Transaction& transaction = view.transactions.emplace_back();
         transaction.id = id;
         transaction.decision = static_cast<mq::Decision>(decided->message_number);
@@ -223,7 +223,7 @@ void Transactions::list_transactions(const QueuePart& part, const mq::Query& que
         view.more = view.transactions.size() == max;
         if (!view.more) {
             view.transactions.push_back(
-                with_dates(row_of(part, row.n).transaction, context_.calendar()));
+                with_dates(load_prepared(part, row.n).transaction, context_.calendar()));
             view.cursor = {row.at, row.n};
         }
     }

@@ -11,39 +11,39 @@ namespace causeway::state {
 
 class Transactions {
 public:
-    Transactions(Context& context, QueueParts& parts, DueLists& due_lists, Sending& sending,
+    Transactions(Context& context, QueueParts& parts, DueLists& due_lists, Enqueuer& enqueuer,
                  DedupWindow& decisions)
         : context_(context),
           queue_parts_(parts),
           due_lists_(due_lists),
-          sending_(sending),
-          recent_commits_and_rollbacks_(decisions) {}
+          enqueuer_(enqueuer),
+          recent_decisions_by_id_(decisions) {}
 
     mq::Fault prepare_transaction(std::string_view queue, const mq::Prepare& command);
     mq::Fault commit_or_roll_back(QueuePart& part, const mq::Decide& command, mq::Answer& answer);
     void take_due_check_backs(QueuePart& part, const mq::TakeChecks& command, mq::Answer& answer);
 
     // Rolls back the transactions that have timed out, while `budget` is above 0.
-    void run_due_work(QueuePart& part, std::int64_t& budget);
-    [[nodiscard]] SetMs next_due_at(const QueuePart& part);
+    void roll_back_timed_out(QueuePart& part, std::int64_t& budget);
+    [[nodiscard]] SetMs next_timeout_at(const QueuePart& part);
 
-    void view_transaction(const QueuePart& part, std::string_view id, mq::View& view);
+    void add_transaction_to_view(const QueuePart& part, std::string_view id, mq::View& view);
     void list_transactions(const QueuePart& part, const mq::Query& query, mq::View& view);
 
 private:
     // Returns the number of the prepared transaction with this id; 0 if there is none.
     std::uint64_t prepared_number_of(const QueuePart& part, std::string_view id);
-    TransactionRow row_of(const QueuePart& part, std::uint64_t number);
-    // Stores the row with the time of its next check-back.
-    void schedule_check_back(const QueuePart& part, std::uint64_t number, TransactionRow& row);
+    TransactionRow load_prepared(const QueuePart& part, std::uint64_t number);
+    void store_with_next_check_back(const QueuePart& part, std::uint64_t number,
+                                    TransactionRow& row);
     void end_transaction(QueuePart& part, std::uint64_t number, mq::Decision decision);
 
     Context& context_;
     QueueParts& queue_parts_;
     DueLists& due_lists_;
-    Sending& sending_;
+    Enqueuer& enqueuer_;
     // DedupEntry::message_number holds the mq::Decision.
-    DedupWindow& recent_commits_and_rollbacks_;
+    DedupWindow& recent_decisions_by_id_;
 };
 
 }  // namespace causeway::state

@@ -61,7 +61,7 @@ ResultCode DeferredReplies::defer_until_wills_applied(const Open& command,
         awaited_items.erase(std::unique(awaited_items.begin(), awaited_items.end(), same_set),
                             awaited_items.end());
         for (PeerItemRef& will : awaited_items) {
-            will.item_number = send_barrier_mark(will.set, command.client_id, waiting.id) != 0
+            will.item_number = send_barrier_to_set(will.set, command.client_id, waiting.id) != 0
                                    ? kUntilPassed
                                    : will.item_number;
         }
@@ -78,7 +78,7 @@ ResultCode DeferredReplies::apply_barrier(const Barrier& command, const CommandH
     for (const GroupId set : sets_for_barrier(command, context_)) {
         if (interests_.may_wait(false) &&
             std::ranges::binary_search(context_.layout.others(), set)) {
-            if (const std::uint64_t item_number = send_barrier_mark(set, command.client_id, 0);
+            if (const std::uint64_t item_number = send_barrier_to_set(set, command.client_id, 0);
                 item_number != 0) {
                 awaited_items.push_back(PeerItemRef{set, item_number});
             }
@@ -112,8 +112,8 @@ ResultCode DeferredReplies::defer_until_owner_has_retained(const Publish& publis
     return ResultCode::kLater;
 }
 
-std::uint64_t DeferredReplies::send_barrier_mark(GroupId set, std::string_view client_id,
-                                                 std::uint64_t waiting_id) {
+std::uint64_t DeferredReplies::send_barrier_to_set(GroupId set, std::string_view client_id,
+                                                   std::uint64_t waiting_id) {
     PeerItem item;
     item.kind = PeerItemKind::kMark;
     item.client_id = client_id;
@@ -131,7 +131,7 @@ void DeferredReplies::defer_reply(WaitingSubscribe waiting, PeerItemRefs awaited
     interests_.wait(std::move(waiting));
 }
 
-void DeferredReplies::receive_barrier_mark(GroupId from, const PeerItem& mark) {
+void DeferredReplies::receive_barrier(GroupId from, const PeerItem& mark) {
     if (mark.session == 0) {
         return;
     }
@@ -145,7 +145,7 @@ void DeferredReplies::receive_barrier_mark(GroupId from, const PeerItem& mark) {
                                        }),
                         awaited_items.end());
     if (awaited_items.empty() || !interests_.may_wait(false)) {
-        send_barrier_mark_reply(from, mark.session);
+        send_barrier_reply(from, mark.session);
         return;
     }
     WaitingSubscribe waiting;
@@ -154,7 +154,7 @@ void DeferredReplies::receive_barrier_mark(GroupId from, const PeerItem& mark) {
     defer_reply(std::move(waiting), std::move(awaited_items));
 }
 
-void DeferredReplies::send_barrier_mark_reply(GroupId set, std::uint64_t waiting_id) {
+void DeferredReplies::send_barrier_reply(GroupId set, std::uint64_t waiting_id) {
     PeerItem item;
     item.kind = PeerItemKind::kMarkPassed;
     item.session = waiting_id;
@@ -163,7 +163,7 @@ void DeferredReplies::send_barrier_mark_reply(GroupId set, std::uint64_t waiting
     }
 }
 
-void DeferredReplies::receive_barrier_mark_reply(GroupId from, const PeerItem& passed) {
+void DeferredReplies::receive_barrier_reply(GroupId from, const PeerItem& passed) {
     if (const auto open = interests_.passed(from, passed.session)) {
         send_reply(*open);
     }
@@ -185,8 +185,7 @@ void DeferredReplies::send_reply(const WaitingSubscribe& waiting) {
     if (waiting.epoch == 0) {
         const auto stream = static_cast<StreamId>(waiting.session);
         if (waiting.nonce != 0) {
-            send_barrier_mark_reply(GroupId(static_cast<std::uint32_t>(waiting.nonce)),
-                                    waiting.session);
+            send_barrier_reply(GroupId(static_cast<std::uint32_t>(waiting.nonce)), waiting.session);
         } else if (command_channels_.alive(stream)) {
             context_.out->stream(stream).settled.push_back(Settled{0, 0, waiting.seq, {}});
         }

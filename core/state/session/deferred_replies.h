@@ -51,8 +51,8 @@ public:
     // has it, so that a later SUBSCRIBE cannot read the old value.
     ResultCode defer_until_owner_has_retained(const Publish& publish, const CommandHeader& header);
     // These two functions apply a kMark and a kMarkPassed from another set's peer channel.
-    void receive_barrier_mark(GroupId from, const PeerItem& mark);
-    void receive_barrier_mark_reply(GroupId from, const PeerItem& passed);
+    void receive_barrier(GroupId from, const PeerItem& mark);
+    void receive_barrier_reply(GroupId from, const PeerItem& passed);
     // Answers the commands that waited for `set` to apply this set's items up to `last_applied`.
     void on_peer_applied(GroupId set, std::uint64_t last_applied);
     // Call when the wait of the command with this id has timed out.
@@ -60,16 +60,15 @@ public:
     std::uint32_t on_wait_timeout(std::uint64_t id);
 
 private:
-    // Returns whether the connection that sent the waiting command still owns the session.
     [[nodiscard]] bool is_still_connected(const WaitingSubscribe& waiting,
                                           const Session& session) const;
     // Sends a mark to `set`. Returns the item's number, or 0 if the peer channel is full.
-    std::uint64_t send_barrier_mark(GroupId set, std::string_view client_id,
-                                    std::uint64_t waiting_id);
+    std::uint64_t send_barrier_to_set(GroupId set, std::string_view client_id,
+                                      std::uint64_t waiting_id);
     // Stores the reply so far, and makes it wait for `awaited_items`. `waiting.id` may be 0.
     void defer_reply(WaitingSubscribe waiting, PeerItemRefs awaited_items);
     void send_reply(const WaitingSubscribe& waiting);
-    void send_barrier_mark_reply(GroupId set, std::uint64_t waiting_id);
+    void send_barrier_reply(GroupId set, std::uint64_t waiting_id);
 
     Context& context_;
     SessionTable& session_table_;

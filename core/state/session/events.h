@@ -26,7 +26,7 @@ public:
         : context_(context), item_store_(items), queues_(queues) {}
 
     // Stores the user name, address and device for later events, or erases the former ones.
-    // Precondition: the session is marked as changed, and has its tenant.
+    // Precondition: the session is marked as changed, and has its quota owner.
     void store_login(Session& session, const Open& command);
     void forget_login(Session& session);
 
@@ -43,7 +43,6 @@ public:
                             std::string_view why);
 
 private:
-    // Emits the event with the session's user name and address.
     void emit_with_login(Event event, const Session& session);
     [[nodiscard]] std::string_view peer_host_of(const Open& command) const;
     [[nodiscard]] std::string_view authenticated_device_of(const Open& command) const;

@@ -14,7 +14,7 @@ constexpr std::size_t kEvictionsPerMessageMax = 256;
 
 }  // namespace
 
-bool InboxEvictions::evict_to_fit(Session& session, std::uint64_t bytes, bool for_event,
+bool InboxEvictions::evict_to_fit(Session& session, std::uint64_t bytes, bool is_event_rule_output,
                                   std::string& device_to_wake) {
     const Inbox& inbox = *session.inbox;
     const InboxStore::MessagesAndBytes capacity =
@@ -38,15 +38,15 @@ bool InboxEvictions::evict_to_fit(Session& session, std::uint64_t bytes, bool fo
     if (!fitting && oldest.rows.size() < evictions_per_message_max()) {
         return false;  // The inbox has no more items to evict.
     }
-    evict_items(session, oldest, for_event);
+    evict_items(session, oldest, is_event_rule_output);
     // An inbox that is above a lowered limit takes the message if it does not grow by it.
     return fitting || oldest.bytes >= bytes;
 }
 
-std::size_t InboxEvictions::drop_oldest(Session& session, std::uint64_t bytes, bool for_event,
-                                        std::string& device_to_wake) {
+std::size_t InboxEvictions::drop_oldest(Session& session, std::uint64_t bytes,
+                                        bool is_event_rule_output, std::string& device_to_wake) {
     const EvictionCandidates oldest = find_eviction_candidates(session, {1, bytes}, device_to_wake);
-    evict_items(session, oldest, for_event);
+    evict_items(session, oldest, is_event_rule_output);
     return oldest.rows.size();
 }
 
@@ -79,10 +79,10 @@ InboxEvictions::EvictionCandidates InboxEvictions::find_eviction_candidates(
 }
 
 void InboxEvictions::evict_items(Session& session, const EvictionCandidates& oldest,
-                                 bool for_event) {
+                                 bool is_event_rule_output) {
     for (const EvictionCandidates::Row& item : oldest.rows) {
         // An eviction for an event emits no event, or one could empty the inbox message by message.
-        if (!for_event) {
+        if (!is_event_rule_output) {
             rule_events_.emit_message_event(EventKind::kMessageDropped, session, item.item_number,
                                             kInboxFull);
         }

@@ -33,10 +33,10 @@ public:
 
     // Returns true if the inbox can now take a message of so many bytes. `device_to_wake` gets the
     // session's device if a command request for it was evicted.
-    bool evict_to_fit(Session& session, std::uint64_t bytes, bool for_event,
+    bool evict_to_fit(Session& session, std::uint64_t bytes, bool is_event_rule_output,
                       std::string& device_to_wake);
     // Drops the oldest waiting items of `bytes` in total, at most 256, and returns their number.
-    std::size_t drop_oldest(Session& session, std::uint64_t bytes, bool for_event,
+    std::size_t drop_oldest(Session& session, std::uint64_t bytes, bool is_event_rule_output,
                             std::string& device_to_wake);
 
 private:
@@ -56,7 +56,7 @@ private:
     [[nodiscard]] EvictionCandidates find_eviction_candidates(const Session& session,
                                                               InboxStore::MessagesAndBytes excess,
                                                               std::string& device_to_wake) const;
-    void evict_items(Session& session, const EvictionCandidates& oldest, bool for_event);
+    void evict_items(Session& session, const EvictionCandidates& oldest, bool is_event_rule_output);
 
     Context& context_;
     Items& item_store_;

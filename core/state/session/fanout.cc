@@ -281,7 +281,7 @@ void Fanout::deliver_to_recipients(const Outgoing& message, bool attached_only) 
         to.qos = attached_only ? 0 : std::min(to.qos, message.qos);  // [MQTT-3.8.4-8]
         to.retain = to.retain && message.retain;                     // [MQTT-3.3.1-12]
     }
-    inboxes_.remove_excluded_recipients(message, recipients_);
+    inboxes_.remove_denied_or_needless(message, recipients_);
     if (!recipients_.empty()) {
         inboxes_.deliver_all(message, recipients_);
     }

@@ -42,9 +42,7 @@ public:
     // prefix's owner has to `retain` it or may have plain subscribers. Returns false if it went
     // nowhere. It runs in the publisher's home set.
     bool deliver_spread_topic_in_home_set(Outgoing message, bool retain);
-    // Sends the message to the set that owns its topic.
     void forward_to_topic_owner(const Outgoing& message, bool retain_only);
-    // Delivers a message that came from another set, to the sessions of this set only.
     std::size_t deliver_locally(const Outgoing& message);
     // Lists the other sets that want an unlogged publish, which goes only to connections at QoS 0.
     struct InterestedRemoteSets {
@@ -56,7 +54,6 @@ public:
     InterestedRemoteSets deliver_unlogged(const Outgoing& message, bool at_home);
     // Delivers an unlogged publish that came from another set, to this set's connections only.
     void deliver_unlogged_locally(const Outgoing& message);
-    // Returns false if a message of this topic would go to nobody.
     [[nodiscard]] bool has_subscribers(std::string_view topic);
     // Returns false if deliver_spread_topic_in_home_set() would forward only retained messages of
     // this topic.
@@ -77,11 +74,9 @@ private:
     void choose_shared_subscriber(std::uint32_t slot, const Outgoing& message,
                                   SharedSubscriptionDelivery to_groups);
     void merge_targets_into_recipients();
-    // Returns whether to drop the copy for `set`: it is wanted at QoS 0, and the channel is busy.
     [[nodiscard]] bool should_drop_qos0_copy_for_busy_set(const Outgoing& message, GroupId set);
     // Returns whether the target stands for subscriptions above QoS 0 in `set`.
     [[nodiscard]] bool wants_above_qos0(const MatchTarget& target, GroupId set) const;
-    // Returns whether `set` may get a copy above QoS 0 of this topic.
     [[nodiscard]] bool wants_above_qos0(std::string_view topic, GroupId set);
     void deliver_to_recipients(const Outgoing& message, bool attached_only);
 

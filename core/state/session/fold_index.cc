@@ -24,7 +24,7 @@ void FoldIndex::remove_fold(GroupId set, const Fold& fold) {
 }
 
 // A set never gains slots, so a layout that is behind gives it too many, and never too few.
-bool FoldIndex::set_answers_for_slot(GroupId set, Slot slot) const {
+bool FoldIndex::set_or_its_child_owns_slot(GroupId set, Slot slot) const {
     const GroupId home = context_.layout.owner(slot);
     const SplitRow& split = context_.split;
     return home == set || !context_.layout.shared() ||
@@ -41,7 +41,7 @@ bool FoldIndex::match(std::string_view topic, std::vector<MatchTarget>& out) con
             place = held.client_id_position;
             slot = slot_named(topic, place);
         }
-        if (set_answers_for_slot(held.set, slot)) {
+        if (set_or_its_child_owns_slot(held.set, slot)) {
             MatchTarget& target = out.emplace_back();
             target.identifier = held.set.value();
             target.qos = held.qos0_only ? 0 : 2;

@@ -34,7 +34,7 @@ private:
         NamePlace client_id_position;
         bool qos0_only = false;
     };
-    [[nodiscard]] bool set_answers_for_slot(GroupId set, Slot slot) const;
+    [[nodiscard]] bool set_or_its_child_owns_slot(GroupId set, Slot slot) const;
 
     const Context& context_;
     TopicTrie<RemoteFold> fold_trie_;

@@ -29,11 +29,11 @@ void FilterFolds::remove_subscription(const Session& session, const Subscription
         subscription_count_by_fold_hash_.erase(alike);
     }
     if (held.folded) {
-        release_fold(fold);
+        decrement_folded_count(fold);
     }
 }
 
-void FilterFolds::release_fold(const std::string& fold) {
+void FilterFolds::decrement_folded_count(const std::string& fold) {
     const bool last = --folded_count_by_fold_.at(fold) == 0;
     if (last) {
         folded_count_by_fold_.erase(fold);
@@ -85,7 +85,7 @@ const Session* FilterFolds::unfold_other_subscription(std::string_view filter,
         return nullptr;
     }
     interests_.add(filter, held->qos, true);
-    release_fold(fold_of(filter, other->client_id));
+    decrement_folded_count(fold_of(filter, other->client_id));
     return other;
 }
 

@@ -42,7 +42,7 @@ public:
 private:
     [[nodiscard]] bool may_fold(const Session& session, const Subscription& held,
                                 const std::string& fold) const;
-    void release_fold(const std::string& fold);
+    void decrement_folded_count(const std::string& fold);
 
     Context& context_;
     Interests& interests_;

@@ -25,7 +25,8 @@ bool FormerOwners::load() {
 
 void FormerOwners::add_to_indexes(std::uint64_t session_id, const FormerOwnerRow& former) {
     former_owner_by_session_id_.emplace(session_id, former);
-    session_id_by_former_owner_.emplace(std::pair(former.epoch, former.stream), session_id);
+    session_id_by_former_owner_.emplace(std::pair(former.epoch, former.command_channel),
+                                        session_id);
     context_.timers.insert(Timer{former.wait_ends_at, Timer::Kind::kFormerOwner, session_id});
 }
 
@@ -44,14 +45,14 @@ void FormerOwners::stop_awaiting_close(std::uint64_t session_id) {
     }
     const FormerOwnerRow& former = found->second;
     context_.timers.erase(Timer{former.wait_ends_at, Timer::Kind::kFormerOwner, session_id});
-    session_id_by_former_owner_.erase(std::pair(former.epoch, former.stream));
+    session_id_by_former_owner_.erase(std::pair(former.epoch, former.command_channel));
     former_owner_by_session_id_.erase(found);
     context_.kv.erase(key_of(Table::kFormerOwner, session_id));
 }
 
 StreamId FormerOwners::channel_of_awaited_former_owner(std::uint64_t session_id) const {
     const auto found = former_owner_by_session_id_.find(session_id);
-    return found == former_owner_by_session_id_.end() ? 0 : found->second.stream;
+    return found == former_owner_by_session_id_.end() ? 0 : found->second.command_channel;
 }
 
 std::uint64_t FormerOwners::session_awaiting_close_of(std::uint64_t epoch, StreamId stream) const {

@@ -99,7 +99,7 @@ void RoutingHints::remove_filter(std::string_view filter) {
     }
 }
 
-std::vector<SpreadView::Hint> RoutingHints::view() const {
+std::vector<SpreadView::Hint> RoutingHints::hints_for_api() const {
     std::vector<SpreadView::Hint> all;
     for (const auto& [hint, filters] : filter_count_by_hint_) {
         all.push_back({hint.substr(1), filters});

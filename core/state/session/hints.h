@@ -43,7 +43,7 @@ public:
     // Call when the last subscription to the filter has ended.
     void remove_filter(std::string_view filter);
 
-    [[nodiscard]] std::vector<SpreadView::Hint> view() const;
+    [[nodiscard]] std::vector<SpreadView::Hint> hints_for_api() const;
 
 private:
     [[nodiscard]] std::string choose_hint(std::string_view filter) const;

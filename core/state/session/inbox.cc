@@ -94,9 +94,9 @@ void Inboxes::resend_command_wake_up(Session& session, const std::string& device
     }
 }
 
-std::size_t Inboxes::drop_oldest(Session& session, std::uint64_t bytes, bool for_event) {
+std::size_t Inboxes::drop_oldest(Session& session, std::uint64_t bytes, bool is_event_rule_output) {
     std::string device;
-    const std::size_t dropped = inbox_evictions_.drop_oldest(session, bytes, for_event, device);
+    const std::size_t dropped = inbox_evictions_.drop_oldest(session, bytes, is_event_rule_output, device);
     resend_command_wake_up(session, device);
     return dropped;
 }
@@ -166,7 +166,7 @@ void Inboxes::deliver_retained(Session& session, const Outgoing& message,
     if (subscription.identifier != 0) {
         to.subscription_ids.push_back(subscription.identifier);
     }
-    if (is_recipient_excluded(message, to)) {
+    if (is_copy_denied_or_needless(message, to)) {
         return;
     }
     if (to.uses_inbox()) {
@@ -176,7 +176,7 @@ void Inboxes::deliver_retained(Session& session, const Outgoing& message,
     }
 }
 
-bool Inboxes::is_recipient_excluded(const Outgoing& message, const Recipient& to) const {
+bool Inboxes::is_copy_denied_or_needless(const Outgoing& message, const Recipient& to) const {
     if (is_needless_command_request(context_, session_users_, *to.session, message)) {
         return true;
     }
@@ -229,7 +229,7 @@ void Inboxes::push_bypassing_inbox(Session& session, const Outgoing& message, co
     }
 }
 
-bool Inboxes::is_window_open(const Session& session) const {
+bool Inboxes::has_push_window_capacity(const Session& session) const {
     const Inbox& inbox = *session.inbox;
     return session.connection.attached && !former_owners_.is_awaiting_close(session.id) &&
            inbox.in_flight.size() < push_window::in_flight_max(context_, session) &&
@@ -290,7 +290,7 @@ void Inboxes::append_to_inbox(Session& session, const Outgoing& message, const R
     const std::uint64_t n = inbox_store_.append_item(session, item, record, is_wake_up);
     steps::trace_step(context_, message.body, steps::Kind::kStored,
                       steps::subscriber_copy(session.client_id), to.shared_filter);
-    if (inbox.cursor + 1 != n || !is_window_open(session) ||
+    if (inbox.cursor + 1 != n || !has_push_window_capacity(session) ||
         !push_window::try_admit_to_push_window(session, to.qos, message.expires_at)) {
         return;
     }
@@ -349,7 +349,7 @@ void Inboxes::push_now_or_schedule(Session& session) {
 }
 
 // It needs no step to pace it, because the link has carried as many before.
-void Inboxes::refill_window(Session& session, std::uint32_t count) {
+void Inboxes::push_items_after_acks(Session& session, std::uint32_t count) {
     std::swap(context_.replay_left, context_.pushes.refill_left);
     push_waiting_items(session, count);
     std::swap(context_.replay_left, context_.pushes.refill_left);
@@ -369,7 +369,7 @@ void Inboxes::schedule_push(Session& session) {
 bool Inboxes::push_waiting_items(Session& session, std::uint32_t& budget) {
     const Inbox& inbox = *session.inbox;
     const bool had_backlog = inbox.cursor < inbox.tail;
-    while (inbox.cursor < inbox.tail && is_window_open(session)) {
+    while (inbox.cursor < inbox.tail && has_push_window_capacity(session)) {
         if (budget == 0 || context_.replay_left == 0) {
             return true;
         }
@@ -416,7 +416,7 @@ bool Inboxes::push_waiting_batch(Session& session, std::uint32_t& budget) {
     budget -= static_cast<std::uint32_t>(waiting.size());
     session_table_.mark_changed(session);
     for (const Waiting& next : waiting) {
-        if (!is_window_open(session) || context_.replay_left == 0) {
+        if (!has_push_window_capacity(session) || context_.replay_left == 0) {
             return true;
         }
         // What was evicted leaves holes, so that the next number may be far from the last one.
@@ -428,7 +428,7 @@ bool Inboxes::push_waiting_batch(Session& session, std::uint32_t& budget) {
         }
         inbox.cursor = next.n;
     }
-    if (scanned_all && is_window_open(session)) {
+    if (scanned_all && has_push_window_capacity(session)) {
         inbox.cursor = inbox.tail;
     }
     return true;
@@ -448,7 +448,7 @@ bool Inboxes::push_waiting_item(Session& session, std::uint64_t n, std::string_v
     const bool spent = item.qos == 0 && n <= inbox.pushed;  // at most once [MQTT-4.3.1-1]
     if (!found || expired || spent) {
         if (found && expired) {
-            context_.note_expiry(Expiry::kMessage, message.topic, item.qos == 0 ? 0 : 1);
+            context_.note_expiry(ExpiryCause::kMessage, message.topic, item.qos == 0 ? 0 : 1);
             rule_events_.emit_message_event(EventKind::kMessageDropped, session, item, message,
                                        kExpired);
             steps::trace_step(context_, message.body, steps::Kind::kExpired,

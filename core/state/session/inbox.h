@@ -82,12 +82,12 @@ public:
     void deliver(const Outgoing& message, const Recipient& to, std::uint64_t body_id = 0);
     // Calls deliver() for each recipient. A message with several durable copies is stored once.
     void deliver_all(const Outgoing& message, const std::vector<Recipient>& recipients);
-    // Removes the recipients that may not read the message, or need no copy of a request.
-    void remove_excluded_recipients(const Outgoing& message,
-                                    std::vector<Recipient>& recipients) const {
+    void remove_denied_or_needless(const Outgoing& message,
+                                   std::vector<Recipient>& recipients) const {
         if (session_users_.any_has_read_filter() || may_be_command_request(message)) {
-            std::erase_if(recipients,
-                          [&](const Recipient& to) { return is_recipient_excluded(message, to); });
+            std::erase_if(recipients, [&](const Recipient& to) {
+                return is_copy_denied_or_needless(message, to);
+            });
         }
     }
     // Delivers a retained message for one subscription, if the session may read it.
@@ -103,26 +103,23 @@ public:
     // Applies PUBREC. kStale: the connection is stale. kNotFound: the number is not in flight.
     ResultCode apply_pubrec(const Received& command, StreamId stream);
     // Removes an item, in flight or not, that another subscriber got or that is no longer valid.
-    void withdraw_item(Session& session, std::uint64_t item_number, std::uint64_t body_id,
-                       std::uint64_t bytes);
+    void erase_inbox_item(Session& session, std::uint64_t item_number, std::uint64_t body_id,
+                          std::uint64_t bytes);
 
-    std::size_t drop_oldest(Session& session, std::uint64_t bytes, bool for_event);
+    std::size_t drop_oldest(Session& session, std::uint64_t bytes, bool is_event_rule_output);
     struct AppendedTotals {
         std::uint64_t messages = 0;
-        // These bytes are of messages that rules made of events.
         std::uint64_t bytes_published_by_event_rules = 0;
     };
-    // Returns what was appended to all inboxes since the last call.
     [[nodiscard]] AppendedTotals take_appended_totals() {
         return std::exchange(appended_totals_, {});
     }
 
-    // Sends a new connection the session's unacknowledged items.
     void resend_unacknowledged(Session& session);
     // Pushes a slice of the waiting items; returns the units done and sets `more`.
     std::uint32_t push_waiting_slice(const WorkItem& item, std::uint32_t budget, bool& more);
     // Returns whether an item could be pushed now. Precondition: the session has an inbox.
-    [[nodiscard]] bool is_window_open(const Session& session) const;
+    [[nodiscard]] bool has_push_window_capacity(const Session& session) const;
     // Returns the sessions that, since the last call, were pushed their last waiting item or have
     // acknowledged something while their inbox was short of space.
     [[nodiscard]] std::vector<std::uint64_t> take_caught_up_sessions() {
@@ -130,13 +127,13 @@ public:
     }
 
 private:
-    [[nodiscard]] bool is_recipient_excluded(const Outgoing& message, const Recipient& to) const;
+    [[nodiscard]] bool is_copy_denied_or_needless(const Outgoing& message,
+                                                  const Recipient& to) const;
     // Returns the session that this connection owns, or that waits for its CLOSE as a former owner.
     // In both cases the connection may acknowledge what its client has received.
     [[nodiscard]] Session* acknowledging_session(std::uint64_t epoch, StreamId stream);
     // Notifies a connected device again of the command requests that its inbox has dropped.
     void resend_command_wake_up(Session& session, const std::string& device);
-    // Gives the session an inbox if this entry has sent it much without one.
     void create_inbox_on_burst(const Outgoing& message, const Recipient& to);
     void push_bypassing_inbox(Session& session, const Outgoing& message, const Recipient& to,
                               bool keeps_place = false);
@@ -147,7 +144,7 @@ private:
     // Removes the items in flight that these ranges name, and returns how many they were.
     std::uint32_t remove_acknowledged(Session& session, std::span<const AckRange> ranges);
     // Pushes `count` waiting items at once, whether or not the work list is pushing too.
-    void refill_window(Session& session, std::uint32_t count);
+    void push_items_after_acks(Session& session, std::uint32_t count);
     // Pushes waiting items within the window and `budget`. Returns true if more could go at once.
     bool push_waiting_items(Session& session, std::uint32_t& budget);
     bool push_waiting_batch(Session& session, std::uint32_t& budget);

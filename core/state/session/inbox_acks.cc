@@ -43,7 +43,7 @@ ResultCode Inboxes::acknowledge(const Ack& command, StreamId stream) {
         }
         const std::uint32_t freed = remove_acknowledged(*session, ranges);
         if (refills) {
-            refill_window(*session, freed);
+            push_items_after_acks(*session, freed);
         }
         push_now_or_schedule(*session);
     }
@@ -111,7 +111,7 @@ ResultCode Inboxes::apply_pubrec(const Received& command, StreamId stream) {
     }
     rule_events_.emit_message_event(EventKind::kMessageAcked, *session, command.n, {});
     Inbox& inbox = *session->inbox;
-    const std::uint32_t bytes = inbox_store_.keep_pubrec_marker(*session, *at);
+    const std::uint32_t bytes = inbox_store_.replace_by_pubrec_marker(*session, *at);
     DropNotices::on_acknowledged(inbox, command.n);
     inbox.in_flight_bytes += bytes;
     inbox.in_flight_bytes -= at->bytes;
@@ -120,8 +120,8 @@ ResultCode Inboxes::apply_pubrec(const Received& command, StreamId stream) {
     return ResultCode::kOk;
 }
 
-void Inboxes::withdraw_item(Session& session, std::uint64_t item_number, std::uint64_t body_id,
-                            std::uint64_t bytes) {
+void Inboxes::erase_inbox_item(Session& session, std::uint64_t item_number, std::uint64_t body_id,
+                               std::uint64_t bytes) {
     Inbox& inbox = *session.inbox;
     if (const auto at = in_flight_at(session, item_number);
         at != inbox.in_flight.end() && at->n == item_number) {

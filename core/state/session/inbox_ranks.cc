@@ -27,7 +27,7 @@ std::uint16_t rank_of(std::uint64_t bytes) {
 
 bool InboxSizeRanks::RankedInbox::operator<(const RankedInbox& other) const {
     const auto key = [](const RankedInbox& one) {
-        return std::tuple(one.tenant, -int{one.rank}, one.session == nullptr ? 0 : one.session->id);
+        return std::tuple(one.owner, -int{one.rank}, one.session == nullptr ? 0 : one.session->id);
     };
     return key(*this) < key(other);
 }
@@ -46,22 +46,22 @@ void InboxSizeRanks::update_rank(Session& session) {
     remove_inbox(session);
     if (rank != 0) {
         session.inbox->rank = rank;
-        ranked_inboxes_.insert({tenant_of(session), rank, &session});
+        ranked_inboxes_.insert({quota_owner_of(session), rank, &session});
     }
 }
 
 void InboxSizeRanks::remove_inbox(Session& session) {
     if (session.inbox && session.inbox->rank != 0) {
-        ranked_inboxes_.erase({tenant_of(session), session.inbox->rank, &session});
+        ranked_inboxes_.erase({quota_owner_of(session), session.inbox->rank, &session});
         session.inbox->rank = 0;
     }
 }
 
-void InboxSizeRanks::visit_largest_first(std::string_view tenant,
+void InboxSizeRanks::visit_largest_first(std::string_view owner,
                                          absl::FunctionRef<bool(Session&)> visitor) const {
     auto at =
-        ranked_inboxes_.lower_bound({tenant, std::numeric_limits<std::uint16_t>::max(), nullptr});
-    while (at != ranked_inboxes_.end() && at->tenant == tenant && visitor(*at->session)) {
+        ranked_inboxes_.lower_bound({owner, std::numeric_limits<std::uint16_t>::max(), nullptr});
+    while (at != ranked_inboxes_.end() && at->owner == owner && visitor(*at->session)) {
         ++at;
     }
 }

@@ -1,4 +1,4 @@
-// Orders the inboxes of each tenant by size, so that the largest is found without a scan.
+// Orders the inboxes of each owner by size, so that the largest is found without a scan.
 // SessionTable owns the object. Apply thread only.
 //
 // Invariant: the order follows from the table alone, so a restarted replica decides the same.
@@ -25,11 +25,11 @@ public:
             update_rank(session);
         }
     }
-    // Call before the session moves to another tenant, device or user.
+    // Call before the session moves to another owner, device or user.
     void remove_inbox(Session& session);
 
-    // Visits the tenant's ranked inboxes, the largest first, until the visitor returns false.
-    void visit_largest_first(std::string_view tenant,
+    // Visits the owner's ranked inboxes, the largest first, until the visitor returns false.
+    void visit_largest_first(std::string_view owner,
                              absl::FunctionRef<bool(Session&)> visitor) const;
 
     // Returns the smallest size with the rank of `bytes`. It is at most 16 KiB or a 64th less.
@@ -37,7 +37,7 @@ public:
 
 private:
     struct RankedInbox {
-        std::string_view tenant;
+        std::string_view owner;
         std::uint16_t rank = 0;
         Session* session = nullptr;  // Null sorts before all sessions of the rank.
 

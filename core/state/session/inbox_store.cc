@@ -1,10 +1,8 @@
 #include "core/state/session/inbox_store.h"
 
-#include <algorithm>
 #include <limits>
 #include <memory>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "core/state/session/request_copies.h"
@@ -70,7 +68,7 @@ InboxStore::MessagesAndBytes qos0_usage_of(
 
 void InboxStore::on_row_loaded(Session& session, std::uint64_t item_number, const Item& item,
                                std::uint32_t bytes) {
-    count_item(session, item, bytes);
+    add_item_to_totals(session, item, bytes);
     if (item.body_id != 0) {
         item_store_.count_body(item);
     } else if (may_be_command_request(item.message) &&
@@ -113,7 +111,7 @@ void InboxStore::ensure_inbox(Session& session) {
     }
 }
 
-void InboxStore::release_inbox(Session& session) {
+void InboxStore::schedule_inbox_purge(Session& session) {
     if (session.inbox && session.inbox->messages != 0) {
         const bool orphaned = context_.is_ghost(session.client_id);
         Counters& counters = context_.counters();
@@ -190,7 +188,7 @@ void InboxStore::subtract_bytes(Session& session, std::uint64_t bytes, std::uint
                       inbox.charged_bytes - std::min(inbox.charged_bytes, bytes - uncharged));
 }
 
-void InboxStore::count_item(Session& session, const Item& item, std::uint64_t bytes) {
+void InboxStore::add_item_to_totals(Session& session, const Item& item, std::uint64_t bytes) {
     if (item.qos == 0) {
         MessagesAndBytes& held = qos0_usage_by_session_id_[session.id];
         ++held.messages;
@@ -206,7 +204,7 @@ std::uint64_t InboxStore::append_item(Session& session, const Item& item, std::s
     Inbox& inbox = *session.inbox;
     const std::uint64_t item_number = ++inbox.tail;  // [MQTT-4.6.0-5] [MQTT-4.6.0-6]
     context_.kv.append(ItemKey(session.id, item_number).view(), record);
-    count_item(session, item, held_bytes(item, record));
+    add_item_to_totals(session, item, held_bytes(item, record));
     if (is_wake_up) {
         command_wake_up_bytes_by_item_[{session.id, item_number}] =
             static_cast<std::uint32_t>(record.size());
@@ -236,7 +234,7 @@ bool InboxStore::ends_with_unsent_command_wake_up(const Session& session,
            item_store_.get(session.id, inbox.tail, record, last) && last.message.topic == topic;
 }
 
-std::uint32_t InboxStore::keep_pubrec_marker(Session& session, const InFlight& item) {
+std::uint32_t InboxStore::replace_by_pubrec_marker(Session& session, const InFlight& item) {
     Item marker;
     marker.qos = 2;
     marker.received = true;

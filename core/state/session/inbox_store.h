@@ -38,8 +38,8 @@ public:
     bool load_replays_and_purges();
 
     void ensure_inbox(Session& session);
-    // Gives up the inbox of a session that ends. The work list will purge its rows.
-    void release_inbox(Session& session);
+    // Call when the session ends. Its inbox leaves the totals at once.
+    void schedule_inbox_purge(Session& session);
     // `before_purge` sees each row of a purged slice first. `begun` says that the item was sent.
     using PurgeVisitor = absl::FunctionRef<void(const Item& item, bool begun)>;
     std::uint32_t purge_slice(WorkItem& item, std::uint32_t budget, bool& more,
@@ -52,14 +52,13 @@ public:
     [[nodiscard]] bool ends_with_unsent_command_wake_up(const Session& session,
                                                         std::string_view topic) const;
     // Replaces the item by a marker that PUBREC was applied. Returns the marker's bytes.
-    std::uint32_t keep_pubrec_marker(Session& session, const InFlight& item);
+    std::uint32_t replace_by_pubrec_marker(Session& session, const InFlight& item);
     void erase_item(Session& session, std::uint64_t item_number, std::uint64_t body_id,
                     std::uint64_t bytes, bool at_qos0 = false);
     // Visits the items after the number `after`, as Items::scan() does.
     void scan_items(const Session& session, std::uint64_t after, Items::Visitor visitor) const;
     // Visits the items after the cursor. It is faster for a visitor that mostly stops at the first.
     void scan_waiting_items(const Session& session, Items::Visitor visitor) const;
-    // Returns the number before the first item that the inbox may hold.
     [[nodiscard]] std::uint64_t number_before_first_item(const Inbox& inbox) const;
 
     // Returns how full an inbox with this content is, in percent. From level 22 on the limit of all
@@ -87,12 +86,10 @@ public:
     [[nodiscard]] bool fits_at_qos0(const Session& session, std::uint64_t bytes) const;
     // Returns what the session's inbox can take without dropping anything or crowding the others.
     [[nodiscard]] MessagesAndBytes free_capacity(const Session& session) const;
-    // Returns whether the session's inbox is too full for more retained messages.
     [[nodiscard]] bool is_too_full_for_replay(const Session& session) const;
     // Returns whether retained messages must wait for the next page or, if `durable`, for inbox
     // space. The caller then parks its work item until half of the inbox's backlog is gone.
     [[nodiscard]] bool must_replay_wait(Session& session, bool durable) const;
-    // Resumes the session's replay of retained messages, if its inbox has space by now.
     void resume_replay_if_space(const Session& session);
 
     [[nodiscard]] std::uint64_t total_messages() const { return total_messages_; }
@@ -109,7 +106,7 @@ private:
     void add_bytes(Session& session, std::uint64_t bytes, std::uint64_t uncharged);
     void subtract_bytes(Session& session, std::uint64_t bytes, std::uint64_t uncharged);
     void set_charged_bytes(Session& session, std::uint64_t charged_bytes);
-    void count_item(Session& session, const Item& item, std::uint64_t bytes);
+    void add_item_to_totals(Session& session, const Item& item, std::uint64_t bytes);
 
     Context& context_;
     SessionTable& session_table_;
@@ -118,7 +115,6 @@ private:
     // This map has the bytes of each stored wake-up, by its session's id and its number.
     absl::btree_map<std::pair<std::uint64_t, std::uint64_t>, std::uint32_t>
         command_wake_up_bytes_by_item_;
-    // This map has the total size of the QoS 0 items of each session that has any, by its id.
     absl::btree_map<std::uint64_t, MessagesAndBytes> qos0_usage_by_session_id_;
     std::uint64_t total_messages_ = 0;
     std::uint64_t total_charged_bytes_ = 0;

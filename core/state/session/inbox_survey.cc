@@ -9,10 +9,10 @@ namespace {
 
 constexpr std::size_t kSurveyedInboxesMax = 4'096;
 
-void keep_fullest(QueueSurvey& survey, const std::string& client_id, std::uint64_t percent) {
+void keep_fullest(AlarmSurvey& survey, const std::string& client_id, std::uint64_t percent) {
     auto& found = survey.inboxes_full_percent;
     found[client_id] = percent;
-    if (found.size() > QueueSurvey::kReportedPerFigureMax) {
+    if (found.size() > AlarmSurvey::kReportedPerFigureMax) {
         found.erase(
             std::ranges::min_element(found, {}, [](const auto& one) { return one.second; }));
     }
@@ -21,7 +21,7 @@ void keep_fullest(QueueSurvey& survey, const std::string& client_id, std::uint64
 }  // namespace
 
 void survey_inboxes(const Context& context, const SessionTable& table, const InboxStore& store,
-                    const InboxOverflow& overflow, QueueSurvey& survey) {
+                    const InboxOverflow& overflow, AlarmSurvey& survey) {
     const SessionList& backlog = table.sorted_lists().with_backlog;
     auto at = backlog.upper_bound(std::string_view{survey.inbox_cursor});
     survey.inbox_cursor.clear();

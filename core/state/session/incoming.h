@@ -21,7 +21,6 @@ public:
     void add_packet_id(Session& session, std::uint16_t packet_id);
     // Applies PUBREL. kStale: it is not from the owner. kNotFound: the session lacks the id.
     ResultCode apply_pubrel(const Release& command, StreamId stream);
-    // Releases all packet ids of the session, as if a PUBREL had come for each.
     void release_all(Session& session);
 
 private:

@@ -19,29 +19,25 @@ constexpr SetMs kPauseAfterPassMs = 10'000;
 // A low disk ends no sessions if all inboxes together hold less than this.
 constexpr std::uint64_t kSweepInboxBytesMin = 8U << 20;
 
-std::string_view tenant_name_of(const Session& session) {
-    return session.holder == nullptr ? std::string_view() : session.holder->account->tenant;
-}
-
 SetMs end_time_for_expiry(const Session& session, std::uint32_t expiry_s,
                           const Calendar& calendar) {
     const SetMs left_at = session.expires_at - (SetMs{session.expiry_s} * 1000);
     return calendar.end_of(left_at, left_at + (SetMs{expiry_s} * 1000));
 }
 
-// Says how much of a budget each tenant holds, also the empty tenant, which the ledger lacks.
-struct TenantUsage {
+// Says how much of a budget each owner holds, also the empty owner, which the ledger lacks.
+struct UsageByOwner {
     const UsageLedger& ledger;
     Budget budget;
     std::uint64_t total;
 
-    [[nodiscard]] std::uint64_t usage_of_tenant(std::string_view owner) const {
-        return owner.empty() ? total - std::min(total, ledger.usage_of_tenants(budget))
+    [[nodiscard]] std::uint64_t usage_of_owner(std::string_view owner) const {
+        return owner.empty() ? total - std::min(total, ledger.usage_of_owners(budget))
                              : ledger.find_account(owner)[budget].used;
     }
-    [[nodiscard]] std::uint64_t tenant_count() const {
+    [[nodiscard]] std::uint64_t owner_count() const {
         return std::max<std::uint64_t>(
-            ledger.active_account_count(budget) + (usage_of_tenant({}) == 0 ? 0 : 1), 1);
+            ledger.active_account_count(budget) + (usage_of_owner({}) == 0 ? 0 : 1), 1);
     }
 };
 
@@ -89,7 +85,7 @@ void OfflineSessions::on_limits_changed() {
     meta.expiries = {};
     meta.written_ages_since = in_force ? std::max<SetMs>(context_.now(), 1) : 0;
     all_offline_sessions_.clear();
-    offline_sessions_by_tenant_.clear();
+    offline_sessions_by_owner_.clear();
     offline_sessions_by_device_or_user_hash_.clear();
     load();
 }
@@ -108,8 +104,8 @@ void OfflineSessions::add_session(const Session& session) {
     }
     const DisconnectTimeAndId place = disconnect_time_and_id_of(session);
     all_offline_sessions_.insert(place);
-    offline_sessions_by_tenant_[std::string(tenant_name_of(session))].insert(place);
-    if (session.holder != nullptr && session.holder->is_member) {
+    offline_sessions_by_owner_[std::string(quota_owner_of(session))].insert(place);
+    if (session.holder != nullptr && session.holder->is_device_or_user) {
         offline_sessions_by_device_or_user_hash_.emplace(hash64(session.holder->name), place);
     }
 }
@@ -120,12 +116,12 @@ void OfflineSessions::remove_session(const Session& session) {
         all_offline_sessions_.erase(place) == 0) {
         return;
     }
-    const auto owner = offline_sessions_by_tenant_.find(tenant_name_of(session));
+    const auto owner = offline_sessions_by_owner_.find(quota_owner_of(session));
     owner->second.erase(place);
     if (owner->second.empty()) {
-        offline_sessions_by_tenant_.erase(owner);
+        offline_sessions_by_owner_.erase(owner);
     }
-    if (session.holder != nullptr && session.holder->is_member) {
+    if (session.holder != nullptr && session.holder->is_device_or_user) {
         offline_sessions_by_device_or_user_hash_.erase({hash64(session.holder->name), place});
     }
 }
@@ -150,20 +146,20 @@ Session* OfflineSessions::oldest_abandoned_session_in(
     return nullptr;
 }
 
-Session* OfflineSessions::oldest_abandoned_session_of(std::string_view tenant_member) const {
-    if (member_in(tenant_member).empty()) {
-        const auto owner = offline_sessions_by_tenant_.find(tenant_member);
-        return owner == offline_sessions_by_tenant_.end()
+Session* OfflineSessions::oldest_abandoned_session_of(std::string_view device_or_user) const {
+    if (member_in(device_or_user).empty()) {
+        const auto owner = offline_sessions_by_owner_.find(device_or_user);
+        return owner == offline_sessions_by_owner_.end()
                    ? nullptr
                    : oldest_abandoned_session_in(owner->second);
     }
-    const std::uint64_t hash = hash64(tenant_member);
+    const std::uint64_t hash = hash64(device_or_user);
     for (auto at = offline_sessions_by_device_or_user_hash_.lower_bound({hash, {}});
          at != offline_sessions_by_device_or_user_hash_.end() && at->first == hash &&
          is_abandoned(at->second.first, context_.now());
          ++at) {
         Session* session = session_table_.find(at->second.second);
-        if (session != nullptr && session->holder->name == tenant_member) {
+        if (session != nullptr && session->holder->name == device_or_user) {
             return session;
         }
     }
@@ -181,16 +177,16 @@ Session* OfflineSessions::choose_session_to_evict(const BudgetClaim& claim,
         return member_in(device).empty() ? nullptr : oldest_abandoned_session_of(device);
     }
     const std::string_view own = owner_in(device);
-    if (line.used >= line.tenant_quota) {
+    if (line.used >= line.owner_quota) {
         return oldest_abandoned_session_of(own);
     }
-    const TenantUsage holdings{context_.ledger, Budget::kSessions, claim.whole_set_usage};
+    const UsageByOwner holdings{context_.ledger, Budget::kSessions, claim.whole_set_usage};
     const std::uint64_t share =
         context_.meta.limits.sessions_max /
-        (holdings.tenant_count() + (holdings.usage_of_tenant(own) == 0 ? 1 : 0));
+        (holdings.owner_count() + (holdings.usage_of_owner(own) == 0 ? 1 : 0));
     Session* longest = nullptr;
-    for (const auto& [owner, absent] : offline_sessions_by_tenant_) {
-        Session* first = owner == own || holdings.usage_of_tenant(owner) > share
+    for (const auto& [owner, absent] : offline_sessions_by_owner_) {
+        Session* first = owner == own || holdings.usage_of_owner(owner) > share
                              ? oldest_abandoned_session_in(absent)
                              : nullptr;
         if (first != nullptr && (longest == nullptr || disconnect_time_and_id_of(*first) <
@@ -202,7 +198,7 @@ Session* OfflineSessions::choose_session_to_evict(const BudgetClaim& claim,
 }
 
 // The last tenth of the inboxes' limit stays for the clients that are not abandoned.
-std::uint64_t OfflineSessions::bytes_to_free() const {
+std::uint64_t OfflineSessions::inbox_bytes_to_reclaim() const {
     const StateLimits& limits = context_.meta.limits;
     const std::uint64_t total = inbox_store_.total_bytes();
     const std::uint64_t mark = limits.all_inboxes_bytes_max - (limits.all_inboxes_bytes_max / 10);
@@ -220,7 +216,7 @@ void OfflineSessions::schedule_reclaim(SetMs at) {
 }
 
 void OfflineSessions::end_entry() {
-    if (context_.meta.sweep.at == 0 && bytes_to_free() != 0 &&
+    if (context_.meta.sweep.at == 0 && inbox_bytes_to_reclaim() != 0 &&
         oldest_abandoned_session_in(all_offline_sessions_) != nullptr) {
         schedule_reclaim(context_.now());
     }
@@ -229,12 +225,12 @@ void OfflineSessions::end_entry() {
 std::vector<Session*> OfflineSessions::choose_sessions_to_reclaim() {
     Meta::Sweep& sweep = context_.meta.sweep;
     const SetMs now = context_.now();
-    std::uint64_t wanted = bytes_to_free();
+    std::uint64_t wanted = inbox_bytes_to_reclaim();
     if (wanted == 0 || oldest_abandoned_session_in(all_offline_sessions_) == nullptr) {
         sweep = {};
         return {};
     }
-    const TenantUsage holdings{context_.ledger, Budget::kInboxBytes, inbox_store_.total_bytes()};
+    const UsageByOwner holdings{context_.ledger, Budget::kInboxBytes, inbox_store_.total_bytes()};
     std::vector<Session*> chosen;
     auto at = all_offline_sessions_.upper_bound({sweep.after_left_at, sweep.after_id});
     for (std::size_t seen = 0; wanted != 0 && seen < kSessionsScannedPerSliceMax &&
@@ -250,8 +246,8 @@ std::vector<Session*> OfflineSessions::choose_sessions_to_reclaim() {
             sweep.after_left_at = at->first;
             sweep.after_id = at->second;
             if (session->inbox && session->inbox->bytes != 0 &&
-                holdings.usage_of_tenant(tenant_name_of(*session)) >=
-                    holdings.total / holdings.tenant_count()) {
+                holdings.usage_of_owner(quota_owner_of(*session)) >=
+                    holdings.total / holdings.owner_count()) {
                 wanted -= std::min(wanted, session->inbox->bytes);
                 chosen.push_back(session);
             }

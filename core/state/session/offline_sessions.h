@@ -44,16 +44,16 @@ public:
     OfflineSessions(Context& context, SessionTable& table, const InboxStore& store)
         : context_(context), session_table_(table), inbox_store_(store) {}
 
-    // Call after SessionTenants has been loaded.
+    // Call after SessionQuotaOwners has been loaded.
     void load();
     // Call after each change of the limits, which may have raised the format level to 22.
     void on_limits_changed();
-    // Both ignore a connected session. Its expiry and tenant must not change between the calls.
+    // Both ignore a connected session. Its expiry and quota owner must stay between the calls.
     void add_session(const Session& session);
     void remove_session(const Session& session);
 
     // Returns the abandoned session of this device or user that is offline longest, or null.
-    [[nodiscard]] Session* oldest_abandoned_session_of(std::string_view tenant_member) const;
+    [[nodiscard]] Session* oldest_abandoned_session_of(std::string_view device_or_user) const;
     // Returns the session to end so that `device` can have a new one in spite of a limit, or null.
     [[nodiscard]] Session* choose_session_to_evict(const BudgetClaim& claim,
                                                    std::string_view device) const;
@@ -66,7 +66,6 @@ public:
     [[nodiscard]] AbandonedSessionsSummary survey_abandoned_sessions(SetMs now) const;
 
 private:
-    // This pair sorts the sessions by the time at which they went offline.
     using DisconnectTimeAndId = std::pair<SetMs, std::uint64_t>;
     using SessionsByDisconnectTime = absl::btree_set<DisconnectTimeAndId>;
 
@@ -75,15 +74,14 @@ private:
     [[nodiscard]] bool is_abandoned(SetMs left_at, SetMs now) const;
     [[nodiscard]] Session* oldest_abandoned_session_in(
         const SessionsByDisconnectTime& departures) const;
-    [[nodiscard]] std::uint64_t bytes_to_free() const;
+    [[nodiscard]] std::uint64_t inbox_bytes_to_reclaim() const;
     void schedule_reclaim(SetMs at);
 
     Context& context_;
     SessionTable& session_table_;
     const InboxStore& inbox_store_;
     SessionsByDisconnectTime all_offline_sessions_;
-    std::map<std::string, SessionsByDisconnectTime, std::less<>> offline_sessions_by_tenant_;
-    // This index has the sessions of devices and users, by the hash of their name.
+    std::map<std::string, SessionsByDisconnectTime, std::less<>> offline_sessions_by_owner_;
     absl::btree_set<std::pair<std::uint64_t, DisconnectTimeAndId>>
         offline_sessions_by_device_or_user_hash_;
 };

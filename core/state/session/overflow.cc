@@ -15,7 +15,7 @@ constexpr std::uint64_t kDropsPerEntryMin = 256;
 
 }  // namespace
 
-bool InboxOverflow::exceeds_limit(std::uint64_t margin_divisor) const {
+bool InboxOverflow::exceeds_total_limit(std::uint64_t margin_divisor) const {
     const std::uint64_t limit = context_.meta.limits.all_inboxes_bytes_max;
     const std::uint64_t stored = inbox_store_.total_bytes();
     return stored > limit && !context_.below_level_22() &&
@@ -44,7 +44,7 @@ Session* InboxOverflow::session_with_largest_inbox() const {
             found = first;
         }
     };
-    weigh({}, inbox_store_.charged_bytes() - context_.ledger.usage_of_tenants(Budget::kInboxBytes));
+    weigh({}, inbox_store_.charged_bytes() - context_.ledger.usage_of_owners(Budget::kInboxBytes));
     for (const auto& [owner, account] : context_.ledger.accounts()) {
         if (!owner.empty() && account[Budget::kInboxBytes].used != 0) {
             weigh(owner, account[Budget::kInboxBytes].used);
@@ -56,13 +56,14 @@ Session* InboxOverflow::session_with_largest_inbox() const {
 std::vector<Session*> InboxOverflow::sessions_over_fair_inbox_share() const {
     std::vector<Session*> found;
     if (const Session* first = session_with_largest_inbox()) {
-        session_table_.inbox_ranks().visit_largest_first(tenant_of(*first), [&](Session& session) {
-            const bool alike = session.inbox->bytes >= first->inbox->bytes / 2;
-            if (alike) {
-                found.push_back(&session);
-            }
-            return alike && found.size() < kSessionsOverShareMax;
-        });
+        session_table_.inbox_ranks().visit_largest_first(
+            quota_owner_of(*first), [&](Session& session) {
+                const bool alike = session.inbox->bytes >= first->inbox->bytes / 2;
+                if (alike) {
+                    found.push_back(&session);
+                }
+                return alike && found.size() < kSessionsOverShareMax;
+            });
     }
     return found;
 }
@@ -71,7 +72,7 @@ std::vector<Session*> InboxOverflow::sessions_over_fair_inbox_share() const {
 // any are refused.
 std::vector<Session*> InboxOverflow::slow_readers() const {
     std::vector<Session*> found =
-        exceeds_limit() ? sessions_over_fair_inbox_share() : std::vector<Session*>();
+        exceeds_total_limit() ? sessions_over_fair_inbox_share() : std::vector<Session*>();
     const auto add_largest_of = [&](std::string_view owner) {
         std::size_t seen = 0;
         session_table_.inbox_ranks().visit_largest_first(owner, [&](Session& session) {
@@ -81,7 +82,7 @@ std::vector<Session*> InboxOverflow::slow_readers() const {
             return ++seen < kSessionsOverShareMax;
         });
     };
-    if (exceeds_limit(32)) {
+    if (exceeds_total_limit(32)) {
         add_largest_of({});
         for (const auto& [owner, account] : context_.ledger.accounts()) {
             if (!owner.empty() && account[Budget::kInboxBytes].used != 0) {
@@ -97,7 +98,7 @@ std::vector<Session*> InboxOverflow::slow_readers() const {
 
 // A half of a split drops nothing, because it still counts the rows of the other half.
 Session* InboxOverflow::next_session_to_drop_from() const {
-    if (!exceeds_limit() || !context_.meta.limits.inboxes_yield || context_.half.other) {
+    if (!exceeds_total_limit() || !context_.meta.limits.inboxes_yield || context_.half.other) {
         return nullptr;
     }
     Session* session = session_with_largest_inbox();
@@ -124,7 +125,7 @@ void InboxOverflow::end_entry() {
     }
 }
 
-SetMs InboxOverflow::next_timer() const {
+SetMs InboxOverflow::next_reader_timeout_at() const {
     SetMs first = 0;
     for (const Session* session : slow_readers()) {
         first = earlier(first, active_reader_until(*session));

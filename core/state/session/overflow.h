@@ -27,12 +27,12 @@ public:
 
     // Drops messages beyond the limit, with work in proportion to what the entry has appended.
     void end_entry();
-    [[nodiscard]] bool has_work() const { return next_session_to_drop_from() != nullptr; }
+    [[nodiscard]] bool has_drops_due() const { return next_session_to_drop_from() != nullptr; }
     // Returns when a reader that slows publishes will count as absent, or 0 if there is none.
-    [[nodiscard]] SetMs next_timer() const;
+    [[nodiscard]] SetMs next_reader_timeout_at() const;
 
     // Returns whether all inboxes exceed their limit, by over 1/`margin_divisor` if that is set.
-    [[nodiscard]] bool exceeds_limit(std::uint64_t margin_divisor = 0) const;
+    [[nodiscard]] bool exceeds_total_limit(std::uint64_t margin_divisor = 0) const;
     // Returns up to 64 sessions whose inboxes are beyond their share, the largest first.
     [[nodiscard]] std::vector<Session*> sessions_over_fair_inbox_share() const;
     // Returns the readers for which publishes should wait now, by their ids.
@@ -44,7 +44,7 @@ private:
         return active_reader_until(session) > context_.now();
     }
     [[nodiscard]] SetMs active_reader_until(const Session& session) const;
-    // Returns the largest inbox of the largest tenant, or null if it has only very small ones.
+    // Returns the largest inbox of the largest owner, or null if it has only very small ones.
     [[nodiscard]] Session* session_with_largest_inbox() const;
     [[nodiscard]] Session* next_session_to_drop_from() const;
 

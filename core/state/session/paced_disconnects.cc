@@ -14,7 +14,7 @@ void PacedDisconnects::load() {
     }
 }
 
-bool PacedDisconnects::try_defer(std::uint64_t epoch) {
+bool PacedDisconnects::try_defer_disconnect(std::uint64_t epoch) {
     if (context_.below_level_21() ||
         (deferred_epochs_.empty() && ++disconnects_in_entry_ <= kImmediateDisconnectsPerEntryMax)) {
         return false;

@@ -29,7 +29,7 @@ public:
     void load();
 
     // Returns true if this DISCONNECT is deferred. Later steps then end its connection.
-    bool try_defer(std::uint64_t epoch);
+    bool try_defer_disconnect(std::uint64_t epoch);
     // Call when the epoch has been taken out of its work item, and its connection has ended.
     void on_connection_ended(std::uint64_t epoch) { deferred_epochs_.erase(epoch); }
     [[nodiscard]] bool is_deferred(std::uint64_t epoch) const {

@@ -140,7 +140,7 @@ void PermittedFilterIndex::match(std::string_view topic, bool also_denied,
     }
     ++match_count_;
     const auto append = [&](IndexedSubscription* one) {
-        if (std::exchange(one->last_returned_in_match_number, match_count_) != match_count_) {
+        if (std::exchange(one->last_returned_by_match_call, match_count_) != match_count_) {
             out.push_back(one->target);
         }
     };

@@ -71,7 +71,7 @@ private:
         MatchTarget target;
         std::vector<PermittedFilter> permitted_filters{};
         std::size_t memory_bytes = 0;
-        std::uint64_t last_returned_in_match_number = 0;  // This call of match() returned it last.
+        std::uint64_t last_returned_by_match_call = 0;
     };
     struct FilterSubscribers {
         std::map<std::uint64_t, IndexedSubscription> by_session_id;

@@ -9,7 +9,6 @@
 
 #include <cstdint>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "core/state/session/groups.h"
@@ -35,7 +34,6 @@ public:
         return !context_.below_level_12() && context_.layout.shared();
     }
     void mark_for_recount(Group& group);
-    // Marks every group that the session is a member of.
     void mark_for_recount(const Session& session);
     // Has the group's counts sent even if they are unchanged, as its interest may be new.
     void force_resend(Group& group);

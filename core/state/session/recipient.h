@@ -18,10 +18,9 @@ struct Recipient {
     bool retain = false;
     absl::InlinedVector<std::uint32_t, 2> subscription_ids;
     std::string_view shared_filter;  // This is empty for a plain subscription.
-    bool counts_for_retained_page =
-        false;  // A copy that bypasses the inbox fills the replay's page.
+    // A copy that bypasses the inbox fills the replay's page.
+    bool counts_for_retained_page = false;
 
-    // Returns whether the copy goes through the inbox.
     [[nodiscard]] bool uses_inbox() const { return qos != 0 && session->inbox; }
 };
 

@@ -72,7 +72,7 @@ std::uint32_t RetainedReplays::continue_replay(WorkItem item, std::uint32_t budg
         return 1;
     }
     if (item.set.value() != 0) {
-        request_page(item);
+        request_page_from_peer_set(item);
         return 1;
     }
     bool more = false;
@@ -121,7 +121,7 @@ std::uint32_t RetainedReplays::deliver_replay_slice(Session& session, WorkItem& 
 
 // --- the topics are in another set ---------------------------------------------------------------
 
-void RetainedReplays::request_page(const WorkItem& item) {
+void RetainedReplays::request_page_from_peer_set(const WorkItem& item) {
     PeerItem ask;
     ask.kind = PeerItemKind::kPageAsk;
     ask.session = item.id;
@@ -192,7 +192,7 @@ std::uint32_t RetainedReplays::replay_for_peer_set(WorkItem item, std::uint32_t 
         return 1;
     }
     if (item.options != WorkItem::kAll) {
-        return send_page(item);
+        return send_page_to_peer_set(item);
     }
     bool more = false;
     const std::uint32_t done =
@@ -208,7 +208,7 @@ std::uint32_t RetainedReplays::replay_for_peer_set(WorkItem item, std::uint32_t 
     return done;
 }
 
-std::uint32_t RetainedReplays::send_page(WorkItem& item) {
+std::uint32_t RetainedReplays::send_page_to_peer_set(WorkItem& item) {
     const std::string after = item.after_text;
     std::string messages;
     std::string one;

@@ -57,9 +57,9 @@ private:
     [[nodiscard]] bool has_nothing_to_replay(const WorkItem& item) const;
     std::uint32_t deliver_replay_slice(Session& session, WorkItem& item, std::uint32_t budget,
                                        bool& more);
-    void request_page(const WorkItem& item);
+    void request_page_from_peer_set(const WorkItem& item);
     std::uint32_t replay_for_peer_set(WorkItem item, std::uint32_t budget);
-    std::uint32_t send_page(WorkItem& item);
+    std::uint32_t send_page_to_peer_set(WorkItem& item);
     void end_replay(std::uint64_t session_id);
 
     Context& context_;

@@ -50,7 +50,7 @@ bool is_needless_command_request(const Context& context, const SessionUsers& use
     // A resumed session gets a wake-up only if it subscribes to all command requests of its device.
     const auto owner = users.device_row_of(session);
     const CommandWakeUp all(device);
-    return owner && owner->takes_commands &&
+    return owner && owner->accepts_device_commands &&
            std::ranges::any_of(session.subscriptions, [&all](const Subscription& held) {
                return topic_matches(held.filter, all.message().topic);
            });

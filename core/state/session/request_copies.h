@@ -31,7 +31,6 @@ private:
 [[nodiscard]] inline bool may_be_command_request(const auto& message) {
     return message.client_id.empty() && message.topic.ends_with("/request");
 }
-// Returns whether these are the topic and the body of a CommandWakeUp.
 [[nodiscard]] bool is_wake_up_for_all_commands(std::string_view topic, std::string_view body);
 // Returns the device of a request or wake-up if the session may be that device's, or else "".
 [[nodiscard]] std::string_view own_device_addressed_by(const Context& context,

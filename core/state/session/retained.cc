@@ -121,8 +121,8 @@ void Retained::add_need(std::string_view topic, std::string_view body, RetainedN
 
 bool Retained::fits(const RetainedNeed& need, std::string_view holder, bool strictly) const {
     holder = context_.holder_of(holder);
-    const TenantAccount& account = context_.ledger.find_account(holder);
-    const auto judge = [&](const DeviceUsageRow& own, bool is_whole) {
+    const OwnerAccount& account = context_.ledger.find_account(holder);
+    const auto judge = [&](const RetainedOrBirthUsageRow& own, bool is_whole) {
         const Meta& meta = context_.meta;
         const BudgetClaim messages{Budget::kRetainedMessages, meta.retained_messages, account,
                              own.messages, is_whole};
@@ -134,7 +134,7 @@ bool Retained::fits(const RetainedNeed& need, std::string_view holder, bool stri
                 is_within_share_and_quota(context_, bytes, need.bytes));
     };
     // A device has at most what its owner has, so its row is read only near a limit.
-    DeviceUsageRow own{account[Budget::kRetainedMessages].used,
+    RetainedOrBirthUsageRow own{account[Budget::kRetainedMessages].used,
                        account[Budget::kRetainedBytes].used};
     const bool is_whole = member_in(holder).empty();
     if (const bool as_owner = judge(own, is_whole); as_owner || is_whole) {
@@ -157,7 +157,7 @@ void Retained::enter(std::string_view holder, UsageChange bytes) {
     }
     const UsageChange count{bytes.before != 0 ? 1U : 0U, bytes.after != 0 ? 1U : 0U};
     UsageLedger& ledger = context_.ledger;
-    TenantAccount& account = ledger.open_account(holder);
+    OwnerAccount& account = ledger.open_account(holder);
     const std::string_view member = member_in(holder);
     if (member.empty()) {
         ledger.record_change(account, Budget::kRetainedMessages, count);
@@ -165,9 +165,9 @@ void Retained::enter(std::string_view holder, UsageChange bytes) {
         return;
     }
     const std::string key = key_of(Table::kRetainer, holder);
-    DeviceUsageRow old;
+    RetainedOrBirthUsageRow old;
     get_row(context_.kv, key, old);
-    const DeviceUsageRow own{old.messages + count.after - count.before,
+    const RetainedOrBirthUsageRow own{old.messages + count.after - count.before,
                           old.bytes + bytes.after - bytes.before};
     ledger.record_change(account, Budget::kRetainedMessages, member, {old.messages, own.messages});
     ledger.record_change(account, Budget::kRetainedBytes, member, {old.bytes, own.bytes});
@@ -191,7 +191,7 @@ Retained::Removed Retained::remove(std::string_view topic) {
     if (old.expires_at != 0) {
         context_.kv.erase(due_key(old.expires_at, topic));
     }
-    return {std::string(old.tenant_member), size_of(topic, old.body)};
+    return {std::string(old.owner_and_member), size_of(topic, old.body)};
 }
 
 bool Retained::erase(std::string_view topic) {
@@ -314,7 +314,7 @@ std::uint32_t Retained::visit_slice(WorkItem& item, std::uint32_t budget, bool& 
     for (const auto& [topic, value] : found) {
         RetainedRow record;
         if (!decode(value, record) ||
-            ReplayStart::passes(item.after, record.next_work_number_when_delivered)) {
+            ReplayStart::passes(item.after, record.first_replay_id_after_fanout)) {
             continue;
         }
         if (context_.has_expired(record.expires_at)) {

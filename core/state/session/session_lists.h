@@ -25,7 +25,7 @@ struct ByClientId {
 };
 using SessionList = absl::btree_set<const Session*, ByClientId>;
 
-struct SessionLists {
+struct SortedSessionLists {
     SessionList all;
     SessionList with_backlog;
     SessionList with_dropped_messages;
@@ -36,23 +36,23 @@ struct SessionLists {
             const bool waits =
                 inbox->messages > (session.connection.attached ? sent_count(session) : 0);
             session.rows.in_backlog =
-                update_membership(session, with_backlog, session.rows.in_backlog, waits);
-            session.rows.in_dropped = update_membership(
-                session, with_dropped_messages, session.rows.in_dropped, inbox->dropped != 0);
+                insert_or_erase(session, with_backlog, session.rows.in_backlog, waits);
+            session.rows.in_dropped = insert_or_erase(session, with_dropped_messages,
+                                                      session.rows.in_dropped, inbox->dropped != 0);
         }
     }
     void erase_session(Session& session) {
         session.rows.in_backlog =
-            update_membership(session, with_backlog, session.rows.in_backlog, false);
+            insert_or_erase(session, with_backlog, session.rows.in_backlog, false);
         session.rows.in_dropped =
-            update_membership(session, with_dropped_messages, session.rows.in_dropped, false);
+            insert_or_erase(session, with_dropped_messages, session.rows.in_dropped, false);
         all.erase(&session);
     }
 
 private:
     // Returns whether the session is in the list now.
-    static bool update_membership(const Session& session, SessionList& list, bool listed,
-                                  bool belongs) {
+    static bool insert_or_erase(const Session& session, SessionList& list, bool listed,
+                                bool belongs) {
         if (belongs && !listed) {
             list.insert(&session);
         } else if (listed && !belongs) {

@@ -41,8 +41,8 @@ struct SessionParts {
         : subscription_groups(context),
           former_owners(context),
           table(context),
-          tenants(context, table),
-          users(context, table, tenants),
+          quota_owners(context, table),
+          users(context, table, quota_owners),
           incoming_qos2_ids(table),
           rule_events(context, uses.item_store, uses.queues),
           wills(context, table, uses.queues, users),
@@ -67,23 +67,24 @@ struct SessionParts {
                                      uses.interests, subscriptions}),
           paced_disconnects(context, uses.work_list),
           offline_sessions(context, table, inbox_store),
-          lifecycle(context, {table, uses.command_channels, former_owners, rule_events, wills,
-                              inbox_store, inboxes, shared_subscriptions, subscriptions, users,
-                              paced_disconnects, tenants, subscription_groups, offline_sessions}) {}
+          lifecycle(context,
+                    {table, uses.command_channels, former_owners, rule_events, wills, inbox_store,
+                     inboxes, shared_subscriptions, subscriptions, users, paced_disconnects,
+                     quota_owners, subscription_groups, offline_sessions}) {}
     SessionParts(const SessionParts&) = delete;
     SessionParts& operator=(const SessionParts&) = delete;
 
     // Call after the work list is loaded. Returns false if a row is damaged.
     bool load() {
         if (!subscription_groups.load() || !former_owners.load() || !table.load() ||
-            !users.load() || !tenants.load_rows() || !subscriptions.load()) {
+            !users.load() || !quota_owners.load_stored_owners() || !subscriptions.load()) {
             return false;
         }
         subscription_index.load_interests();
         routing_hints.load();
         paced_disconnects.load();
         for (const auto& [id, session] : table.all()) {
-            tenants.assign_loaded_session(*session, users.user_of(*session));
+            quota_owners.assign_loaded_session(*session, users.user_of(*session));
             wills.set_delay_timer(*session);
             wills.index_by_device(*session);
             lifecycle.arm(*session);
@@ -103,7 +104,7 @@ struct SessionParts {
     Groups subscription_groups;
     FormerOwners former_owners;
     SessionTable table;
-    SessionTenants tenants;
+    SessionQuotaOwners quota_owners;
     SessionUsers users;
     IncomingQos2Ids incoming_qos2_ids;
     RuleEvents rule_events;

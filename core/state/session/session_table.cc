@@ -112,10 +112,8 @@ Session* SessionTable::find_by_client_id(std::string_view client_id) {
 }
 
 Session* SessionTable::find_by_connection(std::uint64_t epoch, StreamId stream) {
-    const auto found = sessions_by_epoch_.find(epoch);
-    return found != sessions_by_epoch_.end() && found->second->stream == stream
-               ? null_if_moved_by_split(found->second)
-               : nullptr;
+    Session* session = find_by_epoch(epoch);
+    return session != nullptr && session->stream == stream ? session : nullptr;
 }
 
 Session* SessionTable::find_by_epoch(std::uint64_t epoch) {

@@ -56,7 +56,7 @@ public:
     [[nodiscard]] Session* find_by_epoch(std::uint64_t epoch);
     using SessionsById = absl::btree_map<std::uint64_t, std::unique_ptr<Session>>;
     [[nodiscard]] const SessionsById& all() { return sessions_by_id_; }
-    [[nodiscard]] const SessionLists& sorted_lists() const { return sorted_lists_; }
+    [[nodiscard]] const SortedSessionLists& sorted_lists() const { return sorted_lists_; }
     [[nodiscard]] InboxSizeRanks& inbox_ranks() { return inbox_ranks_; }
     // Call at start-up, when the session's inbox has been read.
     void on_session_loaded(Session& session);
@@ -74,7 +74,7 @@ private:
 
     Context& context_;
     SessionsById sessions_by_id_;
-    SessionLists sorted_lists_;
+    SortedSessionLists sorted_lists_;
     InboxSizeRanks inbox_ranks_;
     // The keys of this map are views of Session::client_id.
     absl::flat_hash_map<std::string_view, Session*> sessions_by_client_id_;

@@ -263,7 +263,7 @@ void Sessions::on_timer(std::uint64_t session_id) {
 }
 
 void Sessions::expire(Session& session) {
-    context_.note_expiry(Expiry::kSession, session.client_id,
+    context_.note_expiry(ExpiryCause::kSession, session.client_id,
                          session.inbox ? session.inbox->messages : 0);
     end(session);
 }
@@ -284,7 +284,7 @@ void Sessions::end(Session& session) {
     wills_.fire_will(session);  // «MQTT 5.0 §3.1.2.5»: at the latest when the session ends
     subscriptions_.unsubscribe_all(session);
     users_.erase_device_row(session);
-    store_.release_inbox(session);
+    store_.schedule_inbox_purge(session);
     former_owners_.stop_awaiting_close(session.id);
     events_.forget_login(session);
     users_.remove_session(session);
@@ -342,7 +342,7 @@ ResultCode Sessions::close(const Close& command, StreamId stream) {
     const bool may_wait =
         command.reason == CloseReason::kNormal && !command.session_expiry_interval_s;
     if (may_wait && waits_unseen(command.epoch, stream) &&
-        paced_disconnects_.try_defer(command.epoch)) {
+        paced_disconnects_.try_defer_disconnect(command.epoch)) {
         return ResultCode::kOk;
     }
     Session* session = table_.find_by_connection(command.epoch, stream);
@@ -352,7 +352,7 @@ ResultCode Sessions::close(const Close& command, StreamId stream) {
     }
     // A member of a shared subscription must get nothing more.
     if (may_wait && !has_shared_subscription(*session) &&
-        paced_disconnects_.try_defer(command.epoch)) {
+        paced_disconnects_.try_defer_disconnect(command.epoch)) {
         return ResultCode::kOk;
     }
     if (command.session_expiry_interval_s && session->expiry_s != 0) {

@@ -50,7 +50,7 @@ public:
         Subscriptions& subscriptions;
         SessionUsers& users;
         PacedDisconnects& paced_disconnects;
-        SessionTenants& tenants;
+        SessionQuotaOwners& tenants;
         Groups& groups;
         OfflineSessions& offline_sessions;
     };
@@ -135,7 +135,7 @@ private:
     Subscriptions& subscriptions_;
     SessionUsers& users_;
     PacedDisconnects& paced_disconnects_;
-    SessionTenants& tenants_;
+    SessionQuotaOwners& tenants_;
     Groups& groups_;
     OfflineSessions& offline_sessions_;
 };

@@ -40,7 +40,7 @@ bool has_shared_subscription(const Session& session) {
 }
 
 // 3: takes it at once. 2: when its window opens. 1: when it comes back. 0: not at all.
-SharedSubscriptions::Readiness SharedSubscriptions::readiness_of(
+SharedSubscriptions::MemberReadiness SharedSubscriptions::readiness_of(
     const Member& member, const SubscriberCriteria& choice) const {
     if (choice.skips_full_members && lacks_capacity(member)) {
         return {};
@@ -55,8 +55,8 @@ SharedSubscriptions::Readiness SharedSubscriptions::readiness_of(
         }
         const Presence& there = *member.presence;
         if (there.connected != 0) {
-            return there.ready != 0 && !peer_channels_.busy(member.set) ? Readiness{3, there.ready}
-                                                                : Readiness{2, there.connected};
+            return there.ready != 0 && !peer_channels_.busy(member.set) ? MemberReadiness{3, there.ready}
+                                                                : MemberReadiness{2, there.connected};
         }
         return {choice.allows_offline_member && there.keeping != 0 ? 1 : 0, there.keeping};
     }
@@ -65,7 +65,7 @@ SharedSubscriptions::Readiness SharedSubscriptions::readiness_of(
         return {};
     }
     if (session.connection.attached && command_channels_.alive(session.stream)) {
-        return {!session.inbox || inboxes_.is_window_open(session) ? 3 : 2};
+        return {!session.inbox || inboxes_.has_push_window_capacity(session) ? 3 : 2};
     }
     return {choice.allows_offline_member && session.inbox && member.qos != 0 ? 1 : 0};
 }
@@ -95,7 +95,7 @@ const Member* SharedSubscriptions::choose_at_random(const Group& group,
                                          counters.peer.accepted + counters.inbox.handed_over;
     context_.spend(group.members.size());
     std::vector<const Member*> readiest;
-    int best_readiness = choice.readiness_min;
+    int best_readiness = choice.readiness_rank_min;
     for (const Member& member : group.members) {
         const int ready = readiness_of(member, choice).readiness;
         if (ready < best_readiness || !may_read(member, choice.message)) {
@@ -125,7 +125,7 @@ const Member* SharedSubscriptions::choose_next_in_turn(Group& group,
         again = nullptr;
     }
     const Member* best = nullptr;
-    int best_readiness = choice.readiness_min - 1;
+    int best_readiness = choice.readiness_rank_min - 1;
     for (std::size_t i = 0; i < members.size() && best_readiness < 3; ++i) {
         const Member& member = members[(first + i) % members.size()];
         context_.spend(1);
@@ -190,14 +190,14 @@ const Member* SharedSubscriptions::choose_for_forwarded_message(Group& group,
         choice.local_sessions_only = !context_.layout.owns(message.topic);
         return choose_next_in_turn(group, choice);
     }
-    for (const int readiness_min : {2, 1}) {
-        choice.readiness_min = readiness_min;
+    for (const int readiness_rank_min : {2, 1}) {
+        choice.readiness_rank_min = readiness_rank_min;
         for (const bool own : {true, false}) {
             choice.local_sessions_only = own;
             if (const Member* member = choose_next_in_turn(group, choice)) {
                 return member;
             }
-            if (own && readiness_min == 2) {
+            if (own && readiness_rank_min == 2) {
                 shared_subscriber_counts_.send_counts_now(group);
             }
         }
@@ -419,7 +419,7 @@ void SharedSubscriptions::end_entry() {
     shared_subscriber_counts_.end_entry();
 }
 
-const Member* SharedSubscriptions::member_to_wait_for(const Group& group) const {
+const Member* SharedSubscriptions::find_full_connected_member(const Group& group) const {
     const Member* slow = nullptr;
     for (const Member& member : group.members) {
         if (is_connected(member) && lacks_capacity(member)) {
@@ -433,7 +433,7 @@ const Member* SharedSubscriptions::member_to_wait_for(const Group& group) const 
 }
 
 // `from` keeps what nobody else can take at once; null: the session has ended.
-bool SharedSubscriptions::hand_over_to_member(const Item& item, const ItemMessage& message,
+bool SharedSubscriptions::reassign_item_to_other_member(const Item& item, const ItemMessage& message,
                                               const Session* from) {
     Outgoing outgoing;
     outgoing.topic = message.topic;
@@ -449,7 +449,7 @@ bool SharedSubscriptions::hand_over_to_member(const Item& item, const ItemMessag
     choice.local_sessions_only = !here && !one_broker;
     choice.skips_full_members = one_broker && from != nullptr;
     choice.allows_offline_member = from == nullptr;
-    choice.readiness_min = from == nullptr ? 1 : 2;
+    choice.readiness_rank_min = from == nullptr ? 1 : 2;
     choice.excluded_session = from;
     Group* group = subscription_groups_.find(item.group);
     const Member* member = group == nullptr ? nullptr : choose_next_in_turn(*group, choice);
@@ -491,7 +491,7 @@ void SharedSubscriptions::reassign_messages_denied_to_client(const Ack& command,
             if (item_store_.get(session->id, n, record, item) && !item.group.empty() &&
                 item_store_.message_of(item, body, message) &&
                 !session_users_.may_read(*session, message.topic, item.qos)) {
-                hand_over_to_member(item, message, nullptr);
+                reassign_item_to_other_member(item, message, nullptr);
             }
         }
     }
@@ -539,14 +539,14 @@ std::uint32_t SharedSubscriptions::redistribute_slice(WorkItem& work, std::uint3
         if (stays || !item_store_.message_of(item, body, message)) {
             continue;
         }
-        if (!hand_over_to_member(item, message, session)) {
+        if (!reassign_item_to_other_member(item, message, session)) {
             Group* group =
                 context_.below_level_12() ? nullptr : subscription_groups_.find(item.group);
             if (group == nullptr) {
                 continue;
             }
             mark_backlog_at_offline_member(*group);
-            const Member* slow = member_to_wait_for(*group);
+            const Member* slow = find_full_connected_member(*group);
             if (slow == nullptr) {
                 continue;
             }
@@ -558,7 +558,7 @@ std::uint32_t SharedSubscriptions::redistribute_slice(WorkItem& work, std::uint3
         }
         steps::trace_skipped_copy(context_, message.body,
                                   steps::subscriber_copy(session->client_id), kHandedOver);
-        inboxes_.withdraw_item(*session, n, item.body_id, held_bytes(item, record));
+        inboxes_.erase_inbox_item(*session, n, item.body_id, held_bytes(item, record));
         ++context_.counters().inbox.handed_over;
     }
     return looked_at + 1;
@@ -574,7 +574,7 @@ std::uint32_t SharedSubscriptions::purge_slice(WorkItem& work, std::uint32_t bud
         // [MQTT-4.8.2-5]
         if (!item.group.empty() && !item.received && !(begun && item.qos == 2) &&
             item_store_.message_of(item, body, message) &&
-            hand_over_to_member(item, message, nullptr)) {
+            reassign_item_to_other_member(item, message, nullptr)) {
             steps::trace_skipped_copy(context_, message.body, steps::subscriber_copy(client_id),
                                       kHandedOver);
         } else {

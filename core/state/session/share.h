@@ -121,16 +121,16 @@ private:
         bool local_sessions_only = false;  // Another set has chosen this set.
         bool unlogged = false;
         bool allows_offline_member = false;
-        int readiness_min = 1;  // Less ready members are not chosen.
+        int readiness_rank_min = 1;  // Less ready members are not chosen.
         const Session* excluded_session = nullptr;
         bool skips_full_members = false;  // The message is from a backlog, and can wait.
     };
-    struct Readiness {
+    struct MemberReadiness {
         int readiness = 0;
         std::uint32_t members = 1;  // So many members have this readiness.
     };
-    [[nodiscard]] Readiness readiness_of(const Member& member,
-                                         const SubscriberCriteria& choice) const;
+    [[nodiscard]] MemberReadiness readiness_of(const Member& member,
+                                               const SubscriberCriteria& choice) const;
     // Returns the subscriber whose turn it is, among those best able to take a message, or null.
     const Member* choose_next_in_turn(Group& group, const SubscriberCriteria& choice);
     [[nodiscard]] bool may_read(const Member& member, const Outgoing& message) const;
@@ -143,11 +143,12 @@ private:
                                                std::string_view passed);
     void deliver_to_member(const Member& member, std::string_view filter, const Outgoing& message,
                            bool paced = false);
-    bool hand_over_to_member(const Item& item, const ItemMessage& message, const Session* from);
+    bool reassign_item_to_other_member(const Item& item, const ItemMessage& message,
+                                       const Session* from);
     // Returns whether the subscriber, a session or a set, would drop further messages of a backlog.
     [[nodiscard]] bool lacks_capacity(const Member& member) const;
     // Returns a connected subscriber that lacks_capacity(), preferably a busy set, or null.
-    [[nodiscard]] const Member* member_to_wait_for(const Group& group) const;
+    [[nodiscard]] const Member* find_full_connected_member(const Group& group) const;
     void mark_backlog_at_offline_member(Group& group);
     void reassign_offline_backlog_to_session(const Session& session);
 

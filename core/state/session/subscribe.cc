@@ -142,7 +142,7 @@ char Subscriptions::subscribe_to_filter(Session& session, const SubscriptionRequ
         // Not unsubscribe_from_filter(): other sets need not hear of it.
         subscription_index_.remove_subscription(session, request.filter);
         if (request.qos == 0) {
-            note_qos_downgrade(session, *same);
+            keep_order_on_qos_downgrade(session, *same);
         }
     }
     Subscription subscription{std::string(request.filter),
@@ -170,7 +170,7 @@ char Subscriptions::subscribe_to_filter(Session& session, const SubscriptionRequ
     // [MQTT-3.3.1-9] [MQTT-3.3.1-10] [MQTT-3.3.1-11]
     const bool wanted = request.retain_handling == 0 || (request.retain_handling == 1 && is_new);
     if (wanted && !shared && !queue) {
-        const PeerItemRefs asks = request_retained(session, request);
+        const PeerItemRefs asks = ask_peers_for_retained(session, request);
         // Otherwise a message that is retained just after the SUBACK would come twice.
         if (is_new && subscription.folded) {
             on.insert(on.end(), asks.begin(), asks.end());
@@ -222,7 +222,7 @@ PeerItemRefs Subscriptions::announce_interest(const Session& session, const Subs
     return on;
 }
 
-void Subscriptions::note_qos_downgrade(Session& session, const Subscription& held) {
+void Subscriptions::keep_order_on_qos_downgrade(Session& session, const Subscription& held) {
     if (held.qos != 0 && has_backlog(session) && !context_.below_level_21()) {
         session.lowered = true;
         session_table_.mark_changed(session);
@@ -238,7 +238,7 @@ void Subscriptions::store_subscription_row(const Session& session,
 
 // From this set by the work list; from others by a question behind the interest in their stream, so
 // that no message falls between the two.
-PeerItemRefs Subscriptions::request_retained(const Session& session,
+PeerItemRefs Subscriptions::ask_peers_for_retained(const Session& session,
                                              const SubscriptionRequest& request) {
     work_list_.forget_replay(session.id, request.filter);  // this one begins anew
     WorkItem replay;
@@ -302,7 +302,7 @@ bool Subscriptions::remove_subscription(Session& session, std::string_view filte
     if (held == session.subscriptions.end()) {
         return false;
     }
-    note_qos_downgrade(session, *held);
+    keep_order_on_qos_downgrade(session, *held);
     unsubscribe_from_filter(session, held);
     rule_events_.emit_subscription_event(EventKind::kSessionUnsubscribed, session, filter, 0);
     return true;
@@ -327,7 +327,7 @@ void Subscriptions::roll_back_subscription(Session& session, std::string_view fi
                                            std::uint64_t waiting) {
     const Subscription* held = subscription_of(session, filter);
     if (held != nullptr && held->waiting == waiting) {
-        note_qos_downgrade(session, *held);
+        keep_order_on_qos_downgrade(session, *held);
         unsubscribe_from_filter(session, session.subscriptions.find(filter));
     }
 }

@@ -108,9 +108,9 @@ private:
     PeerItemRefs announce_interest(const Session& session, const Subscription& held, bool across,
                                    bool alone);
     // Asks other sets for matching retained messages, and returns those peer items.
-    PeerItemRefs request_retained(const Session& session, const SubscriptionRequest& request);
+    PeerItemRefs ask_peers_for_retained(const Session& session, const SubscriptionRequest& request);
     // Call before `held` ends, or is replaced by a subscription at QoS 0.
-    void note_qos_downgrade(Session& session, const Subscription& held);
+    void keep_order_on_qos_downgrade(Session& session, const Subscription& held);
     void store_subscription_row(const Session& session, const Subscription& subscription);
     void unsubscribe_from_filter(Session& session, SubscriptionSet::iterator at);
 

@@ -1,7 +1,6 @@
 #include "core/state/session/subscription_index.h"
 
 #include <algorithm>
-#include <string>
 #include <utility>
 
 #include "core/message/topic.h"
@@ -121,7 +120,7 @@ void SubscriptionIndex::erase_target(std::string_view filter, std::uint32_t plac
     filters_with_many_subscribers_.on_subscription_removed(filter);
 }
 
-SubscriberCountChanges SubscriptionIndex::take_width_changes(bool all) {
+SubscriberCountChanges SubscriptionIndex::take_subscriber_count_changes(bool all) {
     SubscriberCountChanges changes;
     filters_with_many_subscribers_.take_count_changes(all, changes);
     permitted_filters_.filters_with_many_subscribers().take_count_changes(all, changes);
@@ -141,9 +140,7 @@ void SubscriptionIndex::join_group(std::string_view filter, const Member& member
 }
 
 bool SubscriptionIndex::leave_group(std::string_view filter, std::uint64_t member_order) {
-    const Group* group = subscription_groups_.find(filter);
-    if (group == nullptr ||
-        !std::ranges::binary_search(group->members, member_order, {}, &Member::order)) {
+    if (subscription_groups_.find_member(filter, member_order) == nullptr) {
         return false;
     }
     const std::uint32_t slot = subscription_groups_.slot_of(filter);
@@ -200,12 +197,8 @@ bool SubscriptionIndex::index_interest(GroupId set, std::string_view filter, boo
         return remote_folds_.add_fold(set, *fold, qos0_only);
     }
     if (parse_shared_filter(filter)) {
-        Member member;
-        member.set = set;
-        const Group* group = subscription_groups_.find(filter);
-        if (group != nullptr &&
-            std::any_of(group->members.begin(), group->members.end(),
-                        [&](const Member& other) { return other.order() == member.order(); })) {
+        const Member member{nullptr, set};
+        if (subscription_groups_.find_member(filter, member.order()) != nullptr) {
             return false;
         }
         join_group(filter, member);
@@ -233,8 +226,8 @@ void SubscriptionIndex::add_interest(GroupId set, std::string_view filter, bool 
     context_.kv.put(key_of(Table::kInterest, set.value(), filter), qos0_only ? kQos0OnlyRow : "");
 }
 
-bool SubscriptionIndex::set_presence(GroupId set, std::string_view filter,
-                                     const Presence& presence) {
+bool SubscriptionIndex::set_peer_member_counts(GroupId set, std::string_view filter,
+                                               const Presence& presence) {
     Member* member = subscription_groups_.find_member(filter, Member{nullptr, set}.order());
     if (member == nullptr) {
         return false;
@@ -250,9 +243,7 @@ void SubscriptionIndex::drop_interest(GroupId set, std::string_view filter) {
     if (const std::optional<Fold> fold = parse_fold(filter)) {
         remote_folds_.remove_fold(set, *fold);
     } else if (parse_shared_filter(filter)) {
-        Member member;
-        member.set = set;
-        unfolded_interest_count_ -= leave_group(filter, member.order()) ? 1 : 0;
+        unfolded_interest_count_ -= leave_group(filter, Member{nullptr, set}.order()) ? 1 : 0;
     } else {
         std::string_view plain = filter;
         TopicTrie<MatchTarget>& trie = trie_for_update(plain);
@@ -300,7 +291,7 @@ void SubscriptionIndex::copy_shared_subscriptions_to_child(GroupId parent, Group
             const std::optional<Presence> presence = member->presence;
             add_interest(child, group->filter);
             if (presence) {
-                set_presence(child, group->filter, *presence);
+                set_peer_member_counts(child, group->filter, *presence);
             }
         }
     }

@@ -47,7 +47,7 @@ public:
     void drop_interest(GroupId set, std::string_view filter);
     // Stores how many subscribers `set` has in this shared subscription. Returns true if it newly
     // has some that can take messages.
-    bool set_presence(GroupId set, std::string_view filter, const Presence& presence);
+    bool set_peer_member_counts(GroupId set, std::string_view filter, const Presence& presence);
 
     // Replaces the subscribers that a split has moved by one member that stands for their set.
     void replace_members_moved_by_split(Group& group);
@@ -76,14 +76,13 @@ public:
     // Returns the highest QoS at which a plain subscription of any set may want a topic under a
     // listed prefix. Returns nullopt if none does.
     [[nodiscard]] std::optional<std::uint8_t> highest_plain_qos(std::string_view topic);
-    // Returns whether a session of this set subscribes to exactly this filter.
     [[nodiscard]] bool has_local_subscription(std::string_view filter);
     // Returns any other session with exactly this plain filter, or null.
     [[nodiscard]] const Session* other_subscriber(std::string_view filter, const Session& session);
 
     // Returns how the subscriber counts of filters with many subscribers have changed since the
     // last call, or with `all` the whole counts.
-    [[nodiscard]] SubscriberCountChanges take_width_changes(bool all);
+    [[nodiscard]] SubscriberCountChanges take_subscriber_count_changes(bool all);
 
     [[nodiscard]] std::size_t subscription_count() const { return subscription_count_; }
     [[nodiscard]] std::size_t remote_interest_count() const {

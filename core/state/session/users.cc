@@ -1,6 +1,7 @@
 #include "core/state/session/users.h"
 
 #include <algorithm>
+#include <string>
 #include <utility>
 
 #include "core/state/session/offline_sessions.h"
@@ -10,8 +11,8 @@ namespace causeway::state {
 namespace {
 
 bool is_of_other_product(const Session& session, const Opener& opener) {
-    return session.holder != nullptr && session.holder->is_member && !opener.device.empty() &&
-           session.holder->account->tenant != owner_in(opener.device);
+    return session.holder != nullptr && session.holder->is_device_or_user &&
+           !opener.device.empty() && session.holder->account->owner != owner_in(opener.device);
 }
 
 }  // namespace
@@ -26,7 +27,7 @@ bool SessionUsers::load() {
             SessionUserRow row;
             ok = session != nullptr && decode(value, row);
             if (ok) {
-                add_row(*session, std::move(row));
+                cache_user_row(*session, std::move(row));
             }
             return ok;
         });
@@ -56,19 +57,15 @@ SessionUsers::ClientIdClaimVerdict SessionUsers::check_client_id_claim(const Ses
     const bool is_new = session == nullptr || session->identity != 0;
     const bool counted = opener.user || (!context_.below_level_21() && is_new);
     const bool too_many = counted && opener.sessions_max != 0 &&
-                          session_tenants_.session_count_of(opener.device) >= opener.sessions_max;
+                          quota_owners_.session_count_of(opener.device) >= opener.sessions_max;
     return too_many ? ClientIdClaimVerdict::kTooManySessions : claim;
-}
-
-bool SessionUsers::has_expired(const Session& session) const {
-    return has_session_expired(context_, session);
 }
 
 // The registry gives a client id to one device, but several products or CAs may use one name.
 SessionUsers::ClientIdClaimVerdict SessionUsers::check_claim_of_other_identity(
     const Session& session, const Opener& opener) const {
     const bool has_better_right = opener.own_id || (opener.named_id && !session.login.by_own_name);
-    if (!has_better_right && !has_expired(session)) {
+    if (!has_better_right && !has_session_expired(context_, session)) {
         return ClientIdClaimVerdict::kOwnedByOther;
     }
     return session.identity == kAnonymous ? ClientIdClaimVerdict::kGranted
@@ -85,7 +82,7 @@ SessionUsers::ClientIdClaimVerdict SessionUsers::check_claim_without_stored_iden
     const bool is_private =
         session.rows.has_user || is_of_other_product(session, opener) || of_other_device;
     const bool closed = is_private || (session.login.of_device && opener.user);
-    if (closed && !has_expired(session) && !opener.own_id) {
+    if (closed && !has_session_expired(context_, session) && !opener.own_id) {
         return ClientIdClaimVerdict::kOwnedByOther;
     }
     return is_private ? ClientIdClaimVerdict::kEndsOtherSession : ClientIdClaimVerdict::kGranted;
@@ -101,11 +98,12 @@ bool SessionUsers::on_opened(Session& session, const Opener& opener) {
     }
     session.login.of_device =
         session.login.of_device || opener.own_id || (!opener.device.empty() && !opener.user);
-    return update_row(session, opener.user ? opener.device : user_of(session), opener.readable);
+    return store_user_and_read_filter(session, opener.user ? opener.device : user_of(session),
+                                      opener.readable);
 }
 
 bool SessionUsers::set_read_filter(Session& session, std::string_view filter) {
-    return update_row(session, user_of(session), filter);
+    return store_user_and_read_filter(session, user_of(session), filter);
 }
 
 std::optional<SessionDeviceRow> SessionUsers::device_row_of(const Session& session) const {
@@ -149,7 +147,7 @@ void SessionUsers::erase_device_row(const Session& session) {
     }
 }
 
-void SessionUsers::remove_session(Session& session) { update_row(session, {}, {}); }
+void SessionUsers::remove_session(Session& session) { store_user_and_read_filter(session, {}, {}); }
 
 std::string_view SessionUsers::user_of(const Session& session) const {
     return session.rows.has_user ? std::string_view{rows_by_session_id_.at(session.id).user_key}
@@ -161,15 +159,16 @@ std::string_view SessionUsers::read_filter_of(const Session& session) const {
                                  : std::string_view{};
 }
 
-bool SessionUsers::update_row(Session& session, std::string_view user, std::string_view filter) {
+bool SessionUsers::store_user_and_read_filter(Session& session, std::string_view user,
+                                              std::string_view filter) {
     const bool other_filter = filter != read_filter_of(session);
     if (user == user_of(session) && !other_filter) {
         return false;
     }
     const std::uint64_t tail = session.inbox ? session.inbox->tail : 0;
-    SessionUserRow row{std::string(user), std::string(filter),
-                       tail};  // `user` may view the old row
-    remove_row(session);
+    // `user` may view the old row.
+    SessionUserRow row{std::string(user), std::string(filter), tail};
+    uncache_user_row(session);
     const std::string key = key_of(Table::kUser, session.id);
     if (row.user_key.empty() && row.read_filter.empty()) {
         context_.kv.erase(key);
@@ -178,19 +177,19 @@ bool SessionUsers::update_row(Session& session, std::string_view user, std::stri
     std::string value;
     encode(row, value);
     context_.kv.put(key, value);
-    add_row(session, std::move(row));
+    cache_user_row(session, std::move(row));
     return other_filter;
 }
 
-void SessionUsers::add_row(Session& session, SessionUserRow row) {
+void SessionUsers::cache_user_row(Session& session, SessionUserRow row) {
     session.rows.has_user = !row.user_key.empty();
     session.rows.filtered = !row.read_filter.empty();
-    read_filter_count_ += session.rows.filtered ? 1 : 0;
+    sessions_with_read_filter_ += session.rows.filtered ? 1 : 0;
     rows_by_session_id_[session.id] = std::move(row);
 }
 
-void SessionUsers::remove_row(Session& session) {
-    read_filter_count_ -= session.rows.filtered ? 1 : 0;
+void SessionUsers::uncache_user_row(Session& session) {
+    sessions_with_read_filter_ -= session.rows.filtered ? 1 : 0;
     session.rows.has_user = false;
     session.rows.filtered = false;
     rows_by_session_id_.erase(session.id);

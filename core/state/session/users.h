@@ -18,7 +18,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
-#include <string>
 #include <string_view>
 
 #include <absl/container/flat_hash_map.h>
@@ -33,18 +32,17 @@ namespace causeway::state {
 
 class SessionUsers {
 public:
-    SessionUsers(Context& context, SessionTable& table, const SessionTenants& tenants)
-        : context_(context), session_table_(table), session_tenants_(tenants) {}
+    SessionUsers(Context& context, SessionTable& table, const SessionQuotaOwners& quota_owners)
+        : context_(context), session_table_(table), quota_owners_(quota_owners) {}
 
     // Call after the sessions are loaded. Returns false if a row is damaged.
     bool load();
 
     enum class ClientIdClaimVerdict : std::uint8_t {
         kGranted,
-        kEndsOtherSession,  // The session of another identity must end first.
-        // The session of a deleted device with this key must end first.
+        kEndsOtherSession,
         kEndsSessionOfDeletedDevice,
-        kOwnedByOther,     // The session belongs to somebody else.
+        kOwnedByOther,
         kTooManySessions,  // The user or device has as many sessions as it may.
     };
     // Returns whether the opener may have the client id. `session` is the id's session, or null.
@@ -64,13 +62,12 @@ public:
 
     // Returns the key of the session's user, or an empty string if it has none.
     [[nodiscard]] std::string_view user_of(const Session& session) const;
-    [[nodiscard]] bool any_has_read_filter() const { return read_filter_count_ != 0; }
+    [[nodiscard]] bool any_has_read_filter() const { return sessions_with_read_filter_ != 0; }
     [[nodiscard]] bool may_read(const Session& session, std::string_view topic,
                                 std::uint8_t qos) const {
         return !session.rows.filtered ||
                read_filter_passes(rows_by_session_id_.at(session.id).read_filter, topic, qos);
     }
-    // Returns the number of the last inbox item that was appended under an earlier read filter.
     [[nodiscard]] std::uint64_t last_item_under_old_read_filter(const Session& session) const {
         return session.rows.filtered
                    ? rows_by_session_id_.at(session.id).inbox_tail_at_filter_change
@@ -80,23 +77,22 @@ public:
     [[nodiscard]] std::string_view read_filter_of(const Session& session) const;
 
 private:
-    // Decides the claim to a session whose stored identity differs from the opener's.
     [[nodiscard]] ClientIdClaimVerdict check_claim_of_other_identity(const Session& session,
                                                                      const Opener& opener) const;
     // Decides the claim to a session that was last opened below level 22, and so has no identity.
     [[nodiscard]] ClientIdClaimVerdict check_claim_without_stored_identity(
         const Session& session, const Opener& opener) const;
-    [[nodiscard]] bool has_expired(const Session& session) const;
     [[nodiscard]] bool is_of_deleted_device(const Session& session, const Opener& opener) const;
-    void add_row(Session& session, SessionUserRow row);
-    void remove_row(Session& session);
-    bool update_row(Session& session, std::string_view user, std::string_view filter);
+    void cache_user_row(Session& session, SessionUserRow row);
+    void uncache_user_row(Session& session);
+    bool store_user_and_read_filter(Session& session, std::string_view user,
+                                    std::string_view filter);
 
     Context& context_;
     SessionTable& session_table_;
-    const SessionTenants& session_tenants_;
+    const SessionQuotaOwners& quota_owners_;
     absl::flat_hash_map<std::uint64_t, SessionUserRow> rows_by_session_id_;
-    std::size_t read_filter_count_ = 0;
+    std::size_t sessions_with_read_filter_ = 0;
 };
 
 }  // namespace causeway::state

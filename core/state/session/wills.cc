@@ -1,7 +1,6 @@
 #include "core/state/session/wills.h"
 
 #include <memory>
-#include <string>
 
 #include "core/base/hash.h"
 #include "core/base/seeded_bug.h"
@@ -20,7 +19,7 @@ void Wills::clear_delay_timer(Session& session) {
     session.will_at = 0;
 }
 
-void Wills::discard_will(Session& session) {
+void Wills::erase_will_keeping_timer(Session& session) {
     if (session.will && session.will->delay_s != 0) {
         delayed_wills_by_device_hash_.erase({session.will->device_hash, session.id});
     }
@@ -54,7 +53,7 @@ void Wills::cancel_wills_of_device(std::string_view device) {
 
 void Wills::on_attached(Session& session, const Open& command) {
     clear_delay_timer(session);  // [MQTT-3.1.3-9]
-    discard_will(session);
+    erase_will_keeping_timer(session);
     if (command.will) {
         const WillView& will = *command.will;
         session.will =
@@ -69,7 +68,7 @@ void Wills::on_detached(Session& session, CloseReason reason, SetMs at) {
         return;
     }
     if (reason == CloseReason::kNormal) {  // [MQTT-3.1.2-10] [MQTT-3.14.4-3]
-        discard_will(session);
+        erase_will_keeping_timer(session);
     } else if (session.will->delay_s == 0 || session.expiry_s == 0) {  // [MQTT-3.1.2-8]
         fire_will(session);
     } else {
@@ -101,9 +100,9 @@ void Wills::fire_will(Session& session) {
     item.published = !context_.below_level_3() && !CAUSEWAY_BUG(kWillAfterTheRules);
     if (item.published) {
         Item fired = item;
-        const std::string tenant_member = device_key_of(session);
-        fired.key = tenant_member;  // Publisher::publish_will() reads the key. It is never stored.
-        encode(fired, fired_wills_.emplace_back());
+        const std::string device_or_user = device_key_of(session);
+        fired.key = device_or_user;  // Publisher::publish_will() reads the key. It is never stored.
+        encode(fired, encoded_wills_to_publish_.emplace_back());
     }
     if (context_.below_level_12() || !context_.meta.limits.wills_skip_rules) {
         const std::uint64_t n = queues_.send(queues_.open(QueueKind::kSelf, "self"), item, 0);
@@ -120,7 +119,7 @@ void Wills::fire_will(Session& session) {
 }
 
 void Wills::cancel_will(Session& session) {
-    discard_will(session);
+    erase_will_keeping_timer(session);
     clear_delay_timer(session);
     session_table_.mark_changed(session);
 }

@@ -44,19 +44,19 @@ public:
     // Returns the wills that fired since the last call, each as an encoded Item. There are none at
     // level 0, where a will is published after the rules have seen it.
     [[nodiscard]] std::vector<std::string> take_fired_wills() {
-        return std::exchange(fired_wills_, {});
+        return std::exchange(encoded_wills_to_publish_, {});
     }
-    [[nodiscard]] bool has_fired_wills() const { return !fired_wills_.empty(); }
+    [[nodiscard]] bool has_fired_wills() const { return !encoded_wills_to_publish_.empty(); }
 
 private:
     void clear_delay_timer(Session& session);
-    void discard_will(Session& session);
+    void erase_will_keeping_timer(Session& session);
 
     Context& context_;
     SessionTable& session_table_;
     Queues& queues_;
     const SessionUsers& session_users_;
-    std::vector<std::string> fired_wills_;
+    std::vector<std::string> encoded_wills_to_publish_;
     // This index has the delayed wills, by a hash of the device's key and the session's id.
     absl::btree_set<std::pair<std::uint64_t, std::uint64_t>> delayed_wills_by_device_hash_;
 };

@@ -52,9 +52,9 @@ DeviceCommands::LoadedCommand DeviceCommands::load_command(std::string_view devi
 }
 
 // This scans the retained messages, since the device's command rows cover a whole day.
-std::vector<DeviceCommands::RetainedRequest> DeviceCommands::retained_requests(
+std::vector<DeviceCommands::RetainedCommand> DeviceCommands::retained_commands(
     std::string_view device) const {
-    std::vector<RetainedRequest> all;
+    std::vector<RetainedCommand> all;
     std::size_t looked_at = 0;
     const std::string filter = shadow::command_topic(device, "+", kRequestLevel);
     uses_.retained.scan(filter, {}, [&](std::string_view topic, std::string_view bytes) {
@@ -71,12 +71,12 @@ std::vector<DeviceCommands::RetainedRequest> DeviceCommands::retained_requests(
 std::vector<DeviceCommands::LoadedCommand> DeviceCommands::commands_offered_to(
     std::string_view device) {
     std::vector<LoadedCommand> offered;
-    for (const RetainedRequest& one : retained_requests(device)) {
-        LoadedCommand command = load_command(device, one.id);
+    for (const RetainedCommand& one : retained_commands(device)) {
+        LoadedCommand command = load_command(device, one.command_id);
         if (!command.exists || is_outcome(command.row.state)) {
             continue;
         }
-        if (command.is_queued()) {
+        if (command.awaits_job_stage()) {
             send_device_progress_to_job(command.row.job, command, {{}, Reported::kPresent});
         } else if (!command.row.held || CAUSEWAY_BUG(kHeldRequestOffered)) {
             offered.push_back(std::move(command));
@@ -97,7 +97,7 @@ shadow::Answer DeviceCommands::check_new_command(const shadow::Request& request,
         return {404, "there is no such device"};
     }
     if (!command.exists &&
-        retained_requests(request.subject).size() >= shadow::kWaitingCommandsMax) {
+        retained_commands(request.subject).size() >= shadow::kWaitingCommandsMax) {
         return {429, "64 commands wait for the device: cancel some, or let them expire"};
     }
     const std::uint64_t bytes =
@@ -114,7 +114,8 @@ shadow::Answer DeviceCommands::apply(const shadow::Request& request,
                                      const shadow::DeviceCommand& call) {
     LoadedCommand command = load_command(request.subject, request.name);
     const LoadedCommand before = command;
-    const bool makes = !command.exists || (command.is_queued() && command.row.job == call.job);
+    const bool makes =
+        !command.exists || (command.awaits_job_stage() && command.row.job == call.job);
     shadow::Answer answer;
     if (makes) {
         command.row = {.order = call.order,
@@ -143,12 +144,12 @@ shadow::Answer DeviceCommands::apply(const shadow::Request& request,
     }
     if (makes) {
         if (before.exists) {
-            stop_timer(before);
+            stop_deadline_timer(before);
         }
-        start_timer(command);
+        start_deadline_timer(command);
         uses_.table.put_row(command.stored_row, command.row);
         uses_.table.mutable_totals().commands[State::kPending] += call.announces ? 0 : 1;
-        retain_request(command);
+        store_retained_request(command);
     } else if (is_outcome(command.row.state)) {
         send_outcome_to_job(call.job, command, command.row.state, command.row.result);
     }
@@ -159,7 +160,7 @@ shadow::Answer DeviceCommands::apply(const shadow::Request& request,
 shadow::Answer DeviceCommands::apply(const shadow::Request& request, const shadow::Reply& reply) {
     LoadedCommand command = load_command(request.subject, request.name);
     shadow::CommandRow& row = command.row;
-    if (!command.exists || command.is_queued()) {
+    if (!command.exists || command.awaits_job_stage()) {
         return error_answer(404, "the device has no command with this id");
     }
     if (is_outcome(row.state) && CAUSEWAY_BUG(kLateAnswerReplacesOutcome)) {
@@ -190,11 +191,11 @@ shadow::Answer DeviceCommands::apply(const shadow::Request& request,
     if (admin.stop != 0) {
         send_device_progress_to_job(admin.job, command, {{}, Reported::kStopped, admin.stop});
     }
-    if (command.exists && command.is_queued() && request.sender != shadow::Sender::kApp) {
+    if (command.exists && command.awaits_job_stage() && request.sender != shadow::Sender::kApp) {
         if (admin.action == Action::kCancel) {
             // If the fleet job asks for no outcome, it has already recorded one for the device.
-            remove_queued_command(command,
-                                  admin.job.empty() ? Reported::kAbsent : Reported::kRemoved);
+            remove_unadmitted_command(command,
+                                      admin.job.empty() ? Reported::kAbsent : Reported::kRemoved);
         }
         return {};
     }
@@ -215,30 +216,30 @@ shadow::Answer DeviceCommands::apply(const shadow::Request& request,
     if (admin.action == Action::kCancel) {
         // The fleet job may be admitting the device to a stage just now, so the outcome of a queued
         // command is kept too.
-        if (command.is_queued()) {
+        if (command.awaits_job_stage()) {
             ++uses_.table.mutable_totals().commands[State::kPending];
             send_device_progress_to_job(row.job, command, {{}, Reported::kRemoved});
         }
         end_command(command, State::kCancelled, row.result);
     } else if (holds != std::exchange(row.held, holds)) {
-        on_command_held_or_released(command, confirms);
+        apply_job_pause_or_resume(command, confirms);
     }
     return {200, command.json(context_.calendar())};
 }
 
-void DeviceCommands::on_command_held_or_released(LoadedCommand& command, bool confirms) {
+void DeviceCommands::apply_job_pause_or_resume(LoadedCommand& command, bool confirms) {
     const shadow::CommandRow& row = command.row;
     const bool holds = row.held;
     // A connection may have skipped the held command's number, so the command gets a new one.
     if (confirms && !holds && row.state == State::kPending) {
-        stop_timer(command);
-        start_timer(command);
+        stop_deadline_timer(command);
+        start_deadline_timer(command);
     }
     uses_.table.put_row(command.stored_row, row);
     if (holds && !confirms) {
-        withdraw_request(command);
+        erase_retained_request(command);
     } else {
-        retain_request(command, !holds && (!confirms || row.state == State::kPending));
+        store_retained_request(command, !holds && (!confirms || row.state == State::kPending));
     }
 }
 
@@ -255,8 +256,8 @@ shadow::Answer DeviceCommands::apply(const shadow::Request& request,
             return fits;
         };
         if (context_.below_level_21()) {
-            std::ranges::for_each(retained_requests(request.subject), add,
-                                  &RetainedRequest::request);
+            std::ranges::for_each(retained_commands(request.subject), add,
+                                  &RetainedCommand::payload);
             return json + "]}";
         }
         for (LoadedCommand& one : commands_offered_to(request.subject)) {
@@ -302,9 +303,9 @@ shadow::Answer DeviceCommands::apply(const shadow::Request& request, const shado
     return answer;
 }
 
-void DeviceCommands::retain_request(const LoadedCommand& command, bool publishes) {
+void DeviceCommands::store_retained_request(const LoadedCommand& command, bool publishes) {
     const std::string topic = command.topic(kRequestLevel);
-    const bool waits = command.is_queued() || command.row.held;
+    const bool waits = command.awaits_job_stage() || command.row.held;
     const std::string body =
         make_body({}, waits ? std::string(shadow::kWakeUp)
                             : request_json(command.id(), command.row, context_.calendar()));
@@ -328,21 +329,22 @@ void DeviceCommands::record_device_contact(LoadedCommand& command) {
         if (row.heard_at == 0 || row.silent) {
             send_device_progress_to_job(row.job, command, {{}, Reported::kReached});
         }
-        stop_timer(command);
+        stop_deadline_timer(command);
         row.heard_at = context_.now();
         row.silent = false;
-        start_timer(command, false);
+        start_deadline_timer(command, false);
     }
     uses_.table.put_row(command.stored_row, row);
 }
 
-void DeviceCommands::remove_queued_command(const LoadedCommand& command, shadow::Report::Kind why) {
+void DeviceCommands::remove_unadmitted_command(const LoadedCommand& command,
+                                               shadow::Report::Kind why) {
     uses_.retained.erase(command.topic(kRequestLevel));
     erase_row(command.stored_row.key);
     send_device_progress_to_job(command.row.job, command, {{}, why});
 }
 
-void DeviceCommands::withdraw_request(const LoadedCommand& command) {
+void DeviceCommands::erase_retained_request(const LoadedCommand& command) {
     const std::string topic = command.topic(kRequestLevel);
     uses_.retained.erase(topic);
     if (context_.below_level_21()) {
@@ -372,8 +374,8 @@ void DeviceCommands::withdraw_from_inbox_below_level_21(const LoadedCommand& com
         if (ItemMessage message; uses_.items.get(session->id, n, record, item) && !item.received &&
                                  uses_.items.message_of(item, shared, message) &&
                                  message.topic == topic) {
-            uses_.sessions.inboxes.withdraw_item(*session, n, item.body_id,
-                                                 held_bytes(item, record));
+            uses_.sessions.inboxes.erase_inbox_item(*session, n, item.body_id,
+                                                    held_bytes(item, record));
             ++context_.counters().inbox.expired;
         }
     }
@@ -381,16 +383,16 @@ void DeviceCommands::withdraw_from_inbox_below_level_21(const LoadedCommand& com
 
 void DeviceCommands::end_command(LoadedCommand& command, State outcome, std::string_view result) {
     shadow::CommandRow& row = command.row;
-    stop_timer(command);
+    stop_deadline_timer(command);
     row.result = std::string(result);
     row.state = outcome;
     row.ended_at = context_.now();
-    start_timer(command);
+    start_deadline_timer(command);
     uses_.table.put_row(command.stored_row, row);
     --uses_.table.mutable_totals().commands[State::kPending];
     ++uses_.table.mutable_totals().commands[outcome];
     if (!CAUSEWAY_BUG(kEndedCommandStaysRetained)) {
-        withdraw_request(command);
+        erase_retained_request(command);
     }
     const std::string topic = command.topic("ended");
     const auto text = [&] { return command.json(context_.calendar()); };
@@ -420,34 +422,34 @@ void DeviceCommands::send_device_progress_to_job(std::string_view job, const Loa
         {shadow::Sender::kSet, shadow::subject_of(job), command.id(), what});
 }
 
-void DeviceCommands::start_timer(LoadedCommand& command, bool renumber) {
+void DeviceCommands::start_deadline_timer(LoadedCommand& command, bool renumber) {
     if (renumber) {
         command.row.timer = context_.meta.next_id++;
     }
     timers_.put(context_.kv, command_timers_prefix(), command.row.due_at(), command.row.timer,
                 command.stored_row.key);
-    timers_changed_ = true;
+    next_timer_is_stale_ = true;
 }
 
-void DeviceCommands::stop_timer(const LoadedCommand& command) {
+void DeviceCommands::stop_deadline_timer(const LoadedCommand& command) {
     timers_.erase(context_.kv, command_timers_prefix(), command.row.due_at(), command.row.timer);
-    timers_changed_ = true;
+    next_timer_is_stale_ = true;
 }
 
 void DeviceCommands::erase_row(std::string_view key) {
     if (const LoadedCommand command = load_command(std::string(key)); command.exists) {
-        stop_timer(command);
-        const bool is_open = !is_outcome(command.row.state) && !command.is_queued();
+        stop_deadline_timer(command);
+        const bool is_open = !is_outcome(command.row.state) && !command.awaits_job_stage();
         uses_.table.mutable_totals().commands[State::kPending] -= is_open ? 1 : 0;
         uses_.table.erase_row(command.stored_row);
     }
 }
 
 void DeviceCommands::erase_device_rows(std::string_view device) {
-    for (const RetainedRequest& one : retained_requests(device)) {
-        if (LoadedCommand command = load_command(device, one.id);
-            command.exists && command.is_queued()) {
-            remove_queued_command(command, Reported::kRemoved);
+    for (const RetainedCommand& one : retained_commands(device)) {
+        if (LoadedCommand command = load_command(device, one.command_id);
+            command.exists && command.awaits_job_stage()) {
+            remove_unadmitted_command(command, Reported::kRemoved);
         } else if (command.exists && !is_outcome(command.row.state)) {
             end_command(command, State::kCancelled, R"("the device was deleted")");
         }
@@ -478,7 +480,7 @@ void DeviceCommands::run_due_timers() {
         }
         LoadedCommand command =
             load_command(timers_.take_value(context_.kv, command_timers_prefix(), timer));
-        timers_changed_ = true;
+        next_timer_is_stale_ = true;
         shadow::CommandRow& row = command.row;
         const SetMs due =
             calendar.end_of(is_outcome(row.state) ? row.ended_at : row.made_at, row.due_at());
@@ -488,11 +490,11 @@ void DeviceCommands::run_due_timers() {
         } else if (!command.exists || is_outcome(row.state) ||
                    context_.is_ghost(command.device())) {
             erase_row(command.stored_row.key);
-        } else if (command.is_queued()) {
-            remove_queued_command(command, Reported::kAbsent);
+        } else if (command.awaits_job_stage()) {
+            remove_unadmitted_command(command, Reported::kAbsent);
         } else if (row.due_at() < row.expires_at()) {
             row.silent = true;
-            start_timer(command, false);
+            start_deadline_timer(command, false);
             uses_.table.put_row(command.stored_row, row);
             send_device_progress_to_job(row.job, command, {{}, Reported::kSilent});
         } else {
@@ -502,8 +504,8 @@ void DeviceCommands::run_due_timers() {
     }
 }
 
-void DeviceCommands::end_entry() {
-    if (std::exchange(timers_changed_, false)) {
+void DeviceCommands::refresh_next_timer() {
+    if (std::exchange(next_timer_is_stale_, false)) {
         next_timer_ = timers_.earliest_row(context_.kv, command_timers_prefix()).at;
     }
 }

@@ -4,7 +4,6 @@
 // command that is queued or held retains only a wake-up. Apply thread only.
 #pragma once
 
-#include <cstddef>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -40,8 +39,8 @@ public:
     void erase_row(std::string_view key);
     // Expires, marks as silent, or erases (a day after their end) up to 256 due commands.
     void run_due_timers();
-    // Updates next_timer(). Call it after each entry, and after loading.
-    void end_entry();
+    // Call it after each entry, and after loading.
+    void refresh_next_timer();
     [[nodiscard]] SetMs next_timer() const { return next_timer_; }
 
     [[nodiscard]] shadow::Answer show_command(const shadow::Query& query) const;
@@ -63,16 +62,16 @@ private:
         [[nodiscard]] std::string json(const Calendar& calendar) const {
             return command_json(device(), id(), row, calendar);
         }
-        [[nodiscard]] bool is_queued() const { return row.state == shadow::State::kQueued; }
+        [[nodiscard]] bool awaits_job_stage() const { return row.state == shadow::State::kQueued; }
     };
-    struct RetainedRequest {
-        std::string id;
-        std::string request;
+    struct RetainedCommand {
+        std::string command_id;
+        std::string payload;
     };
 
     [[nodiscard]] LoadedCommand load_command(std::string key) const;
     [[nodiscard]] LoadedCommand load_command(std::string_view device, std::string_view id) const;
-    [[nodiscard]] std::vector<RetainedRequest> retained_requests(std::string_view device) const;
+    [[nodiscard]] std::vector<RetainedCommand> retained_commands(std::string_view device) const;
     // Returns the commands that the device may get, in the order in which they were offered.
     // Effect: jobs that wait for the device are told that it is present.
     std::vector<LoadedCommand> commands_offered_to(std::string_view device);
@@ -80,28 +79,28 @@ private:
     [[nodiscard]] shadow::Answer check_new_command(const shadow::Request& request,
                                                    const LoadedCommand& command) const;
     // Retains the command's request or a wake-up, as its state demands, and may publish it.
-    void retain_request(const LoadedCommand& command, bool publishes = true);
+    void store_retained_request(const LoadedCommand& command, bool publishes = true);
     // With `confirms`, connections ask the set before they write a request to their device.
-    void on_command_held_or_released(LoadedCommand& command, bool confirms);
-    void withdraw_request(const LoadedCommand& command);
+    void apply_job_pause_or_resume(LoadedCommand& command, bool confirms);
+    void erase_retained_request(const LoadedCommand& command);
     void withdraw_from_inbox_below_level_21(const LoadedCommand& command, std::string_view topic);
     // Stores the command, and reports to its job that a silent or new device has been reached.
     void record_device_contact(LoadedCommand& command);
-    void remove_queued_command(const LoadedCommand& command, shadow::Report::Kind why);
+    void remove_unadmitted_command(const LoadedCommand& command, shadow::Report::Kind why);
     void end_command(LoadedCommand& command, shadow::State outcome, std::string_view result);
     void send_outcome_to_job(std::string_view job, const LoadedCommand& command,
                              shadow::State outcome, std::string_view result);
     void send_device_progress_to_job(std::string_view job, const LoadedCommand& command,
                                      shadow::Report what);
-    // Starts the command's timer. With `renumber`, the timer gets a new number.
-    void start_timer(LoadedCommand& command, bool renumber = true);
-    void stop_timer(const LoadedCommand& command);
+    // With `renumber`, the timer gets a new number.
+    void start_deadline_timer(LoadedCommand& command, bool renumber = true);
+    void stop_deadline_timer(const LoadedCommand& command);
 
     Context& context_;
     Uses uses_;
     DueTimeIndex timers_;
     SetMs next_timer_ = 0;
-    bool timers_changed_ = true;
+    bool next_timer_is_stale_ = true;
 };
 
 // Returns whether the topic retains the request of an open command, which no operator may clear.

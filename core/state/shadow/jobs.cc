@@ -43,8 +43,8 @@ bool FleetJobs::load() {
     return ok;
 }
 
-void FleetJobs::end_entry() {
-    for (const std::string& subject : std::exchange(changed_job_subjects_, {})) {
+void FleetJobs::write_changed_jobs() {
+    for (const std::string& subject : std::exchange(unwritten_job_subjects_, {})) {
         ShadowTable::StoredRow stored_row{
             ShadowTable::row_key(ShadowTable::Kind::kJob, subject, {})};
         shadow::JobRow before;
@@ -63,19 +63,19 @@ void FleetJobs::erase_row(std::string_view key) {
     }
     if (ShadowTable::name_of_key(key).empty()) {
         const std::string subject(ShadowTable::subject_of_key(key));
-        changed_job_subjects_.erase(subject);
+        unwritten_job_subjects_.erase(subject);
         job_subjects_with_timer_.erase(subject);
         jobs_.erase(subject);
     }
 }
 
-FleetJobs::Job* FleetJobs::find_for_update(const shadow::Request& request) {
+FleetJobs::Job* FleetJobs::find_and_mark_changed(const shadow::Request& request) {
     const auto found = jobs_.find(request.subject);
     if (found == jobs_.end() || found->second.phase == JobPhase::kDeleted ||
         (!request.name.empty() && request.name != found->second.id)) {
         return nullptr;
     }
-    changed_job_subjects_.insert(found->first);
+    unwritten_job_subjects_.insert(found->first);
     job_subjects_with_timer_.insert(found->first);
     return &*found;
 }
@@ -114,7 +114,7 @@ bool FleetJobs::make_capacity_for_new_job() {
         oldest = oldest == nullptr || row.made_at < oldest->second.made_at ? &job : oldest;
     }
     if (open < shadow::kJobsMax && ended >= shadow::kEndedJobsMax) {
-        enter_phase(*find_for_update({{}, oldest->first, {}, {}}), JobPhase::kDeleted, {});
+        enter_phase(*find_and_mark_changed({{}, oldest->first, {}, {}}), JobPhase::kDeleted, {});
     }
     return open < shadow::kJobsMax;
 }
@@ -142,11 +142,11 @@ shadow::Answer FleetJobs::apply(const shadow::Request& request, const shadow::De
     job.id = request.name;
     job.made_at = context_.date();
     job.due_at = context_.now() + kChoosingMs;
-    return {201, json_of(*find_for_update(request), true)};
+    return {201, json_of(*find_and_mark_changed(request), true)};
 }
 
 shadow::Answer FleetJobs::apply(const shadow::Request& request, const shadow::Enroll& enroll) {
-    Job* job = find_for_update(request);
+    Job* job = find_and_mark_changed(request);
     if (job == nullptr || job->second.phase != JobPhase::kChoosing) {
         return error_answer(409, "the job chooses no devices any more");
     }
@@ -165,7 +165,7 @@ shadow::Answer FleetJobs::apply(const shadow::Request& request, const shadow::En
 }
 
 shadow::Answer FleetJobs::apply(const shadow::Request& request, const shadow::Outcome& outcome) {
-    Job* job = find_for_update(request);
+    Job* job = find_and_mark_changed(request);
     if (job != nullptr &&
         set_device_state(*job, outcome.device, State::kPending, {outcome.state, outcome.result})) {
         stop_job_or_schedule_stage_check(*job);
@@ -175,7 +175,7 @@ shadow::Answer FleetJobs::apply(const shadow::Request& request, const shadow::Ou
 
 shadow::Answer FleetJobs::apply(const shadow::Request& request, const shadow::Report& report) {
     using Kind = shadow::Report::Kind;
-    Job* job = find_for_update(request);
+    Job* job = find_and_mark_changed(request);
     if (job == nullptr) {
         return {};
     }
@@ -240,7 +240,7 @@ void FleetJobs::stop_job_or_schedule_stage_check(Job& job) {
 
 shadow::Answer FleetJobs::apply(const shadow::Request& request, const shadow::SteerJob& admin) {
     using Action = shadow::SteerJob::Action;
-    Job* job = find_for_update(request);
+    Job* job = find_and_mark_changed(request);
     if (job == nullptr) {
         return error_answer(404, "there is no such job");
     }
@@ -312,9 +312,10 @@ void FleetJobs::enter_phase(Job& job, JobPhase phase, std::string reason) {
     }
 }
 
-std::vector<FleetJobs::Device> FleetJobs::devices_after(const Job& job, std::string_view after,
-                                                        std::uint64_t max) const {
-    std::vector<Device> devices;
+std::vector<FleetJobs::TargetDevice> FleetJobs::devices_after(const Job& job,
+                                                              std::string_view after,
+                                                              std::uint64_t max) const {
+    std::vector<TargetDevice> devices;
     table_.scan_subject_rows(ShadowTable::Kind::kJobDevice, job.first, after,
                              [&](auto key, auto bytes) {
                                  shadow::JobDeviceRow row;
@@ -325,8 +326,7 @@ std::vector<FleetJobs::Device> FleetJobs::devices_after(const Job& job, std::str
     return devices;
 }
 
-// Sends the job's new phase to the next slice of its devices.
-void FleetJobs::send_job_phase_to_devices(Job& job) {
+void FleetJobs::send_phase_to_next_devices(Job& job) {
     using Action = shadow::SteerCommand::Action;
     shadow::JobRow& row = job.second;
     const bool ends = row.phase >= JobPhase::kCancelled;
@@ -336,8 +336,8 @@ void FleetJobs::send_job_phase_to_devices(Job& job) {
     // An unavailable set must not delay a stop for the devices of the other sets.
     const bool is_urgent = !context_.below_level_21() && action != Action::kOffer;
     const std::uint64_t stop = action == Action::kHold ? row.rollout.stops : 0;
-    const std::vector<Device> devices = devices_after(job, row.swept, kJobSlice);
-    for (const Device& device : devices) {
+    const std::vector<TargetDevice> devices = devices_after(job, row.swept, kJobSlice);
+    for (const TargetDevice& device : devices) {
         if (ends && device.state == State::kQueued && device.mark == DeviceMark::kAnnounced) {
             notifier_.send_request(
                 {shadow::Sender::kSet, device.key, row.id, shadow::SteerCommand{action, {}}});
@@ -391,13 +391,13 @@ bool FleetJobs::send_to_next_devices(Job& job) {
     std::uint64_t left = std::min(
         announces ? kJobSlice : std::min(stages::devices_left_to_admit_in_stage(row), kJobSlice),
         (now_us - std::min(now_us, paid_us)) / each_us);
-    const std::vector<Device> devices = devices_after(job, cursor, kJobSlice);
+    const std::vector<TargetDevice> devices = devices_after(job, cursor, kJobSlice);
     if (devices.empty() && in_passes) {
         return false;
     }
     row.sent_at_us = paid_us;
     row.due_at = context_.now() + kBusyPauseMs;
-    for (const Device& device : devices) {
+    for (const TargetDevice& device : devices) {
         if (in_passes && device.state != State::kQueued) {
             cursor = device.key;
             continue;
@@ -422,7 +422,7 @@ bool FleetJobs::send_to_next_devices(Job& job) {
     return true;
 }
 
-void FleetJobs::end_stage(Job& job) {
+void FleetJobs::wait_or_end_stage(Job& job) {
     using Kind = stages::NextStep::Kind;
     shadow::JobRow& row = job.second;
     shadow::Rollout& rollout = row.rollout;
@@ -462,18 +462,18 @@ void FleetJobs::advance_due_job() {
         return one.second.due_at == first && !context_.is_ghost(one.first);
     });
     shadow::JobRow& row = job.second;
-    changed_job_subjects_.insert(job.first);
+    unwritten_job_subjects_.insert(job.first);
     row.due_at = context_.now();
     if (row.sweeps) {
-        send_job_phase_to_devices(job);
+        send_phase_to_next_devices(job);
     } else if (row.phase == JobPhase::kChoosing) {
         enter_phase(job, JobPhase::kCancelled, "its devices were not all chosen within an hour");
     } else if (stages::devices_left_to_admit_in_stage(row) == 0 || !send_to_next_devices(job)) {
-        end_stage(job);
+        wait_or_end_stage(job);
     }
 }
 
-void FleetJobs::collect_stopped_jobs(std::map<std::string, std::string>& stopped) const {
+void FleetJobs::collect_auto_stopped_jobs(std::map<std::string, std::string>& stopped) const {
     for (const auto& [subject, job] : jobs_) {
         if (job.phase == JobPhase::kStopped && job.reason != kPaused &&
             !context_.is_ghost(subject)) {

@@ -33,13 +33,12 @@ public:
 
     // Advances the job that is due first by up to 256 devices.
     void advance_due_job();
-    // Writes the jobs that have changed.
-    void end_entry();
+    void write_changed_jobs();
     [[nodiscard]] SetMs next_timer() const;
     // Erases the row of a job, or of one of its devices.
     void erase_row(std::string_view key);
 
-    void collect_stopped_jobs(std::map<std::string, std::string>& stopped) const;
+    void collect_auto_stopped_jobs(std::map<std::string, std::string>& stopped) const;
     [[nodiscard]] shadow::Answer show_job(const shadow::Query& query) const;
     [[nodiscard]] shadow::Answer list_jobs() const;
     [[nodiscard]] shadow::Answer list_devices(const shadow::Query& query) const;
@@ -47,37 +46,37 @@ public:
 private:
     using JobsBySubject = std::map<std::string, shadow::JobRow, std::less<>>;
     using Job = JobsBySubject::value_type;
-    struct Device {
+    struct TargetDevice {
         std::string key;
         shadow::State state{};
         shadow::JobDeviceRow::Mark mark{};
     };
 
     // Returns null if there is no such job, or the request is for another job of the same name.
-    Job* find_for_update(const shadow::Request& request);
+    Job* find_and_mark_changed(const shadow::Request& request);
     [[nodiscard]] shadow::Answer error_answer(std::uint16_t status, std::string_view why) const;
     [[nodiscard]] std::string json_of(const Job& job, bool with_payload) const;
     // Deletes the oldest ended job if too many have ended. Returns false if too many are open.
     bool make_capacity_for_new_job();
-    [[nodiscard]] std::vector<Device> devices_after(const Job& job, std::string_view after,
-                                                    std::uint64_t max) const;
+    [[nodiscard]] std::vector<TargetDevice> devices_after(const Job& job, std::string_view after,
+                                                          std::uint64_t max) const;
     // Changes the device's state and the job's counts. Returns false if the state is not `from`.
     bool set_device_state(Job& job, std::string_view device, shadow::State from,
                           const shadow::JobDeviceRow& to);
     void enter_phase(Job& job, shadow::JobRow::Phase phase, std::string reason);
     // Stops the job if too many devices have failed, or else schedules a check of its stage.
     void stop_job_or_schedule_stage_check(Job& job);
-    void send_job_phase_to_devices(Job& job);
+    void send_phase_to_next_devices(Job& job);
     void send_command(const Job& job, std::string_view device, bool announces);
     // Sends the command to the next devices. Returns false if the pass has reached its end.
     bool send_to_next_devices(Job& job);
-    void end_stage(Job& job);
+    void wait_or_end_stage(Job& job);
 
     Context& context_;
     ShadowTable& table_;
     ShadowNotifier& notifier_;
     JobsBySubject jobs_;
-    std::set<std::string, std::less<>> changed_job_subjects_;
+    std::set<std::string, std::less<>> unwritten_job_subjects_;
     std::set<std::string, std::less<>> job_subjects_with_timer_;  // Changed jobs are here too.
 };
 

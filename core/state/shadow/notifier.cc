@@ -7,10 +7,10 @@
 namespace causeway::state {
 
 void ShadowNotifier::publish(const std::string& topic, PayloadMaker text, std::uint8_t qos) {
-    if (trace_mark_.empty() && !fanout_.has_subscribers(topic)) {
+    if (trace_id_body_prefix_.empty() && !fanout_.has_subscribers(topic)) {
         return;
     }
-    std::string body = trace_mark_;
+    std::string body = trace_id_body_prefix_;
     append_body({}, text(), body);
     steps::trace_step(context_, body, steps::Kind::kRepublished, {{}, topic});
     publish({.topic = topic, .body = body, .client_id = {}, .qos = qos});
@@ -45,14 +45,14 @@ void ShadowNotifier::send_request(const shadow::Request& request) {
     send_request(request.subject, bytes);
 }
 
-void ShadowNotifier::send_request(std::string_view subject, std::string_view request) {
+void ShadowNotifier::send_request(std::string_view subject, std::string_view encoded) {
     if (context_.layout.owns(subject)) {
-        requests_for_this_set_.emplace_back(request);
+        requests_for_this_set_.emplace_back(encoded);
         return;
     }
     PeerItem item;
     item.kind = PeerItemKind::kShadow;
-    item.body = request;
+    item.body = encoded;
     item.from_event = context_.from_event;
     peers_.append(context_.layout.owner(subject), item);
 }

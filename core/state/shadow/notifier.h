@@ -24,9 +24,8 @@ public:
     ShadowNotifier(Context& context, Fanout& fanout, Queues& queues, Peers& peers)
         : context_(context), fanout_(fanout), queues_(queues), peers_(peers) {}
 
-    // Makes later notifications belong to the trace of this body, if it has one.
-    void set_trace_of_body(std::string_view body) {
-        trace_mark_ = body.substr(0, body.size() - unmarked(body).size());
+    void continue_trace_of_body(std::string_view body) {
+        trace_id_body_prefix_ = body.substr(0, body.size() - unmarked(body).size());
     }
     // The topic must belong to this set.
     void publish(const std::string& topic, PayloadMaker text, std::uint8_t qos = 1);
@@ -37,10 +36,8 @@ public:
     // Sends the request to its subject's set, once and in order. If that is this set, the request
     // waits for take_request_for_this_set().
     void send_request(const shadow::Request& request);
-    // Sends a request that is already encoded.
-    void send_request(std::string_view subject, std::string_view request);
+    void send_request(std::string_view subject, std::string_view encoded);
     [[nodiscard]] std::optional<std::string> take_request_for_this_set();
-    // Returns whether the peer channel to the subject's set is so full that jobs should wait.
     [[nodiscard]] bool is_peer_channel_nearly_full(std::string_view subject) const;
 
     // Counts the entry's output, since small requests can have large answers that wait in memory.
@@ -48,14 +45,14 @@ public:
     [[nodiscard]] bool entry_output_exceeds(std::uint64_t bytes) const {
         return entry_output_bytes_ > bytes;
     }
-    void end_entry() { entry_output_bytes_ = 0; }
+    void reset_entry_output_bytes() { entry_output_bytes_ = 0; }
 
 private:
     Context& context_;
     Fanout& fanout_;
     Queues& queues_;
     Peers& peers_;
-    std::string trace_mark_;
+    std::string trace_id_body_prefix_;
     std::deque<std::string> requests_for_this_set_;  // It holds at most one slice of a job's work.
     std::uint64_t entry_output_bytes_ = 0;
 };

@@ -45,7 +45,7 @@ bool has_valid_names(const shadow::Request& request) {
 
 bool ShadowService::load() {
     const bool ok = table_.load() && jobs_.load();
-    commands_.end_entry();
+    commands_.refresh_next_timer();
     return ok;
 }
 
@@ -67,7 +67,7 @@ shadow::Answer ShadowService::apply_request(const shadow::Request& request) {
     };
     const bool is_busy = has_action<shadow::GetShadow, shadow::ListWaiting>(request)
                              ? notifier_.entry_output_exceeds(kOutputBytesForReadsMax)
-                             : shadow::waits(request.sender) && !has_output_capacity();
+                             : shadow::waits(request.sender) && !entry_has_answer_capacity();
     shadow::Answer given = is_busy
                                ? shadow::rejection(429, "too many ask at once: try again", stamp)
                                : std::visit(apply, request.action);
@@ -81,18 +81,18 @@ shadow::Answer ShadowService::apply_request(const shadow::Request& request) {
     return given;
 }
 
-bool ShadowService::has_output_capacity() const {
+bool ShadowService::entry_has_answer_capacity() const {
     return !notifier_.entry_output_exceeds(kOutputBytesMax);
 }
 
 void ShadowService::apply_requests_for_this_set() {
     while (const auto bytes = notifier_.take_request_for_this_set()) {
         if (shadow::Request request; decode(*bytes, request)) {
-            notifier_.set_trace_of_body(*bytes);
+            notifier_.continue_trace_of_body(*bytes);
             apply_request(request);
         }
     }
-    notifier_.set_trace_of_body({});
+    notifier_.continue_trace_of_body({});
 }
 
 ResultCode ShadowService::apply(ByteReader& in, std::string& detail) {
@@ -107,16 +107,16 @@ ResultCode ShadowService::apply(ByteReader& in, std::string& detail) {
     return ResultCode::kOk;
 }
 
-void ShadowService::route_request(std::string_view subject, std::string_view request) {
+void ShadowService::apply_or_forward_request(std::string_view subject, std::string_view request) {
     shadow::Request read;
     if (!context_.layout.owns(subject)) {
         notifier_.send_request(subject, request);
     } else if (decode(request, read) && read.subject == subject) {
-        notifier_.set_trace_of_body(request);
+        notifier_.continue_trace_of_body(request);
         const shadow::Answer given = apply_request(read);
         if (read.sender == shadow::Sender::kWaitingDevice) {
-            device_answer_.clear();
-            encode(given, device_answer_);
+            answer_for_waiting_device_.clear();
+            encode(given, answer_for_waiting_device_);
         }
         apply_requests_for_this_set();
     }
@@ -150,10 +150,10 @@ void ShadowService::run_due_work(bool skips_jobs) {
 }
 
 void ShadowService::end_entry() {
-    commands_.end_entry();
-    jobs_.end_entry();
-    notifier_.end_entry();
-    device_answer_.clear();
+    commands_.refresh_next_timer();
+    jobs_.write_changed_jobs();
+    notifier_.reset_entry_output_bytes();
+    answer_for_waiting_device_.clear();
 }
 
 SetMs ShadowService::next_timer() const {

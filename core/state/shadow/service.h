@@ -37,14 +37,13 @@ public:
     // Applies an app's command. `detail` gets the encoded shadow::Answer.
     ResultCode apply(ByteReader& in, std::string& detail);
     // Returns false if this entry's answers are so large that further requests must be refused.
-    [[nodiscard]] bool has_output_capacity() const;
-    // Applies an output of a publish, or sends it to the set of its subject.
-    void route_request(std::string_view subject, std::string_view request);
+    [[nodiscard]] bool entry_has_answer_capacity() const;
+    void apply_or_forward_request(std::string_view subject, std::string_view request);
     void receive_from_peer(std::string_view request, bool from_event);
     // Moves the encoded answer into the empty `detail`, if a device waits for one.
-    void take_device_answer(std::string& detail) {
-        if (!device_answer_.empty()) {
-            detail.swap(device_answer_);
+    void move_device_answer_into(std::string& detail) {
+        if (!answer_for_waiting_device_.empty()) {
+            detail.swap(answer_for_waiting_device_);
         }
     }
     // Call when the device's record was deleted.
@@ -66,9 +65,8 @@ public:
                                              RecordsFound devices) const {
         return shadows_.search(asked, std::move(devices));
     }
-    // Adds the jobs that have stopped by themselves, with their reasons.
-    void collect_stopped_jobs(std::map<std::string, std::string>& stopped) const {
-        jobs_.collect_stopped_jobs(stopped);
+    void collect_auto_stopped_jobs(std::map<std::string, std::string>& stopped) const {
+        jobs_.collect_auto_stopped_jobs(stopped);
     }
     [[nodiscard]] const shadow::Totals& totals() const { return table_.totals(); }
 
@@ -82,7 +80,7 @@ private:
     Shadows shadows_;
     DeviceCommands commands_;
     FleetJobs jobs_;
-    std::string device_answer_;
+    std::string answer_for_waiting_device_;
 };
 
 }  // namespace causeway::state

@@ -65,7 +65,7 @@ shadow::Answer Shadows::apply(const shadow::Request& request, const shadow::Upda
         return shadow::rejection(507, "the set has no room for more shadows", stamp);
     }
     const auto version = has_row || request.name.empty() ? std::optional(before.version)
-                                                         : reserve_named_shadow(request.subject);
+                                                         : admit_new_named_shadow(request.subject);
     if (!version) {
         return shadow::rejection(403, "a device has at most 16 named shadows", stamp);
     }
@@ -118,7 +118,7 @@ void Shadows::store_and_notify(const shadow::Request& request,
 
 // If a device is at its limit of named shadows, a deleted shadow's row is reused. From then on a
 // new shadow counts on from the highest version of all, so that no version of a name is repeated.
-std::optional<std::uint64_t> Shadows::reserve_named_shadow(std::string_view device) {
+std::optional<std::uint64_t> Shadows::admit_new_named_shadow(std::string_view device) {
     std::size_t names = 0;
     std::uint64_t highest = 0;
     std::string deleted;

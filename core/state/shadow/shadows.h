@@ -2,7 +2,6 @@
 #pragma once
 
 #include <optional>
-#include <string>
 #include <string_view>
 
 #include "core/shadow/search.h"
@@ -36,7 +35,7 @@ private:
     }
     // Returns the version from which a new named shadow counts on; nullopt if the device has too
     // many named shadows.
-    std::optional<std::uint64_t> reserve_named_shadow(std::string_view device);
+    std::optional<std::uint64_t> admit_new_named_shadow(std::string_view device);
     void store_and_notify(const shadow::Request& request, const ShadowTable::StoredRow& stored_row,
                           const shadow::ShadowRow& before, const shadow::ShadowRow& after);
     shadow::Answer publish_accepted(const shadow::Request& request, std::string_view topic_suffix,

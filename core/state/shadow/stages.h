@@ -11,10 +11,9 @@ namespace causeway::state::stages {
 // A silent device counts as a failure, and so as an answer.
 [[nodiscard]] std::uint64_t failed_device_count(const shadow::JobRow& job);
 [[nodiscard]] std::uint64_t answered_device_count(const shadow::JobRow& job);
-// Returns how many more devices the current stage admits.
 [[nodiscard]] std::uint64_t devices_left_to_admit_in_stage(const shadow::JobRow& job);
 [[nodiscard]] bool is_last_stage(const shadow::JobRow& job);
-// Returns how long a device that has the request may stay silent.
+// The timeout runs once the device has the request.
 [[nodiscard]] std::uint32_t silence_timeout_s(const shadow::Plan& plan);
 
 // Returns why the job must stop; empty if it may go on.

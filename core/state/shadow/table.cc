@@ -17,7 +17,7 @@ bool ShadowTable::load() {
 }
 
 void ShadowTable::flush() {
-    if (std::exchange(totals_need_flush_, false)) {
+    if (std::exchange(has_unwritten_totals_, false)) {
         encoded_row_.clear();
         encode(totals_, encoded_row_);
         context_.kv.put(key_of(Table::kShadowTotals), encoded_row_);

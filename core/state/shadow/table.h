@@ -61,9 +61,8 @@ public:
     [[nodiscard]] bool has_capacity(std::uint64_t more_bytes, std::string_view device = {}) const;
     [[nodiscard]] bool has_device_record(std::string_view key) const;
     [[nodiscard]] const shadow::Totals& totals() const { return totals_; }
-    // Returns the totals for a change. The next flush() writes them.
     shadow::Totals& mutable_totals() {
-        totals_need_flush_ = true;
+        has_unwritten_totals_ = true;
         return totals_;
     }
 
@@ -73,7 +72,7 @@ private:
 
     Context& context_;
     shadow::Totals totals_;
-    bool totals_need_flush_ = false;
+    bool has_unwritten_totals_ = false;
     std::string encoded_row_;
 };
 

@@ -3,7 +3,6 @@
 
 #include <cstdint>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "core/base/flat.h"
@@ -13,16 +12,14 @@ namespace causeway::state {
 
 // This row belongs to its own campus, and is not copied to the other.
 struct CampusRow {
-    // TableReplacementPhase says how far the table has been replaced by the other campus's copy.
     enum class TableReplacementPhase : std::uint8_t { kNotBegun, kErasing, kUnpacking };
 
     CampusStatus status{};
     // The staged rows hold the chunks of a snapshot first, and then bundles of entries.
-    std::uint64_t first_staged_row = 0;
-    std::uint64_t next_staged_row = 0;
-    std::uint64_t first_staged_row_after_snapshot = 0;
-    bool first_staged_entry_is_promotion =
-        false;  // The first staged entry promoted the other campus's set.
+    std::uint64_t first_staged_number = 0;
+    std::uint64_t next_staged_number = 0;
+    std::uint64_t staged_snapshot_end_number = 0;
+    bool first_staged_entry_is_promotion = false;  // It promoted the other campus's set.
     TableReplacementPhase table_replacement_phase = TableReplacementPhase::kNotBegun;
     std::string erase_cursor{};  // kErasing continues from this key.
     std::uint64_t entries_with_refusal_notes = 0;
@@ -37,7 +34,7 @@ struct SessionGraceAfterPromotionRow {
 
 // UnappliedCommand names a gateway's command that was logged, but refused in whole or in part.
 struct UnappliedCommand {
-    StreamId stream = 0;
+    StreamId command_channel = 0;
     std::uint64_t seq = 0;
     // This is empty if the whole command failed.
     std::vector<std::uint64_t> failed_outcome_indexes{};
@@ -59,9 +56,9 @@ void fields(auto& a, flat::Is<CampusRow> auto& v) {
     a.varint("entry that had sealed it", v.status.sealed_last);
     a.varint("the log is kept behind (0: it is not)", v.status.kept);
     a.varint("last entry whose refusals are not noted", v.status.unnoted);
-    a.varint("first staged row", v.first_staged_row);
-    a.varint("next staged row", v.next_staged_row);
-    a.varint("first row behind the chunks", v.first_staged_row_after_snapshot);
+    a.varint("first staged row", v.first_staged_number);
+    a.varint("next staged row", v.next_staged_number);
+    a.varint("first row behind the chunks", v.staged_snapshot_end_number);
     a.boolean("the first staged entry is a promotion", v.first_staged_entry_is_promotion);
     a.fixed("replacing the table (0 no, 1 erasing, 2 unpacking)", v.table_replacement_phase);
     a.string("key from which erasing goes on", v.erase_cursor);
@@ -74,7 +71,7 @@ void fields(auto& a, flat::Is<SessionGraceAfterPromotionRow> auto& v) {
 }
 
 void fields(auto& a, flat::Is<UnappliedCommand> auto& v) {
-    a.varint("stream", v.stream);
+    a.varint("stream", v.command_channel);
     a.varint("seq", v.seq);
     a.list("outcomes that failed (none: all)", v.failed_outcome_indexes, flat::kAnyCount,
            [&](auto& place) { a.varint("place", place); });

@@ -9,23 +9,23 @@
 
 namespace causeway::state {
 
-struct ChunkHead {
+struct SnapshotChunkHeader {
     std::uint64_t checksum = 0;
     std::uint64_t chunk_index = 0;
 };
 
-void fields(auto& a, flat::Is<ChunkHead> auto& v) {
+void fields(auto& a, flat::Is<SnapshotChunkHeader> auto& v) {
     a.fixed("XXH3-64 of all of the chunk behind this field", v.checksum);
     a.constant("version", std::uint8_t{1});
     a.varint("number of the chunk", v.chunk_index);
 }
 
-struct ChunkRecord {
+struct SnapshotChunkRow {
     std::string_view key;
     std::string_view value;
 };
 
-void fields(auto& a, flat::Is<ChunkRecord> auto& v) {
+void fields(auto& a, flat::Is<SnapshotChunkRow> auto& v) {
     a.string("key", v.key);
     a.string("value", v.value);
 }

@@ -103,7 +103,7 @@ struct Meta {
     Losses losses{};                      // that no operator has cleared; from level 21 on
     std::uint64_t first_owned_epoch = 0;  // the first that was given at level 21; 0: none yet
     SetMs written_ages_since = 0;         // when it rose to level 22; 0: not yet
-    Expiries expiries{};
+    RecentExpiries expiries{};
     // The search for abandoned sessions that hold bytes (session/absences.h).
     struct Sweep {
         SetMs at = 0;  // of its next slice; 0: there is no search
@@ -165,7 +165,7 @@ struct Outputs {
     std::vector<LiveStream> opened;
     std::vector<StreamId> closed;  // declared dead
     trace::Notes steps;
-    CostMeter* meter = nullptr;  // The caller may set it to learn what applying costs.
+    ApplyCostMeter* meter = nullptr;  // The caller may set it to learn what applying costs.
 
     StreamOutputs& stream(StreamId id) {
         for (StreamOutputs& stream : streams) {
@@ -207,7 +207,7 @@ struct EntryPushes {
     // What was sent above QoS 0 to each session without an inbox, by its id.
     absl::flat_hash_map<std::uint64_t, std::uint64_t> direct_bytes{};
     absl::btree_set<std::uint64_t> filled_inboxes{};  // of sessions that refuse then
-    std::vector<ExhaustedTenantShare> filled_shares{};
+    std::vector<ExhaustedOwnerShare> filled_shares{};
 };
 
 // What a half knows of its split, from the end of that entry until its ghosts are erased.
@@ -278,7 +278,7 @@ struct Context {
     }
 
     // Effect: records that messages ended unread, by an age that somebody wrote.
-    void note_expiry(Expiry cause, std::string_view whose, std::uint64_t count = 1) {
+    void note_expiry(ExpiryCause cause, std::string_view whose, std::uint64_t count = 1) {
         if (count != 0 && !below_level_22()) {
             meta.expiries.record_expiry(cause, whose, count, now());
         }

@@ -15,13 +15,12 @@ namespace causeway::state {
 // A leader closes an entry at this cost, and apply attends to other work after as much.
 inline constexpr std::uint64_t kApplyCostPerSlice = 65'536;
 
-// SubscriberCountChanges says by how much each filter's number of subscriptions has changed.
-using SubscriberCountChanges = std::map<std::string, std::int64_t>;
+using SubscriberCountChanges = std::map<std::string, std::int64_t>;  // by filter
 
 // PeerItemCostBySet has the average cost of an item in each other set's last batch.
 using PeerItemCostBySet = std::map<GroupId, std::uint64_t>;
 
-struct CostMeter {
+struct ApplyCostMeter {
     std::uint64_t total_cost = 0;
     PeerItemCostBySet item_costs;
     // This is called after each kApplyCostPerSlice, within a command, so it must change no state

@@ -20,7 +20,6 @@ public:
             delivery_sizes_.push_back(static_cast<std::uint32_t>(bytes));
         }
     }
-    // Forgets the sizes of delivery `item_number` and all before it.
     void forget_through(std::uint64_t item_number) {
         for (; !delivery_sizes_.empty() && first_item_number_ <= item_number;
              ++first_item_number_) {

@@ -1,7 +1,6 @@
 #include "core/state/table/due.h"
 
 #include <iterator>
-#include <string>
 
 #include "core/state/table/tables.h"
 

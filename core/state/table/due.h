@@ -33,7 +33,6 @@ public:
     void put(Kv& kv, std::string_view prefix, SetMs at, std::uint64_t n,
              std::string_view value = {});
     void erase(Kv& kv, std::string_view prefix, SetMs at, std::uint64_t n);
-    // Erases the row, and returns the value that it was put with.
     std::string take_value(Kv& kv, std::string_view prefix, const Row& row);
 
     // Returns the first items that are visible by `until`, at most `max` of them, by time.

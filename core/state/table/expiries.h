@@ -14,33 +14,33 @@
 namespace causeway::state {
 
 // The causes of an expiry are stored by their numbers.
-enum class Expiry : std::uint8_t {
+enum class ExpiryCause : std::uint8_t {
     kRetention,  // The row names the queue, and each queue has its own.
     kSession,    // The row names the client of the latest session.
     kMessage,    // The row names the topic of the latest message.
     kStream,     // The row names the stream, and each stream has its own.
 };
 
-struct ExpiryRow {
-    Expiry cause{};
+struct RecentExpiryRow {
+    ExpiryCause cause{};
     std::string expired_source_name{};
     std::uint64_t count = 0;  // The count starts anew after a day without expiries.
     SetMs last_at = 0;
 };
 
-struct Expiries {
+struct RecentExpiries {
     static constexpr std::size_t kRowsMax = 12;  // A further row replaces the stalest.
 
-    std::vector<ExpiryRow> rows;
+    std::vector<RecentExpiryRow> rows;
 
-    void record_expiry(Expiry cause, std::string_view expired_source_name, std::uint64_t count,
+    void record_expiry(ExpiryCause cause, std::string_view expired_source_name, std::uint64_t count,
                        SetMs now);
 };
 
-void fields(auto& a, flat::Is<Expiries> auto& v) {
-    a.list("expiries", v.rows, Expiries::kRowsMax, [&](auto& row) {
+void fields(auto& a, flat::Is<RecentExpiries> auto& v) {
+    a.list("expiries", v.rows, RecentExpiries::kRowsMax, [&](auto& row) {
         a.fixed("cause", row.cause);
-        a.check("the cause is known", row.cause <= Expiry::kStream);
+        a.check("the cause is known", row.cause <= ExpiryCause::kStream);
         a.string("whose", row.expired_source_name);
         a.varint("count", row.count);
         a.varint("last at", row.last_at);

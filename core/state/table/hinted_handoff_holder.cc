@@ -7,7 +7,6 @@ namespace {
 
 // A cover ends when only this many items are left, two batches. Publishers wait for those.
 constexpr std::uint64_t kItemsLeftAtCoverEndMax = 2'048;
-// This is an upper bound on the bytes that a command and a peer item add to their message.
 constexpr std::uint64_t kHeldMessageOverheadBytesMax = 128;
 
 }  // namespace

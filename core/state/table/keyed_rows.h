@@ -12,8 +12,8 @@ namespace causeway::state {
 // The rows of one rule's keys are under `storage_id`, which is never used again.
 struct RuleStateRow {
     std::uint64_t storage_id = 0;
-    keyed::Name name;
-    keyed::Totals totals;
+    keyed::RuleStateName name;
+    keyed::RuleStateTotals totals;
 };
 
 // A key has one timer, which is never later than the key's next deadline. So a message that only
@@ -21,7 +21,7 @@ struct RuleStateRow {
 struct RuleKeyRow {
     SetMs timer_at = 0;
     std::uint64_t timer_id = 0;
-    std::string_view encoded_state;  // This is an encoded keyed::Row.
+    std::string_view encoded_state;  // This is an encoded keyed::KeyState.
 };
 
 }  // namespace causeway::state

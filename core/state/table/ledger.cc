@@ -9,17 +9,17 @@
 
 namespace causeway::state {
 
-template struct RowCodec<AccountRow>;
-template struct RowCodec<DeviceUsageRow>;
+template struct RowCodec<OwnerAccountRow>;
+template struct RowCodec<RetainedOrBirthUsageRow>;
 
 namespace {
 
-void set_allowances(TenantAccount& account, const std::vector<Allowance>& allowances) {
-    for (BudgetUsage& line : account.lines) {
-        line.tenant_quota = line.member_quota = kNoLimit;
+void set_account_quotas(OwnerAccount& account, const std::vector<Allowance>& allowances) {
+    for (BudgetUsage& line : account.usage_by_budget) {
+        line.owner_quota = line.member_quota = kNoLimit;
     }
     for (const Allowance& allowance : allowances) {
-        account[allowance.budget].tenant_quota = allowance.max;
+        account[allowance.budget].owner_quota = allowance.max;
         account[allowance.budget].member_quota = allowance.member_max;
     }
 }
@@ -34,11 +34,13 @@ bool has_any_usage(const auto& lines) {
 
 }  // namespace
 
-std::vector<Allowance> TenantAccount::allowances() const {
+std::vector<Allowance> OwnerAccount::quotas() const {
     std::vector<Allowance> all;
     for (std::size_t i = 0; i < kBudgets; ++i) {
-        if (lines[i].tenant_quota != kNoLimit || lines[i].member_quota != kNoLimit) {
-            all.push_back({static_cast<Budget>(i), lines[i].tenant_quota, lines[i].member_quota});
+        if (usage_by_budget[i].owner_quota != kNoLimit ||
+            usage_by_budget[i].member_quota != kNoLimit) {
+            all.push_back({static_cast<Budget>(i), usage_by_budget[i].owner_quota,
+                           usage_by_budget[i].member_quota});
         }
     }
     return all;
@@ -48,75 +50,75 @@ bool UsageLedger::load() {
     bool ok = true;
     const std::string prefix = key_of(Table::kAccount);
     kv_.scan(prefix, after_prefix(prefix), [&](std::string_view key, std::string_view value) {
-        AccountRow row;
+        OwnerAccountRow row;
         ok = read_row(value, row);
-        TenantAccount& account = open_account(key.substr(1));
-        for (std::size_t i = 0; ok && i < row.lines.size(); ++i) {
-            set_usage(account, kStoredBudgets[i], row.lines[i].used);
-            account[kStoredBudgets[i]] = std::move(row.lines[i]);
+        OwnerAccount& account = open_account(key.substr(1));
+        for (std::size_t i = 0; ok && i < row.usage_by_budget.size(); ++i) {
+            set_usage(account, kStoredBudgets[i], row.usage_by_budget[i].used);
+            account[kStoredBudgets[i]] = std::move(row.usage_by_budget[i]);
         }
-        set_allowances(account, ok ? row.allowances : std::vector<Allowance>());
+        set_account_quotas(account, ok ? row.quotas : std::vector<Allowance>());
         return ok;
     });
     return ok;
 }
 
 void UsageLedger::flush() {
-    for (TenantAccount* account : std::exchange(accounts_to_flush_, {})) {
+    for (OwnerAccount* account : std::exchange(accounts_to_flush_, {})) {
         account->is_queued_for_flush = false;
-        AccountRow row{{}, account->allowances()};
-        row.lines.reserve(kStoredBudgets.size());
+        OwnerAccountRow row{{}, account->quotas()};
+        row.usage_by_budget.reserve(kStoredBudgets.size());
         for (const Budget budget : kStoredBudgets) {
-            row.lines.push_back((*account)[budget]);
+            row.usage_by_budget.push_back((*account)[budget]);
         }
-        const std::string key = key_of(Table::kAccount, account->tenant);
+        const std::string key = key_of(Table::kAccount, account->owner);
         const bool changed = std::exchange(account->is_dirty, false);
-        if (changed && (has_any_usage(row.lines) || !row.allowances.empty())) {
+        if (changed && (has_any_usage(row.usage_by_budget) || !row.quotas.empty())) {
             put_row(kv_, key, row);
         } else if (changed) {
             kv_.erase(key);
         }
-        if (!has_any_usage(account->lines) && row.allowances.empty()) {
-            accounts_by_tenant_.erase(accounts_by_tenant_.find(account->tenant));
+        if (!has_any_usage(account->usage_by_budget) && row.quotas.empty()) {
+            accounts_by_owner_.erase(accounts_by_owner_.find(account->owner));
         }
     }
 }
 
-TenantAccount& UsageLedger::open_account(std::string_view tenant_member) {
-    auto at = accounts_by_tenant_.find(owner_in(tenant_member));
-    if (at == accounts_by_tenant_.end()) {
-        at = accounts_by_tenant_.try_emplace(std::string(owner_in(tenant_member))).first;
-        at->second.tenant = at->first;
+OwnerAccount& UsageLedger::open_account(std::string_view owner_and_member) {
+    auto at = accounts_by_owner_.find(owner_in(owner_and_member));
+    if (at == accounts_by_owner_.end()) {
+        at = accounts_by_owner_.try_emplace(std::string(owner_in(owner_and_member))).first;
+        at->second.owner = at->first;
         queue_for_flush(at->second);
     }
     return at->second;
 }
 
-const TenantAccount& UsageLedger::find_account(std::string_view tenant_member) const {
-    static const TenantAccount nobody{};
-    static const TenantAccount newcomer{.tenant = "new", .lines = {}};
-    if (const auto at = accounts_by_tenant_.find(owner_in(tenant_member));
-        at != accounts_by_tenant_.end()) {
+const OwnerAccount& UsageLedger::find_account(std::string_view owner_and_member) const {
+    static const OwnerAccount nobody{};
+    static const OwnerAccount newcomer{.owner = "new", .usage_by_budget = {}};
+    if (const auto at = accounts_by_owner_.find(owner_in(owner_and_member));
+        at != accounts_by_owner_.end()) {
         return at->second;
     }
-    return owner_in(tenant_member).empty() ? nobody : newcomer;
+    return owner_in(owner_and_member).empty() ? nobody : newcomer;
 }
 
-void UsageLedger::queue_for_flush(TenantAccount& account) {
+void UsageLedger::queue_for_flush(OwnerAccount& account) {
     if (!std::exchange(account.is_queued_for_flush, true)) {
         accounts_to_flush_.push_back(&account);
     }
 }
 
-void UsageLedger::set_usage(TenantAccount& account, Budget budget, std::uint64_t held) {
+void UsageLedger::set_usage(OwnerAccount& account, Budget budget, std::uint64_t held) {
     BudgetTotals& sum = totals_by_budget_[static_cast<std::size_t>(budget)];
     const std::uint64_t before = std::exchange(account[budget].used, held);
     sum.usage_of_all_accounts += held - before;
-    sum.usage_of_tenant_accounts += account.tenant.empty() ? 0 : held - before;
+    sum.usage_of_owner_accounts += account.owner.empty() ? 0 : held - before;
     sum.accounts_with_usage = sum.accounts_with_usage + (held != 0 ? 1 : 0) - (before != 0 ? 1 : 0);
 }
 
-void UsageLedger::record_change(TenantAccount& account, Budget budget, UsageChange change) {
+void UsageLedger::record_change(OwnerAccount& account, Budget budget, UsageChange change) {
     BudgetUsage& line = account[budget];
     const std::uint64_t used = line.used + change.after;
     set_usage(account, budget, used - std::min(used, change.before));
@@ -129,7 +131,7 @@ void UsageLedger::record_change(TenantAccount& account, Budget budget, UsageChan
     }
 }
 
-void UsageLedger::record_change(TenantAccount& account, Budget budget, std::string_view member,
+void UsageLedger::record_change(OwnerAccount& account, Budget budget, std::string_view member,
                                 UsageChange change) {
     BudgetUsage& line = account[budget];
     const auto from = static_cast<std::size_t>(std::bit_width(change.before));
@@ -158,8 +160,8 @@ void UsageLedger::record_change(TenantAccount& account, Budget budget, std::stri
 }
 
 void UsageLedger::set_quota(const SetQuota& quota) {
-    TenantAccount& account = open_account(quota.owner);
-    set_allowances(account, quota.allowances);
+    OwnerAccount& account = open_account(quota.owner);
+    set_account_quotas(account, quota.allowances);
     account.is_dirty = true;
     queue_for_flush(account);
 }

@@ -1,4 +1,4 @@
-// Counts what each tenant (core/message/usage.h) holds of each budget of a set, and keeps its
+// Counts what each owner (core/message/usage.h) holds of each budget of a set, and keeps its
 // quotas. It decides nothing; budgets.h does. Apply thread only.
 //
 // Invariants:
@@ -26,41 +26,42 @@ namespace causeway::state {
 
 struct BudgetUsage {
     std::uint64_t used = 0;
-    // Element i sums the usage of the tenant's members (devices, users, queues or streams) whose
+    // Element i sums the usage of the owner's members (devices, users, queues or streams) whose
     // own usage has i bits. That separates the large members from the small ones without a list of
     // either.
     std::vector<std::uint64_t> member_usage_by_size_class;
     std::string largest_member;
     std::uint64_t largest_member_usage = 0;
-    std::uint64_t tenant_quota = kNoLimit;
+    std::uint64_t owner_quota = kNoLimit;
     std::uint64_t member_quota = kNoLimit;
 };
 
-// These budgets are stored, in the order of AccountRow::lines.
+// These budgets are stored, in the order of OwnerAccountRow::usage_by_budget.
 inline constexpr std::array kStoredBudgets = {
     Budget::kRetainedMessages, Budget::kRetainedBytes, Budget::kDevices,   Budget::kDeviceBytes,
     Budget::kShadowBytes,      Budget::kBirths,        Budget::kBirthBytes};
 
-struct TenantAccount {
-    std::string_view tenant;
-    std::array<BudgetUsage, kBudgets> lines;
+struct OwnerAccount {
+    std::string_view owner;
+    std::array<BudgetUsage, kBudgets> usage_by_budget;
     bool is_queued_for_flush = false;
     bool is_dirty = false;
 
-    BudgetUsage& operator[](Budget budget) { return lines[static_cast<std::size_t>(budget)]; }
-    const BudgetUsage& operator[](Budget budget) const {
-        return lines[static_cast<std::size_t>(budget)];
+    BudgetUsage& operator[](Budget budget) {
+        return usage_by_budget[static_cast<std::size_t>(budget)];
     }
-    [[nodiscard]] std::vector<Allowance> allowances() const;
+    const BudgetUsage& operator[](Budget budget) const {
+        return usage_by_budget[static_cast<std::size_t>(budget)];
+    }
+    [[nodiscard]] std::vector<Allowance> quotas() const;
 };
 
-// AccountRow is the stored part of a TenantAccount.
-struct AccountRow {
-    std::vector<BudgetUsage> lines;
-    std::vector<Allowance> allowances;
+struct OwnerAccountRow {
+    std::vector<BudgetUsage> usage_by_budget;
+    std::vector<Allowance> quotas;
 };
 
-// UsageChange is what one device, queue or stream, or a part of a tenant, uses of a budget before
+// UsageChange is what one device, queue or stream, or a part of an owner, uses of a budget before
 // and after an update.
 struct UsageChange {
     std::uint64_t before = 0;
@@ -69,7 +70,7 @@ struct UsageChange {
 
 class UsageLedger {
 public:
-    using Accounts = std::map<std::string, TenantAccount, std::less<>>;
+    using Accounts = std::map<std::string, OwnerAccount, std::less<>>;
 
     explicit UsageLedger(Kv& kv) : kv_(kv) {}
     // Returns false if a row is damaged.
@@ -77,25 +78,23 @@ public:
     // Writes the rows that have changed, and forgets the accounts that are empty.
     void flush();
 
-    // Both return the account of the tenant in `tenant_member`, which is empty if it has none yet.
-    TenantAccount& open_account(std::string_view tenant_member);
-    [[nodiscard]] const TenantAccount& find_account(std::string_view tenant_member) const;
-    [[nodiscard]] const Accounts& accounts() const { return accounts_by_tenant_; }
+    // Both return the owner's account, which is empty if it has none yet.
+    OwnerAccount& open_account(std::string_view owner_and_member);
+    [[nodiscard]] const OwnerAccount& find_account(std::string_view owner_and_member) const;
+    [[nodiscard]] const Accounts& accounts() const { return accounts_by_owner_; }
 
     // Both record a change. Usage stops at 0, as shadows below level 21 were not counted.
-    void record_change(TenantAccount& account, Budget budget, UsageChange change);
-    void record_change(TenantAccount& account, Budget budget, std::string_view member,
+    void record_change(OwnerAccount& account, Budget budget, UsageChange change);
+    void record_change(OwnerAccount& account, Budget budget, std::string_view member,
                        UsageChange change);
     void set_quota(const SetQuota& quota);
 
-    // These two return the usage of all accounts, and of the accounts that have a tenant.
     [[nodiscard]] std::uint64_t total_usage(Budget budget) const {
         return totals_of(budget).usage_of_all_accounts;
     }
-    [[nodiscard]] std::uint64_t usage_of_tenants(Budget budget) const {
-        return totals_of(budget).usage_of_tenant_accounts;
+    [[nodiscard]] std::uint64_t usage_of_owners(Budget budget) const {
+        return totals_of(budget).usage_of_owner_accounts;
     }
-    // Returns how many accounts hold something of the budget.
     [[nodiscard]] std::size_t active_account_count(Budget budget) const {
         return totals_of(budget).accounts_with_usage;
     }
@@ -103,19 +102,19 @@ public:
 private:
     struct BudgetTotals {
         std::uint64_t usage_of_all_accounts = 0;
-        std::uint64_t usage_of_tenant_accounts = 0;
+        std::uint64_t usage_of_owner_accounts = 0;
         std::size_t accounts_with_usage = 0;
     };
     [[nodiscard]] const BudgetTotals& totals_of(Budget budget) const {
         return totals_by_budget_[static_cast<std::size_t>(budget)];
     }
-    void set_usage(TenantAccount& account, Budget budget, std::uint64_t held);
-    void queue_for_flush(TenantAccount& account);
+    void set_usage(OwnerAccount& account, Budget budget, std::uint64_t held);
+    void queue_for_flush(OwnerAccount& account);
 
     Kv& kv_;
-    Accounts accounts_by_tenant_;
+    Accounts accounts_by_owner_;
     std::array<BudgetTotals, kBudgets> totals_by_budget_{};
-    std::vector<TenantAccount*> accounts_to_flush_;
+    std::vector<OwnerAccount*> accounts_to_flush_;
 };
 
 }  // namespace causeway::state

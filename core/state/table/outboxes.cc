@@ -1,9 +1,7 @@
 #include "core/state/table/outboxes.h"
 
 #include <algorithm>
-#include <string>
 #include <utility>
-#include <vector>
 
 #include "core/message/delivery_id.h"
 #include "core/queue/parking.h"
@@ -110,20 +108,19 @@ ResultCode Outboxes::remove_delivered(Queue& outbox, std::uint64_t first, std::u
         queues_.scan(outbox, 0, [](std::uint64_t, std::string_view) { return false; });
     }
     first = std::max(first, outbox.front + 1);
-    // This lists the number and the size of each delivery.
-    std::vector<std::pair<std::uint64_t, std::uint64_t>> found;
+    std::vector<std::pair<std::uint64_t, std::uint64_t>> sizes_by_number;
     std::uint64_t next = first;
     for (; next <= last && outbox.read.has_size_of(next); ++next) {
-        found.emplace_back(next, outbox.read.size_of(next));
+        sizes_by_number.emplace_back(next, outbox.read.size_of(next));
     }
     queues_.items_.scan(outbox.id, next, last,
                         [&](std::uint64_t item_number, std::string_view record) {
                             if (Item item; decode(record, item)) {
-                                found.emplace_back(item_number, item.bytes());
+                                sizes_by_number.emplace_back(item_number, item.bytes());
                             }
                             return true;
                         });
-    if (found.empty()) {
+    if (sizes_by_number.empty()) {
         return ResultCode::kNotFound;
     }
     // The front of a backlog is dropped as one range, without a tombstone for each row.
@@ -135,7 +132,7 @@ ResultCode Outboxes::remove_delivered(Queue& outbox, std::uint64_t first, std::u
         outbox.read.forget_through(last);
         queues_.mark(outbox);
     }
-    for (const auto& [item_number, bytes] : found) {
+    for (const auto& [item_number, bytes] : sizes_by_number) {
         if (dropped) {
             --outbox.messages;
             outbox.bytes -= std::min(outbox.bytes, bytes);
@@ -147,8 +144,8 @@ ResultCode Outboxes::remove_delivered(Queue& outbox, std::uint64_t first, std::u
         }
     }
     queues_.clear_heirs(outbox);
-    outbox.acknowledged += found.size();
-    context_.counters().sink_delivered += found.size();
+    outbox.acknowledged += sizes_by_number.size();
+    context_.counters().sink_delivered += sizes_by_number.size();
     return ResultCode::kOk;
 }
 
@@ -230,7 +227,7 @@ void Outboxes::make_sets_await_outbox_backlog(const std::vector<GroupId>& sets) 
     }
 }
 
-void Outboxes::make_sink_await_owner(std::string_view sink, GroupId owner) {
+void Outboxes::pause_sink_for_prefix_owner(std::string_view sink, GroupId owner) {
     Queue& outbox = queues_.open(QueueKind::kOutbox, sink);
     outbox.awaits = owner;
     queues_.mark(outbox);
@@ -243,7 +240,7 @@ void Outboxes::pause_only_these_sinks(const std::vector<std::string>& sinks, Gro
         }
     }
     for (const std::string& sink : sinks) {
-        make_sink_await_owner(sink, owner);
+        pause_sink_for_prefix_owner(sink, owner);
     }
 }
 

@@ -28,7 +28,7 @@ public:
     // Has each of `sets` sent a kOutboxClear when the deliveries that a sink has now are ended.
     void make_sets_await_outbox_backlog(const std::vector<GroupId>& sets);
     // Holds this set's deliveries to the sink until the owner's kOutboxClear arrives.
-    void make_sink_await_owner(std::string_view sink, GroupId owner);
+    void pause_sink_for_prefix_owner(std::string_view sink, GroupId owner);
     // Makes exactly these sinks wait for the owner's kOutboxClear.
     void pause_only_these_sinks(const std::vector<std::string>& sinks, GroupId owner);
     // Returns a sink that waits for another set, or an empty string.

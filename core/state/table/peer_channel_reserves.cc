@@ -10,28 +10,28 @@
 
 namespace causeway::state {
 
-template struct RowCodec<ReserveRow>;
+template struct RowCodec<ReserveLoansRow>;
 
 namespace {
 
-// This is an upper bound on the bytes that an item adds to its message.
 constexpr std::uint64_t kPeerItemOverheadBytesMax = 128;
 
-using Borrower = ReserveRow::Borrower;
+using Borrower = ReserveLoansRow::Borrower;
 
-std::uint64_t lent_to(const ReserveRow& row, std::uint64_t hash) {
-    const auto found = std::ranges::find(row.borrowers, hash, &Borrower::hash);
+std::uint64_t lent_to(const ReserveLoansRow& row, std::uint64_t hash) {
+    const auto found = std::ranges::find(row.borrowers, hash, &Borrower::owner_or_member_hash);
     return found == row.borrowers.end() ? 0 : found->bytes;
 }
 
 void count_loan(std::vector<Borrower>& borrowers, Borrower loan) {
-    if (const auto found = std::ranges::find(borrowers, loan.hash, &Borrower::hash);
+    if (const auto found = std::ranges::find(borrowers, loan.owner_or_member_hash,
+                                             &Borrower::owner_or_member_hash);
         found != borrowers.end()) {
         found->bytes += loan.bytes;
         return;
     }
     borrowers.push_back(loan);
-    if (borrowers.size() > ReserveRow::kBorrowersMax) {
+    if (borrowers.size() > ReserveLoansRow::kBorrowersMax) {
         const std::uint64_t least = std::ranges::min(borrowers, {}, &Borrower::bytes).bytes;
         for (Borrower& one : borrowers) {
             one.bytes -= least;
@@ -42,11 +42,12 @@ void count_loan(std::vector<Borrower>& borrowers, Borrower loan) {
 
 }  // namespace
 
-PeerChannelReserves::Claim PeerChannelReserves::claim_for(Kind kind, std::string_view tenant_member,
+PeerChannelReserves::Claim PeerChannelReserves::claim_for(Kind kind,
+                                                          std::string_view owner_and_member,
                                                           std::string_view client_id,
                                                           std::uint64_t bytes) {
-    const std::string_view name = tenant_member.empty() ? client_id : tenant_member;
-    const bool has_owner = !tenant_member.empty() || !member_in(name).empty();
+    const std::string_view name = owner_and_member.empty() ? client_id : owner_and_member;
+    const bool has_owner = !owner_and_member.empty() || !member_in(name).empty();
     return {kind, has_owner ? owner_in(name) : "", name, name.size() + bytes};
 }
 
@@ -85,16 +86,16 @@ std::uint64_t PeerChannelReserves::limit_without_reserve(Kind kind) const {
     return 0;
 }
 
-// A tenant may borrow as much as is still free, and one of its clients an eighth of that.
+// An owner may borrow as much as is still free, and one of its clients an eighth of that.
 bool PeerChannelReserves::try_lend(const Claim& claim, absl::FunctionRef<bool()> fits) {
     if (context_.below_level_21()) {
         return false;
     }
-    ReserveRow& row = rows_by_kind_[claim.kind];
+    ReserveLoansRow& row = rows_by_kind_[claim.kind];
     const std::uint64_t size = limit_without_reserve(claim.kind) / kReserveParts;
     const std::uint64_t free = size - std::min(size, row.lent_bytes);
     const std::uint64_t bytes = claim.bytes + kPeerItemOverheadBytesMax;
-    const std::uint64_t owner = hash64(claim.tenant);
+    const std::uint64_t owner = hash64(claim.owner);
     const std::uint64_t member = 3 * owner + hash64(claim.member) + 1;
     if (lent_to(row, owner) + bytes > free || lent_to(row, member) + bytes > free / kReserveParts) {
         return false;

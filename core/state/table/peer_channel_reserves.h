@@ -21,20 +21,20 @@ namespace causeway::state {
 
 // This row has what one reserve has lent. The method of Misra and Gries finds the largest
 // borrowers, so a count is too low by at most a 32nd of `lent_bytes`.
-struct ReserveRow {
+struct ReserveLoansRow {
     static constexpr std::size_t kBorrowersMax = 64;
     struct Borrower {
-        std::uint64_t hash = 0;  // This hashes a tenant, or a member with its tenant.
+        std::uint64_t owner_or_member_hash = 0;
         std::uint64_t bytes = 0;
     };
     std::uint64_t lent_bytes = 0;
     std::vector<Borrower> borrowers;
 };
 
-void fields(auto& a, flat::Is<ReserveRow> auto& v) {
+void fields(auto& a, flat::Is<ReserveLoansRow> auto& v) {
     a.varint("bytes lent", v.lent_bytes);
-    a.list("largest borrowers", v.borrowers, ReserveRow::kBorrowersMax, [&](auto& one) {
-        a.varint("hash of an owner or a member", one.hash);
+    a.list("largest borrowers", v.borrowers, ReserveLoansRow::kBorrowersMax, [&](auto& one) {
+        a.varint("hash of an owner or a member", one.owner_or_member_hash);
         a.varint("bytes", one.bytes);
     });
 }
@@ -51,12 +51,12 @@ public:
 
     struct Claim {
         Kind kind;
-        std::string_view tenant;
+        std::string_view owner;
         std::string_view member;
         std::uint64_t bytes;
     };
-    // Returns a claim. Without `tenant_member`, the client id's first level is the tenant.
-    [[nodiscard]] static Claim claim_for(Kind kind, std::string_view tenant_member,
+    // Returns a claim. Without `owner_and_member`, the client id's first level is the owner.
+    [[nodiscard]] static Claim claim_for(Kind kind, std::string_view owner_and_member,
                                          std::string_view client_id, std::uint64_t bytes);
 
     explicit PeerChannelReserves(Context& context) : context_(context) {}
@@ -83,7 +83,7 @@ private:
     [[nodiscard]] std::uint64_t limit_without_reserve(Kind kind) const;
 
     Context& context_;
-    std::array<ReserveRow, kKinds.size()> rows_by_kind_;
+    std::array<ReserveLoansRow, kKinds.size()> rows_by_kind_;
     std::array<bool, kKinds.size()> dirty_by_kind_{};
     std::array<bool, kKinds.size()> is_lending_by_kind_{};
 };

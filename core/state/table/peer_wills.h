@@ -17,7 +17,6 @@ namespace causeway::state {
 
 struct Peer;
 
-// PeerItemRef names item `item_number` of the peer channel to `set`.
 struct PeerItemRef {
     GroupId set;
     std::uint64_t item_number = 0;

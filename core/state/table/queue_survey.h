@@ -22,7 +22,6 @@ struct QueueAlarmFigures {
     std::uint64_t parked = 0;        // A parking queue has so many messages.
 };
 
-// These figures describe a peer channel, which carries numbered items from one set to another.
 struct PeerChannelFigures {
     std::uint64_t last_item_number = 0;
     std::uint64_t last_acknowledged_number = 0;
@@ -42,12 +41,11 @@ struct AbandonedSessionsSummary {
 
 struct SetAlarmFigures {
     Losses losses{};
-    // The key is the id of the receiving set.
-    std::map<std::uint64_t, PeerChannelFigures> peer_channels{};
-    std::uint64_t ways_full_percent = 0;
+    std::map<std::uint64_t, PeerChannelFigures> peer_channels{};  // by the receiving set
+    std::uint64_t peer_channels_full_percent = 0;
     std::uint64_t parking_full_percent = 0;
     SetMs now = 0;
-    Expiries expiries{};
+    RecentExpiries expiries{};
     AbandonedSessionsSummary abandoned{};
 };
 using AlarmFiguresBySet = std::map<std::uint64_t, SetAlarmFigures>;
@@ -56,14 +54,14 @@ constexpr std::uint64_t percent_full(std::uint64_t used, std::uint64_t max) {
     return used >= max ? 100 : used * 100 / max;
 }
 
-struct QueueSurvey {
+struct AlarmSurvey {
     static constexpr std::size_t kReportedPerFigureMax = 32;  // Each figure lists at most so many.
 
-    QueueAlarmFigures queue_thresholds;          // A threshold of 0 finds no queue.
-    std::vector<std::string> sink_dead_letters;  // Sinks use these dead-letter queues.
+    QueueAlarmFigures queue_thresholds;  // A threshold of 0 finds no queue.
+    std::vector<std::string> sink_dead_letter_queues;
     // A queue that is listed here from the start gets its figures, even below the thresholds.
     std::map<std::string, QueueAlarmFigures> figures_by_reported_queue;
-    QueueAlarmFigures found_queue_counts;  // So many queues are over each threshold.
+    QueueAlarmFigures queues_over_threshold;
     std::uint64_t scanned_queue_count = 0;
     // Each sink has the figure of its fullest outbox in any set.
     std::map<std::string, std::uint64_t> outboxes_full_percent;
@@ -73,7 +71,7 @@ struct QueueSurvey {
     // This map has the fullest inboxes, by client id.
     std::map<std::string, std::uint64_t> inboxes_full_percent;
     AlarmFiguresBySet sets;
-    std::map<std::string, std::string> stopped_jobs;  // This maps each job's name to its reason.
+    std::map<std::string, std::string> stop_reason_by_job;
 
     // The remaining members record the progress in the set that is being surveyed.
     std::uint64_t current_set = 0;

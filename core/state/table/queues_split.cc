@@ -12,9 +12,8 @@ namespace {
 
 // Returns the slot of the item's key or client, whose half must keep it in order, or nullopt.
 std::optional<Slot> slot_of_self_item(const Item& item) {
-    if (keyed::DeferredRun recall;
-        keyed::is_deferred_run(item.event) && decode(item.event, recall)) {
-        return slot_of(recall.key);
+    if (keyed::DeferredRun run; keyed::is_deferred_run(item.event) && decode(item.event, run)) {
+        return slot_of(run.key);
     }
     const std::string_view client_id = item.message.client_id;
     return client_id.empty() ? std::nullopt : std::optional(slot_of(client_id));

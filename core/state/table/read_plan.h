@@ -12,13 +12,13 @@
 namespace causeway::state {
 
 struct RecordReadPlan {
-    struct Row {
-        std::size_t record = 0;  // The row's value is appended to the record at this index.
+    struct BatchRow {
+        std::size_t record_index = 0;  // The row's value is appended to the record at this index.
         std::string key;
         std::uint32_t bytes = 0;
     };
-    RecordsFound found;
-    std::vector<Row> rows;  // The rows are in order, and existed when the plan was made.
+    RecordsFound partial_answer;
+    std::vector<BatchRow> rows;  // The rows are in order, and existed when the plan was made.
 };
 
 }  // namespace causeway::state

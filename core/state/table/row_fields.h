@@ -218,12 +218,12 @@ void fields(auto& a, flat::Is<SessionUserRow> auto& v) {
 void fields(auto& a, flat::Is<SessionDeviceRow> auto& v) {
     a.string("key of the device", v.device);
     a.varint("its incarnation", v.registration_id);
-    a.boolean("it takes commands", v.takes_commands);
+    a.boolean("it takes commands", v.accepts_device_commands);
 }
 
 void fields(auto& a, flat::Is<FormerOwnerRow> auto& v) {
     a.varint("epoch", v.epoch);
-    a.varint("stream", v.stream);
+    a.varint("stream", v.command_channel);
     a.varint("until", v.wait_ends_at);
 }
 
@@ -300,13 +300,13 @@ void fields(auto& a, flat::Is<RetainedRow> auto& v) {
     a.varint("expires at", v.expires_at);
     a.string("client id", v.client_id);
     a.string("body", v.body);
-    const bool more = !v.tenant_member.empty() || v.next_work_number_when_delivered != 0;
+    const bool more = !v.owner_and_member.empty() || v.first_replay_id_after_fanout != 0;
     a.trailing("it is known, from level 10", v.accepted_at != 0 || more, [&] {
         a.varint("accepted at", v.accepted_at);
         a.trailing("either is set, from level 17", more, [&] {
-            a.string("holder", v.tenant_member);
+            a.string("holder", v.owner_and_member);
             a.varint("next work when subscribers were sent it (0: they were not)",
-                     v.next_work_number_when_delivered);
+                     v.first_replay_id_after_fanout);
         });
     });
 }
@@ -424,19 +424,19 @@ void fields(auto& a, flat::Is<WaitingSubscribe> auto& v) {
 
 // --- records ------------------------------------------------------------------------------------
 
-void fields(auto& a, flat::Is<RecordRow> auto& v) {
+void fields(auto& a, flat::Is<DeviceRecordRow> auto& v) {
     a.varint("revision", v.revision);
     a.rest("value", v.value);
 }
 
 void fields(auto& a, flat::Is<DeviceLastSeenRow> auto& v) { a.varint("date in s", v.at_s); }
 
-void fields(auto& a, flat::Is<RecordTotalsRow> auto& v) {
+void fields(auto& a, flat::Is<DeviceRecordTotalsRow> auto& v) {
     a.varint("next revision", v.next_revision);
     a.varint("records", v.count);
     a.varint("their bytes (key, value and 16 each)", v.bytes);
-    a.trailing("not 0, from level 17", v.first_revision_in_ledger != 0,
-               [&] { a.varint("first revision with an owner", v.first_revision_in_ledger); });
+    a.trailing("not 0, from level 17", v.first_revision_with_owner != 0,
+               [&] { a.varint("first revision with an owner", v.first_revision_with_owner); });
 }
 
 // --- rules with memory --------------------------------------------------------------------------
@@ -481,7 +481,7 @@ void fields(auto& a, flat::Is<SplitRow> auto& v) {
     a.varint("first epoch behind the split", v.first_epoch_after_split);
     a.varint("until when streams may cross", v.gateway_layout_switch_deadline);
     a.list("streams that have not crossed", v.command_channels_on_old_layout, flat::kAnyCount);
-    a.list("witnesses", v.peer_channels, kSlots);
+    a.list("witnesses", v.observers, kSlots);
     a.varint("last item for both halves", v.last_item_for_both_halves);
     a.varint("acknowledged by the parent", v.last_item_acked_by_parent);
     a.varint("acknowledged by the child", v.last_item_acked_by_child);

@@ -41,23 +41,6 @@ bool decode_limits(std::string_view in, StateLimits& out) {
 void encode(const Meta& meta, std::string& out) { flat::write(meta, out, meta.limits.level); }
 bool decode(std::string_view in, Meta& out) { return flat::read<kRowsRefuse>(in, out); }
 
-void encode(const RuleStateRow& row, std::string& out) { flat::write(row, out); }
-bool decode(std::string_view in, RuleStateRow& out) { return flat::read<kRowsRefuse>(in, out); }
-
-void encode(const RuleKeyRow& row, std::string& out) { flat::write(row, out); }
-bool decode(std::string_view in, RuleKeyRow& out) { return flat::read<kRowsRefuse>(in, out); }
-
-void encode(const SplitRow& row, std::string& out) { flat::write(row, out); }
-bool decode(std::string_view in, SplitRow& out) { return flat::read<kRowsRefuse>(in, out); }
-
-void encode(const MirrorRow& row, std::string& out) { flat::write(row, out); }
-bool decode(std::string_view in, MirrorRow& out) { return flat::read<kRowsRefuse>(in, out); }
-
-void encode(const SessionDeviceRow& row, std::string& out) { flat::write(row, out); }
-bool decode(std::string_view in, SessionDeviceRow& out) { return flat::read<kRowsRefuse>(in, out); }
-void encode(const SessionUserRow& row, std::string& out) { flat::write(row, out); }
-bool decode(std::string_view in, SessionUserRow& out) { return flat::read<kRowsRefuse>(in, out); }
-
 void encode(const Session& session, std::string& out) { flat::write(session, out); }
 bool decode(std::string_view in, Session& out) { return flat::read<kRowsRefuse>(in, out); }
 
@@ -73,63 +56,60 @@ bool decode(std::string_view in, Item& out) {
     return flat::read<kRowsRefuse>(in, out);
 }
 
-void encode(const Stream& row, std::string& out) { flat::write(row, out); }
-bool decode(std::string_view in, Stream& out) { return flat::read<kRowsRefuse>(in, out); }
+template <PlainRow Row>
+void encode(const Row& row, std::string& out) {
+    flat::write(row, out);
+}
 
-void encode(const Queue& row, std::string& out) { flat::write(row, out); }
-bool decode(std::string_view in, Queue& out) { return flat::read<kRowsRefuse>(in, out); }
-
-void encode(const Peer& row, std::string& out) { flat::write(row, out); }
-bool decode(std::string_view in, Peer& out) { return flat::read<kRowsRefuse>(in, out); }
-
-void encode(const WaitingSubscribe& row, std::string& out) { flat::write(row, out); }
-bool decode(std::string_view in, WaitingSubscribe& out) { return flat::read<kRowsRefuse>(in, out); }
-
-void encode(const PeerItemRefs& row, std::string& out) { flat::write(row, out); }
-bool decode(std::string_view in, PeerItemRefs& out) { return flat::read<kRowsRefuse>(in, out); }
-
-void encode(const ItemMessage& row, std::string& out) { flat::write(row, out); }
-bool decode(std::string_view in, ItemMessage& out) { return flat::read<kRowsRefuse>(in, out); }
-
-void encode(const RefusedPublishRow& row, std::string& out) { flat::write(row, out); }
-bool decode(std::string_view in, RefusedPublishRow& out) {
+template <PlainRow Row>
+bool decode(std::string_view in, Row& out) {
     return flat::read<kRowsRefuse>(in, out);
 }
 
-void encode(const PublisherFenceRow& row, std::string& out) { flat::write(row, out); }
-bool decode(std::string_view in, PublisherFenceRow& out) {
-    return flat::read<kRowsRefuse>(in, out);
-}
-
-void encode(const FormerOwnerRow& row, std::string& out) { flat::write(row, out); }
-bool decode(std::string_view in, FormerOwnerRow& out) { return flat::read<kRowsRefuse>(in, out); }
-
-void encode(const SessionLoginRow& row, std::string& out) { flat::write(row, out); }
-bool decode(std::string_view in, SessionLoginRow& out) { return flat::read<kRowsRefuse>(in, out); }
-
-void encode(const RecordTotalsRow& row, std::string& out) { flat::write(row, out); }
-bool decode(std::string_view in, RecordTotalsRow& out) { return flat::read<kRowsRefuse>(in, out); }
-
-void encode(const RecordRow& row, std::string& out) { flat::write(row, out); }
-bool decode(std::string_view in, RecordRow& out) { return flat::read<kRowsRefuse>(in, out); }
-
-void encode(const RetainedRow& row, std::string& out) { flat::write(row, out); }
-bool decode(std::string_view in, RetainedRow& out) { return flat::read<kRowsRefuse>(in, out); }
-
-void encode(const RetainedExpiryTimerRow& row, std::string& out) { flat::write(row, out); }
-bool decode(std::string_view in, RetainedExpiryTimerRow& out) {
-    return flat::read<kRowsRefuse>(in, out);
-}
-
-void encode(const LastAlarmAnnouncementRow& row, std::string& out) { flat::write(row, out); }
-bool decode(std::string_view in, LastAlarmAnnouncementRow& out) {
-    return flat::read<kRowsRefuse>(in, out);
-}
-
-void encode(const SharedSubscriptionTurnRow& row, std::string& out) { flat::write(row, out); }
-bool decode(std::string_view in, SharedSubscriptionTurnRow& out) {
-    return flat::read<kRowsRefuse>(in, out);
-}
+template void encode(const Stream&, std::string&);
+template bool decode(std::string_view, Stream&);
+template void encode(const Queue&, std::string&);
+template bool decode(std::string_view, Queue&);
+template void encode(const Peer&, std::string&);
+template bool decode(std::string_view, Peer&);
+template void encode(const WaitingSubscribe&, std::string&);
+template bool decode(std::string_view, WaitingSubscribe&);
+template void encode(const PeerItemRefs&, std::string&);
+template bool decode(std::string_view, PeerItemRefs&);
+template void encode(const ItemMessage&, std::string&);
+template bool decode(std::string_view, ItemMessage&);
+template void encode(const RefusedPublishRow&, std::string&);
+template bool decode(std::string_view, RefusedPublishRow&);
+template void encode(const PublisherFenceRow&, std::string&);
+template bool decode(std::string_view, PublisherFenceRow&);
+template void encode(const FormerOwnerRow&, std::string&);
+template bool decode(std::string_view, FormerOwnerRow&);
+template void encode(const SessionLoginRow&, std::string&);
+template bool decode(std::string_view, SessionLoginRow&);
+template void encode(const SplitRow&, std::string&);
+template bool decode(std::string_view, SplitRow&);
+template void encode(const MirrorRow&, std::string&);
+template bool decode(std::string_view, MirrorRow&);
+template void encode(const SessionDeviceRow&, std::string&);
+template bool decode(std::string_view, SessionDeviceRow&);
+template void encode(const SessionUserRow&, std::string&);
+template bool decode(std::string_view, SessionUserRow&);
+template void encode(const DeviceRecordTotalsRow&, std::string&);
+template bool decode(std::string_view, DeviceRecordTotalsRow&);
+template void encode(const DeviceRecordRow&, std::string&);
+template bool decode(std::string_view, DeviceRecordRow&);
+template void encode(const RetainedRow&, std::string&);
+template bool decode(std::string_view, RetainedRow&);
+template void encode(const RetainedExpiryTimerRow&, std::string&);
+template bool decode(std::string_view, RetainedExpiryTimerRow&);
+template void encode(const LastAlarmAnnouncementRow&, std::string&);
+template bool decode(std::string_view, LastAlarmAnnouncementRow&);
+template void encode(const RuleStateRow&, std::string&);
+template bool decode(std::string_view, RuleStateRow&);
+template void encode(const RuleKeyRow&, std::string&);
+template bool decode(std::string_view, RuleKeyRow&);
+template void encode(const SharedSubscriptionTurnRow&, std::string&);
+template bool decode(std::string_view, SharedSubscriptionTurnRow&);
 
 void encode(const PublisherFenceAgeRow& row, std::string& out) { flat::write(row, out); }
 bool decode(std::string_view in, PublisherFenceAgeRow& out) { return flat::read_exactly(in, out); }

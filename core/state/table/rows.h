@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <type_traits>
 
 #include "core/base/check.h"
 #include "core/state/table/kv.h"
@@ -43,13 +44,13 @@ struct SessionUserRow {
 struct SessionDeviceRow {
     std::string device;
     std::uint64_t registration_id = 0;
-    bool takes_commands = false;
+    bool accepts_device_commands = false;
 
     friend bool operator==(const SessionDeviceRow&, const SessionDeviceRow&) = default;
 };
 struct FormerOwnerRow {
     std::uint64_t epoch = 0;
-    StreamId stream = 0;
+    StreamId command_channel = 0;
     SetMs wait_ends_at = 0;
 };
 // This row identifies a refused publish by the hashes of its PublishMark.
@@ -67,18 +68,18 @@ struct SharedSubscriptionTurnRow {
     std::optional<Presence> last_sent_subscriber_counts{};
     bool has_backlog_at_offline_member = false;
 };
-struct RecordRow {
+struct DeviceRecordRow {
     std::uint64_t revision = 0;
     std::string_view value;
 };
 struct DeviceLastSeenRow {
     std::uint64_t at_s = 0;  // This is in set time.
 };
-struct RecordTotalsRow {
+struct DeviceRecordTotalsRow {
     std::uint64_t next_revision = 1;
     std::uint64_t count = 0;
     std::uint64_t bytes = 0;
-    std::uint64_t first_revision_in_ledger = 0;  // This is 0 if the ledger counts no record.
+    std::uint64_t first_revision_with_owner = 0;  // This is 0 if the ledger counts no record.
 };
 struct RetainedRow {
     std::string_view body;
@@ -86,12 +87,11 @@ struct RetainedRow {
     SetMs expires_at = 0;
     std::uint8_t qos = 0;
     SetMs accepted_at = 0;
-    std::string_view tenant_member{};
+    std::string_view owner_and_member{};
     // This is Meta::next_work when subscribers were sent the message, or 0 if unsent or unknown.
-    std::uint64_t next_work_number_when_delivered = 0;
+    std::uint64_t first_replay_id_after_fanout = 0;
 };
-// Counts the retained messages, or the Sparkplug births, of one device.
-struct DeviceUsageRow {
+struct RetainedOrBirthUsageRow {
     std::uint64_t messages = 0;
     std::uint64_t bytes = 0;
 };
@@ -103,54 +103,26 @@ struct LastAlarmAnnouncementRow {
     std::uint64_t announcement_number = 0;
 };
 
-void encode(const Stream& row, std::string& out);
-void encode(const Queue& row, std::string& out);
-void encode(const Peer& row, std::string& out);
-void encode(const WaitingSubscribe& row, std::string& out);
-void encode(const PeerItemRefs& row, std::string& out);
-void encode(const ItemMessage& row, std::string& out);
-void encode(const RefusedPublishRow& row, std::string& out);
-void encode(const PublisherFenceRow& row, std::string& out);
-void encode(const FormerOwnerRow& row, std::string& out);
-void encode(const SessionLoginRow& row, std::string& out);
-void encode(const SplitRow& row, std::string& out);
-void encode(const MirrorRow& row, std::string& out);
-void encode(const SessionDeviceRow& row, std::string& out);
-void encode(const SessionUserRow& row, std::string& out);
-void encode(const RecordTotalsRow& row, std::string& out);
-void encode(const RecordRow& row, std::string& out);
-void encode(const RetainedRow& row, std::string& out);
-void encode(const RetainedExpiryTimerRow& row, std::string& out);
-void encode(const LastAlarmAnnouncementRow& row, std::string& out);
-void encode(const RuleStateRow& row, std::string& out);
-void encode(const RuleKeyRow& row, std::string& out);
-void encode(const SharedSubscriptionTurnRow& row, std::string& out);
+template <typename Row, typename... Rows>
+concept IsOneOfRows = (std::is_same_v<Row, Rows> || ...);
+
+// These rows need nothing but their description. rows.cc instantiates their functions.
+template <typename Row>
+concept PlainRow =
+    IsOneOfRows<Row, Stream, Queue, Peer, WaitingSubscribe, PeerItemRefs, ItemMessage,
+                RefusedPublishRow, PublisherFenceRow, FormerOwnerRow, SessionLoginRow, SplitRow,
+                MirrorRow, SessionDeviceRow, SessionUserRow, DeviceRecordTotalsRow, DeviceRecordRow,
+                RetainedRow, RetainedExpiryTimerRow, LastAlarmAnnouncementRow, RuleStateRow,
+                RuleKeyRow, SharedSubscriptionTurnRow>;
+
+template <PlainRow Row>
+void encode(const Row& row, std::string& out);
 void encode(const PublisherFenceAgeRow& row, std::string& out);
 void encode(const WorkItem& row, bool parked, std::string& out);
 
 // Each returns false if `in` is damaged. Views point into `in`, and absent members stay unchanged.
-bool decode(std::string_view in, Stream& out);
-bool decode(std::string_view in, Queue& out);
-bool decode(std::string_view in, Peer& out);
-bool decode(std::string_view in, WaitingSubscribe& out);
-bool decode(std::string_view in, PeerItemRefs& out);
-bool decode(std::string_view in, ItemMessage& out);
-bool decode(std::string_view in, RefusedPublishRow& out);
-bool decode(std::string_view in, PublisherFenceRow& out);
-bool decode(std::string_view in, FormerOwnerRow& out);
-bool decode(std::string_view in, SessionLoginRow& out);
-bool decode(std::string_view in, SplitRow& out);
-bool decode(std::string_view in, MirrorRow& out);
-bool decode(std::string_view in, SessionDeviceRow& out);
-bool decode(std::string_view in, SessionUserRow& out);
-bool decode(std::string_view in, RecordTotalsRow& out);
-bool decode(std::string_view in, RecordRow& out);
-bool decode(std::string_view in, RetainedRow& out);
-bool decode(std::string_view in, RetainedExpiryTimerRow& out);
-bool decode(std::string_view in, LastAlarmAnnouncementRow& out);
-bool decode(std::string_view in, RuleStateRow& out);
-bool decode(std::string_view in, RuleKeyRow& out);
-bool decode(std::string_view in, SharedSubscriptionTurnRow& out);
+template <PlainRow Row>
+bool decode(std::string_view in, Row& out);
 bool decode(std::string_view in, PublisherFenceAgeRow& out);
 bool decode(std::string_view in, WorkItem& out, bool& parked);
 

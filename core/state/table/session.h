@@ -9,7 +9,7 @@
 //                  in_backlog, in_dropped
 //   Sessions       expiry_s, expires_at, receive_maximum, present, refuses_when_full
 //   SessionUsers   identity, of_device, by_own_name, has_user, filtered
-//   SessionTenants holder, has_holder
+//   SessionQuotaOwners holder, has_holder
 //   Wills          will, will_at
 //   Subscriptions  subscriptions; lowered, which Inboxes clears
 //   IncomingQos2Ids incoming
@@ -106,7 +106,7 @@ struct Will {
     std::uint64_t device_hash = 0;  // its place in the index of Wills; in memory only
 };
 
-struct SessionTenant;
+struct SessionQuotaOwner;
 
 struct Session {
     std::uint64_t id = 0;  // never used again: a session begun anew has another
@@ -143,7 +143,7 @@ struct Session {
     SetMs expires_at = 0;          // when detached; session_end_time() says if it ends then
     SetMs will_at = 0;             // 0: no will waits
     Pace pace;
-    const SessionTenant* holder = nullptr;
+    const SessionQuotaOwner* holder = nullptr;
     std::unique_ptr<Will> will;
     std::unique_ptr<Inbox> inbox;  // null: it ends with its connection, and has needed none
     SubscriptionSet subscriptions;

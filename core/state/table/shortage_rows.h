@@ -34,13 +34,13 @@ struct FullInbox {
     friend bool operator==(const FullInbox&, const FullInbox&) = default;
 };
 
-// This names a tenant, or one of its devices or streams, that has used up its share or quota, from
+// This names an owner, or one of its devices or streams, that has used up its share or quota, from
 // level 21 on.
-struct ExhaustedTenantShare {
+struct ExhaustedOwnerShare {
     Budget budget{};  // This is kStreamBytes, or kRetainedMessages for their count or bytes.
-    std::string tenant_member;
+    std::string owner_and_member;
 
-    friend bool operator==(const ExhaustedTenantShare&, const ExhaustedTenantShare&) = default;
+    friend bool operator==(const ExhaustedOwnerShare&, const ExhaustedOwnerShare&) = default;
 };
 
 struct Shortage {
@@ -48,21 +48,21 @@ struct Shortage {
 
     bool is_disk_low = false;  // The disk of the set's leader is nearly full.
     bool has_full_peer_channel = false;
-    bool is_retained_table_full = false;  // Retained messages without a tenant exceed their share.
+    bool is_retained_table_full = false;  // Retained messages without an owner exceed their share.
     bool are_all_inboxes_full = false;    // The inboxes have used up their reserve too.
     std::vector<FullRuleTarget> full_rule_targets;
     std::vector<FullInbox> full_inboxes;
-    std::vector<ExhaustedTenantShare> exhausted_tenant_shares;
+    std::vector<ExhaustedOwnerShare> exhausted_owner_shares;
 
     [[nodiscard]] bool empty() const {
         return !is_disk_low && !has_full_peer_channel && !is_retained_table_full &&
                !are_all_inboxes_full && full_rule_targets.empty() && full_inboxes.empty() &&
-               exhausted_tenant_shares.empty();
+               exhausted_owner_shares.empty();
     }
-    [[nodiscard]] bool refuses(Budget budget, std::string_view tenant_member) const {
-        return std::ranges::any_of(exhausted_tenant_shares, [&](const ExhaustedTenantShare& full) {
-            return full.budget == budget && (full.tenant_member == tenant_member ||
-                                             full.tenant_member == owner_in(tenant_member));
+    [[nodiscard]] bool refuses(Budget budget, std::string_view owner_and_member) const {
+        return std::ranges::any_of(exhausted_owner_shares, [&](const ExhaustedOwnerShare& full) {
+            return full.budget == budget && (full.owner_and_member == owner_and_member ||
+                                             full.owner_and_member == owner_in(owner_and_member));
         });
     }
 };
@@ -79,7 +79,6 @@ struct ShortageRow {
     [[nodiscard]] bool has_any_shortage() const {
         return !peer_shortages.empty() || !own_shortage.empty();
     }
-    // Returns the Shortage that `set` has reported last.
     [[nodiscard]] const Shortage& shortage_reported_by(GroupId set) const {
         static const Shortage none;
         for (const PeerShortage& one : peer_shortages) {
@@ -92,17 +91,17 @@ struct ShortageRow {
 };
 
 void fields(auto& a, flat::Is<Shortage> auto& v) {
-    bool has_shares = !v.exhausted_tenant_shares.empty();
+    bool has_shares = !v.exhausted_owner_shares.empty();
     a.packed(flat::bits<0x01>("the disk is nearly full", v.is_disk_low),
              flat::bits<0x02>("a way is full", v.has_full_peer_channel),
              flat::bits<0x04>("the table of retained messages is full", v.is_retained_table_full),
              flat::bits<0x08>("has full shares, from level 17", has_shares),
              flat::bits<0x10>("all inboxes are full, from level 22", v.are_all_inboxes_full));
     a.when("has full shares", has_shares, [&] {
-        a.list("full shares", v.exhausted_tenant_shares, Shortage::kExhaustedSharesMax,
+        a.list("full shares", v.exhausted_owner_shares, Shortage::kExhaustedSharesMax,
                [&](auto& full) {
                    budget_field(a, full.budget);
-                   a.string("holder", full.tenant_member);
+                   a.string("holder", full.owner_and_member);
                });
     });
     a.list("full targets of rules with memory", v.full_rule_targets, flat::kAnyCount,

@@ -22,7 +22,7 @@ struct Opened {
 
 Result<Opened> open_chunk(std::string_view chunk) {
     ByteReader in(chunk);
-    ChunkHead head;
+    SnapshotChunkHeader head;
     const bool known = flat::read<flat::Refuse::kOutOfRange>(in, head);
     if (chunk.size() < kChecksumBytes || head.checksum != hash64(chunk.substr(kChecksumBytes))) {
         return fail("a damaged chunk");
@@ -33,7 +33,7 @@ Result<Opened> open_chunk(std::string_view chunk) {
     Opened opened;
     opened.number = head.chunk_index;
     while (!in.at_end()) {
-        ChunkRecord record;
+        SnapshotChunkRow record;
         if (!flat::read<flat::Refuse::kOutOfRange>(in, record) ||
             (opened.first && record.key <= opened.last)) {
             return fail("a malformed chunk");
@@ -49,12 +49,12 @@ Result<Opened> open_chunk(std::string_view chunk) {
 ChunkWriter::ChunkWriter(std::string& out, std::uint64_t number, std::size_t bytes_max)
     : out_(out), bytes_max_(bytes_max) {
     out_.clear();
-    flat::write(ChunkHead{0, number}, out_);
+    flat::write(SnapshotChunkHeader{0, number}, out_);
     head_bytes_ = out_.size();
 }
 
 bool ChunkWriter::add(std::string_view key, std::string_view value) {
-    const ChunkRecord record{key, value};
+    const SnapshotChunkRow record{key, value};
     if (out_.size() > head_bytes_ && out_.size() + flat::size_of(record) > bytes_max_) {
         return false;
     }
@@ -74,9 +74,9 @@ Result<std::uint64_t> check_chunk(std::string_view chunk) {
 
 void visit_chunk(std::string_view chunk, ChunkSequence::Visitor visitor) {
     ByteReader in(chunk);
-    ChunkHead head;
+    SnapshotChunkHeader head;
     flat::read<flat::Refuse::kOutOfRange>(in, head);
-    for (ChunkRecord record; !in.at_end() && flat::read<flat::Refuse::kOutOfRange>(in, record);) {
+    for (SnapshotChunkRow record; !in.at_end() && flat::read<flat::Refuse::kOutOfRange>(in, record);) {
         visitor(record.key, record.value);
     }
 }

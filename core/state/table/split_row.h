@@ -33,12 +33,10 @@ enum class SplitPhase : std::uint8_t {
 // This tracks the two peer channels between a half of a split and a set that observes it.
 struct SplitObserverProgress {
     GroupId set;
-    std::uint64_t split_mark_item_number =
-        0;  // The channel is the parent's up to this kSplit item.
-    std::uint64_t last_item_received_before_split = 0;  // `set` sent this item.
-    std::uint64_t item_awaited_before_erasing_orphans =
-        0;                        // Orphaned rows stay until `set` has this item.
-    bool knows_of_split = false;  // kSplitKnown has come from `set`.
+    std::uint64_t split_mark_item_number = 0;  // The channel is the parent's up to this item.
+    std::uint64_t last_item_received_before_split = 0;      // `set` sent this item.
+    std::uint64_t item_awaited_before_erasing_orphans = 0;  // `set` must have this item.
+    bool knows_of_split = false;                            // kSplitKnown has come from `set`.
     friend bool operator==(const SplitObserverProgress&, const SplitObserverProgress&) = default;
 };
 
@@ -62,7 +60,7 @@ struct SplitRow {
     std::uint64_t first_epoch_after_split = 0;
     SetMs gateway_layout_switch_deadline = 0;
     std::vector<StreamId> command_channels_on_old_layout;
-    std::vector<SplitObserverProgress> peer_channels;  // These are sorted by set.
+    std::vector<SplitObserverProgress> observers;  // These are sorted by set.
 
     // Only an observer uses these. Until kSplitKnown, its channel to the parent feeds both halves.
     std::uint64_t last_item_for_both_halves = 0;
@@ -83,10 +81,9 @@ struct SplitRow {
     // Returns the channels to the observer `set`, or null if it is none or this set is no half.
     [[nodiscard]] const SplitObserverProgress* progress_of_observer(GroupId set) const {
         const auto found =
-            std::ranges::lower_bound(peer_channels, set, {}, &SplitObserverProgress::set);
-        return found != peer_channels.end() && found->set == set ? &*found : nullptr;
+            std::ranges::lower_bound(observers, set, {}, &SplitObserverProgress::set);
+        return found != observers.end() && found->set == set ? &*found : nullptr;
     }
-    // Returns whether this set observes a split whose parent is `set`.
     [[nodiscard]] bool observes_split_of(GroupId set) const {
         return stage == SplitStage::kObserver && set == parent;
     }

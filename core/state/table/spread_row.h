@@ -29,13 +29,12 @@ struct SpreadRow {
     std::uint64_t last_hinted_session_id = 0;
     // In kAwaitHintsApplied and kClosing, each set must apply its item in this list.
     std::vector<SetAndNumber> awaited_items{};
-    // Each of these sets has reported that it is ready for so many prefixes.
     std::vector<SetAndNumber> ready_prefix_count_by_set{};
 
     // The next three fields are derived from the others, and are not stored.
     PrefixSet spread_or_pending_prefixes{};
     PrefixSet spread_prefixes{};
-    SpreadTurn turn = SpreadTurn::kNone;
+    SpreadTurn leader_action = SpreadTurn::kNone;
 
     [[nodiscard]] bool has_prefix_being_spread() const {
         return spread_prefix_count < prefixes.size();

@@ -393,10 +393,6 @@ std::string Policy::read_filter(const Values& values) const {
     return filter;
 }
 
-bool Policy::uses(Variable variable) const {
-    return (used_ & bit(static_cast<std::size_t>(variable))) != 0;
-}
-
 bool Policy::may_publish(const Values& values, std::string_view topic, std::uint8_t qos,
                          bool retain) const {
     const auto qos_bit = static_cast<std::uint8_t>(1U << qos);

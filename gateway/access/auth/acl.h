@@ -58,7 +58,6 @@ public:
     // False: a value could reach beyond its level or make a wildcard, or a "deny" needs one that
     // the client does not have. Such a client is not let in.
     [[nodiscard]] bool binds(const Values& values) const;
-    [[nodiscard]] bool uses(Variable variable) const;
 
     // may_receive() as core/message/read_filter.h has it.
     [[nodiscard]] std::string read_filter(const Values& values) const;

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <utility>
 
 #include "core/base/digits.h"
@@ -15,13 +14,6 @@ namespace {
 constexpr std::size_t kPartBytesMax = 512;
 // Who signs for as long as is allowed may have a clock that is ahead.
 constexpr std::uint64_t kClockLeewayS = 30;
-
-std::optional<std::uint64_t> number(std::string_view text) {
-    std::uint64_t value = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-    return error == std::errc{} && end == text.data() + text.size() ? std::optional(value)
-                                                                    : std::nullopt;
-}
 
 // "hmacsha256" and its like; nullopt: another.
 std::optional<crypto::Digest> digest_of(std::string_view name) {
@@ -50,7 +42,7 @@ std::optional<HmacLogin> parse_tencent(std::string_view client_id, std::string_v
     const std::string_view first = fields[0];
     const std::size_t tail = first.find('/', std::min(first.find('/'), first.size() - 1) + 1);
     std::string key = device_key_of(first.substr(0, tail));
-    const auto expiry = number(fields[3]);
+    const auto expiry = whole_number(fields[3]);
     if (key.empty() || !expiry || *expiry == 0) {
         return std::nullopt;
     }
@@ -124,7 +116,7 @@ std::optional<HmacLogin> parse_aliyun(std::string_view client_id, std::string_vi
     login.message.append("productKey").append(product);
     if (client->timestamp) {
         login.message.append("timestamp").append(*client->timestamp);
-        login.signed_at_ms = number(*client->timestamp).value_or(0);
+        login.signed_at_ms = whole_number(*client->timestamp).value_or(0);
     }
     if (client->digest) {
         login.digest = *client->digest;

@@ -1,7 +1,6 @@
 #include "gateway/access/auth/jwt.h"
 
 #include <algorithm>
-#include <array>
 #include <optional>
 #include <utility>
 

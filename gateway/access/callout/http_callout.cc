@@ -6,7 +6,6 @@
 #include <absl/container/flat_hash_map.h>
 #include <nlohmann/json.hpp>
 
-#include "core/base/check.h"
 #include "core/base/encoding.h"
 #include "core/crypto/crypto.h"
 #include "core/curl/client.h"

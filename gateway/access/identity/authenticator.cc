@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/base/check.h"
 #include "core/base/digits.h"
 #include "core/base/hash.h"
 #include "core/base/one_line.h"

@@ -1,10 +1,10 @@
 #include "gateway/access/identity/memberships.h"
 
 #include <algorithm>
-#include <chrono>
 #include <utility>
 
 #include "core/base/hash.h"
+#include "core/io/clock.h"
 #include "core/io/descriptors.h"
 #include "core/message/device_facts.h"
 #include "gateway/access/auth/explain.h"
@@ -340,12 +340,7 @@ std::shared_ptr<const auth::Policy> Memberships::given_policy(const Membership& 
 }
 
 std::uint64_t Memberships::now_s() const {
-    if (options_.wall_s) {
-        return options_.wall_s();
-    }
-    const auto now = std::chrono::system_clock::now().time_since_epoch();
-    return static_cast<std::uint64_t>(
-        std::chrono::duration_cast<std::chrono::seconds>(now).count());
+    return options_.wall_s ? options_.wall_s() : io::SystemClock().wall_ms() / 1000;
 }
 
 MonoMs Memberships::time_of(std::uint64_t until_s) const {

@@ -1,6 +1,5 @@
 #include "gateway/access/identity/password_logins.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "core/io/address.h"

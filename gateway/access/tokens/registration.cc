@@ -1,7 +1,6 @@
 #include "gateway/access/tokens/registration.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include "core/base/digits.h"
 #include "core/crypto/crypto.h"
@@ -36,11 +35,9 @@ bool signed_by(const SignedRequest& request, const auth::Product& product, std::
 
 Nonces::Verdict Nonces::admit(std::string_view product, std::string_view timestamp,
                               std::string_view nonce, std::uint64_t now_s) {
-    std::uint64_t at = 0;
-    const char* end = timestamp.data() + timestamp.size();
-    const auto [stopped, fault] = std::from_chars(timestamp.data(), end, at);
-    if (fault != std::errc{} || stopped != end ||
-        std::max(at, now_s) - std::min(at, now_s) > kRegistrationWindowS) {
+    const auto spelled = whole_number(timestamp);
+    const std::uint64_t at = spelled.value_or(0);
+    if (!spelled || std::max(at, now_s) - std::min(at, now_s) > kRegistrationWindowS) {
         return Verdict::kTime;
     }
     while (!by_time_.empty() && by_time_.begin()->first + kRegistrationWindowS < now_s) {

@@ -1,7 +1,6 @@
 #include "gateway/access/tokens/sign_in.h"
 
 #include <algorithm>
-#include <utility>
 #include <vector>
 
 #include <absl/strings/ascii.h>

@@ -7,24 +7,24 @@
 
 namespace causeway::alarms {
 
-std::string expiry_subject(const state::ExpiryRow& row) {
-    if (row.cause == state::Expiry::kRetention) {
+std::string expiry_subject(const state::RecentExpiryRow& row) {
+    if (row.cause == state::ExpiryCause::kRetention) {
         return "queue:" + row.expired_source_name;
     }
-    if (row.cause == state::Expiry::kStream) {
+    if (row.cause == state::ExpiryCause::kStream) {
         return "stream:" + row.expired_source_name;
     }
-    return row.cause == state::Expiry::kSession ? "sessions" : "publishes";
+    return row.cause == state::ExpiryCause::kSession ? "sessions" : "publishes";
 }
 
 // An alarm keeps its first cause, and that of one set, so the count is a lower bound.
-std::string expiry_text(const state::ExpiryRow& row) {
+std::string expiry_text(const state::RecentExpiryRow& row) {
     constexpr std::size_t kNameBytesMax = 96;
     const char* how = "by the retention of the queue ";
-    if (row.cause == state::Expiry::kStream) {
+    if (row.cause == state::ExpiryCause::kStream) {
         how = "by the retention of the stream ";
-    } else if (row.cause != state::Expiry::kRetention) {
-        how = row.cause == state::Expiry::kSession
+    } else if (row.cause != state::ExpiryCause::kRetention) {
+        how = row.cause == state::ExpiryCause::kSession
                   ? "with sessions, such as that of the client "
                   : "by their Message Expiry Interval, such as on the topic ";
     }

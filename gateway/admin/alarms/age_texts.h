@@ -8,8 +8,8 @@
 
 namespace causeway::alarms {
 
-[[nodiscard]] std::string expiry_subject(const state::ExpiryRow& row);
-[[nodiscard]] std::string expiry_text(const state::ExpiryRow& row);
+[[nodiscard]] std::string expiry_subject(const state::RecentExpiryRow& row);
+[[nodiscard]] std::string expiry_text(const state::RecentExpiryRow& row);
 [[nodiscard]] std::string abandoned_text(std::uint64_t set,
                                          const state::AbandonedSessionsSummary& figures);
 

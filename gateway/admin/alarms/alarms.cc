@@ -84,9 +84,7 @@ Alarms::Keeper::Keeper(const Parts& parts, const Options& options, Sources sourc
                      {{"GET /v1/alarms?limit", api::kReader, api::by(this, &Keeper::answer),
                        "List alarms", "{alarms!:[{}]}"}});
     parts.questions.add(kQuestion, [this](std::string_view clearing, api::Questions::Reply reply) {
-        const std::string ids(clearing);
-        const std::vector<std::string> each = absl::StrSplit(ids, '\n', absl::SkipEmpty());
-        clearing_ = Clearing(each.begin(), each.end());
+        clearing_ = absl::StrSplit(std::string(clearing), '\n', absl::SkipEmpty());
         reply(sight_ ? text_of(*sight_) : "{}");
     });
     parts.node.watch_documents(parts.loop, [this](const node::Node::SharedDocuments& documents) {

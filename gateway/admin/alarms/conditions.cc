@@ -7,6 +7,7 @@
 
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_join.h>
+#include <absl/strings/str_replace.h>
 #include <absl/time/time.h>
 
 #include "core/base/one_line.h"
@@ -60,10 +61,7 @@ std::string groups_text(std::vector<std::uint64_t> groups) {
 
 // JSON escapes nothing of it, so its bound is also that in the book.
 std::string plain(std::string_view text, std::size_t bytes_max) {
-    std::string line = first_words(text, bytes_max);
-    std::replace(line.begin(), line.end(), '"', '\'');
-    std::replace(line.begin(), line.end(), '\\', '/');
-    return line;
+    return absl::StrReplaceAll(first_words(text, bytes_max), {{"\"", "'"}, {"\\", "/"}});
 }
 
 // Two names and their sentences fit into a cause.
@@ -105,11 +103,12 @@ struct Examination {
         const node::Vitals& vitals = facts.vitals;
         const std::uint64_t room =
             vitals.disk_free_bytes - std::min(vitals.disk_free_bytes, vitals.disk_reserve_bytes);
-        const std::string free = StrCat(
-            vitals.disk_free_bytes >> 20U, " MiB are free, and ", vitals.disk_reserve_bytes >> 20U,
-            " MiB are the reserve.",
-            vitals.disk_bytes == 0 ? std::string()
-                                   : StrCat(kBeforeDiskSize, vitals.disk_bytes >> 20U, " MiB."));
+        const std::string free =
+            StrCat(vitals.disk_free_bytes >> 20U, " MiB are free, and ",
+                   vitals.disk_reserve_bytes >> 20U, " MiB are the reserve.",
+                   vitals.file_system_bytes == 0
+                       ? std::string()
+                       : StrCat(kBeforeDiskSize, vitals.file_system_bytes >> 20U, " MiB."));
         if (vitals.disk_low) {
             add(Severity::kCritical, Kind::kDisk, facts.node, {},
                 StrCat("The disk of ", facts.node, " takes no more messages: ", free));
@@ -117,7 +116,8 @@ struct Examination {
             add(room < options.disk_free_bytes ? Severity::kWarning : Severity::kNone, Kind::kDisk,
                 facts.node, {}, StrCat("The disk of ", facts.node, " is nearly full: ", free));
         }
-        const std::uint64_t sync_ms = std::max(facts.mean_sync_ms, vitals.log.oldest_pending_ms);
+        const std::uint64_t sync_ms =
+            std::max(facts.mean_sync_ms, vitals.wal_status.oldest_pending_ms);
         add(grade(sync_ms, options.fsync_ms, sync_ms >= options.fsync_ms * kStalledTimes),
             Kind::kFsyncSlow, facts.node, {},
             StrCat("A write to the disk of ", facts.node, " takes ", span_text(sync_ms), "."));
@@ -125,15 +125,15 @@ struct Examination {
 
     // A burst into an empty pool says little of what will follow.
     void backlog_room() {
-        const node::BacklogCapacity& room = facts.vitals.backlogs;
-        const bool is_used_up = room.left_bytes < room.held_bytes / 16;
-        const bool ends_soon = room.held_bytes >= room.left_bytes / 3 && room.held_bytes != 0 &&
+        const node::BacklogCapacity& room = facts.vitals.backlog_capacity;
+        const bool is_used_up = room.left_bytes < room.used_bytes / 16;
+        const bool ends_soon = room.used_bytes >= room.left_bytes / 3 && room.used_bytes != 0 &&
                                room.until_full_ms && *room.until_full_ms < options.backlog_room_ms;
         if (options.backlog_room_ms == 0 || !(is_used_up || ends_soon)) {
             return;
         }
-        const auto [bytes, kind] =
-            std::ranges::max(room.by_kind(), {}, [](const auto& one) { return one.first; });
+        const auto [bytes, kind] = std::ranges::max(room.bytes_by_kind_name(), {},
+                                                    [](const auto& one) { return one.first; });
         const MonoMs lasts_ms = is_used_up ? 0 : room.until_full_ms.value_or(0);
         const absl::Time end = absl::FromUnixSeconds(facts.wall_s) + absl::Milliseconds(lasts_ms);
         const std::string lasts =
@@ -143,7 +143,7 @@ struct Examination {
         add(lasts_ms < options.backlog_room_ms / 24 ? Severity::kCritical : Severity::kWarning,
             Kind::kBacklogRoom, facts.node, {},
             StrCat("The room for backlogs on ", facts.node, " ", lasts, ". Backlogs hold ",
-                   room.held_bytes >> 20U, " MiB, of which ", bytes >> 20U, " MiB are in ", kind,
+                   room.used_bytes >> 20U, " MiB, of which ", bytes >> 20U, " MiB are in ", kind,
                    ", and ", room.left_bytes >> 20U, " MiB are left."));
     }
 
@@ -234,7 +234,7 @@ struct Examination {
 
     void ways() {
         for (const auto& [from, set] : facts.sets) {
-            const std::uint64_t percent = set.ways_full_percent;
+            const std::uint64_t percent = set.peer_channels_full_percent;
             add(grade(percent, options.ways_full_percent, percent >= kAsGoodAsFullPercent),
                 Kind::kWaysFull, {}, StrCat(from),
                 StrCat("The ways from set ", from, " to other sets are at ", percent,
@@ -261,7 +261,7 @@ struct Examination {
 
     void ages() {
         for (const auto& [set, figures] : facts.sets) {
-            for (const state::ExpiryRow& row : figures.expiries.rows) {
+            for (const state::RecentExpiryRow& row : figures.expiries.rows) {
                 if (options.expired_for_ms != 0 &&
                     row.last_at + options.expired_for_ms > figures.now) {
                     add(Severity::kWarning, Kind::kMessagesExpired, {}, expiry_subject(row),
@@ -325,10 +325,11 @@ struct Examination {
     void prefix(const node::GrowthAdvice& advice) {
         const bool fits =
             plain(advice.prefix, kSubjectBytesMax) == advice.prefix && advice.prefix != kMore;
-        const std::string begin(
-            facts.growth.progress.wanted == 1 ? kOnlyOneSet : "A set is kept busy by one prefix");
+        const std::string begin(facts.growth.progress.target_set_count == 1
+                                    ? kOnlyOneSet
+                                    : "A set is kept busy by one prefix");
         add(Severity::kWarning, Kind::kBusyPrefix, {}, fits ? advice.prefix : "",
-            StrCat(begin, ": ", advice.text, "."));
+            StrCat(begin, ": ", advice.problem_text, "."));
     }
 
     // Besides the prefixes, one finding for all sets, with a number of sets that is enough for
@@ -336,7 +337,7 @@ struct Examination {
     void limits() {
         std::vector<node::GrowthAdvice> advice;
         for (const node::GrowthAdvice& one : facts.growth.advice) {
-            if (one.limit == node::GrowthAdvice::Limit::kPrefix) {
+            if (one.bottleneck == node::GrowthAdvice::Bottleneck::kPrefix) {
                 prefix(one);
             } else {
                 advice.push_back(one);
@@ -345,12 +346,10 @@ struct Examination {
         if (advice.empty() || facts.growth.progress.stage != node::GrowthStage::kNone) {
             return;
         }
-        const auto& most =
-            *std::max_element(advice.begin(), advice.end(),
-                              [](const auto& a, const auto& b) { return a.sets < b.sets; });
-        add(Severity::kWarning, most.sets == 0 ? Kind::kSetLimit : Kind::kNeedsSets, {},
-            most.sets == 0 ? "" : StrCat(most.sets),
-            StrCat("A set is near its limit: ", most.text, "."));
+        const auto most = std::ranges::max(advice, {}, &node::GrowthAdvice::advised_set_count);
+        add(Severity::kWarning, most.advised_set_count == 0 ? Kind::kSetLimit : Kind::kNeedsSets,
+            {}, most.advised_set_count == 0 ? "" : StrCat(most.advised_set_count),
+            StrCat("A set is near its limit: ", most.problem_text, "."));
     }
 
     void growth() {
@@ -359,7 +358,7 @@ struct Examination {
         if (state.progress.failed || (growing && state.failed_tries >= kStuckTries)) {
             add(Severity::kWarning, Kind::kGrowthStuck, {}, {},
                 StrCat("The hub has given up ", state.failed_tries,
-                       " splits in a row: ", state.progress.gave_up, "."));
+                       " splits in a row: ", state.progress.give_up_reason, "."));
         } else {
             add(grade(state.still_ms, options.growth_stuck_ms), Kind::kGrowthStuck, {}, {},
                 StrCat("Growth has stood still for ", span_text(state.still_ms), ": ",
@@ -382,7 +381,7 @@ struct Examination {
         std::pair<std::int64_t, std::string> earliest(0, facts.node);
         std::pair<std::int64_t, std::string> latest = earliest;
         for (const auto& [id, member] : facts.vitals.members) {
-            if (!member.heard) {
+            if (!member.is_reachable) {
                 add(Severity::kWarning, Kind::kNodeAway, member.name, {},
                     StrCat(facts.node, " hears nothing from ", member.name, "."));
             } else if (member.clock_ahead_ms) {
@@ -409,9 +408,9 @@ struct Examination {
                 cause =
                     StrCat("The hub's date is ", span(set.date_ahead_of_clock_ms),
                            set.date_ahead_of_clock_ms > 0 ? " ahead of" : " behind", " the clock.");
-            } else if (set.unconfirmed_gap_ms != 0) {
+            } else if (set.unconfirmed_jump_ms != 0) {
                 cause =
-                    StrCat("By the clock the hub was off for ", span_text(set.unconfirmed_gap_ms),
+                    StrCat("By the clock the hub was off for ", span_text(set.unconfirmed_jump_ms),
                            ". What has expired meanwhile is kept for ten minutes.");
             } else if (set.recent_date_correction_ms != 0 && cause.empty()) {
                 cause = StrCat(
@@ -427,17 +426,19 @@ struct Examination {
     // A member that is neither heard nor reached is away, which has an alarm of its own.
     void links() {
         for (const auto& [id, member] : facts.vitals.members) {
-            if (member.lacks_direct_link && (member.heard || !member.relay.empty())) {
+            if (member.lacks_direct_link &&
+                (member.is_reachable || !member.relay_node_name.empty())) {
                 add(Severity::kWarning, Kind::kLinkBroken, facts.node, member.name,
                     StrCat(facts.node, " has no direct link to ", member.name, ", and ",
-                           member.relay.empty() ? "no node" : member.relay, " is relaying."));
+                           member.relay_node_name.empty() ? "no node" : member.relay_node_name,
+                           " is relaying."));
             }
         }
     }
 
     [[nodiscard]] bool hears(NodeId id) const {
         const auto member = facts.vitals.members.find(id);
-        return member != facts.vitals.members.end() && member->second.heard;
+        return member != facts.vitals.members.end() && member->second.is_reachable;
     }
 
     // One finding for all sets: a single lost node weakens every one of them.
@@ -445,8 +446,8 @@ struct Examination {
         std::vector<std::uint64_t> leaderless;
         std::vector<std::uint64_t> weak;
         for (const auto& [id, group] : facts.vitals.groups) {
-            const auto heard = std::count_if(group.voters.begin(), group.voters.end(),
-                                             [this](NodeId voter) { return hears(voter); });
+            const auto heard =
+                std::ranges::count_if(group.voters, [this](NodeId voter) { return hears(voter); });
             if (!group.leader) {
                 leaderless.push_back(id.value());
             }

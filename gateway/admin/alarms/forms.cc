@@ -51,17 +51,8 @@ std::optional<Alarm> alarm_of(const Json& row) {
         if (!kind || count(3) > static_cast<std::uint64_t>(Severity::kCritical)) {
             return std::nullopt;
         }
-        Alarm alarm;
-        alarm.kind = *kind;
-        alarm.node = text(1);
-        alarm.subject = text(2);
-        alarm.severity = static_cast<Severity>(count(3));
-        alarm.cause = text(4);
-        alarm.raised_ms = count(5);
-        alarm.raised_number = count(6);
-        alarm.cleared_ms = count(7);
-        alarm.cleared_number = count(8);
-        return alarm;
+        const Finding finding{*kind, text(1), text(2), static_cast<Severity>(count(3)), text(4)};
+        return Alarm{finding, count(5), count(6), count(7), count(8)};
     } catch (const Json::exception&) {
         return std::nullopt;
     }
@@ -181,9 +172,7 @@ std::optional<Sight> sight_of(std::string_view text) {
     if (!read_losses(json.value("losses", Json()), sight.losses)) {
         return std::nullopt;
     }
-    for (const Finding& finding : alarms_in(json, "findings")) {
-        sight.findings.push_back(finding);
-    }
+    std::ranges::copy(alarms_in(json, "findings"), std::back_inserter(sight.findings));
     for (const Json& set : json.value("sets", Json())) {
         if (set.is_number_unsigned()) {
             sight.sets.push_back(set.get<std::uint64_t>());
@@ -253,8 +242,7 @@ std::vector<node::AlarmAnnouncement> announcements_of(const Book& book) {
         add(alarm, false);
         add(alarm, true);
     }
-    std::sort(all.begin(), all.end(),
-              [](const auto& a, const auto& b) { return a.number < b.number; });
+    std::ranges::sort(all, {}, &node::AlarmAnnouncement::sequence_number);
     return all;
 }
 

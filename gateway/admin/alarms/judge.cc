@@ -9,30 +9,28 @@
 namespace causeway::alarms {
 namespace {
 
+bool is_one_of(Kind kind, std::initializer_list<Kind> kinds) {
+    return std::ranges::count(kinds, kind) != 0;
+}
+
 bool is_out_of_sight(const Finding& alarm, const Round& round) {
-    const bool of_leaders = alarm.kind == Kind::kLag || alarm.kind == Kind::kQueueOld ||
-                            alarm.kind == Kind::kQueueFull || alarm.kind == Kind::kDeadLetters ||
-                            alarm.kind == Kind::kSinkFailing || alarm.kind == Kind::kGroupLag ||
-                            alarm.kind == Kind::kStreamsFull || alarm.kind == Kind::kNeedsSets ||
-                            alarm.kind == Kind::kSetLimit || alarm.kind == Kind::kOutboxFull ||
-                            alarm.kind == Kind::kMessagesLost || alarm.kind == Kind::kInboxFull ||
-                            alarm.kind == Kind::kWaysFull || alarm.kind == Kind::kWayOld ||
-                            alarm.kind == Kind::kMessagesExpired ||
-                            alarm.kind == Kind::kSessionsAbandoned ||
-                            alarm.kind == Kind::kRuleFailing || alarm.kind == Kind::kParked ||
-                            alarm.kind == Kind::kParkingFull || alarm.kind == Kind::kJobStopped ||
-                            alarm.kind == Kind::kZoneRisk || alarm.kind == Kind::kBusyPrefix ||
-                            alarm.kind == Kind::kBudgetFull || alarm.kind == Kind::kQuotaFull;
+    const bool of_leaders = is_one_of(
+        alarm.kind,
+        {Kind::kLag,         Kind::kQueueOld,   Kind::kQueueFull,       Kind::kDeadLetters,
+         Kind::kSinkFailing, Kind::kGroupLag,   Kind::kStreamsFull,     Kind::kNeedsSets,
+         Kind::kSetLimit,    Kind::kOutboxFull, Kind::kMessagesLost,    Kind::kInboxFull,
+         Kind::kWaysFull,    Kind::kWayOld,     Kind::kMessagesExpired, Kind::kSessionsAbandoned,
+         Kind::kRuleFailing, Kind::kParked,     Kind::kParkingFull,     Kind::kJobStopped,
+         Kind::kZoneRisk,    Kind::kBusyPrefix, Kind::kBudgetFull,      Kind::kQuotaFull});
     return round.silent.contains(alarm.node) || (of_leaders && !round.all_sets);
 }
 
 // These follow what has changed, at most once a minute. The other causes stay as they were.
 bool cause_is_kept_fresh(Kind kind) {
-    return kind == Kind::kSetLeaderless || kind == Kind::kSetStuck || kind == Kind::kSetWeak ||
-           kind == Kind::kCertificate || kind == Kind::kFileRefused || kind == Kind::kLinkBroken ||
-           kind == Kind::kZoneRisk || kind == Kind::kSessionsAbandoned ||
-           kind == Kind::kClockJumped || kind == Kind::kBacklogRoom ||
-           kind == Kind::kMessagesExpired;
+    return is_one_of(
+        kind, {Kind::kSetLeaderless, Kind::kSetStuck, Kind::kSetWeak, Kind::kCertificate,
+               Kind::kFileRefused, Kind::kLinkBroken, Kind::kZoneRisk, Kind::kSessionsAbandoned,
+               Kind::kClockJumped, Kind::kBacklogRoom, Kind::kMessagesExpired});
 }
 
 // Critical means that writes are being refused.

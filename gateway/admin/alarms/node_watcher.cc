@@ -58,17 +58,17 @@ void NodeWatcher::ask_gateway() {
 }
 
 void NodeWatcher::ask_queues(const std::vector<std::string>& watched) {
-    state::QueueSurvey wanted;
+    state::AlarmSurvey wanted;
     wanted.queue_thresholds = {options_.backlog_age_ms, options_.queue_full_percent, 1, 1};
     // An alarm stays raised down to three quarters of its threshold.
     wanted.inbox_threshold_percent = options_.inbox_full_percent - options_.inbox_full_percent / 4;
-    wanted.sink_dead_letters = sources_.sink_dead_letters();
+    wanted.sink_dead_letter_queues = sources_.sink_dead_letters();
     for (const std::string& queue : watched) {
         wanted.figures_by_reported_queue.try_emplace(queue);
     }
     parts_.node.survey_queues(
         parts_.loop, wanted,
-        [this](const state::QueueSurvey& survey, const std::vector<GroupId>& sets) {
+        [this](const state::AlarmSurvey& survey, const std::vector<GroupId>& sets) {
             asked_.queues = false;
             next_survey_at_ = parts_.loop.now_ms() + survey.scanned_queue_count / kQueuesPerMs;
             facts_.queues = survey.figures_by_reported_queue;
@@ -76,7 +76,7 @@ void NodeWatcher::ask_queues(const std::vector<std::string>& watched) {
             facts_.streams_full_percent = survey.streams_full_percent;
             facts_.inboxes_full_percent = survey.inboxes_full_percent;
             facts_.sets = survey.sets;
-            facts_.stopped_jobs = survey.stopped_jobs;
+            facts_.stopped_jobs = survey.stop_reason_by_job;
             way_ages_.judge(facts_.sets, parts_.loop.now_ms());
             surveyed_.clear();
             for (const GroupId set : sets) {
@@ -98,24 +98,24 @@ void NodeWatcher::ask_growth() {
 
 void NodeWatcher::take(const node::Vitals& vitals) {
     asked_.core = false;
-    const wal::WriterStatus& before = facts_.vitals.log;
-    const std::uint64_t syncs = vitals.log.syncs - before.syncs;
-    facts_.mean_sync_ms = syncs == 0 ? 0 : (vitals.log.sync_us - before.sync_us) / syncs / 1000;
+    const wal::WriterStatus& before = facts_.vitals.wal_status;
+    const std::uint64_t syncs = vitals.wal_status.syncs - before.syncs;
+    facts_.mean_sync_ms =
+        syncs == 0 ? 0 : (vitals.wal_status.sync_us - before.sync_us) / syncs / 1000;
     facts_.vitals = vitals;
     facts_.wall_s = static_cast<std::int64_t>(parts_.node.clock().wall_ms() / 1000);
     facts_.files = sources_.files();
     facts_.suspended_rules = sources_.suspended_rules();
     facts_.failing_rules = sources_.failing_rules(parts_.node.clock().wall_ms());
     facts_.campus = sources_.campus ? sources_.campus() : CampusState{};
+    const bool in_charge = vitals.groups.at(control::kControlGroup).leader == vitals.self;
     if (sources_.streams) {
-        facts_.streams =
-            sources_.streams(vitals.groups.at(control::kControlGroup).leader == vitals.self);
+        facts_.streams = sources_.streams(in_charge);
     }
     if (sources_.usage) {
-        facts_.usage =
-            sources_.usage(vitals.groups.at(control::kControlGroup).leader == vitals.self);
+        facts_.usage = sources_.usage(in_charge);
     }
-    if (vitals.groups.at(control::kControlGroup).leader != vitals.self) {
+    if (!in_charge) {
         facts_.growth = {};
         facts_.survival = {};
     } else if (!std::exchange(asked_.growth, true)) {

@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
-#include <charconv>
 #include <cstdio>
 #include <filesystem>
 #include <memory>
 #include <system_error>
 
+#include "core/base/digits.h"
 #include "gateway/admin/audit/record.h"
 
 namespace causeway::audit {
@@ -33,11 +33,9 @@ std::vector<LogFile> list_files(const std::string& directory) {
         if (!name.starts_with(kPrefix) || !name.ends_with(kSuffix)) {
             continue;
         }
-        const char* begin = name.data() + kPrefix.size();
-        const char* end = name.data() + name.size() - kSuffix.size();
-        std::uint64_t number = 0;
-        const auto [at, fault] = std::from_chars(begin, end, number);
-        if (fault == std::errc{} && at == end && number != 0) {
+        const std::size_t size = name.size() - kPrefix.size() - kSuffix.size();
+        const std::uint64_t number = whole_number(name.substr(kPrefix.size(), size)).value_or(0);
+        if (number != 0) {
             files.push_back({number, entry.path().string()});
         }
     }

@@ -7,7 +7,6 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <chrono>
 #include <condition_variable>
 #include <deque>
 #include <filesystem>
@@ -19,6 +18,7 @@
 #include <utility>
 
 #include "core/base/shortage.h"
+#include "core/io/clock.h"
 #include "core/message/usage.h"
 #include "gateway/admin/audit/files.h"
 
@@ -30,12 +30,6 @@ constexpr std::size_t kPageBytesMax = 2U << 20;
 constexpr std::size_t kReadsMax = 64;
 constexpr mode_t kOwnerOnly = 0600;
 constexpr mode_t kOwnerOnlyDirectory = 0700;
-
-std::uint64_t wall_ms() {
-    return static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::milliseconds>(
-                                          std::chrono::system_clock::now().time_since_epoch())
-                                          .count());
-}
 
 std::string reason() { return std::generic_category().message(errno); }
 
@@ -301,7 +295,7 @@ void Log::Writer::write(std::vector<Waiting>& batch) {
     std::string lines;
     std::vector<std::uint64_t> numbers;
     for (const Waiting& waiting : batch) {
-        lines += append_line(waiting.event, wall_ms(), options_.node, head);
+        lines += append_line(waiting.event, io::SystemClock().wall_ms(), options_.node, head);
         numbers.push_back(head.seq);
     }
     const bool written = write_all(fd_, lines) && ::fdatasync(fd_) == 0;

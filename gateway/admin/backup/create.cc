@@ -89,10 +89,10 @@ Head find_base(const CreateOptions& options) {
 }
 
 // The time is what orders the backups of a folder, and clocks are put back or differ among nodes.
-void date_after_the_others(const CreateOptions& options, node::Cut& cut) {
+void date_after_the_others(const CreateOptions& options, node::BackupCut& cut) {
     const auto all = list(options.target).value_or(std::vector<Stored>());
-    if (!all.empty() && all.back().head.cut.at_ms >= cut.at_ms) {
-        cut.at_ms = all.back().head.cut.at_ms + 1;
+    if (!all.empty() && all.back().head.cut.taken_at_wall_ms >= cut.taken_at_wall_ms) {
+        cut.taken_at_wall_ms = all.back().head.cut.taken_at_wall_ms + 1;
         options.warn("the node's clock is behind the time of " + all.back().path +
                      ", so this backup is dated just after that one: check the clocks");
     }
@@ -102,7 +102,7 @@ void date_after_the_others(const CreateOptions& options, node::Cut& cut) {
 Result<> settle_head(const CreateOptions& options, const Head& base, Head& head) {
     std::string whole;
     for (const node::SetInBackupCut& set : head.cut.sets) {
-        if (set.since != 0) {
+        if (set.incremental_base_index != 0) {
             head.base = base.cut.id;
         } else if (set.set != 0 && node::find_set(base.cut, set.set) != nullptr) {
             whole.append(whole.empty() ? "" : ", ").append(std::to_string(set.set));

@@ -13,7 +13,7 @@ namespace causeway::backup {
 class Cluster {
 public:
     virtual ~Cluster() = default;
-    virtual Result<node::Cut> open(bool keep_log, const std::string& base) = 0;
+    virtual Result<node::BackupCut> open(bool keep_log, const std::string& base) = 0;
     // Returns the position of the next piece as a u64, followed by this piece.
     virtual Result<std::string> read(const std::string& id, const std::string& part,
                                      std::uint64_t at) = 0;

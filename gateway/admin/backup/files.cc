@@ -39,7 +39,7 @@ Result<std::string> read_small(const fs::path& path, std::size_t bytes_max) {
 }  // namespace
 
 void power_may_fail() {
-    if (const auto& step = node::disk_layers().step) {
+    if (const auto& step = node::test_disk_layers().on_backup_step) {
         step();
     }
 }
@@ -80,8 +80,7 @@ Write write_to_standard_output() {
 }
 
 Result<std::shared_ptr<wal::Disk>> open_folder(const std::string& path) {
-    return node::open_layered_disk(path).map_error(
-        [](const auto& error) { return error_of(error); });
+    return node::open_disk_with_test_layer(path).map_error(error_of);
 }
 
 Result<> check_owner(const std::string& data_dir) {

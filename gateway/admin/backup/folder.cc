@@ -3,11 +3,11 @@
 #include <sys/stat.h>
 
 #include <algorithm>
-#include <array>
-#include <ctime>
 #include <filesystem>
 #include <fstream>
 #include <tuple>
+
+#include <absl/time/time.h>
 
 #include "gateway/admin/backup/files.h"
 
@@ -39,7 +39,7 @@ Stored look_at(const std::string& path) {
     auto reader = open_archive(path);
     if (!reader) {
         stored.fault = reader.error().message;
-        stored.head.cut.at_ms = static_cast<std::uint64_t>(status.st_mtime + 1) * 1000;
+        stored.head.cut.taken_at_wall_ms = static_cast<std::uint64_t>(status.st_mtime + 1) * 1000;
         return stored;
     }
     stored.head = reader->head();
@@ -68,13 +68,9 @@ Result<Manifest> read_all(const Stored& backup, const ArchiveReader::Take& take)
     return reader->read_all(take);
 }
 
-std::string file_name_of(const node::Cut& cut) {
-    const auto seconds = static_cast<std::time_t>(cut.at_ms / 1000);
-    std::tm utc{};
-    ::gmtime_r(&seconds, &utc);
-    std::array<char, 32> text{};
-    std::strftime(text.data(), text.size(), "%Y%m%dT%H%M%S.", &utc);
-    return text.data() + std::to_string(1000 + cut.at_ms % 1000).substr(1) + "Z-" + cut.id +
+std::string file_name_of(const node::BackupCut& cut) {
+    const auto at = absl::FromUnixMillis(static_cast<std::int64_t>(cut.taken_at_wall_ms));
+    return absl::FormatTime("%Y%m%dT%H%M%E3SZ-", at, absl::UTCTimeZone()) + cut.id +
            std::string(kFileSuffix);
 }
 
@@ -91,7 +87,8 @@ Result<std::vector<Stored>> list(const std::string& folder) {
         return fail(folder + " cannot be listed: " + error.message());
     }
     std::sort(all.begin(), all.end(), [](const Stored& a, const Stored& b) {
-        return std::tie(a.head.cut.at_ms, a.path) < std::tie(b.head.cut.at_ms, b.path);
+        return std::tie(a.head.cut.taken_at_wall_ms, a.path) <
+               std::tie(b.head.cut.taken_at_wall_ms, b.path);
     });
     return all;
 }

@@ -25,7 +25,7 @@ struct Stored {
 Result<Manifest> read_all(const Stored& backup, const ArchiveReader::Take& take);
 
 // "20260301T120000.000Z-ID.cwb".
-std::string file_name_of(const node::Cut& cut);
+std::string file_name_of(const node::BackupCut& cut);
 
 // The backups of a folder, oldest first. One whose head cannot be read counts as of the time its
 // file was written.

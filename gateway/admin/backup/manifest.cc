@@ -64,10 +64,10 @@ bool is_id(std::string_view id) {
 
 }  // namespace
 
-std::string json_of(const node::Cut& cut) { return text_of(tree_of(cut)); }
+std::string json_of(const node::BackupCut& cut) { return text_of(tree_of(cut)); }
 std::string json_of(const Head& head) { return text_of(tree_of(head)); }
 std::string json_of(const Manifest& manifest) { return text_of(tree_of(manifest)); }
-bool parse(std::string_view text, node::Cut& out) { return read_tree(tree_from(text), out); }
+bool parse(std::string_view text, node::BackupCut& out) { return read_tree(tree_from(text), out); }
 bool parse(std::string_view text, Manifest& out) { return read_tree(tree_from(text), out); }
 
 Result<Head> parse_head(std::string_view text) {
@@ -78,10 +78,9 @@ Result<Head> parse_head(std::string_view text) {
                     ", and this program reads up to " + std::to_string(kFormat) +
                     ": use causeway " + head.program + " or later");
     }
-    const node::Cut& cut = head.cut;
+    const node::BackupCut& cut = head.cut;
     const bool has_logs =
-        std::any_of(cut.sets.begin(), cut.sets.end(),
-                    [](const node::SetInBackupCut& set) { return set.since != 0; });
+        std::ranges::any_of(cut.sets, &node::SetInBackupCut::incremental_base_index);
     const bool plain = std::all_of(cut.files.begin(), cut.files.end(), [](const auto& file) {
         return file.name.starts_with("nodes/") && is_plain_path(file.name);
     });
@@ -105,10 +104,10 @@ std::vector<std::string> parts_of(const Head& head) {
     return parts;
 }
 
-node::CutContentCounts totals_of(const node::Cut& cut) {
+node::CutContentCounts totals_of(const node::BackupCut& cut) {
     node::CutContentCounts all;
     for (const node::SetInBackupCut& set : cut.sets) {
-        all.level = std::max(all.level, set.content.level);
+        all.format_level = std::max(all.format_level, set.content.format_level);
         all.sessions += set.content.sessions;
         all.subscriptions += set.content.subscriptions;
         all.inbox_messages += set.content.inbox_messages;
@@ -121,7 +120,7 @@ node::CutContentCounts totals_of(const node::Cut& cut) {
 }
 
 Result<> check_level(const Head& head, std::uint32_t known) {
-    const std::uint64_t level = totals_of(head.cut).level;
+    const std::uint64_t level = totals_of(head.cut).format_level;
     if (level > known) {
         return fail("backup " + head.cut.id + " is of level " + std::to_string(level) +
                     ", and this program performs levels up to " + std::to_string(known) +
@@ -133,7 +132,8 @@ Result<> check_level(const Head& head, std::uint32_t known) {
 bool follows(const Head& head, const Head& base) {
     return std::ranges::all_of(head.cut.sets, [&base](const node::SetInBackupCut& set) {
         const node::SetInBackupCut* before = node::find_set(base.cut, set.set);
-        return set.since == 0 || (before != nullptr && set.since == before->index);
+        return set.incremental_base_index == 0 ||
+               (before != nullptr && set.incremental_base_index == before->index);
     });
 }
 

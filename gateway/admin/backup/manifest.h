@@ -20,7 +20,7 @@ struct Head {
     std::string base;        // the id of the backup that its logs go on from; empty: it is full
     bool keeps_log = false;  // it was made with --incremental: the next may go on from it
     bool certificates = false;
-    node::Cut cut;
+    node::BackupCut cut;
 
     template <typename Self, typename Visit>
     static void each(Self& self, Visit visit) {
@@ -48,11 +48,11 @@ struct PartSum {
 };
 using Manifest = std::vector<PartSum>;
 
-std::string json_of(const node::Cut& cut);
+std::string json_of(const node::BackupCut& cut);
 std::string json_of(const Head& head);
 std::string json_of(const Manifest& manifest);
 // False: `text` is no JSON of that shape. Keys that are missing or not known are ignored.
-bool parse(std::string_view text, node::Cut& out);
+bool parse(std::string_view text, node::BackupCut& out);
 bool parse(std::string_view text, Manifest& out);
 // Errors: the head is of a later format or malformed, or its sets do not fit together.
 Result<Head> parse_head(std::string_view text);
@@ -60,7 +60,7 @@ Result<Head> parse_head(std::string_view text);
 // The names of the backup's parts, in their order.
 std::vector<std::string> parts_of(const Head& head);
 // The sums over the cut's sets, with the highest format level.
-node::CutContentCounts totals_of(const node::Cut& cut);
+node::CutContentCounts totals_of(const node::BackupCut& cut);
 // Error: the backup's format level is above `known`, the highest that the program knows.
 Result<> check_level(const Head& head, std::uint32_t known);
 // Whether every log in `head` begins where that set ends in `base`.

@@ -22,7 +22,7 @@ Result<std::unique_ptr<store::Store>> open_store(const std::string& directory, c
     options.write_buffer_bytes = kBufferBytes;
     options.flush_on_close = false;
     options.fatal = fatal;
-    options.layer = node::disk_layers().store;
+    options.layer = node::test_disk_layers().store_layer;
     auto store = store::Store::open(directory, options);
     if (!store) {
         return fail(store.error().message);

@@ -231,8 +231,8 @@ private:
         }
         level_ = std::max(level_, sets_.at(id).machine->limits().level);
         if (done && level_ > options_.node.level) {
-            return fail(node::too_old_message("the data in " + options_.node.data_dir, level_,
-                                              options_.node.level));
+            return fail(node::program_too_old_message("the data in " + options_.node.data_dir,
+                                                      level_, options_.node.level));
         }
         return done;
     }
@@ -264,8 +264,8 @@ private:
             for (const auto& [id, set] : sets_) {
                 machines.push_back(set.machine.get());
             }
-            findings_.missed = state::reconcile(machines, state::kSkippedNumbers,
-                                                has_grown() ? &slots_ : nullptr, options_.now_ms);
+            findings_.missed = state::reconcile_recovered_sets(
+                machines, state::kSkippedNumbers, has_grown() ? &slots_ : nullptr, options_.now_ms);
         }
         for (const auto& [id, set] : sets_) {
             if (auto committed = store_.commit(*set.machine, *set.kv); !committed) {

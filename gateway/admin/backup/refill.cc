@@ -9,9 +9,9 @@
 
 #include "cluster/members/admission.h"
 #include "cluster/members/control_image.h"
-#include "cluster/members/departures.h"
 #include "cluster/members/identity.h"
 #include "cluster/members/level_mark.h"
+#include "cluster/members/replica_eraser.h"
 #include "cluster/node/disk_layers.h"
 #include "core/replica/wal_reader.h"
 #include "gateway/admin/backup/files.h"
@@ -49,8 +49,8 @@ private:
         }
         model_ = machine->model();
         if (model_.level_required > options_.node.level) {
-            return fail(node::too_old_message("the data in " + data_, model_.level_required,
-                                              options_.node.level));
+            return fail(node::program_too_old_message("the data in " + data_, model_.level_required,
+                                                      options_.node.level));
         }
         // Without a required level, a program could come back that does not know the erasure.
         if (model_.level_required == 0) {
@@ -81,7 +81,7 @@ private:
     Result<> examine() {
         for (const wal::GroupSummary& held : log_->groups()) {
             if (held.group &&
-                held.group != node::Departures::departure_record_group_of(held.group)) {
+                held.group != node::ReplicaEraser::erasure_record_group_of(held.group)) {
                 kept_.push_back(held.group);
             }
         }
@@ -122,7 +122,7 @@ private:
         const std::vector<wal::GroupSummary> groups = log_->groups();
         tl::expected<void, wal::LogError> done;
         for (const auto& item : outcome_.given_up) {
-            const auto batch = node::Departures::erasure_batch(item.first, groups);
+            const auto batch = node::ReplicaEraser::erasure_request_batch(item.first, groups);
             if (!batch) {
                 return not_of_one_set(batch.error().message);
             }
@@ -139,7 +139,7 @@ private:
     Result<> replace_store() {
         store::StoreOptions options;
         options.fatal = options_.fatal;
-        options.layer = node::disk_layers().store;
+        options.layer = node::test_disk_layers().store_layer;
         remove_copy();
         return store::Store::salvage(store_, kept_, copy_, options)
             .and_then([this] { return record(); })

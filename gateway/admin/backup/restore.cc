@@ -22,7 +22,7 @@ namespace fs = std::filesystem;
 constexpr std::string_view kKeptFolder = "restored";
 // What a restore makes before it is finished, and what only a finished one or a hub leaves.
 constexpr std::string_view kMade[] = {"store", "control", "audit", kKeptFolder,
-                                      node::kLevelMarkFile};
+                                      node::kLevelFileName};
 constexpr std::string_view kOfHub[] = {"wal", "identity", "membership", node::kRestoredFile};
 
 // An empty folder may be where another disk is mounted.
@@ -55,9 +55,8 @@ Result<> check_unused(const fs::path& data) {
         const auto content = content_of(data / name);
         return !content || !content->empty();
     };
-    if (std::any_of(std::begin(kOfHub), std::end(kOfHub), is_used) ||
-        (!is_used(node::kRestoringFile) &&
-         std::any_of(std::begin(kMade), std::end(kMade), is_used))) {
+    if (std::ranges::any_of(kOfHub, is_used) ||
+        (!is_used(node::kRestoringFile) && std::ranges::any_of(kMade, is_used))) {
         return fail(data.string() +
                     " holds the data of a hub, and a restore overwrites none: move it away first");
     }
@@ -115,7 +114,7 @@ private:
             if (set.set != 0 && node::part_name_of(set) == part) {
                 const bool replaced = std::any_of(backup + 1, chain_.end(), [&](const Stored& one) {
                     const node::SetInBackupCut* later = node::find_set(one.head.cut, set.set);
-                    return later == nullptr || later->since == 0;
+                    return later == nullptr || later->incremental_base_index == 0;
                 });
                 return replaced ? Result<>() : sets_.add(set, piece, last);
             }
@@ -190,8 +189,8 @@ private:
                                        control_.snapshot()};
         auto done = node::store_control(data_, node::encode(image)).map(power_may_fail);
         if (const std::uint32_t level = control_.model().level_required; done && level != 0) {
-            done = node::write_whole(data_, node::kLevelMarkFile,
-                                     node::encode_level_mark(level, options_.program));
+            done = node::write_whole(data_, node::kLevelFileName,
+                                     node::encode_level_file(level, options_.program));
         }
         return done;
     }

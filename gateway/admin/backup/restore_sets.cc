@@ -27,11 +27,11 @@ std::string origin_at(std::uint64_t index, std::size_t nodes) {
 
 Result<> SetsRestorer::add(const node::SetInBackupCut& set, std::string_view piece, bool last) {
     auto done = store_.check_space();
-    if (done && set.since != 0 && !machine_) {
+    if (done && set.incremental_base_index != 0 && !machine_) {
         done = load(set);
     }
     if (done) {
-        done = set.since == 0 ? add_state(set, piece, last) : add_log(piece);
+        done = set.incremental_base_index == 0 ? add_state(set, piece, last) : add_log(piece);
     }
     if (last) {
         installer_.reset();

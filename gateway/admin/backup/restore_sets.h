@@ -19,7 +19,7 @@ std::string origin_at(std::uint64_t index, std::size_t nodes);
 class SetsRestorer {
 public:
     // `last`: the cut that the sets are brought to; it must outlive this.
-    SetsRestorer(std::string directory, const node::Cut& last, std::size_t nodes)
+    SetsRestorer(std::string directory, const node::BackupCut& last, std::size_t nodes)
         : store_(std::move(directory), "the backup"), last_(last), nodes_(nodes) {}
 
     Result<> open(const Fatal& fatal) { return store_.open(fatal); }
@@ -37,7 +37,7 @@ private:
     Result<> load(const node::SetInBackupCut& set);
 
     NewStore store_;
-    const node::Cut& last_;
+    const node::BackupCut& last_;
     std::size_t nodes_;
     std::optional<SlotMap> slots_;
     // These three belong to the set that is being restored.

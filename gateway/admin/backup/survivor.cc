@@ -5,9 +5,9 @@
 
 #include "cluster/members/control.h"
 #include "cluster/members/control_image.h"
-#include "cluster/members/departures.h"
 #include "cluster/members/identity.h"
 #include "cluster/members/level_mark.h"
+#include "cluster/members/replica_eraser.h"
 #include "cluster/members/whole_file.h"
 #include "core/replica/snapshot_install.h"
 #include "core/replica/wal_reader.h"
@@ -27,9 +27,9 @@ tl::unexpected<Error> unusable(const std::string& why) {
 }
 
 Result<> check_mark(wal::Disk& files, const node::NodeOptions& node) {
-    return node::read_whole(files, node::kLevelMarkFile)
+    return node::read_whole(files, node::kLevelFileName)
         .and_then([&node](const std::optional<std::string>& text) -> Result<> {
-            return text ? node::check_level_mark(*text, node.data_dir, node.level).map([](auto) {})
+            return text ? node::check_level_file(*text, node.data_dir, node.level).map([](auto) {})
                         : Result<>();
         });
 }
@@ -50,8 +50,8 @@ Result<std::unique_ptr<Survivor>> Survivor::open(wal::Disk& files, const node::N
         return fail(node.data_dir + " holds no cluster: its node has never served");
     }
     if (model.level_required > node.level) {
-        return fail(node::too_old_message("the data in " + node.data_dir, model.level_required,
-                                          node.level));
+        return fail(node::program_too_old_message("the data in " + node.data_dir,
+                                                  model.level_required, node.level));
     }
     auto store = open_store(node.data_dir + "/store", fatal);
     if (!store) {
@@ -146,7 +146,7 @@ Result<> Survivor::read_log(GroupId group, Index applied, std::string_view origi
 // refilled lacks what it once confirmed.
 bool Survivor::holds(GroupId set) const {
     const auto summary = replica::summary_of(*log_, set);
-    const auto erased = node::Departures::erased_log_end(set, log_->groups());
+    const auto erased = node::ReplicaEraser::erased_log_end(set, log_->groups());
     return summary && (summary->last || store_->flushed_applied(set)) && erased &&
            end_of(set) >= std::pair(erased->term, erased->index);
 }

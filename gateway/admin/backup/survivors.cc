@@ -47,7 +47,7 @@ Result<std::shared_ptr<wal::Disk>> lock_data(const std::string& data_dir) {
     if (const auto owned = check_owner(data_dir); !owned) {
         return tl::unexpected(owned.error());
     }
-    return node::open_layered_disk(data_dir).map_error([&](const wal::DiskError& error) {
+    return node::open_disk_with_test_layer(data_dir).map_error([&](const wal::DiskError& error) {
         return error.fault == wal::DiskFault::kBusy
                    ? Error{data_dir + " is in use: stop the hub that runs there"}
                    : error_of(error);

@@ -24,9 +24,9 @@ constexpr MonoMs kCampusLookMs = 1'000;
 Json side_json(const Heartbeat& word) {
     return {{"name", word.name},
             {"role", name_of(word.role)},
-            {"generation", word.generation},
-            {"level", word.level},
-            {"server_reference", word.reference},
+            {"generation", word.promotion_generation},
+            {"level", word.format_level},
+            {"server_reference", word.server_reference},
             {"doing", word.progress.current_task},
             {"trouble", word.progress.obstacle}};
 }
@@ -42,7 +42,7 @@ std::string summary_of(const Status& status) {
         case Role::kPromoting:
             return own.name + " is about to serve";
         case Role::kSealed:
-            return is_superseded(own.role, own.cause)
+            return is_superseded(own.role, own.seal_cause)
                        ? absl::StrCat(own.name, " is sealed, because ", status.other_name,
                                       " was promoted: run `causeway campus export`, and then "
                                       "`causeway campus follow --discard`")
@@ -55,7 +55,8 @@ std::string summary_of(const Status& status) {
 Json campus_json(const Status& status) {
     const Heartbeat& own = status.own;
     const bool paired = own.role == Role::kFirst || own.role == Role::kSecond;
-    const Cut& cut = own.role == Role::kFirst ? status.other.cut : own.cut;
+    const Cut& cut =
+        own.role == Role::kFirst ? status.other.offered_or_held_cut : own.offered_or_held_cut;
     Json json{{"summary", summary_of(status)},
               {"own", side_json(own)},
               {"other", nullptr},
@@ -72,8 +73,8 @@ Json campus_json(const Status& status) {
             status.other.name.empty() ? Json{{"name", status.other_name}} : side_json(status.other);
         json["other"]["silent_ms"] = status.ms_since_other_heartbeat;
     }
-    if (own.origin.generation != 0 && own.role != Role::kSecond) {
-        json["promoted_to"] = api::time_text(own.origin.at_ms);
+    if (own.era_origin_cut.generation != 0 && own.role != Role::kSecond) {
+        json["promoted_to"] = api::time_text(own.era_origin_cut.at_ms);
     }
     return json;
 }
@@ -92,7 +93,7 @@ io::HttpResponse campus_refusal(const Error& error) {
 CampusApi::CampusApi(io::Loop& loop, node::Node& node, api::Routes& routes, bool holds_sets)
     : loop_(loop), node_(node), timer_(loop, [this] { look(); }) {
     constexpr api::Right kSteer = api::changes(api::Area::kCluster);
-    const auto does = [this](Step step) {
+    const auto does = [this](RequestKind step) {
         return api::with_body(std::bind_front(&CampusApi::change, this, step));
     };
     const api::Handler exports = api::with_body(std::bind_front(&CampusApi::export_page, this));
@@ -103,12 +104,12 @@ CampusApi::CampusApi(io::Loop& loop, node::Node& node, api::Routes& routes, bool
          "{summary! own!:{name! role! generation!:int ...} other!:any caught_up!:bool "
          "lag_ms!:any lag_bytes!:any cut!:any promoted_to!:any against_promote!:[text] "
          "against_switch!:[text] remarks!:[text]}"},
-        {"POST /v1/campus/follow", kSteer, does(Step::kFollow), "Follow the other campus",
+        {"POST /v1/campus/follow", kSteer, does(RequestKind::kFollow), "Follow the other campus",
          "{done!}", "{discard:bool}"},
-        {"POST /v1/campus/switch", kSteer, does(Step::kSwitch), "Switch campuses", "{done!}", "{}"},
-        {"POST /v1/campus/promote", kSteer, does(Step::kPromote), "Promote this campus by force",
+        {"POST /v1/campus/switch", kSteer, does(RequestKind::kSwitch), "Switch campuses", "{done!}", "{}"},
+        {"POST /v1/campus/promote", kSteer, does(RequestKind::kPromote), "Promote this campus by force",
          "{done!}", "{other_is_down!:bool}"},
-        {"POST /v1/campus/leave", kSteer, does(Step::kLeave), "Let the second campus go",
+        {"POST /v1/campus/leave", kSteer, does(RequestKind::kLeave), "Let the second campus go",
          "{done!}", "{}"},
         {"POST /v1/campus/export", kSteer, exports,
          "Export what the other campus lacks", "{lines!:[{...}] gaps!:[text] next!:any}", "{after}"},
@@ -131,7 +132,7 @@ void CampusApi::look() {
     if (std::exchange(asking_, true)) {
         return;
     }
-    node_.campus(loop_, {.step = Step::kStatus}, [this](const Result<std::string>& answer) {
+    node_.campus(loop_, {.kind = RequestKind::kStatus}, [this](const Result<std::string>& answer) {
         asking_ = false;
         const MonoMs passed_ms = loop_.now_ms() - std::exchange(heard_at_, loop_.now_ms());
         if (Result<Status> status = decode_answer<Status>(answer); status && timer_.active()) {
@@ -166,7 +167,7 @@ std::string CampusApi::metrics() const {
 }
 
 void CampusApi::show(api::Call& call) {
-    node_.campus(call.loop, {.step = Step::kStatus},
+    node_.campus(call.loop, {.kind = RequestKind::kStatus},
                  [to = std::move(call.responder)](const Result<std::string>& answer) mutable {
                      const Result<Status> status = decode_answer<Status>(answer);
                      to.respond(status ? api::ok(campus_json(*status))
@@ -174,21 +175,21 @@ void CampusApi::show(api::Call& call) {
                  });
 }
 
-void CampusApi::change(Step step, api::Call& call, api::JsonFields& body) {
-    const bool sure = body.flag(step == Step::kPromote ? "other_is_down" : "discard");
-    if (step == Step::kPromote && !sure) {
+void CampusApi::change(RequestKind step, api::Call& call, api::JsonFields& body) {
+    const bool sure = body.flag(step == RequestKind::kPromote ? "other_is_down" : "discard");
+    if (step == RequestKind::kPromote && !sure) {
         body.refuse("other_is_down",
                     "must be true: if both campuses serve, one loses what it takes");
     }
     if (api::refuse_problem(body, call.responder)) {
         return;
     }
-    const char* done = step == Step::kFollow    ? "this campus begins to follow"
-                       : step == Step::kSwitch  ? "the switch has begun"
-                       : step == Step::kPromote ? "this campus is being promoted"
-                                                : "no other campus follows this one";
+    const char* done = step == RequestKind::kFollow    ? "this campus begins to follow"
+                       : step == RequestKind::kSwitch  ? "the switch has begun"
+                       : step == RequestKind::kPromote ? "this campus is being promoted"
+                                                       : "no other campus follows this one";
     node_.campus(
-        call.loop, {.step = step, .confirmed = sure},
+        call.loop, {.kind = step, .may_discard_or_is_first_page = sure},
         [done, to = std::move(call.responder)](const Result<std::string>& answer) mutable {
             to.respond(answer ? api::ok({{"done", done}}) : campus_refusal(answer.error()));
         });
@@ -204,9 +205,10 @@ void CampusApi::export_page(api::Call& call, api::JsonFields& body) {
         call.responder.respond(api::error(400, "after must be the next of the page before"));
         return;
     }
-    node_.campus(call.loop, {.step = Step::kExport, .set = GroupId(set), .after = Index(index)},
+    node_.campus(call.loop,
+                 {.kind = RequestKind::kExport, .set = GroupId(set), .after_index = Index(index)},
                  [to = std::move(call.responder)](const Result<std::string>& answer) mutable {
-                     const Result<Tail> page = decode_answer<Tail>(answer);
+                     const Result<TailPage> page = decode_answer<TailPage>(answer);
                      to.respond(page ? api::ok(exported(*page)) : campus_refusal(page.error()));
                  });
 }

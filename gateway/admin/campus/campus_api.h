@@ -26,7 +26,7 @@ public:
 private:
     void look();
     void show(api::Call& call);
-    void change(Step step, api::Call& call, api::JsonFields& body);
+    void change(RequestKind step, api::Call& call, api::JsonFields& body);
     void export_page(api::Call& call, api::JsonFields& body);
 
     io::Loop& loop_;

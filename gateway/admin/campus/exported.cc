@@ -143,15 +143,15 @@ Json record_json(std::uint32_t partition, const streaming::BatchRecord& record) 
 
 class ExportedLines {
 public:
-    explicit ExportedLines(const Tail& page) : page_(page) {
+    explicit ExportedLines(const TailPage& page) : page_(page) {
         for_each_applied_command(page, [this](const AppliedTailCommand& command) { add(command); });
     }
     [[nodiscard]] Json take() { return std::move(lines_); }
 
 private:
     void add(const AppliedTailCommand& command) {
-        at_ = command.at;
-        ByteReader in(command.fields);
+        at_ = command.applied_at_ms;
+        ByteReader in(command.bytes_after_header);
         if (const auto address = shadow::address_of(command.publish.topic);
             command.kind == CommandKind::kPublish && address && !command.publish.outputs.empty()) {
             note("a device sent a request to ", command.publish.topic, "");
@@ -239,9 +239,9 @@ private:
         if (append == nullptr) {
             return;
         }
-        const auto stream =
-            std::ranges::find(page_.streams, append->partition.stream, &Tail::Stream::id);
-        if (stream == page_.streams.end() || stream->name.empty()) {
+        const auto stream = std::ranges::find(page_.appended_streams, append->partition.stream,
+                                              &TailPage::AppendedStream::id);
+        if (stream == page_.appended_streams.end() || stream->name.empty()) {
             return;  // It was deleted since, and its records with it.
         }
         // It has passed check_batch() before it was logged.
@@ -261,18 +261,20 @@ private:
             {{"at", api::time_text(at_)}, {"note", before + std::string(name) + after}});
     }
 
-    const Tail& page_;
+    const TailPage& page_;
     Json lines_ = Json::array();
     SetMs at_ = 0;
 };
 
 }  // namespace
 
-Json exported(const Tail& page) {
-    const GroupId set = page.next ? page.set : page.set.next();
-    return {{"lines", ExportedLines(page).take()},
-            {"gaps", page.missing_entries_warnings},
-            {"next", page.set ? Json(absl::StrCat(set.value(), ":", page.next.value())) : Json()}};
+Json exported(const TailPage& page) {
+    const GroupId set = page.next_page_after_index ? page.set : page.set.next();
+    return {
+        {"lines", ExportedLines(page).take()},
+        {"gaps", page.missing_entries_warnings},
+        {"next", page.set ? Json(absl::StrCat(set.value(), ":", page.next_page_after_index.value()))
+                          : Json()}};
 }
 
 }  // namespace causeway::campus

@@ -7,6 +7,6 @@
 
 namespace causeway::campus {
 
-[[nodiscard]] api::Json exported(const Tail& page);
+[[nodiscard]] api::Json exported(const TailPage& page);
 
 }  // namespace causeway::campus

@@ -20,11 +20,6 @@ double real_in(const Json& object, const std::string& name) {
     return value.is_number() ? value.get<double>() : 0;
 }
 
-std::string text_in(const Json& object, const std::string& name) {
-    const Json& value = member(object, name);
-    return value.is_string() ? value.get<std::string>() : "";
-}
-
 Answers::Answers(const std::vector<api::NodeSays>& said) {
     for (const api::NodeSays& one : said) {
         Json json = api::parse_json(one.text.value_or(""));

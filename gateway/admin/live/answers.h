@@ -12,12 +12,12 @@ namespace causeway::live {
 
 using api::compact_json;
 using api::Json;
+using api::text_under;
 
-// These read a member of `object`. They return null, 0 or "" if it is missing or of another type.
+// These read a member of `object`. They return null or 0 if it is missing or of another type.
 [[nodiscard]] const Json& member(const Json& object, const std::string& name);
 [[nodiscard]] std::uint64_t count_in(const Json& object, const std::string& name);
 [[nodiscard]] double real_in(const Json& object, const std::string& name);
-[[nodiscard]] std::string text_in(const Json& object, const std::string& name);
 
 struct Answers {
     explicit Answers(const std::vector<api::NodeSays>& said);

@@ -113,7 +113,7 @@ Json health_of(const Json& cluster, const Json& alarms, const Answers& figures) 
         }
     }
     for (const Json& alarm : member(alarms, "alarms")) {
-        reasons.push_back(text_in(alarm, "cause"));
+        reasons.push_back(text_under(alarm, "cause"));
     }
     const Json& sets = member(cluster, "sets");
     const bool down = std::none_of(sets.begin(), sets.end(), [](const Json& set) {
@@ -210,7 +210,7 @@ Json overview_of(const Json& cluster, const Json& alarms, const Answers& figures
         all[name] = member(cluster, name);
     }
     for (Json& node : all["nodes"]) {
-        if (const Json& part = member(figures.by_node, text_in(node, "name"));
+        if (const Json& part = member(figures.by_node, text_under(node, "name"));
             part.contains("rates")) {
             node.update({{"url", member(part, "url")},
                          {"uptime_s", count_in(part, "uptime_ms") / 1000},

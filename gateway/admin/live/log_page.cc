@@ -33,7 +33,7 @@ Result<Json> log_question(const io::HttpRequest& request) {
 
 Json log_part(const Json& question, const LogRing& ring, const std::string& node,
               const std::string& run) {
-    const std::string only = text_in(question, "node");
+    const std::string only = text_under(question, "node");
     const bool goes_on = question.contains("after");
     const std::uint64_t from = count_in(member(member(question, "after"), node), run);
     auto lines = only.empty() || only == node ? ring.after(from) : std::vector<LogRing::Line>{};
@@ -58,7 +58,7 @@ Json log_part(const Json& question, const LogRing& ring, const std::string& node
 }
 
 io::HttpResponse log_page(const Json& question, Answers answers) {
-    if (const std::string only = text_in(question, "node"); !only.empty()) {
+    if (const std::string only = text_under(question, "node"); !only.empty()) {
         std::erase_if(answers.missing, [&only](const std::string& node) { return node != only; });
         if (answers.missing.empty() && !answers.by_node.contains(only)) {
             return api::error(404, "no such node; `causeway cluster status` lists them");
@@ -69,7 +69,7 @@ io::HttpResponse log_page(const Json& question, Answers answers) {
     std::uint64_t lost = 0;
     for (const auto& [node, part] : answers.by_node.items()) {
         if (const std::uint64_t last = count_in(part, "last"); last != 0) {
-            next[node] = {{text_in(part, "run"), last}};
+            next[node] = {{text_under(part, "run"), last}};
         }
         lost += count_in(part, "lost");
         std::uint64_t time_ms = 0;  // a node's lines keep their order when its clock goes back
@@ -91,8 +91,8 @@ io::HttpResponse log_page(const Json& question, Answers answers) {
         const auto& [node, line] = timed.second;
         lines.push_back({{"time_ms", count_in(*line, "time_ms")},
                          {"node", node},
-                         {"level", text_in(*line, "level")},
-                         {"text", text_in(*line, "text")}});
+                         {"level", text_under(*line, "level")},
+                         {"text", text_under(*line, "text")}});
     }
     return api::ok({{"lines", lines},
                     {"next", to_base64url(compact_json(next))},

@@ -21,12 +21,12 @@ void Peers::find(absl::AnyInvocable<void(const Found&)> take) {
             Found found;
             for (const api::NodeSays& one : said) {
                 const Json answer = api::parse_json(one.text.value_or("{}"));
-                const std::string url = one.text ? text_in(answer, "url") : known_[one.node];
+                const std::string url = one.text ? text_under(answer, "url") : known_[one.node];
                 if (one.node != name() && access::is_origin(url)) {
                     found.urls[one.node] = url;
                 }
                 if (answer.contains("run")) {
-                    found.runs.insert(text_in(answer, "run"));
+                    found.runs.insert(text_under(answer, "run"));
                 }
             }
             known_ = found.urls;

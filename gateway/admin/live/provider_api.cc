@@ -41,7 +41,8 @@ access::OidcRefusal refusal_by_provider(const curl::Reply& reply) {
                     (reply.error.empty() ? "HTTP " + std::to_string(reply.status) : reply.error)};
     }
     const Json body = api::parse_json(reply.body);
-    const std::string said = text_in(body, "error") + " " + text_in(body, "error_description");
+    const std::string said =
+        text_under(body, "error") + " " + text_under(body, "error_description");
     return {401, "the provider refuses the sign-in with HTTP " + std::to_string(reply.status) +
                      ": " + first_words(said, kShownBytesMax) +
                      "; try again, or check api.oidc.client_id and its secret"};
@@ -72,7 +73,7 @@ void ProviderApi::show(api::Call& call) {
 
 std::string ProviderApi::redirect_of(api::Call& call, const Json& body) {
     const std::string origin(call.request.header("Origin").value_or(""));
-    std::string redirect = text_in(body, "redirect_uri");
+    std::string redirect = text_under(body, "redirect_uri");
     if (issuer_ == nullptr) {
         call.responder.respond(api::error(409, "this node has no api.oidc in its configuration"));
     } else if (origin.empty() || !redirect.starts_with(origin + "/")) {
@@ -121,7 +122,7 @@ void ProviderApi::finish(api::Call& call) {
         access::cookie_in(call.request.header("Cookie").value_or(""),
                           sessions_.is_secure(call.request), kAttemptCookie);
     const access::OidcAttempt attempt(secret);
-    if (secret.empty() || !crypto::equal_secrets(text_in(body, "state"), attempt.state)) {
+    if (secret.empty() || !crypto::equal_secrets(text_under(body, "state"), attempt.state)) {
         refuse(call, {401, "the state is not that of this browser's last sign-in: try again"});
         return;
     }
@@ -130,7 +131,7 @@ void ProviderApi::finish(api::Call& call) {
                        {{"Content-Type", "application/x-www-form-urlencoded"}}};
     const auto exchange = std::make_shared<Exchange>(Exchange{std::move(call), attempt});
     exchange->form = form_of({{"grant_type", "authorization_code"},
-                              {"code", text_in(body, "code")},
+                              {"code", text_under(body, "code")},
                               {"redirect_uri", redirect},
                               {"code_verifier", attempt.verifier}});
     // The client is named in one place only («RFC 6749» §2.3), or Okta refuses the request.

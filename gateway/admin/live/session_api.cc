@@ -86,9 +86,9 @@ void SessionApi::show(api::Call& call) {
 void SessionApi::sign_in(api::Call& call) {
     constexpr std::size_t kBodyBytesMax = auth::kJwtBytesMax + 64;  // anybody may send it
     const Json body = api::parse_json(call.request.body.substr(0, kBodyBytesMax));
-    std::string token = text_in(body, "token");
+    std::string token = text_under(body, "token");
     absl::StripAsciiWhitespace(&token);
-    if (token.empty() == text_in(body, "ticket").empty()) {
+    if (token.empty() == text_under(body, "ticket").empty()) {
         call.responder.respond(
             api::error(400, R"(the body must be {"token": "cw_…"} or {"ticket": "…"})"));
         return;
@@ -105,7 +105,7 @@ void SessionApi::sign_in(api::Call& call) {
     if (is_too_early(guard_, call)) {
         return;
     }
-    auto ticket = guard_.unseal(text_in(body, "ticket"));
+    auto ticket = guard_.unseal(text_under(body, "ticket"));
     if (!ticket || ticket->issuer.empty()) {
         guard_.turn_away(call.request, call.responder, call.peer, 401,
                          "the ticket is not good any more: sign in with a token");

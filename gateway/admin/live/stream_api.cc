@@ -1,6 +1,5 @@
 #include "gateway/admin/live/stream_api.h"
 
-#include <algorithm>
 #include <functional>
 
 #include "core/message/usage.h"
@@ -210,7 +209,7 @@ void StreamApi::send_log(Stream& stream, Watch& watch, const Json& page) {
         !member(page, "lines").empty() || count_in(page, "lost") != 0 || hash != watch.sent_hash;
     if (!news || stream.send(event_text("log", page))) {
         watch.sent_hash = hash;
-        watch.target = stream.wishes.log + "&limit=1000&after=" + text_in(page, "next");
+        watch.target = stream.wishes.log + "&limit=1000&after=" + text_under(page, "next");
     }
 }
 

@@ -19,40 +19,40 @@ namespace {
 struct StateReading {
     io::HttpResponder responder;
     router::RulesRouter::Set set;
-    keyed::Query query;
+    keyed::RuleStateQuery query;
     bool strings;                       // of the SQL may be shown
     std::optional<std::size_t> rule{};  // whose keys are asked for
-    std::map<keyed::Name, keyed::Totals> totals{};
+    std::map<keyed::RuleStateName, keyed::RuleStateTotals> totals{};
     std::map<std::string, std::string> keys{};
     std::optional<std::string> complete_to{};  // beyond this key, some set has more
     api::Json missing = api::Json::array();
 
-    void add(keyed::View& view) {
-        for (const keyed::View::RuleTotals& kept : view.rule_totals) {
+    void add(keyed::RuleStateView& view) {
+        for (const keyed::RuleStateView::RuleTotals& kept : view.rule_totals) {
             totals[kept.name] += kept.totals;
         }
         if (view.has_more_keys && !view.keys.empty()) {
             complete_to =
                 std::min(complete_to.value_or(view.keys.back().key), view.keys.back().key);
         }
-        for (keyed::View::Key& key : view.keys) {
-            keys.emplace(std::move(key.key), std::move(key.row));
+        for (keyed::RuleStateView::Key& key : view.keys) {
+            keys.emplace(std::move(key.key), std::move(key.encoded_state));
         }
     }
 };
 
-api::Json totals_json(const std::string& rule, const keyed::Totals& totals) {
+api::Json totals_json(const std::string& rule, const keyed::RuleStateTotals& totals) {
     return {{"id", rule},
             {"in_use", false},
             {"keys", totals.keys},
             {"bytes", totals.bytes},
             {"timers", totals.fired_timers},
             {"held_back", totals.suppressed_by_once_per},
-            {"late", totals.late},
-            {"repeated", totals.repeated},
-            {"refused", totals.refused},
-            {"expired", totals.expired},
-            {"dropped", totals.dropped}};
+            {"late", totals.late_messages},
+            {"repeated", totals.duplicate_messages},
+            {"refused", totals.refused_messages},
+            {"expired", totals.expired_keys},
+            {"dropped", totals.dropped_runs}};
 }
 
 // The active rules with memory, and then what earlier ones have left.
@@ -64,7 +64,7 @@ api::Json rules_json(StateReading& reading) {
         if (!rule.state || (!wanted.empty() && rule.id != wanted)) {
             continue;
         }
-        const keyed::Name name{rule.id, rule.state->grouping};
+        const keyed::RuleStateName name{rule.id, rule.state->grouping};
         all.emplace_back(totals_json(rule.id, reading.totals[name]))
             .update(
                 {{"in_use", rule.enabled},
@@ -109,7 +109,8 @@ io::HttpResponse state_response(StateReading& reading) {
     const std::string* last = nullptr;
     bool more = reading.complete_to.has_value();
     for (const auto& [key, row] : reading.keys) {
-        if (count++ == reading.query.max || (reading.complete_to && key > *reading.complete_to)) {
+        if (count++ == reading.query.keys_max ||
+            (reading.complete_to && key > *reading.complete_to)) {
             more = true;
             break;
         }
@@ -136,14 +137,14 @@ void StateApi::erase(const io::HttpRequest& request, io::HttpResponder responder
 void StateApi::list(api::Call& call) {
     const io::HttpRequest& request = call.request;
     io::HttpResponder& responder = call.responder;
-    keyed::Query query{{request.query_value("rule").value_or(""), 0},
-                       request.query_value("prefix").value_or(""),
-                       std::nullopt,
-                       0};
+    keyed::RuleStateQuery query{{request.query_value("rule").value_or(""), 0},
+                                request.query_value("prefix").value_or(""),
+                                std::nullopt,
+                                0};
     const std::optional<std::string> after = request.query_value("after");
     const auto limit = api::number_of(request, "limit", query.name.rule.empty() ? 0 : 100);
-    query.after = after ? key_of_cursor(*after) : std::nullopt;
-    if (!limit || *limit > kRecordScanMax || after.has_value() != query.after.has_value()) {
+    query.after_key = after ? key_of_cursor(*after) : std::nullopt;
+    if (!limit || *limit > kRecordScanMax || after.has_value() != query.after_key.has_value()) {
         return responder.respond(
             api::error(400, "limit is a number up to 1000, and after is the next of an answer"));
     }
@@ -159,11 +160,11 @@ void StateApi::list(api::Call& call) {
             rule.state && rule.id == query.name.rule) {
             all->rule = i;
             all->query.name.key_expression_hash = rule.state->grouping;
-            all->query.max = static_cast<std::uint32_t>(*limit);
+            all->query.keys_max = static_cast<std::uint32_t>(*limit);
         }
     }
-    sets_().read_all<keyed::View>(keyed::record_key_of(all->query), [all](auto gathered) {
-        for (keyed::View& view : gathered.parts) {
+    sets_().read_all<keyed::RuleStateView>(keyed::record_key_of(all->query), [all](auto gathered) {
+        for (keyed::RuleStateView& view : gathered.parts) {
             all->add(view);
         }
         all->missing = api::missing_sets(gathered.missing);

@@ -1,6 +1,5 @@
 // What operators do to one client.
 #include <limits>
-#include <utility>
 
 #include "cluster/node/node.h"
 #include "core/queue/name.h"

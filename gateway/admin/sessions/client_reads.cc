@@ -171,13 +171,13 @@ void show_why(const SharedRequest& request) {
 }
 
 void list_refusals(const SharedRequest& request) {
-    request->context.presence.refusals({request->query("prefix"), request->page.max},
-                                       pass_on_to(request));
+    request->context.presence.newest("refusals", request->query("prefix"), request->page.max,
+                                     pass_on_to(request));
 }
 
 void list_denials(const SharedRequest& request) {
-    request->context.presence.denials({request->query("prefix"), request->page.max},
-                                      pass_on_to(request));
+    request->context.presence.newest("denials", request->query("prefix"), request->page.max,
+                                     pass_on_to(request));
 }
 
 }  // namespace causeway::sessions

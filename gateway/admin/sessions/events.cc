@@ -283,7 +283,6 @@ void unpack_events(const nlohmann::json& packed, const std::string& node, Events
         one.at("time_ms").get_to(event.time_ms);
         one.at("first_ms").get_to(event.first_ms);
         one.at("count").get_to(event.count);
-        // Programs up to 1.18 send none of the rest.
         read_word(one, "protocol", kProtocolWords, event.client.protocol);
         read_word(one, "login", kLoginWords, event.client.login);
         event.client.websocket = one.value("websocket", false);

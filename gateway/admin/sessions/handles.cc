@@ -20,11 +20,11 @@ std::string handle_of(std::string_view text) {
         return "@" + to_hex(crypto::sha256(text)).substr(0, kDigestDigits);
     }
     std::string handle = text == "." || text == ".." ? "@" : "";
-    for (const char& byte : text) {
+    for (const char byte : text) {
         if (absl::ascii_isalnum(byte) || byte == '-' || byte == '_' || byte == '.') {
             handle += byte;
         } else {
-            handle.append("%").append(absl::AsciiStrToUpper(to_hex({&byte, 1})));
+            append_percent(byte, handle);
         }
     }
     return handle;

@@ -1,7 +1,6 @@
 #include "gateway/admin/sessions/own_clients.h"
 
 #include <algorithm>
-#include <charconv>
 #include <limits>
 #include <memory>
 #include <utility>
@@ -124,9 +123,7 @@ Json live_json(const LiveFacts& facts, const std::string& node, std::uint64_t bo
     json["listener"] = facts.listener;
     json["address"] = facts.address;
     if (const std::size_t colon = facts.socket.rfind(':'); colon != std::string::npos) {
-        unsigned port = 0;
-        std::from_chars(&facts.socket[colon + 1], facts.socket.data() + facts.socket.size(), port);
-        json["port"] = port;
+        json["port"] = whole_number<unsigned>(facts.socket.substr(colon + 1)).value_or(0);
     }
     json["protocol"] = !facts.translated.empty()              ? facts.translated
                        : facts.version == mqtt::Version::k5   ? "5.0"

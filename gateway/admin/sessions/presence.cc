@@ -44,9 +44,7 @@ std::vector<HeardConnection> hear_connections(Json all, const std::string& node)
         one.at("address").get_to(row.live.address);
         one.at("connected_ms").get_to(row.live.since_ms);
         one.at("counters").at("denied_publishes").get_to(row.live.denied_publishes);
-        // Programs up to 1.17 do not count these.
-        row.live.refused_publishes =
-            one.at("counters").value("refused_publishes", std::uint64_t{0});
+        one.at("counters").at("refused_publishes").get_to(row.live.refused_publishes);
         row.live.client_id = row.client_id;
         row.live.protocol =
             protocol_in_words(one.value("protocol", ""), one.value("websocket", false));
@@ -114,18 +112,6 @@ Json events_in_words(const Events& events, std::size_t limit) {
         all.push_back(event_in_words(events[i]));
     }
     return all;
-}
-
-// Asks for the newest events of one sort, and answers with them under `key`.
-void ask_for_newest(api::Questions& questions, const char* key, const RefusalsQuery& query,
-                    Presence::Done done) {
-    auto take = [key, limit = query.limit, done = std::move(done)](HeardOfClients& heard) mutable {
-        const Events newest = folded(std::move(heard.evidence.events));
-        done(with_missing_nodes({{key, events_in_words(newest, limit)}},
-                                heard.evidence.missing_nodes));
-    };
-    ask_gateways(questions, std::string("client-") + key,
-                 {{"prefix", to_base64(query.prefix)}, {"limit", query.limit}}, std::move(take));
 }
 
 struct ConnectionSearch {
@@ -250,12 +236,14 @@ void Presence::history(const std::string& id, Done done) {
     ask_gateways(questions_, "client-history", about_id(id), std::move(take));
 }
 
-void Presence::refusals(const RefusalsQuery& query, Done done) {
-    ask_for_newest(questions_, "refusals", query, std::move(done));
-}
-
-void Presence::denials(const RefusalsQuery& query, Done done) {
-    ask_for_newest(questions_, "denials", query, std::move(done));
+void Presence::newest(const char* key, const std::string& prefix, std::size_t limit, Done done) {
+    auto take = [key, limit, done = std::move(done)](HeardOfClients& heard) mutable {
+        const Events events = folded(std::move(heard.evidence.events));
+        done(with_missing_nodes({{key, events_in_words(events, limit)}},
+                                heard.evidence.missing_nodes));
+    };
+    ask_gateways(questions_, std::string("client-") + key,
+                 {{"prefix", to_base64(prefix)}, {"limit", limit}}, std::move(take));
 }
 
 void Presence::why(const std::string& id, SessionFacts session, Done done) {

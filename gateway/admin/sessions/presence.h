@@ -30,11 +30,6 @@ struct ConnectedQuery {
     std::size_t limit = 100;
 };
 
-struct RefusalsQuery {
-    std::string prefix;  // of the client id, the name or the address
-    std::size_t limit = 100;
-};
-
 class Presence {
 public:
     // Called once, later. The object has "missing_nodes" if some did not answer. It repeats the id
@@ -53,10 +48,9 @@ public:
     void kick(const std::string& id, Done done);
     // {"client_id", "events"}
     void history(const std::string& id, Done done);
-    // {"refusals"}
-    void refusals(const RefusalsQuery& query, Done done);
-    // {"denials"}
-    void denials(const RefusalsQuery& query, Done done);
+    // The newest events under `key`, which is "refusals" or "denials". `prefix` is that of the
+    // client id, the name or the address.
+    void newest(const char* key, const std::string& prefix, std::size_t limit, Done done);
     // {"client_id", "connected", "cause", "why", "connections"}, and perhaps "denial", "device" and
     // "assigned_id"
     void why(const std::string& id, SessionFacts session, Done done);

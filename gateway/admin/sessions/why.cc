@@ -4,6 +4,9 @@
 #include <array>
 #include <set>
 
+#include <absl/strings/str_join.h>
+#include <absl/strings/str_replace.h>
+
 #include "core/base/one_line.h"
 #include "gateway/access/auth/authenticate.h"
 #include "gateway/access/history/wording.h"
@@ -28,15 +31,6 @@ std::string time_between(std::uint64_t from_ms, std::uint64_t to_ms) {
     return s < 172'800 ? std::to_string(s / 3'600) + " h" : std::to_string(s / 86'400) + " days";
 }
 
-template <typename Texts>
-std::string joined_by_and(const Texts& texts) {
-    std::string all;
-    for (const std::string& text : texts) {
-        all.append(all.empty() ? "" : " and ").append(text);
-    }
-    return all;
-}
-
 // People paste the commands of a remedy into a shell, and strangers choose client ids.
 std::string word_for_shell(const std::string& value) {
     const bool plain = std::all_of(value.begin(), value.end(), [](const char& c) {
@@ -47,14 +41,7 @@ std::string word_for_shell(const std::string& value) {
 
 // The name of a user may hold anything.
 std::string key_for_shell(const std::string& key) {
-    if (auth::is_plain_key(key)) {
-        return key;
-    }
-    std::string word = "'";
-    for (const char c : key) {
-        word += c == '\'' ? std::string("'\\''") : std::string(1, c);
-    }
-    return word + "'";
+    return auth::is_plain_key(key) ? key : "'" + absl::StrReplaceAll(key, {{"'", "'\\''"}}) + "'";
 }
 
 // Null: the client has no connect, disconnect or refusal.
@@ -132,7 +119,8 @@ private:
         }
         if (!known_.live && !known_.missing_nodes.empty()) {
             text += (known_.missing_nodes.size() == 1 ? " (node " : " (nodes ") +
-                    joined_by_and(known_.missing_nodes) + " did not answer and may know more)";
+                    absl::StrJoin(known_.missing_nodes, " and ") +
+                    " did not answer and may know more)";
         }
         return {std::string(cause), one_line(text) + "."};
     }
@@ -163,10 +151,11 @@ private:
         if (count < kEndsOfPattern) {
             return std::nullopt;
         }
+        addresses.erase("");
         return say("shared_id",
                    "is connected, but was taken over " + std::to_string(count) + " times within " +
                        time_between(first_ms, known_.now_ms + 1000) + ", so clients at " +
-                       joined_by_and(addresses) + " probably share this id",
+                       absl::StrJoin(addresses, " and ") + " probably share this id",
                    "give each client an id of its own");
     }
 
@@ -317,8 +306,9 @@ private:
                 reasons.push_back(one.what);
                 commands.push_back("`" + one.command + "`");
             }
-            return say(all.front().cause, "cannot connect because " + joined_by_and(reasons),
-                       "run " + joined_by_and(commands));
+            return say(all.front().cause,
+                       "cannot connect because " + absl::StrJoin(reasons, " and "),
+                       "run " + absl::StrJoin(commands, " and "));
         }
         if (product == nullptr) {
             return std::nullopt;

@@ -81,9 +81,8 @@ struct Gathering : std::enable_shared_from_this<Gathering> {
 
     void on_sifted(const std::vector<Witness>& witnesses) {
         const auto meant = first_hits(witnesses, Ask::kNewest, wanted.size());
-        std::erase_if(wanted, [&meant](std::uint64_t message) {
-            return std::find(meant.begin(), meant.end(), message) == meant.end();
-        });
+        std::erase_if(wanted,
+                      [&meant](std::uint64_t id) { return std::ranges::count(meant, id) == 0; });
         ask_for_steps();
     }
 
@@ -107,8 +106,7 @@ struct Gathering : std::enable_shared_from_this<Gathering> {
                 page.stories.push_back(std::move(*story));
             }
         }
-        std::stable_sort(page.stories.begin(), page.stories.end(),
-                         [](const Story& a, const Story& b) { return a.began_us > b.began_us; });
+        std::ranges::stable_sort(page.stories, std::greater{}, &Story::began_us);
         page.next = question.cursor;
         for (const Witness& finder : finders) {
             if (finder.said) {

@@ -7,6 +7,7 @@
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_split.h>
 
+#include "core/base/digits.h"
 #include "core/message/topic.h"
 #include "gateway/admin/tracing/otlp.h"
 #include "gateway/admin/tracing/story_text.h"
@@ -31,7 +32,7 @@ bool add_ids(const std::string& list, Filter& filter) {
     const std::vector<std::string> words = absl::StrSplit(list, ',');
     for (const std::string& word : words) {
         const std::string whole =
-            word.size() == 32 ? absl::StrCat("00-", word, "-", id_text(1), "-01") : word;
+            word.size() == 32 ? absl::StrCat("00-", word, "-", hex_of(1), "-01") : word;
         if (const auto id = parse_id(word)) {
             filter.messages.push_back(*id);
         } else if (const auto parent = trace::parse_traceparent(absl::AsciiStrToLower(whole))) {

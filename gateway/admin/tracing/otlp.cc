@@ -5,6 +5,7 @@
 #include <absl/strings/escaping.h>
 #include <absl/strings/str_cat.h>
 
+#include "core/base/digits.h"
 #include "core/base/hash.h"
 #include "gateway/admin/tracing/story_text.h"
 #include "gateway/http/fast_json.h"
@@ -58,9 +59,9 @@ void put_status(const trace::Step& step, std::string& out) {
 void put_message_span(const Story& story, const Event& received, std::string& out) {
     const trace::Step& step = received.step;
     const Event* answered = story.first(trace::StepKind::kAnswered);
-    api::put_utf8(R"(,"name":"publish","kind":2,"spanId":)", id_text(step.mark.message), out);
+    api::put_utf8(R"(,"name":"publish","kind":2,"spanId":)", hex_of(step.mark.message), out);
     if (step.parent != 0) {
-        api::put_utf8(R"(,"parentSpanId":)", id_text(step.parent), out);
+        api::put_utf8(R"(,"parentSpanId":)", hex_of(step.parent), out);
     }
     put_times(received.at_us, answered == nullptr ? story.ended_us : answered->at_us, out);
     put_status(answered == nullptr ? step : answered->step, out);
@@ -77,8 +78,8 @@ void put_message_span(const Story& story, const Event& received, std::string& ou
 void put_step_span(const Story& story, const Event& event, std::string& out) {
     const trace::Step& step = event.step;
     api::put_utf8(R"(,"name":)", name_of(step.kind), out);
-    api::put_utf8(R"(,"kind":1,"spanId":)", id_text(span_id_of(story, event)), out);
-    api::put_utf8(R"(,"parentSpanId":)", id_text(step.mark.message), out);
+    api::put_utf8(R"(,"kind":1,"spanId":)", hex_of(span_id_of(story, event)), out);
+    api::put_utf8(R"(,"parentSpanId":)", hex_of(step.mark.message), out);
     put_times(event.at_us - story.delay_us(event), event.at_us, out);
     put_status(step, out);
     out += R"(,"attributes":[)";

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/digits.h"
 #include "core/message/topic.h"
 #include "gateway/admin/tracing/testimony.h"
 #include "gateway/http/fast_json.h"
@@ -37,7 +38,7 @@ std::optional<Trace> parse_trace(const control::Document& document) {
 
 std::string trace_json(const Trace& trace) {
     std::string out;
-    api::put_utf8(R"({"id":)", id_text(trace.wanted.id), out);
+    api::put_utf8(R"({"id":)", hex_of(trace.wanted.id), out);
     api::put_text(R"(,"client":)", trace.wanted.client_id, out);
     api::put_text(R"(,"topic":)", trace.wanted.filter, out);
     api::put_number(R"(,"one_in":)", trace.wanted.one_in, out);
@@ -48,7 +49,7 @@ std::string trace_json(const Trace& trace) {
 }
 
 control::PutDocument put_trace(const Trace& trace, std::uint64_t expected) {
-    return {kTraceDocuments, id_text(trace.wanted.id), expected, trace_json(trace)};
+    return {kTraceDocuments, hex_of(trace.wanted.id), expected, trace_json(trace)};
 }
 
 void Schedule::update(const control::Documents& documents, MonoMs now, std::uint64_t wall_ms) {
@@ -77,8 +78,7 @@ std::vector<Trace> Schedule::traces(MonoMs now) const {
     for (const auto& [revision, known] : by_revision_) {
         all.emplace_back(known.trace).running = now < known.marks_until;
     }
-    std::sort(all.begin(), all.end(),
-              [](const Trace& a, const Trace& b) { return a.started_ms > b.started_ms; });
+    std::ranges::sort(all, std::greater{}, &Trace::started_ms);
     return all;
 }
 
@@ -93,7 +93,7 @@ std::vector<control::Command> Schedule::due(MonoMs now) const {
             commands.emplace_back(put_trace(trace, at->first));
         } else if (!trace.running && (++ended > kEndedMax || over)) {
             commands.emplace_back(
-                control::DeleteDocument{kTraceDocuments, id_text(trace.wanted.id), at->first});
+                control::DeleteDocument{kTraceDocuments, hex_of(trace.wanted.id), at->first});
         }
     }
     return commands;

@@ -5,6 +5,7 @@
 #include <absl/strings/escaping.h>
 #include <absl/strings/str_cat.h>
 
+#include "core/base/digits.h"
 #include "gateway/admin/tracing/verdict.h"
 #include "gateway/http/fast_json.h"
 
@@ -104,7 +105,7 @@ void put_event(const Story& story, const Event& event, std::string& out) {
 
 void put_beginning(const trace::Step& step, std::string& out) {
     if (step.parent != 0) {
-        api::put_utf8(R"(,"parent_id":)", id_text(step.parent), out);
+        api::put_utf8(R"(,"parent_id":)", hex_of(step.parent), out);
     }
     api::put_text(R"(,"client":)", step.subject, out);
     api::put_text(R"(,"topic":)", step.topic, out);
@@ -113,7 +114,7 @@ void put_beginning(const trace::Step& step, std::string& out) {
     out += R"(,"traces":[)";
     for (const std::uint64_t id : step.wanted) {
         api::put_comma(out);
-        api::put_utf8("", id_text(id), out);
+        api::put_utf8("", hex_of(id), out);
     }
     out += "]";
 }
@@ -147,7 +148,7 @@ std::string delay_text(std::int64_t delay_us) {
 }
 
 void put_story(const Story& story, std::string& out) {
-    api::put_utf8(R"({"id":)", id_text(story.mark().message), out);
+    api::put_utf8(R"({"id":)", hex_of(story.mark().message), out);
     api::put_utf8(R"(,"trace_id":)", absl::BytesToHexString(trace_id_of(story.mark())), out);
     if (const Event* received = story.first(trace::StepKind::kReceived)) {
         put_beginning(received->step, out);

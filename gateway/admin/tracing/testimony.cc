@@ -2,8 +2,7 @@
 
 #include <charconv>
 
-#include <absl/strings/str_cat.h>
-
+#include "core/base/digits.h"
 #include "core/base/flat_reader.h"
 #include "core/base/flat_writer.h"
 
@@ -119,8 +118,6 @@ std::optional<Testimony> decode_testimony(std::string_view bytes) {
     return testimony;
 }
 
-std::string id_text(std::uint64_t id) { return absl::StrCat(absl::Hex(id, absl::kZeroPad16)); }
-
 std::optional<std::uint64_t> parse_id(std::string_view text) {
     const auto id = from_digits(text);
     return id == 0U ? std::nullopt : id;
@@ -133,7 +130,7 @@ std::string trace_id_of(const trace::Mark& mark) {
 std::string cursor_text(const Cursor& cursor) {
     std::string text;
     for (const Place& place : cursor) {
-        text.append(id_text(place.ring)).append(id_text(place.number));
+        text.append(hex_of(place.ring)).append(hex_of(place.number));
     }
     return text;
 }

@@ -94,8 +94,7 @@ struct Witness {
 [[nodiscard]] std::optional<Question> decode_question(std::string_view bytes);
 [[nodiscard]] std::optional<Testimony> decode_testimony(std::string_view bytes);
 
-// Ids are 16 digits, and never 0.
-[[nodiscard]] std::string id_text(std::uint64_t id);
+// Ids are the 16 digits of hex_of(), and never 0.
 [[nodiscard]] std::optional<std::uint64_t> parse_id(std::string_view text);
 [[nodiscard]] std::string trace_id_of(const trace::Mark& mark);
 [[nodiscard]] std::string cursor_text(const Cursor& cursor);

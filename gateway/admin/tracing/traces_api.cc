@@ -106,8 +106,12 @@ void TracesApi::begin(api::Call& call) {
     if (!asked) {
         return call.responder.respond(asked.error());
     }
+    if (running() + starting_ >= kRunningMax) {
+        return call.responder.respond(api::error(409, "16 traces are running; stop one first"));
+    }
+    ++starting_;
     asked->by = call.who.id;
-    start(*asked, std::move(call.responder));
+    put(*asked, std::move(call.responder));
 }
 
 void TracesApi::show_or_stop(api::Call& call) {
@@ -132,15 +136,6 @@ void TracesApi::list(io::HttpResponder responder) const {
     responder.respond(api::ok({{"traces", traces},
                                {"sample_one_in", selection.one_in},
                                {"follow_traceparent", selection.follow_traceparent}}));
-}
-
-void TracesApi::start(const Trace& trace, io::HttpResponder responder) {
-    if (running() + starting_ >= kRunningMax) {
-        responder.respond(api::error(409, "16 traces are running; stop one first"));
-    } else {
-        ++starting_;
-        put(trace, std::move(responder));
-    }
 }
 
 void TracesApi::put(const Trace& trace, io::HttpResponder responder) {

@@ -27,7 +27,6 @@ public:
 
 private:
     void refresh();
-    void start(const Trace& trace, io::HttpResponder responder);
     void put(const Trace& trace, io::HttpResponder responder);
 
     io::Loop& loop_;

@@ -1,6 +1,5 @@
 #include "gateway/devices/coap/requests.h"
 
-#include <algorithm>
 #include <array>
 #include <utility>
 

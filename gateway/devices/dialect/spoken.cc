@@ -1,7 +1,5 @@
 #include "gateway/devices/dialect/spoken.h"
 
-#include <algorithm>
-
 #include <nlohmann/json.hpp>
 
 #include "core/base/concat.h"

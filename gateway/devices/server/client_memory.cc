@@ -38,7 +38,7 @@ std::uint64_t received_bytes(Connection& connection, const Connection::Holding& 
 
 // What is due from a client that the hub does not read is not that client's fault.
 std::uint64_t output_due(Connection& connection, const Connection::Holding& holding) {
-    const session::WaitingDeliveries waiting = connection.session().waiting();
+    const session::HeldDeliveriesView waiting = connection.session().waiting();
     const std::uint64_t unacknowledged = connection.paused() ? 0 : waiting.unacknowledged_bytes();
     return std::max<std::uint64_t>(holding.unsent, unacknowledged) +
            (unacknowledged != 0 ? waiting.held_bytes() : 0);
@@ -107,7 +107,7 @@ void ClientMemory::measure(Connection& connection) {
     }
     const Marks marks = marks_[transport::slot_of(connection.nonce())];
     const Connection::Holding holding = connection.holding();
-    const session::WaitingDeliveries waiting = connection.session().waiting();
+    const session::HeldDeliveriesView waiting = connection.session().waiting();
     const std::size_t output = holding.unsent + waiting.held_bytes();
     const std::size_t input = std::max(holding.input, marks.starves ? 0 : holding.packet);
     if (!marks.has_account && output + input + waiting.deferred_bytes() <= memory::kFreeBytes &&
@@ -150,7 +150,7 @@ void ClientMemory::end_turn() {
 // --- granting ------------------------------------------------------------------------------------
 
 memory::Demand ClientMemory::output_demand(Connection& connection, std::size_t bytes) const {
-    const session::WaitingDeliveries waiting = connection.session().waiting();
+    const session::HeldDeliveriesView waiting = connection.session().waiting();
     const auto account = accounts_.find(connection.nonce());
     return {bytes, connection.holding().unsent + waiting.held_bytes() + waiting.deferred_bytes(),
             marks_[transport::slot_of(connection.nonce())].output_pace,
@@ -297,7 +297,7 @@ void ClientMemory::tick() {
         marks.input_pace = account.input.tick(received_bytes(*connection, holding),
                                               input_due(*connection, holding), marks.input_pace) &
                            0xFU;
-        session::WaitingDeliveries waiting = connection->session().waiting();
+        session::HeldDeliveriesView waiting = connection->session().waiting();
         waiting.copy_held_messages();
         if (due + waiting.held_bytes() + holding.input == 0 && !account.in_line) {
             idle.push_back(nonce);

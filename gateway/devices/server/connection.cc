@@ -23,27 +23,27 @@ MonoMs patience_of(const transport::ListenerOptions& listener) {
     return listener.datagrams && listener.tls != nullptr ? 50'000 : 0;
 }
 
-session::Admission admission_of(identity::Grant grant, identity::Authenticator& authenticator) {
-    session::Admission admission;
+session::LoginGrant admission_of(identity::Grant grant, identity::Authenticator& authenticator) {
+    session::LoginGrant admission;
     admission.access = std::move(grant.access);
     admission.client_id = std::move(grant.client_id);
     if (grant.scram != nullptr) {
-        admission.auth_methods = std::make_unique<DeviceScram>(authenticator, std::move(*grant.scram));
+        admission.enhanced_auth_methods = std::make_unique<DeviceScram>(authenticator, std::move(*grant.scram));
     }
     admission.publish_rate_max = grant.limits.publish_rate_max;
     admission.publish_bytes_rate_max = grant.limits.publish_bytes_rate_max;
-    admission.expires_at = grant.expires_at;
-    admission.device_facts = std::move(grant.device);
-    admission.ends_with_connection = grant.ends_with_connection;
+    admission.credentials_expire_at = grant.expires_at;
+    admission.encoded_device_for_rules = std::move(grant.device);
+    admission.forces_zero_session_expiry = grant.ends_with_connection;
     admission.checks_resumed_shared_filters = grant.checks_resumed_groups;
-    admission.is_user = grant.user;
-    admission.id_is_device_key = grant.own_id;
-    admission.refuse_when_full = grant.refuse_when_full;
-    admission.sessions_max = grant.sessions_max;
+    admission.is_user_login = grant.user;
+    admission.client_id_is_device_key = grant.own_id;
+    admission.refuse_when_inbox_full = grant.refuse_when_full;
+    admission.sessions_per_login_max = grant.sessions_max;
     admission.device_registration_id = grant.incarnation;
-    admission.identity = grant.name.identity;
-    admission.id_is_login_name = grant.name.is_client_id;
-    admission.ignores_user_name = grant.name.identity != kAnonymous && !grant.name.is_user_name;
+    admission.login_identity_hash = grant.name.identity;
+    admission.client_id_is_login_name = grant.name.is_client_id;
+    admission.username_is_unverified = grant.name.identity != kAnonymous && !grant.name.is_user_name;
     return admission;
 }
 
@@ -139,7 +139,7 @@ Connection::Connection(Shared& shared, std::uint64_t nonce, transport::Lobby::Gu
       channel_(*this, *guest.listener, nonce, std::move(guest.stream), kSubprotocols),
       waited_(guest.waited),
       session_(nonce,
-               session::Peer{std::move(guest.host),
+               session::ClientTransport{std::move(guest.host),
                              auth::may_connect(guest.listener->options.policy, false),
                              !guest.listener->options.translated.empty()},
                shared.options.limits, shared.status.sessions, random,

@@ -16,7 +16,7 @@ constexpr std::uint8_t kStepsMax = 16;
 }  // namespace
 
 bool begin_authentication(Context& c, std::string_view method) {
-    const AuthMethods* own = c.admission ? c.admission->auth_methods.get() : nullptr;
+    const AuthMethods* own = c.login_grant ? c.login_grant->enhanced_auth_methods.get() : nullptr;
     const AuthMethods* methods = own != nullptr ? own : c.limits->authentication;
     LazyState& extra = c.ensure_lazy_state();
     extra.auth_exchange = methods == nullptr ? nullptr : methods->begin(method);

@@ -75,7 +75,7 @@ Cause cause_of_refusal(ReasonCode code) {
 
 std::optional<ReasonCode> refusal(const Context& c, const mqtt::Connect& packet,
                                   bool core_available) {
-    if (!c.peer.may_connect) {  // [MQTT-3.1.4-2]
+    if (!c.peer.is_admitted_by_listener) {  // [MQTT-3.1.4-2]
         return ReasonCode::kNotAuthorized;
     }
     // 3.1 knows no empty id, and without Clean Session a 3.1.1 client must bring its own
@@ -127,7 +127,7 @@ void on_connect(Context& c, const mqtt::Connect& packet, bool core_available, Ef
     c.client_id = std::string(c.client_id_for(packet.client_id));  // [MQTT-3.1.3-5]
     if (const auto code = refusal(c, packet, core_available)) {
         c.counters->limits.topic += *code == ReasonCode::kTopicNameInvalid ? 1 : 0;  // of the will
-        const Cause cause = c.peer.may_connect ? cause_of_refusal(*code) : Cause::kNoCredentials;
+        const Cause cause = c.peer.is_admitted_by_listener ? cause_of_refusal(*code) : Cause::kNoCredentials;
         if (cause == Cause::kWillDenied) {
             out.report.denials.push_back(explain_will(c, *packet.will));
         } else if (cause == Cause::kTopicLimit) {
@@ -143,7 +143,7 @@ void on_connect(Context& c, const mqtt::Connect& packet, bool core_available, Ef
         return;
     }
     if (c.client_id.empty()) {
-        c.client_id = make_client_id(c.random, c.nonce);  // [MQTT-3.1.3-6] [MQTT-3.2.2-16]
+        c.client_id = make_client_id(c.id_random_seed, c.connection_nonce);  // [MQTT-3.1.3-6] [MQTT-3.2.2-16]
         c.ensure_lazy_state().assigned_client_id = c.client_id;
     }
     c.terms.keep_alive_s = packet.keep_alive_s;  // [MQTT-3.2.2-22]
@@ -158,7 +158,7 @@ void on_connect(Context& c, const mqtt::Connect& packet, bool core_available, Ef
         std::min(packet.properties.topic_alias_maximum, c.limits->topic_alias_maximum));
     c.terms.requested_session_expiry_s =
         v5 ? packet.properties.session_expiry_interval_s : (packet.clean_start ? 0 : kNeverExpires);
-    if (packet.user_name && !(c.admission && c.admission->ignores_user_name)) {
+    if (packet.user_name && !(c.login_grant && c.login_grant->username_is_unverified)) {
         c.username = std::string(*packet.user_name);
     }
 
@@ -166,9 +166,9 @@ void on_connect(Context& c, const mqtt::Connect& packet, bool core_available, Ef
     open.client_id = c.client_id;
     open.username = c.username;
     open.peer_host = c.peer.host;
-    open.nonce = c.nonce;
+    open.nonce = c.connection_nonce;
     open.session_expiry_interval_s =
-        c.admission && c.admission->ends_with_connection ? 0 : c.terms.requested_session_expiry_s;
+        c.login_grant && c.login_grant->forces_zero_session_expiry ? 0 : c.terms.requested_session_expiry_s;
     open.receive_maximum = c.in_flight_max();  // [MQTT-4.9.0-1]
     open.clean_start = packet.clean_start;
     std::string readable;

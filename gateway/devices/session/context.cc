@@ -64,12 +64,8 @@ void Context::count_unanswered_command() {
 }
 
 void Context::submit_encoded(std::uint64_t token, std::string_view command, Effects& out) {
-    Effects::Submission submission;
-    submission.token = token;
-    submission.begin = out.commands.size();
-    submission.size = command.size();
+    out.submissions.push_back({token, out.commands.size(), command.size(), {}, {}});
     out.commands.append(command);
-    out.submissions.push_back(submission);
     count_unanswered_command();
 }
 

@@ -26,47 +26,43 @@
 
 namespace causeway::session {
 
-// Holds what the transport knows about the client.
-struct Peer {
-    std::string host;                    // It has no port.
-    bool may_connect = true;             // The listener admits this address.
+struct ClientTransport {
+    std::string host;  // It has no port.
+    bool is_admitted_by_listener = true;
     bool is_translated_to_mqtt = false;  // Such a client, of HTTP or CoAP, has no Receive Maximum.
 };
 
 // Says what an authenticated client may do. The driver hands it over before the CONNECT.
-struct Admission {
+struct LoginGrant {
     std::unique_ptr<auth::Access> access;  // If it is null, everything is allowed.
     std::string client_id;                 // It replaces the id in CONNECT, unless it is empty.
-    std::unique_ptr<AuthMethods> auth_methods;  // If it is null, those in Limits apply.
+    std::unique_ptr<AuthMethods> enhanced_auth_methods;  // If it is null, those in Limits apply.
     // The client's own rate limits. The lower of these and those in Limits applies. 0: none.
     std::uint32_t publish_rate_max = 0;
     std::uint32_t publish_bytes_rate_max = 0;
-    MonoMs expires_at = 0;  // The connection ends then; 0: never.
-    // The session ends with its connection, whatever the client asks for.
-    bool ends_with_connection = false;
+    MonoMs credentials_expire_at = 0;  // The connection ends then; 0: never.
+    bool forces_zero_session_expiry = false;
     bool checks_resumed_shared_filters = false;  // It is set from level 22 on.
-    bool ignores_user_name = false;  // The name in CONNECT is not the authenticated one.
+    bool username_is_unverified = false;
     // OPEN carries the next seven fields to the core, in an Opener (core/message/command.h).
-    bool is_user = false;
-    bool id_is_device_key = false;
-    bool refuse_when_full = false;
-    bool id_is_login_name = false;
-    std::uint32_t sessions_max = 0;
+    bool is_user_login = false;
+    bool client_id_is_device_key = false;
+    bool refuse_when_inbox_full = false;
+    bool client_id_is_login_name = false;
+    std::uint32_t sessions_per_login_max = 0;
     std::uint64_t device_registration_id = 0;
-    std::uint64_t identity = kAnonymous;
-    std::string device_facts{};  // It is empty unless the client is a registered device.
-    CommandRequestOffers command_request_offers{};  // Only a registered device uses it.
+    std::uint64_t login_identity_hash = kAnonymous;
+    std::string encoded_device_for_rules{};         // It is empty if no device is registered.
+    DeviceCommandFetcher device_command_fetcher{};  // Only a registered device uses it.
 };
 
 enum class Phase : std::uint8_t { kNew, kAuthenticating, kOpening, kOnline, kEnded };
 
-// Says how long the client's subscriptions to queues last.
 enum class QueueSubscriptionScope : std::uint8_t {
     kConnection,  // The session ends with this connection, so the core need not know them.
     kSession,
 };
 
-// Holds what CONNECT and its answer have settled.
 struct NegotiatedConnectSettings {
     std::uint32_t packet_bytes_max = 0;  // the client's Maximum Packet Size; 0: no limit
     std::uint32_t requested_session_expiry_s = 0;
@@ -78,7 +74,6 @@ struct NegotiatedConnectSettings {
     bool is_bridge : 1 = false;               // CONNECT has the flag of a mosquitto bridge.
 };
 
-// Tracks the connection's commands to the core.
 struct CoreCommandFlowState {
     std::uint32_t unanswered_count = 0;
     bool too_many_unanswered : 1 = false;
@@ -90,7 +85,7 @@ struct CoreCommandFlowState {
 
 struct PendingSubscriptionChange {
     std::uint16_t packet_id = 0;
-    std::vector<std::optional<mqtt::ReasonCode>> codes;  // The core decides where one is nullopt.
+    std::vector<std::optional<mqtt::ReasonCode>> reason_codes;  // nullopt: the core decides.
     std::vector<std::string> queues;  // A later packet may remove a SUBSCRIBE's queues.
 };
 // The core publishes a will and serves shared subscriptions without asking the gateway. So the
@@ -145,22 +140,22 @@ struct LazyState {
 
 struct Context {
     [[nodiscard]] bool online() const { return phase == Phase::kOnline; }
-    [[nodiscard]] bool half_open() const {
+    [[nodiscard]] bool awaits_connect_or_auth() const {
         return phase == Phase::kNew || phase == Phase::kAuthenticating;
     }
     [[nodiscard]] bool takes_packets() const {
-        return half_open() ||
+        return awaits_connect_or_auth() ||
                (online() && inbound.throttled_until() == 0 && !commands.too_many_unanswered &&
                 !commands.open_waits_for_previous_will && !commands.closes_after_refusal &&
                 !packet_order.is_next_packet_blocked());
     }
     [[nodiscard]] std::string_view client_id_for(std::string_view connect_client_id) const {
-        return admission && !admission->client_id.empty() ? admission->client_id
-                                                          : connect_client_id;
+        return login_grant && !login_grant->client_id.empty() ? login_grant->client_id
+                                                              : connect_client_id;
     }
     // Returns null if the client may do everything.
     [[nodiscard]] const auth::Access* access() const {
-        return admission ? admission->access.get() : nullptr;
+        return login_grant ? login_grant->access.get() : nullptr;
     }
     [[nodiscard]] QueueConsumer* consumer() const {
         return lazy_state ? lazy_state->consumer.get() : nullptr;
@@ -189,17 +184,17 @@ struct Context {
 
     const Limits* limits = nullptr;
     Counters* counters = nullptr;
-    std::uint64_t nonce = 0;
-    std::uint64_t random = 0;
-    Peer peer;
+    std::uint64_t connection_nonce = 0;
+    std::uint64_t id_random_seed = 0;
+    ClientTransport peer;
     Timers timers;
     std::uint64_t epoch = 0;
     std::string client_id{};
     std::string username{};
-    std::unique_ptr<Admission> admission{};  // It is null for a client that needs none.
-    std::unique_ptr<RegisteredWill> will{};  // It is null if there is no will to recheck.
+    std::unique_ptr<LoginGrant> login_grant{};  // It is null for a client that needs none.
+    std::unique_ptr<RegisteredWill> will{};     // It is null if there is no will to recheck.
     std::unique_ptr<LazyState> lazy_state{};
-    Tally tally{};
+    Tally message_counts{};
     CoreCommandFlowState commands{};
     Inbound inbound{};
     Outbound outbound{};
@@ -229,13 +224,9 @@ bool Context::send(const Packet& packet, Effects& out) {
 template <typename Command>
 void Context::submit(std::uint64_t token, const Command& command, std::string_view topic,
                      Effects& out) {
-    Effects::Submission submission;
-    submission.token = token;
-    submission.begin = out.commands.size();
-    submission.topic = topic;
+    const std::size_t begin = out.commands.size();
     encode(CommandHeader{}, command, out.commands);
-    submission.size = out.commands.size() - submission.begin;
-    out.submissions.push_back(submission);
+    out.submissions.push_back({token, begin, out.commands.size() - begin, topic, {}});
     count_unanswered_command();
 }
 

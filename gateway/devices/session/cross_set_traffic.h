@@ -50,7 +50,7 @@ public:
     }
     // Returns false while a subscription could take effect before earlier publishes, or before the
     // filter's earlier retained messages have arrived.
-    [[nodiscard]] bool may_subscribe(SetMask sets, std::string_view filter) const {
+    [[nodiscard]] bool can_subscribe_in_order(SetMask sets, std::string_view filter) const {
         return (sets_published_to_ & sets) == 0 &&
                ((sets_subscribed_in_ & sets) == 0 ||
                 (topic_bits_in_flight_to_home_ & bit_of(filter)) == 0);
@@ -103,18 +103,19 @@ public:
 
     // take_next_barriers() returns the next barriers to send, and counts them as passed. First they
     // go from the home to `sets`, and on the next call from each of `sets` to the home.
-    struct Barriers {
+    struct BarrierRound {
         SetMask sets = 0;
         bool from_home = false;
     };
-    Barriers take_next_barriers() {
+    BarrierRound take_next_barriers() {
         if (sets_reached_via_home_ != 0) {
-            const Barriers next{sets_reached_via_home_, true};
+            const BarrierRound next{sets_reached_via_home_, true};
             sets_reached_via_home_ = 0;
             topic_bits_routed_via_home_ = 0;
             return next;
         }
-        const Barriers next{static_cast<SetMask>(sets_published_to_ | sets_subscribed_in_), false};
+        const BarrierRound next{static_cast<SetMask>(sets_published_to_ | sets_subscribed_in_),
+                                false};
         spread_prefix_count_ = std::exchange(*this, {}).spread_prefix_count_;
         return next;
     }

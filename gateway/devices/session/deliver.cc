@@ -102,10 +102,10 @@ void Outbound::on_delivery(Context& c, const Delivery& delivery, const Message& 
         return;
     }
     if (message.topic.view().ends_with("/request") && !(arrival.output_full && delivery.n == 0) &&
-        hold_command_placeholder(c, delivery, message, arrival, out)) {
+        hold_device_command_fetch(c, delivery, message, arrival, out)) {
         return;
     }
-    if (arrival.lacks_memory && defer_delivery(c, delivery, message, arrival, out)) {
+    if (arrival.lacks_memory && hold_reread_placeholder(c, delivery, message, arrival, out)) {
         return;
     }
     if (arrival.output_full && delivery.n == 0) {
@@ -163,7 +163,7 @@ void Outbound::deliver_qos0(Context& c, const Delivery& delivery, const Message&
         (arrival.output_full || lacks_memory ||
          (waits && !delivery.paced && held->bytes > c.limits->waiting_bytes_max / 4 * 3))) {
         ++c.counters->deliveries_dropped_full;
-        ++c.tally.dropped_qos0;
+        ++c.message_counts.dropped_qos0;
         if (!arrival.output_full) {
             trace_loss(c, message.body.view(),
                        lacks_memory ? "the node has no memory for a client that is so slow"
@@ -194,7 +194,7 @@ void Outbound::on_output_drained(Context& c, Effects& out) {
     }
 }
 
-void Outbound::limit_in_flight_bytes(Context& c, std::uint32_t bytes_max) {
+void Outbound::set_in_flight_bytes_max(Context& c, std::uint32_t bytes_max) {
     const bool named = c.terms.receive_maximum != mqtt::ConnectProperties{}.receive_maximum;
     const std::uint32_t unset = named ? ByteWindow::kUnlimited : ByteWindow::kAdaptive;
     byte_window_.set_bytes_max(bytes_max != 0 ? bytes_max : unset);
@@ -230,7 +230,7 @@ void Outbound::hold_delivery(Context& c, HeldDelivery one) {
     if (one.message.body.size() > SharedBodies::kCopiedBodyBytesMax) {
         one.message = with_shared_body(c, std::move(one.message));
     }
-    held->count_bytes_of(one);
+    held->add_to_byte_counts(one);
     held->deliveries.push_back(std::move(one));
 }
 
@@ -246,7 +246,7 @@ void Outbound::send_with_packet_id(Context& c, const Delivery& delivery, const M
         acknowledge_to_inbox(c, delivery.n, out);
     }
     if (QueueConsumer* own = c.consumer()) {
-        own->in_flight.on_delivery_number_sent(n);
+        own->in_flight.release_ids_up_to_number(n);
     }
 }
 
@@ -288,8 +288,8 @@ bool Outbound::write_publish(Context& c, const Delivery& delivery, std::uint16_t
     if ((c.terms.packet_bytes_max != 0 && size > c.terms.packet_bytes_max) ||
         !mqtt::encode_publish_head(head, c.terms.version, out.bytes)) {
         ++c.counters->deliveries_dropped_too_large;
-        report_refusal(Cause::kTakesTooLittle, {}, out);
-        c.tally.dropped_qos0 += delivery.qos == 0 ? 1 : 0;
+        add_refusal_to_history(Cause::kTakesTooLittle, {}, out);
+        c.message_counts.dropped_qos0 += delivery.qos == 0 ? 1 : 0;
         trace_loss(c, message.body.view(), "it is larger than the client's Maximum Packet Size",
                    out);
         return false;
@@ -298,7 +298,7 @@ bool Outbound::write_publish(Context& c, const Delivery& delivery, std::uint16_t
         c.ensure_lazy_state().sent_topic_aliases.emplace_back(head.topic);
     }
     ++c.counters->deliveries_sent[delivery.qos];
-    ++c.tally.messages_out;
+    ++c.message_counts.messages_out;
     if (is_marked(message.body.view())) {
         trace_delivery(c, delivery, message, out);
     }
@@ -331,9 +331,9 @@ void Outbound::acknowledge_to_inbox(Context& c, std::uint64_t n, Effects& out) {
                                  ? c.lazy_state->held_deliveries->deliveries.size()
                                  : 0;
     const bool urgent =
-        ++unflushed_ack_count_ >= std::max<std::size_t>((c.in_flight_max() + 1U) / 2, held / 4);
+        ++acks_since_flush_ >= std::max<std::size_t>((c.in_flight_max() + 1U) / 2, held / 4);
     if (urgent) {
-        unflushed_ack_count_ = 0;
+        acks_since_flush_ = 0;
     }
     out.acknowledged.push_back(Effects::Acknowledged{AckRange{c.epoch, n, n}, urgent});
 }
@@ -372,14 +372,14 @@ void Outbound::send_held_deliveries(Context& c, MonoMs now, Effects& out) {
         }
         if (front.kind == HeldDelivery::Kind::kPlaceholder) {
             held.waits_for_byte_window = false;
-            if (const auto question = c.admission->command_request_offers.make_query(front.message, now)) {
+            if (const auto question = c.login_grant->device_command_fetcher.make_fetch_request(front.message, now)) {
                 c.submit(make_token(Ticket::kOffer, 0), *question, c.access()->device_key(), out);
             }
             return;
         }
         HeldDelivery next = std::move(held.deliveries.front());
         held.deliveries.pop_front();
-        held.uncount_bytes_of(next);
+        held.subtract_from_byte_counts(next);
         held.qos0_count -= numbered || next.queue_lease ? 0 : 1;
         if (held.deliveries.empty()) {
             free_held_deliveries(c, out);
@@ -522,7 +522,7 @@ void Outbound::on_pubcomp(Context& c, const mqtt::Pubcomp& packet, Effects& out)
     complete_delivery(c, *item, out);
 }
 
-void Outbound::on_release(Context& c, const Delivery& delivery, Effects& out) {
+void Outbound::resend_pubrel(Context& c, const Delivery& delivery, Effects& out) {
     if (c.phase != Phase::kOnline || delivery.epoch != c.epoch) {
         return;
     }

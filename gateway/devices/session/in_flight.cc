@@ -18,8 +18,7 @@ InFlightDelivery& InFlight::add(std::uint64_t number, std::uint8_t qos) {
     }
     const auto begin = deliveries_.begin() + first_unfinished_index_;
     const auto at =
-        std::lower_bound(begin, deliveries_.end(), number,
-                         [](const InFlightDelivery& a, std::uint64_t b) { return a.number < b; });
+        std::ranges::lower_bound(begin, deliveries_.end(), number, {}, &InFlightDelivery::number);
     return *deliveries_.insert(at, InFlightDelivery{number, qos, false, false, 0});
 }
 
@@ -36,8 +35,7 @@ InFlightDelivery* InFlight::find(std::uint16_t packet_id) {
         (packet_id + kPacketIdCount - packet_id_of(begin->number)) % kPacketIdCount;
     const std::uint64_t number = begin->number + delta;
     const auto at =
-        std::lower_bound(begin, deliveries_.end(), number,
-                         [](const InFlightDelivery& a, std::uint64_t b) { return a.number < b; });
+        std::ranges::lower_bound(begin, deliveries_.end(), number, {}, &InFlightDelivery::number);
     return at != deliveries_.end() && at->number == number ? &*at : nullptr;
 }
 

@@ -39,24 +39,21 @@ public:
 
     // Returns the packet's topic, resolving its topic alias if that is known.
     [[nodiscard]] std::string_view topic_of(const Context& c, const mqtt::Publish& packet) const;
-    // Returns how many publishes have no PUBACK or PUBREC yet.
     [[nodiscard]] std::uint32_t unanswered_publishes() const { return unanswered_publishes_; }
     // Returns until when a client above its publish rate is not read; 0 if it is within the rate.
     [[nodiscard]] MonoMs throttled_until() const { return throttled_until_; }
     void end_throttle() { throttled_until_ = 0; }
-    // Forgets the unanswered publishes, and returns their number.
     std::uint32_t abandon_unanswered_publishes() { return std::exchange(unanswered_publishes_, 0); }
 
     // Charges publishes against the client's rate limits. With 0, it only throttles a client that
     // is above them by what its device or product has sent on other connections.
     void charge_rate_limits(Context& c, std::uint64_t publishes, std::uint64_t bytes, Effects& out);
     // Shortens a throttled client's pause to what its current rates demand.
-    void shorten_throttle(Context& c, Effects& out);
+    void recompute_throttle(Context& c, Effects& out);
 
 private:
     bool resolve_alias(Context& c, const mqtt::Publish& packet, std::string_view& topic,
                        Effects& out);
-    // Answers a publish that is not permitted, or closes the connection.
     void deny_publish(Context& c, const mqtt::Publish& packet, std::string_view topic,
                       Effects& out);
     void refuse_topic(Context& c, const mqtt::Publish& packet, mqtt::ReasonCode code, Effects& out);

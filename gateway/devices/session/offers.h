@@ -15,43 +15,44 @@
 
 namespace causeway::session {
 
-class CommandRequestOffers {
+class DeviceCommandFetcher {
 public:
-    enum class Handling : std::uint8_t {
-        kMessage,                   // Deliver the message like any other.
-        kIgnore,                    // The message is a wake-up for another client.
-        kAcceptAllCommandRequests,  // Call accept_all_command_requests().
-        kPlaceholder,               // Hold a placeholder, and call make_query() when it is first.
+    enum class DeliveryAction : std::uint8_t {
+        kMessage,
+        kIgnore,  // The message is a wake-up for another client.
+        kMarkSubscribedToAll,
+        kPlaceholder,  // Hold a placeholder, and call make_fetch_request() when it is first.
     };
     // Returns how to treat the message. `device` is the client's key, or empty if it is no device.
-    [[nodiscard]] static Handling handling_of(const Message& message, std::string_view device,
-                                              const shadow::FeaturesOf& features_of);
+    [[nodiscard]] static DeliveryAction action_for(const Message& message, std::string_view device,
+                                                   const shadow::FeaturesOf& features_of);
 
     // If the filter matches all of the device's requests, a placeholder stands for any of them.
     // With `replays`, the requests that the connection already got are then offered again.
     void on_subscribe(std::string_view filter, std::string_view device, bool replays);
-    void accept_all_command_requests() { accepts_all_command_requests_ = true; }
+    void mark_subscribed_to_all() { subscribed_to_all_commands_ = true; }
     void add_placeholder(const Message& placeholder);
     // Returns the query for the first placeholder, with views into it; nullopt if one is in flight.
-    [[nodiscard]] std::optional<shadow::Request> make_query(const Message& placeholder, MonoMs now);
+    [[nodiscard]] std::optional<shadow::Request> make_fetch_request(const Message& placeholder,
+                                                                    MonoMs now);
 
-    struct Answer {
-        bool asks_again = false;
+    struct FetchResult {
+        bool must_fetch_again = false;
         std::optional<Message> request{};  // If it is nullopt, the placeholder is dropped.
     };
     // Handles the set's answer. `can_send` says that the request could be written at once.
-    [[nodiscard]] Answer on_answer(const Message& placeholder, std::string_view detail, MonoMs now,
-                                   bool can_send);
+    [[nodiscard]] FetchResult on_fetch_reply(const Message& placeholder, std::string_view detail,
+                                             MonoMs now, bool can_send);
 
 private:
-    std::uint64_t last_offer_number_ = 0;
-    MonoMs query_sent_at_ = 0;
-    std::uint32_t placeholder_count_ = 0;
-    std::uint8_t late_answer_count_ = 0;  // It counts consecutive ones only.
-    bool query_in_flight_ = false;
-    bool query_is_outdated_ = false;  // A SUBSCRIBE has come since the query.
-    bool accepts_all_command_requests_ = false;
-    bool includes_running_commands_ = false;
+    std::uint64_t last_fetched_command_number_ = 0;
+    MonoMs fetch_sent_at_ = 0;
+    std::uint32_t held_placeholder_count_ = 0;
+    std::uint8_t consecutive_late_replies_ = 0;
+    bool fetch_in_flight_ = false;
+    bool subscribed_during_fetch_ = false;
+    bool subscribed_to_all_commands_ = false;
+    bool refetches_running_commands_ = false;
 };
 
 }  // namespace causeway::session

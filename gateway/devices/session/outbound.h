@@ -19,7 +19,7 @@ namespace causeway::session {
 struct Context;
 
 // Describes the messages that a placeholder stands for. Only the core has them (waiting.h).
-struct DeferredMessages {
+struct MessagesToReread {
     std::uint64_t last_number = 0;  // The placeholder has the first number.
     std::size_t bytes = 0;          // The messages would take this much memory.
     std::size_t largest_bytes = 0;
@@ -35,10 +35,10 @@ struct HeldDelivery {
     MonoMs held_since = 0;
     std::unique_ptr<QueueDelivery> queue_lease;  // It is null unless the message is from a queue.
     // A placeholder for a request (offers.h) becomes one of the last two when the set answers.
-    enum class Kind : std::uint8_t { kMessage, kPlaceholder, kOffer, kDroppedPlaceholder };
+    enum class Kind : std::uint8_t { kMessage, kPlaceholder, kFetchedCommand, kDroppedPlaceholder };
     Kind kind = Kind::kMessage;
     bool has_own_copy_of_message = false;  // Its message is no slice of an entry or a frame.
-    std::unique_ptr<DeferredMessages> deferred{};  // It is null if the message is in memory.
+    std::unique_ptr<MessagesToReread> deferred{};  // It is null if the message is in memory.
 
     // Returns the delivery's size, including the deferred messages that it stands for.
     [[nodiscard]] std::size_t bytes() const;
@@ -51,15 +51,14 @@ struct HeldDeliveries {
     std::size_t bytes = 0;
     std::size_t shared_bytes = 0;  // These two are parts of `bytes`.
     std::size_t deferred_bytes = 0;
-    std::size_t qos0_count = 0;          // Messages of queues do not count.
-    bool waits_for_byte_window = false;  // The ByteWindow holds back the first delivery.
+    std::size_t qos0_count = 0;  // Messages of queues do not count.
+    bool waits_for_byte_window = false;
     // Tracks the Reread for the first delivery. kNone: it is not deferred, or cannot be sent yet.
     enum class RereadState : std::uint8_t { kNone, kDue, kAsked, kFailed };
     RereadState reread_state = RereadState::kNone;
 
-    // These two update only the byte counts.
-    void count_bytes_of(const HeldDelivery& one);
-    void uncount_bytes_of(const HeldDelivery& one);
+    void add_to_byte_counts(const HeldDelivery& one);
+    void subtract_from_byte_counts(const HeldDelivery& one);
 };
 
 // Precondition: no delivery is held.
@@ -71,19 +70,19 @@ class Outbound {
 public:
     void on_delivery(Context& c, const Delivery& delivery, const Message& message,
                      const Arrival& arrival, Effects& out);
-    void on_release(Context& c, const Delivery& delivery, Effects& out);
+    void resend_pubrel(Context& c, const Delivery& delivery, Effects& out);
     void on_puback(Context& c, const mqtt::Puback& packet, Effects& out);
     void on_pubrec(Context& c, const mqtt::Pubrec& packet, Effects& out);
     void on_pubcomp(Context& c, const mqtt::Pubcomp& packet, Effects& out);
     // Sends PUBREL, now that the core has stored the client's PUBREC.
     void on_pubrec_result(Context& c, std::uint64_t number, ResultCode code, Effects& out);
     // Takes the answer of the device's set to the query for the first held placeholder (offers.h).
-    void on_command_offer_result(Context& c, std::string_view detail, MonoMs now, Effects& out);
+    void on_device_command_fetched(Context& c, std::string_view detail, MonoMs now, Effects& out);
     // Takes the core's answer to a Reread. An empty `detail` says that the core could not read.
     void on_reread_result(Context& c, std::string_view detail, MonoMs now, Effects& out);
     // Acknowledges the inbox's QoS 0 messages that had found the socket's output buffer full.
     void on_output_drained(Context& c, Effects& out);
-    void limit_in_flight_bytes(Context& c, std::uint32_t bytes_max);
+    void set_in_flight_bytes_max(Context& c, std::uint32_t bytes_max);
     [[nodiscard]] std::uint64_t unacknowledged_bytes() const {
         return byte_window_.unacknowledged_bytes();
     }
@@ -116,20 +115,20 @@ private:
     [[nodiscard]] bool may_send(const Context& c, const Delivery& delivery) const;
     void send_held_delivery(Context& c, const HeldDelivery& one, MonoMs now, Effects& out);
     // Holds a placeholder (waiting.h). Returns false if the core has no copy, and nothing was done.
-    bool defer_delivery(Context& c, const Delivery& delivery, const Message& message,
-                        const Arrival& arrival, Effects& out);
+    bool hold_reread_placeholder(Context& c, const Delivery& delivery, const Message& message,
+                                 const Arrival& arrival, Effects& out);
     // Names a known topic by its alias, and gives a new topic one as long as there are any.
     void choose_topic_alias(Context& c, mqtt::PublishHead& head);
     // Holds a placeholder (offers.h). Returns false, and does nothing, for ordinary deliveries.
-    bool hold_command_placeholder(Context& c, const Delivery& delivery, const Message& message,
-                                  const Arrival& arrival, Effects& out);
+    bool hold_device_command_fetch(Context& c, const Delivery& delivery, const Message& message,
+                                   const Arrival& arrival, Effects& out);
     void acknowledge_to_inbox(Context& c, std::uint64_t number, Effects& out);
     void complete_delivery(Context& c, InFlightDelivery& item, Effects& out);
 
     std::uint64_t sent_before_inbox_count_ = 0;
     ByteWindow byte_window_;
     [[no_unique_address]] InFlight in_flight_;
-    std::uint16_t unflushed_ack_count_ = 0;
+    std::uint16_t acks_since_flush_ = 0;
     std::uint16_t client_alias_maximum_ = 0;
 };
 

@@ -75,13 +75,13 @@ bool PacketOrder::may_process_packet(Context& c, const mqtt::Packet& packet, con
         !(c.lazy_state->pending_subscribes.empty() && c.lazy_state->pending_unsubscribes.empty())) {
         // A publish, and any reply to it, must see the pending subscription changes. A hint goes to
         // all sets, whichever owns the filter.
-        waits_for_result_ = (cross_set_traffic_ && cross_set_traffic_->has_subscribed()) ||
-                            !core.spread().empty() ||
-                            core.home(c.inbound.topic_of(c, *publish)) != core.home(c.client_id);
+        awaits_core_result_ = (cross_set_traffic_ && cross_set_traffic_->has_subscribed()) ||
+                              !core.spread().empty() ||
+                              core.home(c.inbound.topic_of(c, *publish)) != core.home(c.client_id);
     }
-    if (waits_for_split_ && publish != nullptr) {  // QoS 0 would overtake held commands
-        waits_for_split_ = c.commands.unanswered_count != 0;
-        waits_for_result_ = waits_for_result_ || waits_for_split_;
+    if (drains_after_split_ && publish != nullptr) {  // QoS 0 would overtake held commands
+        drains_after_split_ = c.commands.unanswered_count != 0;
+        awaits_core_result_ = awaits_core_result_ || drains_after_split_;
     }
     while (c.takes_packets() && !record_packet_unless_overtaking(c, packet, core) &&
            !CAUSEWAY_BUG(kNoBarrier)) {
@@ -126,8 +126,8 @@ void PacketOrder::on_split(Context& c, GroupId parent, GroupId child, const Subm
     kinds.publishes_via_home =
         kinds.publishes_via_home || (kinds.direct_publishes && !core.spread().empty());
     ensure_cross_set_traffic().assume_in_flight(halves, kinds);
-    waits_for_split_ = waits_for_split_ || kinds.subscription_changes ||
-                       (kinds.direct_publishes && kinds.publishes_via_home);
+    drains_after_split_ = drains_after_split_ || kinds.subscription_changes ||
+                          (kinds.direct_publishes && kinds.publishes_via_home);
 }
 
 CrossSetTraffic& PacketOrder::ensure_cross_set_traffic() {
@@ -161,7 +161,7 @@ bool PacketOrder::record_packet_unless_overtaking(Context& c, const mqtt::Packet
         CrossSetTraffic next = before;
         for (const mqtt::Subscription& one : subscribe->subscriptions) {
             const CrossSetTraffic::SetMask sets = sets_of(one.filter, core, core.home(c.client_id));
-            if (!before.may_subscribe(sets, one.filter)) {
+            if (!before.can_subscribe_in_order(sets, one.filter)) {
                 return false;
             }
             next.record_subscribe(sets, one.filter);
@@ -174,7 +174,8 @@ bool PacketOrder::record_packet_unless_overtaking(Context& c, const mqtt::Packet
     const auto* unsubscribe = std::get_if<mqtt::Unsubscribe>(&packet);
     return unsubscribe == nullptr ||
            std::ranges::all_of(unsubscribe->filters, [&](std::string_view filter) {
-               return before.may_subscribe(sets_of(filter, core, core.home(c.client_id)), filter);
+               return before.can_subscribe_in_order(sets_of(filter, core, core.home(c.client_id)),
+                                                    filter);
            });
 }
 
@@ -189,7 +190,7 @@ std::string_view Inbound::topic_of(const Context& c, const mqtt::Publish& packet
 void PacketOrder::submit_barriers(Context& c, const Submitter& core, Effects& out) {
     const GroupId home = core.home(c.client_id);
     ensure_cross_set_traffic().on_spread_prefix_count(core.spread().all().size());
-    const CrossSetTraffic::Barriers next = ensure_cross_set_traffic().take_next_barriers();
+    const CrossSetTraffic::BarrierRound next = ensure_cross_set_traffic().take_next_barriers();
     Barrier from_home{c.client_id, {}};
     const auto submit_at = [&](GroupId set, const Barrier& barrier) {
         c.submit(make_token(Ticket::kBarrier, 0), barrier, {}, out);

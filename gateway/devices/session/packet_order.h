@@ -22,15 +22,15 @@ public:
     [[nodiscard]] bool next_set_has_capacity(const Context& c, const Submitter& core) const;
     void on_split(Context& c, GroupId parent, GroupId child, const Submitter& core);
     [[nodiscard]] bool is_next_packet_blocked() const {
-        return waits_for_result_ || unanswered_barriers_ != 0;
+        return awaits_core_result_ || unanswered_barriers_ != 0;
     }
     // With `waits`, holds the next packet until a result has come. Otherwise releases it.
-    void set_waits_for_result(bool waits) { waits_for_result_ = waits; }
+    void set_awaits_core_result(bool waits) { awaits_core_result_ = waits; }
     void on_barrier_result() { --unanswered_barriers_; }
 
     void want_standby(bool wanted) { wants_standby_ = wanted; }
     [[nodiscard]] bool is_standby_in_effect() const { return standby_in_effect_; }
-    [[nodiscard]] bool has_standby(Context& c, Submitter& core) {
+    [[nodiscard]] bool update_and_check_standby(Context& c, Submitter& core) {
         return (standby_in_effect_ || wants_standby_) && apply_wanted_standby_if_safe(c, core);
     }
 
@@ -52,8 +52,8 @@ private:
     std::uint16_t unanswered_barriers_ = 0;
     // The next packet waits for that list of slow readers; 0: for none.
     std::uint8_t awaited_slow_readers_version_ = 0;
-    bool waits_for_result_ : 1 = false;
-    bool waits_for_split_ : 1 = false;      // After a split, some of its commands may be held back.
+    bool awaits_core_result_ : 1 = false;
+    bool drains_after_split_ : 1 = false;   // After a split, some of its commands may be held back.
     bool retained_page_ended_ : 1 = false;  // The next page was not asked for yet.
     bool wants_standby_ : 1 = false;
     bool standby_in_effect_ : 1 = false;

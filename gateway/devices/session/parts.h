@@ -50,11 +50,9 @@ void on_unsubscribe_result(Context& c, ResultCode code, std::string_view detail,
 void send_suback(Context& c, mqtt::Suback& packet, Effects& out);
 
 // permissions.cc: what a client may do, and what it may do no more.
-void on_policy(Context& c, std::shared_ptr<const auth::Policy> policy, Effects& out);
-// Returns whether the client's permissions allow this publish or will.
+void on_permissions_changed(Context& c, std::shared_ptr<const auth::Policy> policy, Effects& out);
 [[nodiscard]] bool may_publish(const Context& c, std::string_view topic, std::uint8_t qos,
                                bool retain);
-// Returns whether the client has a will that it may not publish.
 [[nodiscard]] bool is_will_denied(const Context& c);
 // Says why the client may not publish this message or will. Precondition: it may not.
 [[nodiscard]] Denied explain_denial(const Context& c, Cause cause, std::string_view topic,
@@ -66,8 +64,8 @@ void report_denied_filter(const Context& c, std::string_view filter, std::uint8_
                           Effects& out);
 // Reports one more thing that a limit or a rule has refused the client, unless this step has
 // reported enough others. `detail` is a topic or a reason.
-void report_refusal(Cause cause, std::string_view detail, Effects& out);
-// Returns an Opener with views into the client's Admission and into `readable`, which this fills.
+void add_refusal_to_history(Cause cause, std::string_view detail, Effects& out);
+// Returns an Opener with views into the client's LoginGrant and into `readable`, which this fills.
 [[nodiscard]] Opener make_opener(const Context& c, std::string& readable);
 // Sends the core the client's read permissions, if they have changed.
 void send_read_permissions(Context& c, Effects& out);

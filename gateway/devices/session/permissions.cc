@@ -22,7 +22,7 @@ constexpr std::size_t kDeniedTopicBytesMax = history::kIdBytesMax + 1;
 // Effect: the session's set chooses it for no message of a group that it may not read. False: the
 // filter is too large for that.
 bool send_read_filter(Context& c, Effects& out) {
-    c.admission->access->want_read_filter();
+    c.login_grant->access->want_read_filter();
     c.commands.read_permissions_changed = true;
     send_read_permissions(c, out);
     return !c.access()->read_filter().empty();
@@ -79,7 +79,7 @@ void report_denied_filter(const Context& c, std::string_view filter, std::uint8_
     }
 }
 
-void report_refusal(Cause cause, std::string_view detail, Effects& out) {
+void add_refusal_to_history(Cause cause, std::string_view detail, Effects& out) {
     std::vector<Denied>& denials = out.report.denials;
     detail = detail.substr(0, kDeniedTopicBytesMax);
     const auto same = std::ranges::find_if(
@@ -93,8 +93,8 @@ void report_refusal(Cause cause, std::string_view detail, Effects& out) {
 
 Opener make_opener(const Context& c, std::string& readable) {
     if (c.access() == nullptr) {
-        return c.admission ? Opener{.identity = c.admission->identity,
-                                    .named_id = c.admission->id_is_login_name}
+        return c.login_grant ? Opener{.identity = c.login_grant->login_identity_hash,
+                                    .named_id = c.login_grant->client_id_is_login_name}
                            : Opener{};
     }
     readable = c.access()->read_filter();
@@ -103,14 +103,14 @@ Opener make_opener(const Context& c, std::string& readable) {
         c.limits->features_of && c.limits->features_of(key.substr(0, key.find('/'))).commands;
     return {key,
             readable,
-            c.admission->sessions_max,
-            c.admission->is_user,
-            c.admission->id_is_device_key,
-            c.admission->refuse_when_full,
-            c.admission->device_registration_id,
+            c.login_grant->sessions_per_login_max,
+            c.login_grant->is_user_login,
+            c.login_grant->client_id_is_device_key,
+            c.login_grant->refuse_when_inbox_full,
+            c.login_grant->device_registration_id,
             takes_commands,
-            c.admission->identity,
-            c.admission->id_is_login_name};
+            c.login_grant->login_identity_hash,
+            c.login_grant->client_id_is_login_name};
 }
 
 void send_read_permissions(Context& c, Effects& out) {
@@ -169,19 +169,19 @@ void leave_shared_subscriptions(Context& c, const causeway::Unsubscribe& groups,
     c.submit(make_token(Ticket::kUnsubscribe, 0), command, {}, out);
 }
 
-void on_policy(Context& c, std::shared_ptr<const auth::Policy> policy, Effects& out) {
-    if (!c.admission || !c.admission->access) {
+void on_permissions_changed(Context& c, std::shared_ptr<const auth::Policy> policy, Effects& out) {
+    if (!c.login_grant || !c.login_grant->access) {
         return;
     }
     const std::string readable = c.access()->read_filter();
-    if (!c.admission->access->replace(std::move(policy))) {
+    if (!c.login_grant->access->replace(std::move(policy))) {
         on_shutdown(c, ReasonCode::kNotAuthorized, out, Cause::kPermissionsChanged);
         return;
     }
     c.commands.read_permissions_changed =
         c.commands.read_permissions_changed || c.access()->read_filter() != readable;
     send_read_permissions(c, out);
-    if (c.half_open()) {
+    if (c.awaits_connect_or_auth()) {
         return;  // what it asks for is checked behind its proof
     }
     if (is_will_denied(c)) {
@@ -200,7 +200,7 @@ void on_policy(Context& c, std::shared_ptr<const auth::Policy> policy, Effects& 
     if (!denied.filters.empty() || is_will_denied(c)) {
         // Only a member hands over what is in flight to it. So it leaves when it returns.
         if (!denied.filters.empty() &&
-            !(c.admission->checks_resumed_shared_filters && send_read_filter(c, out))) {
+            !(c.login_grant->checks_resumed_shared_filters && send_read_filter(c, out))) {
             leave_shared_subscriptions(c, denied, out);
         }
         on_shutdown(c, ReasonCode::kNotAuthorized, out, Cause::kPermissionsChanged);

@@ -29,9 +29,9 @@ std::uint64_t rate_account_of(const Context& c, std::uint32_t rate, std::uint32_
     }
     const std::uint64_t device =
         hash64(access->device_key(),
-               (std::uint64_t{rate} << 32U | bytes_rate) ^ c.admission->device_registration_id);
-    const bool alone = c.admission->id_is_device_key || c.admission->id_is_login_name ||
-                       c.admission->ends_with_connection;
+               (std::uint64_t{rate} << 32U | bytes_rate) ^ c.login_grant->device_registration_id);
+    const bool alone = c.login_grant->client_id_is_device_key || c.login_grant->client_id_is_login_name ||
+                       c.login_grant->forces_zero_session_expiry;
     return (alone ? device : hash64(c.client_id, device)) | 1U;
 }
 
@@ -41,9 +41,9 @@ MonoMs charge(Context& c, auth::Traffic sent) {
         return a == 0 || b == 0 ? std::max(a, b) : std::min(a, b);
     };
     const std::uint32_t rate =
-        lower(c.limits->publish_rate_max, c.admission ? c.admission->publish_rate_max : 0);
+        lower(c.limits->publish_rate_max, c.login_grant ? c.login_grant->publish_rate_max : 0);
     const std::uint32_t bytes_rate = lower(c.limits->publish_bytes_rate_max,
-                                           c.admission ? c.admission->publish_bytes_rate_max : 0);
+                                           c.login_grant ? c.login_grant->publish_bytes_rate_max : 0);
     const MonoMs now = c.timers.last_packet_at();
     MonoMs wait_ms = 0;
     if (rate != 0 || bytes_rate != 0) {
@@ -133,7 +133,7 @@ bool Inbound::resolve_alias(Context& c, const mqtt::Publish& packet, std::string
 
 void Inbound::on_publish(Context& c, const mqtt::Publish& packet, Effects& out) {
     ++c.counters->publishes_received[packet.qos];
-    ++c.tally.messages_in;
+    ++c.message_counts.messages_in;
     charge_rate_limits(c, 1, packet.topic.size() + packet.payload.size(), out);
     std::string_view topic;
     if (!resolve_alias(c, packet, topic, out)) {
@@ -168,7 +168,7 @@ void Inbound::on_publish(Context& c, const mqtt::Publish& packet, Effects& out) 
          topic_level_count(topic) > c.limits->topic_levels_max)) {
         ++c.counters->limits.topic;
         trace_refusal(c, mark, "the topic is too long or has too many levels", out);
-        report_refusal(Cause::kTopicLimit, topic, out);
+        add_refusal_to_history(Cause::kTopicLimit, topic, out);
         refuse_topic(c, packet, ReasonCode::kTopicNameInvalid, out);
         return;
     }
@@ -189,7 +189,7 @@ void Inbound::on_publish(Context& c, const mqtt::Publish& packet, Effects& out) 
 void Inbound::deny_publish(Context& c, const mqtt::Publish& packet, std::string_view topic,
                            Effects& out) {
     ++c.counters->denied.publishes;
-    ++c.tally.denied_publishes;
+    ++c.message_counts.denied_publishes;
     out.report.denials.push_back(
         explain_denial(c, Cause::kPublishDenied, topic, packet.qos, packet.retain));
     if (c.terms.version == Version::k5 || packet.qos == 0 || c.limits->close_denied) {
@@ -208,8 +208,8 @@ void Inbound::deny_publish(Context& c, const mqtt::Publish& packet, std::string_
 // than a second ahead of its payments is not read until it is back.
 void Inbound::charge_rate_limits(Context& c, std::uint64_t publishes, std::uint64_t bytes, Effects& out) {
     if (c.limits->publish_rate_max == 0 && c.limits->publish_bytes_rate_max == 0 &&
-        (!c.admission || (c.admission->publish_rate_max == 0 &&
-                          c.admission->publish_bytes_rate_max == 0 && c.limits->quotas == nullptr))) {
+        (!c.login_grant || (c.login_grant->publish_rate_max == 0 &&
+                          c.login_grant->publish_bytes_rate_max == 0 && c.limits->quotas == nullptr))) {
         return;
     }
     if (const MonoMs wait_ms = charge(c, {publishes, bytes}); wait_ms != 0) {
@@ -219,7 +219,7 @@ void Inbound::charge_rate_limits(Context& c, std::uint64_t publishes, std::uint6
     }
 }
 
-void Inbound::shorten_throttle(Context& c, Effects& out) {
+void Inbound::recompute_throttle(Context& c, Effects& out) {
     if (throttled_until_ != 0) {
         throttled_until_ = std::min(throttled_until_, c.timers.last_packet_at() + 1 + charge(c, {}));
         out.deadline_changed = true;
@@ -278,8 +278,8 @@ void Inbound::submit_publish(Context& c, const mqtt::Publish& packet, std::strin
         request.empty() && out.run.core != nullptr && out.run.core->spread().covers(topic);
     publish.username = c.username;
     publish.peer_host = c.peer.host;
-    if (c.admission) {
-        publish.device = c.admission->device_facts;
+    if (c.login_grant) {
+        publish.device = c.login_grant->encoded_device_for_rules;
     }
     if (packet.qos == 0) {
         ++c.counters->unlogged_passed;
@@ -335,8 +335,8 @@ void Inbound::on_publish_result(Context& c, std::uint64_t token_payload, ResultC
         reason = ReasonCode::kPayloadFormatInvalid;
     } else if (!ok) {
         if (code == ResultCode::kQuotaExceeded) {
-            ++c.tally.refused_publishes;
-            report_refusal(Cause::kNotStored, {}, out);
+            ++c.message_counts.refused_publishes;
+            add_refusal_to_history(Cause::kNotStored, {}, out);
         }
         reason = code == ResultCode::kQuotaExceeded ? ReasonCode::kQuotaExceeded
                                                     : ReasonCode::kUnspecifiedError;
@@ -371,7 +371,7 @@ void Inbound::on_publish_rejected(Context& c, std::uint64_t token_payload, std::
         token_payload = ByteReader(detail).u16();
         detail.remove_prefix(2);
     }
-    report_refusal(Cause::kRejected, reason_in(detail), out);
+    add_refusal_to_history(Cause::kRejected, reason_in(detail), out);
     on_publish_result(c, token_payload, ResultCode::kRejected, out, reason_in(detail));
 }
 

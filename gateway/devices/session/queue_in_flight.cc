@@ -5,11 +5,11 @@
 
 #include "core/base/check.h"
 #include "core/message/output.h"
+#include "gateway/devices/session/in_flight.h"
 
 namespace causeway::session {
 namespace {
 
-constexpr std::uint64_t kAllIds = 65'535;
 constexpr MonoMs kLeaseExpiryMarginMs = 250;  // a receive sent now may be applied this much later
 constexpr MonoMs kAfterLapseMs = 3'000;
 
@@ -24,19 +24,19 @@ void QueueInFlight::reserve_ids_of_delivery_numbers(std::uint64_t first, std::ui
     last_reserved_number_ = std::max({last_reserved_number_, last, first_reserved_number_ - 1});
 }
 
-std::uint64_t QueueInFlight::free_number_span(std::uint64_t oldest) const {
+std::uint64_t QueueInFlight::unreserved_number_count(std::uint64_t oldest) const {
     const std::uint64_t first =
         oldest == 0 ? first_reserved_number_ : std::min(oldest, first_reserved_number_);
-    return kAllIds - std::min(kAllIds, last_reserved_number_ + 1 - first);
+    return kPacketIdCount - std::min(kPacketIdCount, last_reserved_number_ + 1 - first);
 }
 
 std::size_t QueueInFlight::free_id_count(std::uint64_t oldest) const {
-    const std::size_t ids = usable_ids(free_number_span(oldest));
+    const std::size_t ids = usable_ids(unreserved_number_count(oldest));
     return ids - std::min(ids, deliveries_by_packet_id_.size());
 }
 
 std::uint16_t QueueInFlight::next_free_id(std::uint64_t oldest) {
-    const std::uint64_t free = free_number_span(oldest);
+    const std::uint64_t free = unreserved_number_count(oldest);
     const std::uint64_t ids = usable_ids(free);
     CW_CHECK(ids != 0 && ids > deliveries_by_packet_id_.size());
     while (true) {

@@ -25,7 +25,7 @@ public:
     // Reserves the ids of these numbers, which the client may hold from an earlier connection.
     void reserve_ids_of_delivery_numbers(std::uint64_t first, std::uint64_t last);
     // Notes that this number was sent, so every lower one is done or in flight on this connection.
-    void on_delivery_number_sent(std::uint64_t number) {
+    void release_ids_up_to_number(std::uint64_t number) {
         reserve_ids_of_delivery_numbers(number + 1, number);
     }
 
@@ -47,7 +47,7 @@ public:
 
 private:
     // Returns how many numbers after the reserved ones have an id that the client cannot hold.
-    [[nodiscard]] std::uint64_t free_number_span(std::uint64_t oldest) const;
+    [[nodiscard]] std::uint64_t unreserved_number_count(std::uint64_t oldest) const;
 
     std::map<std::uint16_t, QueueDelivery> deliveries_by_packet_id_;
     std::uint64_t first_reserved_number_ = 1;

@@ -104,11 +104,11 @@ const QueueSubscription* find_queue(const Context& c, std::string_view name) {
 QueueConsumer& provide_consumer(Context& c) {
     std::unique_ptr<QueueConsumer>& own = c.ensure_lazy_state().consumer;
     if (own == nullptr) {
-        own = std::make_unique<QueueConsumer>(c.random);
-        own->in_flight.on_delivery_number_sent(c.outbound.sent_before_inbox_count());
+        own = std::make_unique<QueueConsumer>(c.id_random_seed);
+        own->in_flight.release_ids_up_to_number(c.outbound.sent_before_inbox_count());
         if (c.terms.queue_subscription_scope != QueueSubscriptionScope::kSession &&
             c.outbound.in_flight().size() != 0) {  // else the core tells
-            own->in_flight.on_delivery_number_sent(c.outbound.in_flight().newest_number());
+            own->in_flight.release_ids_up_to_number(c.outbound.in_flight().newest_number());
         }
     }
     return *own;
@@ -165,7 +165,7 @@ std::optional<ReasonCode> subscribe_queue(Context& c, const mqtt::Subscription& 
     const std::string_view name = queue_of_filter(subscription.filter);
     const auto qos = std::min<std::uint8_t>(subscription.qos, 1);
     if (!is_queue_name(name)) {
-        report_refusal(Cause::kQueueName, subscription.filter, out);
+        add_refusal_to_history(Cause::kQueueName, subscription.filter, out);
         return ReasonCode::kTopicFilterInvalid;
     }
     if (qos == 0 && !(c.limits->allows_qos0 && c.limits->allows_qos0(name))) {
@@ -182,7 +182,7 @@ std::optional<ReasonCode> subscribe_queue(Context& c, const mqtt::Subscription& 
         return std::nullopt;
     }
     if (find_queue(c, name) == nullptr && queue_subscriptions(c).size() >= kSessionQueuesMax) {
-        report_refusal(Cause::kGroupsFull, {}, out);
+        add_refusal_to_history(Cause::kGroupsFull, {}, out);
         return ReasonCode::kQuotaExceeded;
     }
     add_queue(c, {std::string(name), identifier, qos}, out);

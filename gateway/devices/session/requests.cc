@@ -103,48 +103,48 @@ bool Inbound::handle_shadow_or_command_request(Context& c, const mqtt::Publish& 
             c, packet, topic, mark, out,
             dialect::output_of({*address, packet.payload, marked, c.peer.is_translated_to_mqtt},
                                features));
-        c.packet_order.set_waits_for_result(c.commands.unanswered_count >= kRequestsInFlightMax);
+        c.packet_order.set_awaits_core_result(c.commands.unanswered_count >= kRequestsInFlightMax);
     }
     return true;
 }
 
-bool Outbound::hold_command_placeholder(Context& c, const Delivery& delivery,
-                                        const Message& message, const Arrival& arrival,
-                                        Effects& out) {
-    const CommandRequestOffers::Handling use = CommandRequestOffers::handling_of(
+bool Outbound::hold_device_command_fetch(Context& c, const Delivery& delivery,
+                                         const Message& message, const Arrival& arrival,
+                                         Effects& out) {
+    using Action = DeviceCommandFetcher::DeliveryAction;
+    const Action use = DeviceCommandFetcher::action_for(
         message, c.access() == nullptr ? std::string_view() : c.access()->device_key(),
         c.limits->features_of);
-    if (use != CommandRequestOffers::Handling::kMessage &&
-        use != CommandRequestOffers::Handling::kPlaceholder && delivery.n != 0) {
+    if (use != Action::kMessage && use != Action::kPlaceholder && delivery.n != 0) {
         acknowledge_to_inbox(c, delivery.n, out);
     }
-    if (use == CommandRequestOffers::Handling::kAcceptAllCommandRequests) {
-        c.admission->command_request_offers.accept_all_command_requests();
-    } else if (use == CommandRequestOffers::Handling::kPlaceholder) {
-        c.admission->command_request_offers.add_placeholder(message);
+    if (use == Action::kMarkSubscribedToAll) {
+        c.login_grant->device_command_fetcher.mark_subscribed_to_all();
+    } else if (use == Action::kPlaceholder) {
+        c.login_grant->device_command_fetcher.add_placeholder(message);
         hold_delivery(c, HeldDelivery{delivery, message, arrival.set_now, arrival.now, nullptr,
                                       HeldDelivery::Kind::kPlaceholder});
         c.lazy_state->held_deliveries->qos0_count += delivery.qos == 0 ? 1 : 0;
         send_held_deliveries(c, arrival.now, out);
     }
-    return use != CommandRequestOffers::Handling::kMessage;
+    return use != Action::kMessage;
 }
 
-void Outbound::on_command_offer_result(Context& c, std::string_view detail, MonoMs now,
-                                       Effects& out) {
+void Outbound::on_device_command_fetched(Context& c, std::string_view detail, MonoMs now,
+                                         Effects& out) {
     HeldDeliveries& held = *c.lazy_state->held_deliveries;
     HeldDelivery& place = held.deliveries.front();
     const bool can_send = place.delivery.qos == 0 || may_send(c, place.delivery);
-    CommandRequestOffers::Answer answer =
-        c.admission->command_request_offers.on_answer(place.message, detail, now, can_send);
-    if (!answer.asks_again) {
-        held.uncount_bytes_of(place);
-        place.kind =
-            answer.request ? HeldDelivery::Kind::kOffer : HeldDelivery::Kind::kDroppedPlaceholder;
+    DeviceCommandFetcher::FetchResult answer =
+        c.login_grant->device_command_fetcher.on_fetch_reply(place.message, detail, now, can_send);
+    if (!answer.must_fetch_again) {
+        held.subtract_from_byte_counts(place);
+        place.kind = answer.request ? HeldDelivery::Kind::kFetchedCommand
+                                    : HeldDelivery::Kind::kDroppedPlaceholder;
         place.delivery.dup = place.delivery.dup && answer.request &&
                              answer.request->topic.view() == place.message.topic.view();
         place.message = with_shared_body(c, std::move(answer.request).value_or(Message{}));
-        held.count_bytes_of(place);
+        held.add_to_byte_counts(place);
     }
     send_held_deliveries(c, std::max(now, place.held_since), out);
 }
@@ -153,7 +153,7 @@ void Inbound::on_shadow_or_command_result(Context& c, std::uint64_t token_payloa
                                           std::string_view answer, Effects& out) {
     if (token_payload == kPacketIdOfQos0Request) {
         if (code == ResultCode::kQuotaExceeded) {
-            report_refusal(Cause::kNotStored, {}, out);
+            add_refusal_to_history(Cause::kNotStored, {}, out);
         }
         return;
     }

@@ -57,8 +57,8 @@ bool Inbound::begin_run(Context& c, GroupId set, std::string_view topic, Effects
     command.at_home = out.run.at_home;
     command.username = c.username;
     command.peer_host = c.peer.host;
-    if (c.admission) {
-        command.device = c.admission->device_facts;
+    if (c.login_grant) {
+        command.device = c.login_grant->encoded_device_for_rules;
     }
     out.submissions.push_back({make_token(Ticket::kPublish, 0), out.commands.size(), 0, {}, set});
     encode(CommandHeader{}, command, out.commands);

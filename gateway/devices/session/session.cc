@@ -33,7 +33,7 @@ Cause cause_of(const mqtt::DecodeError& error, bool first_packet) {
 
 }  // namespace
 
-Session::Session(std::uint64_t nonce, Peer peer, const Limits& limits, Counters& counters,
+Session::Session(std::uint64_t nonce, ClientTransport peer, const Limits& limits, Counters& counters,
                  std::uint64_t random, MonoMs now)
     : context_{&limits, &counters, nonce, random, std::move(peer), Timers(now)} {}
 
@@ -41,7 +41,7 @@ mqtt::DecodeOptions Session::decode_options() const {
     mqtt::DecodeOptions options;
     options.version = context_.terms.version;
     options.packet_bytes_max =
-        context_.half_open() ? std::min(context_.limits->packet_bytes_max, kFirstPacketBytesMax)
+        context_.awaits_connect_or_auth() ? std::min(context_.limits->packet_bytes_max, kFirstPacketBytesMax)
                              : context_.limits->packet_bytes_max;
     return options;
 }
@@ -157,7 +157,7 @@ void Session::on_result(std::uint64_t token, ResultCode code, std::string_view d
         code == ResultCode::kRejected ? 1 : commands_answered(ticket_of(token), detail);
     context_.commands.unanswered_count -= static_cast<std::uint32_t>(
         std::min<std::size_t>(context_.commands.unanswered_count, answers));
-    context_.packet_order.set_waits_for_result(false);
+    context_.packet_order.set_awaits_core_result(false);
     context_.commands.too_many_unanswered =
         context_.commands.too_many_unanswered &&
         context_.commands.unanswered_count > context_.unanswered_commands_max() / 2;
@@ -207,7 +207,7 @@ void Session::on_result(std::uint64_t token, ResultCode code, std::string_view d
             context_.inbound.on_shadow_or_command_result(context_, what_of(token), code, detail, out);
             break;
         case Ticket::kOffer:
-            context_.outbound.on_command_offer_result(context_, detail, now, out);
+            context_.outbound.on_device_command_fetched(context_, detail, now, out);
             break;
         case Ticket::kRelease:
             context_.inbound.on_pubrel_result(context_, static_cast<std::uint16_t>(what_of(token)), code,
@@ -234,17 +234,17 @@ void Session::on_result(std::uint64_t token, ResultCode code, std::string_view d
 }
 
 void Session::set_expiry(MonoMs expires_at, Effects& out) {
-    if (context_.admission && context_.admission->expires_at != expires_at) {
-        context_.admission->expires_at = expires_at;
+    if (context_.login_grant && context_.login_grant->credentials_expire_at != expires_at) {
+        context_.login_grant->credentials_expire_at = expires_at;
         out.deadline_changed = true;
     }
 }
 
 void Session::set_rates(std::uint32_t publishes, std::uint32_t bytes, Effects& out) {
-    if (context_.admission) {
-        context_.admission->publish_rate_max = publishes;
-        context_.admission->publish_bytes_rate_max = bytes;
-        context_.inbound.shorten_throttle(context_, out);
+    if (context_.login_grant) {
+        context_.login_grant->publish_rate_max = publishes;
+        context_.login_grant->publish_bytes_rate_max = bytes;
+        context_.inbound.recompute_throttle(context_, out);
     }
 }
 
@@ -271,7 +271,7 @@ void Session::on_stream_lost(Effects& out, const std::string* elsewhere) {
 }
 
 void Session::on_home_covered(Effects& out) {
-    context_.packet_order.set_waits_for_result(false);
+    context_.packet_order.set_awaits_core_result(false);
     if (context_.phase == Phase::kOnline && !context_.packet_order.is_standby_in_effect()) {
         context_.disconnect_with_error(ReasonCode::kUseAnotherServer,
                                        "the session's set has no leader", out, Cause::kNoLeader);

@@ -29,20 +29,20 @@ class Session {
 public:
     // `nonce` names the connection inside its loop and comes back in deliveries. `limits` and
     // `counters` must outlive the session. `random`: for an assigned client id.
-    Session(std::uint64_t nonce, Peer peer, const Limits& limits, Counters& counters,
+    Session(std::uint64_t nonce, ClientTransport peer, const Limits& limits, Counters& counters,
             std::uint64_t random, MonoMs now);
 
     // What the listener decided when the TLS handshake was done. Before the first packet.
-    void set_may_connect(bool may_connect) { context_.peer.may_connect = may_connect; }
+    void set_may_connect(bool may_connect) { context_.peer.is_admitted_by_listener = may_connect; }
 
     // Effect: the CONNECT that follows is this client's.
-    void admit(Admission admission) {
-        context_.admission = std::make_unique<Admission>(std::move(admission));
+    void admit(LoginGrant login_grant) {
+        context_.login_grant = std::make_unique<LoginGrant>(std::move(login_grant));
     }
     // Effect: rules see this of the device in its next publishes.
     void set_device(std::string device) {
-        if (context_.admission) {
-            context_.admission->device_facts = std::move(device);
+        if (context_.login_grant) {
+            context_.login_grant->encoded_device_for_rules = std::move(device);
         }
     }
     // Under which client id a CONNECT with this one opens its session.
@@ -71,7 +71,7 @@ public:
     }
     // PUBREL for a number whose PUBREC was applied in an earlier connection.
     void on_release(const Delivery& delivery, Effects& out) {
-        context_.outbound.on_release(context_, delivery, out);
+        context_.outbound.resend_pubrel(context_, delivery, out);
     }
     void on_takeover(std::uint64_t epoch, Effects& out);
     // The driver's timer at deadline().
@@ -112,7 +112,7 @@ public:
     // no more: the others of the group get what was on the way). No effect on one that was never
     // admitted.
     void on_policy(std::shared_ptr<const auth::Policy> policy, Effects& out) {
-        session::on_policy(context_, std::move(policy), out);
+        session::on_permissions_changed(context_, std::move(policy), out);
     }
     // When its credentials end from now on; 0: they do not.
     void set_expiry(MonoMs expires_at, Effects& out);
@@ -121,7 +121,7 @@ public:
     // The bytes that it may have unacknowledged from now on. With 0 the window adapts
     // (byte_window.h), unless the client has named a Receive Maximum. Once it is online.
     void limit_inflight(std::uint32_t bytes_max) {
-        context_.outbound.limit_in_flight_bytes(context_, bytes_max);
+        context_.outbound.set_in_flight_bytes_max(context_, bytes_max);
     }
     // The core lost this loop's stream: what was submitted has no result.
     // `elsewhere`: as Submitter::elsewhere().
@@ -161,7 +161,7 @@ public:
     [[nodiscard]] bool takes_packets() const { return context_.takes_packets(); }
     // For the tags of its commands. It follows want_standby() once that can reorder no publishes.
     [[nodiscard]] bool has_standby(Submitter& core) {
-        return context_.packet_order.has_standby(context_, core);
+        return context_.packet_order.update_and_check_standby(context_, core);
     }
     // Whoever would take its next command has room for it.
     [[nodiscard]] bool finds_room(const Submitter& core) const {
@@ -193,7 +193,7 @@ public:
         return context_.packet_order.request_next_retained_page(context_, unsent_bytes, out);
     }
     // Valid until the next event.
-    [[nodiscard]] WaitingDeliveries waiting() { return WaitingDeliveries(context_); }
+    [[nodiscard]] HeldDeliveriesView waiting() { return HeldDeliveriesView(context_); }
     // The queues it consumes, and how many messages of them it can be sent now.
     [[nodiscard]] std::span<const QueueSubscription> queues() const {
         return session::queue_subscriptions(context_);
@@ -207,7 +207,7 @@ public:
     }
     [[nodiscard]] bool online() const { return context_.online(); }
     // No CONNECT was accepted yet.
-    [[nodiscard]] bool half_open() const { return context_.half_open(); }
+    [[nodiscard]] bool half_open() const { return context_.awaits_connect_or_auth(); }
     // The core has not answered CONNECT yet.
     [[nodiscard]] bool opening() const { return context_.phase == Phase::kOpening; }
     // Ended, and no result is owed to it.
@@ -222,7 +222,7 @@ public:
     [[nodiscard]] const std::string& client_id() const { return context_.client_id; }
     [[nodiscard]] const NegotiatedConnectSettings& terms() const { return context_.terms; }
     [[nodiscard]] const std::string& username() const { return context_.username; }
-    [[nodiscard]] const Tally& tally() const { return context_.tally; }
+    [[nodiscard]] const Tally& tally() const { return context_.message_counts; }
 
 private:
     Context context_;

@@ -34,30 +34,29 @@ public:
     }
 
     [[nodiscard]] std::size_t bytes() const { return table_->bytes; }
-    // Returns the bytes of all copies that were ever made.
     [[nodiscard]] std::uint64_t total_copied_bytes() const { return total_copied_bytes_; }
 
 private:
     struct Body;
-    struct Table {
+    struct InternTable {
         // Of bodies with the same hash, only the first is shared.
         absl::flat_hash_map<std::uint64_t, std::weak_ptr<const Body>> by_hash;
         std::size_t bytes = 0;
     };
-    struct HashedBody {
+    struct CachedBodyHash {
         SharedBytes source;  // While it lives, no other bytes have its address.
         std::uint64_t hash = 0;
-        std::weak_ptr<const Body> kept;
+        std::weak_ptr<const Body> interned;
     };
 
-    HashedBody& hash_once(const SharedBytes& body);
+    CachedBodyHash& cached_hash_of(const SharedBytes& body);
     [[nodiscard]] std::shared_ptr<const Body> find(std::string_view body, std::uint64_t hash) const;
     [[nodiscard]] std::shared_ptr<const Body> find_or_make(std::string_view body,
                                                            std::uint64_t hash);
 
-    std::shared_ptr<Table> table_ = std::make_shared<Table>();
+    std::shared_ptr<InternTable> table_ = std::make_shared<InternTable>();
     // The key is the address.
-    absl::flat_hash_map<const char*, HashedBody> bodies_hashed_this_turn_;
+    absl::flat_hash_map<const char*, CachedBodyHash> bodies_hashed_this_turn_;
     std::uint64_t total_copied_bytes_ = 0;
 };
 

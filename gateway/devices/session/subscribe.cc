@@ -31,15 +31,15 @@ void on_subscribe(Context& c, const mqtt::Subscribe& packet, Effects& out) {
         if (subscription.filter.size() > c.limits->topic_bytes_max ||
             topic_level_count(subscription.filter) > c.limits->topic_levels_max) {
             ++c.counters->limits.topic;
-            report_refusal(Cause::kTopicLimit, subscription.filter, out);
-            pending.codes.push_back(ReasonCode::kTopicFilterInvalid);
+            add_refusal_to_history(Cause::kTopicLimit, subscription.filter, out);
+            pending.reason_codes.push_back(ReasonCode::kTopicFilterInvalid);
             continue;
         }
         if (c.access() != nullptr &&
             !c.access()->may_subscribe(subscription.filter, subscription.qos)) {
             ++c.counters->denied.filters;
             report_denied_filter(c, subscription.filter, subscription.qos, out);
-            pending.codes.push_back(ReasonCode::kNotAuthorized);
+            pending.reason_codes.push_back(ReasonCode::kNotAuthorized);
             // An earlier connection may have joined.
             if (c.terms.requested_session_expiry_s != 0 && is_shared_filter(subscription.filter)) {
                 denied_groups.filters.push_back(subscription.filter);
@@ -47,20 +47,20 @@ void on_subscribe(Context& c, const mqtt::Subscribe& packet, Effects& out) {
             continue;
         }
         if (is_queue_filter(subscription.filter)) {
-            pending.codes.push_back(subscribe_queue(
+            pending.reason_codes.push_back(subscribe_queue(
                 c, subscription, packet.properties.subscription_identifier.value_or(0), command,
                 pending, out));
             continue;
         }
         if (c.access() != nullptr && is_shared_filter(subscription.filter) &&
             !record_shared_filter(c, subscription)) {
-            report_refusal(Cause::kGroupsFull, {}, out);
-            pending.codes.push_back(ReasonCode::kQuotaExceeded);
+            add_refusal_to_history(Cause::kGroupsFull, {}, out);
+            pending.reason_codes.push_back(ReasonCode::kQuotaExceeded);
             continue;
         }
-        pending.codes.push_back(std::nullopt);
+        pending.reason_codes.push_back(std::nullopt);
         if (c.access() != nullptr) {
-            c.admission->command_request_offers.on_subscribe(
+            c.login_grant->device_command_fetcher.on_subscribe(
                 subscription.filter, c.access()->device_key(),
                 static_cast<std::uint8_t>(subscription.retain_handling) == 0);
         }
@@ -79,7 +79,7 @@ void on_subscribe(Context& c, const mqtt::Subscribe& packet, Effects& out) {
     if (command.filters.empty()) {  // nothing to ask the core
         mqtt::Suback answer;
         answer.packet_id = packet.packet_id;
-        for (const auto& code : pending.codes) {
+        for (const auto& code : pending.reason_codes) {
             answer.reason_codes.push_back(*code);
         }
         send_suback(c, answer, out);
@@ -106,15 +106,15 @@ void on_subscribe_result(Context& c, std::uint16_t packet_id, ResultCode code,
     mqtt::Suback packet;
     packet.packet_id = pending.packet_id;  // [MQTT-3.8.4-1] [MQTT-3.8.4-2] [MQTT-2.2.1-6]
     std::size_t next = 0;
-    for (std::optional<ReasonCode> reason : pending.codes) {
+    for (std::optional<ReasonCode> reason : pending.reason_codes) {
         if (!reason) {
             const bool decided = code == ResultCode::kOk && next < detail.size();
             // [MQTT-3.8.4-7] [MQTT-3.9.3-1]
             reason = decided ? static_cast<ReasonCode>(detail[next++]) : refused;
             if (reason == ReasonCode::kQuotaExceeded) {
-                report_refusal(Cause::kSubscriptionsFull, {}, out);
+                add_refusal_to_history(Cause::kSubscriptionsFull, {}, out);
             } else if (reason == ReasonCode::kUnspecifiedError) {
-                report_refusal(Cause::kSubscribeTimeout, {}, out);
+                add_refusal_to_history(Cause::kSubscribeTimeout, {}, out);
             }
         }
         packet.reason_codes.push_back(*reason);  // [MQTT-3.8.4-6]
@@ -144,9 +144,9 @@ void on_unsubscribe(Context& c, const mqtt::Unsubscribe& packet, Effects& out) {
     PendingSubscriptionChange pending;
     pending.packet_id = packet.packet_id;
     for (const std::string_view filter : packet.filters) {
-        pending.codes.push_back(is_queue_filter(filter) ? unsubscribe_queue(c, filter, out)
+        pending.reason_codes.push_back(is_queue_filter(filter) ? unsubscribe_queue(c, filter, out)
                                                         : std::nullopt);
-        if (pending.codes.back()) {
+        if (pending.reason_codes.back()) {
             continue;
         }
         command.filters.push_back(filter);
@@ -158,7 +158,7 @@ void on_unsubscribe(Context& c, const mqtt::Unsubscribe& packet, Effects& out) {
     if (command.filters.empty()) {  // nothing to ask the core
         mqtt::Unsuback answer;
         answer.packet_id = packet.packet_id;
-        for (const auto& code : pending.codes) {
+        for (const auto& code : pending.reason_codes) {
             answer.reason_codes.push_back(*code);
         }
         c.send(answer, out);
@@ -180,7 +180,7 @@ void on_unsubscribe_result(Context& c, ResultCode code, std::string_view detail,
     mqtt::Unsuback packet;
     packet.packet_id = pending.packet_id;  // [MQTT-3.10.4-4] [MQTT-3.10.4-5]
     std::size_t next = 0;
-    for (std::optional<ReasonCode> reason : pending.codes) {
+    for (std::optional<ReasonCode> reason : pending.reason_codes) {
         if (!reason) {
             const bool decided = code == ResultCode::kOk && next < detail.size();
             // [MQTT-3.11.3-1]

@@ -23,7 +23,7 @@ MonoMs Timers::deadline(const Context& c) const {
 }
 
 MonoMs Timers::online_deadline(const Context& c) const {
-    const MonoMs expiry = c.admission ? c.admission->expires_at : 0;
+    const MonoMs expiry = c.login_grant ? c.login_grant->credentials_expire_at : 0;
     const auto first = [](MonoMs a, MonoMs b) {  // 0: never
         return a == 0 || b == 0 ? std::max(a, b) : std::min(a, b);
     };
@@ -92,7 +92,8 @@ void Timers::on_timer(Context& c, MonoMs now, Effects& out) {
         refuse_connect(c, ReasonCode::kNotAuthorized, out, Cause::kNoConnect);
         return;
     }
-    if (c.admission && c.admission->expires_at != 0 && c.admission->expires_at <= now) {
+    if (c.login_grant && c.login_grant->credentials_expire_at != 0 &&
+        c.login_grant->credentials_expire_at <= now) {
         ++c.counters->denied.credentials_expired;
         c.disconnect_with_error(ReasonCode::kNotAuthorized, "the credentials have expired", out,
                                 Cause::kExpired);

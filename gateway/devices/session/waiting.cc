@@ -38,20 +38,20 @@ HeldDelivery held_from_reread(const Context& c, const HeldDelivery& place,
 
 }  // namespace
 
-void HeldDeliveries::count_bytes_of(const HeldDelivery& one) {
+void HeldDeliveries::add_to_byte_counts(const HeldDelivery& one) {
     bytes += one.bytes();
     shared_bytes += one.shared_bytes();
     deferred_bytes += one.deferred != nullptr ? one.deferred->bytes : 0;
 }
 
-void HeldDeliveries::uncount_bytes_of(const HeldDelivery& one) {
+void HeldDeliveries::subtract_from_byte_counts(const HeldDelivery& one) {
     bytes -= one.bytes();
     shared_bytes -= one.shared_bytes();
     deferred_bytes -= one.deferred != nullptr ? one.deferred->bytes : 0;
 }
 
-bool Outbound::defer_delivery(Context& c, const Delivery& delivery, const Message& message,
-                              const Arrival& arrival, Effects& out) {
+bool Outbound::hold_reread_placeholder(Context& c, const Delivery& delivery, const Message& message,
+                                       const Arrival& arrival, Effects& out) {
     const std::size_t bytes = RereadMessage{}.bytes() + message.topic.size() + message.body.size();
     // A small retained message is not deferred, since its placeholder would be as large.
     const bool is_retained =
@@ -64,15 +64,15 @@ bool Outbound::defer_delivery(Context& c, const Delivery& delivery, const Messag
     HeldDeliveries* held = c.lazy_state ? c.lazy_state->held_deliveries.get() : nullptr;
     if (held != nullptr && continues(held->deliveries.back(), delivery)) {
         HeldDelivery& place = held->deliveries.back();
-        held->uncount_bytes_of(place);
+        held->subtract_from_byte_counts(place);
         place.deferred->last_number = delivery.n;
         place.deferred->bytes += bytes;
         place.deferred->largest_bytes = std::max(place.deferred->largest_bytes, bytes);
-        held->count_bytes_of(place);
+        held->add_to_byte_counts(place);
         return true;
     }
     HeldDelivery place{delivery, {}, arrival.set_now, arrival.now, nullptr};
-    place.deferred = std::make_unique<DeferredMessages>(DeferredMessages{delivery.n, bytes, bytes});
+    place.deferred = std::make_unique<MessagesToReread>(MessagesToReread{delivery.n, bytes, bytes});
     if (delivery.n == 0) {
         place.message = {SharedBytes::copy(message.topic.view()), {}, message.expires_at};
         place.deferred->retained_body_hash = hash64(message.body.view());
@@ -93,18 +93,18 @@ void Outbound::on_reread_result(Context& c, std::string_view detail, MonoMs now,
     held.reread_state = HeldDeliveries::RereadState::kNone;
     HeldDelivery place = std::move(held.deliveries.front());
     held.deliveries.pop_front();
-    held.uncount_bytes_of(place);
+    held.subtract_from_byte_counts(place);
     const std::size_t at_qos0 = place.delivery.qos == 0 ? 1 : 0;
     held.qos0_count -= at_qos0;
     const std::size_t behind = held.deliveries.size();
     std::ranges::reverse(answer.messages);
     for (const RereadMessage& read : answer.messages) {
         place.deferred->bytes -= std::min<std::size_t>(place.deferred->bytes, read.bytes());
-        held.count_bytes_of(held.deliveries.emplace_front(held_from_reread(c, place, read)));
+        held.add_to_byte_counts(held.deliveries.emplace_front(held_from_reread(c, place, read)));
     }
     if (answer.upto < place.deferred->last_number) {
         place.delivery.n = answer.upto + 1;
-        held.count_bytes_of(place);
+        held.add_to_byte_counts(place);
         const auto read = static_cast<std::ptrdiff_t>(answer.messages.size());
         held.deliveries.insert(held.deliveries.begin() + read, std::move(place));
     }
@@ -115,20 +115,19 @@ void Outbound::on_reread_result(Context& c, std::string_view detail, MonoMs now,
     send_held_deliveries(c, now, out);
 }
 
-std::optional<WaitingDeliveries::RereadRequestSize> WaitingDeliveries::deferred_messages_to_reread()
+std::optional<HeldDeliveriesView::PendingReread> HeldDeliveriesView::deferred_messages_to_reread()
     const {
     if (held_deliveries_ == nullptr ||
         held_deliveries_->reread_state != HeldDeliveries::RereadState::kDue) {
         return std::nullopt;
     }
     const HeldDelivery& place = held_deliveries_->deliveries.front();
-    return RereadRequestSize{
-        place.deferred->largest_bytes,
-        std::max(place.deferred->largest_bytes, place.deferred->bytes),
-        place.delivery.n == 0 ? place.message.topic.view() : context_.client_id};
+    return PendingReread{place.deferred->largest_bytes,
+                         std::max(place.deferred->largest_bytes, place.deferred->bytes),
+                         place.delivery.n == 0 ? place.message.topic.view() : context_.client_id};
 }
 
-void WaitingDeliveries::request_reread(std::size_t bytes, Effects& out) {
+void HeldDeliveriesView::request_reread(std::size_t bytes, Effects& out) {
     const HeldDelivery& place = held_deliveries_->deliveries.front();
     held_deliveries_->reread_state = HeldDeliveries::RereadState::kAsked;
     const Reread command{
@@ -137,7 +136,7 @@ void WaitingDeliveries::request_reread(std::size_t bytes, Effects& out) {
     context_.submit(make_token(Ticket::kReread, 0), command, command.topic, out);
 }
 
-void WaitingDeliveries::copy_held_messages() {
+void HeldDeliveriesView::copy_held_messages() {
     if (held_deliveries_ == nullptr) {
         return;
     }
@@ -157,7 +156,7 @@ void WaitingDeliveries::copy_held_messages() {
     }
 }
 
-void WaitingDeliveries::disconnect_to_free_memory(bool flush, Effects& out) {
+void HeldDeliveriesView::disconnect_to_free_memory(bool flush, Effects& out) {
     ++context_.counters->limits.memory_closed;
     context_.disconnect_with_error(mqtt::ReasonCode::kQuotaExceeded,
                                    "the node has no memory for a client that is so slow", out,

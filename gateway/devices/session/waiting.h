@@ -15,9 +15,9 @@
 
 namespace causeway::session {
 
-class WaitingDeliveries {
+class HeldDeliveriesView {
 public:
-    explicit WaitingDeliveries(Context& context)
+    explicit HeldDeliveriesView(Context& context)
         : context_(context),
           held_deliveries_(context.lazy_state ? context.lazy_state->held_deliveries.get()
                                               : nullptr) {}
@@ -39,13 +39,13 @@ public:
         return context_.outbound.unacknowledged_bytes();
     }
 
-    struct RereadRequestSize {
+    struct PendingReread {
         std::size_t bytes_min = 0;  // Any one of the messages fits into this.
         std::size_t bytes_max = 0;
         std::string_view routing_key;  // The set that owns this is asked.
     };
     // Returns the size of the deferred messages that could be sent now if they were read again.
-    [[nodiscard]] std::optional<RereadRequestSize> deferred_messages_to_reread() const;
+    [[nodiscard]] std::optional<PendingReread> deferred_messages_to_reread() const;
     // Asks the core for up to `bytes` of deferred_messages_to_reread(), which must have a value.
     void request_reread(std::size_t bytes, Effects& out);
     [[nodiscard]] bool is_rereading() const {

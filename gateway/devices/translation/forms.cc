@@ -1,9 +1,9 @@
 #include "gateway/devices/translation/forms.h"
 
 #include <algorithm>
-#include <charconv>
 #include <limits>
 
+#include "core/base/digits.h"
 #include "core/message/topic.h"
 #include "core/shadow/topics.h"
 
@@ -11,13 +11,6 @@ namespace causeway::translation {
 namespace {
 
 using mqtt::ReasonCode;
-
-// 0: it is none.
-std::uint32_t number_in(std::string_view text) {
-    std::uint32_t number = 0;
-    const char* const end = text.data() + text.size();
-    return std::from_chars(text.data(), end, number).ptr == end ? number : 0;
-}
 
 }  // namespace
 
@@ -45,7 +38,7 @@ bool read_option(std::string_view option, Message& message) {
         return message.retain || value == "false";
     }
     if (name == "expiry_s") {
-        message.expiry_s = number_in(value);
+        message.expiry_s = whole_number<std::uint32_t>(value).value_or(0);
         return message.expiry_s != 0U;
     }
     return name == "qos" && (value == "0" || value == "1");
@@ -131,7 +124,7 @@ Refusal refusal_of(const mqtt::Connack& connack, bool has_login) {
 std::uint32_t retry_after_of(const mqtt::Connack& connack) {
     for (const mqtt::UserProperty& property : connack.properties.user_properties) {
         if (property.name == "retry-after") {
-            return number_in(property.value);
+            return whole_number<std::uint32_t>(property.value).value_or(0);
         }
     }
     return 0;

@@ -5,6 +5,8 @@
 #include <map>
 #include <utility>
 
+#include "core/base/digits.h"
+
 namespace causeway::sqs {
 namespace {
 

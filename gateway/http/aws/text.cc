@@ -1,7 +1,6 @@
 #include "gateway/http/aws/text.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include <absl/strings/ascii.h>
 
@@ -85,13 +84,6 @@ std::optional<Pairs> pairs_of(std::string_view query) {
         }
     }
     return pairs;
-}
-
-std::optional<std::uint64_t> whole_number(std::string_view text) {
-    std::uint64_t number = 0;
-    const char* end = text.data() + text.size();
-    const auto read = std::from_chars(text.data(), end, number);
-    return read.ec == std::errc() && read.ptr == end ? std::optional(number) : std::nullopt;
 }
 
 bool same_letters(std::string_view a, std::string_view b) {

@@ -48,7 +48,6 @@ struct Site {
 std::string_view cut(std::string_view& text, char separator);
 // Decodes "a=1&b=2". Nullopt: an escape is broken, or there are more than kParametersMax pairs.
 [[nodiscard]] std::optional<Pairs> pairs_of(std::string_view query);
-[[nodiscard]] std::optional<std::uint64_t> whole_number(std::string_view text);
 // Compares without regard to case.
 [[nodiscard]] bool same_letters(std::string_view a, std::string_view b);
 // From 1 to `size_max` letters, digits and characters of `others`.

@@ -99,7 +99,6 @@ void Publisher::send(std::uint64_t due_ns, std::uint64_t now_ns, const Window& w
     }
     ++sequence_;
     ++counters.sent;
-    counters.sent_window += window.has(now_ns) ? 1 : 0;
     client_.write(head_);
     client_.write(filler_);
     if (batched_ && sequence_ - asked_ >= batch_messages_) {

@@ -1,20 +1,16 @@
 // SourceAddresses: IPv4 addresses and networks in text.
 #include "gateway/program/bench/source_address.h"
 
-#include <charconv>
 #include <optional>
+
+#include "core/base/digits.h"
 
 namespace causeway::bench {
 namespace {
 
 std::optional<std::uint32_t> parse_number(std::string_view text, std::uint32_t max) {
-    std::uint32_t value = 0;
-    const char* const end = text.data() + text.size();
-    const auto [at, error] = std::from_chars(text.data(), end, value);
-    if (error != std::errc{} || at != end || value > max) {
-        return std::nullopt;
-    }
-    return value;
+    const auto value = whole_number<std::uint32_t>(text);
+    return value && *value <= max ? value : std::nullopt;
 }
 
 std::optional<std::uint32_t> parse_address(std::string_view text) {

@@ -200,7 +200,7 @@ void read_storage_limits(Section& section, Config& out) {
                    "The bytes that a set holds for another that it [covers as a "
                    "standby](../operate/standby.md). At the limit, it refuses that set's "
                    "publishes with 0x97 and its sends with 507. With 0, standbys use the pool.");
-    section.number("ways_bytes_max", out.node.disk_plan.ways_bytes_max, 0, 1024 * kTiB,
+    section.number("ways_bytes_max", out.node.disk_plan.peer_channel_bytes_max, 0, 1024 * kTiB,
                    "The bytes of messages in transit to other sets, for all sets of a node "
                    "together. At the limit, a publish that would have to wait for another set "
                    "is refused with 0x97. With 0, they use the pool.");

@@ -1,5 +1,4 @@
 // The listeners of the configuration file.
-#include <set>
 
 #include "gateway/access/auth/product.h"
 #include "gateway/access/tokens/sign_in.h"

@@ -6,10 +6,12 @@
 #include <utility>
 
 #include <absl/strings/ascii.h>
+#include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_replace.h>
 #include <absl/strings/str_split.h>
 
+#include "core/base/concat.h"
 #include "core/base/digits.h"
 #include "core/base/one_line.h"
 #include "core/base/text.h"
@@ -79,8 +81,7 @@ std::string to_text(const Note& note) {
 }
 
 std::size_t Migration::count(Note::Kind kind) const {
-    return static_cast<std::size_t>(std::count_if(
-        notes.begin(), notes.end(), [kind](const Note& note) { return note.kind == kind; }));
+    return static_cast<std::size_t>(std::ranges::count(notes, kind, &Note::kind));
 }
 
 std::string in_quotes(std::string_view text) {
@@ -90,8 +91,7 @@ std::string in_quotes(std::string_view text) {
 
 bool is_among(std::string_view word, std::string_view words) {
     return word.find(' ') == std::string_view::npos &&
-           (" " + std::string(words) + " ").find(" " + std::string(word) + " ") !=
-               std::string::npos;
+           absl::StrContains(concat(" ", words, " "), concat(" ", word, " "));
 }
 
 void append(Permissions& list, const Permissions& more) {
@@ -277,8 +277,7 @@ std::string Draft::add_file(const std::string& name, const std::string& bytes, c
     for (std::size_t number = 1;; ++number) {
         std::string path =
             absl::StrCat(folder, "/", number == 1 ? "" : absl::StrCat(number, "-"), name);
-        const auto known = std::find_if(made_.files.begin(), made_.files.end(),
-                                        [&](const MadeFile& file) { return file.path == path; });
+        const auto known = std::ranges::find(made_.files, path, &MadeFile::path);
         if (known == made_.files.end()) {
             made_.files.push_back({path, bytes});
             return path;

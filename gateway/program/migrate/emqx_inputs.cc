@@ -140,8 +140,7 @@ void read_user_table(Draft& draft, const std::string& file, std::string_view tex
     take_csv_record(text, separator, names);
     for (std::size_t line = 2; !text.empty(); ++line) {
         const bool closed = take_csv_record(text, separator, fields);
-        if (std::all_of(fields.begin(), fields.end(),
-                        [](const auto& one) { return one.empty(); })) {
+        if (std::ranges::all_of(fields, [](const auto& one) { return one.empty(); })) {
             continue;
         }
         if (!closed || fields.size() != names.size()) {
@@ -280,11 +279,8 @@ void read_emqx_file(Draft& draft, const std::string& path, EmqxInputs& inputs) {
     if (!text) {
         draft.error({path}, text.error().message);
     } else if (RE2::PartialMatch(*text, R"(^\s*(%|\{\s*(allow|deny)\s*,))")) {
-        std::vector<EmqxRule> rules = inputs.acl_conf.value_or(std::vector<EmqxRule>());
-        for (EmqxRule& rule : read_acl_conf(draft, path, *text)) {
-            rules.push_back(std::move(rule));
-        }
-        inputs.acl_conf = std::move(rules);
+        auto& all = inputs.acl_conf ? *inputs.acl_conf : inputs.acl_conf.emplace();
+        std::ranges::move(read_acl_conf(draft, path, *text), std::back_inserter(all));
     } else if (const std::string head(first_line(*text));
                RE2::FullMatch(head, R"([\w" ]+([,;\t][\w" ]*)+)")) {
         read_user_table(draft, path, *text, inputs);

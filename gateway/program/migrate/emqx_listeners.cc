@@ -89,12 +89,12 @@ public:
                 }
             }
         }
-        for (const ListenerLimit& limit : kListenerLimits) {
-            carry_limit(limit);
-        }
-        if (carried_count_ == 0) {
+        if (wanted_.empty()) {
             draft_.not_carried(product_.place,
                                "No listener is left. Add one to both configurations.");
+        }
+        for (const ListenerLimit& limit : kListenerLimits) {
+            carry_limit(limit);
         }
     }
 
@@ -210,7 +210,6 @@ private:
         draft_.add_listener(whole.place, std::move(listener),
                             colon == std::string::npos ? "0.0.0.0" : bind.substr(0, colon),
                             static_cast<std::uint16_t>(port));
-        ++carried_count_;
         for (const ListenerLimit& limit : kListenerLimits) {
             const std::string name = absl::StrCat(path, ".", limit.name);
             wanted_[limit.name].push_back({name, values_.take(name, "infinity")});
@@ -262,7 +261,6 @@ private:
     const ProductDraft& product_;
     const std::vector<std::string>& folders_;
     std::map<std::string, std::vector<Wanted>> wanted_;  // by limit, of each listener that is made
-    std::size_t carried_count_ = 0;
 };
 
 }  // namespace

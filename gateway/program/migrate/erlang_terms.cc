@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/encoding.h"
+
 namespace causeway::migrate {
 namespace {
 
@@ -101,45 +103,28 @@ private:
     std::string fault_;
 };
 
-class TermBytesReader {
+class TermBytesReader : public ByteReader {
 public:
-    explicit TermBytesReader(std::string_view bytes) : rest_(bytes) {}
+    using ByteReader::ByteReader;
 
-    [[nodiscard]] bool failed() const { return failed_; }
-    [[nodiscard]] bool at_end() const { return rest_.empty(); }
-
-    std::string_view bytes(std::size_t size) {
-        failed_ |= size > rest_.size();
-        const std::string_view taken = rest_.substr(0, size);
-        rest_.remove_prefix(taken.size());
-        return taken;
-    }
-    // Big-endian.
-    std::size_t number(std::size_t size) {
-        std::size_t value = 0;
-        for (const char byte : bytes(size)) {
-            value = value << 8U | static_cast<unsigned char>(byte);
-        }
-        return value;
-    }
+    std::size_t number(std::size_t size) { return from_big_endian(raw(size)); }
 
     // The tags are letters of ASCII. Floats and large numbers are passed over, and a map is a list
     // of its keys and values.
     Term term(std::size_t depth) {
-        failed_ |= depth > kTermDepthMax;
-        switch (const std::size_t tag = failed_ ? 0 : number(1)) {
+        switch (const std::size_t tag = depth > kTermDepthMax ? 0 : number(1)) {
             case 'a':
             case 'b':
                 return {Term::Kind::kWord, std::to_string(number(tag == 'a' ? 1 : 4))};
             case 'd':
             case 'v':
-                return {Term::Kind::kWord, std::string(bytes(number(2)))};
+                return {Term::Kind::kWord, std::string(raw(number(2)))};
             case 's':
             case 'w':
-                return {Term::Kind::kWord, std::string(bytes(number(1)))};
+                return {Term::Kind::kWord, std::string(raw(number(1)))};
             case 'k':
             case 'm':
-                return {Term::Kind::kString, std::string(bytes(number(tag == 'k' ? 2 : 4)))};
+                return {Term::Kind::kString, std::string(raw(number(tag == 'k' ? 2 : 4)))};
             case 'h':
             case 'i':
                 return {Term::Kind::kTuple, "", terms(number(tag == 'h' ? 1 : 4), depth)};
@@ -154,10 +139,10 @@ public:
                 return {Term::Kind::kList, "", terms(2 * number(4), depth)};
             case 'F':
             case 'n':
-                bytes(tag == 'F' ? 8 : number(1) + 1);
+                raw(tag == 'F' ? 8 : number(1) + 1);
                 return {};
             default:
-                failed_ = true;
+                fail();
                 return {};
         }
     }
@@ -165,14 +150,11 @@ public:
 private:
     std::vector<Term> terms(std::size_t count, std::size_t depth) {
         std::vector<Term> items;
-        while (items.size() < count && !failed_) {
+        while (items.size() < count && !failed()) {
             items.push_back(term(depth + 1));
         }
         return items;
     }
-
-    std::string_view rest_;
-    bool failed_ = false;
 };
 
 }  // namespace
@@ -189,13 +171,13 @@ Result<std::vector<Term>> read_table(std::string_view bytes) {
     constexpr std::size_t kHashedFromBytes = 65'528;  // A term of this size has an MD5 before it.
     constexpr std::size_t kTermVersion = 131;
     TermBytesReader log(bytes);
-    log.bytes(8);
+    log.raw(8);
     std::vector<Term> rows;
     while (!log.at_end()) {
         const std::size_t size = log.number(4);
-        const bool marked = log.bytes(4) == "bWLA";
-        log.bytes(size >= kHashedFromBytes ? 16 : 0);
-        TermBytesReader item(log.bytes(size));
+        const bool marked = log.raw(4) == "bWLA";
+        log.raw(size >= kHashedFromBytes ? 16 : 0);
+        TermBytesReader item(log.raw(size));
         const bool versioned = item.number(1) == kTermVersion;
         Term row = item.term(0);
         if (!marked || !versioned || log.failed() || item.failed() || row.items.empty()) {

@@ -5,6 +5,8 @@
 #include <utility>
 
 #include <absl/strings/ascii.h>
+#include <absl/strings/match.h>
+#include <absl/strings/str_split.h>
 
 #include "core/base/digits.h"
 #include "core/message/topic.h"
@@ -15,30 +17,18 @@
 namespace causeway::migrate {
 namespace {
 
-struct NamedValue {
-    std::string name;
-    std::string value;
-};
-
 // mosquitto ignores what follows a second colon.
-std::optional<NamedValue> name_and_value(Draft& draft, const Line& line, const char* form) {
-    const std::size_t colon = line.text.find(':');
-    NamedValue pair{line.text.substr(0, colon), ""};
-    if (colon != std::string::npos) {
-        pair.value = line.text.substr(colon + 1, line.text.find(':', colon + 1) - colon - 1);
-    }
-    absl::StripAsciiWhitespace(&pair.name);
-    absl::StripAsciiWhitespace(&pair.value);
-    if (pair.name.empty() || pair.value.empty()) {
+std::optional<std::pair<std::string, std::string>> name_and_value(Draft& draft, const Line& line,
+                                                                  const char* form) {
+    std::pair<std::string, std::string> pair = absl::StrSplit(line.text, ':');
+    absl::StripAsciiWhitespace(&pair.first);
+    absl::StripAsciiWhitespace(&pair.second);
+    if (pair.first.empty() || pair.second.empty()) {
         draft.not_carried(line.place, std::string("The line is not ") + form +
                                           ", so mosquitto skips it too. Fix or delete it.");
         return std::nullopt;
     }
     return pair;
-}
-
-bool has_text(std::string_view text, std::string_view part) {
-    return text.find(part) != std::string_view::npos;
 }
 
 // "${" that is mere text comes out as no variable's beginning, so that no permission takes it.
@@ -91,7 +81,8 @@ auth::Permission deny_all_patterns(const std::vector<AclLine>& patterns) {
     std::set<std::string> filters{"#"};
     for (const AclLine& line : patterns) {
         const std::string first = line.topic.substr(0, line.topic.find('/'));
-        if (first.starts_with('$') && !has_text(first, "%") && !has_text(first, "${")) {
+        if (first.starts_with('$') && !absl::StrContains(first, "%") &&
+            !absl::StrContains(first, "${")) {
             filters.insert(first + "/#");
         }
     }
@@ -99,10 +90,11 @@ auth::Permission deny_all_patterns(const std::vector<AclLine>& patterns) {
 }
 
 void warn_of_acl_line(Draft& draft, const AclLine& line) {
-    if (line.is_pattern && has_text(line.topic, "%c")) {
+    if (line.is_pattern && absl::StrContains(line.topic, "%c")) {
         draft.warn_of_client_id(line.place, "%c");
     }
-    if (!line.is_pattern && (has_text(line.topic, "%c") || has_text(line.topic, "%u"))) {
+    if (!line.is_pattern &&
+        (absl::StrContains(line.topic, "%c") || absl::StrContains(line.topic, "%u"))) {
         draft.warn(line.place,
                    "After \"topic\", %u and %c are plain text, in mosquitto too. Write \"pattern\" "
                    "if they are meant as variables.");
@@ -150,11 +142,12 @@ std::map<std::string, User> read_passwords(Draft& draft, const std::vector<Line>
         if (!pair) {
             continue;
         }
-        const std::string whose = "The password of " + in_quotes(pair->name);
-        const auto hash = auth::parse_password_hash(pair->value);
+        const auto& [name, value] = *pair;
+        const std::string whose = "The password of " + in_quotes(name);
+        const auto hash = auth::parse_password_hash(value);
         if (hash) {
-            draft.add_user(users, pair->name, {.place = line.place, .hashes = {pair->value}});
-        } else if (pair->value.starts_with('$')) {
+            draft.add_user(users, name, {.place = line.place, .hashes = {value}});
+        } else if (value.starts_with('$')) {
             draft.not_carried(line.place, whose + ": " + hash.error().message + ".");
         } else {
             draft.not_carried(line.place, whose +
@@ -172,14 +165,15 @@ std::map<std::string, User> read_pre_shared_keys(Draft& draft, const std::vector
         if (!pair) {
             continue;
         }
+        const auto& [name, value] = *pair;
         // mosquitto reads the key as a number, so it may have an odd count of digits.
-        auto key = from_hex((pair->value.size() % 2 == 0 ? "" : "0") + pair->value);
+        auto key = from_hex((value.size() % 2 == 0 ? "" : "0") + value);
         if (!key) {
-            draft.not_carried(line.place, "The key of " + in_quotes(pair->name) +
+            draft.not_carried(line.place, "The key of " + in_quotes(name) +
                                               " is not hexadecimal. Write only its digits.");
             continue;
         }
-        draft.add_user(users, pair->name, {.place = line.place, .pre_shared_key = std::move(*key)});
+        draft.add_user(users, name, {.place = line.place, .pre_shared_key = std::move(*key)});
     }
     return users;
 }
@@ -213,15 +207,14 @@ Permissions Acl::of_user(Draft& draft, const std::string& name) const {
         return own;
     }
     // The hub puts no name with "/" or "$" into a variable, so such a user gets its own copy.
-    const bool has_wildcard = name.find_first_of("+#") != std::string::npos;
-    append(own, has_wildcard ? Permissions{deny_all_patterns(patterns)}
-                             : permissions_of(draft, patterns, name));
+    append(own, has_wildcard(name) ? Permissions{deny_all_patterns(patterns)}
+                                   : permissions_of(draft, patterns, name));
     return own;
 }
 
 Permissions Acl::of_anonymous_clients(Draft& draft, bool named) const {
     std::vector<AclLine> usable = patterns;
-    const auto needs_name = [](const AclLine& line) { return has_text(line.topic, "%u"); };
+    const auto needs_name = [](const AclLine& line) { return absl::StrContains(line.topic, "%u"); };
     if (const auto first = std::ranges::find_if(patterns, needs_name);
         named && first != patterns.end()) {
         draft.not_carried(first->place,

@@ -180,9 +180,8 @@ constexpr Untaken kUntaken[] = {
 
 void note_untaken(Draft& draft, const Setting& setting) {
     const std::string& name = setting.name;
-    const auto* known =
-        std::find_if(std::begin(kUntaken), std::end(kUntaken),
-                     [&](const Untaken& one) { return is_among(name, one.options); });
+    const auto* known = std::ranges::find_if(
+        kUntaken, [&](const Untaken& one) { return is_among(name, one.options); });
     if (known == std::end(kUntaken)) {
         if (name.starts_with("bridge_")) {
             draft.not_carried(setting.place, name + ": " + kBridgeText);

@@ -221,10 +221,10 @@ Result<> Hub::open() {
         return tl::unexpected(origin.error());
     }
     config_.node.sets = sets_to_open(config_.node);
-    if (!origin->id.empty()) {
-        spdlog::info("the data began with backup {}, and has its {} sets", origin->id,
-                     origin->sets);
-        config_.node.sets = origin->sets;
+    if (!origin->backup_id.empty()) {
+        spdlog::info("the data began with backup {}, and has its {} sets", origin->backup_id,
+                     origin->founding_set_count);
+        config_.node.sets = origin->founding_set_count;
     }
     // A node alone leads as soon as it runs, and what waited there is for the rules.
     const std::string& data = config_.node.data_dir;
@@ -236,7 +236,7 @@ Result<> Hub::open() {
     }
     router_.activate(*loaded);
     load_all_lists(config_, *kept_.revocations());
-    if (auto opened = open_node(origin->id); !opened) {
+    if (auto opened = open_node(origin->backup_id); !opened) {
         return opened;
     }
     readiness_.clear();  // the directory is ours alone now
@@ -438,7 +438,7 @@ void Hub::try_canary(const std::shared_ptr<const rules::RuleSet>& set, std::uint
 }
 
 void Hub::offer_to_backups(bool own_rules) {
-    node::BackupFiles files{{}, config_.node.data_dir + "/audit"};
+    node::RuleAndAuditFiles files{{}, config_.node.data_dir + "/audit"};
     if (own_rules) {
         own_rules_.add_to(files, *keys_.ring());
     }
@@ -462,7 +462,7 @@ void Hub::take_rules(const control::RuleVersion& version) {
         return;
     }
     cluster_.version = version.version;
-    cluster_.own_files = control::is_from_folder(version);
+    cluster_.own_files = control::is_from_rules_dir(version);
     own_rules_.set_aside(sources);
     activate(*set, cluster_.own_files);
     rule_watch_.activated(version.version);

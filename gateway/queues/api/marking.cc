@@ -6,7 +6,6 @@
 
 #include "core/crypto/crypto.h"
 #include "core/queue/sends.h"
-#include "gateway/http/system.h"
 
 namespace causeway::api {
 namespace {

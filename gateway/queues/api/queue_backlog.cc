@@ -11,7 +11,6 @@
 #include "core/io/clock.h"
 #include "core/queue/name.h"
 #include "gateway/http/json_body.h"
-#include "gateway/http/system.h"
 #include "gateway/queues/api/queue_json.h"
 #include "gateway/queues/api/queue_request.h"
 
@@ -189,29 +188,25 @@ void answer_started(const QueueRequestPtr& request, const mq::JobOrder& order) {
 }
 
 // All sets are looked at first, so that a job does not begin in some while others refuse it.
-void start_job_in(const QueueRequestPtr& request, mq::JobOrder order, GroupId only,
-                  const std::vector<mq::View>& views) {
-    if (request->refuse_fault(plan_job(views, order))) {
-        return;
-    }
-    const auto done = [request, order](const mq::Answer& answer) {
-        if (!request->refuse_fault(answer.fault)) {
-            answer_started(request, order);
+// `only` is the set of the filter's message, if it names one.
+void start_job(const QueueRequestPtr& request, mq::JobOrder order, GroupId only) {
+    auto start = [request, order = std::move(order),
+                  only](const std::vector<mq::View>& views) mutable {
+        if (request->refuse_fault(plan_job(views, order))) {
+            return;
+        }
+        const auto done = [request, order](const mq::Answer& answer) {
+            if (!request->refuse_fault(answer.fault)) {
+                answer_started(request, order);
+            }
+        };
+        if (order.filter.n != 0) {
+            request->client.calls.call(only, {request->queue, mq::StartJob{order}}, done);
+        } else {
+            request->client.calls.call_all({request->queue, mq::StartJob{order}}, done);
         }
     };
-    if (order.filter.n != 0) {
-        request->client.calls.call(only, {request->queue, mq::StartJob{order}}, done);
-    } else {
-        request->client.calls.call_all({request->queue, mq::StartJob{order}}, done);
-    }
-}
-
-// `only` is the set of the filter's message, if it names one.
-void start_job(const QueueRequestPtr& request, const mq::JobOrder& order, GroupId only) {
-    request->client.calls.read_all(request->query_of(mq::Query::Kind::kQueue),
-                                   [request, order, only](const std::vector<mq::View>& views) {
-                                       start_job_in(request, order, only, views);
-                                   });
+    request->client.calls.read_all(request->query_of(mq::Query::Kind::kQueue), std::move(start));
 }
 
 void purge_now(const QueueRequestPtr& request) {

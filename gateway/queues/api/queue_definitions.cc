@@ -15,11 +15,6 @@ Json declared_settings(const QueueRequest& request) {
     return declared_json(request.api.active_rules().get(), request.queue);
 }
 
-bool is_declared(const QueueRequest& request) {
-    const auto active = request.api.active_rules();
-    return active && active->find_queue(request.queue) != nullptr;
-}
-
 Json definition_json(const QueueRequest& request, const queues::Definition& definition) {
     const bool operates = request.who.role >= access::Role::kOperator &&
                           has_queue_right(request.who, request.queue, {}, queues::kMayManage);
@@ -239,7 +234,8 @@ void erase(const QueueRequestPtr& request) {
     if (request->refuse_problem()) {
         return;
     }
-    if (is_declared(*request)) {
+    const auto active = request->api.active_rules();
+    if (active && active->find_queue(request->queue) != nullptr) {
         request->refuse({409, "declared",
                          sentence({"an active rule file declares ", request->queue,
                                    ": take it out there first, or purge the queue"})});

@@ -1,6 +1,5 @@
 #include "gateway/queues/api/queue_json.h"
 
-#include <algorithm>
 #include <array>
 #include <charconv>
 #include <cmath>
@@ -98,7 +97,7 @@ void put_ids(GroupId set, std::uint64_t n, std::uint64_t uid, std::string& out) 
     put_number(R"({"id":)", n, out);
     put_number(R"(,"set":)", set.value(), out);
     if (uid != 0) {
-        put_utf8(R"(,"uid":)", queues::uid_text(uid), out);
+        put_utf8(R"(,"uid":)", hex_of(uid), out);
     }
 }
 

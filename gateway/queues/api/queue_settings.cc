@@ -27,9 +27,7 @@ std::string shown_url(const std::string& url, UrlPath path) {
                : url.substr(0, mark + 1).append(kHiddenSecret);
 }
 
-bool has_control(std::string_view text) {
-    return std::any_of(text.begin(), text.end(), absl::ascii_iscntrl);
-}
+bool has_control(std::string_view text) { return std::ranges::any_of(text, absl::ascii_iscntrl); }
 
 bool is_endpoint_url(std::string_view url) {
     if (!url.starts_with("http://") && !url.starts_with("https://")) {
@@ -66,9 +64,7 @@ std::uint8_t read_rights(JsonFields rights, std::string_view principal) {
     }
     std::uint8_t bits = 0;
     for (const JsonView& word : rights.list(principal, 0, kQueueRights.size())) {
-        const auto* right =
-            std::find_if(kQueueRights.begin(), kQueueRights.end(),
-                         [&](std::uint8_t one) { return right_name(one) == word.text; });
+        const auto* right = std::ranges::find(kQueueRights, word.text, right_name);
         if (right == kQueueRights.end()) {
             rights.refuse(principal, "must list send, receive or manage");
         } else {

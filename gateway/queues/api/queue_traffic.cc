@@ -1,5 +1,4 @@
 // What apps do all day: send, receive, and settle what they have received.
-#include <algorithm>
 #include <utility>
 
 #include "gateway/queues/api/queue_json.h"

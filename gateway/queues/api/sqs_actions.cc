@@ -2,7 +2,6 @@
 // out.
 #include <algorithm>
 #include <deque>
-#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -109,8 +108,7 @@ void settle(const SqsCallPtr& call, bool fifo, const std::vector<queues::SetRece
 void settle(const SqsCallPtr& call, bool fifo) {
     const auto receipts = sqs::receipts_of(call->request, fifo);
     queues::Calls& calls = call->api.client.calls;
-    if (std::all_of(receipts.begin(), receipts.end(),
-                    [&calls](const queues::SetReceipt& one) { return calls.sets.has(one.set); })) {
+    if (std::ranges::all_of(receipts, [&](const auto& one) { return calls.sets.has(one.set); })) {
         settle(call, fifo, receipts);
         return;
     }
@@ -259,8 +257,7 @@ void tell_list(const SqsCallPtr& call, const std::vector<std::string>& names) {
 
 Json cancel_result(const sqs::Request& request, const Description& queue) {
     const auto job =
-        std::find_if(queue.jobs.begin(), queue.jobs.end(),
-                     [&request](const mq::Job& one) { return one.order.id == request.job; });
+        std::ranges::find(queue.jobs, request.job, [](const auto& one) { return one.order.id; });
     return {{"ApproximateNumberOfMessagesMoved", job == queue.jobs.end() ? 0 : job->done}};
 }
 

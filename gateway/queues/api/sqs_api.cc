@@ -4,7 +4,6 @@
 
 #include "core/base/encoding.h"
 #include "core/crypto/crypto.h"
-#include "gateway/http/system.h"
 #include "gateway/queues/api/queue_request.h"
 #include "gateway/queues/api/queue_settings.h"
 #include "gateway/queues/sqs/messages.h"

@@ -26,8 +26,7 @@ bool has_own_queue(const TopicRequest& request) {
 
 mq::Subscription* subscription_of(TopicRequest& request) {
     auto& all = request.topic.settings.subscriptions;
-    const auto found = std::find_if(all.begin(), all.end(),
-                                    [&](const auto& one) { return one.name == request.id; });
+    const auto found = std::ranges::find(all, request.id, &mq::Subscription::name);
     return found == all.end() ? nullptr : &*found;
 }
 

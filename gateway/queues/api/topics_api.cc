@@ -3,6 +3,7 @@
 #include <map>
 #include <utility>
 
+#include "core/base/digits.h"
 #include "core/queue/name.h"
 #include "gateway/queues/api/descriptions.h"
 #include "gateway/queues/api/queue_json.h"
@@ -85,7 +86,7 @@ void list_topics(const QueueRequestPtr& asked) {
 }
 
 void put_fanned_out(const mq::Outcome& outcome, std::string& out) {
-    put_utf8(R"({"uid":)", queues::uid_text(outcome.uid), out);
+    put_utf8(R"({"uid":)", hex_of(outcome.uid), out);
     put_number(R"(,"copies":)", outcome.n, out);
     out += outcome.duplicate ? R"(,"duplicate":true})" : R"(,"duplicate":false})";
 }
@@ -108,9 +109,8 @@ Error fan_out_error(mq::Fault fault, const std::string& blamed, bool the_only) {
 }
 
 std::string fan_out_results(const std::vector<std::string>& problems, const mq::Answer& answer) {
-    const auto refused =
-        std::count_if(answer.outcomes.begin(), answer.outcomes.end(),
-                      [](const auto& one) { return one.fault != mq::Fault::kNone; });
+    const auto refused = std::ranges::count_if(
+        answer.outcomes, [](const auto& one) { return one.fault != mq::Fault::kNone; });
     std::string out = R"({"results":[)";
     std::size_t next = 0;
     for (const std::string& problem : problems) {

@@ -95,6 +95,12 @@ void settle_in(Calls& calls, GroupId set, const mq::Command& command,
 
 }  // namespace
 
+std::string command_bytes(const mq::Command& command) {
+    std::string bytes;
+    mq::encode(CommandHeader{}, command, bytes);
+    return bytes;
+}
+
 mq::Settings Calls::stored_settings(std::string_view queue, mq::Settings settings) const {
     if (keys_ != nullptr && settings.called) {
         settings.document = keys_->seal(keyring::place_of_queue(queue), settings.document);
@@ -113,10 +119,8 @@ mq::View Calls::opened(mq::View view) const {
 }
 
 std::uint64_t Calls::call(GroupId set, const mq::Command& command, Done done) {
-    std::string bytes;
-    mq::encode(CommandHeader{}, command, bytes);
     const auto* send = std::get_if<mq::Send>(&command.action);
-    return call_encoded(set, std::move(bytes), std::move(done),
+    return call_encoded(set, command_bytes(command), std::move(done),
                         {mq::takes_space(command), send != nullptr && send->standby});
 }
 
@@ -152,12 +156,10 @@ void Calls::take(CallResult& result, bool standby, Done& done) {
 }
 
 void Calls::call_all(const mq::Command& command, Done done) {
-    std::string bytes;
-    mq::encode(CommandHeader{}, command, bytes);
     const auto all = std::make_shared<Joined>();
     all->answer.fault = mq::Fault::kNotFound;
     sets.call_all(
-        std::move(bytes),
+        command_bytes(command),
         [this, all](CallResult& result, absl::AnyInvocable<void()> taken) {
             Done add = [all, next = std::move(taken)](const mq::Answer& part) mutable {
                 add_answer(*all, part);
@@ -224,9 +226,8 @@ void Calls::read_all(const mq::Query& query, absl::AnyInvocable<void(std::vector
 
 void Calls::learn_sets(absl::AnyInvocable<void(mq::Fault)> done) {
     read_all({}, [told = std::move(done)](const std::vector<mq::View>& views) mutable {
-        const bool silent = std::any_of(views.begin(), views.end(), [](const mq::View& view) {
-            return view.fault == mq::Fault::kUnavailable;
-        });
+        const bool silent =
+            std::ranges::count(views, mq::Fault::kUnavailable, &mq::View::fault) != 0;
         told(silent ? mq::Fault::kUnavailable : mq::Fault::kNone);
     });
 }

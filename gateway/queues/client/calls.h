@@ -19,6 +19,9 @@ class Keyring;
 
 namespace causeway::queues {
 
+// The bytes for Calls::call_encoded().
+[[nodiscard]] std::string command_bytes(const mq::Command& command);
+
 class Calls {
 public:
     using Done = absl::AnyInvocable<void(const mq::Answer& answer)>;

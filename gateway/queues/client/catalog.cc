@@ -22,9 +22,8 @@ mq::Query query_for(std::string_view queue) {
 }
 
 void add_job(const mq::Job& part, std::vector<mq::Job>& jobs) {
-    const auto job = std::find_if(jobs.begin(), jobs.end(), [&](const mq::Job& one) {
-        return one.order.id == part.order.id;
-    });
+    const auto job =
+        std::ranges::find(jobs, part.order.id, [](const auto& one) { return one.order.id; });
     if (job == jobs.end()) {
         jobs.push_back(part);
         return;
@@ -201,8 +200,7 @@ void Catalog::describe(std::string_view queue, absl::AnyInvocable<void(const Des
                 whole.missing.push_back(set);
             }
         }
-        std::stable_sort(whole.jobs.begin(), whole.jobs.end(),
-                         [](const auto& a, const auto& b) { return a.started_at < b.started_at; });
+        std::ranges::stable_sort(whole.jobs, {}, &mq::Job::started_at);
         done(whole);
     });
 }
@@ -314,12 +312,11 @@ void Catalog::await_sets(const std::string& queue, std::uint64_t revision, MonoM
     }
     calls_.read_all(query_for(queue), [this, queue, revision, until, done = std::move(done)](
                                           const std::vector<mq::View>& views) mutable {
-        const bool followed =
-            std::all_of(views.begin(), views.end(), [revision](const mq::View& view) {
-                return revision == 0 ? view.fault == mq::Fault::kNotFound
-                                     : !view.queues.empty() &&
-                                           view.queues.front().revision.number >= revision;
-            });
+        const bool followed = std::ranges::all_of(views, [revision](const mq::View& view) {
+            return revision == 0
+                       ? view.fault == mq::Fault::kNotFound
+                       : !view.queues.empty() && view.queues.front().revision.number >= revision;
+        });
         if (followed) {
             done();
             return;

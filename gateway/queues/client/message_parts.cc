@@ -1,8 +1,8 @@
 #include "gateway/queues/client/message_parts.h"
 
-#include <charconv>
-
 #include <absl/strings/str_cat.h>
+
+#include "core/base/digits.h"
 
 namespace causeway::queues {
 
@@ -11,21 +11,15 @@ std::string receipt_text(GroupId set, const mq::Held& held) {
 }
 
 std::optional<SetReceipt> parse_receipt(std::string_view text) {
-    const auto take = [&text](auto& number, std::string_view behind) {
-        const auto [at, fault] = std::from_chars(text.data(), text.data() + text.size(), number);
-        text.remove_prefix(at - text.data());
-        const bool good = fault == std::errc{} && text.starts_with(behind);
-        text.remove_prefix(good ? behind.size() : 0);
-        return good;
-    };
-    std::uint32_t set = 0;
-    mq::Receipt receipt;
-    if (take(set, ".") && take(receipt.n, ".") && take(receipt.lease, "") && text.empty()) {
-        return SetReceipt{GroupId(set), receipt};
+    const std::size_t first = text.find('.');
+    const std::size_t last = text.rfind('.');
+    const auto set = whole_number<std::uint32_t>(text.substr(0, first));
+    const auto n = whole_number(text.substr(first + 1, last - first - 1));
+    const auto lease = whole_number<decltype(mq::Receipt::lease)>(text.substr(last + 1));
+    if (first == last || !set || !n || !lease) {
+        return std::nullopt;
     }
-    return std::nullopt;
+    return SetReceipt{GroupId(*set), {*n, *lease, {}, 0, {}}};
 }
-
-std::string uid_text(std::uint64_t uid) { return absl::StrCat(absl::Hex(uid, absl::kZeroPad16)); }
 
 }  // namespace causeway::queues

@@ -20,7 +20,5 @@ struct SetReceipt {
 // "SET.N.LEASE"
 [[nodiscard]] std::string receipt_text(GroupId set, const mq::Held& held);
 [[nodiscard]] std::optional<SetReceipt> parse_receipt(std::string_view text);
-// 16 hexadecimal digits.
-[[nodiscard]] std::string uid_text(std::uint64_t uid);
 
 }  // namespace causeway::queues

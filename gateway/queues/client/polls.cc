@@ -13,12 +13,6 @@ constexpr MonoMs kAfterFaultMs = 500;
 // log.
 MonoMs look_again_ms(std::size_t groups) { return std::max<MonoMs>(5'000, 4 * groups); }
 
-std::string encoded(const mq::Command& command) {
-    std::string bytes;
-    mq::encode(CommandHeader{}, command, bytes);
-    return bytes;
-}
-
 }  // namespace
 
 std::uint64_t Polls::receive(std::string_view queue, const mq::Receive& receive, MonoMs wait_ms,
@@ -33,14 +27,14 @@ std::uint64_t Polls::receive(std::string_view queue, const mq::Receive& receive,
     const auto first = static_cast<std::ptrdiff_t>(hash64(queue, last_id_) % sets.size());
     std::rotate(sets.begin(), sets.begin() + first, sets.end());
     return add({groups_.try_emplace({std::string(queue), std::move(wish)}).first,
-                encoded({queue, receive}), std::move(sets), calls_.sets.now() + wait_ms,
+                command_bytes({queue, receive}), std::move(sets), calls_.sets.now() + wait_ms,
                 std::move(done)});
 }
 
 std::uint64_t Polls::take_checks(std::string_view queue, std::uint32_t max, MonoMs wait_ms,
                                  Done done) {
     return add({groups_.try_emplace({std::string(mq::kChecksOf).append(queue), {}}).first,
-                encoded({queue, mq::TakeChecks{max}}),
+                command_bytes({queue, mq::TakeChecks{max}}),
                 {calls_.sets.home(queue)},
                 calls_.sets.now() + wait_ms,
                 std::move(done),

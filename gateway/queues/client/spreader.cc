@@ -11,8 +11,7 @@ GroupId Spreader::set_for(std::string_view queue, const mq::Settings& settings, 
     send.standby = settings.standby;
     const auto deduplicates = [](const mq::Message& one) { return !one.deduplication_id.empty(); };
     GroupId chosen = submitter_.home(queue);
-    if (!spreads(settings) ||
-        std::any_of(send.messages.begin(), send.messages.end(), deduplicates)) {
+    if (!spreads(settings) || std::ranges::any_of(send.messages, deduplicates)) {
         return chosen;
     }
     // Not in turn: an app that goes round its queues could always meet the same set.

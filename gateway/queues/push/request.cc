@@ -90,7 +90,7 @@ std::string envelope(std::string_view queue, std::string_view key) {
 }  // namespace
 
 Request delivery(const Addressee& to, GroupId set, mq::Held held) {
-    const std::string id = queues::uid_text(held.message.uid);
+    const std::string id = hex_of(held.message.uid);
     if (to.endpoint.format == "json") {
         held.lease = 0;  // the receipt stays with the hub
         std::string body = envelope(to.queue, "message");

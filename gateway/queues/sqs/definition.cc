@@ -4,6 +4,7 @@
 #include <array>
 #include <utility>
 
+#include "core/base/digits.h"
 #include "gateway/queues/sqs/permissions.h"
 
 namespace causeway::sqs {

@@ -1,7 +1,6 @@
 #include "gateway/queues/sqs/messages.h"
 
 #include <algorithm>
-#include <array>
 #include <utility>
 
 #include "core/base/digits.h"
@@ -49,7 +48,7 @@ std::string group_prefix(std::string_view group) {
 
 // At the end of a receipt handle. That of a deleted message succeeds, but one of another queue
 // must fail.
-std::string handle_suffix(std::string_view queue) { return "-" + queues::uid_text(hash64(queue)); }
+std::string handle_suffix(std::string_view queue) { return "-" + hex_of(hash64(queue)); }
 
 // All have the same length, so they also sort as text.
 std::string sequence_number(std::uint64_t n) {
@@ -130,13 +129,12 @@ Or<Json> entry_result(const Request& request, const Entry& entry, bool fifo,
 }
 
 bool asks_for_all(const std::vector<std::string>& wishes) {
-    return std::any_of(wishes.begin(), wishes.end(), [](std::string_view wish) {
-        return wish == "All" || wish == "*" || wish == ".*";
-    });
+    return std::ranges::any_of(
+        wishes, [](std::string_view wish) { return wish == "All" || wish == "*" || wish == ".*"; });
 }
 
 bool asks_by_name(const std::vector<std::string>& wishes, std::string_view name) {
-    return std::any_of(wishes.begin(), wishes.end(), [name](std::string_view wish) {
+    return std::ranges::any_of(wishes, [name](std::string_view wish) {
         return wish == name || (wish.size() > 2 && wish.ends_with(".*") &&
                                 name.starts_with(wish.substr(0, wish.size() - 2)));
     });

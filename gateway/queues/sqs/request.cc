@@ -337,8 +337,7 @@ Or<Request> request_of(const Http& http) {
         return refuse(kMissingAction,
                       "this address speaks SQS's protocol: name an Action or an X-Amz-Target");
     }
-    const auto* known = std::find_if(kActions.begin(), kActions.end(),
-                                     [&name](const KnownAction& one) { return one.name == name; });
+    const auto* known = std::ranges::find(kActions, name, &KnownAction::name);
     if (known == kActions.end()) {
         return refuse(kInvalidAction, "SQS has no action ", cited(name));
     }

@@ -58,8 +58,6 @@ public:
     // Effect: while `held`, nothing is read, and the broker's silence does not count.
     void hold(bool held);
 
-    // The furthest stage that the connection has reached.
-    [[nodiscard]] Stage stage() const { return stage_; }
     [[nodiscard]] bool works() const { return stage_ == Stage::kAccepted && !end_; }
     // Why the connection has ended, as an outcome to retry.
     [[nodiscard]] const std::optional<rules::DeliveryOutcome>& end() const { return end_; }
@@ -89,7 +87,7 @@ private:
     Listener& listener_;
     mqtt::Version version_;
     io::StreamPtr stream_;
-    Stage stage_ = Stage::kConnecting;
+    Stage stage_ = Stage::kConnecting;  // the furthest that the connection has reached
     std::optional<rules::DeliveryOutcome> end_;
     bool may_blame_ = false;
     bool held_ = false;

@@ -1,6 +1,5 @@
 #include "gateway/routing/bridge/outgoing.h"
 
-#include <algorithm>
 #include <utility>
 
 #include <absl/functional/function_ref.h>
@@ -132,7 +131,8 @@ private:
             return true;
         }
         connection_.reset();
-        connection_ = std::make_unique<Connection>(loop_, options_, login_, listener());
+        Listener& listener = *this;
+        connection_ = std::make_unique<Connection>(loop_, options_, login_, listener);
         if (!turn_until(deadline, [this] { return connection_->works(); })) {
             return false;
         }
@@ -198,8 +198,6 @@ private:
         return {"message", true,
                 "published to " + std::string(sample.property(rules::kBridgedTopic))};
     }
-
-    Connection::Listener& listener() { return *this; }
 
     rules::DestinationOptions options_;
     Terms terms_;

@@ -28,7 +28,7 @@ bool has_successor(const rules::RuleSet& active, const rules::RuleSet& former,
 // The newest of the former sets that may go on with the recall. Null: none.
 LaneRouter::Set former_for(const keyed::DeferredRun& recall, const rules::RuleSet* active,
                            const std::vector<LaneRouter::Set>& formers) {
-    const bool timer = recall.occasion == keyed::Occasion::kTimer;
+    const bool timer = recall.trigger == keyed::RunTrigger::kTimer;
     if (timer && (recall.window_end == 0 || active == nullptr)) {
         return nullptr;
     }
@@ -69,7 +69,7 @@ std::uint64_t LaneRouter::route_recall(std::string_view bytes, SetMs /*now*/,
     if (recall.payload && !recall.payload->empty()) {
         message.view.payload = *recall.payload;
     }
-    const bool timer = recall.occasion == keyed::Occasion::kTimer;
+    const bool timer = recall.trigger == keyed::RunTrigger::kTimer;
     message.view.mark = timer ? std::string_view() : message.view.mark;
     for (InUse* one : {&in_charge_of(message.view), &using_}) {
         if (one->set && one->set->rule_for(recall)) {

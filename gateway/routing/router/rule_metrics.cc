@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cstdint>
 #include <string_view>
-#include <vector>
 
 namespace causeway::router {
 namespace {
@@ -30,11 +29,14 @@ private:
 std::string rule_label(const rules::RuleStatistics& rule) { return "rule=\"" + rule.id + "\""; }
 
 void results(std::span<const rules::RuleStatistics> rules, Text& text) {
-    text.family("causeway_rule_matched_total", "counter",
-                "Messages on a rule's sources. Labels: rule");
-    for (const rules::RuleStatistics& rule : rules) {
-        text.line(rule_label(rule), rule.counters.matched);
-    }
+    const auto counter = [&](std::string_view family, auto member, std::string_view help) {
+        text.family(family, "counter", help);
+        for (const rules::RuleStatistics& rule : rules) {
+            text.line(rule_label(rule), rule.counters.*member);
+        }
+    };
+    counter("causeway_rule_matched_total", &rules::RuleCounters::matched,
+            "Messages on a rule's sources. Labels: rule");
     text.family("causeway_rule_results_total", "counter",
                 "What became of each matched message, and of each run that a rule's state started. "
                 "Labels: rule");
@@ -50,12 +52,9 @@ void results(std::span<const rules::RuleStatistics> rules, Text& text) {
         outcome("suspended", count.suspended);
         outcome("remembered", count.remembered);
     }
-    text.family("causeway_rule_recalled_total", "counter",
-                "Runs of a rule with memory that its state started, such as by a timer or at the "
-                "end of a window. Labels: rule");
-    for (const rules::RuleStatistics& rule : rules) {
-        text.line(rule_label(rule), rule.counters.recalled);
-    }
+    counter("causeway_rule_recalled_total", &rules::RuleCounters::recalled,
+            "Runs of a rule with memory that its state started, such as by a timer or at the "
+            "end of a window. Labels: rule");
     text.family("causeway_rule_failures_total", "counter",
                 "Failures of a rule's SQL, where late is a message that came after its window. "
                 "Labels: rule");
@@ -66,27 +65,14 @@ void results(std::span<const rules::RuleStatistics> rules, Text& text) {
                       rule.counters.failed_by_reason[i]);
         }
     }
-    text.family("causeway_rule_outputs_total", "counter",
-                "Outputs of a rule, of which FOREACH makes several for a message. Labels: rule");
-    for (const rules::RuleStatistics& rule : rules) {
-        text.line(rule_label(rule), rule.counters.outputs);
-    }
-    text.family("causeway_rule_payload_not_json_total", "counter",
-                "Times that a rule looked into a payload that is not JSON. Labels: rule");
-    for (const rules::RuleStatistics& rule : rules) {
-        text.line(rule_label(rule), rule.counters.not_json);
-    }
-    text.family("causeway_rule_number_as_text_total", "counter",
-                "Messages in which a rule compared a number with one sent as text. Labels: rule");
-    for (const rules::RuleStatistics& rule : rules) {
-        text.line(rule_label(rule), rule.counters.number_as_text);
-    }
-    text.family(
-        "causeway_rule_birth_missing_total", "counter",
-        "Sparkplug messages with a metric whose name or type no known birth has. Labels: rule");
-    for (const rules::RuleStatistics& rule : rules) {
-        text.line(rule_label(rule), rule.counters.unborn);
-    }
+    counter("causeway_rule_outputs_total", &rules::RuleCounters::outputs,
+            "Outputs of a rule, of which FOREACH makes several for a message. Labels: rule");
+    counter("causeway_rule_payload_not_json_total", &rules::RuleCounters::not_json,
+            "Times that a rule looked into a payload that is not JSON. Labels: rule");
+    counter("causeway_rule_number_as_text_total", &rules::RuleCounters::number_as_text,
+            "Messages in which a rule compared a number with one sent as text. Labels: rule");
+    counter("causeway_rule_birth_missing_total", &rules::RuleCounters::unborn,
+            "Sparkplug messages with a metric whose name or type no known birth has. Labels: rule");
 }
 
 void actions_of(const rules::RuleStatistics& rule, bool error, Text& text) {

@@ -115,8 +115,8 @@ Batches Appending::read_batches() {
 
 void Appending::answer() {
     const streaming::Fault first = answers.begin()->second.fault;
-    const bool alike = std::all_of(answers.begin(), answers.end(),
-                                   [first](const auto& one) { return one.second.fault == first; });
+    const bool alike = std::ranges::all_of(
+        answers, [first](const auto& one) { return one.second.fault == first; });
     if (alike && request->refuse_fault(first)) {
         return;
     }

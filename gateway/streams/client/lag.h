@@ -13,8 +13,8 @@ namespace causeway::partitions {
 // Null: the partition's stream was deleted, or its set did not answer.
 [[nodiscard]] inline const streaming::PartitionStatus* status_in(const Survey& survey,
                                                                  streaming::PartitionId id) {
-    const auto found = std::partition_point(survey.partitions.begin(), survey.partitions.end(),
-                                            [id](const auto& one) { return one.id < id; });
+    const auto found =
+        std::ranges::lower_bound(survey.partitions, id, {}, &streaming::PartitionStatus::id);
     return found != survey.partitions.end() && found->id == id ? &*found : nullptr;
 }
 

@@ -14,8 +14,7 @@ const cursor::Cursor* cursor_in(const std::vector<cursor::Job>& jobs, cursor::Ki
                                 std::uint32_t partition) {
     for (const cursor::Job& job : jobs) {
         const auto at =
-            std::partition_point(job.cursors.begin(), job.cursors.end(),
-                                 [&](const auto& one) { return one.partition < partition; });
+            std::ranges::lower_bound(job.cursors, partition, {}, &cursor::Cursor::partition);
         if (job.id.kind == kind && at != job.cursors.end() && at->partition == partition) {
             return &*at;
         }

@@ -46,7 +46,7 @@ void JobWatcher::on_changed(GroupId set, const std::vector<std::string>& keys) {
     const auto of_stream = [](const auto& key) {
         return key.starts_with(streaming::kStreamChanged);
     };
-    if ((keys.empty() || std::any_of(keys.begin(), keys.end(), of_stream)) &&
+    if ((keys.empty() || std::ranges::any_of(keys, of_stream)) &&
         looking_.insert_or_assign(set, true).second) {
         calls_.sets.after(kGatherChangesMs, [this, set] { look(set); });
     }

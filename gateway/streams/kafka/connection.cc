@@ -217,8 +217,8 @@ void Connection::dispatch(const kafka::RequestHeader& header, std::string frame)
         return close(Ending::kUnanswerable, "the other campus serves");
     }
     const auto all = served_apis();
-    const auto served = std::find_if(all.begin(), all.end(),
-                                     [&](const Served& one) { return one.api.key == header.key; });
+    const auto served =
+        std::ranges::find(all, header.key, [](const Served& one) { return one.api.key; });
     if (served == all.end()) {
         return close(Ending::kMalformed,
                      absl::StrCat("it asked for the API ", header.key, ", which is not served"));

@@ -1,5 +1,6 @@
 // Fetch. The batches that a set has read reach the socket without another copy.
 #include <algorithm>
+#include <functional>
 
 #include "core/streaming/batch.h"
 #include "gateway/streams/kafka/apis.h"
@@ -162,9 +163,7 @@ void serve(const CallPtr& call, kafka::FetchRequest request) {
     }
     Lookup lookup{names_of(request.topics), Right::kRead};
     find_streams(call, std::move(lookup),
-                 [call, kept = std::move(request)](const std::vector<Found>& found) {
-                     poll_partitions(call, kept, found);
-                 });
+                 std::bind_front(poll_partitions, call, std::move(request)));
 }
 
 }  // namespace causeway::broker

@@ -1,4 +1,5 @@
 // The offsets of consumer groups. Clients name streams, and a group knows them by their ids.
+#include <functional>
 #include <map>
 #include <utility>
 
@@ -147,28 +148,25 @@ void delete_found(const CallPtr& call, const kafka::OffsetDeleteRequest& request
             }
         }
     }
-    ask_group(call, {request.group, std::move(erase)},
-              [call, response = std::move(checked)](Error error, const cg::Answer&) {
-                  if (error != Error::kNone) {
-                      call->answer(kafka::OffsetDeleteResponse{error});
-                      return;
-                  }
-                  call->answer(response);
-              });
+    ask_group(
+        call, {request.group, std::move(erase)},
+        [call, response = std::move(checked)](Error error, const cg::Answer&) {
+            call->answer(error == Error::kNone ? response : kafka::OffsetDeleteResponse{error});
+        });
 }
 
 }  // namespace
 
 void serve(const CallPtr& call, const kafka::OffsetCommitRequest& request) {
     find_streams(call, {names_of(request.topics), Right::kRead},
-                 [call, request](const auto& found) { commit_found(call, request, found); });
+                 std::bind_front(commit_found, call, request));
 }
 
 // The cache is not asked, since it may still have a deleted stream of the same name.
 void serve(const CallPtr& call, const kafka::OffsetFetchRequest& request) {
     if (request.topics) {
         find_streams(call, {.names = names_of(*request.topics), .fresh = true},
-                     [call, request](const auto& found) { fetch_found(call, request, found); });
+                     std::bind_front(fetch_found, call, request));
         return;
     }
     const auto done = [call](Error error, const cg::Answer& answer) {
@@ -190,7 +188,7 @@ void serve(const CallPtr& call, const kafka::OffsetFetchRequest& request) {
 
 void serve(const CallPtr& call, const kafka::OffsetDeleteRequest& request) {
     find_streams(call, {names_of(request.topics), Right::kRead},
-                 [call, request](const auto& found) { delete_found(call, request, found); });
+                 std::bind_front(delete_found, call, request));
 }
 
 }  // namespace causeway::broker

@@ -213,14 +213,10 @@ void serve(const CallPtr& call, const kafka::ListGroupsRequest& request) {
             if (call->gone()) {
                 return;
             }
-            std::vector<GroupId> own = call->streams().sets.all();
             const Cluster& cluster = call->cluster();
-            std::erase_if(own, [&](GroupId set) { return cluster.hint(set) != cluster.self(); });
-            const auto is_own = [&](GroupId set) {
-                return std::binary_search(own.begin(), own.end(), set);
-            };
+            const auto is_own = [&](GroupId set) { return cluster.hint(set) == cluster.self(); };
             kafka::ListGroupsResponse response;
-            if (std::any_of(list.missing.begin(), list.missing.end(), is_own)) {
+            if (std::ranges::any_of(list.missing, is_own)) {
                 response.error = Error::kCoordinatorLoadInProgress;
             }
             for (const cg::Description& group : list.groups) {

@@ -1,6 +1,6 @@
 // Metadata: the brokers, and the streams that a client may see.
 #include <algorithm>
-#include <map>
+#include <functional>
 
 #include "gateway/streams/kafka/apis.h"
 #include "gateway/streams/kafka/lookup.h"
@@ -50,10 +50,6 @@ void answer_inquiry(const Inquiry& inquiry) {
     if (inquiry.with_cluster_operations) {
         response.operations = kMayDescribe | kMayWriteIdempotently;
     }
-    std::map<GroupId, std::int32_t> hints;
-    for (const GroupId set : calls.sets.all()) {
-        hints[set] = cluster.hint(set);
-    }
     for (std::size_t place = 0; place < inquiry.names.size(); ++place) {
         const Found& found = inquiry.found[place];
         auto& topic = response.topics.emplace_back();
@@ -64,7 +60,7 @@ void answer_inquiry(const Inquiry& inquiry) {
         }
         for (std::uint32_t index = 0; found.stream && index < found.stream->slots.size(); ++index) {
             topic.partitions.push_back({Error::kNone, static_cast<std::int32_t>(index),
-                                        hints[calls.set_of(*found.stream, index)]});
+                                        cluster.hint(calls.set_of(*found.stream, index))});
         }
     }
     call.answer(response);
@@ -129,21 +125,15 @@ void serve(const CallPtr& call, const kafka::MetadataRequest& request) {
         return;
     }
     // A name that is repeated would multiply the response.
-    std::vector<std::string>& names = inquiry->names;
-    for (const auto& topic : *request.topics) {
-        names.push_back(topic.name);
-    }
+    std::vector<std::string>& names = inquiry->names = names_of(*request.topics);
     std::sort(names.begin(), names.end());
     names.erase(std::unique(names.begin(), names.end()), names.end());
     find_streams(call, {names},
                  [inquiry, creates = request.allow_creation](std::vector<Found> found) {
                      inquiry->found = std::move(found);
-                     for_each_place(
-                         inquiry->call, creates ? inquiry->names.size() : 0,
-                         [inquiry](std::size_t place, Next next) {
-                             create_if_missing(inquiry, place, std::move(next));
-                         },
-                         [inquiry] { answer_inquiry(*inquiry); });
+                     for_each_place(inquiry->call, creates ? inquiry->names.size() : 0,
+                                    std::bind_front(create_if_missing, inquiry),
+                                    [inquiry] { answer_inquiry(*inquiry); });
                  });
 }
 

@@ -254,8 +254,8 @@ void serve(const CallPtr& call, const kafka::InitProducerIdRequest& request) {
     }
     partitions::Calls& calls = call->streams().calls;
     const std::vector<GroupId>& sets = calls.sets.all();
-    const auto led = std::find_if(sets.begin(), sets.end(),
-                                  [&](GroupId set) { return calls.sets.available(set); });
+    const auto led =
+        std::ranges::find_if(sets, [&](GroupId set) { return calls.sets.available(set); });
     // An id that nobody hears of does no harm, so an unknown outcome may be tried again too.
     calls.call(
         led == sets.end() ? sets.front() : *led, streaming::NewProducer{},

@@ -214,7 +214,8 @@ Refusal add_partitions(const kafka::CreatePartitionsRequest::Wanted& wanted, Set
 }
 
 template <typename Request>
-void alter_resources(const CallPtr& call, const std::shared_ptr<Request>& request) {
+void alter_resources(const CallPtr& call, Request asked) {
+    const auto request = std::make_shared<Request>(std::move(asked));
     auto decide = [call, request](std::size_t place, Verdict verdict) {
         const auto& resource = request->resources[place];
         if (resource.type != ResourceType::kTopic) {
@@ -267,7 +268,7 @@ Refusal describe_resource(const Call& call, const kafka::DescribeConfigsRequest:
     return {};
 }
 
-void describe_resources(Call& call, const kafka::DescribeConfigsRequest& request,
+void describe_resources(const CallPtr& call, const kafka::DescribeConfigsRequest& request,
                         const std::vector<Found>& found) {
     kafka::DescribeConfigsResponse response;
     std::set<std::pair<ResourceType, std::string_view>>
@@ -276,7 +277,7 @@ void describe_resources(Call& call, const kafka::DescribeConfigsRequest& request
         const auto& wanted = request.resources[place];
         auto& out = response.resources.emplace_back();
         const Refusal refusal = seen.emplace(wanted.type, wanted.name).second
-                                    ? describe_resource(call, wanted, found[place], out.entries)
+                                    ? describe_resource(*call, wanted, found[place], out.entries)
                                     : refusal_of_repeat();
         out.result = {refusal.error, refusal.message, wanted.type, wanted.name};
         if (wanted.keys && !wanted.keys->empty()) {
@@ -290,7 +291,7 @@ void describe_resources(Call& call, const kafka::DescribeConfigsRequest& request
             }
         }
     }
-    call.answer(response);
+    call->answer(response);
 }
 
 }  // namespace
@@ -311,10 +312,8 @@ void serve(const CallPtr& call, kafka::CreatePartitionsRequest request) {
         call, names,
         [call, kept = std::move(request)](std::size_t place, Verdict verdict) {
             const auto& wanted = kept.topics[place];
-            alter_stream(
-                call, wanted.name, kept.validate_only,
-                [wanted](Settings& settings) { return add_partitions(wanted, settings); },
-                std::move(verdict));
+            alter_stream(call, wanted.name, kept.validate_only,
+                         std::bind_front(add_partitions, wanted), std::move(verdict));
         },
         [call](const kafka::TopicResults& results) { call->answer(without_repeats(results)); });
 }
@@ -340,18 +339,15 @@ void serve(const CallPtr& call, kafka::DescribeConfigsRequest request) {
         lookup.names.push_back(resource.type == ResourceType::kTopic ? resource.name : "");
     }
     find_streams(call, std::move(lookup),
-                 [call, kept = std::move(request)](const std::vector<Found>& found) {
-                     describe_resources(*call, kept, found);
-                 });
+                 std::bind_front(describe_resources, call, std::move(request)));
 }
 
 void serve(const CallPtr& call, kafka::AlterConfigsRequest request) {
-    alter_resources(call, std::make_shared<kafka::AlterConfigsRequest>(std::move(request)));
+    alter_resources(call, std::move(request));
 }
 
 void serve(const CallPtr& call, kafka::IncrementalAlterConfigsRequest request) {
-    alter_resources(call,
-                    std::make_shared<kafka::IncrementalAlterConfigsRequest>(std::move(request)));
+    alter_resources(call, std::move(request));
 }
 
 }  // namespace causeway::broker

@@ -4,7 +4,6 @@
 #include <charconv>
 #include <utility>
 
-#include "core/base/check.h"
 #include "core/base/concat.h"
 #include "core/base/digits.h"
 #include "core/crypto/crypto.h"

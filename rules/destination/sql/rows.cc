@@ -158,16 +158,15 @@ std::optional<SqlFault> SqlRows::put(std::size_t column, SqlValue value) {
     const std::size_t offset = values_.size();
     if (const auto wrong = append_sql_value(to, dialect_, value, values_); !wrong.empty()) {
         const std::string limit = to.limit ? " (" + std::to_string(*to.limit) + ")" : "";
+        const std::string what = "the value for " + quoted_name(dialect_, to.name) + " " +
+                                 std::string(wrong) + ": " +
+                                 std::string(value.json.substr(0, kShownBytesMax));
         if (wrong == kNeedsTimeUnit) {
-            return SqlFault{"row: the value for " + quoted_name(dialect_, to.name) + " " +
-                                std::string(wrong) + ": " +
-                                std::string(value.json.substr(0, kShownBytesMax)),
-                            "set it to s, ms, us, ns or auto, and redrive", true, false, true};
+            return SqlFault{"row: " + what, "set it to s, ms, us, ns or auto, and redrive", true,
+                            false, true};
         }
-        return fault_of_row(
-            "the value for " + quoted_name(dialect_, to.name) + " " + std::string(wrong) + ": " +
-                std::string(value.json.substr(0, kShownBytesMax)),
-            "convert it in the rule, or change the column's type, which is " + to.type + limit);
+        return fault_of_row(what, "convert it in the rule, or change the column's type, which is " +
+                                      to.type + limit);
     }
     row_[column] = {SqlCell::State::kValue, static_cast<std::uint32_t>(offset),
                     static_cast<std::uint32_t>(values_.size() - offset)};

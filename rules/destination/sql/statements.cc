@@ -7,6 +7,8 @@
 #include <initializer_list>
 #include <utility>
 
+#include "core/base/concat.h"
+
 namespace causeway::rules {
 namespace {
 
@@ -138,10 +140,7 @@ std::string postgres_upsert(const std::string& table, const SqlRows& rows,
         if (i < rows.key_size()) {
             key = columns;
         } else {
-            changes.append(changes.empty() ? "" : ", ")
-                .append(name(i))
-                .append(" = excluded.")
-                .append(name(i));
+            append_all(changes, changes.empty() ? "" : ", ", name(i), " = excluded.", name(i));
         }
     }
     return "INSERT INTO " + table + " AS old " +
@@ -208,11 +207,8 @@ PostgresInsert postgres_insert(const std::string& table, const SqlRows& rows, Ro
         const std::string absent = bind(kTextOid, [&](std::size_t row) {
             return missing(row) ? std::nullopt : std::optional<std::string_view>("");
         });
-        values.append("CASE WHEN ")
-            .append(absent)
-            .append(" IS NULL THEN (")
-            .append(column.fallback);
-        values.append(")::").append(column.type).append(" ELSE ").append(value).append(" END");
+        append_all(values, "CASE WHEN ", absent, " IS NULL THEN (", column.fallback,
+                   ")::", column.type, " ELSE ", value, " END");
     }
     if (rows.mode() == TableUse::Mode::kUpsert) {
         insert.sql = postgres_upsert(table, rows, values, sources);

@@ -2,7 +2,6 @@
 // read differently at another time. Pure. Source: docs/rules/sinks.md.
 #pragma once
 
-#include <cstdint>
 #include <string>
 #include <string_view>
 

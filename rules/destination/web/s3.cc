@@ -1,7 +1,5 @@
 // Writes each batch to S3 as one object for each folder that its records name.
 #include <map>
-#include <optional>
-#include <utility>
 
 #include "core/base/concat.h"
 #include "core/io/clock.h"

@@ -6,7 +6,6 @@
 #include <vector>
 
 #include <absl/strings/str_replace.h>
-#include <absl/strings/str_split.h>
 #include <absl/time/time.h>
 
 #include "core/base/concat.h"

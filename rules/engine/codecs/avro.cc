@@ -9,7 +9,6 @@
 
 #include "core/base/encoding.h"
 #include "rules/engine/codecs/codec.h"
-#include "rules/engine/functions.h"
 
 namespace causeway::rules {
 namespace {

@@ -223,12 +223,12 @@ private:
     Machine& machine_;
 };
 
-keyed::Observation about_birth(std::string key, keyed::Input input) {
+keyed::Observation about_birth(std::string key, keyed::FunctionArguments input) {
     keyed::Observation observation;
     observation.name.rule = kSparkplugBirthsRuleId;
     observation.key = std::move(key);
     observation.budget = kSparkplugBirthsBudget;
-    input.function = keyed::Function::kCatalog;
+    input.function = keyed::StatefulFunction::kCatalog;
     input.has_argument = true;
     observation.inputs.push_back(std::move(input));
     return observation;
@@ -281,15 +281,15 @@ keyed::Observation birth_observation(std::string key, std::string_view payload,
             add(metric.id_by_name(), shape_of(metric, 0));
         }
     });
-    keyed::Input input;
-    input.flag = true;
+    keyed::FunctionArguments input;
+    input.condition = true;
     input.value = keyed::encode_id_map(entries);
     return about_birth(std::move(key), std::move(input));
 }
 
 keyed::Observation birth_question(std::string key, std::string_view payload, std::uint64_t asker) {
-    keyed::Input input;
-    input.cell = asker;
+    keyed::FunctionArguments input;
+    input.function_id = asker;
     each_metric(payload, [&](const WireMetric& metric) {
         if (!metric.is_named_and_typed() || metric.data_set || metric.instance) {
             ByteWriter(input.value).u64(metric.id());

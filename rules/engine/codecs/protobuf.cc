@@ -1,5 +1,4 @@
 // Protocol Buffers by a schema that is known only at run time, over libprotobuf's reflection.
-#include <cmath>
 #include <limits>
 #include <utility>
 #include <vector>

@@ -17,7 +17,7 @@ namespace causeway::rules {
 struct KeptFunction {
     std::string_view name;
     std::string_view form;  // for messages
-    keyed::Function function;
+    keyed::StatefulFunction function;
     Reading reading;
     std::uint8_t args_min;
     std::uint8_t args_max;
@@ -25,7 +25,7 @@ struct KeptFunction {
 
 namespace {
 
-using Kept = keyed::Function;
+using Kept = keyed::StatefulFunction;
 
 constexpr SetMs kLateDefaultMs = 60'000;
 constexpr std::uint64_t kHopsMaxInWindow = 360;
@@ -81,9 +81,10 @@ std::optional<SetMs> zone_offset(std::string_view text) {
 }  // namespace
 
 SetMs Keeping::longest() const {
-    SetMs longest = window.size + window.hop + 2 * window.late + (zone == nullptr ? 0 : kDayMs);
+    SetMs longest =
+        window.size + window.hop + 2 * window.allowed_lateness + (zone == nullptr ? 0 : kDayMs);
     for (const KeptCell& cell : cells) {
-        longest = std::max(longest, cell.period.fixed + window.late);
+        longest = std::max(longest, cell.period.fixed + window.allowed_lateness);
     }
     return longest;
 }
@@ -197,14 +198,15 @@ void Compiler::window(const sql::Expr& call) {
     window.size = duration(call.args[0], kPeriodMinMs);
     window.hop = name == "sliding" ? 0 : duration(call.args[times - 1], kPeriodMinMs);
     if (query_.time_by) {
-        window.late = query_.late ? duration(*query_.late, 0) : kLateDefaultMs;
+        window.allowed_lateness = query_.late ? duration(*query_.late, 0) : kLateDefaultMs;
     }
     if (call.args.size() > times) {
         window_zone(query_.nodes[call.args[times]]);
     }
     if (window.hop != 0 && window.size % window.hop != 0) {
         fail(call.offset, "the length of the window must be a multiple of its hop");
-    } else if (window.hop != 0 && (window.size + window.late) / window.hop > kHopsMaxInWindow) {
+    } else if (window.hop != 0 &&
+               (window.size + window.allowed_lateness) / window.hop > kHopsMaxInWindow) {
         fail(call.offset, "the window, with the time that a message may be LATE, holds more than " +
                               std::to_string(kHopsMaxInWindow) + " hops; take a longer hop");
     }
@@ -227,7 +229,7 @@ void Compiler::time_by() {
     Keeping& kept = *program_.keeping;
     kept.time = input(query_.id_of(expr), "TIME BY").node;
     if (!has_window()) {
-        kept.window.late = query_.late ? duration(*query_.late, 0) : 0;
+        kept.window.allowed_lateness = query_.late ? duration(*query_.late, 0) : 0;
     }
 }
 

@@ -25,7 +25,7 @@ struct Period {
 // The state behind one or more calls: avg(x) and max(x) share a cell.
 struct KeptCell {
     std::uint64_t id = 0;
-    keyed::Function function = keyed::Function::kChanged;
+    keyed::StatefulFunction function = keyed::StatefulFunction::kChanged;
     Period period;
     std::optional<std::uint32_t> value;
     std::optional<std::uint32_t> second;  // what changed() starts from; when a counter starts anew
@@ -70,7 +70,7 @@ struct Keeping {
     Period once_per;
     bool uses_chance = false;
     bool needs_payload = false;  // when the rule runs again
-    keyed::Budget budget;
+    keyed::RuleStateLimits budget;
 
     // How long after a key's last message one of its functions may still need it, apart from
     // periods that the message gives.

@@ -6,7 +6,7 @@
 
 namespace causeway::rules {
 
-keyed::Message keep_message(const MessageView& message, bool with_payload) {
+keyed::SavedMessage keep_message(const MessageView& message, bool with_payload) {
     KeptMessage kept;
     kept.view = message;
     kept.view.payload = with_payload ? message.payload : std::string_view();
@@ -19,12 +19,12 @@ keyed::Message keep_message(const MessageView& message, bool with_payload) {
         const auto failures = kept.event.failures.value_or(std::span<const Failure>());
         kept.failures.assign(failures.begin(), failures.end());
     }
-    keyed::Message out{std::string(message.topic), std::string(message.clientid), {}};
+    keyed::SavedMessage out{std::string(message.topic), std::string(message.clientid), {}};
     flat::write(kept, out.encoded_for_rules);
     return out;
 }
 
-bool read_kept_message(const keyed::Message& message, KeptMessage& out) {
+bool read_kept_message(const keyed::SavedMessage& message, KeptMessage& out) {
     ByteReader in(message.encoded_for_rules);
     flat::Reader<flat::Refuse::kNothingMore> reader(in);
     fields(reader, out);

@@ -10,8 +10,8 @@
 
 namespace causeway::rules {
 
-// What keyed::Message::encoded_for_rules holds. `view` points into the other members, so it is not
-// copied.
+// What keyed::SavedMessage::encoded_for_rules holds. `view` points into the other members, so it is
+// not copied.
 struct KeptMessage {
     KeptMessage() = default;
     KeptMessage(const KeptMessage&) = delete;
@@ -25,8 +25,8 @@ struct KeptMessage {
     std::vector<Failure> failures;
 };
 
-[[nodiscard]] keyed::Message keep_message(const MessageView& message, bool with_payload);
+[[nodiscard]] keyed::SavedMessage keep_message(const MessageView& message, bool with_payload);
 // False: `message` is damaged. The views in `out` point into `message`.
-[[nodiscard]] bool read_kept_message(const keyed::Message& message, KeptMessage& out);
+[[nodiscard]] bool read_kept_message(const keyed::SavedMessage& message, KeptMessage& out);
 
 }  // namespace causeway::rules

@@ -8,7 +8,7 @@
 namespace causeway::rules {
 namespace {
 
-Value of_numbers(Machine& machine, const KeptCall& call, const keyed::Summary& summary) {
+Value of_numbers(Machine& machine, const KeptCall& call, const keyed::ValueSummary& summary) {
     if (!summary.has_numbers) {
         return call.reading == Reading::kCounter ? Value::integer(0) : Value{};
     }
@@ -27,13 +27,14 @@ Value of_numbers(Machine& machine, const KeptCall& call, const keyed::Summary& s
     }
 }
 
-const keyed::Result& result_of(const keyed::DeferredRun* recall, std::uint64_t cell) {
-    static const keyed::Result nothing;
+const keyed::FunctionResult& result_of(const keyed::DeferredRun* recall, std::uint64_t cell) {
+    static const keyed::FunctionResult nothing;
     if (recall == nullptr) {
         return nothing;
     }
-    const auto found = std::find_if(recall->results.begin(), recall->results.end(),
-                                    [cell](const keyed::Result& one) { return one.cell == cell; });
+    const auto found =
+        std::find_if(recall->results.begin(), recall->results.end(),
+                     [cell](const keyed::FunctionResult& one) { return one.function_id == cell; });
     return found == recall->results.end() ? nothing : *found;
 }
 
@@ -52,12 +53,12 @@ Value Machine::argument(std::uint32_t node) {
 Value Machine::kept(const Node& node) {
     const Keeping& keeping = *program_->keeping;
     const KeptCall& call = keeping.calls[node.extra];
-    const keyed::Result& result = result_of(recall_, keeping.cells[call.cell].id);
+    const keyed::FunctionResult& result = result_of(recall_, keeping.cells[call.cell].id);
     const auto end = static_cast<std::int64_t>(recall_ == nullptr ? 0 : recall_->window_end);
     read_kept_value_ = read_kept_value_ || call.reading != Reading::kFlag;
     switch (call.reading) {
         case Reading::kFlag:
-            return Value::boolean(result.flag);
+            return Value::boolean(result.boolean_value);
         case Reading::kPrevious:
             return result.summary.last.empty() && node.count != 0
                        ? evaluate(operands(node)[0])

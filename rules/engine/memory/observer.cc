@@ -105,19 +105,20 @@ SetMs period_of(Machine& machine, const Period& period, bool needed) {
 }
 
 void fill_counter(Machine& machine, const KeptCell& cell, const Value& amount,
-                  keyed::Input& input) {
-    input.flag = cell.second && truth_for(machine, *cell.second, machine.argument(*cell.second));
-    input.has_argument = input.has_argument || input.flag;
+                  keyed::FunctionArguments& input) {
+    input.condition =
+        cell.second && truth_for(machine, *cell.second, machine.argument(*cell.second));
+    input.has_argument = input.has_argument || input.condition;
     input.number = amount.absent() || amount.is(Type::kBoolean)
                        ? keyed::Number::of(std::int64_t{amount.is_true() ? 1 : 0})
                        : number_for(machine, *cell.value, amount);
 }
 
-keyed::Input input_of(Machine& machine, const KeptCell& cell) {
-    using Function = keyed::Function;
+keyed::FunctionArguments input_of(Machine& machine, const KeptCell& cell) {
+    using Function = keyed::StatefulFunction;
     const Value value = cell.value ? machine.argument(*cell.value) : Value::boolean(true);
     const bool takes_null = cell.function == Function::kChanged;
-    keyed::Input input{cell.id, cell.function, 0, {}, {}, {}, {}};
+    keyed::FunctionArguments input{cell.id, cell.function, 0, {}, {}, {}, {}};
     input.has_argument = takes_null ? !value.undefined() : !value.absent();
     if (cell.function == Function::kCounter) {
         fill_counter(machine, cell, value, input);
@@ -126,11 +127,11 @@ keyed::Input input_of(Machine& machine, const KeptCell& cell) {
     } else if (cell.function == Function::kChanged) {
         input.value = comparable_value(machine, value);
         const Value initial = cell.second ? machine.evaluate(*cell.second) : Value{};
-        input.flag = initial.undefined() || comparable_value(machine, initial) != input.value;
+        input.condition = initial.undefined() || comparable_value(machine, initial) != input.value;
     } else if (cell.function == Function::kPrevious || cell.function == Function::kFirstAndLast) {
         input.value = kept_value(machine, value);
     } else if (cell.function == Function::kHeldFor || cell.function == Function::kEndedAfter) {
-        input.flag = truth_for(machine, *cell.value, value);
+        input.condition = truth_for(machine, *cell.value, value);
     } else if (cell.function == Function::kNumericAggregates ||
                cell.function == Function::kPercentiles) {
         input.number = number_for(machine, *cell.value, value);
@@ -165,16 +166,16 @@ void address(const Rule& rule, std::string key, SetMs at, keyed::Observation& ou
 Observed ask_once_per(Machine& machine, const Rule& rule, keyed::DeferredRun waiting,
                       keyed::Observation& out) {
     address(rule, waiting.key, waiting.at, out);
-    out.once_per = period_of(machine, rule.program.keeping->once_per, true);
+    out.once_per_period = period_of(machine, rule.program.keeping->once_per, true);
     out.run_awaiting_once_per = std::move(waiting);
     return machine.failed() ? Observed::kNothing : Observed::kObservation;
 }
 
 void observe_inputs(Machine& machine, const Keeping& keeping, keyed::Observation& out) {
     for (const KeptCell& cell : keeping.cells) {
-        keyed::Input& input = out.inputs.emplace_back(input_of(machine, cell));
+        keyed::FunctionArguments& input = out.inputs.emplace_back(input_of(machine, cell));
         // A condition that is false starts no period.
-        const bool starts = input.flag || cell.function >= keyed::Function::kAbsentFor;
+        const bool starts = input.condition || cell.function >= keyed::StatefulFunction::kAbsentFor;
         input.period = period_of(machine, cell.period, input.has_argument && starts);
         if (cell.period.node) {
             out.budget.key_expiry_ms =
@@ -192,7 +193,8 @@ std::string moment_text(SetMs time) {
 }
 
 std::string why_late(const Keeping& keeping, const keyed::DeferredRun& recall) {
-    const std::string text = "the message's time " + moment_text(recall.cause);
+    const std::string text =
+        "the message's time " + moment_text(recall.timer_function_or_event_time);
     if (recall.window_end == 0) {
         return text + " lies too far ahead, so it is left out; set the device's clock";
     }
@@ -201,7 +203,8 @@ std::string why_late(const Keeping& keeping, const keyed::DeferredRun& recall) {
         return text + " is before that of its key's last message, " + end + ", so it is left out";
     }
     return text + " is late for its windows up to the one that ended at " + end +
-           (recall.let_through ? ", so only later ones count it" : ", so it is left out") +
+           (recall.passed_once_per_or_window ? ", so only later ones count it"
+                                             : ", so it is left out") +
            "; raise LATE";
 }
 
@@ -226,11 +229,12 @@ Observed observe_message(Machine& machine, const Rule& rule, keyed::Observation&
     observe_inputs(machine, keeping, out);
     if (const Value id = keeping.distinct ? machine.evaluate(*keeping.distinct) : Value{};
         !id.absent()) {
-        out.identity = hash64(comparable_value(machine, id));
+        out.deduplication_id = hash64(comparable_value(machine, id));
     }
     const bool says_something =
-        out.identity || std::any_of(out.inputs.begin(), out.inputs.end(),
-                                    [](const keyed::Input& input) { return input.has_argument; });
+        out.deduplication_id ||
+        std::any_of(out.inputs.begin(), out.inputs.end(),
+                    [](const keyed::FunctionArguments& input) { return input.has_argument; });
     if (keeping.time && says_something) {
         out.event_time = own_time_of(machine, *keeping.time);
         out.runs_rule_if_late = true;
@@ -248,7 +252,7 @@ Observed observe_message(Machine& machine, const Rule& rule, keyed::Observation&
     if (only_once_per) {
         const Observed asked = ask_once_per(
             machine, rule,
-            {out.name, out.key, keyed::Occasion::kMessage, false, out.at, 0, 0, {}, out.message},
+            {out.name, out.key, keyed::RunTrigger::kMessage, false, out.at, 0, 0, {}, out.message},
             out);
         out.payload = parks ? std::optional(payload) : std::nullopt;
         return asked;
@@ -261,9 +265,10 @@ Observed observe_message(Machine& machine, const Rule& rule, keyed::Observation&
 }
 
 void fail_if_late(Machine& machine, const Rule& rule, const keyed::Observation& observation) {
-    keyed::Totals totals;
-    const keyed::Change change = keyed::observe({}, observation, machine.context().now_ms, totals);
-    if (totals.late != 0 && !change.deferred_runs.empty()) {
+    keyed::RuleStateTotals totals;
+    const keyed::KeyChange change =
+        keyed::apply_observation({}, observation, machine.context().now_ms, totals);
+    if (totals.late_messages != 0 && !change.deferred_runs.empty()) {
         const Keeping& keeping = *rule.program.keeping;
         machine.fail_at(keeping.time.value_or(0), FailReason::kLate,
                         why_late(keeping, change.deferred_runs.back()));
@@ -273,18 +278,18 @@ void fail_if_late(Machine& machine, const Rule& rule, const keyed::Observation& 
 Observed observe_recall(Machine& machine, const Rule& rule, const keyed::DeferredRun& recall,
                         keyed::Observation& out) {
     const Keeping& keeping = *rule.program.keeping;
-    if (recall.occasion == keyed::Occasion::kOverBudget) {
+    if (recall.trigger == keyed::RunTrigger::kOverBudget) {
         machine.fail_for_others(
             "the rule's state has no room for this message; raise \"max_keys\" or \"max_bytes\" in "
             "its \"state\", or lower \"expire_s\"");
         return Observed::kNothing;
     }
-    if (recall.occasion == keyed::Occasion::kLate) {
+    if (recall.trigger == keyed::RunTrigger::kLate) {
         machine.fail_at(keeping.time.value_or(0), FailReason::kLate, why_late(keeping, recall));
         return Observed::kNothing;
     }
     machine.recall(&recall);
-    if (recall.let_through) {
+    if (recall.passed_once_per_or_window) {
         return Observed::kFires;
     }
     const bool holds = keeping.window.size == 0

@@ -30,7 +30,7 @@ public:
     void forget() { keys_ = {}; }
 
     [[nodiscard]] bool exhausted() const { return work_left_ == 0; }
-    [[nodiscard]] const keyed::OfflineKeys& keys() const { return keys_; }
+    [[nodiscard]] const keyed::InMemoryRuleState& keys() const { return keys_; }
     [[nodiscard]] const std::vector<RuleCounters>& counters() const { return counters_; }
     // The last recall that ran in the last call.
     [[nodiscard]] const std::optional<keyed::DeferredRun>& last_recall() const {
@@ -45,7 +45,7 @@ private:
     std::vector<RuleCounters> counters_;
     std::uint64_t work_left_;
     Evaluator evaluator_;
-    keyed::OfflineKeys keys_;
+    keyed::InMemoryRuleState keys_;
     Evaluation all_;
     std::optional<keyed::DeferredRun> last_recall_;
 };

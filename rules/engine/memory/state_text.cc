@@ -33,7 +33,7 @@ private:
     std::string text_;
 };
 
-void describe_window(const keyed::Summary& summary, ObjectText& out) {
+void describe_window(const keyed::ValueSummary& summary, ObjectText& out) {
     out.number("count", summary.count);
     if (summary.has_numbers) {
         out.value("sum", value_of_number(summary.sum))
@@ -50,8 +50,8 @@ void describe_window(const keyed::Summary& summary, ObjectText& out) {
     }
 }
 
-std::string cell_json(const Keeping& keeping, const keyed::Row& row, const keyed::Cell& cell,
-                      bool strings) {
+std::string cell_json(const Keeping& keeping, const keyed::KeyState& row,
+                      const keyed::FunctionState& cell, bool strings) {
     const auto known = std::find_if(keeping.cells.begin(), keeping.cells.end(),
                                     [&](const KeptCell& one) { return one.id == cell.id; });
     ObjectText out;
@@ -82,26 +82,27 @@ std::string key_json(const RuleSet& set, std::size_t rule, std::string_view key,
                      std::string_view row_bytes, bool strings) {
     ObjectText out;
     out.value("key", Value::bytes(key)).number("bytes", key.size() + row_bytes.size());
-    keyed::Row row;
+    keyed::KeyState row;
     if (!decode(row_bytes, row)) {
         return out.raw("functions", "[]").text();
     }
-    if (!row.cells.empty() || !row.recent_ids_for_deduplication.empty() || row.event_time) {
+    if (!row.functions.empty() || !row.recent_ids_for_deduplication.empty() || row.event_time) {
         out.number("last_message_at_ms", row.last_message_at)
             .number("expires_at_ms", row.last_message_at + row.key_expiry_ms);
     }
     if (row.event_time) {
         out.number("own_time_ms", *row.event_time);
     }
-    if (row.once_per != 0) {
-        out.number("held_back_until_ms", row.once_per_passed_at + row.once_per);
+    if (row.once_per_period != 0) {
+        out.number("held_back_until_ms", row.once_per_passed_at + row.once_per_period);
     }
     if (const auto end = keyed::next_window_end(row)) {
         const SetMs at = keyed::date_of_zone_local_time(row.window, *end);
-        out.number("window_end_ms", at).number("window_closes_at_ms", at + row.window.late);
+        out.number("window_end_ms", at)
+            .number("window_closes_at_ms", at + row.window.allowed_lateness);
     }
     std::string cells = "[";
-    for (const keyed::Cell& cell : row.cells) {
+    for (const keyed::FunctionState& cell : row.functions) {
         if (row.covers_all_rule_functions && cell.panes.empty()) {
             continue;
         }
@@ -113,7 +114,7 @@ std::string key_json(const RuleSet& set, std::size_t rule, std::string_view key,
 
 std::string window_json(const keyed::DeferredRun& recall) {
     std::string functions = "[";
-    for (const keyed::Result& result : recall.results) {
+    for (const keyed::FunctionResult& result : recall.results) {
         ObjectText one;
         describe_window(result.summary, one);
         functions.append(functions.size() > 1 ? "," : "").append(one.text());

@@ -9,8 +9,8 @@
 
 namespace causeway::rules {
 
-// A JSON object. `row` is an encoded keyed::Row. The functions are named as in rule number `rule`
-// of `set`, which has memory. Without `strings`, those of the SQL are masked.
+// A JSON object. `row` is an encoded keyed::KeyState. The functions are named as in rule number
+// `rule` of `set`, which has memory. Without `strings`, those of the SQL are masked.
 [[nodiscard]] std::string key_json(const RuleSet& set, std::size_t rule, std::string_view key,
                                    std::string_view row, bool strings);
 

@@ -18,7 +18,7 @@ void follow_zone(const Zone& zone, SetMs at, keyed::Window& window) {
         window.offset = offset_at(at) % window.hop;
         return;
     }
-    const SetMs reach = window.size + 2 * window.hop + window.late + kDayMs;
+    const SetMs reach = window.size + 2 * window.hop + window.allowed_lateness + kDayMs;
     SetMs time = at - std::min(at, reach);
     window.shifts = {{0, offset_at(time)}};
     while (const auto next = zone.next_change(static_cast<std::int64_t>(time / 1000))) {

@@ -4,7 +4,6 @@
 #include <algorithm>
 
 #include "core/base/one_line.h"
-#include "rules/engine/document.h"
 #include "rules/engine/functions.h"
 #include "rules/engine/validation/keyword.h"
 

@@ -113,22 +113,20 @@ void full_handshakes(benchmark::State& state) {
 }
 BENCHMARK(full_handshakes);
 
-void mailbox_batches(benchmark::State& state) {
+void mailbox_items(benchmark::State& state) {
     Loop loop;
     std::int64_t received = 0;
     Mailbox<std::uint64_t> mailbox(
         loop, [&](auto& items) { received += static_cast<std::int64_t>(items.size()); });
     std::thread receiver([&] { loop.run(); });
-    std::vector<std::uint64_t> batch;
     for (auto _ : state) {
-        batch.assign(static_cast<std::size_t>(state.range(0)), 1);
-        mailbox.push_batch(batch);
+        mailbox.push(1);
     }
     loop.stop();
     receiver.join();
-    state.SetItemsProcessed(state.iterations() * state.range(0));
+    state.SetItemsProcessed(state.iterations());
 }
-BENCHMARK(mailbox_batches)->Arg(1)->Arg(64)->UseRealTime();
+BENCHMARK(mailbox_items)->UseRealTime();
 
 void wheel_arm_and_cancel(benchmark::State& state) {
     TimerWheel wheel(0, {});

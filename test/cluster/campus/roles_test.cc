@@ -21,12 +21,12 @@ Cut cut_at(std::uint64_t index) {
 Heartbeat word_of(const control::Campus& from, const control::Campus& to) {
     return {.name = to.other,
             .role = from.role,
-            .cause = from.cause,
-            .generation = from.generation,
-            .forced = from.forced,
+            .seal_cause = from.cause,
+            .promotion_generation = from.generation,
+            .promoted_by_force = from.forced,
             .era = from.era,
             .era_of_refused_switch = from.refused,
-            .origin = from.origin};
+            .era_origin_cut = from.origin};
 }
 
 struct Roles : testing::Test {
@@ -87,7 +87,7 @@ TEST_F(Roles, ASwitchIsCalledOffOnlyOnceTheSecondHasRenouncedIt) {
     tell(west, east);
     EXPECT_EQ(east.role, Role::kSealed);
     Heartbeat back = word_of(east, west);
-    back.intent = Heartbeat::Intent::kResume;
+    back.requested_action = Heartbeat::RequestedAction::kResume;
     update_role_from_heartbeat(back, kNewEra, west);
     tell(west, east);
     EXPECT_EQ(east.role, Role::kPromoting);
@@ -111,11 +111,11 @@ TEST_F(Roles, ACopyIsNotOverwrittenByACampusOfAnotherHistory) {
     EXPECT_EQ(following_obstacle(model, first), "");
     first.era = kNewEra;
     EXPECT_THAT(following_obstacle(model, first), HasSubstr("restored"));
-    first.origin = cut_at(8);
+    first.era_origin_cut = cut_at(8);
     EXPECT_EQ(following_obstacle(model, first), "");
     ++first.sets.founding_count;
     EXPECT_THAT(following_obstacle(model, first), HasSubstr("cluster.sets"));
-    ++first.level;
+    ++first.format_level;
     EXPECT_THAT(following_obstacle(model, first), HasSubstr("upgrade this campus first"));
 }
 
@@ -126,7 +126,7 @@ TEST_F(Roles, ACampusThatServesCannotBePromotedAndACopyCannotBeSealed) {
 
 TEST_F(Roles, ACampusHasOneSecondAndOnlyWhileItServes) {
     control::Campus alone;
-    ASSERT_TRUE(accept_follower({.name = "west", .generation = 4}, kNewEra, alone));
+    ASSERT_TRUE(accept_follower({.name = "west", .promotion_generation = 4}, kNewEra, alone));
     EXPECT_EQ(alone, (control::Campus{
                          .role = Role::kFirst, .generation = 4, .era = kNewEra, .other = "west"}));
     const control::Campus before = east;
@@ -147,7 +147,7 @@ TEST_F(Roles, ACampusSealsItsSetsBeforeItFollows) {
     EXPECT_EQ(alone.follows, kEra);
     EXPECT_FALSE(begin_following(first, model, kNewEra, east));
     EXPECT_EQ(east.role, Role::kFirst);
-    ++first.level;
+    ++first.format_level;
     alone = {};
     EXPECT_FALSE(begin_following(first, model, kNewEra, alone));
     EXPECT_EQ(alone, control::Campus{});
@@ -157,7 +157,7 @@ TEST_F(Roles, ACampusSealsItsSetsBeforeItFollows) {
 struct Objections : Roles {
     Objections() {
         model.sets = 1;
-        at_east.other.cut = at_west.own.cut = west.cut;
+        at_east.other.offered_or_held_cut = at_west.own.offered_or_held_cut = west.cut;
     }
     control::Model model;
     Status at_east{word_of(east, west), word_of(west, east), "west"};

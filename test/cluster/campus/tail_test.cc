@@ -23,7 +23,7 @@ std::string entry_of(StreamId stream, const std::vector<std::uint64_t>& numbers)
     return entry;
 }
 
-std::string exported(const Tail& page) {
+std::string exported(const TailPage& page) {
     std::string topics;
     for_each_applied_command(page,
                              [&](const AppliedTailCommand& one) { topics += one.publish.topic; });
@@ -31,10 +31,10 @@ std::string exported(const Tail& page) {
 }
 
 TEST(CampusTail, RefusalsRepeatsAndTheLeadersOwnCommandsAreLeftOut) {
-    Tail page;
+    TailPage page;
     page.entries = {{Index(1), entry_of(7, {1, 2, 3, 3})}, {Index(2), entry_of(0, {4})}};
     for (const state::UnappliedCommand& one : {state::UnappliedCommand{7, 2}, {7, 3}, {8, 1}}) {
-        flat::write(one, page.entries.front().unapplied_commands);
+        flat::write(one, page.entries.front().encoded_unapplied_commands);
     }
     EXPECT_EQ(exported(page), "13");
 }
@@ -49,10 +49,10 @@ TEST(CampusTail, WhatWasLoggedUnderASealIsLeftOut) {
     status.sealed_last = Index(1);
     status.base = Index(4);
     for (const Index end : {Index(5), Index(6)}) {
-        Tail page;
+        TailPage page;
         fill_tail_page(status, entries, end, page);
         EXPECT_EQ(exported(page), "145");
-        EXPECT_EQ(page.next, end == Index(5) ? Index{} : Index(5));
+        EXPECT_EQ(page.next_page_after_index, end == Index(5) ? Index{} : Index(5));
     }
 }
 

@@ -44,7 +44,7 @@ class LoopCovers : public ::testing::Test, public SubmitterEvents {
 protected:
     LoopCovers() {
         for (const GroupId set : options_.sets) {
-            tell(LeaderIs{set, NodeId(set.value()), Term(1)});
+            tell(LeaderOfSet{set, NodeId(set.value()), Term(1)});
             tell(wire::StreamOpened{set, 0, attachments_[set], 7, Index(10)});
         }
     }
@@ -99,7 +99,7 @@ protected:
     Lines sent(GroupId set) { return std::exchange(sent_[set], {}); }
     Lines heard() { return std::exchange(heard_, {}); }
 
-    void take(const FromLoop& message) {
+    void take(const FrameFromLoop& message) {
         if (const auto* open = std::get_if<wire::OpenStream>(&message.frame)) {
             attachments_[open->set] = open->attachment;
         } else if (const auto* attach = std::get_if<wire::AttachStream>(&message.frame)) {
@@ -130,7 +130,8 @@ protected:
 
     StreamsOptions options_{.slots = SlotMap::even(kAway, 3), .sets = {kAway, kPartner, kThird}};
     MonoMs now_ = 1'000;
-    Streams streams_{options_, *this, [this](const FromLoop& message) { take(message); }, now_};
+    Streams streams_{options_, *this, [this](const FrameFromLoop& message) { take(message); },
+                     now_};
     std::set<GroupId> silent_;
     std::map<GroupId, wire::Attachment> attachments_;
     std::map<GroupId, std::uint64_t> answered_;

@@ -130,7 +130,7 @@ protected:
         tell(wire::StreamNews{set, 0, seen[set].attachment, Index(20), outputs});
     }
     void open(GroupId set = kParent, std::uint64_t applied = 0, const std::string& layout = {}) {
-        tell(LeaderIs{set, kLeader, Term(1)});
+        tell(LeaderOfSet{set, kLeader, Term(1)});
         tell(wire::StreamOpened{set, 0, seen[set].attachment, kStream, Index(9), applied, layout});
     }
     void welcome(GroupId set, std::uint64_t applied) {
@@ -138,7 +138,7 @@ protected:
     }
     // The child's leader is heard of first.
     void split(GroupId child = kChild, std::uint64_t position = kSplitLeap) {
-        std::vector<ToLoop> early{LeaderIs{child, kLeader, Term(1)}};
+        std::vector<ToLoop> early{LeaderOfSet{child, kLeader, Term(1)}};
         streams.take(early, now);
         seen[kParent].commands.clear();
         StreamOutputs outputs;
@@ -204,7 +204,7 @@ protected:
     std::vector<std::uint64_t> lost;
     std::string details;
     std::vector<GroupId> children;
-    Streams streams{options(), *this, [this](const FromLoop& one) { note(one.frame); }, now};
+    Streams streams{options(), *this, [this](const FrameFromLoop& one) { note(one.frame); }, now};
 };
 
 TEST_F(Division, CommandsFollowTheirSlotsAndAcknowledgementsGoToBoth) {
@@ -438,7 +438,7 @@ protected:
         open(kOwner);
     }
     void open_behind_spreading(GroupId set, std::uint64_t applied = 0) {
-        tell(LeaderIs{set, kLeader, Term(1)});
+        tell(LeaderOfSet{set, kLeader, Term(1)});
         wire::StreamOpened opened{set, 0, seen[set].attachment, kStream, Index(9), applied};
         opened.layout = bytes_of(SetLayout{set, layout_of({kChild})});
         opened.spread = {prefix};

@@ -12,7 +12,7 @@ protected:
     bool look(std::uint32_t times) {
         bool said = false;
         for (std::uint32_t i = 0; i < times; ++i) {
-            said = backlog.check_progress();
+            said = backlog.check_for_new_stall();
         }
         return said;
     }
@@ -32,15 +32,15 @@ TEST_F(Backlog, QoS0WaitsOnlyForQoS0OfItsSetAndOnlyWhileTheLoopMoves) {
     EXPECT_TRUE(look(NotificationBacklog::kChecksUntilStalled));
     EXPECT_FALSE(backlog.must_pause_qos0(one));
     EXPECT_EQ(backlog.bytes(one), 0U);
-    EXPECT_TRUE(backlog.on_taken(slice));
+    EXPECT_TRUE(backlog.on_taken_by_loop(slice));
     EXPECT_EQ(backlog.bytes(one), NotificationBacklog::kPauseApplyBytes);
 }
 
 TEST_F(Backlog, SaysWhenEntriesMayGoOn) {
     backlog.admit({one, NotificationBacklog::kPauseApplyBytes + 2}, 1);
-    EXPECT_FALSE(backlog.on_taken({one, 1}));
-    EXPECT_TRUE(backlog.on_taken({one, 1}));
-    EXPECT_FALSE(backlog.on_taken({one, 1}));
+    EXPECT_FALSE(backlog.on_taken_by_loop({one, 1}));
+    EXPECT_TRUE(backlog.on_taken_by_loop({one, 1}));
+    EXPECT_FALSE(backlog.on_taken_by_loop({one, 1}));
 }
 
 TEST_F(Backlog, NothingFollowsAGapUntilTheLoopHasAttachedAgain) {
@@ -49,7 +49,7 @@ TEST_F(Backlog, NothingFollowsAGapUntilTheLoopHasAttachedAgain) {
     look(NotificationBacklog::kChecksUntilStalled);
     EXPECT_EQ(backlog.admit({one, 1}, 1), Verdict::kCut);
     EXPECT_EQ(backlog.admit({two, 1}, 2), Verdict::kPass);
-    backlog.on_taken({one, NotificationBacklog::kStalledBytesMax + 1});
+    backlog.on_taken_by_loop({one, NotificationBacklog::kStalledBytesMax + 1});
     EXPECT_EQ(backlog.admit({one, 1}, 1), Verdict::kDrop);
     EXPECT_EQ(backlog.admit({one, 1}, 3), Verdict::kPass);
 }

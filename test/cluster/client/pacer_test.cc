@@ -13,13 +13,13 @@
 namespace causeway::node::pacer_test {
 
 // The number is the connection's slot and its epoch.
-Pacer::HeldCommand command(CommandKind kind, std::uint32_t number) {
+ConnectStormPacer::HeldCommand command(CommandKind kind, std::uint32_t number) {
     std::string bytes(1, static_cast<char>(kind));
     ByteWriter(bytes).varint(number);
     return {CommandTag{number, 1, static_cast<std::uint64_t>(kind)}, bytes};
 }
 
-Pacing figures_of(const Pacer& pacer) {
+Pacing figures_of(const ConnectStormPacer& pacer) {
     Pacing figures;
     pacer.add_statistics_to(figures);
     return figures;
@@ -35,10 +35,10 @@ struct Storm {
             for (; !due.empty() && due.front() <= now; due.pop_front()) {
                 pacer.on_command_answered(now);
             }
-            while (figures_of(pacer).closes < 2'000 && pacer.must_wait(now)) {
+            while (figures_of(pacer).closes < 2'000 && pacer.must_hold_new_command(now)) {
                 pacer.hold_command(command(CommandKind::kClose, 1));
             }
-            while (pacer.take_next_sendable() || !pacer.must_wait(now)) {
+            while (pacer.take_next_sendable() || !pacer.must_hold_new_command(now)) {
                 pacer.on_command_sent(now);
                 busy_until_us = std::max(busy_until_us, now * 1000) + each_us;
                 due.push_back(busy_until_us / 1000 + base_ms);
@@ -47,7 +47,7 @@ struct Storm {
         }
         return longest;
     }
-    Pacer pacer;
+    ConnectStormPacer pacer;
     MonoMs now = 1'000;
     std::uint64_t busy_until_us = 0;
     std::deque<MonoMs> due;
@@ -105,7 +105,7 @@ TEST(Pacer, TheNextStormBeginsWithASmallWindow) {
     Storm storm;
     storm.run(500, 1, 2);
     EXPECT_FALSE(storm.pacer.clear().empty());
-    EXPECT_FALSE(storm.pacer.must_wait(storm.now + 1'000));
+    EXPECT_FALSE(storm.pacer.must_hold_new_command(storm.now + 1'000));
     EXPECT_EQ(figures_of(storm.pacer).window, 32U);
 }
 
@@ -140,7 +140,7 @@ private:
         constexpr CommandKind kKinds[] = {CommandKind::kOpen, CommandKind::kSubscribe,
                                           CommandKind::kClose};
         const CommandKind kind = kKinds[random_.below(3)];
-        if (pacer_.must_wait(now_)) {
+        if (pacer_.must_hold_new_command(now_)) {
             lines_[kind].push_back(next_);
             pacer_.hold_command(command(kind, next_++));
             bytes_ += command(kind, next_ - 1).command.size();
@@ -154,7 +154,7 @@ private:
         ++under_way_;
     }
     // A SUBSCRIBE is found in either way.
-    void take_out(const std::optional<Pacer::HeldCommand>& held, std::uint32_t number,
+    void take_out(const std::optional<ConnectStormPacer::HeldCommand>& held, std::uint32_t number,
                   CommandKind kind) {
         const auto erased =
             std::erase(lines_[kind], number) + std::erase(lines_[CommandKind::kSubscribe], number);
@@ -167,7 +167,7 @@ private:
     }
     void go_on() {
         while (const auto held = pacer_.take_next_sendable()) {
-            EXPECT_TRUE(under_way_ < figures_of(pacer_).window || bytes_ > options_.bytes_max);
+            EXPECT_TRUE(under_way_ < figures_of(pacer_).window || bytes_ > options_.held_bytes_max);
             auto& line = lines_[static_cast<CommandKind>(held->tag.token)];
             ASSERT_FALSE(line.empty());
             EXPECT_EQ(held->tag.slot, line.front());
@@ -176,7 +176,7 @@ private:
             send();
         }
         const Pacing figures = figures_of(pacer_);
-        EXPECT_LE(bytes_, options_.bytes_max);
+        EXPECT_LE(bytes_, options_.held_bytes_max);
         EXPECT_TRUE(bytes_ == 0 || under_way_ >= figures.window);
         EXPECT_TRUE(figures.window >= options_.window_min && figures.window <= options_.window_max);
         EXPECT_EQ(figures.opens, lines_[CommandKind::kOpen].size());
@@ -184,8 +184,8 @@ private:
     }
 
     Random random_;
-    PacerOptions options_;
-    Pacer pacer_;
+    ConnectStormPacerOptions options_;
+    ConnectStormPacer pacer_;
     std::map<CommandKind, std::deque<std::uint32_t>> lines_;
     MonoMs now_ = 0;
     std::uint32_t next_ = 1;

@@ -56,7 +56,7 @@ protected:
     }
     void make() {
         streams.emplace(
-            options, events, [this](FromLoop message) { sent.push_back(message); }, now);
+            options, events, [this](FrameFromLoop message) { sent.push_back(message); }, now);
     }
 
     void tell(ToLoop message) {
@@ -76,14 +76,14 @@ protected:
     }
     // An open stream number 7 at the first node.
     void open() {
-        tell(LeaderIs{kSet, kFirst, Term(1)});
+        tell(LeaderOfSet{kSet, kFirst, Term(1)});
         tell(wire::StreamOpened{kSet, 0, attachment(), 7, Index(10)});
         sent.clear();
         events.log.clear();
     }
     // The same, for what has been submitted before.
     void open_in_place() {
-        tell(LeaderIs{kSet, kFirst, Term(1)});
+        tell(LeaderOfSet{kSet, kFirst, Term(1)});
         const wire::Attachment asked = attachment();
         sent.clear();
         tell(wire::StreamOpened{kSet, 0, asked, 7, Index(10)});
@@ -154,7 +154,7 @@ protected:
     StreamsOptions options;
     Events events;
     MonoMs now = 1'000;
-    std::vector<FromLoop> sent;
+    std::vector<FrameFromLoop> sent;
     std::optional<Streams> streams;
 };
 
@@ -172,7 +172,7 @@ TEST_F(StreamsTest, ABrakeStopsOnlyMessagesAndEndsWithItsLeader) {
     brake(Brake::kOpen);
     EXPECT_THAT(events.take(), ElementsAre("room"));
     brake(Brake::kShut);
-    tell(LeaderIs{kSet, kSecond, Term(2)});
+    tell(LeaderOfSet{kSet, kSecond, Term(2)});
     EXPECT_THAT(events.take(), ElementsAre("room"));
     EXPECT_TRUE(streams->takes_messages(kSet));
 }
@@ -201,7 +201,7 @@ TEST_F(StreamsTest, MessagesStartSlowlyAfterABrake) {
     EXPECT_THAT(events.take(), testing::Contains("room"));
     EXPECT_EQ(fill(), 4U);
 
-    tell(LeaderIs{kSet, kSecond, Term(2)});
+    tell(LeaderOfSet{kSet, kSecond, Term(2)});
     streams->on_tick(now += options.give_up_ms - 1);
     EXPECT_EQ(fill(), 0U) << "the next leader would get all of them at once";
     streams->on_tick(++now);
@@ -234,7 +234,7 @@ TEST_F(StreamsTest, AsksWhoeverLeadsForAStreamAndSendsWhatWaited) {
     streams->flush();
     EXPECT_THAT(sent, IsEmpty()) << "nobody leads";
     EXPECT_FALSE(streams->available(kSet));
-    tell(LeaderIs{kSet, kFirst, Term(1)});
+    tell(LeaderOfSet{kSet, kFirst, Term(1)});
     ASSERT_EQ(sent.size(), 1U);
     EXPECT_EQ(sent[0].to, kFirst);
     tell(wire::StreamOpened{kSet, 0, attachment(), 7, Index(10)});
@@ -263,7 +263,7 @@ TEST_F(StreamsTest, WhatIsWithdrawnAfterItWasSentKeepsItsNumberAndSaysNothing) {
     streams->flush();
     EXPECT_FALSE(streams->withdraw("a/b", CommandTag{1, 1, 1}));
     sent.clear();
-    tell(LeaderIs{kSet, kSecond, Term(2)});
+    tell(LeaderOfSet{kSet, kSecond, Term(2)});
     tell(wire::Welcome{kSet, 0, attachment(), 0});
     EXPECT_THAT(numbers(1), ElementsAre(1, 2));
     EXPECT_THAT(kinds(1), ElementsAre(CommandKind::kRefused, CommandKind::kPublish));
@@ -301,7 +301,7 @@ TEST_F(StreamsTest, SendsAgainInOrderToTheNextLeaderOnlyWhatItHasNotApplied) {
     submit(3);
     streams->flush();
     sent.clear();
-    tell(LeaderIs{kSet, kSecond, Term(2)});
+    tell(LeaderOfSet{kSet, kSecond, Term(2)});
     const auto attach = sent_frame<wire::AttachStream>(0);
     EXPECT_EQ(sent[0].to, kSecond);
     EXPECT_EQ(attach.stream, 7U);
@@ -323,7 +323,7 @@ protected:
         options.window_commands = 4096;
         options.batcher.beat_ms = 7;
         make();
-        tell(LeaderIs{kSet, kFirst, Term(1)});
+        tell(LeaderOfSet{kSet, kFirst, Term(1)});
         const wire::Attachment current = attachment();
         tell(wire::StreamOpened{kSet, 0, current, 7, Index(10)});
         auto outputs = std::make_shared<StreamOutputs>();
@@ -438,7 +438,7 @@ protected:
     StreamsWithRuns() {
         options.window_commands = 8;
         make();
-        tell(LeaderIs{kSet, kFirst, Term(1)});
+        tell(LeaderOfSet{kSet, kFirst, Term(1)});
         current = attachment();
         tell(wire::StreamOpened{kSet, 0, current, 7, Index(10)});
         sent.clear();
@@ -456,7 +456,7 @@ protected:
         tell(LocalNotifications{kSet, current, Index(11), outputs});
     }
     void go_to_second(std::uint64_t applied) {
-        tell(LeaderIs{kSet, kSecond, Term(2)});
+        tell(LeaderOfSet{kSet, kSecond, Term(2)});
         current = attachment();
         sent.clear();
         tell(wire::Welcome{kSet, 0, current, applied});
@@ -547,7 +547,7 @@ TEST_F(StreamsTest, TakesAllOfAnEntryBeforeItAttachesAnewForAResultOutOfStep) {
 TEST_F(StreamsTest, WaitsForTheWelcomeOfABusyLeaderThatHasConfirmedTheAttach) {
     open();
     submit(1);
-    tell(LeaderIs{kSet, kSecond, Term(2)});
+    tell(LeaderOfSet{kSet, kSecond, Term(2)});
     const auto first = attachment();
     now += options.give_up_ms - 1;
     tell(wire::StreamNews{kSet, 0, first, {}, {}});
@@ -560,7 +560,7 @@ TEST_F(StreamsTest, WaitsForTheWelcomeOfABusyLeaderThatHasConfirmedTheAttach) {
 
 TEST_F(StreamsTest, AConfirmedAttachEndsWithARefusalOrWithSilence) {
     open();
-    tell(LeaderIs{kSet, kSecond, Term(2)});
+    tell(LeaderOfSet{kSet, kSecond, Term(2)});
     const auto first = attachment();
     tell(wire::StreamNews{kSet, 0, first, {}, {}});
     tell(wire::StreamRefused{kSet, 0, first, wire::StreamRefused::Reason::kNotLeader, {}});
@@ -574,7 +574,7 @@ TEST_F(StreamsTest, AConfirmedAttachEndsWithARefusalOrWithSilence) {
 
 TEST_F(StreamsTest, TriesAgainWhileNobodyAnswers) {
     open();
-    tell(LeaderIs{kSet, kSecond, Term(2)});
+    tell(LeaderOfSet{kSet, kSecond, Term(2)});
     const auto first = attachment();
     now += options.retry_ms;
     streams->on_tick(now);
@@ -593,7 +593,7 @@ TEST_F(StreamsTest, ACommandSaysHowManyHadNoAnswerWhenItCame) {
     submit(3);
     streams->flush();
     sent.clear();
-    tell(LeaderIs{kSet, kSecond, Term(2)});
+    tell(LeaderOfSet{kSet, kSecond, Term(2)});
     const auto attach = sent_frame<wire::AttachStream>(0);
     tell(wire::Welcome{kSet, 0, attach.attachment, 1});
     const auto commands = sent_frame<wire::Commands>(1);
@@ -642,7 +642,7 @@ TEST_F(StreamsTest, ASetNobodySpeaksForIsGivenUpAndAnotherStreamOpened) {
 
 TEST_F(StreamsTest, UnavailableAfterTwoSecondsWithoutALeader) {
     open();
-    tell(LeaderIs{kSet, NodeId{}, Term(1)});
+    tell(LeaderOfSet{kSet, NodeId{}, Term(1)});
     now += options.unavailable_ms - 1;
     streams->on_tick(now);
     EXPECT_TRUE(streams->available(kSet));
@@ -659,7 +659,7 @@ TEST_F(StreamsTest, ADeadOrGappedStreamIsLostAndAnotherAskedFor) {
         open();
         submit(1);
         streams->flush();
-        tell(LeaderIs{kSet, kSecond, Term(2)});
+        tell(LeaderOfSet{kSet, kSecond, Term(2)});
         tell(wire::StreamRefused{kSet, 0, attachment(), reason, NodeId{}});
         EXPECT_THAT(events.take(), ElementsAre("home lost 1", "lost 1"));
         EXPECT_TRUE(std::holds_alternative<wire::OpenStream>(sent.back().frame));
@@ -919,7 +919,7 @@ protected:
                                RecordsFound{Index(index), false, {{"p/d", 1, value}}}});
     }
     wire::Attachment open_attached() {
-        tell(LeaderIs{kSet, kFirst, Term(1)});
+        tell(LeaderOfSet{kSet, kFirst, Term(1)});
         const wire::Attachment at = attachment();
         tell(wire::StreamOpened{kSet, 0, at, 7, Index(10)});
         sent.clear();
@@ -947,7 +947,7 @@ TEST_F(RecordReadsTest, AQuestionWaitsForALeaderAndIsAskedOfTheNext) {
     ASSERT_EQ(sent.size(), 1U);
     const std::uint64_t question = sent_frame<wire::ReadRecords>(0).question;
     events.log.clear();
-    tell(LeaderIs{kSet, kSecond, Term(2)});
+    tell(LeaderOfSet{kSet, kSecond, Term(2)});
     const wire::Attachment at = attachment();
     answer_attached(at - 1, question, 12, "of the first leader");
     EXPECT_THAT(events.take(), IsEmpty());
@@ -1016,13 +1016,13 @@ private:
 class SleepTest : public StreamsTest {
 protected:
     SleepTest() {
-        sleeper.tell(LeaderIs{kSet, kFirst, Term(1)});
+        sleeper.tell(LeaderOfSet{kSet, kFirst, Term(1)});
         attached = attachment();
         sleeper.tell(wire::StreamOpened{kSet, 0, attached, 7, Index(10)});
         sleeper.run_until(2'000);
         sent.clear();
     }
-    SleepingStreams sleeper{options, events, [this](const FromLoop& one) { sent.push_back(one); },
+    SleepingStreams sleeper{options, events, [this](const FrameFromLoop& one) { sent.push_back(one); },
                             1'000};
     wire::Attachment attached = 0;
 };
@@ -1078,7 +1078,7 @@ protected:
         options.window_commands = 100;
         options.pacer.window_min = options.pacer.window_max = 1;
         make();
-        tell(LeaderIs{kSet, kFirst, Term(1)});
+        tell(LeaderOfSet{kSet, kFirst, Term(1)});
         attached = attachment();
         tell(wire::StreamOpened{kSet, 0, attached, 7, Index(10)});
         give(1, Open{});

@@ -1,3 +1,3 @@
 causeway_test(cluster_coordination_test SOURCES coordination_test.cc transfer_pace_test.cc DEPS cluster_members)
-causeway_test(cluster_members_test SOURCES control_test.cc upgrade_test.cc departures_test.cc DEPS cluster_members)
+causeway_test(cluster_members_test SOURCES control_test.cc upgrade_test.cc replica_eraser_test.cc DEPS cluster_members)
 causeway_test(cluster_growth_test SOURCES growth_test.cc growth_advice_test.cc DEPS cluster_members)

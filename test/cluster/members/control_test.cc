@@ -59,7 +59,7 @@ TEST(Control, IsCreatedWhenAllFoundersHaveMet) {
     world.run(5'000);
     EXPECT_EQ(world.leader(), nullptr);
     EXPECT_TRUE(world.node(1).control->model().cluster_id.empty());
-    EXPECT_NE(world.node(1).control->founding().problem().find("waits for n3 at host:3:"),
+    EXPECT_NE(world.node(1).control->founding().why_not_in_cluster().find("waits for n3 at host:3:"),
               std::string::npos);
     world.node(3).start();
     EXPECT_TRUE(world.until([&] { return world.agreed(); }));
@@ -521,14 +521,14 @@ TEST(Control, EmptyFoundersFoundNothingBesideAMemberThatTheyHear) {
     EXPECT_TRUE(founding.problem_line_due_for_log().value_or("").starts_with(
         "this directory is empty, but the cluster exists: mount the volume, or repair"));
     EXPECT_EQ(founding.problem_line_due_for_log(), std::nullopt) << "not again within a minute";
-    EXPECT_EQ(world.ask(2, control::RemoveNode{NodeId(2)}).message, founding.problem());
+    EXPECT_EQ(world.ask(2, control::RemoveNode{NodeId(2)}).message, founding.why_not_in_cluster());
 
     // An operator who empties the last one too means to begin anew.
     world.node(1).stop();
     world.node(1).wipe();
     world.node(1).start();
     EXPECT_TRUE(world.until([&] { return world.agreed(); }));
-    EXPECT_EQ(founding.problem(), "");
+    EXPECT_EQ(founding.why_not_in_cluster(), "");
 }
 
 TEST(Control, LeadershipIsHandedOver) {

@@ -344,14 +344,14 @@ TEST(Balance, ALeaderThatLeavesGoesToASlowDiskOnlyIfItMust) {
                 SizeIs(5));
 }
 
-TEST(SlowNodes, ANodeIsSlowUntilItHasWrittenQuicklyForAWhile) {
+TEST(SlowDiskDetector, ANodeIsSlowUntilItHasWrittenQuicklyForAWhile) {
     Cluster cluster(3, 1);
-    SlowNodes nodes(1'000);
+    SlowDiskDetector nodes(1'000);
     NodeReport& second = cluster.reports[NodeId(2)];
     const auto is_slow_after = [&](std::uint64_t writes, std::uint64_t each_ms, MonoMs now) {
         second.log_writes.count += writes;
         second.log_writes.us += writes * each_ms * 1'000;
-        return nodes.find_slow_nodes(cluster.reports, now) == std::set{NodeId(2)};
+        return nodes.nodes_with_slow_disks(cluster.reports, now) == std::set{NodeId(2)};
     };
     EXPECT_FALSE(is_slow_after(100, 400, 10)) << "it is not known when these were written";
     EXPECT_FALSE(is_slow_after(5, 99, 500));

@@ -16,7 +16,7 @@ GrowthAdvice advice_of(const Cluster& cluster) {
 
 void grow_by_itself(Cluster& cluster) {
     cluster.round_ms = 10'000;
-    cluster.options.grow_after_ms = 60'000;
+    cluster.options.split_overloaded_after_ms = 60'000;
     cluster.new_leader();
 }
 
@@ -27,11 +27,11 @@ TEST(Advice, AHotLaneGetsTheCommandOnlyIfAnotherIsIdle) {
     cluster.groups.at(kSecond).load = 599;
     EXPECT_FALSE(advice_of(cluster).set);
     cluster.groups.at(kSecond).load = 800;
-    EXPECT_EQ(advice_of(cluster).text, "the lane of set 2 on n1 is busy 90 % of the time");
+    EXPECT_EQ(advice_of(cluster).problem_text, "the lane of set 2 on n1 is busy 90 % of the time");
     EXPECT_THAT(advice_of(cluster).remedy, HasSubstr("no lane is idle"));
-    EXPECT_EQ(advice_of(cluster).sets, 0U);
+    EXPECT_EQ(advice_of(cluster).advised_set_count, 0U);
     cluster.nodes.at(NodeId(1)).lanes = 2;
-    EXPECT_THAT(advice_of(cluster).text, HasSubstr("80 %"));
+    EXPECT_THAT(advice_of(cluster).problem_text, HasSubstr("80 %"));
     EXPECT_EQ(advice_of(cluster).remedy, "run `causeway cluster grow --sets 4`");
 }
 
@@ -59,8 +59,8 @@ TEST(Advice, ALargeSetIsNamedWhileItCanStillSplit) {
         room = 8'000 * kMiB;
         EXPECT_FALSE(advice_of(cluster).set);
         room = 7'000 * kMiB;
-        EXPECT_EQ(advice_of(cluster).limit, GrowthAdvice::Limit::kDisk);
-        EXPECT_EQ(advice_of(cluster).sets, nodes == 5 ? 2U : 0U);
+        EXPECT_EQ(advice_of(cluster).bottleneck, GrowthAdvice::Bottleneck::kDisk);
+        EXPECT_EQ(advice_of(cluster).advised_set_count, nodes == 5 ? 2U : 0U);
     }
 }
 
@@ -88,12 +88,12 @@ TEST(Advice, NoSplitIsAdvisedWhileOnePrefixHasMostMessages) {
     EXPECT_EQ(advice_of(cluster).prefix, "a/b");
     prefixes = {{"a/b", 500, 90, 16}};
     EXPECT_EQ(advice_of(cluster).prefix, "a/b");
-    EXPECT_EQ(advice_of(cluster).sets, 0U);
+    EXPECT_EQ(advice_of(cluster).advised_set_count, 0U);
     prefixes = {{"a/b", 5'000, 90, 15}};
     EXPECT_THAT(advice_of(cluster).remedy, HasSubstr("neither splitting nor spreading helps"));
-    EXPECT_EQ(advice_of(cluster).sets, 0U);
+    EXPECT_EQ(advice_of(cluster).advised_set_count, 0U);
     prefixes = {{"a/b", 5'000, 50, 64}};
-    EXPECT_EQ(advice_of(cluster).sets, 2U);
+    EXPECT_EQ(advice_of(cluster).advised_set_count, 2U);
     EXPECT_EQ(advise_growth(cluster.model(), cluster.reports()).back().prefix, "a/b");
 }
 
@@ -191,7 +191,7 @@ TEST(ByLoad, LeadersAreSpreadSoonAfterASplit) {
 
 TEST(ByLoad, ABusySetAndALargeOneGetNodesOfTheirOwn) {
     Cluster cluster(6, 3);
-    cluster.round_ms = kSetWeightsUpdateAfterMs / 10;
+    cluster.round_ms = kStaleSetWeightsMsMax / 10;
     GroupReport& busy = cluster.groups.at(kFirst);
     GroupReport& large = cluster.groups.at(GroupId(3));
     ASSERT_EQ(busy.voters, large.voters);

@@ -54,7 +54,7 @@ TEST(Growth, RequestsAreRefusedWithTheRemedy) {
     Cluster cluster(3, 2);
     const auto refusal = [&](std::uint32_t sets, Code code) {
         const GrowthPlan plan = plan_growth(cluster.model(), cluster.reports(), sets, 0);
-        EXPECT_EQ(plan.code, code);
+        EXPECT_EQ(plan.refusal_code, code);
         EXPECT_EQ(cluster.code(Grow{sets}), code);
         return plan.refusal;
     };
@@ -282,8 +282,8 @@ TEST(Growth, ThePlanIsWhatHappensAndProgressCountsDown) {
     cluster.groups.at(kFirst).bytes = 10 * kMiB;
     cluster.groups.at(kSecond).bytes = 40 * kMiB;
     const GrowthPlan plan = plan_growth(cluster.model(), cluster.reports(), 5, kMiB);
-    EXPECT_EQ(plan.bytes, kMiB * 3 * (40 + 10 + 20));
-    EXPECT_EQ(plan.duration_ms, 219'000U);
+    EXPECT_EQ(plan.bytes_to_copy, kMiB * 3 * (40 + 10 + 20));
+    EXPECT_EQ(plan.estimated_duration_ms, 219'000U);
     SlotMap planned = cluster.slots;
     for (const PlannedSplit& split : plan.splits) {
         planned.divide(split.parent, split.child);
@@ -291,8 +291,8 @@ TEST(Growth, ThePlanIsWhatHappensAndProgressCountsDown) {
     cluster.apply(Grow{5, kMiB});
     ASSERT_TRUE(cluster.reach(GrowthStage::kCopying));
     cluster.groups.at(GroupId(3)).mirror.copied_bytes = 55 * kMiB;
-    EXPECT_EQ(cluster.progress().copied_bytes, 55 * kMiB);
-    EXPECT_EQ(cluster.progress().left_bytes, plan.bytes - 55 * kMiB);
+    EXPECT_EQ(cluster.progress().split_copied_bytes, 55 * kMiB);
+    EXPECT_EQ(cluster.progress().bytes_left_to_copy, plan.bytes_to_copy - 55 * kMiB);
     cluster.finish();
     EXPECT_TRUE(cluster.slots == planned);
     cluster.down = {NodeId(3)};

@@ -52,10 +52,10 @@ TEST_F(PacedTransfer, IsForgottenSoonAfterItsEnd) {
     EXPECT_TRUE(is_braked(10'000, 1'000));
     set().members.clear();
     EXPECT_TRUE(is_braked(10'000, 1'000));
-    EXPECT_TRUE(pace_.needs_reports(0, 1'000'000, now_));
+    EXPECT_TRUE(pace_.should_request_reports(0, 1'000'000, now_));
     EXPECT_FALSE(is_braked(10'000, 1'000, SnapshotTransferThrottle::kStalledMs));
-    EXPECT_FALSE(pace_.needs_reports(100, 1'000'000, now_));
-    EXPECT_TRUE(pace_.needs_reports(10'000, 1'000'000, now_));
+    EXPECT_FALSE(pace_.should_request_reports(100, 1'000'000, now_));
+    EXPECT_TRUE(pace_.should_request_reports(10'000, 1'000'000, now_));
 }
 
 }  // namespace

@@ -38,13 +38,13 @@ public:
     bool reaches(std::uint32_t level) {
         return until([&] { return agreed() && model().level == level; });
     }
-    Upgrade seen() {
-        std::optional<Upgrade> upgrade;
+    UpgradeStatus seen() {
+        std::optional<UpgradeStatus> upgrade;
         node(1).control->view([&](const ClusterView& view) {
             upgrade = upgrade_status_of(view.model, view.reports);
         });
         EXPECT_TRUE(until([&] { return upgrade.has_value(); }));
-        return upgrade.value_or(Upgrade{});
+        return upgrade.value_or(UpgradeStatus{});
     }
 };
 
@@ -58,7 +58,7 @@ TEST(Upgrade, ANewClusterBeginsAtWhatAllFoundersKnow) {
         world.start_all();
         ASSERT_TRUE(world.until([&] { return world.agreed(); }));
         EXPECT_EQ(world.node(1).control->model().level, level);
-        EXPECT_EQ(world.node(1).lane->view().level, level);
+        EXPECT_EQ(world.node(1).lane->view().cluster_format_level, level);
     }
 }
 
@@ -240,18 +240,18 @@ TEST(Rise, NoProgramIsLinkedThatWouldServeTheOldLevel) {
 }
 
 TEST(Upgrade, LevelsAreNamedInTheHandshakeAsReleasedProgramsDoIt) {
-    EXPECT_THAT(level_features(2), ElementsAre("state-edition-1", "state-edition-2"));
-    EXPECT_EQ(level_of_features(level_features(12)), 12U);
+    EXPECT_THAT(handshake_features_of(2), ElementsAre("state-edition-1", "state-edition-2"));
+    EXPECT_EQ(level_of_features(handshake_features_of(12)), 12U);
     EXPECT_EQ(level_of_features({"other"}), 0U);
 }
 
 TEST(LevelMark, KeepsOutAProgramThatIsTooOld) {
-    EXPECT_EQ(encode_level_mark(4, "1.2.0"), "4 1.2.0\n");
-    EXPECT_EQ(*check_level_mark("4 1.2.0\nmore of a later version\n", "d", 4), 4U);
-    EXPECT_THAT(check_level_mark("4 1.2.0\n", "d", 2).error().message,
+    EXPECT_EQ(encode_level_file(4, "1.2.0"), "4 1.2.0\n");
+    EXPECT_EQ(*check_level_file("4 1.2.0\nmore of a later version\n", "d", 4), 4U);
+    EXPECT_THAT(check_level_file("4 1.2.0\n", "d", 2).error().message,
                 HasSubstr("too old for the data that version 1.2.0 has written in d: level 4"));
     for (const char* damaged : {"", "4", "x 1", "99999999999 1"}) {
-        EXPECT_THAT(check_level_mark(damaged, "d", 4).error().message, HasSubstr("d/level"));
+        EXPECT_THAT(check_level_file(damaged, "d", 4).error().message, HasSubstr("d/level"));
     }
 }
 

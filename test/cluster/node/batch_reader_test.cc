@@ -15,8 +15,8 @@ constexpr NodeId kFar{2};
 // The value of each row is its key. Only the row "gone" is absent.
 class BatchReads : public ::testing::Test {
 protected:
-    BatchReader::Callbacks calls() {
-        BatchReader::Callbacks made;
+    StreamBatchReader::Callbacks calls() {
+        StreamBatchReader::Callbacks made;
         made.read_rows = [](GroupId, std::span<const std::string> keys, std::string& out) {
             for (const std::string& key : keys) {
                 out += key;
@@ -33,9 +33,9 @@ protected:
         };
         return made;
     }
-    void fetch(NodeId from, std::vector<state::RecordReadPlan::Row> rows) {
-        reader_.add(kSet, {{{from, 0}, 1}, 1, {}},
-                    {{Index(5), false, std::vector<Record>(2)}, std::move(rows)});
+    void fetch(NodeId from, std::vector<state::RecordReadPlan::BatchRow> rows) {
+        reader_.queue_fetch(kSet, {{{from, 0}, 1}, 1, {}},
+                            {{Index(5), false, std::vector<Record>(2)}, std::move(rows)});
     }
     void tell(std::string event) {
         const std::lock_guard lock(mutex_);
@@ -55,7 +55,7 @@ protected:
     std::mutex mutex_;
     std::condition_variable told_;
     std::deque<std::string> events_;
-    BatchReader reader_{calls(), std::chrono::hours(1)};
+    StreamBatchReader reader_{calls(), std::chrono::hours(1)};
 };
 
 TEST_F(BatchReads, AChangedRecordDoesNotOutdateTheAnswer) {
@@ -77,7 +77,8 @@ TEST_F(BatchReads, ABatchThatIsGoneLeavesNoGap) {
 
 TEST_F(BatchReads, ACrowdedLinkHoldsOnlyItsOwnFetchesUpToABound) {
     fetch(kFar, {{0, "far"}});
-    fetch(kNear, std::vector<state::RecordReadPlan::Row>(BatchReader::kQueuedFetchRowsMax));
+    fetch(kNear,
+          std::vector<state::RecordReadPlan::BatchRow>(StreamBatchReader::kQueuedFetchRowsMax));
     fetch(kNear, {{0, "near"}});
     EXPECT_EQ(next(), "near|");
     far_has_room_ = true;
@@ -85,8 +86,10 @@ TEST_F(BatchReads, ACrowdedLinkHoldsOnlyItsOwnFetchesUpToABound) {
 }
 
 TEST_F(BatchReads, LargeFetchesLeaveRoomForSmallOnes) {
-    fetch(kFar, std::vector<state::RecordReadPlan::Row>(BatchReader::kQueuedFetchRowsMax));
-    fetch(kNear, std::vector<state::RecordReadPlan::Row>(BatchReader::kSmallFetchRowsMax + 1));
+    fetch(kFar,
+          std::vector<state::RecordReadPlan::BatchRow>(StreamBatchReader::kQueuedFetchRowsMax));
+    fetch(kNear,
+          std::vector<state::RecordReadPlan::BatchRow>(StreamBatchReader::kSmallFetchRowsMax + 1));
     fetch(kNear, {{0, "small"}});
     EXPECT_EQ(next(), "small|");
 }

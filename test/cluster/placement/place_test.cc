@@ -74,8 +74,8 @@ TEST(Place, EqualZonesAreSpreadAndBalanced) {
         hold(model, place(model));
         expect_balanced(model, place(model));
         const auto all = ids({1, 2, 3, 4, 5, 6, 7, 8, 9});
-        const FailureTolerance survival = survival_of(model, {all.begin(), all.end()});
-        EXPECT_EQ(survival.nodes, voters / 2);
+        const FailureTolerance survival = failure_tolerance_of(model, {all.begin(), all.end()});
+        EXPECT_EQ(survival.tolerated_node_failures, voters / 2);
         ASSERT_EQ(survival.zones.size(), 3U);
         for (const ZoneFailureImpact& loss : survival.zones) {
             EXPECT_THAT(loss.groups_losing_majority, testing::IsEmpty()) << loss.zone;
@@ -94,8 +94,8 @@ TEST(Place, AChildWaitsForANodeInEachZone) {
 TEST(Place, SurvivalCountsTheNodesThatAreAwayAndThoseWithoutAZone) {
     control::Model model = in_zones("ab-", 0);
     hold(model, place(model));
-    const FailureTolerance survival = survival_of(model, {NodeId(2), NodeId(3)});
-    EXPECT_EQ(survival.nodes, 0U);
+    const FailureTolerance survival = failure_tolerance_of(model, {NodeId(2), NodeId(3)});
+    EXPECT_EQ(survival.tolerated_node_failures, 0U);
     EXPECT_THAT(survival.zones.at(0).groups_losing_majority, testing::IsEmpty());
     EXPECT_THAT(survival.zones.at(1).groups_losing_majority, testing::ElementsAre(control::kControlGroup));
     EXPECT_EQ(survival.nodes_without_zone, ids({3}));

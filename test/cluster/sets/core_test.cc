@@ -277,7 +277,7 @@ TEST_F(CoreTest, AfterASlowStepTheSessionsOfAFleetThatHasLeftWait) {
     // The entry with the DISCONNECTs is applied, and the first step takes 100 ms.
     end_turn();
     for (const std::uint64_t seq : std::exchange(appended_, {})) {
-        lane->on_appended(kSet, seq);
+        lane->on_wal_append_synced(kSet, seq);
     }
     log_hangs_ = true;
     run(100);
@@ -341,7 +341,7 @@ TEST_F(CoreTest, OnALowDiskEachMessageOfARunIsRefusedByItself) {
     std::erase(applied_, CommandKind::kSetLimits);  // its streams count as full
     EXPECT_EQ(applied_, std::vector(3, CommandKind::kRefused));
     EXPECT_EQ(state_->machine().stream_position(stream_), 3U);
-    EXPECT_EQ(lane->find_set(kSet)->counters().refused_disk, 3U);
+    EXPECT_EQ(lane->find_set(kSet)->counters().refused_for_low_disk, 3U);
 }
 
 // However many items wait for the rules: what a gateway asks for because of the entry that made

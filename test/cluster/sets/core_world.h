@@ -28,9 +28,9 @@ protected:
         options_.self = NodeId(1);
         options_.uuid = 0xA;
         options_.boot = 1;
-        options_.sets = {kSet, kOther};
+        options_.founding_sets = {kSet, kOther};
         options_.nodes = 3;
-        options_.slots = SlotMap::even(kSet, 2);
+        options_.founding_slots = SlotMap::even(kSet, 2);
         make_core(options_, *this);
         for (const std::uint64_t peer : {2, 3}) {
             core->on_peer_up(NodeId(peer), peer, 1);
@@ -86,7 +86,7 @@ protected:
             while ((!appended_.empty() && !log_hangs_) || !work_.empty() || !to_voter_.empty()) {
                 for (const std::uint64_t seq :
                      log_hangs_ ? std::vector<std::uint64_t>{} : std::exchange(appended_, {})) {
-                    lane->on_appended(kSet, seq);
+                    lane->on_wal_append_synced(kSet, seq);
                 }
                 for (const raft::Message& message : std::exchange(to_voter_, {})) {
                     answer_as_voter(message);

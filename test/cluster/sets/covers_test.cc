@@ -18,7 +18,7 @@ protected:
     void SetUp() override {
         lead_beside_another();
         attach();
-        while (options_.slots.set_of(topic_) != kSet) {
+        while (options_.founding_slots.set_of(topic_) != kSet) {
             topic_ += "t";
         }
     }

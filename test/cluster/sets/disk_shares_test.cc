@@ -146,7 +146,7 @@ TEST(DiskShares, SpareRecordsTakeNothingFromOthersAndGiveWay) {
 
 TEST(DiskShares, ADiskThatOthersHaveFilledHoldsBackOnlyWhatCanRefuse) {
     Disk disk(64 * kGiB, 1);
-    disk.plan.backlog_bytes_max_in_shortage = kGiB;
+    disk.plan.scarce_disk_backlog_bytes_max = kGiB;
     const StateLimits& limits = disk.log(1);
     EXPECT_EQ(limits.queues_bytes_max, kGiB);
     EXPECT_EQ(limits.streams_bytes_max, kGiB);
@@ -172,7 +172,7 @@ TEST(DiskForecast, TheRoomLastsByTheGrowthOfTheLastTwoMinutes) {
     const auto pass = [&](int seconds, std::uint64_t bytes_a_second, std::uint64_t free_bytes) {
         for (int i = 0; i < seconds; ++i) {
             held.queues += bytes_a_second;
-            forecast.measure(held, 1'000 * kMiB, free_bytes, now += 1'000);
+            forecast.add_sample(held, 1'000 * kMiB, free_bytes, now += 1'000);
         }
         return forecast.capacity().until_full_ms;
     };
@@ -198,8 +198,8 @@ TEST(DiskShares, WhatIsConfiguredStays) {
 
 using LoggedShares = CoreTest;
 TEST_F(LoggedShares, TheLeaderLogsThemWhenTheyChange) {
-    lane->view().limits = by_default(0);
-    lane->view().disk.disk_bytes = 64 * kGiB;
+    lane->view().configured_limits = by_default(0);
+    lane->view().disk_budget.disk_bytes = 64 * kGiB;
     lead_beside_another();
     run(100);
     EXPECT_EQ(state_->machine().limits().peer.bytes_max, 50 * kGiB);

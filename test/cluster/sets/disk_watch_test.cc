@@ -24,7 +24,7 @@ wal::WriterStatus log_with(std::uint64_t ready_bytes, bool stalled, std::string 
 class DiskWatchTest : public ::testing::Test {
 protected:
     std::string look(std::optional<std::uint64_t> free_bytes, MonoMs now) {
-        return watch.measure(free_bytes, log, now).value_or("");
+        return watch.update_free_space(free_bytes, log, now).value_or("");
     }
     DiskWatch watch{256 * kMiB, 64 * kMiB};
     wal::WriterStatus log = log_with(64 * kMiB, false);
@@ -37,7 +37,8 @@ TEST_F(DiskWatchTest, ALogThatWaitsForItsNextSegmentIsNoLackOfSpace) {
 }
 
 TEST_F(DiskWatchTest, AStoreThatWaitsForSpaceIsALackOfIt) {
-    EXPECT_THAT(watch.measure(kPlenty, log, 1'000, true).value_or(""), HasSubstr("quota"));
+    EXPECT_THAT(watch.update_free_space(kPlenty, log, 1'000, true).value_or(""),
+                HasSubstr("quota"));
     EXPECT_TRUE(watch.is_disk_low());
     EXPECT_THAT(look(kPlenty, 1'200), HasSubstr("room on the disk again"));
 }

@@ -20,7 +20,7 @@ protected:
         lead_beside_another();
         attach();
         std::string topic = "t";
-        while (options_.slots.set_of(topic) != kOther) {
+        while (options_.founding_slots.set_of(topic) != kOther) {
             topic += "t";
         }
         const std::string body = make_body({}, "x");
@@ -115,7 +115,7 @@ TEST_F(CoreTest, QoS0OfAnotherSetThatApplyDoesNotHandOutIsDropped) {
         unlogged(2, 5, one);
     }
     EXPECT_EQ(unlogged_taken_, 16);
-    EXPECT_EQ(lane->find_set(kSet)->counters().unlogged_dropped, 4U);
+    EXPECT_EQ(lane->find_set(kSet)->counters().qos0_dropped_between_sets, 4U);
     replica::Applied applied;
     applied.group = kSet;
     applied.index = lane->find_set(kSet)->replica().applied();
@@ -124,7 +124,7 @@ TEST_F(CoreTest, QoS0OfAnotherSetThatApplyDoesNotHandOutIsDropped) {
     unlogged(2, 5, one);
     unlogged(2, 5, one);
     EXPECT_EQ(unlogged_taken_, 17);
-    EXPECT_EQ(lane->find_set(kSet)->counters().unlogged_dropped, 5U);
+    EXPECT_EQ(lane->find_set(kSet)->counters().qos0_dropped_between_sets, 5U);
 }
 
 // Raft's messages are on the same link: a full one is reset.
@@ -141,7 +141,7 @@ TEST_F(CoreTest, QoS0ForAnotherSetGoesInFramesOfABoundedSizeWhileTheLinkHasRoom)
     lane->on_applied(applied);
     EXPECT_EQ(items_sent_.size(), 16U);
     EXPECT_LE(*std::max_element(items_sent_.begin(), items_sent_.end()), kLarge + 100);
-    EXPECT_EQ(lane->find_set(kSet)->counters().unlogged_dropped, 54U);
+    EXPECT_EQ(lane->find_set(kSet)->counters().qos0_dropped_between_sets, 54U);
 }
 
 // A leader whose beat is longer than the 10 ms by which the test's clock goes.
@@ -155,7 +155,7 @@ protected:
     // A publish that makes an item for the other set.
     void publish(bool batched, std::size_t bytes = 1) {
         std::string topic = "t";
-        while (options_.slots.set_of(topic) != kOther) {
+        while (options_.founding_slots.set_of(topic) != kOther) {
             topic += "t";
         }
         const std::string body = make_body({}, std::string(bytes, 'x'));

@@ -18,29 +18,29 @@ Losses losses(std::initializer_list<std::pair<const char*, std::uint64_t>> clien
     return all;
 }
 
-TEST(LossLog, SaysAtOnceWhoLosesMessagesAndWhatHelps) {
-    LossLog log;
-    EXPECT_EQ(log.take_due_line(1), std::nullopt);
+TEST(LostMessageLog, SaysAtOnceWhoLosesMessagesAndWhatHelps) {
+    LostMessageLog log;
+    EXPECT_EQ(log.take_line_if_due(1), std::nullopt);
     log.add(losses({{"app\n1", 7}}));
-    const auto line = log.take_due_line(1);
+    const auto line = log.take_line_if_due(1);
     EXPECT_THAT(line, Optional(HasSubstr("7 messages for the client 'app 1'")));
     EXPECT_THAT(line, Optional(HasSubstr("limits.inbox_bytes_max")));
     EXPECT_THAT(line, Optional(Not(HasSubstr("elsewhere"))));
-    EXPECT_EQ(log.take_due_line(1), std::nullopt);
+    EXPECT_EQ(log.take_line_if_due(1), std::nullopt);
 }
 
-TEST(LossLog, ThenSumsUpForTenSeconds) {
-    LossLog log;
+TEST(LostMessageLog, ThenSumsUpForTenSeconds) {
+    LostMessageLog log;
     log.add(losses({{"a", 1}}));
-    EXPECT_NE(log.take_due_line(5'000), std::nullopt);
+    EXPECT_NE(log.take_line_if_due(5'000), std::nullopt);
     for (int i = 0; i < 100; ++i) {
         log.add(losses({{"a", 1}, {"b", 2}, {"c", 1}}));
-        EXPECT_EQ(log.take_due_line(14'999), std::nullopt);
+        EXPECT_EQ(log.take_line_if_due(14'999), std::nullopt);
     }
-    const auto line = log.take_due_line(15'000);
+    const auto line = log.take_line_if_due(15'000);
     EXPECT_THAT(line, Optional(HasSubstr("200 messages for the client 'b'")));
     EXPECT_THAT(line, Optional(HasSubstr("200 more elsewhere")));
-    EXPECT_EQ(log.take_due_line(60'000), std::nullopt);
+    EXPECT_EQ(log.take_line_if_due(60'000), std::nullopt);
 }
 
 }  // namespace

@@ -99,7 +99,7 @@ protected:
 
 TEST_F(MovedReplica, IsCopiedAtALimitedRate) {
     EXPECT_NEAR(static_cast<double>(copied_to_learner(false)),
-                SnapshotExchange::kReplicaMoveBytesPerS / 10.0, 1U << 20U);
+                SnapshotTransfers::kReplicaMoveBytesPerS / 10.0, 1U << 20U);
     run(1'000);
     EXPECT_EQ(host(3).table(kParent), host(1).table(kParent));
 }
@@ -250,7 +250,7 @@ TEST_F(Mirror, QosZeroOfTheOldLayoutIsDroppedCountedAndCredited) {
         append_frame(command, frames);
     }
     ask(1, wire::Commands{kParent, 0, 1, stream, {}, frames});
-    EXPECT_EQ(parent().counters().unlogged_dropped, 1U);
+    EXPECT_EQ(parent().counters().qos0_dropped_between_sets, 1U);
     EXPECT_EQ(host(1).news[kParent].back().unlogged_bytes_done, frames.size());
 }
 

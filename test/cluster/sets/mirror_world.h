@@ -41,8 +41,8 @@ struct Host final : test::OneLane, replica::SetSink {
         CoreOptions options;
         options.self = id;
         options.uuid = id.value();
-        options.sets = {kParent};
-        options.slots = SlotMap::even(kParent, 1);
+        options.founding_sets = {kParent};
+        options.founding_slots = SlotMap::even(kParent, 1);
         make_core(options, world);
         raft::Configuration all;
         all.voters = {NodeId(1), NodeId(2), NodeId(3)};
@@ -75,7 +75,7 @@ struct Host final : test::OneLane, replica::SetSink {
 
     void append(GroupId group, std::uint64_t seq, wal::Batch batch) override {
         held[group].log.append(batch);
-        due.emplace_back([this, group, seq] { lane->on_appended(group, seq); });
+        due.emplace_back([this, group, seq] { lane->on_wal_append_synced(group, seq); });
     }
     void send(NodeId to, const wire::Frame& frame) override { world.carry(id, to, frame); }
     void apply(GroupId group, replica::Work work) override {
@@ -119,7 +119,7 @@ struct Host final : test::OneLane, replica::SetSink {
         });
     }
     void tell_loops(const ToLoop& message) override {
-        if (const auto* leader = std::get_if<LeaderIs>(&message)) {
+        if (const auto* leader = std::get_if<LeaderOfSet>(&message)) {
             told[leader->set] = leader->node;
         }
     }

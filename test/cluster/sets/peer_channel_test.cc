@@ -17,7 +17,7 @@ protected:
         status_.made += items;
         status_.messages += items;
         status_.bytes += items * item_bytes_;
-        way_.on_appended(status_);
+        way_.on_items_enqueued(status_);
     }
     // Reads as apply does. Returns how many frames are sent.
     std::size_t pump(bool pipelined = true) {

@@ -21,7 +21,7 @@ protected:
             publish.topic = topic;
             sampler.count_publish(publish);
         }
-        sampler.tick(now += PrefixSampler::kWindowMs);
+        sampler.end_window_if_over(now += PrefixSampler::kWindowMs);
     }
     void window(std::uint64_t per_s, std::uint64_t clients, const std::string& topic = "a/b/c") {
         window(per_s, clients, [&](std::uint64_t) { return topic; });
@@ -41,8 +41,8 @@ protected:
 TEST_F(Sampling, ABusyPrefixNeedsBothTheRateAndTheClients) {
     window(2'100, 64);
     EXPECT_EQ(first().prefix, "a/b");
-    EXPECT_NEAR(first().per_s, 2'100, 10);
-    EXPECT_EQ(first().percent, 100U);
+    EXPECT_NEAR(first().messages_per_s, 2'100, 10);
+    EXPECT_EQ(first().percent_of_set, 100U);
     EXPECT_TRUE(first().is_busy());
     window(1'900, 1'000);
     EXPECT_FALSE(first().is_busy());
@@ -73,7 +73,7 @@ TEST_F(Sampling, BusyPrefixesAreFoundAmongManyOthers) {
     });
     ASSERT_EQ(sampler.hot_prefixes().size(), 2U);
     EXPECT_EQ(first().prefix, "a/b");
-    EXPECT_NEAR(first().percent, 25, 3);
+    EXPECT_NEAR(first().percent_of_set, 25, 3);
     window(40'000, 1'001, [](std::uint64_t i) { return "own/" + std::to_string(i); });
     EXPECT_TRUE(sampler.hot_prefixes().empty());
 }
@@ -85,7 +85,7 @@ TEST_F(Sampling, MessagesOfQueuesAndStreamsLessenTheShare) {
         }
     }
     window(3'000, 100);
-    EXPECT_NEAR(first().percent, 25, 1);
+    EXPECT_NEAR(first().percent_of_set, 25, 1);
 }
 
 TEST_F(Sampling, WhatSpreadingWouldNotMoveIsLeftOut) {

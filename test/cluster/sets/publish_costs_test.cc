@@ -41,7 +41,7 @@ protected:
     [[nodiscard]] virtual std::string filter_of(std::uint64_t /*epoch*/) const { return topic; }
     [[nodiscard]] std::string own_topic() const {
         std::string key = "p/t";
-        while (options_.slots.set_of(key) != kSet) {
+        while (options_.founding_slots.set_of(key) != kSet) {
             key += "t";
         }
         return key + "/up";

@@ -36,9 +36,9 @@ std::vector<std::string> logged(Router& rules, std::string_view messages) {
                             PublishRun{1, "c", true, "t", "ann", "host", "facts", {}, messages});
     std::vector<std::string> parts;
     std::string scratch;
-    while (!router.done() && router.evaluate_rules_for_next_part(1, scratch) != 0) {
+    while (!router.done() && router.evaluate_next_subrun(1, scratch) != 0) {
         std::string command;
-        router.append_command_for_part(command);
+        router.append_subrun_command(command);
         ByteReader in(command);
         CommandHeader header;
         PublishRun run;

@@ -28,13 +28,13 @@ TEST(PauseRule, BeginsWhenItIsTheSetsTurnAndEndsWithTheSpreading) {
     SpreadPause pause;
     EXPECT_FALSE(pause.try_begin_pause(1'000));
     EXPECT_FALSE(pause.try_end_pause(1'000, false));
-    pause.update_spread_turn(SpreadTurn::kDue);
+    pause.set_spread_stage(SpreadTurn::kDue);
     EXPECT_TRUE(pause.try_begin_pause(1'000));
-    pause.update_spread_turn(SpreadTurn::kClosing);
+    pause.set_spread_stage(SpreadTurn::kClosing);
     EXPECT_FALSE(pause.try_begin_pause(1'001));
     EXPECT_FALSE(pause.try_end_pause(1'001, false));
     EXPECT_TRUE(pause.is_paused());
-    pause.update_spread_turn(SpreadTurn::kNone);
+    pause.set_spread_stage(SpreadTurn::kNone);
     EXPECT_TRUE(pause.try_end_pause(1'002, false));
     EXPECT_FALSE(pause.is_paused());
     EXPECT_FALSE(pause.try_end_pause(1'003, false));
@@ -42,14 +42,14 @@ TEST(PauseRule, BeginsWhenItIsTheSetsTurnAndEndsWithTheSpreading) {
 
 TEST(PauseRule, ANewLeaderGoesOnWithAClosing) {
     SpreadPause pause;
-    pause.update_spread_turn(SpreadTurn::kClosing);
+    pause.set_spread_stage(SpreadTurn::kClosing);
     EXPECT_TRUE(pause.try_begin_pause(1'000));
 }
 
 TEST(PauseRule, PausesAndWaitsTwiceAsLongAfterEachOneInVainUntilOneSucceeds) {
     SpreadPause pause;
     MonoMs now = 1'000;
-    pause.update_spread_turn(SpreadTurn::kDue);
+    pause.set_spread_stage(SpreadTurn::kDue);
     EXPECT_EQ(pause_in_vain(pause, now), WaitAndPause(0, 500));
     for (const MonoMs ms : {1'000U, 2'000U, 4'000U, 8'000U}) {
         EXPECT_EQ(pause_in_vain(pause, now), WaitAndPause(ms, ms));
@@ -58,9 +58,9 @@ TEST(PauseRule, PausesAndWaitsTwiceAsLongAfterEachOneInVainUntilOneSucceeds) {
     EXPECT_EQ(pause_in_vain(pause, now), WaitAndPause(16'000, 8'000));
     EXPECT_EQ(pause_in_vain(pause, now, true), WaitAndPause(16'000, 500));
     EXPECT_TRUE(pause.try_begin_pause(now += SpreadPause::kRetryMsMax));
-    pause.update_spread_turn(SpreadTurn::kNone);
+    pause.set_spread_stage(SpreadTurn::kNone);
     EXPECT_TRUE(pause.try_end_pause(now, false));
-    pause.update_spread_turn(SpreadTurn::kDue);
+    pause.set_spread_stage(SpreadTurn::kDue);
     EXPECT_EQ(pause_in_vain(pause, now), WaitAndPause(0, 500));
     EXPECT_EQ(pause_in_vain(pause, now), WaitAndPause(1'000, 1'000));
 }
@@ -71,7 +71,7 @@ protected:
     void SetUp() override {
         lead_beside_another();
         attach();
-        while (options_.slots.set_of(prefix_) != kSet) {
+        while (options_.founding_slots.set_of(prefix_) != kSet) {
             prefix_ += "t";
         }
         submit(SpreadOrder{SpreadOrder::Action::kList, prefix_});
@@ -89,7 +89,7 @@ protected:
         wire::Frame frame = wire::PeerItems{kOther, kSet, 1, items, Term(5)};
         core->on_frame(NodeId(2), frame);
         go_on(100);
-        ASSERT_EQ(row().turn, SpreadTurn::kClosing);
+        ASSERT_EQ(row().leader_action, SpreadTurn::kClosing);
     }
     // The other set keeps its leader.
     void go_on(MonoMs ms) {
@@ -135,9 +135,9 @@ TEST_F(PausingLeader, LetsGoAfterHalfASecondAndTriesAgain) {
     go_on(300);
     EXPECT_EQ(publishes(), 1U);
     acknowledge_all();
-    EXPECT_EQ(row().turn, SpreadTurn::kDue);
+    EXPECT_EQ(row().leader_action, SpreadTurn::kDue);
     go_on(SpreadPause::kRetryMsMin);
-    EXPECT_EQ(row().turn, SpreadTurn::kClosing);
+    EXPECT_EQ(row().leader_action, SpreadTurn::kClosing);
     acknowledge_all();
     EXPECT_EQ(row().spread_prefix_count, 1U);
 }
@@ -147,7 +147,7 @@ TEST_F(PausingLeader, SucceedsThoughTheOtherSetAlwaysTakesOverHalfASecond) {
     publish();
     acknowledge_all();
     go_on(SpreadPause::kRetryMsMin - 100);
-    ASSERT_EQ(row().turn, SpreadTurn::kClosing);
+    ASSERT_EQ(row().leader_action, SpreadTurn::kClosing);
     publish();
     go_on(600);
     acknowledge_all();

@@ -20,8 +20,9 @@ TEST(Timekeeper, WhoSawTheSetRunTakesAClockAheadForACorrection) {
     const ClockReading clock{1'000, kTime + kDay};
     ASSERT_EQ(keeper.estimate_set_time(clock), kTime + 1'000);
     EXPECT_EQ(keeper.correction_for_new_leader(kTime + 1'000, clock), std::nullopt);
-    EXPECT_EQ(keeper.tick(kTime + 1'000, clock), std::nullopt);
-    EXPECT_EQ(keeper.tick(kTime + 4'000, {4'000, kTime + 4'000 + kDay}), (SetClock{0, kDay}));
+    EXPECT_EQ(keeper.correction_if_due(kTime + 1'000, clock), std::nullopt);
+    EXPECT_EQ(keeper.correction_if_due(kTime + 4'000, {4'000, kTime + 4'000 + kDay}),
+              (SetClock{0, kDay}));
     EXPECT_EQ(keeper.date(kTime + 5'000), kTime + 5'000 + kDay);
 }
 
@@ -34,9 +35,10 @@ TEST(Timekeeper, WhoDidNotTakesItForAGap) {
 
 TEST(Timekeeper, NeitherAMomentNorTheErrorOfTheClocksIsCorrected) {
     Timekeeper keeper = having_seen(kTime);
-    EXPECT_EQ(keeper.tick(kTime, {0, kTime - kDay}), std::nullopt);
+    EXPECT_EQ(keeper.correction_if_due(kTime, {0, kTime - kDay}), std::nullopt);
     for (MonoMs now = 1'000; now < 20'000; now += 1'000) {
-        EXPECT_EQ(keeper.tick(kTime + now, {now, kTime + now + 5'000, 4'000}), std::nullopt);
+        EXPECT_EQ(keeper.correction_if_due(kTime + now, {now, kTime + now + 5'000, 4'000}),
+                  std::nullopt);
     }
 }
 
@@ -44,7 +46,7 @@ TEST(Timekeeper, AnIdleSetHasAnEntryEveryFiveMinutes) {
     Timekeeper keeper = having_seen(kTime);
     int entries = 0;
     for (MonoMs now = 0; now <= 3'600'000; now += 1'000) {
-        entries += keeper.tick(kTime + now, {now, kTime + now}) ? 1 : 0;
+        entries += keeper.correction_if_due(kTime + now, {now, kTime + now}) ? 1 : 0;
     }
     EXPECT_EQ(entries, 12);
 }
@@ -55,8 +57,9 @@ TEST(Timekeeper, ASetThatAnOlderProgramLeftAheadIsToldOfAndHealedAtItsLevel) {
     EXPECT_EQ(keeper.correction_for_new_leader(kTime, {0, date}), std::nullopt);
     EXPECT_EQ(keeper.warnings(kTime, {0, date}).date_ahead_of_clock_ms, 365 * kDay);
     keeper.observe_applied_state(kTime, {}, kLevelOfTwoTimes, {0, date});
-    EXPECT_EQ(keeper.tick(kTime, {0, date}), std::nullopt);
-    EXPECT_EQ(keeper.tick(kTime + 3'000, {3'000, date + 3'000}), (SetClock{0, date - kTime}));
+    EXPECT_EQ(keeper.correction_if_due(kTime, {0, date}), std::nullopt);
+    EXPECT_EQ(keeper.correction_if_due(kTime + 3'000, {3'000, date + 3'000}),
+              (SetClock{0, date - kTime}));
 }
 
 }  // namespace

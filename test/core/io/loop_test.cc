@@ -175,16 +175,9 @@ TEST(Mailbox, DeliversAllOfSeveralThreadsInTheOrderOfEach) {
     std::vector<std::thread> senders;
     for (int thread = 0; thread < kThreads; ++thread) {
         senders.emplace_back([&, thread] {
-            std::vector<std::pair<int, int>> batch;
             for (int i = 0; i < kEach; ++i) {
-                if (i % 3 == 0) {
-                    mailbox.push_batch(batch);
-                    mailbox.push({thread, i});
-                } else {
-                    batch.emplace_back(thread, i);
-                }
+                mailbox.push({thread, i});
             }
-            mailbox.push_batch(batch);
         });
     }
     loop.run();
@@ -203,14 +196,15 @@ TEST(Mailbox, LoopsAnswerEachOther) {
     Loop there;
     int rounds = 0;
     std::unique_ptr<Mailbox<std::unique_ptr<int>>> pong;
-    Mailbox<std::unique_ptr<int>> ping(there, [&](auto& items) { pong->push_batch(items); });
+    Mailbox<std::unique_ptr<int>> ping(there,
+                                       [&](auto& items) { pong->push(std::move(items.front())); });
     pong = std::make_unique<Mailbox<std::unique_ptr<int>>>(here, [&](auto& items) {
         rounds = ++*items.front();
         if (rounds == 1000) {
             here.stop();
             there.stop();
         } else {
-            ping.push_batch(items);
+            ping.push(std::move(items.front()));
         }
     });
     std::thread other([&] { there.run(); });

@@ -265,7 +265,7 @@ void audit_ledger(Kv& kv, const Machine& machine, Report& report) {
     scan_table(kv, Table::kRetained, [&](std::string_view, std::string_view value) {
         RetainedRow row;
         decode(value, row);
-        ++rows[std::string(owner_in(row.tenant_member)) + " retained_messages"];
+        ++rows[std::string(owner_in(row.owner_and_member)) + " retained_messages"];
         return true;
     });
     for (const auto& [whose, count] : rows) {

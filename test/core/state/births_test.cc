@@ -19,7 +19,8 @@ keyed::Observation birth_by(std::string holder, std::string key, std::size_t byt
     birth.name.rule = keyed::kSparkplugBirthsRuleId;
     birth.key = std::move(key);
     birth.budget = keyed::kSparkplugBirthsBudget;
-    birth.inputs = {{0, keyed::Function::kCatalog, 0, true, true, {}, std::string(bytes, 'x')}};
+    birth.inputs = {
+        {0, keyed::StatefulFunction::kCatalog, 0, true, true, {}, std::string(bytes, 'x')}};
     birth.device_key = std::move(holder);
     return birth;
 }
@@ -31,7 +32,8 @@ protected:
 
     // Returns the new row, which is empty if the birth is refused.
     std::string send(keyed::Observation birth, const std::string& row = {}) {
-        std::string after = store_sparkplug_birth_within_quota(context, row, birth, totals).row;
+        std::string after =
+            store_sparkplug_birth_within_quota(context, row, birth, totals).encoded_state;
         const auto bytes = [&](const std::string& of) {
             return of.empty() ? 0 : birth.key.size() + of.size();
         };
@@ -50,7 +52,7 @@ protected:
 
     sim::MemoryKv kv;
     Context context{kv, {}, nullptr, nullptr, false, false, {}, {}};
-    keyed::Totals totals;
+    keyed::RuleStateTotals totals;
     std::uint64_t next = 1'000'000;
 };
 
@@ -59,7 +61,7 @@ TEST_F(BirthsAtTheLimit, ThoseWithoutAnOwnerLeaveTheReserveToo) {
     totals.keys = keyed::kSparkplugBirthsBudget.keys_max - 10;
     EXPECT_EQ(fill("", 1), 10);
     EXPECT_NE(send(birth_by("blue/d1", "small")), "");
-    EXPECT_EQ(totals.refused, 1);
+    EXPECT_EQ(totals.refused_messages, 1);
 }
 
 TEST_F(BirthsAtTheLimit, OneDeviceGetsTheBytesAndOthersTheReserve) {

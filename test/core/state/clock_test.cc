@@ -146,23 +146,23 @@ TEST(ACommand, TellsItsDeviceTheDateAtWhichItExpires) {
 // One key of a rule with memory.
 class AKey : public ::testing::Test {
 protected:
-    void observe(keyed::Function function, const keyed::Window& window = {}) {
+    void observe(keyed::StatefulFunction function, const keyed::Window& window = {}) {
         keyed::Observation one;
         one.budget = {10, 1U << 20U, kDay};
         one.at = calendar.date(now);
         one.window = window;
         one.inputs = {{1, function, window.size == 0 ? kHour : 0, true, true, {}, "1"}};
-        keep(keyed::observe(row, one, now, totals, calendar));
+        keep(keyed::apply_observation(row, one, now, totals, calendar));
     }
-    void count() { observe(keyed::Function::kCount, {kMinute, kMinute}); }
+    void count() { observe(keyed::StatefulFunction::kCount, {kMinute, kMinute}); }
     void pass(SetMs ms) {
         for (now += ms; !row.empty() && due <= now;) {
-            keep(keyed::advance(row, {}, "", now, totals, calendar));
+            keep(keyed::fire_due_timers(row, {}, "", now, totals, calendar));
         }
     }
-    void keep(const keyed::Change& change) {
-        row = change.row;
-        due = change.due;
+    void keep(const keyed::KeyChange& change) {
+        row = change.encoded_state;
+        due = change.next_due_at;
         recalls.insert(recalls.end(), change.deferred_runs.begin(), change.deferred_runs.end());
     }
     void correct(std::uint64_t by) { calendar.change(now, 0, calendar.offset() + by); }
@@ -171,16 +171,16 @@ protected:
     SetMs now = 50 * kYear;
     std::string row;
     SetMs due = 0;
-    keyed::Totals totals;
+    keyed::RuleStateTotals totals;
     std::vector<keyed::DeferredRun> recalls;
 };
 
 TEST_F(AKey, IsSilentForItsWholePeriodWhateverTheClockDoes) {
-    observe(keyed::Function::kAbsentFor);
+    observe(keyed::StatefulFunction::kAbsentFor);
     for (const std::uint64_t by : {kYear, -(2 * kYear)}) {
         correct(by);
         pass(29 * kMinute);
-        keep(keyed::advance(row, {}, "", now, totals, calendar));
+        keep(keyed::fire_due_timers(row, {}, "", now, totals, calendar));
     }
     EXPECT_TRUE(recalls.empty());
     pass(2 * kMinute);
@@ -189,7 +189,7 @@ TEST_F(AKey, IsSilentForItsWholePeriodWhateverTheClockDoes) {
 }
 
 TEST_F(AKey, KeepsItsCounterThroughAStartWithAWrongClock) {
-    observe(keyed::Function::kCounter);
+    observe(keyed::StatefulFunction::kCounter);
     now += kYear;
     calendar.change(now, now - kYear, 0);
     pass(kMinute);

@@ -10,7 +10,7 @@
 namespace causeway::state {
 namespace {
 
-using keyed::Function;
+using keyed::StatefulFunction;
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 
@@ -20,7 +20,7 @@ keyed::Observation door(const std::string& key, bool open, SetMs at) {
     observation.key = key;
     observation.budget = {1'000'000, 1U << 30, 60'000};
     observation.at = at;
-    observation.inputs = {{1, Function::kHeldFor, 2'000, true, open, {}, {}}};
+    observation.inputs = {{1, StatefulFunction::kHeldFor, 2'000, true, open, {}, {}}};
     observation.message = {key, "client", "rest"};
     return observation;
 }
@@ -51,8 +51,8 @@ std::size_t rows_of(Rig& rig, Table table) {
     return rows;
 }
 
-keyed::View view_of(Rig& rig, const keyed::Query& query) {
-    keyed::View view;
+keyed::RuleStateView view_of(Rig& rig, const keyed::RuleStateQuery& query) {
+    keyed::RuleStateView view;
     const RecordsFound found =
         rig.machine().read_records({keyed::record_key_of(query), false, {}, 1});
     EXPECT_TRUE(decode(found.records.at(0).value, view));
@@ -127,12 +127,13 @@ TEST_P(KeyedState, TheBudgetRefusesNewKeysUntilOthersExpire) {
     EXPECT_EQ(observe(three), ResultCode::kOk);
     const auto refused = take_recalls();
     ASSERT_EQ(refused.size(), 1U);
-    EXPECT_EQ(refused[0].occasion, keyed::Occasion::kOverBudget);
+    EXPECT_EQ(refused[0].trigger, keyed::RunTrigger::kOverBudget);
     EXPECT_EQ(refused[0].message.topic, "k2");
     rig.pass_s(60);
     observe({three[2]});
-    const keyed::Totals totals = view_of(rig, {}).rule_totals.at(0).totals;
-    EXPECT_THAT((std::array{totals.keys, totals.refused, totals.expired, totals.fired_timers}),
+    const keyed::RuleStateTotals totals = view_of(rig, {}).rule_totals.at(0).totals;
+    EXPECT_THAT((std::array{totals.keys, totals.refused_messages, totals.expired_keys,
+                            totals.fired_timers}),
                 ElementsAre(1, 1, 2, 2));
 }
 
@@ -148,7 +149,7 @@ TEST_P(KeyedState, TimersWaitWhileTheRulesAreBehind) {
 
 TEST_P(KeyedState, IsListedInPagesAndForgotten) {
     observe(doors(600));
-    const keyed::View page = view_of(rig, {{"door", 7}, "k59", "k590", 3});
+    const keyed::RuleStateView page = view_of(rig, {{"door", 7}, "k59", "k590", 3});
     ASSERT_EQ(page.keys.size(), 3U);
     EXPECT_EQ(page.keys[0].key, "k591");
     EXPECT_TRUE(page.has_more_keys);
@@ -168,7 +169,7 @@ TEST_P(KeyedState, AKeyOfAnotherSetIsKeptThereOnce) {
     Sets sets(2, GetParam());
     keyed::Observation counted = door(sets.key_in(2), true, sets.rig(1).now());
     counted.inputs = {
-        {1, Function::kCounter, 0, true, false, keyed::Number::of(std::int64_t{1}), {}}};
+        {1, StatefulFunction::kCounter, 0, true, false, keyed::Number::of(std::int64_t{1}), {}}};
     counted.runs_rule_for_every_message = true;
     sets.lead(1, publish_with(sets.key_in(1), as_outputs({counted, counted})));
     sets.send();
@@ -187,15 +188,15 @@ keyed::Observation random_observation(Random& random, SetMs at) {
     const auto number = keyed::Number::of(static_cast<std::int64_t>(random.below(9)));
     one.budget.key_expiry_ms = 8'000;
     if (random.chance(1, 2)) {
-        one.inputs.push_back({2, Function::kAbsentFor, 1'500, true, false, {}, {}});
-        one.inputs.push_back({3, Function::kCounter, 0, true, false, number, {}});
+        one.inputs.push_back({2, StatefulFunction::kAbsentFor, 1'500, true, false, {}, {}});
+        one.inputs.push_back({3, StatefulFunction::kCounter, 0, true, false, number, {}});
         return one;
     }
     one.name.rule = "window";
     one.window = {2'000, 1'000, 300, 700};
     one.event_time = at + 1'200 - random.below(4'500);
-    one.inputs = {{1, Function::kCount, 0, true, false, {}, {}},
-                  {2, Function::kPercentiles, 0, true, false, number, {}}};
+    one.inputs = {{1, StatefulFunction::kCount, 0, true, false, {}, {}},
+                  {2, StatefulFunction::kPercentiles, 0, true, false, number, {}}};
     return one;
 }
 
@@ -229,7 +230,7 @@ TEST_P(KeyedState, DamagedObservationsKeepTheTablesConsistent) {
         take_recalls();
     }
     std::uint64_t keys = 0;
-    for (const keyed::View::RuleTotals& kept : view_of(rig, {}).rule_totals) {
+    for (const keyed::RuleStateView::RuleTotals& kept : view_of(rig, {}).rule_totals) {
         keys += kept.totals.keys;
     }
     EXPECT_GT(keys, 0U);
@@ -240,7 +241,7 @@ TEST_P(KeyedState, DamagedObservationsKeepTheTablesConsistent) {
 // Steps come at random, and often much too late.
 TEST_P(KeyedState, GivesWhatTheOfflineKeysDo) {
     Random random(19);
-    keyed::OfflineKeys offline;
+    keyed::InMemoryRuleState offline;
     std::map<std::string, std::string> here;
     std::map<std::string, std::string> there;
     const auto note = [](const std::vector<keyed::DeferredRun>& recalls, auto& all) {

@@ -54,7 +54,7 @@ protected:
             machines.push_back(&sets.rig(set).machine());
         }
         frozen_.clear();
-        auto missed = reconcile(machines, kLeap);
+        auto missed = reconcile_recovered_sets(machines, kLeap);
         sets.start_anew();
         delivered.clear();
         return missed;

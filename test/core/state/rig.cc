@@ -193,10 +193,10 @@ void Rig::restart() {
     const SetMs timer = machine_->next_timer();
     const bool work = machine_->has_work();
     const bool quiet_work = machine_->has_quiet_work();
-    const SpreadTurn turn = machine_->spread().turn;
+    const SpreadTurn turn = machine_->spread().leader_action;
     machine_ = std::make_unique<Machine>(counted_);
     ASSERT_TRUE(machine_->load().has_value());
-    EXPECT_EQ(machine_->spread().turn, turn);
+    EXPECT_EQ(machine_->spread().leader_action, turn);
     EXPECT_EQ(to_text(machine_->statistics()), before);
     EXPECT_EQ(machine_->next_timer(), timer);
     EXPECT_EQ(machine_->has_work(), work);

@@ -118,7 +118,7 @@ private:
     Index index_;
     SetMs now_ = 1'000'000;
     Outputs out_;
-    CostMeter meter_;
+    ApplyCostMeter meter_;
     SharedBytes last_entry_;
     std::map<StreamId, std::uint64_t> seqs_;
 };

@@ -135,7 +135,7 @@ struct Halving {
         door.key = key;
         door.budget = {1'000, 1U << 20, 60'000};
         door.at = sets.rig(kParent).now();
-        door.inputs = {{1, keyed::Function::kHeldFor, 2'000, true, true, {}, {}}};
+        door.inputs = {{1, keyed::StatefulFunction::kHeldFor, 2'000, true, true, {}, {}}};
         door.message = {key, "client", "rest"};
         std::string bytes;
         encode(door, bytes);
@@ -355,8 +355,8 @@ TEST_P(SplitParts, ARulesTimerFiresOnlyInTheHalfOfItsKey) {
     }
     sets.split(kParent);
     sets.pump();
-    const keyed::Query all{{"door", 7}, "", std::nullopt, 10};
-    EXPECT_EQ(read<keyed::View>(kParent, all).keys.size(), 2);
+    const keyed::RuleStateQuery all{{"door", 7}, "", std::nullopt, 10};
+    EXPECT_EQ(read<keyed::RuleStateView>(kParent, all).keys.size(), 2);
     EXPECT_EQ(sets.lead(kParent, Forget{"door", key_for(kChild)}).code, ResultCode::kMoved);
     sets.pass_s(2);
     for (const std::uint32_t half : {kParent, kChild}) {
@@ -404,7 +404,9 @@ TEST_P(SplitParts, GhostsAreNeverShownAndAllAreErased) {
         EXPECT_EQ(rows(kParent, table), 0);
         EXPECT_EQ(rows(kChild, table), 1);
     }
-    EXPECT_EQ(read<keyed::View>(kParent, keyed::Query{}).rule_totals.at(0).totals.bytes, 0);
+    EXPECT_EQ(
+        read<keyed::RuleStateView>(kParent, keyed::RuleStateQuery{}).rule_totals.at(0).totals.bytes,
+        0);
 }
 
 // The last node has each set as it was at one of five moments of the split.
@@ -439,7 +441,7 @@ void recover_from(const std::array<int, 3>& moments) {
         machines.push_back(&sets.rig(set).machine());
         ASSERT_TRUE(can_finish_split_to_layout(*machines.back(), hub.slots));
     }
-    const auto missed = reconcile(machines, 1'000'000, &hub.slots);
+    const auto missed = reconcile_recovered_sets(machines, 1'000'000, &hub.slots);
     sets.start_anew();
     hub.settle();
     const bool lost = moments[kOther - 1] >= 3 && moments[kChild - 1] < 3;
@@ -483,8 +485,8 @@ TEST(RecoveredSplit, AMirrorDividesAndALostSetKeepsTheNewLayout) {
     SlotMap later = hub.slots;
     later.divide(GroupId(kOther), GroupId(9));
     EXPECT_FALSE(can_finish_split_to_layout(mirror.machine(), later));
-    reconcile({&hub.sets.rig(kParent).machine(), &lost.machine(), &mirror.machine()}, 1,
-              &hub.slots);
+    reconcile_recovered_sets({&hub.sets.rig(kParent).machine(), &lost.machine(), &mirror.machine()},
+                             1, &hub.slots);
     for (Rig* rig : {&mirror, &lost}) {
         rig->kv().flush();
         rig->crash();

@@ -137,7 +137,7 @@ protected:
     void get_ready() {
         EXPECT_EQ(sets.lead(kLister, listing(prefix)).code, ResultCode::kOk);
         sets.pump();
-        EXPECT_EQ(row(kOwner).turn, SpreadTurn::kDue);
+        EXPECT_EQ(row(kOwner).leader_action, SpreadTurn::kDue);
     }
     void close() { EXPECT_EQ(sets.lead(kOwner, kClosingOrder).code, ResultCode::kOk); }
     void finish() {
@@ -233,7 +233,7 @@ protected:
             sets.rig(set).crash();
             machines.push_back(&sets.rig(set).machine());
         }
-        reconcile(machines, 1'000'000);
+        reconcile_recovered_sets(machines, 1'000'000);
         sets.start_anew();
         sets.limits(limits);
         epoch = sets.open(device, 101);
@@ -270,7 +270,7 @@ TEST_P(Switch, EachSetGetsReadyWhenTheOthersHaveItsHints) {
     EXPECT_EQ(row(kHome).phase, SpreadPhase::kAwaitHintsApplied);
     pass(kHome, kOwner);
     EXPECT_EQ(row(kHome).phase, SpreadPhase::kReady);
-    EXPECT_EQ(row(kHome).turn, SpreadTurn::kNone);
+    EXPECT_EQ(row(kHome).leader_action, SpreadTurn::kNone);
     EXPECT_EQ(waits_for(kHome), "");
 }
 
@@ -292,13 +292,13 @@ TEST_P(Switch, TheOwnerClosesOnlyWhenAllAreReady) {
     tell_hints(kLister);
     EXPECT_EQ(waits_for(kOwner), "set 1 to get ready");
     close();
-    EXPECT_EQ(row(kOwner).turn, SpreadTurn::kNone);
+    EXPECT_EQ(row(kOwner).leader_action, SpreadTurn::kNone);
     pass(kLister, kOwner);
-    EXPECT_EQ(row(kOwner).turn, SpreadTurn::kDue);
+    EXPECT_EQ(row(kOwner).leader_action, SpreadTurn::kDue);
     sets.lead(kHome, kClosingOrder);
     EXPECT_EQ(row(kHome).phase, SpreadPhase::kReady) << "it is not the owner";
     close();
-    EXPECT_EQ(row(kOwner).turn, SpreadTurn::kClosing);
+    EXPECT_EQ(row(kOwner).leader_action, SpreadTurn::kClosing);
 }
 
 TEST_P(Switch, TheOwnerSpreadsWhenAllHaveWhatItHadForThem) {
@@ -312,7 +312,7 @@ TEST_P(Switch, TheOwnerSpreadsWhenAllHaveWhatItHadForThem) {
     pass(kOwner, kHome);
     EXPECT_THAT(got[1], ElementsAre("a"));
     EXPECT_THAT(leaps, ElementsAre(prefix));
-    EXPECT_EQ(row(kOwner).turn, SpreadTurn::kNone);
+    EXPECT_EQ(row(kOwner).leader_action, SpreadTurn::kNone);
     EXPECT_TRUE(row(kHome).has_prefix_being_spread());
     sets.pump();
     for (const std::uint32_t set : {kLister, kOwner, kHome}) {
@@ -332,7 +332,7 @@ TEST_P(Switch, APublishInTheEntryThatClosesIsInFrontOfTheNotice) {
     EXPECT_THAT(got[1], ElementsAre("a"));
     pass(kOwner, kLister);
     sets.lead(kOwner, PeerAcked{GroupId(kHome), message.last});
-    EXPECT_EQ(row(kOwner).turn, SpreadTurn::kClosing);
+    EXPECT_EQ(row(kOwner).leader_action, SpreadTurn::kClosing);
     pass(kOwner, kHome);
     EXPECT_THAT(leaps, ElementsAre(prefix));
 }
@@ -342,11 +342,11 @@ TEST_P(Switch, ADirectPublishOfThePrefixUndoesTheClosing) {
     close();
     direct("a");
     sets.pump();
-    EXPECT_EQ(row(kOwner).turn, SpreadTurn::kDue);
+    EXPECT_EQ(row(kOwner).leader_action, SpreadTurn::kDue);
     close();
     EXPECT_EQ(retain_at_qos0(kOwner, "b"), ResultCode::kOk);
     sets.pump();
-    EXPECT_EQ(row(kOwner).turn, SpreadTurn::kDue);
+    EXPECT_EQ(row(kOwner).leader_action, SpreadTurn::kDue);
     EXPECT_THAT(leaps, IsEmpty());
     close();
     direct("c", {.topic = sets.key_in(kOwner, 1)});
@@ -377,10 +377,10 @@ TEST_P(Switch, PrefixesTakeTheirTurnsInTheOrderOfTheList) {
     sets.lead(kLister, listing(prefix));
     sets.lead(kLister, listing(second));
     sets.pump();
-    EXPECT_EQ(row(kHome).turn, SpreadTurn::kNone);
+    EXPECT_EQ(row(kHome).leader_action, SpreadTurn::kNone);
     finish();
-    EXPECT_EQ(row(kOwner).turn, SpreadTurn::kNone);
-    EXPECT_EQ(row(kHome).turn, SpreadTurn::kDue);
+    EXPECT_EQ(row(kOwner).leader_action, SpreadTurn::kNone);
+    EXPECT_EQ(row(kHome).leader_action, SpreadTurn::kDue);
     EXPECT_FALSE(row(kLister).spread_prefixes.covers(second));
     sets.lead(kHome, kClosingOrder);
     sets.pump();
@@ -400,9 +400,9 @@ TEST_P(Switch, EverySubscriberGetsAllOnceAndInOrderOnAnUnkindNetwork) {
         if (round == 5) {
             sets.lead(kLister, listing(prefix));
         }
-        if (row(kOwner).turn == SpreadTurn::kDue) {
+        if (row(kOwner).leader_action == SpreadTurn::kDue) {
             close();
-        } else if (row(kOwner).turn == SpreadTurn::kNone) {
+        } else if (row(kOwner).leader_action == SpreadTurn::kNone) {
             sent.push_back(std::to_string(round));
             at_homes += leaps.empty() ? 0 : 1;
             EXPECT_EQ(direct(sent.back(), {.at_home = !leaps.empty()}), ResultCode::kOk);
@@ -491,13 +491,13 @@ TEST_P(Switch, AHomeCallsASinkOnlyWhenTheOwnerHasEndedItsBacklog) {
 
     sets.lead(kLister, listing(sets.key_in(kOwner, 1)));
     sets.pump();
-    EXPECT_EQ(row(kOwner).turn, SpreadTurn::kNone);
+    EXPECT_EQ(row(kOwner).leader_action, SpreadTurn::kNone);
     EXPECT_THAT(waits_for(kHome), HasSubstr("the sink hook"));
 
     sets.lead(kOwner, OutboxDone{.sink = "hook", .n = n});
     sets.pump();
     EXPECT_EQ(calls(kHome, "hook"), 1U);
-    EXPECT_EQ(row(kOwner).turn, SpreadTurn::kDue);
+    EXPECT_EQ(row(kOwner).leader_action, SpreadTurn::kDue);
 }
 
 TEST_P(Switch, AHomeThatHasNotHeardOfItYetHoldsEverySinkOfThePublish) {
@@ -536,7 +536,7 @@ TEST_P(Switch, ItWaitsForASplitThatHasBegunAndIncludesTheChild) {
     }
     sets.cross();
     sets.pump();
-    EXPECT_EQ(row(kOwner).turn, SpreadTurn::kDue);
+    EXPECT_EQ(row(kOwner).leader_action, SpreadTurn::kDue);
     finish();
 }
 
@@ -914,7 +914,7 @@ TEST_P(Outages, ADirectPublishThatIsHandedBackUndoesTheClosingOrIsLate) {
     close();
     hold(kLister, "a", {});
     pass(kLister, kOwner);
-    EXPECT_EQ(row(kOwner).turn, SpreadTurn::kDue);
+    EXPECT_EQ(row(kOwner).leader_action, SpreadTurn::kDue);
     sets.pump();
     close();
     hold(kLister, "b", {});
@@ -992,7 +992,7 @@ CAUSEWAY_STATE_TESTS_OF(Alone, OneSet);
 TEST_P(Alone, ItSpreadsWithTheEntryThatCloses) {
     rig.run(0, listing("a/b"));
     rig.step();
-    EXPECT_EQ(rig.machine().spread().turn, SpreadTurn::kDue);
+    EXPECT_EQ(rig.machine().spread().leader_action, SpreadTurn::kDue);
     rig.run(0, kClosingOrder);
     EXPECT_EQ(rig.outputs(stream).spread, "a/b");
     const std::uint64_t epoch = rig.open(stream, "c", 1);
@@ -1034,7 +1034,7 @@ TEST_P(Alone, SessionsGetTheirHintsInSlices) {
     EXPECT_EQ(rig.machine().spread().phase, SpreadPhase::kSendHints);
     EXPECT_EQ(hint_for(rig, "a/b/t"), "");
     rig.step();
-    EXPECT_EQ(rig.machine().spread().turn, SpreadTurn::kDue);
+    EXPECT_EQ(rig.machine().spread().leader_action, SpreadTurn::kDue);
     EXPECT_EQ(hint_for(rig, "a/b/t"), "a/b/t");
     EXPECT_EQ(hint_for(rig, "a/c/t"), "");
 }

@@ -488,7 +488,7 @@ void Workload::burst(std::string& entry) {
 // Only a set that stays alone gets further than to the listing. This comes last in its entry, since
 // the numbers of the streams leap behind it.
 void Workload::spread(std::string& entry) {
-    const bool closes = machine_->spread().turn != SpreadTurn::kNone;
+    const bool closes = machine_->spread().leader_action != SpreadTurn::kNone;
     if (shared_ || now_ % (closes ? 2 : 16) != 0) {
         return;
     }

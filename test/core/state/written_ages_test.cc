@@ -57,8 +57,8 @@ protected:
         }
         return clients;
     }
-    QueueSurvey survey() {
-        QueueSurvey found;
+    AlarmSurvey survey() {
+        AlarmSurvey found;
         found.now = rig.now();
         found.queue_thresholds.full_percent = 80;
         rig.machine().survey_queues(found);
@@ -66,8 +66,8 @@ protected:
     }
     Names expiries() {
         Names rows;
-        const QueueSurvey found = survey();
-        for (const ExpiryRow& row : found.sets.at(0).expiries.rows) {
+        const AlarmSurvey found = survey();
+        for (const RecentExpiryRow& row : found.sets.at(0).expiries.rows) {
             rows.push_back(
                 concat(static_cast<int>(row.cause), " ", row.expired_source_name, " ", row.count));
         }

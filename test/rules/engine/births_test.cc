@@ -199,13 +199,15 @@ TEST(Births, MayBeFarLargerThanWhatARuleCanDecode) {
 }
 
 TEST(Births, OneThatIsRefusedLeavesNoOutdatedOne) {
-    keyed::Totals totals;
+    keyed::RuleStateTotals totals;
     const std::string row =
-        keyed::observe({}, birth_observation("k", payload_of(kBorn), 1'000), 0, totals).row;
+        keyed::apply_observation({}, birth_observation("k", payload_of(kBorn), 1'000), 0, totals)
+            .encoded_state;
     keyed::Observation larger = birth_observation("k", many_metrics(0, 9, true), 1'000);
     larger.budget.bytes_max = row.size();
-    EXPECT_EQ(keyed::observe(row, larger, 0, totals).row, "");
-    EXPECT_THAT((std::array{totals.keys, totals.bytes, totals.refused}), ElementsAre(0, 0, 1));
+    EXPECT_EQ(keyed::apply_observation(row, larger, 0, totals).encoded_state, "");
+    EXPECT_THAT((std::array{totals.keys, totals.bytes, totals.refused_messages}),
+                ElementsAre(0, 0, 1));
 }
 
 TEST(Births, ADamagedCatalogGivesNothingFromOutside) {

@@ -245,13 +245,13 @@ TEST(Memory, WhatIsKeptDoesNotUseUpTheOutputOfOtherRules) {
 }
 
 TEST(Memory, AnotherZoneStartsItsOwnWindows) {
-    keyed::Totals totals;
-    const keyed::Change first = keyed::observe(
+    keyed::RuleStateTotals totals;
+    const keyed::KeyChange first = keyed::apply_observation(
         {}, observation_for("SELECT count(*) FROM '#' GROUP BY tumbling('1d')"), 1, totals);
-    const keyed::Change second = keyed::observe(
-        first.row, observation_for("SELECT count(*) FROM '#' GROUP BY tumbling('1d', '+01:00')"), 2,
-        totals);
-    EXPECT_EQ(second.due, 23U * 3'600'000);
+    const keyed::KeyChange second = keyed::apply_observation(
+        first.encoded_state,
+        observation_for("SELECT count(*) FROM '#' GROUP BY tumbling('1d', '+01:00')"), 2, totals);
+    EXPECT_EQ(second.next_due_at, 23U * 3'600'000);
 }
 
 // Apply may come later than the leader's time stamp. The day that follows here has 23 hours.
@@ -263,9 +263,10 @@ TEST(Memory, AMessageThatIsAppliedAfterMidnightFallsIntoTheZonesNextDay) {
     keyed::Observation observation;
     ASSERT_TRUE(decode(bench.run(message, {.random = bench.random()}).remembered.at(0).observation,
                        observation));
-    keyed::Totals totals;
-    EXPECT_EQ(keyed::observe({}, observation, kMidnight - 1, totals).due, kMidnight);
-    EXPECT_EQ(keyed::observe({}, observation, kMidnight, totals).due,
+    keyed::RuleStateTotals totals;
+    EXPECT_EQ(keyed::apply_observation({}, observation, kMidnight - 1, totals).next_due_at,
+              kMidnight);
+    EXPECT_EQ(keyed::apply_observation({}, observation, kMidnight, totals).next_due_at,
               kMidnight + SetMs{23} * 3'600'000);
 }
 
@@ -277,15 +278,18 @@ TEST(Memory, ShortHopsTakeTheOffsetOfTheirZone) {
 }
 
 TEST(Memory, OncePerOutlastsTimersThatFireLate) {
-    keyed::Totals totals;
+    keyed::RuleStateTotals totals;
     const keyed::Observation held =
         observation_for("SELECT qos FROM '#' WHERE held_for(payload.a, '1s')");
     keyed::Observation asking = observation_for("SELECT qos FROM '#' WHERE once_per('1h')");
     const std::string row =
-        keyed::observe(keyed::observe({}, held, 0, totals).row, asking, 0, totals).row;
-    const keyed::Change late = keyed::advance(row, held.name, held.key, kDayMs, totals);
+        keyed::apply_observation(keyed::apply_observation({}, held, 0, totals).encoded_state,
+                                 asking, 0, totals)
+            .encoded_state;
+    const keyed::KeyChange late = keyed::fire_due_timers(row, held.name, held.key, kDayMs, totals);
     asking.at = late.deferred_runs.at(0).at;
-    EXPECT_THAT(keyed::observe(late.row, asking, kDayMs, totals).deferred_runs, IsEmpty());
+    EXPECT_THAT(keyed::apply_observation(late.encoded_state, asking, kDayMs, totals).deferred_runs,
+                IsEmpty());
 }
 
 TEST(Memory, ARehearsalEndsWhenItsWorkIsDone) {
@@ -354,23 +358,23 @@ TEST(Memory, TheSameKeyAndFunctionKeepTheirState) {
     const keyed::Observation one =
         observation_for("SELECT qos FROM '#' WHERE held_for(payload.a AND qos IN (0, 1.5), '2m')");
     EXPECT_EQ(one.name.key_expression_hash, 10543812197678714912U);
-    EXPECT_EQ(one.inputs.at(0).cell, 2047045030128432587U);
+    EXPECT_EQ(one.inputs.at(0).function_id, 2047045030128432587U);
     const keyed::Observation same = observation_for(
         "SELECT payload.a AS x, changed(x) FROM 'a/+' WHERE HELD_FOR(x and (qos in (0,1.5)), '3m') "
         "GROUP BY topic");
     EXPECT_EQ(same.name, one.name);
-    EXPECT_EQ(same.inputs.at(1).cell, one.inputs[0].cell);
+    EXPECT_EQ(same.inputs.at(1).function_id, one.inputs[0].function_id);
     const keyed::Observation other = observation_for(
         "SELECT qos FROM '#' WHERE held_for(payload.a, '1m') OR held_for(payload.a, '2m') GROUP BY "
         "topic(1), topic");
     EXPECT_NE(other.name, one.name);
     EXPECT_EQ(other.key, "a/a%2F1");
     EXPECT_EQ(observation_for("SELECT counter() FROM '#' GROUP BY payload", "\xFF").key, "/w==");
-    EXPECT_NE(other.inputs.at(0).cell, other.inputs.at(1).cell);
+    EXPECT_NE(other.inputs.at(0).function_id, other.inputs.at(1).function_id);
     const keyed::Observation window =
         observation_for("SELECT avg(qos), max(qos) FROM '#' GROUP BY tumbling('1d', '-05:00')");
     ASSERT_EQ(window.inputs.size(), 2U);
-    EXPECT_EQ(window.inputs[1].cell, 9682101206372613604U);
+    EXPECT_EQ(window.inputs[1].function_id, 9682101206372613604U);
     EXPECT_EQ(window.window.offset, 19U * 3'600'000);
 }
 
@@ -411,13 +415,13 @@ TEST(Memory, WhateverItsTimeKeepsOutOfAWindowIsTold) {
     // A longer LATE does not open again what is closed.
     const std::string sql =
         "SELECT count(*) FROM '#' GROUP BY tumbling('1m') TIME BY payload LATE ";
-    keyed::Totals totals;
+    keyed::RuleStateTotals totals;
     keyed::Observation first = observation_for(sql + "'1s'", "70000");
-    const std::string row = keyed::observe({}, first, 70'000, totals).row;
-    const keyed::Change then =
-        keyed::observe(row, observation_for(sql + "'1h'", "5"), 70'000, totals);
-    EXPECT_EQ(then.deferred_runs.at(0).occasion, keyed::Occasion::kLate);
-    EXPECT_EQ(then.row, row);
+    const std::string row = keyed::apply_observation({}, first, 70'000, totals).encoded_state;
+    const keyed::KeyChange then =
+        keyed::apply_observation(row, observation_for(sql + "'1h'", "5"), 70'000, totals);
+    EXPECT_EQ(then.deferred_runs.at(0).trigger, keyed::RunTrigger::kLate);
+    EXPECT_EQ(then.encoded_state, row);
 }
 
 constexpr const char* kHeldByDeviceTime =
@@ -484,9 +488,10 @@ TEST(Memory, IsShownAndExplained) {
     const std::string sql = "SELECT previous(payload.a) FROM '#' WHERE held_for(payload.a, '2s')";
     const auto set = compile_or_fail(rule_with(
         sql, R"("tests": [{"steps": [{"topic": "a", "payload": {"a": true}}, {"wait": "2s"}]}],)"));
-    keyed::Totals totals;
+    keyed::RuleStateTotals totals;
     EXPECT_EQ(
-        key_json(*set, 0, "\xFF", keyed::observe({}, observation_for(sql), 5, totals).row, true),
+        key_json(*set, 0, "\xFF",
+                 keyed::apply_observation({}, observation_for(sql), 5, totals).encoded_state, true),
         R"x({"key":"/w==","bytes":84,"last_message_at_ms":5,"expires_at_ms":604802005,"functions":[)x"
         R"x({"function":"previous(payload.a)","value":true},)x"
         R"x({"function":"held_for(payload.a, '2s')","since_ms":5,"fires_at_ms":2005}]})x");

@@ -159,8 +159,8 @@ Bounds draw_bounds(Random& random, bool light, std::size_t command_bytes) {
     if (random.chance(2, 3)) {
         bounds.streams.pacer.window_min = 1;
         bounds.streams.pacer.window_max = static_cast<std::uint32_t>(draw_size(random, 1, 8));
-        bounds.streams.pacer.slow_ms = random.below(50);
-        shrink(random, bounds.streams.pacer.bytes_max, 32, 1024);
+        bounds.streams.pacer.slow_answer_extra_ms = random.below(50);
+        shrink(random, bounds.streams.pacer.held_bytes_max, 32, 1024);
     }
     if (random.chance(2, 3)) {
         node::BatcherOptions& batcher = bounds.streams.batcher;

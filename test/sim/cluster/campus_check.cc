@@ -208,11 +208,11 @@ void CampusCheck::check_epochs(std::size_t side) {
     }
 }
 
-void CampusCheck::exported(std::size_t side, const std::vector<campus::Tail>& pages,
+void CampusCheck::exported(std::size_t side, const std::vector<campus::TailPage>& pages,
                            const History& history) {
     check_epochs(side);
     std::set<std::uint64_t> saved;
-    for (const campus::Tail& page : pages) {
+    for (const campus::TailPage& page : pages) {
         if (!page.missing_entries_warnings.empty()) {
             ++totals_.exports_with_gaps;
             return;

@@ -50,7 +50,8 @@ public:
     // That side serves, and has given this cut to the other.
     void cut(std::size_t side, const campus::Cut& cut);
     // That side was superseded, and these are all pages of its export.
-    void exported(std::size_t side, const std::vector<campus::Tail>& pages, const History& history);
+    void exported(std::size_t side, const std::vector<campus::TailPage>& pages,
+                  const History& history);
 
 private:
     struct Reference;

@@ -9,14 +9,14 @@
 
 namespace causeway::sim {
 
+using campus::RequestKind;
 using campus::Role;
-using campus::Step;
 
 class Campuses::End final : public CampusEnd {
 public:
     End(Campuses& both, std::size_t side, campus::Options options)
         : both_(both), side_(side), options_(std::move(options)) {
-        options_.name = options_.reference = absl::StrCat("campus", side);
+        options_.name = options_.server_reference = absl::StrCat("campus", side);
     }
 
     [[nodiscard]] const campus::Options& options() const override { return options_; }
@@ -40,8 +40,8 @@ private:
 Campuses::Campuses(World& world, Fleet& fleet, Workload workload) : world_(world), fleet_(fleet) {
     Random& random = world.random;
     campus::Options options;
-    options.grace_ms = random.below(6'000);
-    options.cut_interval_ms = random.chance(1, 3) ? options.cut_interval_ms : 150;
+    options.session_grace_ms = random.below(6'000);
+    options.cut_request_interval_ms = random.chance(1, 3) ? options.cut_request_interval_ms : 150;
     options.piece_bytes = random.between(2'000, 8'000);
     for (std::size_t side = 0; side < ends_.size(); ++side) {
         ends_.at(side) = std::make_unique<End>(*this, side, options);
@@ -52,9 +52,9 @@ Campuses::Campuses(World& world, Fleet& fleet, Workload workload) : world_(world
     link_.on_answer = [this](std::size_t from, const campus::Request& request,
                              const std::string& answer) {
         campus::Heartbeat word;
-        if (request.step == Step::kHeartbeat && decode(answer, word) && word.role == Role::kFirst &&
-            !word.cut.sets.empty()) {
-            check_.cut(from, word.cut);
+        if (request.kind == RequestKind::kHeartbeat && decode(answer, word) &&
+            word.role == Role::kFirst && !word.offered_or_held_cut.sets.empty()) {
+            check_.cut(from, word.offered_or_held_cut);
         }
     };
 }
@@ -120,7 +120,8 @@ bool Campuses::cannot_follow() const {
     campus::Heartbeat word{.sets = {control::founding_sets(first)},
                            .nodes_read_own_rule_folders = first.active_rules == 0};
     for (const GroupId set : first.slots.sets()) {
-        word.cut.sets.push_back({set, {}, control::first_slot_of(first.slots, set)});
+        word.offered_or_held_cut.sets.push_back(
+            {set, {}, control::first_slot_of(first.slots, set)});
     }
     return exported_ &&
            !campus::incompatibility_reason(sides_.at(1 - serving_side())->truth(), word).empty();
@@ -148,7 +149,7 @@ std::string Campuses::unfinished() const {
 }
 
 void Campuses::ask(std::size_t side, campus::Request request, campus::AnswerCallback answered) {
-    const Step step = request.step;
+    const RequestKind step = request.kind;
     sides_.at(side)->faults.any_node().ask_campus(
         std::move(request),
         [this, side, step, then = std::move(answered)](Result<std::string> answer) mutable {
@@ -185,13 +186,13 @@ void Campuses::act() {
     const bool at_rest = campus(second).role == Role::kSecond &&
                          campus(1 - second).role == Role::kFirst && campus(second).cut.era != 0;
     if (campus(1).role == Role::kAlone) {
-        ask(1, {.step = Step::kFollow, .confirmed = true});
+        ask(1, {.kind = RequestKind::kFollow, .may_discard_or_is_first_page = true});
     } else if (campus::is_superseded(campus(second).role, campus(second).cause)) {
         export_from(second);
     } else if (forces() && world_.now() >= force_at_ && !fleet_.went_back && at_rest) {
         force();
     } else if (world_.now() < promotes_until_) {
-        ask(promoted_, {.step = Step::kPromote});
+        ask(promoted_, {.kind = RequestKind::kPromote});
     } else if (healed_ ? totals_.runs_switched == 0 && at_rest : random.chance(1, 8)) {
         begin_switch(random.below(2));
     }
@@ -203,7 +204,7 @@ void Campuses::act() {
 }
 
 void Campuses::begin_switch(std::size_t side) {
-    ask(side, {.step = Step::kSwitch}, [this](const Result<std::string>& begun) {
+    ask(side, {.kind = RequestKind::kSwitch}, [this](const Result<std::string>& begun) {
         if (!begun || !world_.random.chance(1, 3)) {
             return;
         }
@@ -242,20 +243,21 @@ void Campuses::force() {
 
 void Campuses::export_from(std::size_t side) {
     if (exported_) {
-        ask(side, {.step = Step::kFollow, .confirmed = true});
+        ask(side, {.kind = RequestKind::kFollow, .may_discard_or_is_first_page = true});
         return;
     }
     if (asked_at_ != 0 && world_.now() - asked_at_ < 3 * kSecond) {
         return;
     }
-    campus::Request request{.step = Step::kExport};
+    campus::Request request{.kind = RequestKind::kExport};
     if (!pages_.empty()) {
-        request.set = pages_.back().next ? pages_.back().set : pages_.back().set.next();
-        request.after = pages_.back().next;
+        request.set =
+            pages_.back().next_page_after_index ? pages_.back().set : pages_.back().set.next();
+        request.after_index = pages_.back().next_page_after_index;
     }
     asked_at_ = world_.now();
     ask(side, request, [this, side, have = pages_.size()](const Result<std::string>& answer) {
-        const Result<campus::Tail> page = campus::decode_answer<campus::Tail>(answer);
+        const Result<campus::TailPage> page = campus::decode_answer<campus::TailPage>(answer);
         if (have != pages_.size()) {
             return;
         }

@@ -71,9 +71,9 @@ private:
     bool healed_ = false;
     bool exported_ = false;
     std::uint64_t generation_ = 1;
-    std::size_t served_ = 0;           // in that generation
-    std::vector<campus::Tail> pages_;  // of the export under way
-    TimeUs asked_at_ = 0;              // for its next page
+    std::size_t served_ = 0;               // in that generation
+    std::vector<campus::TailPage> pages_;  // of the export under way
+    TimeUs asked_at_ = 0;                  // for its next page
 };
 
 }  // namespace causeway::sim

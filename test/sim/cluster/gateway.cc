@@ -20,10 +20,10 @@ constexpr std::uint64_t nonce_of(std::uint32_t slot, std::uint32_t generation) {
 }
 
 // A user name is the key of a device, whose permissions allow everything.
-session::Admission admission_of_device(std::string_view key) {
+session::LoginGrant admission_of_device(std::string_view key) {
     const std::vector<auth::Permission> all{{true, true, true, 0b111, {}, {"#"}}};
     const std::array<auth::Policy::List, 1> lists{all};
-    session::Admission admission;
+    session::LoginGrant admission;
     admission.access =
         auth::Access::bind(auth::Policy::compile(lists), {std::string(key), {}, {}, {}});
     admission.device_registration_id = kUnnumbered;
@@ -45,7 +45,7 @@ SimGateway::SimGateway(World& world, GatewayHost& host, const node::StreamsOptio
     : world_(world),
       host_(host),
       streams_(
-          options, *this, [this](node::FromLoop message) { host_.from_loop(std::move(message)); },
+          options, *this, [this](node::FrameFromLoop message) { host_.from_loop(std::move(message)); },
           host.now_ms()),
       limits_(limits),
       random_(random) {

@@ -27,7 +27,7 @@ class SimGateway;
 class GatewayHost {
 public:
     virtual ~GatewayHost() = default;
-    virtual void from_loop(node::FromLoop message) = 0;
+    virtual void from_loop(node::FrameFromLoop message) = 0;
     virtual void soon(TimeUs delay, Action action) = 0;
     [[nodiscard]] virtual MonoMs now_ms() const = 0;
 };

@@ -166,7 +166,7 @@ void SimNode::crash_in_commit() {
 
 void SimNode::count_process() {
     for (const node::SetReplica* group : sets()) {
-        totals.gateways_down += group->counters().gateways_down;
+        totals.gateways_down += group->counters().gateways_declared_dead;
         totals.slow_ways.count_if(group->counters().braked_ms != 0, SlowWay::kBraked);
         totals.slow_ways.count(SlowWay::kAppendRefused,
                                group->replica().raft().counters().entries_refused);
@@ -192,7 +192,7 @@ void SimNode::turn() {
 void SimNode::end_turn() {
     process_->core->end_turn();
     for (SimLane& one : process_->lanes) {
-        settings_.narrow.put_into(one.lane->view().limits);
+        settings_.narrow.put_into(one.lane->view().configured_limits);
         one.lane->end_turn();
         one.ticked_in_turn = false;
     }
@@ -295,7 +295,7 @@ void SimNode::watch_disk() {
     wal::WriterStatus log;
     log.log = process_->log->status();
     log.stalled = process_->stalled;
-    (void)process_->disk_watch->measure(*disk_->free_bytes(), log, world_.now() / 1000);
+    (void)process_->disk_watch->update_free_space(*disk_->free_bytes(), log, world_.now() / 1000);
     process_->core->set_disk_low(process_->disk_watch->is_disk_low());
 }
 
@@ -446,7 +446,7 @@ void SimNode::finish_commit() {
     std::vector<Append> done;
     done.swap(process_->committing);
     for (const Append& append : done) {
-        if (append.group.value() < node::kDepartureRecordBit) {  // else it is the record of a departure
+        if (append.group.value() < node::kRemovedReplicaRecordBit) {  // else it is the record of a departure
             checker_.durable(id_, append.batch);
         }
         if (append.done) {
@@ -460,7 +460,7 @@ void SimNode::finish_commit() {
                   [this, group = append.group, seq = append.seq] {
                       group == control::kControlGroup
                           ? process_->core->on_appended(seq)
-                          : lane_of(group).lane->on_appended(group, seq);
+                          : lane_of(group).lane->on_wal_append_synced(group, seq);
                       turn();
                   });
         }

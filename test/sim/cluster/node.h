@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "cluster/members/admission.h"
-#include "cluster/members/departures.h"
+#include "cluster/members/replica_eraser.h"
 #include "cluster/members/transfer_pace.h"
 #include "cluster/sets/core.h"
 #include "cluster/sets/disk_watch.h"
@@ -118,7 +118,7 @@ class SimNode final : public node::Ports,
                       public node::SnapshotStore,
                       public node::LaneMail,
                       public node::ControlPorts,
-                      public node::DeparturePorts,
+                      public node::ReplicaEraserPorts,
                       public replica::SetSink,
                       public Clock,
                       public NetworkEnd,
@@ -152,7 +152,7 @@ public:
     // Effect: the process takes the limit of streams that the settings now have.
     void reload_stream_limit() {
         for (std::size_t i = 0; process_ && i < process_->lanes.size(); ++i) {
-            process_->lanes[i].lane->view().limits.streams_bytes_max = settings_.streams_bytes_max;
+            process_->lanes[i].lane->view().configured_limits.streams_bytes_max = settings_.streams_bytes_max;
         }
     }
     // SIGSTOP and SIGCONT.
@@ -188,7 +188,7 @@ public:
     [[nodiscard]] control::AddNode application() const;
     using Replied = absl::AnyInvocable<void(const wire::Reply&)>;
     void on_join(const SimNode& applicant, Replied replied);
-    void admit(const node::Admission& admission);
+    void admit(const node::JoinAdmission& admission);
     // Effect: on the core loop, soon, unless the process ends before.
     void with_control(absl::AnyInvocable<void(node::Control&)> action);
     // Its data directory says that there is a cluster.
@@ -253,10 +253,10 @@ public:
     void note(const std::string& line) override;
     void reply(std::uint64_t connection, const wire::Reply& reply) override;
 
-    // DeparturePorts.
+    // ReplicaEraserPorts.
     void append_durably(wal::Batch batch, std::function<void()> done) override;
     void close_set(GroupId set) override;
-    void erase_state(GroupId set, std::function<void(bool)> done) override;
+    void erase_set_table(GroupId set, std::function<void(bool)> done) override;
 
     // SetSink.
     void on_applied(replica::Applied& applied) override;
@@ -282,7 +282,7 @@ public:
     void on_bytes(NodeId from, const Link& over, const std::string& bytes) override;
 
     // GatewayHost.
-    void from_loop(node::FromLoop message) override;
+    void from_loop(node::FrameFromLoop message) override;
     void soon(TimeUs delay, Action action) override { later(delay, std::move(action)); }
     [[nodiscard]] MonoMs now_ms() const override { return mono_ms(); }
 
@@ -312,7 +312,7 @@ private:
     struct SimLane {
         std::unique_ptr<Router> rules;  // null: those of the surroundings
         std::unique_ptr<node::Lane> lane;
-        std::unique_ptr<node::Departures> departures;
+        std::unique_ptr<node::ReplicaEraser> eraser;
         Lane inbox;
         bool ticked_with_old_rules = false;  // it is at a tick that a replica stands
         bool ticked_in_turn = false;  // a busy lane takes several ticks before it sends anything
@@ -397,9 +397,9 @@ private:
     replica::ReplicaOptions replica_options(GroupId group);
     Result<> append_at_start(const wal::Batch& batch);
     bool open_groups();
-    bool open_set(GroupId set, node::Recovery& recovery);
+    bool open_set(GroupId set, node::ReplicaRecovery& recovery);
     bool add_set(GroupId set, const raft::Start& start);
-    bool open_control(node::Recovery& recovery);
+    bool open_control(node::ReplicaRecovery& recovery);
     void read_level_mark();
     void open_campus();
     void tick_campus();
@@ -440,14 +440,14 @@ private:
     void take_on_lane(SimLane& lane, NodeId from, wire::Frame& frame);
     [[nodiscard]] TimeUs held_until(const wire::Frame& frame) const;
     void send_now(NodeId to, const wire::Frame& frame);
-    void pass_on(node::FromLoop message);
+    void pass_on(node::FrameFromLoop message);
     void read_table(GroupId of, GroupId reader);
     void send_out(NodeId to, const wire::Frame& frame);
     void run_apply(SimLane& lane);
     // On the apply thread, in order with what it has to apply; and from there to the lane.
     void ask(GroupId group, Action action);
     void tell_lane(GroupId group, Action action);
-    void tell_exchange(GroupId group, absl::AnyInvocable<void(node::SnapshotExchange&)> tell);
+    void tell_exchange(GroupId group, absl::AnyInvocable<void(node::SnapshotTransfers&)> tell);
     // Effect: the lane hears what its apply thread has told it so far.
     void hear_applied(SimLane& lane, std::uint64_t upto = ~std::uint64_t{0});
     void install(GroupId group, const raft::SnapshotMeta& meta);

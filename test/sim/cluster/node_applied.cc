@@ -44,7 +44,7 @@ void SimNode::tell_lane(GroupId group, Action action) {
           [this, &lane, number = lane.heard + lane.told.size()] { hear_applied(lane, number); });
 }
 
-void SimNode::tell_exchange(GroupId group, absl::AnyInvocable<void(node::SnapshotExchange&)> tell) {
+void SimNode::tell_exchange(GroupId group, absl::AnyInvocable<void(node::SnapshotTransfers&)> tell) {
     tell_lane(group, [this, group, tell = std::move(tell)]() mutable {
         if (node::SetReplica* held = lane_of(group).lane->find_set(group)) {
             tell(held->snapshots());

@@ -40,7 +40,7 @@ public:
     [[nodiscard]] std::string missing_sealing_keys(const control::Model&) const override {
         return "";
     }
-    void note(const std::string& line) override { node_.note(line); }
+    void log_line(const std::string& line) override { node_.note(line); }
 
 private:
     campus::AnswerCallback on_core(campus::AnswerCallback answered) {
@@ -62,7 +62,7 @@ public:
 void SimNode::open_campus() {
     if (campus_ != nullptr) {
         campus::Options options = campus_->options();
-        options.seed = world_.random.next();
+        options.random_seed = world_.random.next();
         options.order_bytes_max = process_->log->batch_bytes_max();
         process_->campus = std::make_shared<CampusPart>(*this, options);
         tell_of_campus();
@@ -78,7 +78,7 @@ void SimNode::tick_campus() {
 void SimNode::tell_of_campus() {
     const node::ClientRedirect now = campus::client_redirect_of(model().campus);
     if (process_->campus &&
-        std::exchange(process_->campus->elsewhere, now.reference) != now.reference) {
+        std::exchange(process_->campus->elsewhere, now.server_reference) != now.server_reference) {
         tell_loops(now);
     }
 }

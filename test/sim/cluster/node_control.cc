@@ -75,7 +75,7 @@ void SimNode::open_group(GroupId group, bool to_vote) {
             return;
         }
         if (const auto start =
-                lane_of(group).departures->start_state_for_empty_replica(group, to_vote)) {
+                lane_of(group).eraser->start_state_for_empty_replica(group, to_vote)) {
             open_reader();
             add_set(group, *start);
         }
@@ -88,23 +88,23 @@ void SimNode::reply(std::uint64_t connection, const wire::Reply& reply) {
     caller.mapped()(reply);
 }
 
-// --- DeparturePorts ----------------------------------------------------------------------------
+// --- ReplicaEraserPorts
+// ----------------------------------------------------------------------------
 
 void SimNode::watch_departures() {
     for (std::size_t index = 0; index < process_->lanes.size(); ++index) {
-        node::Departures* departures = process_->lanes[index].departures.get();
-        const auto on_view = [this, index, departures](const node::ClusterView& view) {
-            to_lane(index, [departures, reports = view.reports](node::Lane&) {
-                departures->on_reports(reports);
-            });
+        node::ReplicaEraser* eraser = process_->lanes[index].eraser.get();
+        const auto on_view = [this, index, eraser](const node::ClusterView& view) {
+            to_lane(index,
+                    [eraser, reports = view.reports](node::Lane&) { eraser->on_reports(reports); });
         };
         control::Model known;
         known.level = model().level;
         known.growth = model().growth;
         known.slots = model().slots;
         known.groups = model().groups;
-        to_lane(index, [this, departures, on_view, known = std::move(known)](node::Lane&) {
-            if (departures->tick(known)) {
+        to_lane(index, [this, eraser, on_view, known = std::move(known)](node::Lane&) {
+            if (eraser->tick_needs_reports(known)) {
                 to_core([this, on_view](node::Core&) { process_->control->view(on_view); });
             }
         });
@@ -120,8 +120,8 @@ void SimNode::append_durably(wal::Batch batch, std::function<void()> done) {
 }
 
 void SimNode::close_set(GroupId set) {
-    lane_of(set).departures->is_erased_for_refill(set) ? control_check_.makes_room(id_, set)
-                                                       : control_check_.erases(id_, set);
+    lane_of(set).eraser->is_erased_for_refill(set) ? control_check_.makes_room(id_, set)
+                                                   : control_check_.erases(id_, set);
     process_->told_of.erase(set);
     ask(set, [this, set] {
         process_->held.erase(set);
@@ -129,7 +129,7 @@ void SimNode::close_set(GroupId set) {
     });
 }
 
-void SimNode::erase_state(GroupId set, std::function<void(bool)> done) {
+void SimNode::erase_set_table(GroupId set, std::function<void(bool)> done) {
     ask(set, [this, set, done = std::move(done)] {
         if (!disk_full_) {
             kvs_[set].replace({}, Index{}, "");
@@ -163,8 +163,8 @@ void SimNode::check_standing(const wire::RaftFrame& frame) {
 
 // A program that the mark refuses is replaced by the one that it asks for.
 void SimNode::read_level_mark() {
-    const auto text = node::read_whole(*files_, node::kLevelMarkFile).value();
-    if (text && !node::check_level_mark(*text, name_, program_level_)) {
+    const auto text = node::read_whole(*files_, node::kLevelFileName).value();
+    if (text && !node::check_level_file(*text, name_, program_level_)) {
         program_level_ = kLevel;
     }
 }
@@ -176,8 +176,8 @@ void SimNode::update_level_mark() {
         return;
     }
     ask(control::kControlGroup, [this, level] {
-        if (node::write_whole(*files_, node::kLevelMarkFile,
-                              node::encode_level_mark(level, "new"))) {
+        if (node::write_whole(*files_, node::kLevelFileName,
+                              node::encode_level_file(level, "new"))) {
             level_marked_ = level;
             control_check_.marked(id_, level);
         }
@@ -205,7 +205,7 @@ void SimNode::on_join(const SimNode& applicant, Replied replied) {
     });
 }
 
-void SimNode::admit(const node::Admission& admission) {
+void SimNode::admit(const node::JoinAdmission& admission) {
     CW_CHECK(node::store_admission(*files_, admission).has_value());
     id_ = admission.id;
     remembers_cluster_ = true;
@@ -248,7 +248,7 @@ void SimNode::on_peer_up(const node::PeerHandshake& peer) {
 }
 
 bool SimNode::dials(NodeId peer) const {
-    return knows(peer) || process_->gate->newcomers().contains(peer);
+    return knows(peer) || process_->gate->unknown_peer_addresses().contains(peer);
 }
 
 void SimNode::on_unknown(const node::PeerHandshake& peer) {
@@ -287,7 +287,7 @@ void SimNode::on_frame(NodeId from, const Link& over, wire::Frame& frame) {
             wire::append(reply, bytes);
             network_.reply(id_, over, std::move(bytes));
         });
-    } else if (process_->gate->admitted().contains(from)) {
+    } else if (process_->gate->is_admitted(from)) {
         process_->core->on_frame(from, frame);
     }
 }
@@ -300,9 +300,9 @@ void SimNode::take_on_lane(SimLane& lane, NodeId from, wire::Frame& frame) {
         }
     }
     const bool items = std::holds_alternative<wire::PeerItems>(frame);
-    const std::uint64_t dropped = items ? lane.lane->counters().unlogged_dropped : 0;
+    const std::uint64_t dropped = items ? lane.lane->counters().qos0_dropped_between_sets : 0;
     lane.lane->on_frame(from, frame);
-    totals.slow_ways.count_if(items && lane.lane->counters().unlogged_dropped > dropped,
+    totals.slow_ways.count_if(items && lane.lane->counters().qos0_dropped_between_sets > dropped,
                               SlowWay::kUnloggedFromPeerDropped);
 }
 
@@ -320,7 +320,7 @@ void SimNode::take_raft(NodeId from, wire::Frame& frame) {
         world_.fail(absl::StrCat("INV-no-strangers: node ", from.value(), " counts on node ",
                                  id_.value(), ", whose disk was emptied"));
     }
-    if (!process_->gate->admitted().contains(from) || is_in_blind_vote(raft) ||
+    if (!process_->gate->is_admitted(from) || is_in_blind_vote(raft) ||
         network_.loses(from, id_, raft.group)) {
         return;
     }
@@ -341,7 +341,7 @@ void SimNode::on_call(const node::PeerHandshake& from, const wire::Call& call, R
         replied(wire::Reply{call.id, false, *why});
         return;
     }
-    if (call.method == campus::kMethod && process_->control->belongs(from.id, from.uuid)) {
+    if (call.method == campus::kCampusRpcMethod && process_->control->belongs(from.id, from.uuid)) {
         on_campus_call(call, std::move(replied));
         return;
     }

@@ -47,7 +47,7 @@ void SimNode::send(NodeId to, const wire::Frame& frame) {
 
 void SimNode::send_now(NodeId to, const wire::Frame& frame) {
     if (to == id_) {
-        pass_on(node::FromLoop{to, frame});
+        pass_on(node::FrameFromLoop{to, frame});
         return;
     }
     totals.slow_ways.sending(frame, settings_.bounds);
@@ -93,7 +93,7 @@ void SimNode::wake_gateway() {
     }
 }
 
-void SimNode::from_loop(node::FromLoop message) {
+void SimNode::from_loop(node::FrameFromLoop message) {
     if (process_->dozed && process_->mute) {
         process_->dozed->emplace_back(
             [this, kept = std::move(message)]() mutable { pass_on(std::move(kept)); });
@@ -102,7 +102,7 @@ void SimNode::from_loop(node::FromLoop message) {
     }
 }
 
-void SimNode::pass_on(node::FromLoop message) {
+void SimNode::pass_on(node::FrameFromLoop message) {
     if (message.to != id_) {
         totals.slow_ways.sending(message.frame, settings_.bounds);
         later(process_->outgoing.next(world_.now(), world_.random.below(100)),

@@ -1,4 +1,5 @@
-// What a simulated node does about the room on a small disk (small_disks.h), as DiskKeeper does.
+// What a simulated node does about the room on a small disk (small_disks.h), as DiskSpaceKeeper
+// does.
 #include <algorithm>
 
 #include "core/raft/quorum.h"
@@ -102,7 +103,8 @@ void SimNode::watch_room() {
     process_->core->tell_lanes([takes](node::Lane& lane) {
         lane.view().disk_pressure.has_space_for_snapshot_chunks = takes;
     });
-    if (!process_->pace.needs_reports(process_->log->status().bytes_written, room, mono_ms())) {
+    if (!process_->pace.should_request_reports(process_->log->status().bytes_written, room,
+                                               mono_ms())) {
         return;
     }
     process_->control->view([this](const node::ClusterView& view) {

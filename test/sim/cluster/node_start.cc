@@ -15,7 +15,7 @@ wal::LogOptions SimNode::log_options() const {
 replica::ReplicaOptions SimNode::replica_options(GroupId group) {
     replica::ReplicaOptions options = settings_.bounds.replica;
     options.group = group;
-    options.erased = lane_of(group).departures->erased_log_end(group);
+    options.erased = lane_of(group).eraser->erased_log_end(group);
     options.raft.id = id_;
     options.raft.seed = world_.random.next();
     return options;
@@ -57,7 +57,7 @@ Result<> SimNode::append_at_start(const wal::Batch& batch) {
     return {};
 }
 
-bool SimNode::open_set(GroupId set, node::Recovery& recovery) {
+bool SimNode::open_set(GroupId set, node::ReplicaRecovery& recovery) {
     MemoryKv& kv = kvs_[set];
     kv.small_rows = id_.value() % 2 == 0 ? 64 : 0;  // Replicas store at different entries.
     note_table(set);
@@ -85,7 +85,7 @@ bool SimNode::add_set(GroupId set, const raft::Start& start) {
     return true;
 }
 
-bool SimNode::open_control(node::Recovery& recovery) {
+bool SimNode::open_control(node::ReplicaRecovery& recovery) {
     node::ControlOptions options;
     options.self = id_;
     options.uuid = uuid_;
@@ -130,8 +130,8 @@ bool SimNode::open_groups() {
     options.uuid = uuid_;
     options.boot = boot_;
     options.nodes = is_founder() ? settings_.founders : 1;
-    options.slots = SlotMap::even(GroupId(1), settings_.sets);
-    options.sets = options.slots.sets();
+    options.founding_slots = SlotMap::even(GroupId(1), settings_.sets);
+    options.founding_sets = options.founding_slots.sets();
     options.lanes = 1 + world_.random.below(settings_.sets + std::min(settings_.splits, 1U));
     for (std::size_t index = 0; index < options.lanes; ++index) {
         SimLane& one = process_->lanes.emplace_back();
@@ -139,15 +139,15 @@ bool SimNode::open_groups() {
         node::NodeView view{
             .clock = *this, .router = one.rules ? *one.rules : router_, .ports = *this};
         view.batching.beat_ms = settings_.bounds.streams.batcher.beat_ms;
-        view.limits.inbox.messages_max = 100'000;
-        view.limits.queue.messages_max = settings_.queue_messages_max;
-        view.limits.streams_bytes_max = settings_.streams_bytes_max;
-        view.limits.peer.unfolded_filters_max = settings_.unfolded_filters_max;
-        view.limits.cover_bytes_max = settings_.cover_bytes_max;
+        view.configured_limits.inbox.messages_max = 100'000;
+        view.configured_limits.queue.messages_max = settings_.queue_messages_max;
+        view.configured_limits.streams_bytes_max = settings_.streams_bytes_max;
+        view.configured_limits.peer.unfolded_filters_max = settings_.unfolded_filters_max;
+        view.configured_limits.cover_bytes_max = settings_.cover_bytes_max;
         view.peer_channel_limits = settings_.bounds.exchange;
         one.lane = std::make_unique<node::Lane>(options, index, std::move(view), *this);
-        one.departures = std::make_unique<node::Departures>(*one.lane, *this);
-        CW_CHECK(one.departures->recover(process_->log->groups()).has_value());
+        one.eraser = std::make_unique<node::ReplicaEraser>(*one.lane, *this);
+        CW_CHECK(one.eraser->recover(process_->log->groups()).has_value());
     }
     process_->core = std::make_unique<node::Core>(options, *this, *this, *this);
     std::uint32_t last_set =
@@ -158,7 +158,7 @@ bool SimNode::open_groups() {
     for (std::uint32_t group = 0; group <= last_set && !is_stranger(); ++group) {
         checker_.recovered(id_, GroupId(group), *process_->log);
     }
-    node::Recovery recovery(
+    node::ReplicaRecovery recovery(
         *process_->log, is_founder() ? checker_.founders() : raft::Configuration{}, settings_.sets,
         [this](const wal::Batch& batch) { return append_at_start(batch); });
     std::vector<GroupId> stored;
@@ -167,8 +167,8 @@ bool SimNode::open_groups() {
             stored.push_back(set);
         }
     }
-    for (const GroupId set : recovery.sets(std::move(stored))) {
-        if (!lane_of(set).departures->has_moved_away(set) && !open_set(set, recovery)) {
+    for (const GroupId set : recovery.sets_to_open(std::move(stored))) {
+        if (!lane_of(set).eraser->has_moved_away(set) && !open_set(set, recovery)) {
             return false;
         }
     }
@@ -197,7 +197,8 @@ void SimNode::begin_process() {
     }
     node::StreamsOptions streams = settings_.bounds.streams;
     streams.boot = boot_;
-    streams.slots = model().growth.splits != 0 ? model().slots : process_->core->options().slots;
+    streams.slots =
+        model().growth.splits != 0 ? model().slots : process_->core->options().founding_slots;
     streams.sets = streams.slots.sets();
     process_->gateway = std::make_unique<SimGateway>(world_, *this, streams, settings_.limits,
                                                      world_.random.next());

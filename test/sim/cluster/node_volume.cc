@@ -103,7 +103,7 @@ bool SimNode::lose_last_batch(absl::FunctionRef<bool(GroupId, replica::LogEnd)> 
             continue;
         }
         // A node whose state is ahead of its log knows of the loss, and refuses to start.
-        if (was.group.value() >= node::kDepartureRecordBit ||
+        if (was.group.value() >= node::kRemovedReplicaRecordBit ||
             after[i].last < stored_end(was.group) ||
             !checker_.ends_at(id_, was.group, {was.last_term, was.last}) ||
             !may_lose(was.group, {was.last_term, was.last})) {

@@ -12,10 +12,10 @@
 namespace causeway::sim {
 namespace {
 
-using keyed::Function;
+using keyed::StatefulFunction;
 using Lines = std::map<std::string, std::vector<std::string>>;  // by rule and key
 
-constexpr keyed::Budget kRoomy{1'000, 1U << 30, 3'600'000'000};
+constexpr keyed::RuleStateLimits kRoomy{1'000, 1U << 30, 3'600'000'000};
 
 // "flags" has timers and once_per(), "window" hops, and "count" has one key for all sets.
 std::vector<keyed::Observation> observations_of(const std::string& key, SetMs at, std::int64_t n) {
@@ -27,25 +27,25 @@ std::vector<keyed::Observation> observations_of(const std::string& key, SetMs at
     }
     const auto number = keyed::Number::of(n);
     all[0].name.rule = "flags";
-    all[0].inputs = {{1, Function::kHeldFor, 150, true, n % 3 != 0, {}, {}},
-                     {2, Function::kAbsentFor, 250, true, false, {}, {}},
-                     {3, Function::kChanged, 0, true, true, {}, n % 5 == 0 ? "a" : "b"},
-                     {4, Function::kCounter, 0, true, false, number, {}}};
+    all[0].inputs = {{1, StatefulFunction::kHeldFor, 150, true, n % 3 != 0, {}, {}},
+                     {2, StatefulFunction::kAbsentFor, 250, true, false, {}, {}},
+                     {3, StatefulFunction::kChanged, 0, true, true, {}, n % 5 == 0 ? "a" : "b"},
+                     {4, StatefulFunction::kCounter, 0, true, false, number, {}}};
     all[1].name.rule = "window";
     all[1].window = {1'000, 500, 0, 0};
-    all[1].inputs = {{1, Function::kCount, 0, true, false, {}, {}},
-                     {2, Function::kNumericAggregates, 0, true, false, number, {}}};
+    all[1].inputs = {{1, StatefulFunction::kCount, 0, true, false, {}, {}},
+                     {2, StatefulFunction::kNumericAggregates, 0, true, false, number, {}}};
     all[2].name.rule = "count";
     all[2].key = "all";
     all[2].runs_rule_for_every_message = true;
     all[2].inputs = {
-        {1, Function::kCounter, 0, true, false, keyed::Number::of(std::int64_t{1}), {}}};
+        {1, StatefulFunction::kCounter, 0, true, false, keyed::Number::of(std::int64_t{1}), {}}};
     return all;
 }
 
 // Nothing: the rule fires.
 std::optional<keyed::Observation> once_per(const keyed::DeferredRun& recall) {
-    if (recall.name.rule != "flags" || recall.let_through) {
+    if (recall.name.rule != "flags" || recall.passed_once_per_or_window) {
         return std::nullopt;
     }
     keyed::Observation asking;
@@ -53,7 +53,7 @@ std::optional<keyed::Observation> once_per(const keyed::DeferredRun& recall) {
     asking.key = recall.key;
     asking.budget = kRoomy;
     asking.at = recall.at;
-    asking.once_per = 200;
+    asking.once_per_period = 200;
     asking.run_awaiting_once_per = recall;
     return asking;
 }
@@ -63,8 +63,8 @@ std::string line_of(const keyed::DeferredRun& recall) {
         return std::to_string(recall.results.at(0).summary.sum.integer());
     }
     std::string line = absl::StrCat("at ", recall.at);
-    for (const keyed::Result& result : recall.results) {
-        absl::StrAppend(&line, " ", result.flag, "/", result.summary.count, "/",
+    for (const keyed::FunctionResult& result : recall.results) {
+        absl::StrAppend(&line, " ", result.boolean_value, "/", result.summary.count, "/",
                         result.summary.sum.integer());
     }
     return line;
@@ -77,7 +77,7 @@ void add_observation(const keyed::Observation& observation, std::string& outputs
                         outputs);
 }
 
-void run_offline(keyed::OfflineKeys& keys, const std::vector<keyed::DeferredRun>& recalls,
+void run_offline(keyed::InMemoryRuleState& keys, const std::vector<keyed::DeferredRun>& recalls,
                  Lines& lines) {
     for (const keyed::DeferredRun& recall : recalls) {
         if (const auto asking = once_per(recall)) {
@@ -90,8 +90,8 @@ void run_offline(keyed::OfflineKeys& keys, const std::vector<keyed::DeferredRun>
 
 Lines offline_lines(const std::vector<state::OutboxItem>& accepted) {
     Lines lines;
-    std::map<std::string, keyed::OfflineKeys> by_key;
-    const auto pass_time = [&](keyed::OfflineKeys& keys, SetMs until) {
+    std::map<std::string, keyed::InMemoryRuleState> by_key;
+    const auto pass_time = [&](keyed::InMemoryRuleState& keys, SetMs until) {
         while (const auto recalls = keys.advance(until)) {
             run_offline(keys, *recalls, lines);
         }
@@ -101,7 +101,7 @@ Lines offline_lines(const std::vector<state::OutboxItem>& accepted) {
         const SetMs at = std::max(in.varint(), item.sent_at);
         for (const auto& observation :
              observations_of(item.key, at, static_cast<std::int64_t>(in.varint()))) {
-            keyed::OfflineKeys& keys = by_key[observation.key];
+            keyed::InMemoryRuleState& keys = by_key[observation.key];
             pass_time(keys, at);
             run_offline(keys, keys.observe(observation), lines);
         }

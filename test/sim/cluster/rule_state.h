@@ -1,7 +1,7 @@
 // Rules with memory in a simulated run (INV-rule-state). The rule engine is not simulated, so three
 // rules are written here as the observations that it would make. Beside them, each message goes to
-// an outbox that nobody drains. At the end the outputs must be those that keyed::OfflineKeys makes
-// of these messages.
+// an outbox that nobody drains. At the end the outputs must be those that keyed::InMemoryRuleState
+// makes of these messages.
 #pragma once
 
 #include <algorithm>

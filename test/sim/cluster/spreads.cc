@@ -134,7 +134,7 @@ void Spreads::look(GroupId set, const state::Machine& machine) {
     constexpr std::array kWords{"tells its hints", "awaits their confirmation", "is ready",
                                 "closes"};
     const state::SpreadRow& row = machine.spread();
-    const Progress now{row.prefixes.size(), row.spread_prefix_count, row.phase, row.turn};
+    const Progress now{row.prefixes.size(), row.spread_prefix_count, row.phase, row.leader_action};
     const Progress before = std::exchange(progress_[set], now);
     if (now == before || machine.split().stage == SplitStage::kMirror) {
         return;
@@ -150,7 +150,7 @@ void Spreads::look(GroupId set, const state::Machine& machine) {
                          ? absl::StrCat(", and for ", row.prefixes[row.spread_prefix_count], " it ",
                                         kWords.at(static_cast<std::size_t>(row.phase)))
                          : "",
-                     row.turn == SpreadTurn::kDue ? ", as are all others" : ""));
+                     row.leader_action == SpreadTurn::kDue ? ", as are all others" : ""));
     if (!fleet_.finishing) {
         hinder(set, machine);
     }
@@ -161,7 +161,7 @@ void Spreads::hinder(GroupId set, const state::Machine& machine) {
     const state::SpreadRow& row = machine.spread();
     // An owner that waits for the others still takes direct publishes, which then fill its ways.
     const bool owner_waits =
-        row.phase == state::SpreadPhase::kReady && row.turn == SpreadTurn::kNone &&
+        row.phase == state::SpreadPhase::kReady && row.leader_action == SpreadTurn::kNone &&
         cluster_.truth().slots.set_of(row.prefixes[row.spread_prefix_count]) == set;
     for (const GroupId to : cluster_.around.sets()) {
         if (to != set && random.chance(owner_waits ? 3 : 1, 5)) {
@@ -171,10 +171,10 @@ void Spreads::hinder(GroupId set, const state::Machine& machine) {
             cluster_.network.hold(set, to, held);
         }
     }
-    if (row.turn == SpreadTurn::kDue && random.chance(1, 3)) {
+    if (row.leader_action == SpreadTurn::kDue && random.chance(1, 3)) {
         split_faults_.doze();
     }
-    if (random.chance(1, row.turn == SpreadTurn::kNone ? 24 : 8)) {
+    if (random.chance(1, row.leader_action == SpreadTurn::kNone ? 24 : 8)) {
         world_.after(random.chance(1, 2) ? 0 : world_.delay(0, 200 * kMs), [this, set] {
             if (SimNode* leader = cluster_.faults.leader(set)) {
                 cluster_.faults.strike(*leader);

@@ -51,9 +51,9 @@ void RollingUpgrade::next() {
 void RollingUpgrade::finish() {
     nodes_[world_.random.below(nodes_.size())]->with_control([](node::Control& control) {
         control.view([&control](const node::ClusterView& view) {
-            const node::Upgrade upgrade = node::upgrade_status_of(view.model, view.reports);
+            const node::UpgradeStatus upgrade = node::upgrade_status_of(view.model, view.reports);
             if (upgrade.stage == node::UpgradeStage::kReady) {
-                control.propose(control::RaiseLevel{upgrade.target, false},
+                control.propose(control::RaiseLevel{upgrade.target_level, false},
                                 [](const node::Answer&) {});
             }
         });

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/concat.h"
 #include "core/base/digits.h"
 #include "core/io/loop.h"
 #include "gateway/admin/api/audit/descriptions.h"
@@ -24,13 +25,10 @@ constexpr MonoMs kAuditSearchMs = 10'000;  // then the page is given as it is
 std::string audit_slice_text(const audit::Slice& slice) {
     std::string hits;
     for (const audit::Hit& hit : slice.hits) {
-        hits.append(hits.empty() ? "" : ",")
-            .append(R"({"behind":)")
-            .append(std::to_string(hit.behind));
-        hits.append(R"(,"record":)").append(hit.line).append("}");
+        append_all(hits, hits.empty() ? "" : ",", R"({"behind":)", hit.behind, R"(,"record":)",
+                   hit.line, "}");
     }
-    return slice.failed ? "{}"
-                        : R"({"hits":[)" + hits + R"(],"rest":)" + std::to_string(slice.rest) + "}";
+    return slice.failed ? "{}" : concat(R"({"hits":[)", hits, R"(],"rest":)", slice.rest, "}");
 }
 
 audit::Wanted wanted_in_audit(const std::string& text, const registry::Directory& directory) {

@@ -17,17 +17,17 @@ tl::expected<node::CutRequest, io::HttpResponse> cut_request_of(const Call& call
     node::CutRequest asked;
     asked.keep_log_for_incremental = request.query_value("keep_log").has_value();
     if (request.method == "POST") {
-        asked.step = node::CutRequestKind::kOpen;
-        asked.id = to_hex(crypto::random_bytes(kCutIdBytes));
-        asked.base = request.query_value("base").value_or("");
+        asked.kind = node::CutRequestKind::kOpen;
+        asked.cut_id = to_hex(crypto::random_bytes(kCutIdBytes));
+        asked.base_backup_id = request.query_value("base").value_or("");
         if (JsonBody body(call); body.fields().failed()) {
             return tl::unexpected(error(400, body.fields().problem()));
         }
         return asked;
     }
-    asked.id = call.names[0];
+    asked.cut_id = call.names[0];
     if (request.method == "DELETE") {
-        asked.step = node::CutRequestKind::kEnd;
+        asked.kind = node::CutRequestKind::kEnd;
         return asked;
     }
     const auto part = request.query_value("part");
@@ -35,9 +35,9 @@ tl::expected<node::CutRequest, io::HttpResponse> cut_request_of(const Call& call
     if (!part || !at) {
         return tl::unexpected(error(400, "say which piece: ?part=NAME&at=NUMBER"));
     }
-    asked.step = node::CutRequestKind::kRead;
-    asked.part = *part;
-    asked.at = *at;
+    asked.kind = node::CutRequestKind::kRead;
+    asked.part_name = *part;
+    asked.piece_position = *at;
     return asked;
 }
 
@@ -52,7 +52,8 @@ io::HttpResponse cut_response(node::CutRequestKind step, Result<std::string> ans
         response.content_type = "application/octet-stream";
         response.headers.emplace_back("Cache-Control", "no-store");
         response.body = std::move(*answer);
-    } else if (node::Cut cut; step == node::CutRequestKind::kOpen && node::decode(*answer, cut)) {
+    } else if (node::BackupCut cut;
+               step == node::CutRequestKind::kOpen && node::decode(*answer, cut)) {
         response.status = 201;
         response.body = backup::json_of(cut);
         response.notes.emplace_back("backup", cut.id);
@@ -69,7 +70,7 @@ void add_backup_routes(Routes& routes, node::Node& node) {
             return call.responder.respond(asked.error());
         }
         node.backup(call.loop, *asked,
-                    [which = asked->step,
+                    [which = asked->kind,
                      to = std::move(call.responder)](Result<std::string> answer) mutable {
                         to.respond(cut_response(which, std::move(answer)));
                     });

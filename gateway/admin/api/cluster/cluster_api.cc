@@ -1,13 +1,13 @@
 #include "gateway/admin/api/cluster/cluster_api.h"
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
 #include <vector>
 
 #include "cluster/members/address.h"
 #include "cluster/members/problems.h"
 #include "cluster/members/upgrade.h"
+#include "core/base/digits.h"
 #include "gateway/admin/api/cluster/descriptions.h"
 #include "gateway/admin/api/cluster/growth_api.h"
 #include "gateway/http/json_body.h"
@@ -24,12 +24,8 @@ NodeId find(const node::ClusterView& view, const std::string& text) {
     if (const control::Node* named = control::find_node(view.model, text)) {
         return named->id;
     }
-    std::uint64_t number = 0;
-    const char* end = text.data() + text.size();
-    const auto [at, fault] = std::from_chars(text.data(), end, number);
-    const bool known =
-        fault == std::errc{} && at == end && view.model.nodes.contains(NodeId(number));
-    return known ? NodeId(number) : NodeId{};
+    const auto number = whole_number(text);
+    return number && view.model.nodes.contains(NodeId(*number)) ? NodeId(*number) : NodeId{};
 }
 
 bool holds(const control::Members& members, NodeId id) {
@@ -130,7 +126,7 @@ Json set_json(const node::ClusterView& view, GroupId group, const control::Membe
             {"lag", lag},
             {"alive", member.heard},
             {"refilled", member.refilled}});
-        if (const std::string why = node::leadership_obstacle(view, group, member.id);
+        if (const std::string why = node::why_cannot_lead(view, group, member.id);
             !why.empty() && member.id != leading->leader) {
             replicas.back()["against_leading"] = why;
         }
@@ -218,18 +214,18 @@ Json survival_json(const placement::FailureTolerance& survival) {
         }
         zones.push_back({{"zone", loss.zone}, {"survives", lost.empty()}, {"lost_sets", lost}});
     }
-    return {{"nodes", survival.nodes}, {"zones", zones}};
+    return {{"nodes", survival.tolerated_node_failures}, {"zones", zones}};
 }
 
 // Null: none is under way.
-Json upgrade_json(const node::Upgrade& upgrade) {
+Json upgrade_json(const node::UpgradeStatus& upgrade) {
     if (upgrade.stage == node::UpgradeStage::kNone) {
         return nullptr;
     }
     const char* stage = upgrade.stage == node::UpgradeStage::kReplacing ? "replacing"
                         : upgrade.stage == node::UpgradeStage::kReady   ? "ready"
                                                                         : "finishing";
-    Json json{{"stage", stage}, {"level", upgrade.target}, {"waits_for", upgrade.waits_for}};
+    Json json{{"stage", stage}, {"level", upgrade.target_level}, {"waits_for", upgrade.waits_for}};
     if (upgrade.finish_in_ms) {
         json["finishes_in_s"] = (*upgrade.finish_in_ms + 999) / 1000;
     }
@@ -304,13 +300,13 @@ void ClusterApi::show(io::HttpResponder responder) {
             sets.push_back(set_json(view, group, members));
         }
         const Json wrong = node::problems_of(view);
-        const node::Upgrade upgrade = node::upgrade_status_of(view.model, view.reports);
+        const node::UpgradeStatus upgrade = node::upgrade_status_of(view.model, view.reports);
         responder.respond(ok(Json{{"cluster", view.name},
                                   {"asked", view.self.value()},
                                   {"control_leader", view.control_leader.value()},
                                   {"healthy", wrong.empty()},
                                   {"rules", view.model.active_rules},
-                                  {"level", upgrade.level},
+                                  {"level", upgrade.level_in_force},
                                   {"upgrade", upgrade_json(upgrade)},
                                   {"replicas", view.model.voters_per_set},
                                   {"nodes", nodes},
@@ -322,7 +318,10 @@ void ClusterApi::show(io::HttpResponder responder) {
 }
 
 template <typename Then>
-void ClusterApi::with_node(Call& call, const std::string& name, Then then) {
+void ClusterApi::with_node(Call& call, const JsonFields& body, const std::string& name, Then then) {
+    if (refuse_problem(body, call.responder)) {
+        return;
+    }
     node_.view(loop_, [name, then, responder = std::move(call.responder)](
                           const node::ClusterView& view) mutable {
         if (const NodeId id = find(view, name)) {
@@ -337,26 +336,20 @@ void ClusterApi::transfer(Call& call, JsonFields& body) {
     body.require("set");
     const GroupId group(body.number("set", 0, control::kSetIdMax).value_or(0));
     const std::string name = node_named_in(body);
-    if (refuse_problem(body, call.responder)) {
-        return;
-    }
-    with_node(call, name, [this, group](const auto& view, NodeId to, io::HttpResponder responder) {
-        node_.transfer(loop_, group, to,
-                       pass_on_answer(std::move(responder),
-                                      {{"set", group_text(group)}, {"to", noted(view, to)}}));
+    with_node(call, body, name, [this, group](const auto& view, NodeId id, io::HttpResponder to) {
+        node_.transfer(
+            loop_, group, id,
+            pass_on_answer(std::move(to), {{"set", group_text(group)}, {"to", noted(view, id)}}));
     });
 }
 
 void ClusterApi::drain(Call& call, JsonFields& body) {
     const std::string name = node_named_in(body);
     const bool drains = !body.names("draining") || body.flag("draining");
-    if (refuse_problem(body, call.responder)) {
-        return;
-    }
-    with_node(call, name, [this, drains](const auto& view, NodeId id, io::HttpResponder responder) {
+    with_node(call, body, name, [this, drains](const auto& view, NodeId id, io::HttpResponder to) {
         node_.propose(
             loop_, control::DrainNode{id, drains},
-            pass_on_answer(std::move(responder),
+            pass_on_answer(std::move(to),
                            {{"node", noted(view, id)}, {"draining", drains ? "true" : "false"}}));
     });
 }
@@ -367,10 +360,7 @@ void ClusterApi::move_address(Call& call, JsonFields& body) {
     if (node::split_address(address).second == 0) {
         body.refuse("address", "must be ADDRESS:PORT where the other nodes can reach it, for example 10.0.0.3:7000");
     }
-    if (refuse_problem(body, call.responder)) {
-        return;
-    }
-    with_node(call, name,
+    with_node(call, body, name,
               [this, address](const auto& view, NodeId id, io::HttpResponder responder) {
                   // One that does not answer may have moved, too.
                   for (const auto& [other, node] : view.model.nodes) {
@@ -390,9 +380,9 @@ void ClusterApi::move_address(Call& call, JsonFields& body) {
 void ClusterApi::finish_upgrade(Call& call, JsonFields& /*body*/) {
     node_.view(loop_, [this, responder =
                                  std::move(call.responder)](const node::ClusterView& view) mutable {
-        const node::Upgrade upgrade = node::upgrade_status_of(view.model, view.reports);
+        const node::UpgradeStatus upgrade = node::upgrade_status_of(view.model, view.reports);
         if (upgrade.stage == node::UpgradeStage::kReplacing) {
-            std::string why = "level " + std::to_string(upgrade.target) + " needs every node";
+            std::string why = "level " + std::to_string(upgrade.target_level) + " needs every node";
             for (const std::string& line : upgrade.waits_for) {
                 why += "; " + line;
             }
@@ -401,18 +391,15 @@ void ClusterApi::finish_upgrade(Call& call, JsonFields& /*body*/) {
             responder.respond(ok(Json{{"done", "it is decided already"}}));
         } else {
             node_.propose(
-                loop_, control::RaiseLevel{upgrade.target, false},
-                pass_on_answer(std::move(responder), {{"level", std::to_string(upgrade.target)}}));
+                loop_, control::RaiseLevel{upgrade.target_level, false},
+                pass_on_answer(std::move(responder), {{"level", std::to_string(upgrade.target_level)}}));
         }
     });
 }
 
 void ClusterApi::remove(Call& call, JsonFields& body) {
     const std::string name = node_named_in(body);
-    if (refuse_problem(body, call.responder)) {
-        return;
-    }
-    with_node(call, name, [this](const auto& view, NodeId id, io::HttpResponder responder) {
+    with_node(call, body, name, [this](const auto& view, NodeId id, io::HttpResponder responder) {
         node_.propose(loop_, control::RemoveNode{id},
                       pass_on_answer(std::move(responder), {{"node", noted(view, id)}}));
     });

@@ -21,10 +21,10 @@ private:
     void remove(Call& call, JsonFields& body);
     void move_address(Call& call, JsonFields& body);
     void finish_upgrade(Call& call, JsonFields& body);
-    // Effect: calls `then(view, id, responder)` with the node of this name or number, or answers
-    // 404.
+    // Effect: calls `then(view, id, responder)` with the node of this name or number. Answers 400
+    // if the body has a problem, and 404 if there is no such node.
     template <typename Then>
-    void with_node(Call& call, const std::string& name, Then then);
+    void with_node(Call& call, const JsonFields& body, const std::string& name, Then then);
 
     io::Loop& loop_;
     node::Node& node_;

@@ -57,8 +57,8 @@ Json busy_prefixes_json(const node::ClusterView& view) {
             for (const node::PrefixLoad& load : set.prefixes) {
                 list.push_back(Json{{"prefix", load.prefix},
                                     {"set", set.group.value()},
-                                    {"per_s", load.per_s},
-                                    {"percent", load.percent}});
+                                    {"per_s", load.messages_per_s},
+                                    {"percent", load.percent_of_set}});
             }
         }
     }
@@ -67,33 +67,33 @@ Json busy_prefixes_json(const node::ClusterView& view) {
 
 Json growth_json(const node::ClusterView& view) {
     const node::GrowthProgress now = node::growth_progress_of(view.model, view.reports);
-    Json json{{"sets", now.sets},
-              {"target", now.wanted},
+    Json json{{"sets", now.set_count},
+              {"target", now.target_set_count},
               {"growing", control::is_growing(view.model)},
               {"failed", now.failed},
               {"summary", growth_line(now)},
               {"bytes_per_s", view.model.growth.bytes_per_s},
-              {"left_bytes", now.left_bytes},
+              {"left_bytes", now.bytes_left_to_copy},
               {"left_s", (now.estimated_remaining_ms + 999) / 1000},
               {"blocked", now.blocked},
               {"split", nullptr},
               {"waits_for", Json::array()},
-              {"gave_up", now.gave_up},
+              {"gave_up", now.give_up_reason},
               {"advice", Json::array()},
               {"busy_prefixes", busy_prefixes_json(view)}};
     if (view.model.growth.split.child) {
-        json["split"] = {{"parent", now.parent.value()},
-                         {"child", now.child.value()},
+        json["split"] = {{"parent", now.split_parent.value()},
+                         {"child", now.split_child.value()},
                          {"stage", node::growth_stage_name(now.stage)},
-                         {"bytes", now.bytes},
-                         {"copied_bytes", now.copied_bytes}};
+                         {"bytes", now.split_bytes_to_copy},
+                         {"copied_bytes", now.split_copied_bytes}};
     }
     if (!now.waits_for.empty()) {
         json["waits_for"].push_back(now.waits_for);
     }
     for (const node::GrowthAdvice& one :
          node::advise_growth(view.model, view.reports, view.hot_load)) {
-        json["advice"].push_back(one.text + ": " + one.remedy);
+        json["advice"].push_back(one.problem_text + ": " + one.remedy);
     }
     return json;
 }
@@ -108,15 +108,15 @@ io::HttpResponse plan_answer(const node::ClusterView& view, const control::Grow&
     for (const node::PlannedSplit& one : plan.splits) {
         splits.push_back(Json{{"parent", one.parent.value()},
                               {"child", one.child.value()},
-                              {"slots", one.slots},
-                              {"bytes", one.bytes}});
+                              {"slots", one.child_slot_count},
+                              {"bytes", one.bytes_to_copy}});
     }
     return ok(Json{{"sets", view.model.sets},
                    {"target", grow.sets},
                    {"splits", splits},
-                   {"bytes", plan.bytes},
+                   {"bytes", plan.bytes_to_copy},
                    {"bytes_per_s", grow.bytes_per_s},
-                   {"seconds", (plan.duration_ms + 999) / 1000},
+                   {"seconds", (plan.estimated_duration_ms + 999) / 1000},
                    {"warnings", plan.first_split_blockers}});
 }
 
@@ -143,15 +143,6 @@ GrowthVerdict grow_verdict(const GrowthWish& wish, const node::ClusterView& view
     return {std::move(done), grow};
 }
 
-GrowthVerdict cancel_verdict(const node::ClusterView& view) {
-    const bool growing = control::is_growing(view.model);
-    GrowthVerdict verdict{
-        ok(Json{{"done", growing ? "growth is cancelled" : "the hub is not growing"}})};
-    // This node may not have heard of a request yet.
-    verdict.command = control::CancelGrowth{};
-    return verdict;
-}
-
 GrowthVerdict replicas_verdict(std::uint32_t replicas, const node::ClusterView& view) {
     const control::Model& model = view.model;
     if (replicas < model.voters_per_set) {
@@ -172,16 +163,6 @@ GrowthVerdict replicas_verdict(std::uint32_t replicas, const node::ClusterView& 
     return {std::move(done), control::RaiseVoters{replicas}};
 }
 
-void carry_out(io::Loop& loop, node::Node& node, GrowthVerdict verdict,
-               io::HttpResponder responder) {
-    if (!verdict.command) {
-        responder.respond(std::move(verdict.response));
-        return;
-    }
-    node.propose(loop, std::move(*verdict.command),
-                 respond_if_agreed(std::move(responder), std::move(verdict.response)));
-}
-
 void answer_by_view(node::Node& node, Call& call,
                     std::function<GrowthVerdict(const node::ClusterView&)> decide) {
     node.stored_view(call.loop, [&loop = call.loop, &node, verdict_of = std::move(decide),
@@ -189,8 +170,11 @@ void answer_by_view(node::Node& node, Call& call,
                                     const node::ClusterView& view) mutable {
         if (view.model.cluster_id.empty()) {
             to.respond(error(503, "the cluster is not created yet: see `causeway cluster status`"));
+        } else if (GrowthVerdict verdict = verdict_of(view); verdict.command) {
+            node.propose(loop, std::move(*verdict.command),
+                         respond_if_agreed(std::move(to), std::move(verdict.response)));
         } else {
-            carry_out(loop, node, verdict_of(view), std::move(to));
+            to.respond(std::move(verdict.response));
         }
     });
 }
@@ -227,7 +211,12 @@ void post_growth(node::Node& node, Call& call, JsonFields& body) {
 }
 
 void cancel_growth(node::Node& node, Call& call, JsonFields& /*body*/) {
-    answer_by_view(node, call, cancel_verdict);
+    answer_by_view(node, call, [](const node::ClusterView& view) {
+        const char* done =
+            control::is_growing(view.model) ? "growth is cancelled" : "the hub is not growing";
+        // This node may not have heard of a request yet.
+        return GrowthVerdict{ok(Json{{"done", done}}), control::CancelGrowth{}};
+    });
 }
 
 void post_replicas(node::Node& node, Call& call, JsonFields& body) {
@@ -245,10 +234,10 @@ void post_replicas(node::Node& node, Call& call, JsonFields& body) {
 
 std::string growth_line(const node::GrowthProgress& progress) {
     if (progress.stage == node::GrowthStage::kNone) {
-        return absl::StrCat("the hub has ", sets_text(progress.sets),
+        return absl::StrCat("the hub has ", sets_text(progress.set_count),
                             progress.failed ? ", and has given up growing" : "");
     }
-    return absl::StrCat(progress.sets, " of ", sets_text(progress.wanted), ": ",
+    return absl::StrCat(progress.set_count, " of ", sets_text(progress.target_set_count), ": ",
                         progress.waits_for);
 }
 

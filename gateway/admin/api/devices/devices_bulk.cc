@@ -76,10 +76,7 @@ public:
 private:
     // With nothing under way, one command may wait for room as that of any request does.
     [[nodiscard]] bool may_submit() const {
-        return under_way_ == 0 || (under_way_ < kBulkCommandsMax &&
-                                   std::ranges::all_of(records_.sets(), [this](GroupId set) {
-                                       return records_.has_room(set);
-                                   }));
+        return under_way_ == 0 || (under_way_ < kBulkCommandsMax && records_.has_room());
     }
 
     void go_on() {
@@ -206,7 +203,7 @@ void change_found_devices(RecordClient& records, Questions* questions, DeviceFil
         return;
     }
     filter.max = call.request.query_value("max") ? filter.max : kDevicePageMax;
-    find_devices(records, questions, std::move(filter), call,
+    list_devices(records, questions, std::move(filter), call,
                  [&records, verb, tags](std::vector<Record> found, std::string next,
                                         io::HttpResponder responder) {
                      std::make_shared<BulkChange>(records, verb, tags, std::move(responder))

@@ -144,11 +144,9 @@ void DevicesApi::read_lines(const std::shared_ptr<Import>& import) {
         const std::string_view line =
             std::string_view(import->body).substr(import->at, end - import->at);
         // Which set a line needs is not known before it is read: all must have room.
-        for (const GroupId set : records_.sets()) {
-            if (!records_.has_room(set)) {
-                import->waits = true;
-                return;
-            }
+        if (!records_.has_room()) {
+            import->waits = true;
+            return;
         }
         import->at = end + 1;
         ++import->line;
@@ -253,8 +251,8 @@ void DevicesApi::submit(const std::shared_ptr<Import>& import, std::string_view 
             import->add_failure(number, key, kIsThereAlready);
         } else {
             import->again += outcome.code ? 0 : 1;
-            import->add_failure(
-                number, key, Json::parse(refusal_of(outcome).body).at("error").get<std::string>());
+            import->add_failure(number, key,
+                                text_under(parse_json(refusal_of(outcome).body), "error"));
         }
         settle(import);
     });
@@ -311,8 +309,7 @@ void DevicesApi::submit_replacement(const std::shared_ptr<Import>& import,
             import->add_failure(number, key, kIsThereAlready);
         } else {
             import->again += answer.status == 503 ? 1 : 0;
-            import->add_failure(number, key,
-                                Json::parse(answer.body).at("error").get<std::string>());
+            import->add_failure(number, key, text_under(parse_json(answer.body), "error"));
         }
         settle(import);
     };

@@ -4,6 +4,7 @@
 #include "gateway/admin/api/devices/devices_list.h"
 
 #include <algorithm>
+#include <iterator>
 #include <map>
 #include <memory>
 #include <optional>
@@ -173,9 +174,7 @@ void DeviceListing::take_slice(std::size_t index, GroupId set, Called<shadow::Se
         const std::string& last = slice->devices.back().record.key;
         round_end_ = round_end_.empty() ? last : std::min(round_end_, last);
     }
-    for (shadow::ExaminedDevice& device : slice->devices) {
-        round_.push_back(std::move(device));
-    }
+    std::ranges::move(slice->devices, std::back_inserter(round_));
     read_set(index + 1);
 }
 
@@ -318,11 +317,7 @@ void DeviceListing::respond() {
 
 }  // namespace
 
-void list_devices(RecordClient& records, Questions* questions, DeviceFilter filter, Call& call) {
-    find_devices(records, questions, std::move(filter), call, nullptr);
-}
-
-void find_devices(RecordClient& records, Questions* questions, DeviceFilter filter, Call& call,
+void list_devices(RecordClient& records, Questions* questions, DeviceFilter filter, Call& call,
                   TakeDevices take) {
     std::make_shared<DeviceListing>(records, questions, std::move(filter),
                                     std::move(call.responder), std::move(take))

@@ -20,17 +20,14 @@ inline constexpr std::size_t kDevicesExaminedMax = 20'000;
 // It also answers after so many reads of each set, since large records make those short.
 inline constexpr std::size_t kDeviceRoundsMax = 100;
 
-// Effect: answers later. With null `questions` no device is online. `records` and `questions` must
-// outlive the loop's run.
-void list_devices(RecordClient& records, Questions* questions, DeviceFilter filter, Call& call);
-
 // The records of a page of devices. `next` is as in the answer of a list, or empty.
 using TakeDevices = absl::AnyInvocable<void(std::vector<Record> found, std::string next,
                                             io::HttpResponder responder)>;
-// Effect: like list_devices(), but gives the page to `take`, which answers. If a set does not
-// answer, or a node whose connections decide on the selection, this answers with 503 itself.
-void find_devices(RecordClient& records, Questions* questions, DeviceFilter filter, Call& call,
-                  TakeDevices take);
+// Effect: answers later with a page, or gives that to `take`, which answers. If a set does not
+// answer, or a node whose connections decide on what `take` gets, this answers with 503 itself.
+// With null `questions` no device is online. `records` and `questions` must outlive the loop's run.
+void list_devices(RecordClient& records, Questions* questions, DeviceFilter filter, Call& call,
+                  TakeDevices take = nullptr);
 
 // Effect: closes all connections of a device on all nodes, and answers later whether it had any.
 void kick_device(Questions* questions, const std::string& key, io::HttpResponder responder);

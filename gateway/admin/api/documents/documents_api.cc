@@ -33,10 +33,6 @@ Json shown_product(const auth::Product& product) {
     return json;
 }
 
-io::HttpResponse product_exists(const std::string& name) {
-    return error(409, "the product " + name + " exists already: choose another name");
-}
-
 // Reads the body of POST or DELETE /v1/bans.
 Result<registry::BanDocument> ban_in(const io::HttpRequest& request) {
     Json json = parse_json(request.body);
@@ -259,12 +255,9 @@ void DocumentsApi::put_product(const std::string& name, const io::HttpRequest& r
         return;
     }
     take_product_body(json);
-    if (!json.contains("name")) {
-        json["name"] = name;
-    }
-    auto replacement = std::make_shared<Replacement>(
-        Replacement{name, std::move(json), *expected, std::move(responder), 0});
-    replace(replacement);
+    json.emplace("name", name);
+    replace(std::make_shared<Replacement>(
+        Replacement{name, std::move(json), *expected, std::move(responder), 0}));
 }
 
 // A product keeps the restrictions and secrets that the request does not name. They must still be
@@ -274,7 +267,8 @@ void DocumentsApi::replace(const std::shared_ptr<Replacement>& replacement) {
     const control::Document* held = find(registry::kProductDocuments, name);
     // The control group would take the same text again as a repetition.
     if (held != nullptr && replacement->expected == 0) {
-        replacement->responder.respond(product_exists(name));
+        replacement->responder.respond(
+            error(409, "the product " + name + " exists already: choose another name"));
         return;
     }
     const Json before = held == nullptr ? Json() : parse_json(held->text);
@@ -432,17 +426,15 @@ void DocumentsApi::change_ban(const io::HttpRequest& request, io::HttpResponder 
     const std::string kind(registry::kBanDocuments);
     io::HttpResponse answer = ok(Json::parse(text));
     answer.notes.emplace_back("ban", text);
-    if (request.method == "DELETE") {
-        if (find(kind, name) == nullptr) {
-            responder.respond(error(404, "no such ban"));
-            return;
-        }
+    if (request.method != "DELETE") {
+        propose(control::PutDocument{kind, name, control::kAnyDocument, text}, std::move(responder),
+                std::move(answer));
+    } else if (find(kind, name) == nullptr) {
+        responder.respond(error(404, "no such ban"));
+    } else {
         propose(control::DeleteDocument{kind, name, control::kAnyDocument}, std::move(responder),
                 std::move(answer));
-        return;
     }
-    propose(control::PutDocument{kind, name, control::kAnyDocument, text}, std::move(responder),
-            std::move(answer));
 }
 
 // --- tokens ------------------------------------------------------------------------------------

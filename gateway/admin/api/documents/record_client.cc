@@ -1,10 +1,16 @@
 #include "gateway/admin/api/documents/record_client.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace causeway::api {
 
 bool RecordClient::ready(std::string_view key) const { return sets_->available(sets_->home(key)); }
+
+bool RecordClient::has_room() const {
+    return std::ranges::all_of(sets(),
+                               [this](GroupId set) { return sets_->submitter.has_room(set); });
+}
 
 template <typename Command>
 void RecordClient::submit(const Command& command, Done done) {

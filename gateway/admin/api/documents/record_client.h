@@ -35,7 +35,7 @@ public:
     // The set of the key has a leader. A command of one request is small and may wait for room;
     // whoever has many asks has_room().
     [[nodiscard]] bool ready(std::string_view key) const;
-    [[nodiscard]] bool has_room(GroupId set) const { return sets_->submitter.has_room(set); }
+    [[nodiscard]] bool has_room() const;  // in all sets
     void put(const RecordPut& command, Done done);
     // For a value without secrets that no scan returns, and so nobody would seal with a new key.
     void put_unsealed(const RecordPut& command, Done done);

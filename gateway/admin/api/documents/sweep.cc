@@ -1,6 +1,5 @@
 #include "gateway/admin/api/documents/sweep.h"
 
-#include <algorithm>
 #include <functional>
 #include <map>
 #include <string>

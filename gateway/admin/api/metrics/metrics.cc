@@ -271,7 +271,7 @@ void add_covers(const state::Statistics& state, Families& out) {
 
 void add_backlogs(const node::BacklogCapacity& room, Families& out) {
     std::vector<Sample> kinds;
-    for (const auto& [bytes, kind] : room.by_kind()) {
+    for (const auto& [bytes, kind] : room.bytes_by_kind_name()) {
         kinds.push_back(Sample{kind, bytes});
     }
     out.add(

@@ -21,13 +21,6 @@ std::uint64_t count_of(const JsonView& json, std::string_view key) {
     return found == nullptr ? 0 : found->number.value_or(0);
 }
 
-// The array under `key` of what a node answered; null: it answered nothing of the kind.
-Json array_of(const Part& part, const char* key) {
-    Json json = part.text ? parse_json(*part.text) : Json();
-    const bool there = json.is_object() && json.contains(key) && json[key].is_array();
-    return there ? std::move(json[key]) : Json();
-}
-
 // Numbers are added, wherever they are; what only `from` has is taken over.
 void add(Json& into, const Json& from) {
     if (into.is_number_unsigned() && from.is_number_unsigned()) {
@@ -95,6 +88,11 @@ std::map<std::uint64_t, ToldSet> best_by_set(const std::vector<Part>& parts) {
 
 }  // namespace
 
+Json answered_under(const Part& part, const char* key) {
+    Json answer = part.text ? parse_json(*part.text) : Json();
+    return answer.is_object() ? std::move(answer[key]) : Json();
+}
+
 Json whole_queues(const std::vector<Part>& parts, const std::vector<GroupId>& sets) {
     const std::map<std::uint64_t, ToldSet> best = best_by_set(parts);
     std::map<std::string_view, QueueStatus> sums;
@@ -134,8 +132,8 @@ Json whole_rules(const std::vector<Part>& parts) {
     Json missing = Json::array();
     std::map<std::string, std::size_t> places;
     for (const Part& part : parts) {
-        Json rules = array_of(part, "rules");
-        if (rules.is_null()) {
+        Json rules = answered_under(part, "rules");
+        if (!rules.is_array()) {
             missing.push_back(part.name);
             continue;
         }

@@ -26,6 +26,9 @@ struct Part {
     bool refuses = false;             // the node will never answer: see node::NodeAnswer
 };
 
+// The member `key` of the answer. Null: the node is silent, or its answer has no such member.
+[[nodiscard]] Json answered_under(const Part& part, const char* key);
+
 // {"queues": […], "missing_sets": […], "stale_sets": […]}: each queue summed over its sets, by
 // name. The leader's numbers count; of two leaders, those of the later term. A set with a silent
 // leader is stale, with the numbers of the replica that has applied most, or else missing.

@@ -11,12 +11,6 @@ namespace {
 
 constexpr std::size_t kNamedRulesMax = 50;
 
-// Null: the node is silent, or its program does not know the question.
-Json folder_in(const Part& part, const char* key) {
-    const Json answer = part.text ? parse_json(*part.text) : Json();
-    return answer.is_object() ? answer.value(key, Json()) : Json();
-}
-
 RuleIds enabled_in_active_version(const control::Model& model) {
     const control::RuleVersion* active = control::find_rules(model, model.active_rules);
     RuleIds ids;
@@ -66,7 +60,7 @@ RuleIds rules_ended_by(const rules::RuleSet& wanted, const control::Model& model
                        const std::vector<Part>& folders) {
     RuleIds ids = enabled_in_active_version(model);
     for (const Part& part : folders) {
-        const Json held = folder_in(part, "rules");
+        const Json held = answered_under(part, "rules");
         for (const auto& rule : held.items()) {
             if (rule.value() == true) {
                 ids.insert(rule.key());
@@ -84,7 +78,7 @@ RuleIds rules_ended_by_folders(const node::ClusterView& view, const std::vector<
     RuleIds ended;
     for (const Part& part : folders) {
         const auto node = view.model.nodes.find(part.node ? part.node : view.self);
-        const Json held = folder_in(part, "rules");
+        const Json held = answered_under(part, "rules");
         if (node == view.model.nodes.end() || !node->second.roles.core) {
             continue;
         }
@@ -99,7 +93,7 @@ RuleIds rules_ended_by_folders(const node::ClusterView& view, const std::vector<
 
 std::string obstacle_in_folders(const std::vector<Part>& folders) {
     for (const Part& part : folders) {
-        if (folder_in(part, "refused") == true) {
+        if (answered_under(part, "refused") == true) {
             return concat(part.name.empty() ? "this node" : part.name,
                           " has faulty files in its rules_dir, or has lost them all, so the rules "
                           "stay as they are; see `causeway rules check`, or put a file there that "
@@ -129,7 +123,7 @@ std::optional<control::RuleVersion> version_of_folder(std::span<const rules::Sou
                                                       const node::ClusterView& view) {
     const auto self = view.model.nodes.find(view.self);
     control::RuleVersion copy;
-    copy.author = control::kFolderAuthor;
+    copy.author = control::kRulesDirAuthor;
     copy.comment =
         "the rules_dir of " + (self == view.model.nodes.end() ? "a node" : self->second.name);
     std::size_t bytes = copy.author.size() + copy.comment.size();

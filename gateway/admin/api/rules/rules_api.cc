@@ -49,18 +49,12 @@ Json set_of(const rules::RuleSet* set, bool sql) {
                 {"decoders", decoders}};
 }
 
-std::size_t bytes_of(const std::vector<control::RuleFile>& files) {
-    std::size_t bytes = 0;
-    for (const control::RuleFile& file : files) {
-        bytes += file.name.size() + file.text.size();
-    }
-    return bytes;
-}
-
 // `bytes`: of what goes with the files.
 std::optional<io::HttpResponse> too_large(const std::vector<control::RuleFile>& files,
                                           std::size_t bytes) {
-    bytes += bytes_of(files);
+    for (const control::RuleFile& file : files) {
+        bytes += file.name.size() + file.text.size();
+    }
     if (bytes <= control::kRuleBytesMax && files.size() <= control::kRuleFilesMax) {
         return std::nullopt;
     }
@@ -88,7 +82,7 @@ bool has_http_sink(const rules::RuleSet& set) {
 }
 
 bool is_only_for_admins(const control::RuleVersion& version) {
-    if (!control::is_from_folder(version)) {
+    if (!control::is_from_rules_dir(version)) {
         return false;
     }
     const auto set = rules::RuleSet::compile(sources_of(version.files));
@@ -179,8 +173,7 @@ void RulesApi::list(Call& call) {
          responder = std::move(call.responder)](const std::vector<Part>& parts) mutable {
             std::map<NodeId, Json> sets;
             for (const Part& part : parts) {
-                const Json answer = part.text ? parse_json(*part.text) : Json();
-                sets[part.node] = answer.is_object() ? answer.value("set", Json()) : Json();
+                sets[part.node] = answered_under(part, "set");
             }
             node_.view(loop_, [this, brief, who, sets = std::move(sets),
                                responder = std::move(responder)](
@@ -495,7 +488,7 @@ void RulesApi::activate(Call& call, JsonFields& body) {
         const auto sources = sources_of(rules->files);
         const Compiled compiled = compile(sources);
         rules::SinkReach reach = evaluated_.reach;
-        reach.own_files = control::is_from_folder(*rules);
+        reach.own_files = control::is_from_rules_dir(*rules);
         if (auto refusal = refusal_of_files(compiled, reach)) {
             responder.respond(std::move(*refusal));
             return;

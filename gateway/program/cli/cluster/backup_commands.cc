@@ -12,10 +12,10 @@
 #include <sstream>
 #include <thread>
 
+#include <absl/strings/str_replace.h>
 #include <CLI/CLI.hpp>
 
 #include "core/base/secret_file.h"
-#include "core/io/clock.h"
 #include "gateway/admin/backup/certificates.h"
 #include "gateway/admin/backup/create.h"
 #include "gateway/admin/backup/restore.h"
@@ -54,9 +54,9 @@ public:
     explicit ClusterByApi(const BackupArguments& arguments)
         : url_(arguments.api + "/v1/backups"), wait_(arguments.wait_s) {}
 
-    Result<node::Cut> open(bool keep_log, const std::string& base) override {
+    Result<node::BackupCut> open(bool keep_log, const std::string& base) override {
         const HttpAnswer answer = ask("POST", keep_log ? "?keep_log&base=" + base : "", "{}");
-        node::Cut cut;
+        node::BackupCut cut;
         if (answer.status != 201 || !backup::parse(answer.body, cut)) {
             return refusal(answer);
         }
@@ -158,8 +158,9 @@ void print_backup(std::ostream& out, const backup::Stored& one, bool as_json,
     }
     const node::CutContentCounts all = backup::totals_of(head.cut);
     out << (one.path == "-" ? "backup " + head.cut.id : one.path) << "\n  "
-        << api::time_text(head.cut.at_ms) << ", cluster " << head.cut.cluster << ", level "
-        << all.level << ", " << (head.base.empty() ? "full" : "incremental from " + head.base)
+        << api::time_text(head.cut.taken_at_wall_ms) << ", cluster " << head.cut.cluster_id
+        << ", level " << all.format_level << ", "
+        << (head.base.empty() ? "full" : "incremental from " + head.base)
         << (one.bytes == 0 ? "" : ", " + mib_text(one.bytes))
         << (head.certificates ? ", with certificates" : "") << "\n  " << all.devices << " devices, "
         << all.sessions << " sessions; messages: " << all.queue_messages << " in queues, "
@@ -282,11 +283,7 @@ Result<> restore_rules(const std::string& dir, const backup::Texts& rules) {
 }
 
 std::string path_for_shell(const std::string& path) {
-    std::string word = "'";
-    for (const char c : path) {
-        word += c == '\'' ? R"('\'')" : std::string(1, c);
-    }
-    return word + "'";
+    return "'" + absl::StrReplaceAll(path, {{"'", R"('\'')"}}) + "'";
 }
 
 // The files keep their owner, who is the hub's user, and rules_dir keeps its own.

@@ -74,21 +74,18 @@ void print_campus(const Json& status) {
             }
         }
     }
-    for (const Json& remark : status.at("remarks")) {
-        std::cout << "note: " << remark.get<std::string>() << "\n";
+    display::print_lines(status.at("remarks"), "note: ");
+}
+
+int end_with(const CampusArguments& arguments, const tl::expected<Json, int>& status) {
+    if (status) {
+        arguments.json ? void(print_answer(*status)) : print_campus(*status);
     }
+    return status ? 0 : status.error();
 }
 
 int show_campus(const CampusArguments& arguments) {
-    const auto status = json_or_exit_code(send_request("GET", arguments.url()));
-    if (!status) {
-        return status.error();
-    }
-    if (arguments.json) {
-        return print_answer(*status);
-    }
-    print_campus(*status);
-    return 0;
+    return end_with(arguments, json_or_exit_code(send_request("GET", arguments.url())));
 }
 
 int check_campus(const CampusArguments& arguments) {
@@ -108,13 +105,9 @@ int check_campus(const CampusArguments& arguments) {
             std::cout << ", and go back to " << status->at("cut").get<std::string>();
         }
         std::cout << "\n";
-        for (const Json& reason : status->at(key)) {
-            std::cout << "  " << reason.get<std::string>() << "\n";
-        }
+        display::print_lines(status->at(key), "  ");
     }
-    for (const Json& remark : status->at("remarks")) {
-        std::cout << "note: " << remark.get<std::string>() << "\n";
-    }
+    display::print_lines(status->at("remarks"), "note: ");
     return exit_code;
 }
 
@@ -165,13 +158,6 @@ tl::expected<Json, int> change_campus(const CampusArguments& arguments, const st
             std::cerr << line << "\n";
         }
     }
-}
-
-int end_with(const CampusArguments& arguments, const tl::expected<Json, int>& status) {
-    if (status) {
-        arguments.json ? void(print_answer(*status)) : print_campus(*status);
-    }
-    return status ? 0 : status.error();
 }
 
 int follow_campus(const CampusArguments& arguments) {

@@ -52,17 +52,8 @@ bool post_change(const ClusterArguments& arguments, const char* verb, const Json
     return !ask_api("POST", arguments.api + "/v1/cluster/" + verb, body.dump()).is_null();
 }
 
-const Json* find_node(const Json& view, const std::string& name) {
-    for (const Json& node : view["nodes"]) {
-        if (node["name"] == name || std::to_string(node["id"].get<std::uint64_t>()) == name) {
-            return &node;
-        }
-    }
-    return nullptr;
-}
-
 std::string name_of(const Json& view, const Json& id) {
-    const Json* node = find_node(view, std::to_string(id.get<std::uint64_t>()));
+    const Json* node = find_node(view, id.dump());
     return node == nullptr ? "node " + id.dump() : (*node)["name"].get<std::string>();
 }
 
@@ -72,10 +63,7 @@ void print_nodes(const Json& view) {
     std::vector<TableRow> rows{
         {"ID", "NODE", "ADDRESS", "ROLES", "STATE", "VERSION", "REPLICAS", "LEADS", "LEVEL"}};
     for (const Json& node : view["nodes"]) {
-        std::string roles;
-        for (const Json& role : node["roles"]) {
-            roles += (roles.empty() ? "" : ",") + role.get<std::string>();
-        }
+        const std::string roles = display::joined(node["roles"], ",");
         const bool alive = node["alive"].get<bool>();
         const char* state = !alive                          ? "silent"
                             : node.value("leaving", false)  ? "leaving"
@@ -153,9 +141,6 @@ bool awaits_zones(const Json& view) {
 }
 
 void print_survival(const Json& view) {
-    if (!view.contains("survives")) {
-        return;
-    }
     std::vector<TableRow> rows{{"ZONE", "NODES", "IF IT IS LOST"}};
     std::map<std::string, std::string> nodes_of;
     for (const Json& node : view["nodes"]) {
@@ -209,9 +194,7 @@ int status(const ClusterArguments& arguments) {
         if (!view[key].empty()) {
             std::cout << "\n" << title << ":\n";
         }
-        for (const Json& line : view[key]) {
-            std::cout << "  " << line.get<std::string>() << "\n";
-        }
+        display::print_lines(view[key], "  ");
     }
     return healthy ? 0 : 1;
 }
@@ -328,16 +311,14 @@ int repair(const ClusterArguments& arguments) {
     }
     const Json* node = find_node(view, arguments.node);
     if (node == nullptr) {
-        std::cerr << "there is no node " << arguments.node << "\n";
-        return 2;
+        return print_error("there is no node " + arguments.node);
     }
     if ((*node)["alive"].get<bool>()) {
-        std::cerr
-            << arguments.node
-            << " is alive, so there is nothing to give up; to move its replicas away: causeway "
-               "cluster drain "
-            << arguments.node << "\n";
-        return 2;
+        return print_error(
+            arguments.node +
+            " is alive, so there is nothing to give up; to move its replicas away: causeway "
+            "cluster drain " +
+            arguments.node);
     }
     if (const int code = remove(arguments); code != 0) {
         return code;

@@ -87,9 +87,7 @@ int show_growth(const GrowthArguments& arguments) {
         print_answer(*state);
     } else {
         std::cout << growth_text(*state) << "\n";
-        for (const Json& line : state->at("advice")) {
-            std::cout << line.get<std::string>() << "\n";
-        }
+        display::print_lines(state->at("advice"), "");
     }
     return state->at("failed") == true ? 1 : 0;
 }

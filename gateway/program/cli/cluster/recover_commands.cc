@@ -14,6 +14,7 @@
 #include "gateway/admin/backup/recover.h"
 #include "gateway/admin/backup/replacement.h"
 #include "gateway/http/time_text.h"
+#include "gateway/program/cli/shared/api_json.h"
 #include "gateway/program/cli/shared/commands.h"
 #include "gateway/program/config/config_paths.h"
 #include "gateway/program/serve/process/program.h"
@@ -114,8 +115,7 @@ void print_next_steps(const RecoverArguments& arguments, const node::NodeOptions
 int refound(const RecoverArguments& arguments, bool grow) {
     const auto config = load_config({arguments.config, "", ""});
     if (!config) {
-        std::cerr << config.error().message << "\n";
-        return 2;
+        return print_error(config.error());
     }
     if (grow && config->tls.link.certificate.empty()) {
         std::cerr << arguments.config << (arguments.config.empty() ? "" : ": ")

@@ -8,6 +8,7 @@
 #include <nlohmann/json.hpp>
 
 #include "gateway/admin/backup/refill.h"
+#include "gateway/program/cli/shared/api_json.h"
 #include "gateway/program/cli/shared/api_url.h"
 #include "gateway/program/cli/shared/commands.h"
 #include "gateway/program/cli/shared/http_client.h"
@@ -57,8 +58,7 @@ Result<> check_served(const std::string& api, const node::NodeOptions& own, Grou
 int refill_sets(const RefillArguments& arguments) {
     const auto config = load_config({arguments.config, "", ""});
     if (!config) {
-        std::cerr << config.error().message << "\n";
-        return 2;
+        return print_error(config.error());
     }
     const auto failed = [](const std::string& line) {
         std::cerr << "not refilled: " << line << std::endl;

@@ -52,8 +52,7 @@ Result<> put_key_in_front(const std::string& name, const std::string& line) {
 int make_sealing_key(const SealingArguments& arguments) {
     std::string bytes(keyring::kKeyBytes, '\0');
     if (::getentropy(bytes.data(), bytes.size()) != 0) {
-        std::cerr << "no key was made: the system gives no random bytes\n";
-        return 2;
+        return print_error("no key was made: the system gives no random bytes");
     }
     if (arguments.file.empty()) {
         std::cout << keyring::key_text(bytes) << "\n";
@@ -62,8 +61,7 @@ int make_sealing_key(const SealingArguments& arguments) {
     const std::string id = keyring::Key(bytes).id();
     const std::string line = keyring::key_text(bytes) + "  # " + id + "\n";
     if (const auto put = put_key_in_front(arguments.file, line); !put) {
-        std::cerr << "no key was made: " << put.error().message << "\n";
-        return 2;
+        return print_error("no key was made: " + put.error().message);
     }
     std::cout
         << "Key " << id << " is now the first in " << arguments.file << ".\n"
@@ -87,15 +85,10 @@ void print_sealing_status(const nlohmann::json& status) {
                   << (status.at("key").is_null() ? "stored in the clear" : "sealed with key " + key)
                   << "\n";
     }
-    for (const nlohmann::json& line : status.at("waits")) {
-        std::cout << "  " << line.get<std::string>() << "\n";
-    }
+    display::print_lines(status.at("waits"), "  ");
     std::vector<TableRow> rows{{"NODE", "KEYS"}};
     for (const nlohmann::json& node : status.at("nodes")) {
-        std::string keys;
-        for (const nlohmann::json& id : node.at("keys")) {
-            keys.append(keys.empty() ? "" : " ").append(id.get<std::string>());
-        }
+        const std::string keys = display::joined(node.at("keys"), " ");
         const char* none = node.value("answers", false) ? "none" : "(it does not answer)";
         rows.push_back({display::cell(node, "name"), keys.empty() ? none : keys});
         for (const nlohmann::json& folder : node.at("leftovers")) {

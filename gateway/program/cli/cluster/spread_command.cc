@@ -65,14 +65,6 @@ Json spread_entry(const Json& list, const std::string& prefix) {
     return nullptr;
 }
 
-bool is_spread_entry(const Json& entry) {
-    return !entry.is_null() && entry.at("state") == "spread";
-}
-
-std::string spread_waits_text(const Json& entry) {
-    return absl::StrJoin(entry.at("waits_for").get<std::vector<std::string>>(), "; ");
-}
-
 std::string spread_hints_text(const Json& hints) {
     std::vector<std::string> shown;
     for (const Json& hint : hints) {
@@ -122,7 +114,8 @@ int show_spread(const SpreadArguments& arguments, const Json& list) {
                         spread_hints_text(entry.at("hints"))});
         has_hints = has_hints || !entry.at("hints").empty();
         if (waits.empty() && !entry.at("waits_for").empty()) {
-            waits = rows.back().front() + ": " + spread_waits_text(entry) + "\n";
+            waits =
+                rows.back().front() + ": " + display::joined(entry.at("waits_for"), "; ") + "\n";
         }
     }
     display::print_rows(rows);
@@ -167,11 +160,11 @@ tl::expected<Json, int> follow_spread(const SpreadArguments& arguments, const st
                 return list;
             }
             Json entry = spread_entry(*list, prefix);
-            if (is_spread_entry(entry)) {
+            if (!entry.is_null() && entry.at("state") == "spread") {
                 return entry;
             }
-            waits =
-                entry.is_null() ? "no set that answers has the prefix" : spread_waits_text(entry);
+            waits = entry.is_null() ? "no set that answers has the prefix"
+                                    : display::joined(entry.at("waits_for"), "; ");
         }
         const auto now = std::chrono::steady_clock::now();
         if (now > begun + std::chrono::seconds(arguments.wait_s)) {
@@ -236,8 +229,7 @@ int spread_prefix(const SpreadArguments& arguments, const std::string& prefix, c
 int run_spread(const SpreadArguments& arguments) {
     if (const std::string why = arguments.prefix ? why_not_a_prefix(*arguments.prefix) : "";
         !why.empty()) {
-        std::cerr << why << "\n";
-        return 2;
+        return print_error(why);
     }
     const auto list = json_or_exit_code(send_request("GET", arguments.url()));
     if (!list) {

@@ -56,16 +56,6 @@ private:
     std::string told_;
 };
 
-// The name of the node with this name or number; empty: there is none.
-std::string member_name(const Json& view, const std::string& text) {
-    for (const Json& node : view.at("nodes")) {
-        if (node.at("name") == text || node.at("id").dump() == text) {
-            return node.at("name").get<std::string>();
-        }
-    }
-    return "";
-}
-
 void print_plan(const UpgradeArguments& arguments, const Json& view, const std::string& version,
                 const std::string& next, const StopPlan& plan) {
     std::vector<std::string> later = nodes_to_replace(view, version);
@@ -134,12 +124,12 @@ int plan_upgrade(const UpgradeArguments& arguments) {
             arguments.version.empty() ? newest_version(view, program_version()) : arguments.version;
         const std::vector<std::string> left = nodes_to_replace(view, version);
         if (!arguments.node.empty()) {
-            next = member_name(view, arguments.node);
-            if (next.empty()) {
-                std::cerr << "there is no node " << arguments.node
-                          << ": causeway cluster status lists them\n";
-                return 2;
+            const Json* named = find_node(view, arguments.node);
+            if (named == nullptr) {
+                return print_error("there is no node " + arguments.node +
+                                   ": causeway cluster status lists them");
             }
+            next = named->at("name").get<std::string>();
         } else if (std::find(left.begin(), left.end(), next) == left.end()) {
             next = left.empty() ? "" : left.front();
         }
@@ -171,12 +161,6 @@ int finish_upgrade(const UpgradeArguments& arguments) {
         const Json view = ask_api("GET", arguments.api + "/v1/cluster");
         if (view.is_null()) {
             return 2;
-        }
-        if (!view.contains("upgrade")) {
-            std::cerr
-                << "the node at " << arguments.api
-                << " still runs an older program: causeway cluster upgrade plan says what to do\n";
-            return 1;
         }
         if (is_finished(view)) {
             std::cout << (arguments.json ? Json{{"level", view.at("level")}}.dump(2) + "\n"

@@ -34,6 +34,15 @@ std::string wait_text(std::uint64_t seconds) {
 
 }  // namespace
 
+const Json* find_node(const Json& view, const std::string& name) {
+    for (const Json& node : view.at("nodes")) {
+        if (node.at("name") == name || node.at("id").dump() == name) {
+            return &node;
+        }
+    }
+    return nullptr;
+}
+
 std::string newest_version(const Json& view, const std::string& own) {
     std::string newest = own;
     for (const Json& node : view.at("nodes")) {

@@ -23,6 +23,8 @@ struct StopPlan {
     bool interrupts = false;             // some group has no majority without it
 };
 
+// The node with this name or number; null: there is none.
+const nlohmann::json* find_node(const nlohmann::json& view, const std::string& name);
 // The newest among `own` and the versions that the nodes run.
 std::string newest_version(const nlohmann::json& view, const std::string& own);
 

@@ -219,8 +219,8 @@ int print_payload(const Call& call) {
         return call.common.report(message, "");
     }
     if (!message.contains("payload")) {
-        std::cerr << "this token may not see payloads: use that of an operator who may publish\n";
-        return 2;
+        return print_error(
+            "this token may not see payloads: use that of an operator who may publish");
     }
     std::string payload = message.value("payload", "");
     if (message.value("encoding", "") == "base64") {
@@ -311,8 +311,7 @@ int ban(const Call& call) {
     if (!call.duration.empty()) {
         body["for_s"] = display::seconds_of(call.duration).value_or(0);
         if (body["for_s"] == 0) {
-            std::cerr << "--for: must be a duration such as 90s, 1h30m or 7d\n";
-            return 2;
+            return print_error("--for: must be a duration such as 90s, 1h30m or 7d");
         }
     }
     const Json made = ask_client(call, "POST", "/ban", body.dump());

@@ -19,6 +19,7 @@
 #include "gateway/program/cli/shared/display.h"
 #include "gateway/program/cli/shared/password.h"
 #include "gateway/program/cli/shared/standard_output.h"
+#include "gateway/program/cli/shared/subcommands.h"
 
 namespace causeway::root {
 namespace {
@@ -258,17 +259,10 @@ void add_search_options(CLI::App* of, DeviceListArguments& asked) {
     of->add_flag("--offline", asked.offline, "Only the others")->excludes(online);
     CLI::Option* enabled = of->add_flag("--enabled", asked.enabled, "Only enabled devices");
     of->add_flag("--disabled", asked.disabled, "Only the others")->excludes(enabled);
-    const CLI::Validator when(display::to_past_ms, "");
-    of
-        ->add_option("--seen-since", asked.seen_since_ms,
-                     "Only those connected since then: 2h, or 2026-03-01T12:00:00Z")
-        ->type_name("TIME")
-        ->transform(when);
-    of
-        ->add_option("--not-seen-since", asked.not_seen_since_ms,
-                     "Only those not connected since then, or never")
-        ->type_name("TIME")
-        ->transform(when);
+    add_time_option(*of, "--seen-since", asked.seen_since_ms,
+                    "Only those connected since then: 2h, or 2026-03-01T12:00:00Z");
+    add_time_option(*of, "--not-seen-since", asked.not_seen_since_ms,
+                    "Only those not connected since then, or never");
     CLI::Option* seen = of->add_flag("--seen", asked.seen, "Only those that ever connected");
     of->add_flag("--never-seen", asked.never_seen, "Only the others")->excludes(seen);
 }
@@ -307,9 +301,9 @@ int change_one_or_many(DeviceArguments& arguments, const std::string& verb) {
     DeviceListArguments& search = arguments.list;
     const bool many = selects_devices(search) || search.all;
     if (many != arguments.key.empty()) {
-        std::cerr << "name one device as PRODUCT/DEVICE, or select many with --product, --tag or "
-                     "another condition, or all with --all\n";
-        return 2;
+        return print_error(
+            "name one device as PRODUCT/DEVICE, or select many with --product, --tag or "
+            "another condition, or all with --all");
     }
     if (!many) {
         return print_answer(verb == "delete"

@@ -71,12 +71,11 @@ public:
 
     // Returns nullopt if the request failed, and stderr then says why.
     std::optional<Json> next(std::size_t max) {
-        const auto text = good(
+        Json page = json_or_null(
             ask(url_ + "&max=" + std::to_string(max) + "&after=" + escape_url(after_) + search_));
-        if (!text) {
+        if (page.is_null()) {
             return std::nullopt;
         }
-        Json page = Json::parse(*text);
         for (const Json& node : page.value("missing_nodes", Json::array())) {
             if (missing_nodes_.insert(node.get<std::string>()).second) {
                 std::cerr << "node " << node << " does not answer: its devices count as offline\n";

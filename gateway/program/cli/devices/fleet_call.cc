@@ -15,16 +15,6 @@ using display::cell;
 
 constexpr std::uint64_t kPollMaxS = 30;
 
-std::string query_of(const Json& members) {
-    std::string query;
-    for (const auto& member : members.items()) {
-        const Json& value = member.value();
-        query += (query.empty() ? "?" : "&") + member.key() + "=" +
-                 escape_url(value.is_string() ? value.get<std::string>() : value.dump());
-    }
-    return query;
-}
-
 std::string url_of(const Call& call, const std::string& path) {
     const std::size_t slash = call.name.find('/');
     return call.kind == "job" ? call.url(path)
@@ -34,7 +24,7 @@ std::string url_of(const Call& call, const std::string& path) {
 
 Json ask_shadow(const Call& call, const std::string& method,
                 const std::optional<std::string>& body = std::nullopt) {
-    return ask_api(method, url_of(call, "/shadow" + query_of(call.filter)), body);
+    return ask_api(method, url_of(call, "/shadow" + queue_cli::query_text(call.filter)), body);
 }
 
 // Effect: prints the items of all pages.
@@ -42,8 +32,8 @@ int print_list_of(const Call& call, const std::string& list,
                   const std::vector<std::string>& names) {
     Json items = Json::array();
     for (Json query = call.filter;;) {
-        const Json page =
-            ask_api("GET", url_of(call, (call.name.empty() ? "" : "/" + list) + query_of(query)));
+        const Json page = ask_api("GET", url_of(call, (call.name.empty() ? "" : "/" + list) +
+                                                          queue_cli::query_text(query)));
         if (page.is_null()) {
             return 2;
         }
@@ -111,7 +101,7 @@ int follow_job(const Call& call, Json job) {
         told = std::move(line);
         std::this_thread::sleep_for(std::chrono::seconds(1));
         if (const HttpAnswer next = send_request("GET", call.url("")); next.status != 503) {
-            job = Json::parse(good(next).value_or("null"));
+            job = json_or_null(next);
         }
     }
     const int code = print_job(call, job);
@@ -202,8 +192,7 @@ int update_shadow(const Call& call) {
     Json update{{"version", state.value("version", Json())}};
     state.erase("version");
     if (state.empty()) {
-        std::cerr << "say what to change, as in: --desired '{\"on\": true}'\n";
-        return 2;
+        return print_error("say what to change, as in: --desired '{\"on\": true}'");
     }
     update["state"] = state;
     const Json done = ask_shadow(call, "PATCH", update.dump());
@@ -225,7 +214,7 @@ int call_device(const Call& call) {
         wait_s = std::min(left_s, kPollMaxS);
         const HttpAnswer next =
             send_request("GET", url_of(call, "/commands/" + escape_url(command.at("id")) +
-                                                 query_of({{"wait_s", wait_s}})));
+                                                 queue_cli::query_text({{"wait_s", wait_s}})));
         if (next.status == 200) {
             command = Json::parse(next.body);
         } else if (next.status == 404) {

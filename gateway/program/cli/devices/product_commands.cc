@@ -7,7 +7,9 @@
 #include "gateway/program/cli/devices/rotate.h"
 #include "gateway/program/cli/shared/api_json.h"
 #include "gateway/program/cli/shared/commands.h"
+#include "gateway/program/cli/shared/display.h"
 #include "gateway/program/cli/shared/saved_lists.h"
+#include "gateway/program/cli/shared/subcommands.h"
 #include "gateway/program/cli/shared/table.h"
 #include "gateway/program/config/written_json.h"
 
@@ -85,8 +87,7 @@ int store(ProductArguments& arguments, bool over) {
         arguments.name = product["name"].get<std::string>();
     }
     if (arguments.name.empty()) {
-        std::cerr << "the product's name is in the file (\"name\") or --name\n";
-        return 2;
+        return print_error("the product's name is in the file (\"name\") or --name");
     }
     if (!over || arguments.force) {
         product.erase("revision");
@@ -108,10 +109,7 @@ int list(const ProductArguments& arguments) {
     }
     std::vector<TableRow> rows{{"PRODUCT", "ENABLED", "REGISTERS", "SCHEMES"}};
     for (const Json& product : answer["products"]) {
-        std::string schemes;
-        for (const Json& scheme : product.value("auth", Json::array())) {
-            schemes += (schemes.empty() ? "" : ",") + scheme.get<std::string>();
-        }
+        const std::string schemes = display::joined(product.value("auth", Json::array()), ",");
         const bool registers =
             product.contains("registration") && product["registration"].value("enabled", false);
         rows.push_back({product["name"], product.value("enabled", true) ? "yes" : "no",
@@ -119,16 +117,6 @@ int list(const ProductArguments& arguments) {
     }
     print_list(rows, {"%-32 %-8 %-10 %"});
     return 0;
-}
-
-CLI::App* command(CLI::App* of, const char* name, const char* help, ProductArguments& arguments,
-                  bool named) {
-    CLI::App* made = of->add_subcommand(name, help);
-    add_api(made, arguments.api, arguments.json);
-    if (named) {
-        made->add_option("NAME", arguments.name, "The product")->required();
-    }
-    return made;
 }
 
 }  // namespace
@@ -144,30 +132,37 @@ void add_product_commands(CLI::App& app, int& exit_code) {
         "  causeway product put pump.json               refused if somebody else did, too\n"
         "  causeway product rotate pump --grace 3600    a new secret for registration\n"
         "The form of a product: docs/devices/devices.md. Exit code: 0 done, 2 the request failed.");
-    CLI::App* adding = command(product, "add", "Store a product; restrictions that the file does not name stay", *arguments, false);
+    const Subcommands<ProductArguments> verbs{product, arguments, &exit_code};
+    const auto add_for_one = [&](const char* name, const char* help, auto run) {
+        CLI::App* made = verbs.add_client(name, help, run);
+        made->add_option("NAME", arguments->name, "The product")->required();
+        return made;
+    };
+    CLI::App* adding =
+        verbs.add_client("add", "Store a product; restrictions that the file does not name stay",
+                         [](ProductArguments& given) { return store(given, false); });
     adding->add_option("FILE", arguments->file, "Its JSON, or - for standard input")->required();
     adding->add_option("--name", arguments->name, "Its name, if the file does not say it");
-    adding->callback([arguments, &exit_code] { exit_code = store(*arguments, false); });
     CLI::App* putting =
-        command(product, "put", "Store what show has printed, with changes", *arguments, false);
+        verbs.add_client("put", "Store what show has printed, with changes",
+                         [](ProductArguments& given) { return store(given, true); });
     putting->add_option("FILE", arguments->file, "Its JSON, or - for standard input")->required();
     putting->add_flag("--force", arguments->force, "Also over what others have changed since");
-    putting->callback([arguments, &exit_code] { exit_code = store(*arguments, true); });
     for (const auto& [name, help] : {std::pair("enable", "Let its devices in again"),
                                      std::pair("disable", "Let none of its devices in")}) {
-        CLI::App* switching = command(product, name, help, *arguments, true);
-        switching->callback([arguments, &exit_code, action = "/" + std::string(name)] {
-            exit_code = print_answer(ask_api("POST", arguments->url() + action, "{}"));
+        add_for_one(name, help, [action = "/" + std::string(name)](const ProductArguments& given) {
+            return print_answer(ask_api("POST", given.url() + action, "{}"));
         });
     }
-    CLI::App* listing = command(product, "list", "Every product", *arguments, false);
-    listing->callback([arguments, &exit_code] { exit_code = list(*arguments); });
-    CLI::App* showing =
-        command(product, "show", "One product, without its secrets", *arguments, true);
-    showing->callback(
-        [arguments, &exit_code] { exit_code = print_answer(ask_api("GET", arguments->url())); });
-    CLI::App* rotating = command(
-        product, "rotate", "A new secret for registration; it is shown once", *arguments, true);
+    verbs.add_client("list", "Every product", list);
+    add_for_one("show", "One product, without its secrets", [](const ProductArguments& given) {
+        return print_answer(ask_api("GET", given.url()));
+    });
+    CLI::App* rotating = add_for_one(
+        "rotate", "A new secret for registration; it is shown once",
+        [](const ProductArguments& given) {
+            return print_rotated(rotate_credential({given.url(), given.grace_s, given.again, ""}));
+        });
     rotating->add_option("--grace", arguments->grace_s, "Seconds the old one is still taken")
         ->check(CLI::Range(0, 30 * 86'400));
     rotating
@@ -175,14 +170,9 @@ void add_product_commands(CLI::App& app, int& exit_code) {
                      "The newest secret never arrived: replace it, and keep the one before it; "
                      "with the number that was printed beside it")
         ->check(CLI::PositiveNumber);
-    rotating->callback([arguments, &exit_code] {
-        exit_code = print_rotated(
-            rotate_credential({arguments->url(), arguments->grace_s, arguments->again, ""}));
-    });
-    CLI::App* deleting =
-        command(product, "delete", "Delete a product that has no devices", *arguments, true);
-    deleting->callback(
-        [arguments, &exit_code] { exit_code = print_answer(ask_api("DELETE", arguments->url())); });
+    add_for_one(
+        "delete", "Delete a product that has no devices",
+        [](const ProductArguments& given) { return print_answer(ask_api("DELETE", given.url())); });
 }
 
 }  // namespace causeway::root

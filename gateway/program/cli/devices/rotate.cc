@@ -5,9 +5,7 @@
 #include <thread>
 #include <utility>
 
-#include "gateway/admin/api/documents/secrets.h"
 #include "gateway/program/cli/shared/api_json.h"
-#include "gateway/program/cli/shared/password.h"
 #include "gateway/program/cli/shared/standard_output.h"
 
 namespace causeway::root {
@@ -24,89 +22,68 @@ class Rotation {
 public:
     explicit Rotation(RotateRequest request) : request_(std::move(request)) {}
 
-    Json run();
-
-private:
-    HttpAnswer try_once();
-    HttpAnswer post();
-
-    RotateRequest request_;
-    bool generates_ = false;  // the hub is asked for a password
-    std::string password_;    // that was made here
-    bool repeats_ = request_.again != 0;
-    bool unknown_ = false;  // whether there is a secret that nobody was told
-};
-
-HttpAnswer Rotation::post() {
-    Json how{{"grace_s", request_.grace_s}};
-    if (repeats_) {
-        how["again"] = request_.again;
-    }
-    if (!request_.password_hash.empty()) {
-        how["password"] = request_.password_hash;
-    } else if (generates_) {
-        how["generate"] = "password";
-    }
-    HttpAnswer answer = send_request("POST", request_.url + "/rotate", how.dump());
-    if (answer.status == 400 && how.contains("generate")) {  // hubs before 1.5 make none
-        password_ = api::new_secret();
-        request_.password_hash = hash_of(password_);
-        how.erase("generate");
-        how["password"] = request_.password_hash;
-        answer = send_request("POST", request_.url + "/rotate", how.dump());
-    }
-    return answer;
-}
-
-HttpAnswer Rotation::try_once() {
-    HttpAnswer shown = send_request("GET", request_.url);
-    if (!shown.error.empty() || shown.status != 200) {
-        return shown;
-    }
-    const Json record = Json::parse(shown.body);
-    if (!repeats_) {
-        // Each time: after somebody else's change the newest secret would look like a lost one.
-        request_.again = record.value("revision", std::uint64_t{0});
-    }
-    // The API would give it its first secret, and leave the password as it is.
-    if (request_.password_hash.empty() && record.contains("passwords") &&
-        !record.contains("secrets")) {
-        generates_ = true;
-    }
-    HttpAnswer answer = post();
-    if (answer.status == 409 && request_.password_hash.empty() &&
-        Json::parse(answer.body, nullptr, false).value("needs", "") == "password") {
-        generates_ = true;
-        answer = post();
-    }
-    if (unanswered(answer) && answer.body.find("nothing was done") == std::string::npos) {
-        unknown_ = true;
-        repeats_ = true;
-    }
-    return answer;
-}
-
-Json Rotation::run() {
-    HttpAnswer answer = try_once();
-    for (int tries = 1; unanswered(answer) && tries < kRotationTries; ++tries) {
-        std::this_thread::sleep_for(std::chrono::milliseconds(100 << tries));
-        answer = try_once();
-    }
-    const auto text = good(answer);
-    if (!text) {
-        if (unknown_) {
+    Json run() {
+        HttpAnswer answer = try_once();
+        for (int tries = 1; unanswered(answer) && tries < kRotationTries; ++tries) {
+            std::this_thread::sleep_for(std::chrono::milliseconds(100 << tries));
+            answer = try_once();
+        }
+        Json made = json_or_null(answer);
+        if (made.is_null() && unknown_) {
             std::cerr << "There may be a new secret that nobody knows. To replace that one only, "
                          "if there is: the same command with --again "
                       << request_.again << "\n";
         }
-        return {};
+        return made;
     }
-    Json told = Json::parse(*text);
-    if (!password_.empty()) {
-        told["password"] = password_;
+
+private:
+    HttpAnswer post() {
+        Json how{{"grace_s", request_.grace_s}};
+        if (repeats_) {
+            how["again"] = request_.again;
+        }
+        if (!request_.password_hash.empty()) {
+            how["password"] = request_.password_hash;
+        } else if (generates_) {
+            how["generate"] = "password";
+        }
+        return send_request("POST", request_.url + "/rotate", how.dump());
     }
-    return told;
-}
+
+    HttpAnswer try_once() {
+        HttpAnswer shown = send_request("GET", request_.url);
+        if (!shown.error.empty() || shown.status != 200) {
+            return shown;
+        }
+        const Json record = Json::parse(shown.body);
+        if (!repeats_) {
+            // Each time: after somebody else's change the newest secret would look like a lost one.
+            request_.again = record.value("revision", std::uint64_t{0});
+        }
+        // The API would give it its first secret, and leave the password as it is.
+        if (request_.password_hash.empty() && record.contains("passwords") &&
+            !record.contains("secrets")) {
+            generates_ = true;
+        }
+        HttpAnswer answer = post();
+        if (answer.status == 409 && request_.password_hash.empty() &&
+            Json::parse(answer.body, nullptr, false).value("needs", "") == "password") {
+            generates_ = true;
+            answer = post();
+        }
+        if (unanswered(answer) && answer.body.find("nothing was done") == std::string::npos) {
+            unknown_ = true;
+            repeats_ = true;
+        }
+        return answer;
+    }
+
+    RotateRequest request_;
+    bool generates_ = false;  // the hub is asked for a password
+    bool repeats_ = request_.again != 0;
+    bool unknown_ = false;  // whether there is a secret that nobody was told
+};
 
 }  // namespace
 

@@ -1,11 +1,12 @@
 // `causeway token` and `causeway ban`: clients of the HTTP API.
-#include <chrono>
 #include <iostream>
+#include <map>
 #include <memory>
 #include <vector>
 
 #include <CLI/CLI.hpp>
 
+#include "core/io/clock.h"
 #include "gateway/http/time_text.h"
 #include "gateway/program/cli/shared/api_json.h"
 #include "gateway/program/cli/shared/commands.h"
@@ -23,16 +24,7 @@ struct TokenArguments {
     std::string role;
     std::string description;
     std::string id;
-    std::vector<std::string> queues;
-    std::vector<std::string> topics;
-    std::vector<std::string> subscribe;
-    std::vector<std::string> read_streams;
-    std::vector<std::string> write_streams;
-    std::vector<std::string> groups;
-    std::vector<std::string> read_shadows;
-    std::vector<std::string> write_shadows;
-    std::vector<std::string> call_devices;
-    std::vector<std::string> areas;
+    std::map<std::string, std::vector<std::string>> lists;  // by their keys in the request
     std::uint64_t expires_in_s = 0;
     bool sqs = false;
     bool json = false;
@@ -56,18 +48,9 @@ int create(const TokenArguments& arguments) {
     if (arguments.expires_in_s != 0) {
         body["expires_in_s"] = arguments.expires_in_s;
     }
-    for (const auto& [key, list] :
-         {std::pair("queues", &arguments.queues), std::pair("topics", &arguments.topics),
-          std::pair("subscribe", &arguments.subscribe),
-          std::pair("read_streams", &arguments.read_streams),
-          std::pair("write_streams", &arguments.write_streams),
-          std::pair("groups", &arguments.groups),
-          std::pair("read_shadows", &arguments.read_shadows),
-          std::pair("write_shadows", &arguments.write_shadows),
-          std::pair("call_devices", &arguments.call_devices),
-          std::pair("areas", &arguments.areas)}) {
-        if (!list->empty()) {
-            body[key] = *list;
+    for (const auto& [key, list] : arguments.lists) {
+        if (!list.empty()) {
+            body[key] = list;
         }
     }
     if (arguments.sqs) {
@@ -135,9 +118,7 @@ int list_bans(const BanArguments& arguments) {
 int change_ban(const BanArguments& arguments, const std::string& method) {
     Json body{{"kind", arguments.kind}, {"value", arguments.value}};
     if (arguments.for_s != 0) {
-        const auto now = std::chrono::duration_cast<std::chrono::seconds>(
-            std::chrono::system_clock::now().time_since_epoch());
-        body["until_s"] = static_cast<std::uint64_t>(now.count()) + arguments.for_s;
+        body["until_s"] = io::SystemClock().wall_ms() / 1000 + arguments.for_s;
     }
     if (!arguments.reason.empty()) {
         body["reason"] = arguments.reason;
@@ -159,8 +140,10 @@ void add_bans(CLI::App& app, int& exit_code) {
     verbs.add_client("list", "Every ban", list_bans);
     for (const auto& [name, method, help] : {std::tuple("add", "POST", "Ban, or change a ban"),
                                              std::tuple("remove", "DELETE", "Let in again")}) {
-        CLI::App* changing = ban->add_subcommand(name, help);
-        add_api(changing, arguments->api, arguments->json);
+        const auto run = [how = std::string(method)](const BanArguments& given) {
+            return change_ban(given, how);
+        };
+        CLI::App* changing = verbs.add_client(name, help, run);
         changing->add_option("KIND", arguments->kind, "address, device, product or client_id")
             ->required()
             ->check(CLI::IsMember({"address", "device", "product", "client_id"}));
@@ -168,9 +151,6 @@ void add_bans(CLI::App& app, int& exit_code) {
         changing->add_option("--for", arguments->for_s, "Seconds [until it is removed]");
         changing->add_option("--reason", arguments->reason, "For whoever reads the list");
         changing->add_flag("--exact", arguments->exact, "A blank at its ends belongs to the value");
-        changing->callback([arguments, &exit_code, method = std::string(method)] {
-            exit_code = change_ban(*arguments, method);
-        });
     }
 }
 
@@ -196,26 +176,26 @@ void add_token_commands(CLI::App& app, int& exit_code) {
         ->check(CLI::IsMember({"read-only", "app", "operator", "admin"}));
     creating->add_option("--description", arguments->description, "Whose, what for");
     creating->add_option("--expires-in", arguments->expires_in_s, "Seconds [never]");
-    creating->add_option("--queue", arguments->queues,
+    creating->add_option("--queue", arguments->lists["queues"],
                          "Of an app: a queue's name, or the beginning of one and *");
-    creating->add_option("--topic", arguments->topics,
+    creating->add_option("--topic", arguments->lists["topics"],
                          "Of an app: a topic filter it may publish to");
-    creating->add_option("--subscribe", arguments->subscribe,
+    creating->add_option("--subscribe", arguments->lists["subscribe"],
                          "Of an app: a topic filter it may subscribe to");
-    creating->add_option("--read-stream", arguments->read_streams,
+    creating->add_option("--read-stream", arguments->lists["read_streams"],
                          "Of an app: a stream it may read, or the beginning of a name and *");
-    creating->add_option("--write-stream", arguments->write_streams,
+    creating->add_option("--write-stream", arguments->lists["write_streams"],
                          "Of an app: a stream it may create and write to, in the same form");
-    creating->add_option("--group", arguments->groups,
+    creating->add_option("--group", arguments->lists["groups"],
                          "Of an app: a consumer group it may use, in the same form");
-    creating->add_option("--read-shadow", arguments->read_shadows,
+    creating->add_option("--read-shadow", arguments->lists["read_shadows"],
                          "Of an app: a device whose shadows it may read, or PRODUCT/*");
-    creating->add_option("--write-shadow", arguments->write_shadows,
+    creating->add_option("--write-shadow", arguments->lists["write_shadows"],
                          "Of an app: a device whose shadows it may change, in the same form");
-    creating->add_option("--call-device", arguments->call_devices,
+    creating->add_option("--call-device", arguments->lists["call_devices"],
                          "Of an app: a device that it may send commands, in the same form");
     creating
-        ->add_option("--area", arguments->areas,
+        ->add_option("--area", arguments->lists["areas"],
                      "Of an operator or admin: what it may change [all its role may]")
         ->check(CLI::IsMember(
             {"rules", "products", "devices", "bans", "queues", "streams", "publish", "cluster"}));

@@ -123,9 +123,8 @@ int update(const Call& call) {
     const Json rights = call.body.value("rights", Json::object());
     for (const auto& item : rights.items()) {
         if (item.value().is_null() && !before.at("rights").contains(item.key())) {
-            std::cerr << "--revoke: nothing is granted to " << item.key() << "; `causeway "
-                      << call.kind << " describe` shows the rights\n";
-            return 2;
+            return print_error("--revoke: nothing is granted to " + item.key() + "; `causeway " +
+                               call.kind + " describe` shows the rights");
         }
     }
     for (const auto& item : change.items()) {
@@ -147,17 +146,13 @@ int update(const Call& call) {
 }
 
 int describe(const Call& call) {
-    const Json answer = call.ask("GET", "");
-    if (answer.is_null() || call.json) {
-        return call.report(answer, "");
-    }
-    const bool topic = call.kind == "topic";
-    print_section((topic ? "Topic " : "Queue ") + call.name,
-                  rows_of(answer, {"description", "created_at_ms", "changed_at_ms", "owner",
-                                   "charged_to", "rights", "labels"}));
-    (topic ? print_topic : print_queue)(answer);
-    warn_of_missing_sets(answer);
-    return 0;
+    return call.show("", [&call](const Json& answer) {
+        const bool topic = call.kind == "topic";
+        print_section((topic ? "Topic " : "Queue ") + call.name,
+                      rows_of(answer, {"description", "created_at_ms", "changed_at_ms", "owner",
+                                       "charged_to", "rights", "labels"}));
+        (topic ? print_topic : print_queue)(answer);
+    });
 }
 
 int erase(const Call& call) {
@@ -212,8 +207,7 @@ int subscribe(const Call& call) {
         return 2;
     }
     if (subscription.contains("queue") == subscription.contains("url")) {
-        std::cerr << "say where the copies go, with either --queue or --url\n";
-        return 2;
+        return print_error("say where the copies go, with either --queue or --url");
     }
     return call.change("PUT", "/subscriptions/" + escape_url(call.id), subscription,
                        "subscribed " + call.id + " to topic " + call.name);

@@ -95,9 +95,8 @@ int start_job(const Call& call) {
     }
     const bool one = order.contains("id");
     if (call.verb == "redrive" && call.all == (one || !call.filter.empty())) {
-        std::cerr
-            << "say which messages to move: either --all, or --id or a filter such as --reason\n";
-        return 2;
+        return print_error(
+            "say which messages to move: either --all, or --id or a filter such as --reason");
     }
     Json job = call.ask("POST", "/" + call.verb, order);
     if (!job.is_null() && !call.detach && is_running(job)) {
@@ -135,15 +134,11 @@ int jobs(const Call& call) {
         const Json job = call.ask("DELETE", "/jobs/" + escape_url(call.id));
         return job.is_null() ? 2 : call.report(job, progress_of(job));
     }
-    const Json answer = call.ask("GET", "/jobs");
-    if (answer.is_null() || call.json) {
-        return call.report(answer, "");
-    }
-    print_table(answer.at("jobs"),
-                {"id", "kind", "state", "started_at_ms", "total", "seen", "done", "skipped",
-                 "delivered", "filtered", "parked_again", "to", "consumer"});
-    warn_of_missing_sets(answer);
-    return 0;
+    return call.show("/jobs", [](const Json& answer) {
+        print_table(answer.at("jobs"),
+                    {"id", "kind", "state", "started_at_ms", "total", "seen", "done", "skipped",
+                     "delivered", "filtered", "parked_again", "to", "consumer"});
+    });
 }
 
 int purge(const Call& call) {

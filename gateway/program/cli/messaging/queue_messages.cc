@@ -106,16 +106,6 @@ void print_page(const Call& call, Json messages) {
     }
 }
 
-std::string query_text(const Json& parameters) {
-    std::string query;
-    for (const auto& item : parameters.items()) {
-        const Json& value = item.value();
-        query.append(query.empty() ? "?" : "&").append(item.key()).append("=");
-        query.append(escape_url(value.is_string() ? value.get<std::string>() : value.dump()));
-    }
-    return query;
-}
-
 std::string transaction_path(const Call& call) { return "/transactions/" + escape_url(call.id); }
 
 }  // namespace

@@ -60,18 +60,6 @@ void print_settings(Json stream) {
                 names);
 }
 
-// Effect: GETs, and prints the answer as JSON or by `print`.
-template <typename Print>
-int show(const Call& call, const Print& print) {
-    const Json answer = call.ask("GET", "");
-    if (answer.is_null() || call.json) {
-        return call.report(answer, "");
-    }
-    print(answer);
-    queue_cli::warn_of_missing_sets(answer);
-    return 0;
-}
-
 // Effect: shows the `column` that each partition would get, asks, and POSTs again to do it.
 int move_offsets(const Call& call, const std::string& column, const std::string& what,
                  const std::string& done) {
@@ -95,7 +83,7 @@ int move_offsets(const Call& call, const std::string& column, const std::string&
 }  // namespace
 
 int list_streams(const Call& call) {
-    return show(call, [](const Json& answer) {
+    return call.show("", [](const Json& answer) {
         print_table(with_counts(answer.at("streams")),
                     {"name", "partitions", "retained", "bytes", "appended"});
     });
@@ -110,7 +98,7 @@ int change_stream(const Call& call) {
 }
 
 int show_stream(const Call& call) {
-    return show(call, [&call](const Json& stream) {
+    return call.show("", [&call](const Json& stream) {
         print_facts("Stream " + call.name, stream,
                     {"created_at_ms", "reaches_back_to_ms", "gives_way"});
         print_facts("Records", stream.at("counts"),
@@ -143,13 +131,13 @@ int truncate_stream(const Call& call) {
 }
 
 int list_groups(const Call& call) {
-    return show(call, [](const Json& answer) {
+    return call.show("", [](const Json& answer) {
         print_table(answer.at("groups"), {"name", "state", "members", "lag"});
     });
 }
 
 int show_group(const Call& call) {
-    return show(call, [](const Json& group) {
+    return call.show("", [](const Json& group) {
         print_facts("Consumer group " + cell(group, "name"), group,
                     {"state", "lag", "generation", "protocol"});
         print_any(group.at("offsets"),
@@ -160,8 +148,7 @@ int show_group(const Call& call) {
 
 int reset_group(const Call& call) {
     if (!call.body.contains("to") && !call.body.contains("since")) {
-        std::cerr << "say where the group goes on, with either --to or --since\n";
-        return 2;
+        return print_error("say where the group goes on, with either --to or --since");
     }
     const std::string what = "group " + one_line(call.name);
     return move_offsets(call, "offset", "move " + what + " to these offsets", "reset " + what);

@@ -42,7 +42,7 @@ Json next_page(const Call& call, HttpClient& client, const Json& wanted) {
         const HttpAnswer answer = client.request("POST", call.url("/read"), wanted.dump());
         const bool passing = answer.status == 503 || !answer.error.empty();
         if (!passing || !call.follow || !wanted.contains("after")) {
-            return Json::parse(good(answer).value_or("null"));
+            return json_or_null(answer);
         }
         if (!told) {
             std::cerr << "the hub does not answer; waiting for it\n";

@@ -3,7 +3,7 @@
 #include <iostream>
 #include <vector>
 
-#include "gateway/program/cli/shared/http_client.h"
+#include "gateway/program/cli/shared/api_json.h"
 
 namespace causeway::root {
 
@@ -35,9 +35,8 @@ nlohmann::json basis_of(const nlohmann::json& rules) {
 }
 
 std::shared_ptr<const rules::RuleSet> active_rules(const std::string& api) {
-    const auto answer = good(request(api + "/v1/rules", std::nullopt));
-    const nlohmann::json files =
-        answer ? files_of_version(nlohmann::json::parse(*answer), 0) : nlohmann::json();
+    const nlohmann::json answer = ask_api("GET", api + "/v1/rules");
+    const nlohmann::json files = answer.is_null() ? answer : files_of_version(answer, 0);
     if (files.is_null()) {
         return nullptr;
     }

@@ -60,11 +60,10 @@ nlohmann::json await_backfill(const BackfillArguments& arguments, nlohmann::json
         const HttpAnswer answer = send_request("GET", url);
         silence = answer.error.empty() && answer.status != 503 ? 0 : silence + 1;
         if (silence == 0 || silence == kSilenceMax) {
-            const auto text = good(answer);
-            if (!text) {
+            job = json_or_null(answer);
+            if (job.is_null()) {
                 return {};
             }
-            job = nlohmann::json::parse(*text);
         }
     }
     return job;
@@ -121,17 +120,13 @@ int list_backfills(const BackfillArguments& arguments) {
 
 void add_backfill_range(CLI::App& start, BackfillArguments& arguments) {
     auto& numbers = arguments.numbers;
-    const CLI::Validator when(display::to_past_ms, "");
     start.add_option("RULE", arguments.rule, "The id of an active rule")->required();
     start.add_option("--stream", arguments.stream, "A stream of messages as they came")->required();
     CLI::Option* all = start.add_flag("--all", arguments.all, "From the oldest record");
-    start.add_option("--since", numbers["since_ms"], "From then: 24h, or 2026-03-01T12:00:00Z")
-        ->type_name("TIME")
-        ->transform(when)
+    add_time_option(start, "--since", numbers["since_ms"],
+                    "From then: 24h, or 2026-03-01T12:00:00Z")
         ->excludes(all);
-    start.add_option("--until", numbers["until_ms"], "Only before then")
-        ->type_name("TIME")
-        ->transform(when);
+    add_time_option(start, "--until", numbers["until_ms"], "Only before then");
     start.add_option("--partition", numbers["partition"], "Only this partition");
     start.add_option("--from", numbers["from"], "From this offset")->excludes(all);
     start.add_option("--to", numbers["to"], "Only before this offset");

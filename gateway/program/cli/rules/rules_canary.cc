@@ -89,8 +89,7 @@ int steer_canary(const CanaryArguments& arguments) {
             : ask_api("GET", url);
     if (!canary.is_null() && arguments.promote) {
         if (canary["state"] != "running") {
-            std::cerr << "no canary runs; `causeway rules canary` tells of the last\n";
-            return 2;
+            return print_error("no canary runs; `causeway rules canary` tells of the last");
         }
         if (named && canary["version"] != arguments.version) {
             std::cerr << "version " << canary["version"] << " is being tried, and not version "
@@ -152,9 +151,8 @@ int follow_canary(const std::string& api, std::uint64_t version) {
     for (unsigned round = 0;; ++round, std::this_thread::sleep_for(kRound)) {
         const nlohmann::json canary = ask_api("GET", api + kCanaryPath);
         if (canary.is_null()) {
-            std::cerr
-                << "the canary goes on without this command; `causeway rules canary` tells how\n";
-            return 2;
+            return print_error(
+                "the canary goes on without this command; `causeway rules canary` tells how");
         }
         if (canary["version"] > version) {
             std::cerr << "another canary has begun meanwhile; `causeway rules versions` tells what "

@@ -25,6 +25,7 @@
 #include "gateway/program/cli/shared/display.h"
 #include "gateway/program/cli/shared/http_client.h"
 #include "gateway/program/cli/shared/queue_call.h"
+#include "gateway/program/cli/shared/subcommands.h"
 #include "gateway/program/cli/shared/table.h"
 #include "gateway/program/config/rules_directory.h"
 #include "rules/engine/set_changes.h"
@@ -60,7 +61,7 @@ tl::expected<Json, int> json_or_failure(const HttpAnswer& answer) {
 }
 
 tl::expected<Json, int> get(const std::string& url) {
-    return json_or_failure(request(url, std::nullopt));
+    return json_or_failure(send_request("GET", url));
 }
 
 // Waits until every node that answers evaluates the version.
@@ -249,8 +250,7 @@ int versions(const RulesClusterArguments& arguments) {
         return rules.error();
     }
     if (arguments.json) {
-        std::cout << (*rules)["versions"].dump(2) << "\n";
-        return 0;
+        return print_answer((*rules)["versions"]);
     }
     std::vector<TableRow> rows{{"", "VERSION", "TIME", "FILES", "COMMENT"}};
     for (const Json& version : (*rules)["versions"]) {
@@ -271,8 +271,7 @@ int versions(const RulesClusterArguments& arguments) {
 int pull_rules(const RulesClusterArguments& arguments) {
     namespace fs = std::filesystem;
     if (fs::exists(arguments.dir) && !fs::is_empty(arguments.dir)) {
-        std::cerr << arguments.dir << " is not empty; name a new folder\n";
-        return 2;
+        return print_error(arguments.dir + " is not empty; name a new folder");
     }
     const auto rules = get(arguments.api + "/v1/rules");
     const Json files = rules ? files_of_version(*rules, arguments.version) : Json();
@@ -294,8 +293,7 @@ int pull_rules(const RulesClusterArguments& arguments) {
         }
         fs::create_directories(path.parent_path());
         if (!(std::ofstream(path) << file.value("text", "") << std::flush)) {
-            std::cerr << path.native() << ": cannot be written\n";
-            return 2;
+            return print_error(path.native() + ": cannot be written");
         }
         std::cout << path.native() << "\n";
     }
@@ -329,10 +327,9 @@ void print_rule_failure(const Json& failure) {
 }
 
 Json last_rule_failures(const RulesClusterArguments& arguments) {
-    const auto answer =
-        request(arguments.api + "/v1/rules/failures?limit=" + std::to_string(arguments.failures) +
-                    "&rule=" + escape_url(arguments.rule),
-                std::nullopt);
+    const auto answer = send_request(
+        "GET", arguments.api + "/v1/rules/failures?limit=" + std::to_string(arguments.failures) +
+                   "&rule=" + escape_url(arguments.rule));
     return Json::parse(good(answer).value_or(R"({"failures": [], "suspended": []})"));
 }
 
@@ -456,13 +453,12 @@ int status(const RulesClusterArguments& arguments) {
 
 void add_rules_cluster_commands(CLI::App& rules, int& exit_code) {
     auto arguments = std::make_shared<RulesClusterArguments>();
-    const auto add = [&](const char* name, const char* help,
-                         int (*run)(const RulesClusterArguments&)) {
-        CLI::App* command = rules.add_subcommand(name, help);
+    const Subcommands<RulesClusterArguments> verbs{&rules, arguments, &exit_code};
+    const auto add = [&](const char* name, const char* help, decltype(verbs)::Function run) {
+        CLI::App* command = verbs.add(name, help, run);
         add_api_option(*command, arguments->api, "The HTTP API of any node");
         command->footer(
             "Exit code: 0 done, 1 refused or not on every node yet, 2 the request failed.");
-        command->callback([arguments, run, &exit_code] { exit_code = run(*arguments); });
         return command;
     };
     CLI::App* applying = add(

@@ -93,29 +93,20 @@ CLI::App* add_reader(const RulesVerbs& verbs, const char* name, const char* help
     return command;
 }
 
-void add_devices_option(CLI::App& command, const RulesVerbs& verbs) {
-    command.add_option("--devices", verbs.arguments->devices,
-                       "A list as for `device import`, which stands in for the registry");
-}
-
-void add_check(const RulesVerbs& verbs) {
+void add_offline_commands(const RulesVerbs& verbs) {
     CLI::App* checking = add_reader(
         verbs, "check", "Names, types, loops: what a hub would refuse, and hints", check);
     checking->add_flag("--json", verbs.arguments->json, "Print a JSON report");
     checking->footer("Exit code: 0 the set is good, 1 it is refused, 2 it cannot be read.");
-}
 
-void add_test(const RulesVerbs& verbs) {
     CLI::App* testing = add_reader(verbs, "test", "Run the tests in the rule files", test);
     testing->add_option("--junit", verbs.arguments->junit,
                         "Also write a JUnit report to this file");
     testing->add_flag("--json", verbs.arguments->json, "Print a JSON report");
-    add_devices_option(*testing, verbs);
+    add_devices_option(*testing, verbs.arguments->devices);
     testing->footer(
         "Exit code: 0 all passed, 1 a test failed or the set is refused, 2 it cannot be read.");
-}
 
-void add_explain(const RulesVerbs& verbs) {
     CLI::App* explaining = add_reader(
         verbs, "explain",
         "Why rules fire for a message or do not, with the value of each expression", explain_rules);
@@ -125,13 +116,11 @@ void add_explain(const RulesVerbs& verbs) {
         ->required();
     explaining->add_flag("--all", verbs.arguments->all, "Also rules that the topic does not reach");
     explaining->add_flag("--json", verbs.arguments->json, "Print JSON");
-    add_devices_option(*explaining, verbs);
+    add_devices_option(*explaining, verbs.arguments->devices);
     explaining->footer(
         "Exit code: 0 a rule fired, 1 none fired or the set is refused, 2 something cannot be "
         "read.");
-}
 
-void add_run(const RulesVerbs& verbs) {
     CLI::App* running = add_reader(
         verbs, "run", "Give the messages of a capture to the rules and print what they make",
         run_rules);
@@ -139,7 +128,7 @@ void add_run(const RulesVerbs& verbs) {
         ->add_option("--input", verbs.arguments->input,
                      "JSON Lines, one message a line; - for stdin")
         ->required();
-    add_devices_option(*running, verbs);
+    add_devices_option(*running, verbs.arguments->devices);
     add_then_option(*running, verbs.arguments->then_ms);
     running->footer(
         "Prints one JSON object a line; sums go to standard error.\n"
@@ -147,6 +136,11 @@ void add_run(const RulesVerbs& verbs) {
 }
 
 }  // namespace
+
+void add_devices_option(CLI::App& command, std::string& path) {
+    command.add_option("--devices", path,
+                       "A list as for `device import`, which stands in for the registry");
+}
 
 void add_then_option(CLI::App& command, std::uint64_t& then_ms) {
     command.add_option_function<std::string>(
@@ -177,10 +171,7 @@ void add_rules_commands(CLI::App& app, int& exit_code) {
         "  causeway rules diff rules-new --stream plant --since 24h\n"
         "  causeway rules apply docs/examples/rules --api http://10.0.0.1:8080");
     const RulesVerbs verbs{command, std::make_shared<RulesArguments>(), &exit_code};
-    add_check(verbs);
-    add_test(verbs);
-    add_explain(verbs);
-    add_run(verbs);
+    add_offline_commands(verbs);
     add_rules_diff_command(*command, exit_code);
     add_rules_convert_command(*command, exit_code);
     add_rules_replay_command(*command, exit_code);

@@ -7,6 +7,7 @@
 #include <CLI/CLI.hpp>
 
 #include "core/base/one_line.h"
+#include "gateway/program/cli/shared/api_json.h"
 #include "gateway/program/cli/shared/commands.h"
 #include "gateway/program/cli/shared/saved_lists.h"
 #include "gateway/program/cli/shared/terminal.h"
@@ -19,14 +20,6 @@ struct ConvertArguments {
     std::string from;
     std::string file;
 };
-
-const std::map<std::string, rules::Dialect>& dialects() {
-    static const std::map<std::string, rules::Dialect> all = {{"emqx", rules::Dialect::kEmqx},
-                                                              {"aws", rules::Dialect::kAws},
-                                                              {"tencent", rules::Dialect::kTencent},
-                                                              {"aliyun", rules::Dialect::kAliyun}};
-    return all;
-}
 
 void print_conversion_notes(const std::string& subject, const std::vector<rules::Note>& notes) {
     const Terminal terminal(2);
@@ -42,12 +35,15 @@ void print_conversion_notes(const std::string& subject, const std::vector<rules:
 int convert_rules(const ConvertArguments& arguments) {
     const auto input = read_input(arguments.file);
     if (!input) {
-        std::cerr << input.error().message << "\n";
-        return 2;
+        return print_error(input.error());
     }
+    const std::map<std::string, rules::Dialect> dialects = {{"emqx", rules::Dialect::kEmqx},
+                                                            {"aws", rules::Dialect::kAws},
+                                                            {"tencent", rules::Dialect::kTencent},
+                                                            {"aliyun", rules::Dialect::kAliyun}};
     const bool piped = arguments.file == "-";
     const auto made =
-        rules::convert(dialects().at(arguments.from), *input,
+        rules::convert(dialects.at(arguments.from), *input,
                        piped ? "" : std::filesystem::path(arguments.file).stem().string());
     if (!made) {
         std::cerr << (piped ? "the standard input" : arguments.file) << ": "

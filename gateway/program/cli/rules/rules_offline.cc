@@ -77,8 +77,8 @@ void print_counters(const rules::Replay& replay) {
     for (const auto& [name, totals] : replay.keys().totals()) {
         std::cerr << "  " << name.rule << ": keys " << totals.keys << ", timers fired "
                   << totals.fired_timers << ", held back " << totals.suppressed_by_once_per
-                  << ", late " << totals.late << ", repeated " << totals.repeated << ", refused "
-                  << totals.refused << "\n";
+                  << ", late " << totals.late_messages << ", repeated " << totals.duplicate_messages << ", refused "
+                  << totals.refused_messages << "\n";
     }
 }
 

@@ -18,6 +18,7 @@
 #include "gateway/program/cli/shared/commands.h"
 #include "gateway/program/cli/shared/display.h"
 #include "gateway/program/cli/shared/queue_call.h"
+#include "gateway/program/cli/shared/subcommands.h"
 
 namespace causeway::root {
 namespace {
@@ -137,18 +138,12 @@ void add_rules_diff_command(CLI::App& rules, int& exit_code) {
     CLI::Option* stream =
         command->add_option("--stream", arguments->stream, "A stream of messages as they came")
             ->excludes(input);
-    const CLI::Validator when(display::to_past_ms, "");
-    command->add_option("--since", arguments->since_ms, "From then: 24h, or 2026-03-01T12:00:00Z")
-        ->type_name("TIME")
-        ->transform(when)
+    add_time_option(*command, "--since", arguments->since_ms,
+                    "From then: 24h, or 2026-03-01T12:00:00Z")
         ->needs(stream);
-    command->add_option("--until", arguments->until_ms, "Only before then")
-        ->type_name("TIME")
-        ->transform(when)
-        ->needs(stream);
+    add_time_option(*command, "--until", arguments->until_ms, "Only before then")->needs(stream);
     add_api(command, arguments->api, arguments->json);
-    command->add_option("--devices", arguments->devices,
-                        "A list as for `device import`, which stands in for the registry");
+    add_devices_option(*command, arguments->devices);
     add_then_option(*command, arguments->then_ms);
     command->footer("Exit code: 0 none, 1 some, 2 something cannot be read or is refused.");
     command->callback([arguments, &exit_code] {
@@ -176,8 +171,7 @@ void add_rules_replay_command(CLI::App& rules, int& exit_code) {
             ->excludes(queue);
     command->add_option("--since", arguments->since, "Only the queue's messages since 1h or a time")
         ->needs(queue);
-    command->add_option("--devices", arguments->rules.devices,
-                        "A list as for `device import`, which stands in for the registry");
+    add_devices_option(*command, arguments->rules.devices);
     add_then_option(*command, arguments->rules.then_ms);
     command->footer("Exit code: 0 none, 1 some, 2 something cannot be read or is refused.");
     command->callback([arguments, queue, capture, &exit_code] {

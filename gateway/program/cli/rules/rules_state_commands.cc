@@ -10,6 +10,7 @@
 #include "gateway/program/cli/shared/api_json.h"
 #include "gateway/program/cli/shared/commands.h"
 #include "gateway/program/cli/shared/display.h"
+#include "gateway/program/cli/shared/subcommands.h"
 
 namespace causeway::root {
 namespace {
@@ -72,17 +73,15 @@ int show_rule_state(const StateArguments& arguments) {
     }
     for (nlohmann::json& rule : state["rules"]) {
         rule["rule"] = rule["id"];
+        rule["timers_fired"] = rule["timers"];
         rule["by"] = rule["in_use"] == true ? rule["key"] : "(not in use)";
     }
     if (state["rules"].empty()) {
         std::cout << "no rule has memory\n";
     } else {
-        nlohmann::json totals = state["rules"];
-        for (nlohmann::json& rule : totals) {
-            rule["timers_fired"] = rule["timers"];
-        }
-        display::print_table(totals, {"rule", "by", "keys", "bytes", "timers_fired", "held_back",
-                                      "late", "repeated", "refused", "expired", "dropped"});
+        display::print_table(state["rules"],
+                             {"rule", "by", "keys", "bytes", "timers_fired", "held_back", "late",
+                              "repeated", "refused", "expired", "dropped"});
     }
     for (const nlohmann::json& key : state.value("keys", nlohmann::json::array())) {
         print_kept_key(key);
@@ -97,6 +96,9 @@ int show_rule_state(const StateArguments& arguments) {
 }
 
 int forget_rule_state(const StateArguments& arguments) {
+    if (!arguments.key && !arguments.all) {
+        throw CLI::RequiredError("--key or --all");
+    }
     const nlohmann::json answer =
         ask_api("DELETE", arguments.api + "/v1/rules/state?rule=" + escape_url(arguments.rule) +
                               (arguments.key ? "&key=" + escape_url(*arguments.key) : "&all=true"));
@@ -111,28 +113,20 @@ int forget_rule_state(const StateArguments& arguments) {
 
 void add_rules_state_commands(CLI::App& rules, int& exit_code) {
     auto arguments = std::make_shared<StateArguments>();
-    CLI::App* showing = rules.add_subcommand(
-        "state", "What rules with memory keep: their totals, or the keys of one");
-    add_api(showing, arguments->api, arguments->json);
+    const Subcommands<StateArguments> verbs{&rules, arguments, &exit_code};
+    CLI::App* showing = verbs.add_client(
+        "state", "What rules with memory keep: their totals, or the keys of one", show_rule_state);
     CLI::Option* rule = showing->add_option("RULE", arguments->rule, "Show the keys of this rule");
     showing->add_option("--prefix", arguments->prefix, "Only keys that begin so")->needs(rule);
     showing->add_option("--after", arguments->after, "Go on where a list ended")->needs(rule);
     showing->add_option("--limit", arguments->limit, "How many keys [20]")
         ->check(CLI::Range(0, 1'000));
-    showing->callback([arguments, &exit_code] { exit_code = show_rule_state(*arguments); });
 
-    CLI::App* forgetting =
-        rules.add_subcommand("forget", "Clear what a rule remembers, with its timers and windows");
-    add_api(forgetting, arguments->api, arguments->json);
+    CLI::App* forgetting = verbs.add_client(
+        "forget", "Clear what a rule remembers, with its timers and windows", forget_rule_state);
     forgetting->add_option("RULE", arguments->rule, "The rule's id")->required();
     CLI::Option* key = forgetting->add_option("--key", arguments->key, "Of this key");
     forgetting->add_flag("--all", arguments->all, "Of all keys")->excludes(key);
-    forgetting->callback([arguments, &exit_code] {
-        if (!arguments->key && !arguments->all) {
-            throw CLI::RequiredError("--key or --all");
-        }
-        exit_code = forget_rule_state(*arguments);
-    });
 }
 
 }  // namespace causeway::root

@@ -6,10 +6,10 @@
 
 #include <CLI/CLI.hpp>
 
-#include "gateway/program/cli/rules/sink_schema.h"
 #include "gateway/program/cli/rules/sink_trial.h"
 #include "gateway/program/cli/shared/commands.h"
 #include "gateway/program/cli/shared/queue_call.h"
+#include "gateway/program/cli/shared/verb.h"
 
 namespace causeway::root {
 namespace {
@@ -140,18 +140,17 @@ void add_sink_commands(CLI::App& app, int& exit_code) {
         "  causeway sink retry billing\n"
         "Exit code: 0 done, 2 the request failed.");
     const auto add = [&](const char* verb, const char* help, void (*print)(const Json&)) {
-        auto call = std::make_shared<queue_cli::Call>();
-        call->kind = "sink";
-        call->verb = verb;
-        CLI::App* command = sink->add_subcommand(verb, help);
-        add_api(command, call->api, call->json);
-        if (call->verb != "list") {
-            command->add_option("SINK", call->name, "Its id in the rule files")
+        const auto run = [print](const queue_cli::Call& call) {
+            return ask_about_sinks(call, print);
+        };
+        const queue_cli::Verb added =
+            queue_cli::add_verb(*sink, "sink", verb, help, run, exit_code);
+        if (added.call->verb != "list") {
+            added.app->add_option("SINK", added.call->name, "Its id in the rule files")
                 ->required()
                 ->check(
                     [](const std::string& id) { return id.empty() ? "must not be empty" : ""; });
         }
-        command->callback([call, print, &exit_code] { exit_code = ask_about_sinks(*call, print); });
     };
     add("list", "Every sink with its backlog, and why those fail that do", print_sink_list);
     add("show", "One sink with its breaker and its last error", print_one_sink);

@@ -1,4 +1,4 @@
-#include "gateway/program/cli/rules/sink_schema.h"
+// `causeway sink schema`: prints the table that a sink of PostgreSQL or MySQL needs.
 
 #include <iostream>
 #include <memory>
@@ -10,6 +10,7 @@
 #include "gateway/program/cli/rules/rules_offline.h"
 #include "gateway/program/cli/shared/api_json.h"
 #include "gateway/program/cli/shared/api_url.h"
+#include "gateway/program/cli/shared/commands.h"
 #include "rules/destination/sql/schema.h"
 
 namespace causeway::root {
@@ -31,9 +32,8 @@ int print_sink_schema(const SchemaArguments& arguments) {
     const rules::SinkConfig* sink = set->find_sink(arguments.sink);
     if (sink == nullptr ||
         (sink->type != rules::ActionKind::kPostgres && sink->type != rules::ActionKind::kMysql)) {
-        std::cerr << "the rules have no sink '" << arguments.sink
-                  << "' of type postgres or mysql\n";
-        return 2;
+        return print_error("the rules have no sink '" + arguments.sink +
+                           "' of type postgres or mysql");
     }
     std::cout << rules::create_table_statement(*set, *sink);
     return 0;

@@ -116,9 +116,8 @@ private:
 
     // Null: stderr says why.
     nlohmann::json get(const std::string& path) {
-        const auto text = good(client_.request(
+        return json_or_null(client_.request(
             "GET", arguments_.api + "/v1/streams/" + escape_url(arguments_.stream) + path));
-        return text ? nlohmann::json::parse(*text) : nlohmann::json();
     }
 
     bool open() {

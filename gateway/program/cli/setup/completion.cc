@@ -1,9 +1,9 @@
 // `causeway completion bash|zsh|fish`: a script that knows every subcommand and option, made from
 // the command line's own description, so that it cannot be behind it. For names it asks the hub.
-#include <algorithm>
 #include <iostream>
 #include <iterator>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -18,31 +18,28 @@ namespace {
 
 struct Words {
     std::string path;  // "rules check"
-    std::vector<std::string> words;
+    std::set<std::string> words;
 };
 
 // To CLI11 a group of options is a subcommand without a name.
-void add_words(const CLI::App& app, std::vector<std::string>& words) {
+void add_words(const CLI::App& app, std::set<std::string>& words) {
     for (const CLI::App* sub : app.get_subcommands([](const CLI::App*) { return true; })) {
         if (sub->get_name().empty()) {
             add_words(*sub, words);
         } else {
-            words.push_back(sub->get_name());
+            words.insert(sub->get_name());
         }
     }
     for (const CLI::Option* option : app.get_options()) {
         for (const std::string& name : option->get_lnames()) {
-            words.push_back("--" + name);
+            words.insert("--" + name);
         }
     }
 }
 
 void collect(const CLI::App& app, const std::string& path, std::vector<Words>& out) {
-    Words here{path, {}};
-    add_words(app, here.words);
-    std::sort(here.words.begin(), here.words.end());
-    here.words.erase(std::unique(here.words.begin(), here.words.end()), here.words.end());
-    out.push_back(std::move(here));
+    out.push_back({path, {}});
+    add_words(app, out.back().words);
     const auto is_named = [](const CLI::App* sub) { return !sub->get_name().empty(); };
     for (const CLI::App* sub : app.get_subcommands(is_named)) {
         collect(*sub, path.empty() ? sub->get_name() : path + " " + sub->get_name(), out);

@@ -86,11 +86,10 @@ bool find_demo_records(std::vector<DemoRecord>& records) {
     for (DemoRecord& record : records) {
         const HttpAnswer answer = send_request("GET", record.url);
         if (answer.status != 404) {
-            const auto text = good(answer);
-            if (!text) {
+            record.found = json_or_null(answer);
+            if (record.found.is_null()) {
                 return false;
             }
-            record.found = Json::parse(*text);
         }
     }
     return true;

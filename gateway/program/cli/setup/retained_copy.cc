@@ -383,8 +383,8 @@ private:
 int copy_retained(const RetainedCopyOptions& options) {
     for (const std::string& filter : options.filters) {
         if (!valid_topic_filter(filter) || is_shared_filter(filter)) {
-            std::cerr << "--topic " << one_line(filter) << " is no filter such as plant/+/state\n";
-            return 2;
+            return print_error("--topic " + one_line(filter) +
+                               " is no filter such as plant/+/state");
         }
     }
     const auto exit_code = source_login_of(options).and_then(

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <utility>
 
 #include "gateway/devices/mqtt/decode.h"
 #include "gateway/devices/mqtt/encode.h"

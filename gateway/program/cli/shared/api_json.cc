@@ -23,8 +23,8 @@ int print_answer(const nlohmann::json& answer) {
     return 0;
 }
 
-int print_error(const Error& error) {
-    std::cerr << error.message << "\n";
+int print_error(const std::string& line) {
+    std::cerr << line << "\n";
     return 2;
 }
 

@@ -10,10 +10,6 @@
 
 #include "gateway/program/cli/shared/http_client.h"
 
-namespace CLI {
-class App;
-}
-
 namespace causeway::root {
 
 inline constexpr const char* kDefaultApi = "http://127.0.0.1:8080";
@@ -22,17 +18,20 @@ inline constexpr const char* kDefaultApi = "http://127.0.0.1:8080";
 tl::expected<nlohmann::json, int> json_or_exit_code(const HttpAnswer& answer);
 
 // Null when it failed, and stderr says why.
+inline nlohmann::json json_or_null(const HttpAnswer& answer) {
+    return nlohmann::json::parse(good(answer).value_or("null"));
+}
 inline nlohmann::json ask_api(const std::string& method, const std::string& url,
                               const std::optional<std::string>& body = std::nullopt) {
-    const auto text = good(send_request(method, url, body));
-    return text ? nlohmann::json::parse(*text) : nlohmann::json();
+    return json_or_null(send_request(method, url, body));
 }
 
 // To stdout; the exit code, 2 for null.
 int print_answer(const nlohmann::json& answer);
 
 // To stderr; the exit code, 2.
-int print_error(const Error& error);
+int print_error(const std::string& line);
+inline int print_error(const Error& error) { return print_error(error.message); }
 
 // The options every client of the API has.
 void add_api(CLI::App* command, std::string& api, bool& json);

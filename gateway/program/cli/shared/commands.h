@@ -23,12 +23,14 @@ void add_rules_cluster_commands(CLI::App& rules, int& exit_code);
 void add_rules_try_command(CLI::App& rules, int& exit_code);
 // Of the commands that give past messages to rules.
 void add_then_option(CLI::App& command, std::uint64_t& then_ms);
+void add_devices_option(CLI::App& command, std::string& path);
 void add_rules_state_commands(CLI::App& rules, int& exit_code);
 void add_rules_diff_command(CLI::App& rules, int& exit_code);
 void add_rules_backfill_commands(CLI::App& rules, int& exit_code);
 void add_rules_replay_command(CLI::App& rules, int& exit_code);
 void add_rules_convert_command(CLI::App& rules, int& exit_code);
 void add_sink_commands(CLI::App& app, int& exit_code);
+void add_sink_schema_command(CLI::App& sink, int& exit_code);
 void add_product_commands(CLI::App& app, int& exit_code);
 void add_device_commands(CLI::App& app, int& exit_code);
 // Shadows, commands and jobs. After those, because it adds to `causeway device`.

@@ -10,6 +10,8 @@
 #include <iostream>
 #include <limits>
 
+#include <absl/strings/str_join.h>
+
 #include "core/base/one_line.h"
 #include "gateway/http/time_text.h"
 #include "gateway/program/cli/shared/table.h"
@@ -120,6 +122,10 @@ std::string counted(std::uint64_t count, const std::string& noun) {
     return std::to_string(count) + " " + noun + (count == 1 ? "" : "s");
 }
 
+std::string joined(const Json& strings, const char* separator) {
+    return absl::StrJoin(std::vector<std::string>(strings.begin(), strings.end()), separator);
+}
+
 std::string cell(const Json& object, const std::string& name) {
     const std::string text = value_text(object.value(name, Json()), name);
     return text.empty() ? "-" : text;
@@ -132,6 +138,12 @@ std::string harmless_lines(std::string_view text, std::string_view indent) {
         text.remove_prefix(end + 1);
     }
     return shown + one_line(text);
+}
+
+void print_lines(const Json& strings, std::string_view prefix) {
+    for (const Json& line : strings) {
+        std::cout << prefix << line.get<std::string>() << "\n";
+    }
 }
 
 void print_rows(const Rows& rows, std::string_view indent) {

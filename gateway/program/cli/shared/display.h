@@ -26,12 +26,16 @@ std::string to_past_ms(std::string& text);
 // "1 message", "2 messages".
 [[nodiscard]] std::string counted(std::uint64_t count, const std::string& noun);
 
+// The strings of an array, with `separator` between them.
+[[nodiscard]] std::string joined(const Json& strings, const char* separator);
 // Formats a member for people, as "-" if it is absent or empty. The end of its name tells whether
 // it is a duration (_s) or a time (_ms).
 [[nodiscard]] std::string cell(const Json& object, const std::string& name);
 // Escapes each line of `text` for the terminal, and begins all but the first with `indent`.
 [[nodiscard]] std::string harmless_lines(std::string_view text, std::string_view indent);
 
+// Prints each string of an array on a line, behind `prefix`.
+void print_lines(const Json& strings, std::string_view prefix);
 void print_rows(const Rows& rows, std::string_view indent = "");
 // A row for each object, with a column for each name.
 void print_table(const Json& objects, const std::vector<std::string>& names);

@@ -111,16 +111,11 @@ const char* advice_on(curl::Fault fault) {
 }
 
 HttpAnswer answer_from(const std::string& to, curl::Reply reply) {
-    HttpAnswer answer;
     // What was refused before all of it was sent is refused, however the rest went.
     if (reply.fault != curl::Fault::kNone && reply.status < 300) {
-        answer.error = to + ": " + reply.error + advice_on(reply.fault);
-        return answer;
+        return {0, {}, {}, to + ": " + reply.error + advice_on(reply.fault)};
     }
-    answer.status = static_cast<long>(reply.status);
-    answer.body = std::move(reply.body);
-    answer.location = std::move(reply.location);
-    return answer;
+    return {static_cast<long>(reply.status), std::move(reply.body), std::move(reply.location), {}};
 }
 
 }  // namespace
@@ -220,10 +215,8 @@ HttpClient::~HttpClient() = default;
 
 HttpAnswer HttpClient::request(const std::string& method, const std::string& url,
                                const std::optional<std::string>& body) {
-    HttpAnswer answer;
     if (!handle_->fault.empty()) {
-        answer.error = handle_->fault;
-        return answer;
+        return {0, {}, {}, handle_->fault};
     }
     const std::string to = with_scheme(url);
     return answer_from(to, handle_->call(method, to, [&](auto& client, const curl::Call& call) {
@@ -245,12 +238,7 @@ HttpAnswer HttpClient::follow(const std::string& url,
 
 HttpAnswer send_request(const std::string& method, const std::string& url,
                         const std::optional<std::string>& body) {
-    HttpClient client;
-    return client.request(method, url, body);
-}
-
-HttpAnswer request(const std::string& url, const std::optional<std::string>& body, bool put) {
-    return send_request(body ? (put ? "PUT" : "POST") : "GET", url, body);
+    return HttpClient().request(method, url, body);
 }
 
 std::string escape_url(const std::string& text) { return curl::escape(text); }
@@ -261,7 +249,7 @@ Result<std::string> fetch(const std::string& api, const std::string& path) {
         return tl::unexpected(address.error());
     }
     const std::string url = *address + path;
-    HttpAnswer answer = request(url, std::nullopt);
+    HttpAnswer answer = send_request("GET", url);
     if (!answer.error.empty()) {
         return fail(std::move(answer.error));
     }

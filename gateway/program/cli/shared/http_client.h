@@ -48,9 +48,7 @@ private:
     std::unique_ptr<Handle> handle_;
 };
 
-// Effect: sends `body` as JSON by POST or PUT, or without one GETs. At most 60 s.
-HttpAnswer request(const std::string& url, const std::optional<std::string>& body,
-                   bool put = false);
+// Effect: as HttpClient::request(), on a connection of its own.
 HttpAnswer send_request(const std::string& method, const std::string& url,
                         const std::optional<std::string>& body = std::nullopt);
 

@@ -11,7 +11,6 @@
 #include "core/crypto/crypto.h"
 #include "core/io/text_file.h"
 #include "gateway/access/auth/password.h"
-#include "gateway/admin/api/documents/secrets.h"
 
 namespace causeway::root {
 namespace {

@@ -74,6 +74,16 @@ int Call::report(const Json& answer, const std::string& sentence) const {
     return 0;
 }
 
+int Call::show(const std::string& path, const std::function<void(const Json&)>& print) const {
+    const Json answer = ask("GET", path);
+    if (answer.is_null() || json) {
+        return report(answer, "");
+    }
+    print(answer);
+    warn_of_missing_sets(answer);
+    return 0;
+}
+
 int Call::confirm(const std::string& what) const {
     if (yes) {
         return 0;
@@ -117,11 +127,17 @@ tl::expected<HttpAnswer, int> send_confirming(const std::string& method, const s
 int Call::change(const std::string& method, const std::string& path, const Json& content,
                  const std::string& sentence) const {
     const auto answer = send_confirming(method, url(path), content.dump(), yes);
-    if (!answer) {
-        return answer.error();
+    return answer ? report(json_or_null(*answer), sentence) : answer.error();
+}
+
+std::string query_text(const Json& parameters) {
+    std::string query;
+    for (const auto& item : parameters.items()) {
+        const Json& value = item.value();
+        query.append(query.empty() ? "?" : "&").append(item.key()).append("=");
+        query.append(escape_url(value.is_string() ? value.get<std::string>() : value.dump()));
     }
-    const auto text = good(*answer);
-    return report(text ? Json::parse(*text) : Json(), sentence);
+    return query;
 }
 
 void warn_of_missing_sets(const Json& answer) {

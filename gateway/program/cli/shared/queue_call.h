@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 
 #include "gateway/program/cli/shared/api_json.h"
@@ -56,6 +57,9 @@ struct Call {
     [[nodiscard]] Json with_settings() const;
     // Effect: prints the answer as JSON, or `sentence` for people. Returns 2 if the answer is null.
     [[nodiscard]] int report(const Json& answer, const std::string& sentence) const;
+    // Effect: GETs, and prints the answer as JSON or by `print`.
+    [[nodiscard]] int show(const std::string& path,
+                           const std::function<void(const Json&)>& print) const;
     // Effect: asks at the terminal whether to do `what`, unless --yes was given. 0: go on.
     [[nodiscard]] int confirm(const std::string& what) const;
 };
@@ -65,6 +69,9 @@ struct Call {
 [[nodiscard]] tl::expected<HttpAnswer, int> send_confirming(const std::string& method,
                                                             const std::string& url,
                                                             const std::string& body, bool yes);
+
+// The members of an object as the query of a URL, such as "?a=1&b=2"; empty if it has none.
+[[nodiscard]] std::string query_text(const Json& parameters);
 
 void warn_of_missing_sets(const Json& answer);
 

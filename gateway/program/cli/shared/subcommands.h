@@ -7,6 +7,7 @@
 #include <CLI/CLI.hpp>
 
 #include "gateway/program/cli/shared/api_json.h"
+#include "gateway/program/cli/shared/display.h"
 
 namespace causeway::root {
 
@@ -34,5 +35,14 @@ struct Subcommands {
         return command;
     }
 };
+
+// An option such as --since, which sets `ms` to a time in the past.
+template <typename Milliseconds>
+CLI::Option* add_time_option(CLI::App& command, const char* flag, Milliseconds& ms,
+                             const char* help) {
+    return command.add_option(flag, ms, help)
+        ->type_name("TIME")
+        ->transform(CLI::Validator(display::to_past_ms, ""));
+}
 
 }  // namespace causeway::root

@@ -77,15 +77,14 @@ private:
 
     // Null when it failed, and stderr says why.
     Json page(const char* cursor_name, const std::string& cursor, std::size_t limit) {
-        const auto text = good(http_.request(
+        Json answer = json_or_null(http_.request(
             "GET", arguments_.api + "/v1/traces/messages?trace=" + escape_url(arguments_.id) +
                        "&message=" + escape_url(arguments_.message) + "&client=" +
                        escape_url(arguments_.client) + "&topic=" + escape_url(arguments_.topic) +
                        "&limit=" + std::to_string(limit) + "&" + cursor_name + "=" + cursor));
-        if (!text) {
+        if (answer.is_null()) {
             return {};
         }
-        Json answer = Json::parse(*text);
         more_ = answer.at("more");
         const std::set<std::string> said = std::exchange(gaps_, {});
         for (const Json& gap : answer.at("gaps")) {

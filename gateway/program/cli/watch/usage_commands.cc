@@ -197,14 +197,11 @@ int list_quotas(const queue_cli::Call& call) {
 }
 
 int show_quota(const queue_cli::Call& call) {
-    const Json quota = call.ask("GET", "");
-    if (quota.is_null() || call.json) {
-        return call.report(quota, "");
-    }
-    display::Rows rows = quota_rows(quota);
-    rows.insert(rows.begin(), {"owner", quota.at("owner").get<std::string>()});
-    display::print_rows(rows);
-    return 0;
+    return call.show("", [](const Json& quota) {
+        display::Rows rows = quota_rows(quota);
+        rows.insert(rows.begin(), {"owner", quota.at("owner").get<std::string>()});
+        display::print_rows(rows);
+    });
 }
 
 // What is not named stays. The revision makes sure that nobody has changed it meanwhile.
@@ -214,16 +211,13 @@ int set_quota(const queue_cli::Call& call) {
         changes["per_device"] = call.filter;
     }
     if (changes.empty()) {
-        std::cerr << "Name at least one limit, such as --sessions 1000. --help lists them.\n";
-        return 2;
+        return print_error("Name at least one limit, such as --sessions 1000. --help lists them.");
     }
     const HttpAnswer held = send_request("GET", call.url(""));
-    const auto text =
-        held.status == 404 ? std::optional<std::string>(R"({"revision":0})") : good(held);
-    if (!text) {
+    Json quota = held.status == 404 ? Json{{"revision", 0}} : json_or_null(held);
+    if (quota.is_null()) {
         return 2;
     }
-    Json quota = Json::parse(*text);
     quota.update(changes, true);
     const Json answer = call.ask("PUT", "", quota);
     return call.report(answer, answer.is_null() ? ""

@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <filesystem>
 #include <system_error>
+#include <utility>
 
 #include <spdlog/spdlog.h>
 #include <nlohmann/json.hpp>
@@ -101,18 +102,13 @@ void Readiness::look() {
                     "a few seconds, and then follow the tokens and products known here");
             }
         }
-        if (!told_) {
-            tell_ports();
+        if (!std::exchange(told_, true)) {
+            if (auto written = write_private(file_, ports_); !written) {
+                spdlog::error("{}", written.error().message);
+            }
+            notify_service_manager("READY=1");
         }
     });
-}
-
-void Readiness::tell_ports() {
-    told_ = true;
-    if (auto written = write_private(file_, ports_); !written) {
-        spdlog::error("{}", written.error().message);
-    }
-    notify_service_manager("READY=1");
 }
 
 }  // namespace causeway::root

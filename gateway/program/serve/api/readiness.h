@@ -34,7 +34,6 @@ public:
 
 private:
     void look();
-    void tell_ports();
 
     io::Loop& loop_;
     const Config& config_;

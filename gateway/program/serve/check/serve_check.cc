@@ -40,7 +40,8 @@ public:
         check_listeners();
         check_auth();
         check_api();
-        check_links();
+        check_link("cluster", config_.tls.link, config_.node.name);
+        check_link("campus", config_.tls.campus, config_.node.campus.name);
         check_collector();
         check_sealing();
         std::cout << (refused_ == 0 ? "a start would take the configuration and its files as they "
@@ -65,7 +66,7 @@ private:
         }
     }
     // Whether it is good.
-    bool take(const Result<>& result, const std::string& part) {
+    bool take(const auto& result, const std::string& part) {
         if (!result) {
             refuse(part, result.error().message);
         }
@@ -91,23 +92,19 @@ private:
             return;
         }
         if (!config_.api.access.oidc.issuer.empty()) {
-            take(read_oidc_files(config_.api.access).map([](const auto&) {}), "api.oidc");
+            take(read_oidc_files(config_.api.access), "api.oidc");
         }
         ApiTls tls;
         if (take(tls.open(config_, now_s_, none_), "api")) {
             warn("api", tls.warnings(now_s_));
         }
     }
-    void check_links() {
-        check_link("cluster", config_.tls.link, config_.node.name);
-        check_link("campus", config_.tls.campus, config_.node.campus.name);
-    }
     void check_link(const char* part, const certs::PeerTlsConfig& files, const std::string& name) {
         if (files.certificate.empty()) {
             return;
         }
         const auto links = certs::PeerTls::open(files);
-        if (take(links ? Result<>() : tl::unexpected(links.error()), part)) {
+        if (take(links, part)) {
             warn(part, links->warnings(now_s_, kWarnDays));
             take(links->check_fit(name), part);
         }

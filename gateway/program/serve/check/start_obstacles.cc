@@ -107,8 +107,8 @@ Result<> check_contents(const Config& config) {
     node::NodeOptions options = config.node;
     const std::string& folder = options.data_dir;
     if (const auto mark =
-            io::read_text(folder + "/" + std::string(node::kLevelMarkFile), kSmallFileBytesMax)) {
-        if (const auto level = node::check_level_mark(*mark, folder, program_level()); !level) {
+            io::read_text(folder + "/" + std::string(node::kLevelFileName), kSmallFileBytesMax)) {
+        if (const auto level = node::check_level_file(*mark, folder, program_level()); !level) {
             return tl::unexpected(level.error());
         }
     }
@@ -116,7 +116,7 @@ Result<> check_contents(const Config& config) {
     if (!origin) {
         return tl::unexpected(origin.error());
     }
-    options.sets = origin->id.empty() ? sets_to_open(options) : origin->sets;
+    options.sets = origin->backup_id.empty() ? sets_to_open(options) : origin->founding_set_count;
     UnlockedFiles files(folder);
     return node::check_data_directory(options, !config.tls.link.certificate.empty(), files);
 }

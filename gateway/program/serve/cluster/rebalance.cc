@@ -25,8 +25,7 @@ bool has_surplus(std::uint64_t clients, std::uint64_t mean) { return clients > m
 // Empty if any word is no number.
 std::vector<std::uint64_t> numbers_in(std::string_view text) {
     std::vector<std::uint64_t> numbers;
-    const std::vector<std::string> words = absl::StrSplit(std::string(text), ' ');
-    for (const std::string& word : words) {
+    for (const auto word : absl::StrSplit(std::string(text), ' ')) {
         if (!absl::SimpleAtoi(word, &numbers.emplace_back())) {
             return {};
         }

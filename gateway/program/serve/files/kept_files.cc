@@ -52,10 +52,6 @@ std::vector<std::string> paths_of(const std::vector<std::string*>& files) {
     return paths;
 }
 
-tl::unexpected<Error> unwritten(const std::string& path) {
-    return fail("cannot write " + path + ": " + std::generic_category().message(errno));
-}
-
 std::string place_of_copy(const std::string& name) { return "last-good " + name; }
 
 // `key` names the member that is to be a file's path. Older copies have only "path".
@@ -133,7 +129,7 @@ Result<> KeptFiles::write(const std::string& name, const std::string& bytes) {
         return {};
     }
     if (::mkdir(folder_.c_str(), 0700) != 0 && errno != EEXIST) {
-        return unwritten(folder_);
+        return fail("cannot write " + folder_ + ": " + std::generic_category().message(errno));
     }
     return write_private(path, stored);
 }

@@ -44,7 +44,7 @@ void BrokerWatch::look() {
 void BrokerWatch::take_vitals(const node::Vitals& vitals) {
     std::set<NodeId> heard;
     for (const auto& [id, member] : vitals.members) {
-        if (member.heard || id == known_.self) {
+        if (member.is_reachable || id == known_.self) {
             heard.insert(id);
         } else {
             known_.nodes.erase(id);

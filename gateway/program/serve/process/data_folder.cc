@@ -37,20 +37,6 @@ bool close_to_others(const fs::path& path, fs::perms taken = kOthers) {
     return !error || error == std::errc::no_such_file_or_directory;
 }
 
-// The folder and the files right in it. What a link in it leads to is not the hub's. Returns a file
-// that stays open, else nothing.
-std::string close_folder(const fs::path& folder) {
-    std::string open;
-    (void)close_to_others(folder);  // a volume can belong to somebody else; the files are ours
-    for (const fs::path& file : files_in(folder)) {
-        std::error_code ignored;
-        if (fs::is_regular_file(fs::symlink_status(file, ignored)) && !close_to_others(file)) {
-            open = file;
-        }
-    }
-    return open;
-}
-
 // With `--data-dir /etc` or `/tmp` nobody may be locked out of what others have there. A folder of
 // the hub's holds only what the hub makes, and its certificates.
 bool is_ours(const fs::path& folder) {
@@ -64,9 +50,8 @@ bool is_ours(const fs::path& folder) {
             name = name.stem();
         }
         const auto is_name = [&name](const char* one) { return name == one; };
-        ours = std::any_of(std::begin(kOwnFiles), std::end(kOwnFiles), is_name) ||
-               std::any_of(std::begin(kOwnFolders), std::end(kOwnFolders), is_name) ||
-               name == "certs" || name == "lost+found";
+        ours = std::ranges::any_of(kOwnFiles, is_name) ||
+               std::ranges::any_of(kOwnFolders, is_name) || name == "certs" || name == "lost+found";
     }
     return ours && !error;
 }
@@ -93,17 +78,21 @@ Result<std::string> open_data_folder(const std::string& folder) {
         (void)close_to_others(
             path, fs::exists(path / "certs", ignored) ? kOthers & ~kOthersPass : kOthers);
     }
-    std::string open;
+    std::vector<fs::path> files;
     for (const char* file : kOwnFiles) {
-        std::error_code ignored;
-        if (fs::is_regular_file(fs::symlink_status(path / file, ignored)) &&
-            !close_to_others(path / file)) {
-            open = path / file;
-        }
+        files.push_back(path / file);
     }
     for (const char* part : kOwnFolders) {
-        if (std::string left = close_folder(path / part); !left.empty()) {
-            open = std::move(left);
+        // A volume can belong to somebody else, but the files right in it are ours.
+        (void)close_to_others(path / part);
+        std::ranges::move(files_in(path / part), std::back_inserter(files));
+    }
+    std::string open;
+    for (const fs::path& file : files) {
+        std::error_code ignored;
+        // What a link leads to is not the hub's.
+        if (fs::is_regular_file(fs::symlink_status(file, ignored)) && !close_to_others(file)) {
+            open = file;
         }
     }
     return open.empty() ? open

@@ -7,7 +7,6 @@
 #include <memory>
 #include <mutex>
 #include <optional>
-#include <utility>
 
 #include <spdlog/async.h>
 #include <spdlog/pattern_formatter.h>

@@ -27,10 +27,7 @@ void Watchdog::start(std::uint64_t limit_ms) {
     }
 }
 
-bool Watchdog::waits() const {
-    return std::any_of(watched_.begin(), watched_.end(),
-                       [](const Watched& one) { return one.silent; });
-}
+bool Watchdog::waits() const { return std::ranges::any_of(watched_, &Watched::silent); }
 
 void Watchdog::tick() {
     for (Watched& one : watched_) {

@@ -83,7 +83,6 @@ Result<OwnRules::Set> OwnRules::read() {
     }
     sources_ = *sources;
     set_ = std::move(*set);
-    note_paths(*sources);
     warn_unless_kept(kept_.keep_rules(dir_, *sources));
     return set_;
 }
@@ -103,19 +102,12 @@ void OwnRules::note_change(Files sources) {
     }
 }
 
-void OwnRules::note_paths(const std::vector<rules::SourceFile>& sources) {
-    paths_.clear();
-    for (const rules::SourceFile& source : sources) {
-        paths_.push_back(source.path);
-    }
-}
-
 // A link that leads nowhere is passed over, but not if rules in force came by it.
 std::string OwnRules::what_is_away() const {
     for (const std::string& link : links_away(dir_)) {
-        for (const std::string& path : paths_) {
-            if (path.starts_with(link + "/")) {
-                return (path + " is gone, for ")
+        for (const rules::SourceFile& file : sources_) {
+            if (file.path.starts_with(link + "/")) {
+                return (file.path + " is gone, for ")
                     .append(link)
                     .append(" leads nowhere: mount what it leads to, or remove the link");
             }
@@ -132,10 +124,10 @@ std::vector<rules::SourceFile> OwnRules::named_sources() const {
     return named;
 }
 
-void OwnRules::add_to(node::BackupFiles& files, const keyring::Keyring& keys) const {
+void OwnRules::add_to(node::RuleAndAuditFiles& files, const keyring::Keyring& keys) const {
     for (const rules::SourceFile& file : named_sources()) {
         const std::string place = keyring::place_of_backed_up_rules(file.path);
-        files.rules.push_back({file.path, keys.seal(place, file.text)});
+        files.rule_files.push_back({file.path, keys.seal(place, file.text)});
     }
 }
 
@@ -166,7 +158,6 @@ Result<OwnRules::Set> OwnRules::read_without_links() {
     }
     auto set = sources->empty() ? fail("there are none") : compile(*sources);
     if (set) {
-        note_paths(*sources);
         static_cast<void>(kept_.keep_rules(dir_, *sources));
     }
     return set;
@@ -196,7 +187,6 @@ Result<OwnRules::Set> OwnRules::open(bool ran_before, std::vector<rules::SourceF
     }
     if (former) {
         sources_ = *former;
-        note_paths(sources_);
     }
     if (dir_.empty() && !defines_anything(sources_)) {
         return nullptr;

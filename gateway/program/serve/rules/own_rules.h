@@ -34,7 +34,6 @@ public:
     // An empty `dir` means that there are no rule files. `kept` must outlive this object.
     OwnRules(std::string dir, KeptFiles& kept) : dir_(std::move(dir)), kept_(kept) {}
 
-    [[nodiscard]] const std::string& dir() const { return dir_; }
     // Effect: reads the files, or if they are invalid or gone, the copies of the last valid ones,
     // or else `restored`. Null: there is no folder, and there were no rules. Errors, one line: none
     // is valid. `ran_before`: a hub that has run, maybe without the rules in linked folders, starts
@@ -54,12 +53,10 @@ public:
     // as by `git pull`, must not be read as a rule set.
     [[nodiscard]] bool are_still();
     [[nodiscard]] Standing standing() const;
-    // The files of the last valid rule set.
-    [[nodiscard]] const std::vector<rules::SourceFile>& sources() const { return sources_; }
-    // Like sources(), with paths relative to the folder.
+    // The files of the last valid rule set, with paths relative to the folder.
     [[nodiscard]] std::vector<rules::SourceFile> named_sources() const;
     // Effect: `files` has them too, sealed if `keys` says so.
-    void add_to(node::BackupFiles& files, const keyring::Keyring& keys) const;
+    void add_to(node::RuleAndAuditFiles& files, const keyring::Keyring& keys) const;
     // Effect: `changed` is called whenever a valid rule set follows another.
     void on_change(std::function<void(Files before, Files after)> changed) {
         changed_ = std::move(changed);
@@ -70,7 +67,6 @@ private:
     Result<Set> read();
     Result<Set> read_without_links();
     Result<Set> compile(const std::vector<rules::SourceFile>& sources);
-    void note_paths(const std::vector<rules::SourceFile>& sources);
     [[nodiscard]] std::string what_is_away() const;
     void note_change(Files sources);
     void compare_with_baseline();
@@ -78,18 +74,17 @@ private:
 
     std::string dir_;
     KeptFiles& kept_;
-    std::uint64_t fingerprint_ = 0;   // 0: the files could not be read
-    std::uint64_t seen_ = 0;          // by are_still()
-    std::vector<std::string> paths_;  // of the files of the last valid rule set
-    Set set_;                         // the last valid one
-    bool emptied_ = false;            // there were rules, and no rule file is left
+    std::uint64_t fingerprint_ = 0;  // 0: the files could not be read
+    std::uint64_t seen_ = 0;         // by are_still()
+    Set set_;                        // the last valid one
+    bool emptied_ = false;           // there were rules, and no rule file is left
     // These three are digests of texts.
     std::string read_;      // of the files as they were last read, valid or not
     std::string active_;    // of the cluster's version; empty: the files count
     std::string baseline_;  // of the files when they last counted, or were the same as a version
     bool ignored_change_ = false;
     std::string fault_;
-    std::vector<rules::SourceFile> sources_;
+    std::vector<rules::SourceFile> sources_;  // of the last valid rule set
     std::function<void(Files, Files)> changed_;
 };
 

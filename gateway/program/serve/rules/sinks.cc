@@ -132,8 +132,7 @@ void Sinks::use(const std::shared_ptr<const rules::RuleSet>& set, rules::SinkRea
     rules::SinkBudget budget(reach_);
     for (const rules::SinkConfig& sink : *configs_) {
         static_cast<void>(budget.admit(sink));  // The runners report those that do not fit.
-        std::vector<std::string> read = rules::files_read(reach_, sink);
-        std::move(read.begin(), read.end(), std::back_inserter(files_));
+        std::ranges::move(rules::files_read(reach_, sink), std::back_inserter(files_));
     }
     io::keep_from_clients(static_cast<int>(budget.kept_from_clients()));
     make();
@@ -195,8 +194,7 @@ void Sinks::make() {
         [configs = *configs_, reach = reach_](Lane& lane, Take<rules::SinkProblem> answer) {
             std::vector<rules::SinkProblem> problems;
             for (const auto& runner : lane.runners) {
-                std::vector<rules::SinkProblem> found = runner->apply(configs, reach);
-                std::move(found.begin(), found.end(), std::back_inserter(problems));
+                std::ranges::move(runner->apply(configs, reach), std::back_inserter(problems));
             }
             answer(std::move(problems));
         },

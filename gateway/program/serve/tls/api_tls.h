@@ -23,7 +23,6 @@ public:
     // api() and registration() are null if that listener has no TLS.
     [[nodiscard]] std::shared_ptr<certs::SslContext> api() const;
     [[nodiscard]] std::shared_ptr<certs::SslContext> registration() const;
-    [[nodiscard]] bool any() const { return api_ || registration_; }
 
     // The contexts that refresh() has renewed; null: unchanged.
     struct Fresh {

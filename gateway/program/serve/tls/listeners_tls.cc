@@ -86,16 +86,6 @@ Result<> ListenersTls::open_psks(Listener& listener) {
     return {};
 }
 
-Result<> ListenersTls::open_one(const ListenerConfig& config, std::int64_t now_s, Listener& out) {
-    auto tls = ServedTls::open(tls_config(config), preparation(config), now_s, *kept_);
-    if (!tls) {
-        return tl::unexpected(tls.error());
-    }
-    out.tls.emplace(std::move(*tls));
-    out.psk_file = config.psk_file;
-    return open_psks(out);
-}
-
 Result<> ListenersTls::open(const std::vector<ListenerConfig>& listeners, std::int64_t now_s,
                             KeptFiles& kept) {
     kept_ = &kept;
@@ -104,7 +94,13 @@ Result<> ListenersTls::open(const std::vector<ListenerConfig>& listeners, std::i
         if (!config.tls) {
             continue;
         }
-        if (auto opened = open_one(config, now_s, listener); !opened) {
+        auto tls = ServedTls::open(tls_config(config), preparation(config), now_s, kept);
+        if (!tls) {
+            return tl::unexpected(tls.error());
+        }
+        listener.tls.emplace(std::move(*tls));
+        listener.psk_file = config.psk_file;
+        if (auto opened = open_psks(listener); !opened) {
             return opened;
         }
         tell(listener, listeners_.size() - 1);

@@ -53,7 +53,6 @@ private:
             return psk_fault.empty() ? tls->fault() : psk_fault;
         }
     };
-    Result<> open_one(const ListenerConfig& config, std::int64_t now_s, Listener& out);
     Result<> open_psks(Listener& listener);
     // True: there are others now.
     bool refresh_psks(Listener& listener, bool always);

@@ -128,7 +128,7 @@ TEST_P(RecordStream, CompactionEndsAtABatchThatHasChanged) {
 TEST_P(RecordStream, RecordsOfAnUnknownStreamWaitInOrderUpToABound) {
     route(2, 0, "a");
     route(2, 0, "b");
-    constexpr std::size_t kLarge = Intake::kUndefinedStreamRecordBytesMax / 4;
+    constexpr std::size_t kLarge = RecordIntake::kUndefinedStreamRecordBytesMax / 4;
     for (int i = 0; i < 4; ++i) {
         EXPECT_EQ(route(2, 3, std::string(kLarge, 'x')), ResultCode::kOk);
     }
@@ -265,7 +265,8 @@ TEST_P(RecordStream, AHomeThatFellBehindLearnsItsStreamAndGivesNoOffsetAgain) {
     route(1, 1, "kept");
     sets.pump();
     sets.rig(1).crash();
-    reconcile({&sets.rig(1).machine(), &sets.rig(2).machine(), &sets.rig(3).machine()}, kRestored);
+    reconcile_recovered_sets(
+        {&sets.rig(1).machine(), &sets.rig(2).machine(), &sets.rig(3).machine()}, kRestored);
     sets.start_anew();
     EXPECT_EQ(fetch(1).fault, Fault::kNone) << "a consumer may have had the lost record";
     EXPECT_EQ(fetch(1).end, 0U);

@@ -274,8 +274,9 @@ TEST_P(StreamRetention, ARecoveredSetLearnsOfTheGroupsAgain) {
     sets.rig(1).kv().flush();
     commit(sets.key_in(2), 3);
     sets.rig(1).crash();
-    reconcile({&sets.rig(1).machine(), &sets.rig(2).machine(), &sets.rig(3).machine()},
-              kRestoreOffsetLeapBelowLevel21);
+    reconcile_recovered_sets(
+        {&sets.rig(1).machine(), &sets.rig(2).machine(), &sets.rig(3).machine()},
+        kRestoreOffsetLeapBelowLevel21);
     sets.start_anew();
     pass_s(8 * kDayS);
     EXPECT_EQ(start(), 3);

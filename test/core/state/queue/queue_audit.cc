@@ -118,7 +118,7 @@ private:
         std::string record;
         need(kv_.get(key_of(Table::kMeta), record) && decode(record, meta), "the set has no time");
         const SetMs due = std::max(meta.calendar.end_of(0, due_), meta.time);
-        need(due_ == 0 || (part_.timer_at != 0 && part_.timer_at <= due),
+        need(due_ == 0 || (part_.next_work_due_at != 0 && part_.next_work_due_at <= due),
              "something is due before its timer");
     }
 
@@ -176,11 +176,11 @@ private:
         if (mark.has_attempt_history) {
             expected_.insert(key_of(Table::kAttempts, part_.storage_id, n));
         }
-        if (mark.is_ahead_of_leased_followers) {
+        if (mark.has_leased_key_successors) {
             need(std::exchange(lines_[hash64(stored.message.key)].ahead, n) == 0, "two are ahead");
         }
-        if (mark.standing == Standing::kReady && mark.is_ahead_of_leased_followers) {
-            expect_in(part_.storage_id, DueList::kReadyAheadOfLeasedFollowers, 0, last_);
+        if (mark.standing == Standing::kReady && mark.has_leased_key_successors) {
+            expect_in(part_.storage_id, DueList::kReadyWithLeasedSuccessors, 0, last_);
         } else if (mark.standing == Standing::kReady) {
             const std::string consumer = mark.is_reserved_for_consumer ? mark.consumer : "";
             expect_in(part_.storage_id, ready_list(consumer, {}), 0, last_);
@@ -210,14 +210,15 @@ private:
             need(row.unblocked_message_count == line.out &&
                      row.blocked_message_count == line.behind.size(),
                  "the counts of a key");
-            need(row.message_ahead_of_followers == line.ahead &&
+            need(row.requeued_predecessor_number == line.ahead &&
                      std::includes(line.leased.begin(), line.leased.end(),
-                                   row.leased_follower_numbers.begin(),
-                                   row.leased_follower_numbers.end()),
+                                   row.leased_successor_numbers.begin(),
+                                   row.leased_successor_numbers.end()),
                  "the run of a key");
-            const bool passes = row.message_ahead_of_followers != 0 &&
-                                row.leased_follower_numbers.size() + 1 == line.out &&
-                                row.message_ahead_of_followers < row.leased_follower_numbers.at(0);
+            const bool passes =
+                row.requeued_predecessor_number != 0 &&
+                row.leased_successor_numbers.size() + 1 == line.out &&
+                row.requeued_predecessor_number < row.leased_successor_numbers.at(0);
             need(line.out == 1 || (line.out > 1 && (passes || line.leased.size() == line.out)),
                  "INV-key-order: neither one message nor one run is out");
             for (const std::uint64_t n : line.behind) {
@@ -277,7 +278,7 @@ private:
         const bool has_split = kv_.get(key_of(Table::kSplit), split);
         DedupArrivalNumbers range;
         get_row(kv_, key_of(table), range);
-        need((range.first_number == range.end_number) == (range.timer_at == 0),
+        need((range.first_number == range.end_number) == (range.next_erasure_at == 0),
              "the timer of remembered ids");
         std::set<std::string, std::less<>> listed;
         std::map<std::string, std::uint64_t> bytes;  // by scope

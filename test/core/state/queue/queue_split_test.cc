@@ -340,7 +340,8 @@ TEST_P(QueueSplit, ARecoveryThatHasLostTheWordClearsTheOutbox) {
     sets.rig(3).crash();
     EXPECT_EQ(callable(), "");
     const SlotMap slots = sets.rig(1).machine().layout()->slots;
-    reconcile({&sets.rig(1).machine(), &sets.rig(2).machine(), &sets.rig(3).machine()}, 1, &slots);
+    reconcile_recovered_sets(
+        {&sets.rig(1).machine(), &sets.rig(2).machine(), &sets.rig(3).machine()}, 1, &slots);
     EXPECT_EQ(callable(), "b");
 }
 

@@ -393,7 +393,7 @@ TEST_P(Folding, AnOwnerThatHasLostItsFoldsGetsThemInARecovery) {
         sets.rig(set).crash();
         machines.push_back(&sets.rig(set).machine());
     }
-    reconcile(machines, 1'000'000);
+    reconcile_recovered_sets(machines, 1'000'000);
     sets.start_anew();
     EXPECT_EQ(interests(), 3U);
     send(last, "x");

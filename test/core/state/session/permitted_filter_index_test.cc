@@ -69,7 +69,7 @@ protected:
         Publish message;
         message.topic = topic;
         message.body = body;
-        CostMeter meter;
+        ApplyCostMeter meter;
         Outputs out;
         out.meter = &meter;
         rig.machine().publish_unlogged(message, {}, out);

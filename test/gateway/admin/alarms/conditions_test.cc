@@ -58,9 +58,9 @@ TEST_F(Conditions, Disk) {
 }
 
 TEST_F(Conditions, TheRoomForBacklogs) {
-    node::BacklogCapacity& room = vitals.backlogs;
-    room.held = {.inboxes = 1U << 20, .outboxes = 99U << 20};
-    room.held_bytes = 100U << 20;
+    node::BacklogCapacity& room = vitals.backlog_capacity;
+    room.used_by_kind = {.inboxes = 1U << 20, .outboxes = 99U << 20};
+    room.used_bytes = 100U << 20;
     room.until_full_ms = 3 * 3'600'000;
     facts.wall_s = 0;
     EXPECT_EQ(with(room.left_bytes, 400U << 20), "");
@@ -77,8 +77,8 @@ TEST_F(Conditions, InboxesAndWays) {
     EXPECT_EQ(with(facts.inboxes_full_percent["a/b"], 98), "inbox_full/a%2Fb!");
     EXPECT_EQ(with(facts.inboxes_full_percent["a/b"], 50), "inbox_full/a%2Fb");
     EXPECT_EQ(with(facts.inboxes_full_percent["a/b"], 37), "");
-    EXPECT_EQ(with(facts.sets[1].ways_full_percent, 49), "ways_full/1?");
-    EXPECT_EQ(with(facts.sets[1].ways_full_percent, 50), "ways_full/1");
+    EXPECT_EQ(with(facts.sets[1].peer_channels_full_percent, 49), "ways_full/1?");
+    EXPECT_EQ(with(facts.sets[1].peer_channels_full_percent, 50), "ways_full/1");
     EXPECT_EQ(with(facts.sets[1].peer_channels[2].age_ms, 60'000), "ways_full/1 way_old/2");
 }
 
@@ -98,9 +98,9 @@ TEST_F(Conditions, AWayIsAsOldAsItsOldestItem) {
 }
 
 TEST_F(Conditions, SetsNearTheirLimits) {
-    facts.growth.advice = {{.text = "large"}};
+    facts.growth.advice = {{.problem_text = "large"}};
     EXPECT_EQ(found(), "set_limit");
-    facts.growth.advice.push_back({.sets = 4, .text = "busy"});
+    facts.growth.advice.push_back({.advised_set_count = 4, .problem_text = "busy"});
     EXPECT_EQ(found(), "needs_sets/4");
     EXPECT_EQ(cause(), "A set is near its limit: busy.");
     EXPECT_TRUE(remedy_of(findings_of(facts, options).at(0))
@@ -111,11 +111,12 @@ TEST_F(Conditions, SetsNearTheirLimits) {
 
 TEST_F(Conditions, ABusyPrefixGetsACommandOnlyIfThatIsExact) {
     const auto remedy = [&](const std::string& prefix) {
-        facts.growth.advice = {
-            {.limit = node::GrowthAdvice::Limit::kPrefix, .text = "busy", .prefix = prefix}};
+        facts.growth.advice = {{.bottleneck = node::GrowthAdvice::Bottleneck::kPrefix,
+                                .problem_text = "busy",
+                                .prefix = prefix}};
         return remedy_of(findings_of(facts, options).at(0));
     };
-    facts.growth.progress.wanted = 2;
+    facts.growth.progress.target_set_count = 2;
     EXPECT_TRUE(remedy("$a/b; c").starts_with("Run `causeway cluster spread '$a/b; c'`"));
     EXPECT_EQ(remedy("a/b").find("grow"), std::string::npos);
     EXPECT_EQ(found(), "busy_prefix/a%2Fb");
@@ -124,7 +125,7 @@ TEST_F(Conditions, ABusyPrefixGetsACommandOnlyIfThatIsExact) {
         EXPECT_EQ(remedy(odd).find("cluster spread"), std::string::npos);
         EXPECT_EQ(found(), "busy_prefix");
     }
-    facts.growth.progress.wanted = 1;
+    facts.growth.progress.target_set_count = 1;
     EXPECT_NE(remedy("a/b").find("`causeway cluster grow --sets 2`"), std::string::npos);
 }
 
@@ -132,7 +133,8 @@ TEST_F(Conditions, GrowthThatGetsNoFurther) {
     MonoMs now = 0;
     const auto later = [&](node::GrowthStage stage, std::uint64_t copied_bytes) {
         now += options.growth_stuck_ms;
-        facts.growth.advance({.stage = stage, .sets = 2, .copied_bytes = copied_bytes}, now);
+        facts.growth.advance({.stage = stage, .set_count = 2, .split_copied_bytes = copied_bytes},
+                             now);
         return found();
     };
     EXPECT_EQ(later(node::GrowthStage::kNone, 0), "");
@@ -180,7 +182,7 @@ TEST_F(Conditions, SlowAndStalledFsync) {
     EXPECT_EQ(with(facts.mean_sync_ms, 249), "fsync_slow/n1?");
     EXPECT_EQ(with(facts.mean_sync_ms, 250), "fsync_slow/n1");
     facts.mean_sync_ms = 0;
-    EXPECT_EQ(with(vitals.log.oldest_pending_ms, 5'000), "fsync_slow/n1!");
+    EXPECT_EQ(with(vitals.wal_status.oldest_pending_ms, 5'000), "fsync_slow/n1!");
     EXPECT_EQ(cause(), "A write to the disk of n1 takes 5 s.");
     EXPECT_EQ(with(options.fsync_ms, 0), "");
 }
@@ -255,7 +257,7 @@ TEST_F(Conditions, NodesAndSets) {
     vitals.groups[GroupId(2)].voters.pop_back();
     EXPECT_EQ(found(), "set_weak");
     EXPECT_EQ(cause(), "Fewer than 3 voters are there for set 2.");
-    vitals.members[NodeId(3)].heard = false;
+    vitals.members[NodeId(3)].is_reachable = false;
     vitals.groups[GroupId(0)].leader = {};
     EXPECT_EQ(found(), "node_away/n3 set_leaderless! set_weak");
     EXPECT_EQ(cause(1), "n1 reaches no leader of the control group.");
@@ -265,12 +267,12 @@ TEST_F(Conditions, NodesAndSets) {
 TEST_F(Conditions, ABrokenLinkIsNamedUnlessItsPeerIsAway) {
     node::Vitals::Member& peer = vitals.members[NodeId(2)];
     peer.lacks_direct_link = true;
-    peer.relay = "n3";
+    peer.relay_node_name = "n3";
     EXPECT_EQ(found(), "link_broken/n1/n2");
     EXPECT_EQ(cause(), "n1 has no direct link to n2, and n3 is relaying.");
-    peer.relay.clear();
+    peer.relay_node_name.clear();
     EXPECT_EQ(cause(), "n1 has no direct link to n2, and no node is relaying.");
-    peer.heard = false;
+    peer.is_reachable = false;
     EXPECT_EQ(found(), "node_away/n2 set_weak");
 }
 
@@ -304,7 +306,7 @@ TEST_F(Conditions, LagIsOfVotersThatAreHeard) {
     set.members = {{NodeId(1), Index(10'001)}, {NodeId(2), Index(5'000)}, {NodeId(3), Index(0)}};
     EXPECT_EQ(found(), "lag/n2");
     EXPECT_EQ(cause(), "n2 is 5000 entries behind in set 2.");
-    vitals.members[NodeId(2)].heard = false;
+    vitals.members[NodeId(2)].is_reachable = false;
     set.applied = Index(6'000);
     EXPECT_EQ(found(), "node_away/n2 set_weak lag/n1?");
 }

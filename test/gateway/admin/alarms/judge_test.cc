@@ -45,7 +45,7 @@ TEST_F(Judging, AChangeMustLastWithoutABreak) {
     const auto told = announcements_of(book);
     ASSERT_EQ(told.size(), 2U);
     EXPECT_EQ(told[0].body, announcements_of(raised).at(0).body);
-    EXPECT_TRUE(told[1].cleared && told[1].number > told[0].number);
+    EXPECT_TRUE(told[1].cleared && told[1].sequence_number > told[0].sequence_number);
     EXPECT_EQ(told[1].topic, "$SYS/alarms/disk/n2");
 }
 
@@ -76,7 +76,7 @@ TEST_F(Judging, AnotherSeverityIsAnnounced) {
     EXPECT_EQ(book.raised.at("disk/n2"), first);
     see({disk(Severity::kCritical)}, 0);
     EXPECT_EQ(book.raised.at("disk/n2").severity, Severity::kCritical);
-    EXPECT_GT(announcements_of(book).at(0).number, first.raised_number);
+    EXPECT_GT(announcements_of(book).at(0).sequence_number, first.raised_number);
     see({disk()}, 60);
     EXPECT_EQ(book.raised.at("disk/n2").severity, Severity::kWarning);
     EXPECT_EQ(book.raised.at("disk/n2").raised_ms, first.raised_ms);
@@ -91,7 +91,7 @@ TEST_F(Judging, AnEnlargedDiskHasItsNewFiguresAtOnce) {
     see({enlarged}, 0);
     EXPECT_EQ(book.raised.at("disk/n2").cause, enlarged.cause);
     EXPECT_EQ(book.raised.at("disk/n2").severity, Severity::kWarning);
-    EXPECT_GT(announcements_of(book).at(0).number, first.raised_number);
+    EXPECT_GT(announcements_of(book).at(0).sequence_number, first.raised_number);
 }
 
 TEST_F(Judging, AListOfSetsIsKeptTrueWithoutAnAnnouncement) {
@@ -135,7 +135,7 @@ TEST_F(Judging, ALossIsRaisedAtOnceAndAgainWhenItGrows) {
     ASSERT_EQ(see(first, 0), 1U);
     const std::uint64_t number = book.number;
     see(lose(2, Loss::kQueueFull, 2, 9'000), 60);
-    EXPECT_GT(announcements_of(book).at(0).number, number);
+    EXPECT_GT(announcements_of(book).at(0).sequence_number, number);
     const Book both = book;
     round.all_sets = false;
     see(first, 200);

@@ -47,8 +47,8 @@ protected:
                                            .upto = count})
             .code;
     }
-    QueueSurvey survey(std::uint32_t set) {
-        QueueSurvey found;
+    AlarmSurvey survey(std::uint32_t set) {
+        AlarmSurvey found;
         found.current_set = set;
         found.inbox_threshold_percent = 50;
         do {
@@ -88,7 +88,7 @@ TEST_F(SetLosses, TheSurveyWarnsAtHalfOfAShare) {
     publish(1, 1, 1U << 20);
     EXPECT_EQ(survey(1).inboxes_full_percent[app], 50U);
     publish(2, 2, 512U << 10);
-    EXPECT_EQ(survey(2).sets[2].ways_full_percent, 50U);
+    EXPECT_EQ(survey(2).sets[2].peer_channels_full_percent, 50U);
     EXPECT_EQ(survey(2).sets[2].peer_channels[1].items, 2U);
 }
 
@@ -120,13 +120,13 @@ TEST(InboxSurvey, FindsTheFullestAmongManyInSlices) {
     }
     commands.push_back(rig.publish_command("t", "for all", 1));
     rig.entry(commands);
-    QueueSurvey survey;
+    AlarmSurvey survey;
     survey.inbox_threshold_percent = 50;
     rig.machine().survey_queues(survey);
     EXPECT_FALSE(survey.is_current_set_surveyed());
     rig.machine().survey_queues(survey);
     EXPECT_TRUE(survey.is_current_set_surveyed());
-    EXPECT_EQ(survey.inboxes_full_percent.size(), QueueSurvey::kReportedPerFigureMax);
+    EXPECT_EQ(survey.inboxes_full_percent.size(), AlarmSurvey::kReportedPerFigureMax);
     EXPECT_EQ(survey.inboxes_full_percent["z"], 100U);
 }
 

@@ -11,7 +11,7 @@ namespace {
 class AlarmState : public testing::Test {
 protected:
     // Returns the number of slices.
-    int go_through(QueueSurvey& survey) {
+    int go_through(AlarmSurvey& survey) {
         survey.queue_thresholds = {60'000, 80, 1};
         survey.now = rig.now();
         int slices = 0;
@@ -42,8 +42,8 @@ TEST_F(AlarmState, TheSurveyFindsOldAndFullQueuesAndDeadLetters) {
         QueueApp(rig, name).send("a b c d");
     }
     rig.pass_s(1);
-    QueueSurvey survey;
-    survey.sink_dead_letters = {"", "of-sink", "absent"};
+    AlarmSurvey survey;
+    survey.sink_dead_letter_queues = {"", "of-sink", "absent"};
     survey.figures_by_reported_queue.try_emplace("watched");
     go_through(survey);
     EXPECT_EQ(survey.figures_by_reported_queue.size(), 5U);
@@ -65,11 +65,11 @@ TEST_F(AlarmState, ManyQueuesAreSurveyedInSlicesWithoutReadingMessages) {
     rig.pass_ms(60'000);
     rig.written();
     rig.read_bytes();
-    QueueSurvey survey;
+    AlarmSurvey survey;
     survey.figures_by_reported_queue.try_emplace("1999");
     EXPECT_GT(go_through(survey), 3);
     EXPECT_EQ(survey.scanned_queue_count, 1'000U);
-    EXPECT_EQ(survey.figures_by_reported_queue.size(), QueueSurvey::kReportedPerFigureMax + 1);
+    EXPECT_EQ(survey.figures_by_reported_queue.size(), AlarmSurvey::kReportedPerFigureMax + 1);
     EXPECT_EQ(survey.figures_by_reported_queue["1999"].age_ms, 60'000U);
     EXPECT_EQ(rig.written() + rig.read_bytes(), 0U);
 }

@@ -107,7 +107,7 @@ TEST(Head, OfALaterFormatNamesItsProgram) {
 }
 
 TEST(Cut, ComesBackFromItsBytes) {
-    node::Cut read;
+    node::BackupCut read;
     ASSERT_TRUE(decode(encode(two_sets().cut), read));
     EXPECT_EQ(json_of(read), json_of(two_sets().cut));
 }
@@ -134,9 +134,9 @@ TEST(Cut, HasAllSetsOfOneLayoutWhoseIdsMayHaveGaps) {
     EXPECT_FALSE(node::check_cut_consistency(sets));  // The other set has not heard of it.
     sets[2].set_count = 3;
     EXPECT_TRUE(node::check_cut_consistency(sets));
-    sets[1].since = 10;
+    sets[1].incremental_base_index = 10;
     EXPECT_TRUE(follows(grown, two_sets()));
-    sets[3].since = 10;
+    sets[3].incremental_base_index = 10;
     EXPECT_FALSE(follows(grown, two_sets()));
 }
 
@@ -161,9 +161,9 @@ TEST(Chain, NeedsEachLogToBeginWhereTheOneBeforeEnds) {
     all[0].head = two_sets('a');
     all[1].head = two_sets('b');
     all[1].head.base = all[0].head.cut.id;
-    all[1].head.cut.sets[1].since = 10;
+    all[1].head.cut.sets[1].incremental_base_index = 10;
     EXPECT_EQ(chain_to(all[1], all).value().size(), 2U);
-    all[1].head.cut.sets[1].since = 9;
+    all[1].head.cut.sets[1].incremental_base_index = 9;
     EXPECT_THAT(fault_of(chain_to(all[1], all)), HasSubstr("missing"));
     all[0].head.base = all[0].head.cut.id;
     EXPECT_FALSE(chain_to(all[0], all)) << "a circle";

@@ -83,7 +83,7 @@ protected:
     // The texts of the next page, joined.
     std::string read(const std::string& query) {
         const Json question =
-            log_question(get_of("?" + query + "&after=" + text_in(page_, "next"))).value();
+            log_question(get_of("?" + query + "&after=" + text_under(page_, "next"))).value();
         std::vector<api::NodeSays> said;
         said.reserve(rings_.size());
         for (const auto& [node, ring] : rings_) {
@@ -93,7 +93,7 @@ protected:
         page_ = Json::parse(log_page(question, Answers(said)).body);
         std::string texts;
         for (const Json& line : page_["lines"]) {
-            texts += text_in(line, "text");
+            texts += text_under(line, "text");
         }
         return texts;
     }

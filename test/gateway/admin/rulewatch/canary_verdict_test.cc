@@ -99,11 +99,12 @@ TEST_F(CanaryTrial, AMessageIsSeenThroughByTheRulesThatObservedIt) {
         set_with("SELECT qos FROM 't' WHERE changed(payload) OR absent_for('1s')", "old"));
     keyed::Observation observation;
     ASSERT_TRUE(decode(only_output(route("c", "1")).body, observation));
-    keyed::Totals totals;
-    const keyed::Change first = keyed::observe({}, observation, 0, totals);
-    const keyed::Change timer = keyed::advance(first.row, observation.name, "t", 5'000, totals);
+    keyed::RuleStateTotals totals;
+    const keyed::KeyChange first = keyed::apply_observation({}, observation, 0, totals);
+    const keyed::KeyChange timer =
+        keyed::fire_due_timers(first.encoded_state, observation.name, "t", 5'000, totals);
     router.activate(set_with("SELECT qos FROM 't' WHERE changed(qos)", "new"));
-    const auto recalled = [&](const keyed::Change& change) {
+    const auto recalled = [&](const keyed::KeyChange& change) {
         std::string bytes;
         std::string outputs;
         encode(change.deferred_runs.at(0), bytes);

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "core/base/digits.h"
 #include "test/gateway/admin/tracing/nodes.h"
 
 namespace causeway::tracing {
@@ -125,7 +126,7 @@ TEST(Testimony, WhatIsCutShortIsRefused) {
     for (std::size_t size = 0; size < bytes.size(); ++size) {
         EXPECT_FALSE(decode_testimony(bytes.substr(0, size)));
     }
-    EXPECT_FALSE(parse_cursor(id_text(1)));
+    EXPECT_FALSE(parse_cursor(hex_of(1)));
     EXPECT_FALSE(parse_cursor("x"));
 }
 

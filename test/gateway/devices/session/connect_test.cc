@@ -438,7 +438,7 @@ TEST_P(EachVersion, AClientThatLeavesBeforeItsOpenIsSentWasNeverThere) {
 }
 
 TEST(Connect, ATranslatorIsToldWhenItsLoginIsCutShort) {
-    Device device({}, Peer{"192.0.2.1", true, true});
+    Device device({}, ClientTransport{"192.0.2.1", true, true});
     device.connect(connect_of(Version::k5));
     device.shutdown(ReasonCode::kAdministrativeAction);
     EXPECT_EQ(device.take<mqtt::Connack>().reason_code, ReasonCode::kNotAuthorized);

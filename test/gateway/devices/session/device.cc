@@ -36,7 +36,7 @@ std::string packet_ids_of(const PublishRun& run) {
 
 }  // namespace
 
-Device::Device(const Limits& given, session::Peer who)
+Device::Device(const Limits& given, session::ClientTransport who)
     : limits(given), session(kNonce, std::move(who), limits, counters, kRandom, now) {}
 
 void Device::bytes(std::string_view bytes) {

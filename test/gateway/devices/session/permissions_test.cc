@@ -22,11 +22,11 @@ std::shared_ptr<const auth::Policy> policy(std::string publish, std::string subs
     return auth::Policy::compile(lists);
 }
 
-Admission admission(MonoMs expires_at = 0) {
-    Admission one;
+LoginGrant admission(MonoMs expires_at = 0) {
+    LoginGrant one;
     one.access = auth::Access::bind(policy("up/${device}", "down/#"),
                                     auth::Subject{"thermo/d1", "thermo/d1", "", ""});
-    one.expires_at = expires_at;
+    one.credentials_expire_at = expires_at;
     return one;
 }
 
@@ -43,10 +43,10 @@ protected:
 TEST(Requests, ATranslatorIsToldThatTheAnswerIsLost) {
     Limits limits;
     limits.features_of = [](std::string_view) { return shadow::Features{.shadows = true}; };
-    Peer peer{"192.0.2.1", true};
+    ClientTransport peer{"192.0.2.1", true};
     peer.is_translated_to_mqtt = true;
     Device device(limits, peer);
-    Admission own;
+    LoginGrant own;
     own.access = auth::Access::bind(policy("#", "#"), {"thermo/d1", "thermo/d1", "", ""});
     device.session.admit(std::move(own));
     device.online(Version::k5);
@@ -184,8 +184,8 @@ public:
 TEST(Permissions, TheWillIsCheckedBehindTheProof) {
     for (const char* topic : {"up/d1", "up/d2"}) {
         Device device;
-        Admission one = admission();
-        one.auth_methods = std::make_unique<AtOnce>();
+        LoginGrant one = admission();
+        one.enhanced_auth_methods = std::make_unique<AtOnce>();
         device.session.admit(std::move(one));
         mqtt::Connect packet;
         packet.version = Version::k5;
@@ -274,8 +274,8 @@ TEST(Permissions, AMemberThatComesBackWithoutTheRightLeavesTheGroup) {
 
 TEST(Permissions, ASessionMayHaveToEndWithItsConnection) {
     Device device;
-    Admission one = admission();
-    one.ends_with_connection = true;
+    LoginGrant one = admission();
+    one.forces_zero_session_expiry = true;
     device.session.admit(std::move(one));
     mqtt::Connect packet;
     packet.version = Version::k5;
@@ -289,7 +289,7 @@ TEST(Permissions, ASessionMayHaveToEndWithItsConnection) {
 
 TEST(Permissions, AnAdmissionMayNameTheSession) {
     Device device;
-    Admission renamed = admission();
+    LoginGrant renamed = admission();
     renamed.client_id = "thermo/d1";
     device.session.admit(std::move(renamed));
     mqtt::Connect packet;
@@ -411,7 +411,7 @@ TEST(Permissions, CredentialsEnd) {
 
 TEST(Permissions, CredentialsEndWhileAClientIsHeldBack) {
     Device device;
-    Admission slow = admission(device.now + 2'000);
+    LoginGrant slow = admission(device.now + 2'000);
     slow.publish_bytes_rate_max = 10;
     device.session.admit(std::move(slow));
     device.online(Version::k5);
@@ -425,7 +425,7 @@ TEST(Permissions, CredentialsEndWhileAClientIsHeldBack) {
 
 TEST(Permissions, ADevicesOwnRateHoldsItBack) {
     Device device;
-    Admission slow = admission();
+    LoginGrant slow = admission();
     slow.publish_rate_max = 2;
     device.session.admit(std::move(slow));
     device.online(Version::k5);

@@ -321,7 +321,7 @@ TEST_F(KeptQueues, AnUnsubscribeBeatsALateSuback) {
 }
 
 TEST_F(KeptQueues, RestWithoutThePermission) {
-    Admission admission;
+    LoginGrant admission;
     admission.access = auth::Access::bind(only("#"), auth::Subject{"p/d", "p/d", "", ""});
     device.session.admit(std::move(admission));
     open(jobs());

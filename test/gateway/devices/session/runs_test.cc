@@ -47,7 +47,7 @@ protected:
     InARow() {
         const std::vector<auth::Permission> rules = {{true, true, false, 0b111, false, {"#"}}};
         const auth::Policy::List lists[] = {rules};
-        Admission nothing_retained;
+        LoginGrant nothing_retained;
         nothing_retained.access =
             auth::Access::bind(auth::Policy::compile(lists), auth::Subject{"p/d", "p/d", "", ""});
         device.session.admit(std::move(nothing_retained));

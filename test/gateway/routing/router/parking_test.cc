@@ -66,8 +66,8 @@ struct RuleParking : testing::Test {
     }
 
     // What the rules make of the recalls of this change of the one key. Effect: it is stored.
-    std::vector<std::string> recall(const keyed::Change& change) {
-        row = change.row;
+    std::vector<std::string> recall(const keyed::KeyChange& change) {
+        row = change.encoded_state;
         std::string outputs;
         for (const keyed::DeferredRun& one : change.deferred_runs) {
             std::string bytes;
@@ -84,10 +84,10 @@ struct RuleParking : testing::Test {
         keyed::Observation observation;
         EXPECT_TRUE(next_route_output(in, one) && decode(one.body, observation));
         name = observation.name;
-        return recall(keyed::observe(row, observation, at, totals));
+        return recall(keyed::apply_observation(row, observation, at, totals));
     }
     std::vector<std::string> pass_to(SetMs at) {
-        return recall(keyed::advance(row, name, "t", at, totals));
+        return recall(keyed::fire_due_timers(row, name, "t", at, totals));
     }
     static std::string window(const std::string& total, const std::string& id = "r",
                               const std::string& window = "tumbling('10s')") {
@@ -98,8 +98,8 @@ struct RuleParking : testing::Test {
 
     LaneRouter router{"n1", 1};
     std::string row;
-    keyed::Name name;
-    keyed::Totals totals;
+    keyed::RuleStateName name;
+    keyed::RuleStateTotals totals;
     std::string body;
     std::string original;
 };

@@ -212,7 +212,7 @@ TEST(Captures, GiveEachStreamOneRecordBesideTheRules) {
         std::vector<streaming::Capture>{{"a/#", "two"}, {"a/+", "one"}, {"a/b", "two"}});
     EXPECT_TRUE(capturing.set_captures(captures));
     EXPECT_FALSE(capturing.set_captures(captures));
-    EXPECT_TRUE(capturing.effective_router().reads_messages());
+    EXPECT_TRUE(capturing.publish_router().reads_messages());
     lane.activate(compile(R"({"id": "r", "sql": "SELECT 1 AS n FROM '+/b'",
                               "actions": [{"queue": {"name": "q"}}]})")
                       .value());
@@ -221,7 +221,7 @@ TEST(Captures, GiveEachStreamOneRecordBesideTheRules) {
     EXPECT_THAT(routed(capturing, "x/b"), ElementsAre("q"));
     EXPECT_FALSE(capturing.interested("x"));
     capturing.set_captures(nullptr);
-    EXPECT_EQ(&capturing.effective_router(), &lane);
+    EXPECT_EQ(&capturing.publish_router(), &lane);
     EXPECT_THAT(routed(capturing, "a"), IsEmpty());
 }
 
@@ -229,8 +229,8 @@ TEST(Captures, GiveEachStreamOneRecordBesideTheRules) {
 class StreamLeader : public node::CoreTest {
 protected:
     void SetUp() override {
-        options_.sets = {node::kSet};
-        options_.slots = SlotMap::even(node::kSet, 1);
+        options_.founding_sets = {node::kSet};
+        options_.founding_slots = SlotMap::even(node::kSet, 1);
         core.reset();
         lane = std::make_unique<node::Lane>(
             options_, 0, node::NodeView{.clock = *this, .router = router_, .ports = *this}, *this);

@@ -1,4 +1,4 @@
-#include "cluster/link/remote_conduit.h"
+#include "cluster/link/cross_thread_transport.h"
 
 #include <atomic>
 #include <mutex>
@@ -10,10 +10,10 @@
 namespace causeway::link {
 
 // The state that both threads share. Each task that is posted to either loop keeps it alive.
-class RemoteConduit::SharedState final : public Owner,
-                                         public std::enable_shared_from_this<SharedState> {
+class CrossThreadTransport::SharedState final : public Handler,
+                                                public std::enable_shared_from_this<SharedState> {
 public:
-    SharedState(io::Loop& owner_loop, io::Loop& socket_loop, Owner& owner)
+    SharedState(io::Loop& owner_loop, io::Loop& socket_loop, Handler& owner)
         : owner_loop_(owner_loop), socket_loop_(socket_loop), owner_(&owner) {}
 
     // --- the owner's loop ----------------------------------------------------------------------
@@ -44,15 +44,15 @@ public:
 
     // --- the socket's loop ---------------------------------------------------------------------
 
-    void open(ConduitFactory& make) {
-        socket_conduit_ = make(socket_loop_, *this);
+    void open(TransportFactory& make) {
+        socket_transport_ = make(socket_loop_, *this);
         turn_hook_ = socket_loop_.at_turn_end([this] { update_queued_bytes(); });
     }
     void close(bool flush) {
         if (flush) {
-            socket_conduit_->close_after_flush();
+            socket_transport_->close_after_flush();
         }
-        socket_conduit_.reset();
+        socket_transport_.reset();
         turn_hook_ = {};
     }
     void on_open(PeerCertificateName name) override {
@@ -63,7 +63,7 @@ public:
             input.bytes += bytes;
             if (input.bytes.size() >= kUnreadBytesMax) {
                 input.paused = true;
-                socket_conduit_->set_reading(false);
+                socket_transport_->set_reading(false);
             }
         });
     }
@@ -98,7 +98,7 @@ private:
         }
     }
 
-    // Runs on the owner's loop. The owner may destroy the conduit in any of these events.
+    // Runs on the owner's loop. The owner may destroy the transport in any of these events.
     void deliver_input() {
         if (!reading_) {
             return;
@@ -110,7 +110,7 @@ private:
         }
         if (owner_ != nullptr && input.paused) {
             socket_loop_.post(
-                [self = shared_from_this()] { self->socket_conduit_->set_reading(true); });
+                [self = shared_from_this()] { self->socket_transport_->set_reading(true); });
         }
         if (owner_ != nullptr && input.name) {
             owner_->on_open(std::move(*input.name));
@@ -131,8 +131,8 @@ private:
         }
         for (PendingWrite& one : output) {
             bytes_queued_in_socket_ += one.copied.size() + one.kept.size();
-            socket_conduit_->write(one.copied);
-            socket_conduit_->write(std::move(one.kept));
+            socket_transport_->write(one.copied);
+            socket_transport_->write(std::move(one.kept));
         }
         unflushed_ = true;
     }
@@ -143,14 +143,14 @@ private:
             socket_loop_.again();
         }
         if (bytes_queued_in_socket_ != 0) {
-            const std::size_t left = socket_conduit_->queued_bytes();
+            const std::size_t left = socket_transport_->queued_bytes();
             queued_bytes_ += left - std::exchange(bytes_queued_in_socket_, left);
         }
     }
 
     io::Loop& owner_loop_;
     io::Loop& socket_loop_;
-    Owner* owner_;         // Used on the owner's loop; null once the conduit is destroyed.
+    Handler* owner_;       // Used on the owner's loop; null once the transport is destroyed.
     bool reading_ = true;  // Used on the owner's loop.
 
     std::atomic<std::size_t> queued_bytes_{0};
@@ -159,31 +159,32 @@ private:
     UndeliveredEvents undelivered_events_;
 
     // Only the socket's loop uses the following members.
-    std::unique_ptr<DirectConduit> socket_conduit_;
+    std::unique_ptr<SameThreadTransport> socket_transport_;
     io::TurnHook turn_hook_;
     std::size_t bytes_queued_in_socket_ = 0;  // They count in queued_bytes_ too.
     bool unflushed_ = false;
 };
 
-RemoteConduit::RemoteConduit(io::Loop& owner_loop, std::shared_ptr<io::Loop> socket_loop,
-                             ConduitFactory make, Owner& owner)
+CrossThreadTransport::CrossThreadTransport(io::Loop& owner_loop,
+                                           std::shared_ptr<io::Loop> socket_loop,
+                                           TransportFactory make, Handler& owner)
     : socket_loop_(std::move(socket_loop)),
       shared_state_(std::make_shared<SharedState>(owner_loop, *socket_loop_, owner)) {
     socket_loop_->post(
         [shared = shared_state_, make = std::move(make)]() mutable { shared->open(make); });
 }
 
-RemoteConduit::~RemoteConduit() {
+CrossThreadTransport::~CrossThreadTransport() {
     shared_state_->detach_owner();
     socket_loop_->post([shared = shared_state_, flush = flush_on_close_] { shared->close(flush); });
 }
 
-void RemoteConduit::write(std::string_view bytes) { shared_state_->write(bytes, {}); }
+void CrossThreadTransport::write(std::string_view bytes) { shared_state_->write(bytes, {}); }
 
-void RemoteConduit::write(SharedBytes piece) { shared_state_->write({}, std::move(piece)); }
+void CrossThreadTransport::write(SharedBytes piece) { shared_state_->write({}, std::move(piece)); }
 
-void RemoteConduit::set_reading(bool reading) { shared_state_->set_reading(reading); }
+void CrossThreadTransport::set_reading(bool reading) { shared_state_->set_reading(reading); }
 
-std::size_t RemoteConduit::queued_bytes() const { return shared_state_->queued_bytes(); }
+std::size_t CrossThreadTransport::queued_bytes() const { return shared_state_->queued_bytes(); }
 
 }  // namespace causeway::link

@@ -12,25 +12,24 @@
 namespace causeway::link {
 
 // The destructor closes the socket, and no event follows. It may be called from within an event.
-class Conduit {
+class Transport {
 public:
     using PeerCertificateName = tl::expected<Certified, Refusal>;
 
-    // Receives a conduit's events, which mean the same as those of io::StreamOwner.
-    class Owner {
+    // Receives a transport's events, which mean the same as those of io::StreamOwner.
+    class Handler {
     public:
-        virtual ~Owner() = default;
-        // The connection is open. `name` is the name in the other end's certificate.
+        virtual ~Handler() = default;
         virtual void on_open(PeerCertificateName name) = 0;
         virtual void on_bytes(std::string_view bytes) = 0;
         virtual void on_end(io::StreamEnd end, const std::string& why) = 0;
     };
     struct DialOptions {
-        io::ConnectOptions to;
-        unsigned unacknowledged_limit_ms = 0;
+        io::ConnectOptions target;
+        unsigned tcp_user_timeout_ms = 0;
     };
 
-    virtual ~Conduit() = default;
+    virtual ~Transport() = default;
     // These work as the methods of io::TcpStream. Call them only after on_open().
     virtual void write(std::string_view bytes) = 0;
     virtual void write(SharedBytes piece) = 0;
@@ -40,12 +39,11 @@ public:
     [[nodiscard]] virtual std::size_t queued_bytes() const = 0;
 };
 
-// A conduit whose socket is on the owner's loop.
-class DirectConduit final : public Conduit, io::StreamOwner {
+class SameThreadTransport final : public Transport, io::StreamOwner {
 public:
-    DirectConduit(io::Loop& loop, const DialOptions& dial, Owner& owner);
+    SameThreadTransport(io::Loop& loop, const DialOptions& dial, Handler& owner);
     // Wraps an accepted stream. If that is null, or TLS lacks memory, the owner gets no event.
-    DirectConduit(io::StreamPtr accepted, ssl_ctx_st* server, Owner& owner);
+    SameThreadTransport(io::StreamPtr accepted, ssl_ctx_st* server, Handler& owner);
 
     void write(std::string_view bytes) override { tcp_stream_->write(bytes); }
     void write(SharedBytes piece) override { tcp_stream_->write(std::move(piece)); }
@@ -59,15 +57,15 @@ public:
 
 private:
     void on_open(io::Stream& stream) override;
-    void on_bytes(io::Stream&, std::string_view bytes) override { event_receiver_.on_bytes(bytes); }
+    void on_bytes(io::Stream&, std::string_view bytes) override { event_handler_.on_bytes(bytes); }
     void on_writable(io::Stream&) override {}
     // Copies `why`, because the stream owns that text and the owner may destroy the stream.
     void on_end(io::Stream&, io::StreamEnd end, std::string_view why) override {
-        event_receiver_.on_end(end, std::string(why));
+        event_handler_.on_end(end, std::string(why));
     }
 
-    Owner& event_receiver_;
-    unsigned unacknowledged_limit_ms_ = 0;
+    Handler& event_handler_;
+    unsigned tcp_user_timeout_ms_ = 0;
     io::StreamPtr tcp_stream_;
 };
 

@@ -1,4 +1,4 @@
-// A conduit whose socket and TLS run on another loop than its owner. Internal to cluster/link.
+// A transport whose socket and TLS run on another loop than its owner. Internal to cluster/link.
 #pragma once
 
 #include <cstddef>
@@ -7,25 +7,26 @@
 
 #include <absl/functional/any_invocable.h>
 
-#include "cluster/link/conduit.h"
+#include "cluster/link/transport.h"
 #include "core/io/loop.h"
 
 namespace causeway::link {
 
-class RemoteConduit final : public Conduit {
+class CrossThreadTransport final : public Transport {
 public:
     // The socket is not read while so many bytes wait for the owner's loop.
     static constexpr std::size_t kUnreadBytesMax = std::size_t{1} << 20;
 
-    // Makes the conduit that has the socket. Called once, on the socket's loop.
-    using ConduitFactory = absl::AnyInvocable<std::unique_ptr<DirectConduit>(io::Loop&, Owner&)>;
+    // Makes the transport that has the socket. Called once, on the socket's loop.
+    using TransportFactory =
+        absl::AnyInvocable<std::unique_ptr<SameThreadTransport>(io::Loop&, Handler&)>;
 
     // `socket_loop` must keep running until it has run the task that the destructor posts.
-    RemoteConduit(io::Loop& owner_loop, std::shared_ptr<io::Loop> socket_loop, ConduitFactory make,
-                  Owner& owner);
-    ~RemoteConduit() override;
-    RemoteConduit(const RemoteConduit&) = delete;
-    RemoteConduit& operator=(const RemoteConduit&) = delete;
+    CrossThreadTransport(io::Loop& owner_loop, std::shared_ptr<io::Loop> socket_loop,
+                         TransportFactory make, Handler& owner);
+    ~CrossThreadTransport() override;
+    CrossThreadTransport(const CrossThreadTransport&) = delete;
+    CrossThreadTransport& operator=(const CrossThreadTransport&) = delete;
 
     void write(std::string_view bytes) override;
     void write(SharedBytes piece) override;

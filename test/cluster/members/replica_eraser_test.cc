@@ -1,5 +1,5 @@
 // Node 1 holds a replica that the others have moved away. Its disk finishes one step at a time.
-#include "cluster/members/departures.h"
+#include "cluster/members/replica_eraser.h"
 
 #include <gtest/gtest.h>
 
@@ -11,7 +11,7 @@ namespace {
 
 constexpr GroupId kMoved{1};
 
-struct LeftNode final : DeparturePorts {
+struct LeftNode final : ReplicaEraserPorts {
     LeftNode() {
         model.level = kLevel;
         model.groups[kMoved].voters = {NodeId(2), NodeId(3), NodeId(4)};
@@ -30,18 +30,18 @@ struct LeftNode final : DeparturePorts {
         disk.clear();
         CoreOptions options;
         options.self = NodeId(1);
-        options.sets = {kMoved};
-        options.slots = SlotMap::even(kMoved, 1);
+        options.founding_sets = {kMoved};
+        options.founding_slots = SlotMap::even(kMoved, 1);
         test::TestNode& ports = world.node(1);
         lane.emplace(options, 0, NodeView{.clock = ports, .router = rules, .ports = ports}, ports);
-        departures.emplace(*lane, *this);
+        eraser.emplace(*lane, *this);
         std::vector<wal::GroupSummary> recovered;
         recovered.reserve(log.size());
         for (const auto& [group, summary] : log) {
             recovered.push_back(summary);
         }
-        EXPECT_TRUE(departures->recover(recovered));
-        if (!departures->has_moved_away(kMoved)) {
+        EXPECT_TRUE(eraser->recover(recovered));
+        if (!eraser->has_moved_away(kMoved)) {
             open({{Term(5), NodeId(2), Index{}}, entries->last_index(), {}});
         }
     }
@@ -53,17 +53,17 @@ struct LeftNode final : DeparturePorts {
         replica::ReplicaOptions options;
         options.group = kMoved;
         options.raft.id = NodeId(1);
-        options.erased = departures->erased_log_end(kMoved);
+        options.erased = eraser->erased_log_end(kMoved);
         lane->add_set(options, start, *entries, state::Machine(kv));
     }
     void look(const std::function<void()>& meanwhile = [] {}) {
         world.run(2'000);
-        if (departures->tick(model)) {
+        if (eraser->tick_needs_reports(model)) {
             meanwhile();
             Reports reports;
             reports[NodeId(2)].groups = {leader};
             reports[NodeId(1)].room_bytes = room_bytes;
-            departures->on_reports(reports);
+            eraser->on_reports(reports);
         }
     }
     void finish(int steps = 10) {
@@ -72,9 +72,9 @@ struct LeftNode final : DeparturePorts {
         }
     }
     void come_back() {
-        EXPECT_FALSE(departures->start_state_for_empty_replica(kMoved));
+        EXPECT_FALSE(eraser->start_state_for_empty_replica(kMoved));
         finish();
-        const auto start = departures->start_state_for_empty_replica(kMoved);
+        const auto start = eraser->start_state_for_empty_replica(kMoved);
         ASSERT_TRUE(start);
         EXPECT_EQ(start->hard_state, (raft::HardState{Term(5), NodeId(2), Index{}}));
         open(*start);
@@ -114,7 +114,7 @@ struct LeftNode final : DeparturePorts {
         });
     }
     void close_set(GroupId) override {}
-    void erase_state(GroupId, std::function<void(bool)> done) override {
+    void erase_set_table(GroupId, std::function<void(bool)> done) override {
         disk.emplace_back([this, done = std::move(done)] {
             has_state = has_state && disk_full;
             done(!disk_full);
@@ -133,7 +133,7 @@ struct LeftNode final : DeparturePorts {
     control::Model model;
     GroupReport leader;
     std::optional<Lane> lane;
-    std::optional<Departures> departures;
+    std::optional<ReplicaEraser> eraser;
 };
 
 void crash_after(int steps) {
@@ -153,13 +153,13 @@ void crash_after(int steps) {
     EXPECT_TRUE(node.votes_for(40));
 }
 
-TEST(Departures, ACrashAtAnyStepEndsWithTheSpaceFreeAndTheVoteBound) {
+TEST(ReplicaEraser, ACrashAtAnyStepEndsWithTheSpaceFreeAndTheVoteBound) {
     for (int steps = 0; steps <= 4; ++steps) {
         crash_after(steps);
     }
 }
 
-TEST(Departures, AVoterThatIsGivenUpComesBackEmptyWithItsVoteAndItsMembers) {
+TEST(ReplicaEraser, AVoterThatIsGivenUpComesBackEmptyWithItsVoteAndItsMembers) {
     LeftNode node;
     raft::Configuration founders;
     founders.voters = {NodeId(1), NodeId(2), NodeId(3)};
@@ -169,8 +169,8 @@ TEST(Departures, AVoterThatIsGivenUpComesBackEmptyWithItsVoteAndItsMembers) {
     held.configuration = raft::encode(founders).view();
     held.last = Index(40);
     held.last_term = Term(4);
-    EXPECT_FALSE(Departures::erasure_batch(GroupId(2), {held}));
-    node.append_durably(Departures::erasure_batch(kMoved, {held}).value(), [] {});
+    EXPECT_FALSE(ReplicaEraser::erasure_request_batch(GroupId(2), {held}));
+    node.append_durably(ReplicaEraser::erasure_request_batch(kMoved, {held}).value(), [] {});
     node.finish();
     node.boot();
     node.look();
@@ -178,7 +178,7 @@ TEST(Departures, AVoterThatIsGivenUpComesBackEmptyWithItsVoteAndItsMembers) {
     EXPECT_FALSE(node.holds() || node.has_state);
     node.come_back();
     EXPECT_EQ(
-        node.departures->start_state_for_empty_replica(kMoved)->configurations.at(0).configuration,
+        node.eraser->start_state_for_empty_replica(kMoved)->configurations.at(0).configuration,
         founders);
     EXPECT_EQ(node.log[kMoved].configuration, raft::encode(founders).view());
     EXPECT_FALSE(node.votes_for(39));
@@ -186,14 +186,14 @@ TEST(Departures, AVoterThatIsGivenUpComesBackEmptyWithItsVoteAndItsMembers) {
 }
 
 // The best log may lack the word that this voter's removal is committed, and then needs its vote.
-TEST(Departures, ACandidateCallsBackOnlyAReplicaThatWasErasedHere) {
+TEST(ReplicaEraser, ACandidateCallsBackOnlyAReplicaThatWasErasedHere) {
     LeftNode node;
     node.look();
     node.finish();
-    EXPECT_FALSE(node.departures->start_state_for_empty_replica(GroupId(2), true));
-    EXPECT_FALSE(node.departures->start_state_for_empty_replica(kMoved, true));
+    EXPECT_FALSE(node.eraser->start_state_for_empty_replica(GroupId(2), true));
+    EXPECT_FALSE(node.eraser->start_state_for_empty_replica(kMoved, true));
     node.finish();
-    node.open(node.departures->start_state_for_empty_replica(kMoved, true).value());
+    node.open(node.eraser->start_state_for_empty_replica(kMoved, true).value());
     EXPECT_FALSE(node.votes_for(39));
     EXPECT_TRUE(node.votes_for(40));
     node.leader.term = Term(6);
@@ -202,7 +202,7 @@ TEST(Departures, ACandidateCallsBackOnlyAReplicaThatWasErasedHere) {
     EXPECT_FALSE(node.holds() || node.log.contains(kMoved));
 }
 
-TEST(Departures, AnAbandonedChildIsErasedWithoutItsLeadersWord) {
+TEST(ReplicaEraser, AnAbandonedChildIsErasedWithoutItsLeadersWord) {
     LeftNode node;
     node.leader.leads = false;
     node.model.growth.last_child = node.model.growth.split.child = kMoved;
@@ -214,7 +214,7 @@ TEST(Departures, AnAbandonedChildIsErasedWithoutItsLeadersWord) {
     EXPECT_FALSE(node.holds() || node.has_state || node.log.contains(kMoved));
 }
 
-TEST(Departures, NothingIsErasedWhileThereIsADoubt) {
+TEST(ReplicaEraser, NothingIsErasedWhileThereIsADoubt) {
     const std::vector<std::function<void(LeftNode&)>> doubts{
         [](LeftNode& node) { node.model.level = kLevelServedMin - 1; },
         [](LeftNode& node) { node.leader.leads = false; },
@@ -235,7 +235,7 @@ TEST(Departures, NothingIsErasedWhileThereIsADoubt) {
     EXPECT_TRUE(called.holds());
 }
 
-TEST(Departures, AVoterMakesRoomForASnapshotAndKeepsItsVoteThroughACrashAtAnyStep) {
+TEST(ReplicaEraser, AVoterMakesRoomForASnapshotAndKeepsItsVoteThroughACrashAtAnyStep) {
     for (int steps = 1; steps <= 4; ++steps) {
         SCOPED_TRACE(steps);
         LeftNode node;
@@ -247,7 +247,7 @@ TEST(Departures, AVoterMakesRoomForASnapshotAndKeepsItsVoteThroughACrashAtAnySte
         node.finish();
         EXPECT_FALSE(node.holds() || node.has_state || node.log.contains(kMoved));
         node.come_back();
-        EXPECT_EQ(node.departures->start_state_for_empty_replica(kMoved)
+        EXPECT_EQ(node.eraser->start_state_for_empty_replica(kMoved)
                       ->configurations.at(0)
                       .configuration.voters.size(),
                   3U);
@@ -256,7 +256,7 @@ TEST(Departures, AVoterMakesRoomForASnapshotAndKeepsItsVoteThroughACrashAtAnySte
     }
 }
 
-TEST(Departures, AVoterKeepsItsTableWhileThereIsADoubt) {
+TEST(ReplicaEraser, AVoterKeepsItsTableWhileThereIsADoubt) {
     const std::vector<std::function<void(LeftNode&)>> doubts{
         [](LeftNode& node) { node.room_bytes = 1'250; },
         [](LeftNode& node) { node.leader.leads = false; },
@@ -276,7 +276,7 @@ TEST(Departures, AVoterKeepsItsTableWhileThereIsADoubt) {
     }
 }
 
-TEST(Departures, ASnapshotThatDidFitCostsTheTableOnlyWhenItsChunksWait) {
+TEST(ReplicaEraser, ASnapshotThatDidFitCostsTheTableOnlyWhenItsChunksWait) {
     LeftNode node;
     node.room_bytes = 2'000;
     node.be_sent_a_snapshot();
@@ -289,12 +289,12 @@ TEST(Departures, ASnapshotThatDidFitCostsTheTableOnlyWhenItsChunksWait) {
     EXPECT_FALSE(node.holds());
 }
 
-TEST(Departures, AReplicaComesBackOnlyWhenItsOldStateIsGone) {
+TEST(ReplicaEraser, AReplicaComesBackOnlyWhenItsOldStateIsGone) {
     LeftNode node;
     node.disk_full = true;
     node.look();
     node.finish();
-    EXPECT_FALSE(node.departures->start_state_for_empty_replica(kMoved));
+    EXPECT_FALSE(node.eraser->start_state_for_empty_replica(kMoved));
     EXPECT_TRUE(node.disk.empty());
     node.disk_full = false;
     node.look();
@@ -303,7 +303,7 @@ TEST(Departures, AReplicaComesBackOnlyWhenItsOldStateIsGone) {
     node.come_back();
 }
 
-TEST(Departures, AnEmptyReplicaDoesNotStandHoweverOftenItHasLeft) {
+TEST(ReplicaEraser, AnEmptyReplicaDoesNotStandHoweverOftenItHasLeft) {
     LeftNode node;
     for (int round = 0; round < 2; ++round) {
         node.look();

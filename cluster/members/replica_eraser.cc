@@ -1,4 +1,4 @@
-#include "cluster/members/departures.h"
+#include "cluster/members/replica_eraser.h"
 
 #include <algorithm>
 #include <string>
@@ -11,7 +11,7 @@
 namespace causeway::node {
 namespace {
 
-constexpr MonoMs kDepartureCheckMs = 2'000;
+constexpr MonoMs kErasureCheckMs = 2'000;
 
 bool excludes_node(const auto& members, NodeId node) {
     return !members.voters.empty() &&
@@ -70,171 +70,169 @@ bool has_snapshot(const std::map<GroupId, Index>& snapshots, GroupId set, Index 
 
 }  // namespace
 
-wal::Batch Departures::make_departure_record(GroupId set, const Departure& departure, bool erased) {
+wal::Batch ReplicaEraser::make_erasure_record(GroupId set, const Erasure& erasure, bool erased) {
     std::string bytes;
     ByteWriter out(bytes);
     out.u8(erased ? 1 : 0);
-    out.u64(departure.hard_state.term.value());
-    out.u64(departure.hard_state.vote.value());
-    out.u64(departure.end.term.value());
-    out.u64(departure.end.index.value());
+    out.u64(erasure.hard_state.term.value());
+    out.u64(erasure.hard_state.vote.value());
+    out.u64(erasure.log_end.term.value());
+    out.u64(erasure.log_end.index.value());
     wal::Batch batch;
-    batch.group = departure_record_group_of(set);
+    batch.group = erasure_record_group_of(set);
     batch.hard_state = SharedBytes::take(std::move(bytes));
-    if (departure.members) {
-        batch.configuration = raft::encode(*departure.members);
+    if (erasure.raft_configuration) {
+        batch.configuration = raft::encode(*erasure.raft_configuration);
     }
     return batch;
 }
 
-Result<Departures::Departure> Departures::read_departure_record(
+Result<ReplicaEraser::Erasure> ReplicaEraser::read_erasure_record(
     GroupId set, const std::vector<wal::GroupSummary>& log) {
-    Departure departure;
-    const wal::GroupSummary* kept = summary_in(log, departure_record_group_of(set));
+    Erasure erasure;
+    const wal::GroupSummary* kept = summary_in(log, erasure_record_group_of(set));
     if (kept == nullptr) {
-        return departure;
+        return erasure;
     }
     ByteReader in(kept->hard_state);
     if (in.u8() != 0) {
-        departure.stage = summary_in(log, set) == nullptr ? Stage::kErased : Stage::kReturned;
+        erasure.stage = summary_in(log, set) == nullptr ? Stage::kErased : Stage::kReturned;
     }
-    departure.hard_state.term = Term(in.u64());
-    departure.hard_state.vote = NodeId(in.u64());
-    departure.end.term = Term(in.u64());
-    departure.end.index = Index(in.u64());
-    departure.members = raft::decode_configuration(kept->configuration);
-    departure.remains_raft_member = departure.members.has_value();
+    erasure.hard_state.term = Term(in.u64());
+    erasure.hard_state.vote = NodeId(in.u64());
+    erasure.log_end.term = Term(in.u64());
+    erasure.log_end.index = Index(in.u64());
+    erasure.raft_configuration = raft::decode_configuration(kept->configuration);
+    erasure.remains_raft_member = erasure.raft_configuration.has_value();
     if (in.failed()) {
         return fail("the log's record that set " + std::to_string(set.value()) +
                     " was moved away is damaged");
     }
-    return departure;
+    return erasure;
 }
 
-Result<> Departures::recover(const std::vector<wal::GroupSummary>& log) {
+Result<> ReplicaEraser::recover(const std::vector<wal::GroupSummary>& log) {
     for (const wal::GroupSummary& kept : log) {
-        const GroupId set(kept.group.value() & ~kDepartureRecordBit);
-        if (!set || kept.group != departure_record_group_of(set) || !lane_.is_lane_of(set)) {
+        const GroupId set(kept.group.value() & ~kRemovedReplicaRecordBit);
+        if (!set || kept.group != erasure_record_group_of(set) || !lane_.is_lane_of(set)) {
             continue;
         }
-        auto departure = read_departure_record(set, log);
-        if (!departure) {
-            return fail(departure.error().message);
+        auto erasure = read_erasure_record(set, log);
+        if (!erasure) {
+            return fail(erasure.error().message);
         }
-        departure_by_set_[set] = std::move(*departure);
+        erasure_by_set_[set] = std::move(*erasure);
     }
     return {};
 }
 
-Result<wal::Batch> Departures::erasure_batch(GroupId set,
-                                             const std::vector<wal::GroupSummary>& log) {
+Result<wal::Batch> ReplicaEraser::erasure_request_batch(GroupId set,
+                                                        const std::vector<wal::GroupSummary>& log) {
     const std::string name = "set " + std::to_string(set.value());
     const wal::GroupSummary* held = summary_in(log, set);
-    if (!set || set == departure_record_group_of(set) || held == nullptr) {
+    if (!set || set == erasure_record_group_of(set) || held == nullptr) {
         return fail("this node holds no replica of " + name);
     }
-    auto departure = read_departure_record(set, log);
-    if (!departure) {
-        return fail(departure.error().message);
+    auto erasure = read_erasure_record(set, log);
+    if (!erasure) {
+        return fail(erasure.error().message);
     }
     if (!held->hard_state.empty() &&
-        !replica::decode_hard_state(held->hard_state, departure->hard_state)) {
+        !replica::decode_hard_state(held->hard_state, erasure->hard_state)) {
         return fail("the hard state of " + name + " is damaged: replace the whole node");
     }
-    departure->end = std::max(departure->end, {held->last_term, held->last});
-    departure->members = raft::decode_configuration(held->configuration);
-    return make_departure_record(set, *departure, false);
+    erasure->log_end = std::max(erasure->log_end, {held->last_term, held->last});
+    erasure->raft_configuration = raft::decode_configuration(held->configuration);
+    return make_erasure_record(set, *erasure, false);
 }
 
-Result<replica::LogEnd> Departures::erased_log_end(GroupId set,
-                                                   const std::vector<wal::GroupSummary>& log) {
-    return read_departure_record(set, log).map(
-        [](const Departure& departure) { return departure.end; });
+Result<replica::LogEnd> ReplicaEraser::erased_log_end(GroupId set,
+                                                      const std::vector<wal::GroupSummary>& log) {
+    return read_erasure_record(set, log).map(
+        [](const Erasure& erasure) { return erasure.log_end; });
 }
 
-bool Departures::is_erased_for_refill(GroupId set) const {
-    const auto found = departure_by_set_.find(set);
-    return found != departure_by_set_.end() && found->second.remains_raft_member;
+bool ReplicaEraser::is_erased_for_refill(GroupId set) const {
+    const auto found = erasure_by_set_.find(set);
+    return found != erasure_by_set_.end() && found->second.remains_raft_member;
 }
 
-bool Departures::has_moved_away(GroupId set) const {
-    const auto found = departure_by_set_.find(set);
-    return found != departure_by_set_.end() && found->second.stage != Stage::kReturned;
+bool ReplicaEraser::has_moved_away(GroupId set) const {
+    const auto found = erasure_by_set_.find(set);
+    return found != erasure_by_set_.end() && found->second.stage != Stage::kReturned;
 }
 
-replica::LogEnd Departures::erased_log_end(GroupId set) const {
-    const auto found = departure_by_set_.find(set);
-    return found == departure_by_set_.end() ? replica::LogEnd{} : found->second.end;
+replica::LogEnd ReplicaEraser::erased_log_end(GroupId set) const {
+    const auto found = erasure_by_set_.find(set);
+    return found == erasure_by_set_.end() ? replica::LogEnd{} : found->second.log_end;
 }
 
 // The set is recorded in the log again before anything of it is written to the store.
-std::optional<raft::Start> Departures::start_state_for_empty_replica(GroupId set, bool to_vote) {
-    const auto found = departure_by_set_.find(set);
-    if (found == departure_by_set_.end()) {
+std::optional<raft::Start> ReplicaEraser::start_state_for_empty_replica(GroupId set, bool to_vote) {
+    const auto found = erasure_by_set_.find(set);
+    if (found == erasure_by_set_.end()) {
         return to_vote ? std::nullopt : std::optional(raft::Start{});
     }
-    Departure& departure = found->second;
-    if (departure.stage == Stage::kReturned) {
+    Erasure& erasure = found->second;
+    if (erasure.stage == Stage::kReturned) {
         // The stored configuration may be newer, but the replica campaigns only once caught up.
-        raft::Start start{departure.hard_state, Index{}, {}};
-        if (departure.members) {
-            start.configurations.push_back({Index{}, *departure.members});
+        raft::Start start{erasure.hard_state, Index{}, {}};
+        if (erasure.raft_configuration) {
+            start.configurations.push_back({Index{}, *erasure.raft_configuration});
         }
         return start;
     }
-    if (departure.stage == Stage::kErased) {
-        departure.stage = Stage::kReturning;
-        wal::Batch batch =
-            make_departure_record(set, departure, true);  // It has the Raft configuration.
+    if (erasure.stage == Stage::kErased) {
+        erasure.stage = Stage::kReturning;
+        // The record has the Raft configuration.
+        wal::Batch batch = make_erasure_record(set, erasure, true);
         batch.group = set;
-        batch.hard_state = SharedBytes::take(replica::encode_hard_state(departure.hard_state));
-        ports_.append_durably(std::move(batch),
-                              [&departure] { departure.stage = Stage::kReturned; });
+        batch.hard_state = SharedBytes::take(replica::encode_hard_state(erasure.hard_state));
+        ports_.append_durably(std::move(batch), [&erasure] { erasure.stage = Stage::kReturned; });
     }
     return std::nullopt;
 }
 
-bool Departures::tick(const control::Model& model) {
+bool ReplicaEraser::tick_needs_reports(const control::Model& model) {
     const MonoMs now = lane_.view().clock.mono_ms();
     // Below this format level an older program could return, which cannot read erasure records.
     if (awaits_node_reports_ || model.level < kLevelServedMin) {
         return false;
     }
-    if (now - last_checked_at_ < kDepartureCheckMs) {
+    if (now - moves_checked_at_ < kErasureCheckMs) {
         awaits_node_reports_ = snapshot_may_not_fit(false);
         return awaits_node_reports_;
     }
-    last_checked_at_ = now;
-    for (const auto& [set, departure] : departure_by_set_) {
-        if (departure.stage == Stage::kErasureInterrupted) {
+    moves_checked_at_ = now;
+    for (const auto& [set, erasure] : erasure_by_set_) {
+        if (erasure.stage == Stage::kErasureInterrupted) {
             erase_replica(set);
         }
     }
     erase_children_of_abandoned_splits(model);
-    message_count_by_possibly_moved_set_.clear();
+    messages_heard_by_moved_set_.clear();
     for (const auto& [set, held] : lane_.sets()) {
         const auto members = model.groups.find(set);
         if (members != model.groups.end() && excludes_node(members->second, lane_.view().self)) {
-            message_count_by_possibly_moved_set_[set] = held->messages_heard();
+            messages_heard_by_moved_set_[set] = held->messages_heard();
         }
     }
-    awaits_node_reports_ =
-        !message_count_by_possibly_moved_set_.empty() || snapshot_may_not_fit(true);
+    awaits_node_reports_ = !messages_heard_by_moved_set_.empty() || snapshot_may_not_fit(true);
     return awaits_node_reports_;
 }
 
-bool Departures::snapshot_may_not_fit(bool again) const {
+bool ReplicaEraser::snapshot_may_not_fit(bool rechecks) const {
     const bool waits = !lane_.view().disk_pressure.has_space_for_snapshot_chunks;
     return std::ranges::any_of(std::as_const(lane_).sets(), [&](const auto& held) {
         const Index index = replacing_snapshot_index(*held.second);
         return index &&
-               (again ? waits || !has_snapshot(fitting_snapshot_index_by_set_, held.first, index)
-                      : !has_snapshot(size_checked_snapshot_index_by_set_, held.first, index));
+               (rechecks ? waits || !has_snapshot(fitting_snapshot_index_by_set_, held.first, index)
+                         : !has_snapshot(checked_snapshot_by_set_, held.first, index));
     });
 }
 
 // Free space shrinks while a snapshot arrives, so one that did fit is not checked by size again.
-void Departures::erase_replicas_to_fit_snapshots(const Reports& reports) {
+void ReplicaEraser::erase_replicas_to_fit_snapshots(const Reports& reports) {
     const NodeView& view = lane_.view();
     const bool fit = snapshots_fit(reports, view.self);
     const Lane::Sets& sets = lane_.sets();
@@ -244,7 +242,7 @@ void Departures::erase_replicas_to_fit_snapshots(const Reports& reports) {
         if (!index) {
             continue;
         }
-        size_checked_snapshot_index_by_set_[held.id()] = index;
+        checked_snapshot_by_set_[held.id()] = index;
         const GroupReport* leader = leading(reports, held.id());
         if (leader == nullptr) {
             continue;
@@ -258,7 +256,7 @@ void Departures::erase_replicas_to_fit_snapshots(const Reports& reports) {
     }
 }
 
-void Departures::erase_children_of_abandoned_splits(const control::Model& model) {
+void ReplicaEraser::erase_children_of_abandoned_splits(const control::Model& model) {
     const Lane::Sets& sets = lane_.sets();
     for (auto next = sets.begin(); next != sets.end();) {
         const replica::Replica& held = (next++)->second->replica();
@@ -270,9 +268,9 @@ void Departures::erase_children_of_abandoned_splits(const control::Model& model)
 
 // The control state may be stale, so the report of the set's leader decides. A replica that has
 // received a message since the request may have been added back and have acknowledged entries.
-void Departures::on_reports(const Reports& reports) {
+void ReplicaEraser::on_reports(const Reports& reports) {
     awaits_node_reports_ = false;
-    for (const auto& [set, received] : std::exchange(message_count_by_possibly_moved_set_, {})) {
+    for (const auto& [set, received] : std::exchange(messages_heard_by_moved_set_, {})) {
         const SetReplica& held = *lane_.find_set(set);
         const raft::Raft& raft = held.replica().raft();
         const GroupReport* leader = leading(reports, set);
@@ -286,39 +284,40 @@ void Departures::on_reports(const Reports& reports) {
     erase_replicas_to_fit_snapshots(reports);
 }
 
-void Departures::begin_erasing_replica(GroupId set, const raft::Raft& raft, bool stays) {
-    Departure& departure = departure_by_set_[set];
-    departure.remains_raft_member = stays;
-    if (stays && !raft.configuration().voters.empty()) {
-        departure.members = raft.configuration();
+void ReplicaEraser::begin_erasing_replica(GroupId set, const raft::Raft& raft,
+                                          bool remains_member) {
+    Erasure& erasure = erasure_by_set_[set];
+    erasure.remains_raft_member = remains_member;
+    if (remains_member && !raft.configuration().voters.empty()) {
+        erasure.raft_configuration = raft.configuration();
     }
-    departure.stage = Stage::kErasing;
-    departure.hard_state = raft::HardState{raft.term(), raft.status().vote, Index{}};
+    erasure.stage = Stage::kErasing;
+    erasure.hard_state = raft::HardState{raft.term(), raft.status().vote, Index{}};
     // A replica may leave a second time before it has caught up with the log that it first had.
-    departure.end = std::max(departure.end, {raft.log().last_term(), raft.log().last()});
+    erasure.log_end = std::max(erasure.log_end, {raft.log().last_term(), raft.log().last()});
     lane_.remove_set(set);
     ports_.close_set(set);
-    ports_.append_durably(make_departure_record(set, departure, false),
+    ports_.append_durably(make_erasure_record(set, erasure, false),
                           [this, set] { erase_replica(set); });
 }
 
-void Departures::erase_replica(GroupId set) {
-    departure_by_set_.at(set).stage = Stage::kErasing;
+void ReplicaEraser::erase_replica(GroupId set) {
+    erasure_by_set_.at(set).stage = Stage::kErasing;
     wal::Batch forget;
     forget.group = set;
     forget.remove = true;
     ports_.append_durably(std::move(forget), [this, set] {
-        ports_.erase_state(set, [this, set](bool erased) { on_replica_erased(set, erased); });
+        ports_.erase_set_table(set, [this, set](bool erased) { on_replica_erased(set, erased); });
     });
 }
 
-void Departures::on_replica_erased(GroupId set, bool erased) {
-    Departure& departure = departure_by_set_.at(set);
+void ReplicaEraser::on_replica_erased(GroupId set, bool erased) {
+    Erasure& erasure = erasure_by_set_.at(set);
     if (erased) {
-        ports_.append_durably(make_departure_record(set, departure, true),
-                              [&departure] { departure.stage = Stage::kErased; });
+        ports_.append_durably(make_erasure_record(set, erasure, true),
+                              [&erasure] { erasure.stage = Stage::kErased; });
     } else {
-        departure.stage = Stage::kErasureInterrupted;
+        erasure.stage = Stage::kErasureInterrupted;
     }
 }
 

@@ -22,27 +22,26 @@
 
 namespace causeway::node {
 
-// The I/O of Departures. Every call returns at once, and `done` is called in a later turn.
-class DeparturePorts {
+// The I/O of ReplicaEraser. Every call returns at once, and `done` is called in a later turn.
+class ReplicaEraserPorts {
 public:
-    virtual ~DeparturePorts() = default;
+    virtual ~ReplicaEraserPorts() = default;
     // Appends to the node's log, in order with Ports::append; `done` when it is synced.
     virtual void append_durably(wal::Batch batch, std::function<void()> done) = 0;
     // Closes the state machine of a set that has left the lane, after its queued work.
     virtual void close_set(GroupId set) = 0;
     // Durably erases the closed set from the store. `done` gets false if that has failed for now.
-    virtual void erase_state(GroupId set, std::function<void(bool)> done) = 0;
+    virtual void erase_set_table(GroupId set, std::function<void(bool)> done) = 0;
 };
 
-class Departures {
+class ReplicaEraser {
 public:
-    Departures(Lane& lane, DeparturePorts& ports) : lane_(lane), ports_(ports) {}
+    ReplicaEraser(Lane& lane, ReplicaEraserPorts& ports) : lane_(lane), ports_(ports) {}
 
-    // Reads the departure records from the log, before any set opens. Fails if one is damaged.
+    // Reads the erasure records from the log, before any set opens. Fails if one is damaged.
     Result<> recover(const std::vector<wal::GroupSummary>& log);
     // Returns whether the set was moved away and has not come back. A start must not open it.
     [[nodiscard]] bool has_moved_away(GroupId set) const;
-    // Returns whether the replica is or was erased to be refilled on this node.
     [[nodiscard]] bool is_erased_for_refill(GroupId set) const;
     // Returns where the log of the erased replica ended, for ReplicaOptions::erased.
     [[nodiscard]] replica::LogEnd erased_log_end(GroupId set) const;
@@ -54,19 +53,20 @@ public:
 
     // Resumes interrupted erasures. Call it a few times a second. If it returns true, ask all nodes
     // for their reports, and pass those that arrive to on_reports().
-    [[nodiscard]] bool tick(const control::Model& model);
+    [[nodiscard]] bool tick_needs_reports(const control::Model& model);
     void on_reports(const Reports& reports);
 
     // Returns a batch that, appended to a stopped node's log, makes the node erase its replica at
     // the next start. It stays a member, and the leader refills it. Errors: set not in log; damage.
-    static Result<wal::Batch> erasure_batch(GroupId set, const std::vector<wal::GroupSummary>& log);
+    static Result<wal::Batch> erasure_request_batch(GroupId set,
+                                                    const std::vector<wal::GroupSummary>& log);
     // Returns where an erased replica's log ended, from a stopped node's log. Fails on damage.
     static Result<replica::LogEnd> erased_log_end(GroupId set,
                                                   const std::vector<wal::GroupSummary>& log);
 
-    // Returns the group id under which the log keeps a set's departure record. No set has that id.
-    static constexpr GroupId departure_record_group_of(GroupId set) {
-        return GroupId(set.value() | kDepartureRecordBit);
+    // Returns the group id under which the log keeps a set's erasure record. No set has that id.
+    static constexpr GroupId erasure_record_group_of(GroupId set) {
+        return GroupId(set.value() | kRemovedReplicaRecordBit);
     }
 
 private:
@@ -77,37 +77,35 @@ private:
         kReturning,
         kReturned
     };
-    struct Departure {
+    struct Erasure {
         Stage stage = Stage::kErasureInterrupted;
         raft::HardState hard_state;
-        replica::LogEnd end;
+        replica::LogEnd log_end;
         // A replica that is to be refilled keeps its Raft configuration, which the log may lack.
-        std::optional<raft::Configuration> members;
+        std::optional<raft::Configuration> raft_configuration;
         bool remains_raft_member = false;
     };
 
-    // Returns whether some replica is being sent a snapshot that may not fit. With `again`, one
+    // Returns whether some replica is being sent a snapshot that may not fit. With `rechecks`, one
     // that was found to fit counts too if the disk accepts no more chunks.
-    [[nodiscard]] bool snapshot_may_not_fit(bool again) const;
+    [[nodiscard]] bool snapshot_may_not_fit(bool rechecks) const;
     void erase_replicas_to_fit_snapshots(const Reports& reports);
-    void begin_erasing_replica(GroupId set, const raft::Raft& raft, bool stays = false);
+    void begin_erasing_replica(GroupId set, const raft::Raft& raft, bool remains_member = false);
     void erase_replica(GroupId set);
     void on_replica_erased(GroupId set, bool erased);
     void erase_children_of_abandoned_splits(const control::Model& model);
-    static wal::Batch make_departure_record(GroupId set, const Departure& departure, bool erased);
-    static Result<Departure> read_departure_record(GroupId set,
-                                                   const std::vector<wal::GroupSummary>& log);
+    static wal::Batch make_erasure_record(GroupId set, const Erasure& erasure, bool erased);
+    static Result<Erasure> read_erasure_record(GroupId set,
+                                               const std::vector<wal::GroupSummary>& log);
 
     Lane& lane_;
-    DeparturePorts& ports_;
-    std::map<GroupId, Departure> departure_by_set_;
+    ReplicaEraserPorts& ports_;
+    std::map<GroupId, Erasure> erasure_by_set_;
     // The count of Raft messages that each replica had received when it seemed to be moved away.
-    std::map<GroupId, std::uint64_t> message_count_by_possibly_moved_set_;
-    // For each set, the index of the last snapshot whose size was checked against the disk.
-    std::map<GroupId, Index> size_checked_snapshot_index_by_set_;
-    std::map<GroupId, Index>
-        fitting_snapshot_index_by_set_;  // the last snapshot of each set that did fit
-    MonoMs last_checked_at_ = 0;
+    std::map<GroupId, std::uint64_t> messages_heard_by_moved_set_;
+    std::map<GroupId, Index> checked_snapshot_by_set_;
+    std::map<GroupId, Index> fitting_snapshot_index_by_set_;
+    MonoMs moves_checked_at_ = 0;
     bool awaits_node_reports_ = false;
 };
 
