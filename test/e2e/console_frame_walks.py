@@ -118,6 +118,14 @@ def test_frame_a_form_outlasts_a_question_and_a_reload(walk, page):
     page.inspect("frame-restored", "Your unsaved edits are back")
     page.answer("Save", {"Size of a partition in bytes": "88888"})
     assert [walk.api("GET", path)[key] for key in ("captures", "retention_bytes")] == [["kept/#"], 88888]
+    page.ask("Edit")
+    page.fill({"Captures": "mine/#"})
+    walk.api("PATCH", path, {"captures": ["theirs/#"]})
+    page.do("reload")
+    page.ask("Edit")
+    page.inspect("frame-overtaken", "so it is not back: mine/#")
+    assert value_of(page, "Captures") == "theirs/#"
+    page.answer("Cancel")
 
     walk.api("PUT", "/v1/products/kept", {"auth": ["password"]})
     walk.open("usage")

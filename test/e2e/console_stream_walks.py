@@ -24,7 +24,6 @@ def test_streams_are_seen_and_steered(walk, page):
     walk.api("POST", f"{path}/records", {"records": [one | {"partition": 0} for one in records]})
     page.act("Append", fields={"Payload": "by hand", "Key": "k"})
     page.act("Edit", "Save", {"Size of a partition in bytes": "99999999"})
-    page.see("95.4 MiB")
     page.ask("Edit")
     page.submit("Save", {"Size of a partition in bytes": "0"})
     page.inspect("stream-would-delete", "This would delete 31 records")

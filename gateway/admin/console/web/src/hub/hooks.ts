@@ -1,6 +1,6 @@
 // How views get their data.
 import { useLayoutEffect, useState } from "preact/hooks";
-import { useStore } from "../store";
+import { Store, useStore } from "../store";
 import { Refusal, generation, request, withoutApiAdvice } from "./request";
 import { want } from "./stream";
 
@@ -24,9 +24,42 @@ const PAUSE_MAX_MS = 60_000;
 /** Such as a set that is electing its leader, which is no reason to empty the page. */
 const passes = (error?: Refusal) => error && (error.status === 0 || error.status >= 500);
 
+/** An answer with what it was asked for, and the generation in which it came. */
+type Kept<T> = Answer<T & Page> & { path?: string; generation?: number };
+
+/** How many answers on the page are older than the last change. */
+const outdated = new Store(0);
+const OUTDATED_WAIT_MS = 2000;
+
+function useKept<T>(path: string | false) {
+  const [answer, setAnswer] = useState<Kept<T>>({});
+  const isOutdated = answer.generation !== useStore(generation) && answer.path === path;
+  useLayoutEffect(() => {
+    if (!isOutdated) return;
+    outdated.set(outdated.value + 1);
+    return () => outdated.set(outdated.value - 1);
+  }, [isOutdated]);
+  const keep = (next: (old: Kept<T>) => Kept<T>) =>
+    setAnswer((old) => ({ ...next(old), generation: generation.value }));
+  return [answer, keep] as const;
+}
+
+/** Resolves when the page shows the effect of the last change, or soon if the node does not answer. */
+export const pageIsCurrent = () =>
+  new Promise<void>((resolve) => {
+    if (!outdated.value) return resolve();
+    const stop = outdated.listen(() => outdated.value || end());
+    const timer = setTimeout(end, OUTDATED_WAIT_MS);
+    function end() {
+      stop();
+      clearTimeout(timer);
+      resolve();
+    }
+  });
+
 /** The answer to a GET, kept up to date by the stream. A view may watch 15 paths. */
 export function useWatch<T>(path: string | false): Answer<T & Page> {
-  const [answer, setAnswer] = useState<Answer<T & Page> & { path?: string }>({});
+  const [answer, setAnswer] = useKept<T>(path);
   useLayoutEffect(() => {
     if (!path) return;
     const watch = (event: { path: string; status: number; body: T & Page & { error?: string } }) => {
@@ -54,7 +87,7 @@ export function useWatch<T>(path: string | false): Answer<T & Page> {
  * a few times while it is incomplete. `wishes` that may be too long for a URL are POSTed.
  */
 export function useRead<T>(path: string | false, wishes?: object): Answer<T & Page> {
-  const [answer, setAnswer] = useState<Answer<T & Page> & { path?: string }>({});
+  const [answer, setAnswer] = useKept<T>(path);
   useLayoutEffect(() => {
     if (!path) return;
     let wanted = true;

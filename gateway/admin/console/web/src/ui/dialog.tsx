@@ -2,6 +2,7 @@
 // when the row that opened them changes or goes.
 import type { ComponentChildren } from "preact";
 import { useId, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { pageIsCurrent } from "../hub/hooks";
 import { Conflict, Refusal, UnknownOutcome, messageOf } from "../hub/request";
 import { Store, useStore } from "../store";
 import { Edits, KeptEdits } from "./edits";
@@ -67,9 +68,12 @@ export async function confirming(
     return await run(path);
   } catch (problem) {
     if (!(problem instanceof Refusal) || problem.body.code !== "would_delete") throw problem;
+    const undoing = path.startsWith("/v1/rules")
+      ? ". Going back to a version restores its rules, but no messages."
+      : ", and cannot be undone.";
     return {
       title: "Delete at once?",
-      body: `${problem.message.replace(/^this/, "This").replace(/;[^;]*$/, "")}, and cannot be undone.`,
+      body: problem.message.replace(/^this/, "This").replace(/;[^;]*$/, "") + undoing,
       submit: "Delete",
       danger: true,
       run: () => run(`${path}${path.includes("?") ? "&" : "?"}confirm=true`),
@@ -87,9 +91,12 @@ export function Action({
   look?: "primary" | "danger" | "link";
   ask(): Question | Promise<Question>;
 }) {
+  const latestAsk = useRef(ask);
+  latestAsk.current = ask;
   async function onClick() {
     try {
-      open({ submit: label, danger: look === "danger", ...(await ask()) });
+      await pageIsCurrent(); // A form with the revision from before one's own change would be refused.
+      open({ submit: label, danger: look === "danger", ...(await latestAsk.current()) });
     } catch (problem) {
       open({ title: "That did not work", body: messageOf(problem) });
     }
@@ -106,7 +113,12 @@ function Dialog({ own, covered }: { own: Asked; covered: boolean }) {
   const element = useRef<HTMLDialogElement>(null);
   const titleId = useId();
   const [restored, setRestored] = useState(false);
-  const edits = (own.edits ??= new Edits(title, () => setRestored(true)));
+  const [overtaken, setOvertaken] = useState<string[]>([]);
+  const edits = (own.edits ??= new Edits(
+    title,
+    () => setRestored(true),
+    (text) => setOvertaken((all) => [...all, text]),
+  ));
   const outdated = useRef(false);
   useLayoutEffect(() => {
     if (covered) return;
@@ -158,6 +170,11 @@ function Dialog({ own, covered }: { own: Asked; covered: boolean }) {
       </h2>
       {shown(body)}
       <Notice>{restored && "Your unsaved edits are back, except for secrets. Cancel discards them."}</Notice>
+      {overtaken.map((text) => (
+        <Notice tone="warn">
+          Somebody has changed a field since you typed this into it, so it is not back: <Text of={text} max={2000} />
+        </Notice>
+      ))}
       {run ? (
         <KeptEdits.Provider value={edits}>
           <Form parts={parts} fields={fields} submit={submit} others={others} danger={danger} run={answer}>

@@ -20,10 +20,14 @@ export class Edits {
   private readonly kept: Entries;
   private readonly edited = new Set<string>();
 
-  /** `form` names the form within its view. `onRestore` is called when a field gets an earlier edit. */
+  /**
+   * `form` names the form within its view. `onRestore` is called when a field gets an earlier edit, and `onOvertaken`
+   * with an edit that it does not get, because its value has changed since.
+   */
   constructor(
     form: string,
     private readonly onRestore?: () => void,
+    private readonly onOvertaken?: (text: string) => void,
   ) {
     this.key = `causeway-edits ${session.value?.who} ${location.hash.split("?")[0]} ${form}`;
     this.found = new Map(JSON.parse(storage("session")?.getItem(this.key) ?? "[]"));
@@ -38,7 +42,10 @@ export class Edits {
   /** Returns the earlier edit of a field that begins with `before`, if there is one. */
   restore(name: string, before: string): string | undefined {
     const [base, text] = this.found.get(name) ?? [];
-    if (base !== before) return undefined;
+    if (base !== before) {
+      if (text && text !== before) this.onOvertaken?.(text);
+      return undefined;
+    }
     this.edited.add(name);
     this.onRestore?.();
     return text;

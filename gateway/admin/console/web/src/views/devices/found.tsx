@@ -38,7 +38,7 @@ async function changeAll(verb: Verb, label: string, search: Query): Promise<Ques
     async run({ tags, removed, sure }) {
       if (verb === "delete" && sure?.trim() !== String(all)) throw new Error(`Type ${all}, the number of devices.`);
       if (verb === "tag" && !tags && !removed) throw new Error("Name a tag to set or to remove.");
-      const now = verb === "delete" ? await countOf(search) : all;
+      const now = await countOf(search);
       if (now > all) throw new Error(`Nothing was done, because ${count(now, "device")} match by now. Begin again.`);
       const gone = Object.fromEntries(listOf(removed).map((name) => [name, null]));
       return bulk.run(verb === "tag" ? { tags: { ...gone, ...tagsIn(tags) } } : {});

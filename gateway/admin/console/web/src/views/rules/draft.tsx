@@ -101,8 +101,9 @@ export async function reviewCanary(edits: Edit[]): Promise<Question> {
       <>
         <p>
           Their messages really take the new rules, and the others stay with{" "}
-          {now.active ? `version ${now.active}` : "the rules of rules_dir"}. The hub compares both. It withdraws the
-          canary if a rule fails more often or no longer fires, and otherwise activates it for all.
+          {now.active ? `version ${now.active}` : "the rules of rules_dir"}. The hub compares both. Unless you decide
+          yourself, it withdraws the canary if a rule fails more often or no longer fires, and otherwise activates it
+          for all.
         </p>
         {changes}
       </>
