@@ -19,6 +19,11 @@ void await_range(CommandChannel& channel, std::uint64_t seq, CommandChannel::Def
     }
 }
 
+// A command that is refused now may have been accepted when it was sent before. See promise 8.
+ResultCode code_for_client(const CommandTag& tag, ResultCode code) {
+    return tag.sent_before && code == ResultCode::kQuotaExceeded ? ResultCode::kDuplicate : code;
+}
+
 }  // namespace
 
 CommandChannel* LeaderMessageReceiver::find_attached_channel(GroupId set,
@@ -166,8 +171,7 @@ bool LeaderMessageReceiver::deliver_result(CommandChannel& channel, const Comman
         return true;
     }
     const CommandTag tag = channel.commands.pending().front().tag;
-    const bool unknown = tag.sent_before && result.code == ResultCode::kQuotaExceeded;
-    const ResultCode code = unknown ? ResultCode::kDuplicate : result.code;  // See promise 8.
+    const ResultCode code = code_for_client(tag, result.code);
     if (channel.commands.pending().front().packet_id != 0) {
         current_run_packet_ids_.clear();
         channel.commands.pop_run_messages(range_of(result), current_run_packet_ids_);

@@ -151,6 +151,11 @@ enum class SeededBug : std::uint8_t {
     kCorrectionAges,  // cluster/sets: a new leader takes a corrected clock for time that has
                       // passed.
     kWrongClockAges,  // core/base: a gap still counts after the clock was put back.
+    // In audiences and the backlogs of shared subscriptions, for the simulation of sleepers.
+    kAudienceLogTrimmedEarly,  // core/state: a log is erased when one member no longer needs it.
+    kUnpackedIntoGap,          // core/state: items from a range are taken for a gap of the inbox.
+    kMemberGetsBothCopies,     // core/state: a member gets its own copy and its audience's.
+    kCreditNotAskedAgain,      // core/state: a set that has used another's credit asks for no more.
 };
 
 #if defined(CAUSEWAY_SEEDED_BUGS)

@@ -117,10 +117,21 @@ void fields(auto& a, flat::Is<NumberedPeerItem> auto& v) {
     a.string("item", v.item);
 }
 
-void fields(auto& a, flat::Is<Presence> auto& v) {
+void count_fields(auto& a, flat::Is<Presence> auto& v) {
     a.varint("members that are connected and have no backlog", v.ready);
     a.varint("members that are connected", v.connected);
     a.varint("members that are away and keep messages", v.keeping);
+}
+
+void room_fields(auto& a, flat::Is<Presence> auto& v) {
+    a.varint("messages for which they have room", v.room);
+    a.boolean("none is connected, and messages wait", v.has_backlog);
+}
+
+void fields(auto& a, flat::Is<Presence> auto& v) {
+    count_fields(a, v);
+    a.trailing("either is set, from level 22", v.room != 0 || v.has_backlog,
+               [&] { room_fields(a, v); });
 }
 
 void fields_from_level_6(auto& a, flat::Is<PeerItem> auto& v) {
@@ -141,7 +152,7 @@ void fields_from_level_6(auto& a, flat::Is<PeerItem> auto& v) {
         a.string("up to which topic (empty: the end)", v.upto);
         a.string("messages (a string each, of kind 1)", v.page.messages);
     });
-    a.when("kind 14", v.kind == Kind::kPresence, [&] { fields(a, v.presence); });
+    a.when("kind 14", v.kind == Kind::kPresence, [&] { count_fields(a, v.presence); });
 }
 
 void trailing_fields(auto& a, flat::Is<PeerItem> auto& v) {
@@ -150,10 +161,12 @@ void trailing_fields(auto& a, flat::Is<PeerItem> auto& v) {
     const bool interest = v.kind == Kind::kInterestAdd;
     const bool publish = v.kind == Kind::kPublish;
     const bool page = v.kind == Kind::kPageAsk || v.kind == Kind::kPage;
-    const bool is_set = (group && !v.passed.empty()) || (interest && v.qos0_only) ||
+    const bool presence = v.kind == Kind::kPresence;
+    const bool is_set = (presence && (v.presence.room != 0 || v.presence.has_backlog)) ||
+                        (group && !v.passed.empty()) || (interest && v.qos0_only) ||
                         (publish && (v.session != 0 || !v.holder.empty())) ||
                         (page && v.page.start != 0);
-    a.when("kind 2, 3, 7, 12 or 13", publish || interest || group || page, [&] {
+    a.when("kind 2, 3, 7 or 12 to 14", publish || interest || group || page || presence, [&] {
         a.trailing("it is set", is_set, [&] {
             a.when("kind 2 that is retained or replayed, from level 15", publish, [&] {
                 a.varint("twice the time at which it was accepted, and 1 if it is replayed",
@@ -165,6 +178,7 @@ void trailing_fields(auto& a, flat::Is<PeerItem> auto& v) {
                    [&] { a.string("sets that have passed it on (a varint each)", v.passed); });
             a.when("kind 12 or 13, from level 17", page,
                    [&] { a.varint("start of the replay", v.page.start); });
+            a.when("kind 14, from level 22", presence, [&] { room_fields(a, v.presence); });
             a.when("kind 2", publish, [&] {
                 a.trailing("it has one, from level 17", !v.holder.empty(),
                            [&] { a.string("holder", v.holder); });
@@ -176,7 +190,8 @@ void trailing_fields(auto& a, flat::Is<PeerItem> auto& v) {
 void fields(auto& a, flat::Is<PeerItem> auto& v) {
     using Kind = PeerItemKind;
     a.fixed("kind", v.kind);
-    a.check("1 to 25", v.kind >= Kind::kMessage && v.kind <= Kind::kDeviceDeleted);
+    a.check("1 to 26", v.kind >= Kind::kMessage && v.kind <= Kind::kPresenceAsk);
+    a.when("kind 26", v.kind == Kind::kPresenceAsk, [&] { a.string("filter", v.filter); });
     a.when("kind 25", v.kind == Kind::kDeviceDeleted,
            [&] { a.string("key of the device", v.body); });
     a.when("kind 24", v.kind == Kind::kSpread, [&] { a.string("spread notice", v.body); });

@@ -73,15 +73,23 @@ enum class PeerItemKind : std::uint8_t {
     kSpread,    // `body` is a SpreadNotice
     // From level 22 on: `body` is the key of a device whose record was deleted.
     kDeviceDeleted,
+    kPresenceAsk,  // from level 22 on: the sender has used the room told for `filter`
 };
 
 // How many members of a shared subscription one set has.
 struct Presence {
-    std::uint32_t ready = 0;      // connected, and nothing waits in their inboxes
+    std::uint32_t ready = 0;      // connected, and nothing waits in their inboxes; from level 22 on, with room
     std::uint32_t connected = 0;  // those too
     std::uint32_t keeping = 0;    // away, with an inbox that takes the group's messages
+    // From level 22 on.
+    std::uint32_t room = 0;    // the messages that the ready ones can take at once
+    bool has_backlog = false;  // none is connected, and messages wait
 
-    friend bool operator==(const Presence&, const Presence&) = default;
+    // `room` changes with each message, so it is told only along with other news.
+    friend bool operator==(const Presence& a, const Presence& b) {
+        return a.ready == b.ready && a.connected == b.connected && a.keeping == b.keeping &&
+               a.has_backlog == b.has_backlog;
+    }
 };
 
 struct PeerItem {

@@ -42,8 +42,15 @@ ResultCode AdminCommands::apply(const session_admin::Command& command, std::stri
         context_.meta.losses = {};
     } else {
         Session* session = session_parts_.table.find(command.session);
-        code = session == nullptr ? ResultCode::kNotFound
-                                  : apply_to_session(*session, command, answer);
+        code = ResultCode::kNotFound;
+        if (session != nullptr) {
+            Audiences& audiences = session_parts_.subscriptions.audiences();
+            audiences.leave(*session);
+            code = apply_to_session(*session, command, answer);
+            if (Session* left = session_parts_.table.find(command.session)) {
+                audiences.join(*left);
+            }
+        }
     }
     encode(answer, detail);
     return code;
@@ -87,7 +94,7 @@ session_admin::Answer AdminCommands::clear_inbox(Session& session,
     session_admin::Answer answer;
     std::uint32_t looked_at = 0;
     std::uint64_t bytes = 0;
-    session_parts_.inbox_store.scan_items(
+    session_parts_.inboxes.ranges().scan_and_unpack(
         session, after, [&](std::uint64_t n, std::string_view record) {
             if (n > command.upto) {
                 return false;

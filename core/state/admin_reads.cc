@@ -124,9 +124,13 @@ session_admin::SessionView AdminCommands::session_summary_view(const Session& se
         .subscription_count = session.subscriptions.size(),
         .incoming = session.incoming.size()};
     if (const Inbox* inbox = session.inbox.get()) {
-        view.inbox_messages = inbox->messages;
-        view.inbox_bytes = inbox->bytes;
-        view.inbox_tail = inbox->tail;
+        const LogRange owed =
+            session.rows.in_audience
+                ? session_parts_.inbox_store.audience_logs().range_owed_to(session)
+                : LogRange{};
+        view.inbox_messages = inbox->messages + owed.count;
+        view.inbox_bytes = inbox->bytes + owed.bytes;
+        view.inbox_tail = inbox->tail + owed.count;
         view.in_flight = sent_count(session);
         view.dropped = inbox->dropped;
     }
@@ -164,8 +168,7 @@ session_admin::SessionView AdminCommands::session_detail_view(const Session& ses
         budget.count_returned_row(message.topic.size() + message.client_id.size());
         return !budget.is_exhausted();
     };
-    session_parts_.inbox_store.scan_items(
-        session, session_parts_.inbox_store.number_before_first_item(*session.inbox), show);
+    session_parts_.inboxes.ranges().view_items(session, show);
     return view;
 }
 
@@ -179,8 +182,9 @@ session_admin::View AdminCommands::list_sessions(const session_admin::Query& que
     auto at =
         query.after < query.text ? list.lower_bound(query.text) : list.upper_bound(query.after);
     for (; at != list.end() && (*at)->client_id.starts_with(query.text); ++at) {
-        const bool listed =
-            (!query.backlog || (*at)->rows.in_backlog) && !context_.is_ghost((*at)->client_id);
+        const bool listed = (!query.backlog || ((*at)->rows.in_backlog &&
+                                                session_summary_view(**at).inbox_messages != 0)) &&
+                            !context_.is_ghost((*at)->client_id);
         if (budget.is_exhausted(listed)) {
             view.stopped_at = (*std::prev(at))->client_id;
             break;
@@ -209,6 +213,14 @@ session_admin::View AdminCommands::list_subscribers(const session_admin::Query& 
         }
     };
     const auto offer_all = [&](const MatchTarget& target) {
+        if (target.session != nullptr && target.session->rows.is_audience) {
+            const Audience& audience =
+                session_parts_.subscriptions.audiences().audience_of(*target.session);
+            for (const auto& [id, place] : audience.places_by_member_id) {
+                offer(session_parts_.table.find(id));
+            }
+            return;
+        }
         offer(target.session);
         if (target.is_shared_subscription) {
             for (const Member& member :

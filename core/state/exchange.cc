@@ -156,11 +156,13 @@ void Exchange::perform(GroupId from, const PeerItem& item) {
         case PeerItemKind::kMarkPassed:
             sessions_.deferred_replies.receive_barrier_reply(from, item);
             break;
-        case PeerItemKind::kPresence:
-            if (sessions_.subscription_index.set_peer_member_counts(from, item.filter, item.presence)) {
-                sessions_.shared_subscriptions.reassign_messages_of_offline_members(item.filter,
-                                                                                    nullptr);
+        case PeerItemKind::kPresenceAsk:
+            if (Group* group = sessions_.subscription_groups.find(item.filter)) {
+                sessions_.shared_subscriber_counts.force_resend(*group);
             }
+            break;
+        case PeerItemKind::kPresence:
+            sessions_.shared_subscriptions.receive_counts(from, item.filter, item.presence);
             break;
         case PeerItemKind::kQueue:
             queues_.receive_from_peer(item.body);

@@ -87,10 +87,11 @@ ResultCode Machine::Parts::apply_delivery_pacing_command(const CommandHeader& he
         reread_retained(retained, command, detail);
         return ResultCode::kOk;
     }
-    const Session* session = sessions.table.find_by_connection(command.epoch, header.stream);
+    Session* session = sessions.table.find_by_connection(command.epoch, header.stream);
     if (session == nullptr) {
         return ResultCode::kStale;
     }
+    sessions.inbox_store.write_rows_in_flight(*session);
     reread_items(items, context.calendar(), *session, command, detail);
     return ResultCode::kOk;
 }

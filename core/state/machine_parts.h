@@ -25,6 +25,9 @@
 
 namespace causeway::state {
 
+// A step does so many units of long work.
+inline constexpr std::uint32_t kStepBudget = 256;
+
 // Returns the result code that a command channel stores for a command, to answer a repeat.
 [[nodiscard]] ResultCode result_code_kept_for_retries(const Context& context, CommandKind kind,
                                                       ResultCode code);

@@ -163,7 +163,7 @@ RecordReadPlan Machine::plan_read(const RecordQuery& query) const {
                                                    p.device_records.bytes(),
                                                    p.shadows.totals().bytes,
                                                    p.sessions.table.size(),
-                                                   p.sessions.inbox_store.total_bytes(),
+                                                   p.sessions.inbox_store.totals().disk_bytes(),
                                                    p.stream_service.totals().records.bytes};
         const keyed::RuleStateTotals births = p.keyed_state.sparkplug_birth_totals();
         totals[static_cast<std::size_t>(Budget::kBirths)] = births.keys;
@@ -229,7 +229,7 @@ void Machine::survey_queues(AlarmSurvey& survey) const {
 
 DiskBytes Machine::disk_use() const {
     DiskBytes used;
-    used.inboxes = parts_->sessions.inbox_store.total_bytes();
+    used.inboxes = parts_->sessions.inbox_store.totals().disk_bytes();
     for (const QueueStatus& outbox : parts_->queues.status(QueueKind::kOutbox)) {
         used.outboxes += outbox.bytes;
     }
@@ -254,8 +254,8 @@ Statistics Machine::statistics() const {
     all.sessions = p.sessions.table.size();
     all.attached = p.sessions.table.attached_count();
     all.subscriptions = p.sessions.subscription_index.subscription_count();
-    all.inbox_messages = p.sessions.inbox_store.total_messages();
-    all.inbox_bytes = p.sessions.inbox_store.total_bytes();
+    all.inbox_messages = p.sessions.inbox_store.totals().messages();
+    all.inbox_bytes = p.sessions.inbox_store.totals().disk_bytes();
     all.retained_messages = p.context.meta.retained_messages;
     all.retained_bytes = p.context.meta.retained_bytes;
     all.bodies = p.items.bodies();

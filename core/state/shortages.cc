@@ -28,7 +28,11 @@ constexpr std::ptrdiff_t kExhaustedSharesPerOwnerMax = 16;
 
 // Returns whether the session is offline and a connected member of the group takes its messages.
 bool has_connected_substitute(const Group* group, const Session& session) {
-    return group != nullptr && !session.connection.attached &&
+    // New messages go behind a backlog, unless its inbox is full and says so.
+    const bool gets_new_messages = group != nullptr && !session.connection.refuses_when_full &&
+                                   !group->backlog.holders.empty() &&
+                                   group->backlog.holders.back().session_id == session.id;
+    return group != nullptr && !session.connection.attached && !gets_new_messages &&
            std::ranges::any_of(group->members, [](const Member& member) {
                return member.session != nullptr
                           ? member.session->connection.attached
@@ -167,7 +171,7 @@ void Shortages::update_full_inboxes() {
             context_.is_ghost(session->client_id) || inboxes.size() == kFullInboxesMax) {
             continue;
         }
-        const InboxStore::MessagesAndBytes capacity = uses_.inbox_store.free_capacity(*session);
+        const MessagesAndBytes capacity = uses_.inbox_store.free_capacity(*session);
         if (capacity.messages <= session->inbox->messages / 10 ||
             capacity.bytes <= session->inbox->bytes / 10) {
             inboxes.push_back(describe_full_inbox(*session));

@@ -180,6 +180,7 @@ void Splitting::divide_set(Index index) {
     }
     uses_.work_list.repeat_replays(GroupId(), context_.half.other);
     divide_shared_subscriptions();
+    uses_.sessions.inbox_store.audience_logs().apply_split();
     uses_.queues.divide();
     uses_.queue_service.apply_split();
     uses_.keyed_state.reset_counters_in_split_child();
@@ -190,7 +191,7 @@ void Splitting::divide_set(Index index) {
 // Resets the child's counters to what is pending. Finished work counts only in the parent.
 void Splitting::reset_child_counters() {
     Counters counters;
-    counters.inbox.made = uses_.sessions.inbox_store.total_messages();
+    counters.inbox.made = uses_.sessions.inbox_store.totals().messages();
     for (const QueueStatus& queue : uses_.queue_service.queue_statuses()) {
         counters.queue.made += queue.messages;
     }

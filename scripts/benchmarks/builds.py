@@ -4,7 +4,7 @@
   scripts/bench publish --against flashmq --peer-path ~/flashmq/build/flashmq
 
   publish    64 publishers send 64 bytes, each with one message under way, and nobody subscribes
-  fan-out    one publisher sends 64 bytes to --subscribers
+  fan-out    one publisher sends 64 bytes to --subscribers, whose sessions are clean or --persistent
   connect    --connections are opened and closed, again and again
   memory     --connections idle sessions with one subscription each are opened in --steps
   core       those four, one after the other
@@ -18,21 +18,23 @@ from pathlib import Path
 
 from benchmarks import arguments, commits, machine, peer_brokers
 from benchmarks.arguments import count
-from benchmarks.workloads import Workloads, fresh_broker, version_of
+from benchmarks.threads import thread_times_us
+from benchmarks.workloads import Broker, Workloads, fresh_broker, version_of
 from rig.report import Json, comparison, in_turns, means, table
 
 CORE = ("publish", "fan-out", "connect", "memory")
 FIGURES = {
     "publish": {"per_s": "publishes a second", "cpu_us": "CPU µs a publish", "p50_us": "µs to the answer, p50",
                 "p99_us": "µs to the answer, p99"},
-    "fan-out": {"per_s": "deliveries a second", "cpu_us": "CPU µs a delivery", "p99_us": "µs from end to end, p99"},
+    "fan-out": {"per_s": "deliveries a second", "cpu_us": "CPU µs a delivery", "apply_us": "of that in apply",
+                "p99_us": "µs from end to end, p99"},
     "connect": {"per_s": "connections a second", "cpu_us": "CPU µs a connection"},
     "memory": {"bytes_per_connection": "bytes a session", "resident_mib": "MiB with all sessions",
                "cpu_us": "CPU µs a session"},
     "handshake": {"cpu_us": "CPU µs a handshake"},
 }
 FORMS = {"per_s": ",.0f", "cpu_us": ",.2f", "bytes_per_connection": ",.0f", "resident_mib": ",.1f",
-         "p50_us": ",.0f", "p99_us": ",.0f"}
+         "p50_us": ",.0f", "p99_us": ",.0f", "apply_us": ",.2f"}
 # What the store has not flushed is memory too, and waiting the default 20 s at each step would take most of the run.
 FLUSH_SOON = {"store": {"flush_interval_s": 1}}
 
@@ -47,6 +49,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--warmup", type=float, default=1, help="publish, fan-out: seconds before that")
     parser.add_argument("--qos", type=int, choices=(0, 1, 2), default=1, help="publish, fan-out")
     parser.add_argument("--subscribers", type=count, default=1_000, help="fan-out")
+    parser.add_argument("--persistent", action="store_true", help="fan-out: the sessions are persistent")
     parser.add_argument("--connections", type=count, default=15_000, help="connect, memory, handshake")
     parser.add_argument("--tls", action="store_true", help="connect, memory: over TLS")
     parser.add_argument("--client-certificate", choices=("ec", "ed25519", "rsa"),
@@ -60,6 +63,18 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     arguments.add_output(parser)
 
 
+def apply_us(hub: Broker) -> float:
+    return sum(used for thread, used in thread_times_us([hub.pid]).items() if thread.name.startswith("apply"))
+
+
+def fan_out(loads: Workloads, hub: Broker, options: argparse.Namespace) -> Json:
+    """Only Causeway, which is the broker with an API, has the figure `apply_us`."""
+    before_us = apply_us(hub)
+    figures = loads.deliver(hub, 1, options.subscribers, options.qos, may_lose=options.qos == 0 or not hub.api,
+                            persistent=options.persistent)
+    return figures | ({"apply_us": round((apply_us(hub) - before_us) / figures["received"], 4)} if hub.api else {})
+
+
 def measure(mode: str, kind: str, program: str, options: argparse.Namespace, folder: Path) -> Json:
     loads = Workloads(arguments.generator(options), options.duration, options.warmup, options.processes)
     tls_keys = {"tls_hand_over": False} if options.no_hand_over else None
@@ -68,7 +83,7 @@ def measure(mode: str, kind: str, program: str, options: argparse.Namespace, fol
         if mode == "publish":
             return loads.publish(hub, 64, options.qos)
         if mode == "fan-out":
-            return loads.deliver(hub, 1, options.subscribers, options.qos, may_lose=options.qos == 0 or not hub.api)
+            return fan_out(loads, hub, options)
         if mode == "connect":
             return loads.connect(hub, options.connections, options.tls)
         if mode == "memory":
@@ -103,6 +118,6 @@ def run(options: argparse.Namespace, folder: Path) -> None:
         turns = results[mode] = in_turns(list(programs), options.rounds * options.turns, turn)
         arguments.write_json(options, {"surroundings": facts, "rounds": results})
         rows += [[mode, label, *comparison(means(turns, key, options.turns), FORMS[key])]
-                 for key, label in FIGURES[mode].items() if key in turns[0][0]]
+                 for key, label in FIGURES[mode].items() if all(key in side for side in turns[0])]
     head = ["mode", "median (least to most)", *programs] + (["A / B"] if options.against else [])
     print("\n" + table(head, rows), end="")

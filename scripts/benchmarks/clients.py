@@ -57,19 +57,24 @@ def hub_with_sets(options: argparse.Namespace, folder: Path) -> Hub:
     return hub
 
 
-def subscribers(hub: Hub, first: int, count: int, topic: str) -> Load:
-    return Load(hub.program, "sub", hub.address, subscribers=count, first=first, client_id="dev/%i", filter=topic,
+def subscribers(hub: Hub, generator: str, first: int, count: int, topic: str) -> Load:
+    return Load(generator, "sub", hub.address, subscribers=count, first=first, client_id="dev/%i", filter=topic,
                 sub_qos=1, persistent=True, keep_alive=1200, source_address=MANY_SOURCES, duration=UNTIL_STOPPED_S)
+
+
+def leave_offline(hub: Hub, generator: str, numbers: range, topic: str) -> None:
+    """Makes a persistent session dev/N for each number. Nobody else may be connected."""
+    for first in numbers[::WAVE]:
+        count = min(WAVE, numbers.stop - first)
+        with subscribers(hub, generator, first, count, topic) as load:
+            load.wait_connected(count)
+        wait_until("the wave has left", lambda: hub.read("/v1/memory")["online"] == 0, 60, 0.05)
 
 
 def leave_sessions(hub: Hub, sessions: int, online: int) -> None:
     bounds = (online, sessions - sessions // 10, sessions - sessions // 100, sessions)
     for topic, (begin, end) in zip(("dev/%i/down", "all/some", "all/many"), itertools.pairwise(bounds)):
-        for first in range(begin, end, WAVE):
-            count = min(WAVE, end - first)
-            with subscribers(hub, first, count, topic) as load:
-                load.wait_connected(count)
-            wait_until("the wave has left", lambda: hub.read("/v1/memory")["online"] == 0, 60, 0.05)
+        leave_offline(hub, hub.program, range(begin, end), topic)
     cpu_s_at_rest(hub.pid)
     for topic in ["all/some"] + ["all/many"] * (INBOX_MAX + 1):
         status, answer = hub.post("/v1/publish", {"topic": topic, "payload": "x"})
@@ -135,7 +140,7 @@ def run(options: argparse.Namespace, folder: Path) -> None:
     with hub, contextlib.ExitStack() as stack:
         wait_until("the list of clients", lambda: hub.get("/v1/clients")[0] == 200, 60)
         leave_sessions(hub, options.sessions, online)
-        stack.enter_context(subscribers(hub, 0, online, "dev/%i/down")).wait_connected(online)
+        stack.enter_context(subscribers(hub, hub.program, 0, online, "dev/%i/down")).wait_connected(online)
         connect_devices(hub, min(DEVICES, online), stack)
         facts = machine.surroundings(folder) | {"sessions": options.sessions, "online": online, "sets": options.sets,
                                                 "memory_mib": resident_bytes(hub.pid) >> 20}

@@ -106,18 +106,19 @@ class Workloads:
                 "cpu_us": round(used_us / seen["sent"], 4)}
 
     def deliver(self, broker: Broker, publishers: int, subscribers: int, qos: int, may_lose: bool = True,
-                drain: float | None = None) -> Json:
+                drain: float | None = None, persistent: bool = False) -> Json:
         """From one to all, from all to one, or in pairs. At QoS 1 it waits long, so that late is not taken for lost."""
         topic = "bench/all" if publishers == 1 else "bench/%i/up"
         report, used_us = self._run(
             broker, "sub", may_lose=may_lose, publishers=publishers, subscribers=subscribers, qos=qos, sub_qos=qos,
             payload=64, topic=topic, filter="bench/#" if subscribers == 1 else topic, inflight=4,
-            drain=drain or (60 if qos else 5), duration=self.duration, warmup=self.warmup)
+            persistent=persistent, drain=drain or (60 if qos else 5), duration=self.duration, warmup=self.warmup)
         seen = report["receive"]
         require(seen["received"], f"{broker.name}: nothing was received: {report}")
         return {"per_s": round(seen["per_s"], 1), "lost": seen["lost"], "expected": seen["expected"],
                 "p50_us": seen["end_to_end_us"]["p50"], "p99_us": seen["end_to_end_us"]["p99"],
-                "generator_cpu_s": report["cpu_s"], "cpu_us": round(used_us / seen["received"], 4)}
+                "received": seen["received"], "generator_cpu_s": report["cpu_s"],
+                "cpu_us": round(used_us / seen["received"], 4)}
 
     def _wave(self, broker: Broker, connections: int, tls: bool) -> tuple[float, float]:
         """Opens the connections and closes them. Returns the seconds until the last CONNACK, and the broker's us."""

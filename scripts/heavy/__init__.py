@@ -3,6 +3,7 @@
 nodes     the processes and volumes of the cluster; it notices every process that ends unasked
 bulk      the load of `causeway bench`, which is counted and not judged
 devices   the devices and apps whose history is judged
+sleepers  a fleet that is sent broadcasts and the workers of a shared subscription, which all leave and return
 floods    bursts of whole fleets, whose apps must get all
 records   publishes that go into a stream, and their judge
 recovery  what the cluster must have done within 30 s after a fault

@@ -10,6 +10,7 @@ from typing import Callable, Sequence
 from fleet import Device, History, Publisher, Subscriber, far_from, names_in_each_set
 from heavy.bulk import PAYLOAD_BYTES_MAX, TOPIC
 from heavy.nodes import Nodes
+from heavy.sleepers import Sleepers
 from queue_workload import QueueApps
 from site_workload import Site
 
@@ -76,6 +77,7 @@ class Devices:
         topic = TOPIC.replace("%i", "0")
         self.hoarder = Hoarder(far_from(topic, "hoarder-{}"), addresses(1), History(), topic, 1)
         self.site = Site(nodes.cluster, self.history, rate / 4, silence_s=SILENCE_S)
+        self.sleepers = Sleepers(nodes, self.history, rate / 4, seed, sets, SILENCE_S)
         self.apps = QueueApps(nodes.all, self.history, seed)
 
     def _subscriber(self, kind: type[Subscriber], name: str, first: int, topics: str, qos: int) -> Subscriber:
@@ -90,6 +92,7 @@ class Devices:
         else:
             self.owed[self.sleeper] = self.owed_to_sleeper
         self.site.start()
+        self.sleepers.start()
         for publisher in self.publishers:
             publisher.start()
         self.apps.start()
@@ -100,7 +103,7 @@ class Devices:
         self.hoarder.finish()
 
     def _all(self) -> list[Device]:
-        return [*self.publishers, *self.owed, *self.site.devices()]
+        return [*self.publishers, *self.owed, *self.site.devices(), *self.sleepers.devices()]
 
     def problem(self) -> str | None:
         problems = [f"{one.name}: {one.problem}" for one in self._all() if one.problem]
@@ -123,8 +126,9 @@ class Devices:
                 one.topic_of(number) for number in range(begin, one.base + one.sent) if number in one.acked})
         return unanswered
 
-    def finish(self) -> None:
-        """Lets everybody collect what is owed. If something does not come, the checker says what."""
+    def finish(self) -> list[str]:
+        """Lets everybody collect what is owed, and returns what is wrong with the shared subscriptions. If anything
+        else does not come, the checker says what."""
         self.apps.running = False
         for publisher in self.publishers:
             publisher.finish(90)
@@ -136,6 +140,7 @@ class Devices:
             self._collect(subscriber, {number for one in publishers for number in one.acked})
             subscriber.finish()
         self.apps.finish()
+        return [*self.site.finish(), *self.sleepers.finish()]
 
     def _collect(self, subscriber: Subscriber, owed: set[int]) -> None:
         while missing := owed - set(subscriber.delivered):

@@ -105,8 +105,7 @@ class Run:
             self.seconds = time.monotonic() - self.began
         self.bulk.stop()
         self.say("the faults are over, and subscribers and apps collect")
-        self.devices.finish()
-        self.breaches += self.devices.site.finish()
+        self.breaches += self.devices.finish()
         if self.spread:
             self.breaches += self.spread.finish()
         self.collected = True
@@ -229,6 +228,7 @@ def run(options: argparse.Namespace, folder: Path, network: Network, kind: type[
                         "stored": one.records.final.count},
             "splits": {"completed": one.faults.growth.completed(), "given_up": one.faults.growth.given_up,
                        "hits": dict(sorted(one.faults.hits.items())), "balance": one.faults.growth.balance},
+            "sleepers": one.devices.sleepers.counts(),
             "logged_at_home": one.spread.at_home if one.spread else 0,
             "failures": failures, "verdict": verdict, "dir": str(folder)}
 
@@ -241,6 +241,8 @@ def show(summary: Json) -> None:
     print(f"acknowledged: {summary['acknowledged']} judged messages with {summary['acknowledged_bytes'] >> 20} MiB, "
           f"and {summary['bulk_acknowledged']} others with {summary['bulk_bytes'] >> 20} MiB")
     print("floods: {count}, with {acknowledged} judged messages more".format(**summary["floods"]))
+    print("{broadcasts} broadcasts went to {sleepers} sessions that slept {sleeps} times, and {tasks} messages to "
+          "workers that left {worker_absences} times".format(**summary["sleepers"]))
     if (splits := summary["splits"])["completed"]:
         print(f"splits: {splits['completed']} complete, {splits['given_up']} given up; aimed faults: "
               + ", ".join(f"{hit} {count}" for hit, count in splits["hits"].items()))

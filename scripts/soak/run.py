@@ -94,8 +94,7 @@ class Soak(heavy.Run):
         self.say("the faults are over, and subscribers and apps collect")
         self._finish_senders(work)
         self.breaches += self.shadows.judge()
-        self.devices.finish()
-        self.breaches += self.devices.site.finish()
+        self.breaches += self.devices.finish()
         self.collected = True
         self._collect(work)
         self.breaches += self.faults.growth.judge_balance()

@@ -357,7 +357,7 @@ causeway_e2e(shadows_backup faults 40 1 SCRIPT shadows_last test_a_backup_and_it
 causeway_e2e(shadows_campus cluster 40 2 SCRIPT shadows_last test_switches_of_campus)
 causeway_e2e(growing_page cluster 20 2 SCRIPT tutorial operate/growing.md)
 
-causeway_e2e(bench_script tools 95 6)
+causeway_e2e(bench_script tools 110 6)
 
 causeway_e2e(chart packaging 180 4)
 
@@ -378,6 +378,7 @@ causeway_add_test(heavy_splits LONG heavy SECONDS 200 QUARTERS 8
 causeway_add_test(heavy_spread LONG heavy SECONDS 130 QUARTERS 8
                   COMMAND ${nemesis} --heavy --nodes 3 --sets 4 --duration 60 --spread --faults short_outage kill_all)
 causeway_add_test(spread_judge COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/spread_judge_test.py)
+causeway_add_test(workers_judge COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/workers_judge_test.py)
 causeway_add_test(heavy_soak LONG heavy SECONDS 140 QUARTERS 8
                   COMMAND ${nemesis} --soak --duration 60 --splits 1 --faults short_outage kill_all full_disk)
 causeway_add_test(soak_judge LONG heavy COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/soak_judge_test.py)

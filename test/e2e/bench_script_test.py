@@ -79,6 +79,8 @@ def test_wrong_usage_is_refused_before_anything_runs():
     assert "1 or more" in script("bench", "core", "--rounds=0", status=2)
     assert "at least 2" in script("bench", "core", "--steps=1", status=2)
     assert "no folder" in script("bench", "core", "--output=/dev/null/x", status=2)
+    assert "more than 7" in script("bench", "retained", "--messages=7", status=2)
+    assert "at most 65535" in script("bench", "workers", "--receive-maximum=65536", status=2)
     assert "needs --wills" in script("bench", "fleet", "--storm=1", status=2)
     assert "one transport" in script("bench", "fleet", "--sessions=9", "--tls-sessions=4", "--gateways=1", status=2)
     assert "NAME=HOST:PORT,PID" in script("bench", "peers", "--running=emqx", status=2)
@@ -133,6 +135,32 @@ def test_an_app_gets_all_in_each_of_its_places():
     said, figures = measured("apps", "--devices=10", "--messages=400", "--rounds=1")
     counts = {side: one["messages"] for side, one in figures["rounds"][0].items()}
     assert counts == {"same": 400, "other": 400, "backlog": 400} and "`backlog` against `other`" in said, said
+
+
+def test_a_delivery_to_a_persistent_session_has_a_part_in_apply():
+    said, figures = measured("fan-out", "--persistent", "--subscribers=10", "--rounds=1", "--warmup=0",
+                             "--duration=0.2")
+    [[one]] = figures["rounds"]["fan-out"]
+    assert 0 < one["apply_us"] < one["cpu_us"] and "| of that in apply |" in said, said
+
+
+def test_offline_sessions_get_the_broadcasts_of_both_builds():
+    said, figures = measured("broadcast", "--against", PROGRAM, "--sessions=20", "--broadcasts=5", "--rounds=1",
+                             "--settle=0")
+    [[a, b]] = figures["rounds_by_sets"]["1"]
+    assert a["logins"] > 0 and b["login_max_ms"] > 0 and "| A | B | A / B |" in said, said
+
+
+def test_workers_take_each_message_of_a_backlog():
+    said, figures = measured("workers", "--sets=1,2", "--workers=3", "--messages=60", "--work-ms=1", "--rounds=1")
+    taken = {sets: one["taken"] for sets, [[one]] in figures["rounds_by_sets"].items()}
+    assert taken == {"1": 60, "2": 60} and "| 2 | all against one |" in said, said
+
+
+def test_each_subscriber_gets_the_one_retained_message():
+    said, figures = measured("retained", "--messages=1200", "--subscriptions=3", "--rounds=1", "--settle=0")
+    [[one]] = figures["rounds_by_sets"]["1"]
+    assert one["log_bytes"] > 0 and "| ms from SUBSCRIBE to the message |" in said, said
 
 
 def test_the_apps_of_a_fleet_get_every_message():

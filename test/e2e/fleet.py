@@ -103,7 +103,7 @@ class Device:
         self.connects = self.resumed = self.address = 0
         self.refusals, self.endings = [], []  # CONNACK codes; [when, where, why] connections ended
         self.begins = []  # [when, where] it was let in
-        self.problem = None
+        self.problem, self.connect_properties = None, b""
         self.socket, self.ready = None, threading.Event()
         self.thread = threading.Thread(target=self._run, daemon=True, name=name)
 
@@ -150,7 +150,7 @@ class Device:
     def _connect(self):
         self.connection = self.history.next_connection()
         self.socket.sendall(connect_packet(self.name, version=self.version, clean=not self.persistent,
-                                           expiry_s=3600 if self.persistent else 0))
+                                           expiry_s=3600 if self.persistent else 0, properties=self.connect_properties))
         until = time.monotonic() + ANSWER_LIMIT_S
         while not (got := self._packet()):
             if time.monotonic() > until:

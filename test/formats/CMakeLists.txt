@@ -2,7 +2,7 @@
 add_library(format_samples STATIC samples.cc backpressure_samples.cc campus_samples.cc cover_samples.cc
   keyed_samples.cc one_broker_samples.cc owner_samples.cc
   clock_samples.cc parking_samples.cc run_samples.cc seen_samples.cc shadow_samples.cc
-  spread_samples.cc stream_samples.cc cursor_samples.cc trace_samples.cc user_samples.cc)
+  spread_samples.cc stream_samples.cc cursor_samples.cc trace_samples.cc user_samples.cc audience_samples.cc)
 set_target_properties(format_samples PROPERTIES UNITY_BUILD ${CAUSEWAY_UNITY})
 causeway_compile_as(format_samples cold_test)
 target_link_libraries(format_samples PUBLIC cluster_campus cluster_wire core_replica)

@@ -311,52 +311,21 @@ void add_items(Samples& all) {
     item.qos = 1;
     plain(all, "row/item", item);
     plain(all, "row/body", item.message);
-    plain(
-        all, "row/item_shared",
-        state::Item{
-            {}, 300, 400, 0, 2, false, true, {1, 500}, "$share/g/t", false, "", false, "", "", ""});
+    plain(all, "row/item_shared",
+          state::Item{
+              {}, {}, 300, 400, 0, 2, false, true, {1, 500}, "$share/g/t", false, "", false, {}});
     state::Item share;
     share.body_id = 300;
     share.body_bytes = 400;
     share.body_share = 4;
     plain(all, "row/item_with_share", share);
+    const state::ItemMessage message{"t", "c", "b", 0};
+    const state::QueueItemFields queued{"key", "tags", "why", kTime, 2, 3, 4, 5};
     plain(all, "row/item_queued",
-          state::Item{{"t", "c", "b", 0},
-                      0,
-                      0,
-                      0,
-                      0,
-                      true,
-                      false,
-                      {},
-                      "",
-                      true,
-                      "",
-                      false,
-                      "key",
-                      "tags",
-                      "why",
-                      kTime,
-                      2,
-                      3,
-                      4,
-                      5});
+          state::Item{queued, message, 0, 0, 0, 0, true, false, {}, "", true, "", false, {}});
+    const state::QueueItemFields tagged{"", "tags", ""};
     plain(all, "row/item_self",
-          state::Item{{"t", "c", "b", 0},
-                      0,
-                      0,
-                      0,
-                      0,
-                      false,
-                      false,
-                      {},
-                      "",
-                      false,
-                      "event",
-                      true,
-                      "",
-                      "tags",
-                      ""});
+          state::Item{tagged, message, 0, 0, 0, 0, false, false, {}, "", false, "event", true, {}});
 }
 
 void add_rows(Samples& all) {
@@ -765,6 +734,7 @@ std::vector<Sample> samples() {
     add_stream_samples(all);
     add_cursor_samples(all);
     add_user_samples(all);
+    add_audience_samples(all);
     add_campus_samples(all);
     add_cover_samples(all);
     add_backpressure_samples(all);

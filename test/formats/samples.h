@@ -65,6 +65,8 @@ void add_stream_samples(std::vector<Sample>& all);
 void add_cursor_samples(std::vector<Sample>& all);
 // And in user_samples.cc.
 void add_user_samples(std::vector<Sample>& all);
+// And in audience_samples.cc.
+void add_audience_samples(std::vector<Sample>& all);
 // And in campus_samples.cc.
 void add_campus_samples(std::vector<Sample>& all);
 // And in backpressure_samples.cc.

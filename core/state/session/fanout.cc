@@ -20,6 +20,7 @@ void Fanout::collect_recipients(const Outgoing& message, SharedSubscriptionDeliv
     recipients_.clear();
     interested_sets_.clear();
     chosen_shared_subscribers_.clear();
+    has_audience_recipient_ = false;
     const auto add = [&](const MatchTarget& target) {
         if (target.is_shared_subscription) {
             choose_shared_subscriber(target.identifier, message, to_groups);
@@ -36,10 +37,10 @@ void Fanout::collect_recipients(const Outgoing& message, SharedSubscriptionDeliv
             }
             return;
         }
-        if (context_.is_ghost(target.session->client_id)) {
-            interested_sets_.push_back(context_.half.other);
+        if (context_.half.other && leave_to_other_half(*target.session)) {
             return;
         }
+        has_audience_recipient_ = has_audience_recipient_ || target.session->rows.is_audience;
         // An epoch identifies the publisher's connection only if the client belongs to this set.
         const bool own = message.publisher_epoch != 0 && target.session->connection.attached &&
                          target.session->epoch == message.publisher_epoch &&
@@ -63,7 +64,7 @@ void Fanout::collect_recipients(const Outgoing& message, SharedSubscriptionDeliv
     // Each shared subscription gets a separate copy, which is handed on if its member leaves.
     for (const SharedSubscriptions::ChosenSubscriber& chosen : chosen_shared_subscribers_) {
         if (chosen.member.session != nullptr) {
-            recipients_.push_back(SharedSubscriptions::recipient_of(chosen.member, chosen.filter));
+            recipients_.push_back(SharedDispatch::recipient_of(chosen.member, chosen.filter));
         }
     }
 }
@@ -102,12 +103,25 @@ void Fanout::merge_targets_into_recipients() {
     }
 }
 
+bool Fanout::stands_for_orphan(const Session& session) const {
+    return session.rows.is_audience ? audiences_.audience_of(session).orphaned_member_count != 0
+                                    : context_.is_ghost(session.client_id);
+}
+
+bool Fanout::leave_to_other_half(const Session& session) {
+    if (!stands_for_orphan(session)) {
+        return false;
+    }
+    interested_sets_.push_back(context_.half.other);
+    return !session.rows.is_audience || audiences_.audience_of(session).receiver_count() == 0;
+}
+
 bool Fanout::wants_above_qos0(const MatchTarget& target, GroupId set) const {
     if (target.is_shared_subscription || target.qos == 0) {
         return false;
     }
     if (target.session != nullptr) {
-        return set == context_.half.other && context_.is_ghost(target.session->client_id);
+        return set == context_.half.other && stands_for_orphan(*target.session);
     }
     const GroupId interested(target.identifier);
     return interested == set ||
@@ -188,7 +202,8 @@ std::size_t Fanout::forward_for_shared_subscriptions(const Outgoing& message) {
     std::size_t groups = 0;
     for (const SharedSubscriptions::ChosenSubscriber& chosen : chosen_shared_subscribers_) {
         if (chosen.member.session == nullptr) {
-            shared_subscriptions_.send_to_group_of(chosen.member.set, chosen.filter, message);
+            shared_subscriptions_.dispatch().send_to_group_of(chosen.member.set, chosen.filter,
+                                                              message);
             ++groups;
         }
     }
@@ -282,7 +297,9 @@ void Fanout::deliver_to_recipients(const Outgoing& message, bool attached_only) 
         to.retain = to.retain && message.retain;                     // [MQTT-3.3.1-12]
     }
     inboxes_.remove_denied_or_needless(message, recipients_);
-    if (!recipients_.empty()) {
+    if (has_audience_recipient_) {
+        audiences_.deliver_all(message, recipients_);
+    } else if (!recipients_.empty()) {
         inboxes_.deliver_all(message, recipients_);
     }
 }

@@ -16,6 +16,7 @@
 #include <string>
 #include <vector>
 
+#include "core/state/session/audiences.h"
 #include "core/state/session/inbox.h"
 #include "core/state/session/share.h"
 #include "core/state/session/subscription_index.h"
@@ -27,12 +28,13 @@ namespace causeway::state {
 class Fanout {
 public:
     Fanout(Context& context, Peers& peers, SubscriptionIndex& index, Inboxes& inboxes,
-           SharedSubscriptions& sharing)
+           SharedSubscriptions& sharing, Audiences& audiences)
         : context_(context),
           peer_channels_(peers),
           subscription_index_(index),
           inboxes_(inboxes),
-          shared_subscriptions_(sharing) {}
+          shared_subscriptions_(sharing),
+          audiences_(audiences) {}
 
     // Hands the message to every session with a matching subscription, appended to inboxes or
     // pushed at once, and to the peer channels to other sets that have such sessions, one item
@@ -75,6 +77,10 @@ private:
                                   SharedSubscriptionDelivery to_groups);
     void merge_targets_into_recipients();
     [[nodiscard]] bool should_drop_qos0_copy_for_busy_set(const Outgoing& message, GroupId set);
+    // Returns whether a split has orphaned the session, or a member of the audience that it is.
+    [[nodiscard]] bool stands_for_orphan(const Session& session) const;
+    // Notes that the other half wants the message, if so. Returns true if nobody here is left.
+    bool leave_to_other_half(const Session& session);
     // Returns whether the target stands for subscriptions above QoS 0 in `set`.
     [[nodiscard]] bool wants_above_qos0(const MatchTarget& target, GroupId set) const;
     [[nodiscard]] bool wants_above_qos0(std::string_view topic, GroupId set);
@@ -85,6 +91,8 @@ private:
     SubscriptionIndex& subscription_index_;
     Inboxes& inboxes_;
     SharedSubscriptions& shared_subscriptions_;
+    Audiences& audiences_;
+    bool has_audience_recipient_ = false;
     // These lists are kept between messages only for their capacity.
     std::vector<MatchTarget> matched_targets_;
     std::vector<Recipient> recipients_;

@@ -1,7 +1,7 @@
 // The groups of shared subscriptions (MQTT 5.0 §4.8.2): who belongs to each and whose turn it is. A
 // member is a session of this set, or another set that has members of its own. Members are sorted,
 // and the turn is the last member chosen, so that a replica that was restarted chooses alike. The
-// choice itself is made by SharedSubscriptions (share.h). Apply thread only.
+// choice itself is made by SharedDispatch (shared_dispatch.h). Apply thread only.
 #pragma once
 
 #include <cstdint>
@@ -13,6 +13,7 @@
 
 #include <absl/container/btree_map.h>
 #include <absl/container/flat_hash_set.h>
+#include <absl/functional/function_ref.h>
 
 #include "core/state/table/context.h"
 #include "core/state/table/rows.h"
@@ -55,9 +56,17 @@ struct Group {
     // From level 12 on: messages of it may wait for a member that is away, and no work is under
     // way to hand them over.
     bool stranded = false;
+    SharedBacklogRow backlog;              // from level 22 on
+    std::vector<std::uint32_t> reachable;  // see Groups::reachable_members()
+    bool are_reachable_known = false;
     bool dirty = false;
+    bool is_backlog_dirty = false;
+    bool awaits_hand_out = false;
     bool touched = false;  // SharedSubscriberCounts counts it when the entry ends
 };
+
+// Returns the member with this order(), or null.
+[[nodiscard]] Member* member_of(Group& group, std::uint64_t order);
 
 class Groups {
 public:
@@ -82,6 +91,23 @@ public:
     [[nodiscard]] Member* find_member(std::string_view filter, std::uint64_t order);
     // Effect: its row is written with the next commit.
     void mark(Group& group);
+    // Calls `visit` with each group that the session is a member of.
+    void for_each_group_of(const Session& session, absl::FunctionRef<void(Group&)> visit);
+    // Returns the indexes of the members that are other sets, or sessions with a connection.
+    const std::vector<std::uint32_t>& reachable_members(Group& group);
+    // Stores what another set has told of its members.
+    void store_presence(const Group& group, Member& member, const Presence& presence);
+
+    // Sets Group::stranded.
+    void mark_stranded(Group& group);
+    // Call when Group::backlog has changed.
+    void mark_backlog(Group& group);
+    // Makes what is next appended to the session's inbox the newest of the group's backlog.
+    void add_backlog_holder(Group& group, const Session& session);
+    // Call when a group's backlog, if it has one, may have grown or a member may have room.
+    void mark_for_hand_out(Group& group);
+    // Returns the groups that were marked so, sorted by their filters.
+    [[nodiscard]] std::vector<Group*> take_marked_for_hand_out();
 
     // Call when a member gets a connection, and when any connection ends.
     void connected(std::uint64_t epoch) { epochs_.insert(epoch); }
@@ -96,7 +122,9 @@ private:
     std::vector<std::uint32_t> free_;
     absl::btree_map<std::string, SharedSubscriptionTurnRow, std::less<>>
         loaded_;  // until they join
+    absl::btree_map<std::string, SharedBacklogRow, std::less<>> loaded_backlogs_;  // the same
     std::vector<std::string> dirty_;
+    std::vector<std::string> filters_to_hand_out_;
     absl::flat_hash_set<std::uint64_t> epochs_;  // of connections that are or were members
 };
 

@@ -48,6 +48,32 @@ Item item_of(const Outgoing& message, const Recipient& to) {
     item.subscription_ids = to.subscription_ids;
     item.group = to.shared_filter;
     item.from_event = message.from_event;
+    item.was_passed_on = to.was_passed_on;
+    return item;
+}
+
+void create_inbox_on_burst(Context& context, InboxStore& store, const Outgoing& message, const Recipient& to) {
+    if (to.qos == 0 || to.session->inbox || context.below_level_21()) {
+        return;
+    }
+    std::uint64_t& bytes = context.pushes.direct_bytes[to.session->id];
+    if (bytes >= kBurstBytes) {
+        store.ensure_inbox(*to.session);
+    }
+    bytes += kHeldBytes + message.topic.size() + message.body.size();
+}
+
+// With its message, or with the name of its shared body.
+Item stored_item_of(const Outgoing& message, const Recipient& to, std::uint64_t body_id,
+                    const Items& items) {
+    Item item = item_of(message, to);
+    item.body_id = body_id;
+    if (body_id == 0) {
+        item.message = message_of(message);
+    } else {
+        item.body_bytes = static_cast<std::uint32_t>(message_of(message).bytes());
+        item.body_share = items.share_of(body_id);
+    }
     return item;
 }
 
@@ -56,6 +82,7 @@ Item item_of(const Outgoing& message, const Recipient& to) {
 bool Inboxes::load(Session& session) {
     bool ok = true;
     Inbox& inbox = *session.inbox;
+    const std::vector<InFlight> without_rows = std::exchange(inbox.in_flight, {});
     item_store_.scan(session.id, 1, inbox.tail, [&](std::uint64_t n, std::string_view record) {
         Item item;
         ok = decode(record, item);
@@ -67,11 +94,22 @@ bool Inboxes::load(Session& session) {
         }
         return ok;
     });
+    for (const InFlight& sent : without_rows) {
+        inbox_store_.on_row_loaded(session, sent.n, item_without_row(sent), sent.bytes);
+        inbox.in_flight.push_back(sent);
+        inbox.in_flight_bytes += sent.bytes;
+    }
     return ok;
 }
 
 void Inboxes::deliver(const Outgoing& message, const Recipient& to, std::uint64_t body_id) {
-    if (to.uses_inbox()) {
+    if (to.session->rows.is_audience) {
+        inbox_store_.audience_logs().append(*to.session, stored_item_of(message, to, body_id, item_store_));
+        ++appended_totals_.messages;
+    } else if (to.uses_inbox()) {
+        if (to.session->rows.in_audience) {
+            catch_up_with_audience(*to.session);
+        }
         std::string device;
         append_to_inbox(*to.session, message, to, body_id, device);
         resend_command_wake_up(*to.session, device);
@@ -81,6 +119,11 @@ void Inboxes::deliver(const Outgoing& message, const Recipient& to, std::uint64_
     } else {
         push_bypassing_inbox(*to.session, message, to);
     }
+}
+
+std::uint32_t Inboxes::catch_up_with_audience(Session& member) {
+    inbox_ranges_.append_owed_range(member);
+    return context_.is_ghost(member.client_id) ? 0 : inbox_evictions_.evict_excess(member);
 }
 
 void Inboxes::resend_command_wake_up(Session& session, const std::string& device) {
@@ -122,17 +165,6 @@ void Inboxes::deliver_copy_downgraded_to_qos0(Session& session, const Outgoing& 
     append_to_inbox(session, message, own, 0, device_to_wake);
 }
 
-void Inboxes::create_inbox_on_burst(const Outgoing& message, const Recipient& to) {
-    if (to.qos == 0 || to.session->inbox || context_.below_level_21()) {
-        return;
-    }
-    std::uint64_t& bytes = context_.pushes.direct_bytes[to.session->id];
-    if (bytes >= kBurstBytes) {
-        inbox_store_.ensure_inbox(*to.session);
-    }
-    bytes += kHeldBytes + message.topic.size() + message.body.size();
-}
-
 void Inboxes::deliver_all(const Outgoing& message, const std::vector<Recipient>& recipients) {
     const bool is_large =
         message.body.size() >= std::max(kLargeBytes, recipients.size() * kLargeShareBytes) &&
@@ -141,16 +173,23 @@ void Inboxes::deliver_all(const Outgoing& message, const std::vector<Recipient>&
         if (is_large && to.qos != 0) {
             inbox_store_.ensure_inbox(*to.session);
         }
-        create_inbox_on_burst(message, to);
+        create_inbox_on_burst(context_, inbox_store_, message, to);
     }
-    std::uint32_t copies = 0;
+    std::uint32_t references = 0;
+    std::uint64_t copies = 0;
     for (const Recipient& to : recipients) {
-        copies += to.uses_inbox() ? 1 : 0;
+        if (to.uses_inbox()) {
+            ++references;
+            copies += to.session->rows.is_audience
+                          ? inbox_store_.audience_logs().audience_of(*to.session).receiver_count()
+                          : 1;
+        }
     }
     // InboxEvictions knows a request only by an item that holds its own message.
     const bool shares =
         copies > 1 && !(may_be_command_request(message) && !context_.below_level_21());
-    const std::uint64_t body_id = shares ? item_store_.put_body(message_of(message), copies) : 0;
+    const std::uint64_t body_id =
+        shares ? item_store_.put_body(message_of(message), references, copies) : 0;
     for (const Recipient& to : recipients) {
         deliver(message, to, body_id);
     }
@@ -201,7 +240,7 @@ void Inboxes::push_bypassing_inbox(Session& session, const Outgoing& message, co
                           bool keeps_place) {
     if (!session.connection.attached || !command_channels_.alive(session.stream)) {
         steps::trace_dropped(context_, message.body, steps::subscriber_copy(session.client_id),
-                       "not connected, and this message is not kept for it");
+                       kNotKeptWhileOffline);
         return;
     }
     Delivery& delivery = add_delivery(
@@ -238,6 +277,20 @@ bool Inboxes::has_push_window_capacity(const Session& session) const {
            command_channels_.alive(session.stream);  // on a dead stream it counts as detached
 }
 
+std::uint32_t Inboxes::room_for_backlog(const Session& session, std::uint8_t qos) const {
+    constexpr std::uint32_t kRoomPastInbox = 256;
+    const Inbox* inbox = session.inbox.get();
+    if (!session.connection.attached || !command_channels_.alive(session.stream) ||
+        (inbox != nullptr && (inbox->cursor != inbox->tail || !has_push_window_capacity(session)))) {
+        return 0;
+    }
+    if (inbox == nullptr || qos == 0) {
+        return page_is_full(session) ? 0 : kRoomPastInbox;
+    }
+    const std::size_t room = push_window::in_flight_max(context_, session) - inbox->in_flight.size();
+    return inbox_store_.is_too_full_for_replay(session) ? 0 : static_cast<std::uint32_t>(room);
+}
+
 // INV-inbox-order.
 void Inboxes::append_to_inbox(Session& session, const Outgoing& message, const Recipient& to,
                      std::uint64_t body_id, std::string& device_to_wake) {
@@ -249,14 +302,7 @@ void Inboxes::append_to_inbox(Session& session, const Outgoing& message, const R
     if (is_free && inbox_store_.ends_with_unsent_command_wake_up(session, message.topic)) {
         return;
     }
-    Item item = item_of(message, to);
-    item.body_id = body_id;
-    if (body_id == 0) {
-        item.message = message_of(message);
-    } else {
-        item.body_bytes = static_cast<std::uint32_t>(message_of(message).bytes());
-        item.body_share = item_store_.share_of(body_id);
-    }
+    const Item item = stored_item_of(message, to, body_id, item_store_);
     std::string record;
     encode(item, record);
     const auto bytes = static_cast<std::uint32_t>(held_bytes(item, record));
@@ -287,21 +333,23 @@ void Inboxes::append_to_inbox(Session& session, const Outgoing& message, const R
     }
     ++appended_totals_.messages;
     appended_totals_.bytes_published_by_event_rules += item.from_event ? bytes : 0;
-    const std::uint64_t n = inbox_store_.append_item(session, item, record, is_wake_up);
+    const bool is_next = inbox.cursor == inbox.tail && has_push_window_capacity(session) &&
+                         push_window::try_admit_to_push_window(session, to.qos, message.expires_at);
+    const bool is_pushed = is_next && context_.pushes.bytes < kPushedBytesMax;
+    const InFlight added = inbox_store_.append_item(session, item, record, is_wake_up, is_pushed);
+    const std::uint64_t n = added.n;
     steps::trace_step(context_, message.body, steps::Kind::kStored,
                       steps::subscriber_copy(session.client_id), to.shared_filter);
-    if (inbox.cursor + 1 != n || !has_push_window_capacity(session) ||
-        !push_window::try_admit_to_push_window(session, to.qos, message.expires_at)) {
-        return;
-    }
-    if (context_.pushes.bytes >= kPushedBytesMax) {
-        schedule_push(session);
+    if (!is_pushed) {
+        if (is_next) {
+            schedule_push(session);
+        }
         return;
     }
     drop_notices_.send_notice(session, n);
     inbox.cursor = n;
     inbox.pushed = std::max(inbox.pushed, n);
-    inbox.in_flight.push_back(InFlight{n, body_id, bytes, to.qos, false});  // [MQTT-4.3.2-3]
+    inbox.in_flight.push_back(added);  // [MQTT-4.3.2-3]
     inbox.in_flight_bytes += bytes;
     Delivery& delivery = add_delivery(
         *context_.out, session, find_or_add_output_message(context_, session.stream, message));
@@ -319,6 +367,10 @@ void Inboxes::append_to_inbox(Session& session, const Outgoing& message, const R
 void Inboxes::resend_unacknowledged(Session& session) {
     if (!session.inbox) {
         return;
+    }
+    inbox_store_.write_rows_in_flight(session);
+    if (push_window::takes_shared_backlogs(context_, session)) {
+        caught_up_session_ids_.push_back(session.id);
     }
     Inbox& inbox = *session.inbox;
     if (!inbox.in_flight.empty()) {
@@ -346,13 +398,6 @@ void Inboxes::push_now_or_schedule(Session& session) {
     if (!session.inbox->pumping && push_waiting_items(session, budget)) {
         schedule_push(session);
     }
-}
-
-// It needs no step to pace it, because the link has carried as many before.
-void Inboxes::push_items_after_acks(Session& session, std::uint32_t count) {
-    std::swap(context_.replay_left, context_.pushes.refill_left);
-    push_waiting_items(session, count);
-    std::swap(context_.replay_left, context_.pushes.refill_left);
 }
 
 void Inboxes::schedule_push(Session& session) {
@@ -403,7 +448,7 @@ bool Inboxes::push_waiting_batch(Session& session, std::uint32_t& budget) {
     std::size_t usable = 0;
     std::uint64_t bytes = 0;
     bool scanned_all = true;
-    inbox_store_.scan_items(session, inbox.cursor, [&](std::uint64_t n, std::string_view record) {
+    inbox_ranges_.scan_and_unpack(session, inbox.cursor, [&](std::uint64_t n, std::string_view record) {
         Item item;
         // Items whose PUBREC was applied are in flight already: walk past them.
         const bool received = !decode(record, item) || item.received;

@@ -27,6 +27,7 @@
 #include "core/state/session/events.h"
 #include "core/state/session/evictions.h"
 #include "core/state/session/former_owners.h"
+#include "core/state/session/inbox_ranges.h"
 #include "core/state/session/inbox_store.h"
 #include "core/state/session/recipient.h"
 #include "core/state/session/request_copies.h"
@@ -71,8 +72,14 @@ public:
           inbox_store_(uses.inbox_store),
           drop_notices_(uses.drop_notices),
           session_users_(uses.session_users),
-          inbox_evictions_(context, uses.item_store, uses.rule_events, uses.inbox_store,
-                           uses.drop_notices, uses.session_users) {}
+          inbox_ranges_(context, uses.session_table, uses.item_store, uses.inbox_store),
+          inbox_evictions_(context, {uses.item_store, uses.rule_events, uses.inbox_store,
+                                     inbox_ranges_, uses.drop_notices, uses.session_users}) {}
+
+    [[nodiscard]] InboxRanges& ranges() { return inbox_ranges_; }
+    // Appends what a member's audience owes it, and drops some of what then exceeds its limits.
+    // Returns the units of work that the dropping took.
+    std::uint32_t catch_up_with_audience(Session& member);
 
     // Reads the inbox of a session that was loaded. Returns false if a row is damaged.
     bool load(Session& session);
@@ -120,8 +127,11 @@ public:
     std::uint32_t push_waiting_slice(const WorkItem& item, std::uint32_t budget, bool& more);
     // Returns whether an item could be pushed now. Precondition: the session has an inbox.
     [[nodiscard]] bool has_push_window_capacity(const Session& session) const;
+    // Returns how many messages of a shared subscription with this QoS it could be pushed now.
+    [[nodiscard]] std::uint32_t room_for_backlog(const Session& session, std::uint8_t qos) const;
     // Returns the sessions that, since the last call, were pushed their last waiting item or have
-    // acknowledged something while their inbox was short of space.
+    // acknowledged something while their inbox was short of space. From level 22 on they are also
+    // the members of shared subscriptions that may have more room.
     [[nodiscard]] std::vector<std::uint64_t> take_caught_up_sessions() {
         return std::exchange(caught_up_session_ids_, {});
     }
@@ -129,12 +139,8 @@ public:
 private:
     [[nodiscard]] bool is_copy_denied_or_needless(const Outgoing& message,
                                                   const Recipient& to) const;
-    // Returns the session that this connection owns, or that waits for its CLOSE as a former owner.
-    // In both cases the connection may acknowledge what its client has received.
-    [[nodiscard]] Session* acknowledging_session(std::uint64_t epoch, StreamId stream);
     // Notifies a connected device again of the command requests that its inbox has dropped.
     void resend_command_wake_up(Session& session, const std::string& device);
-    void create_inbox_on_burst(const Outgoing& message, const Recipient& to);
     void push_bypassing_inbox(Session& session, const Outgoing& message, const Recipient& to,
                               bool keeps_place = false);
     void deliver_copy_downgraded_to_qos0(Session& session, const Outgoing& message,
@@ -143,8 +149,6 @@ private:
                          std::uint64_t body_id, std::string& device_to_wake);
     // Removes the items in flight that these ranges name, and returns how many they were.
     std::uint32_t remove_acknowledged(Session& session, std::span<const AckRange> ranges);
-    // Pushes `count` waiting items at once, whether or not the work list is pushing too.
-    void push_items_after_acks(Session& session, std::uint32_t count);
     // Pushes waiting items within the window and `budget`. Returns true if more could go at once.
     bool push_waiting_items(Session& session, std::uint32_t& budget);
     bool push_waiting_batch(Session& session, std::uint32_t& budget);
@@ -163,6 +167,7 @@ private:
     InboxStore& inbox_store_;
     DropNotices& drop_notices_;
     const SessionUsers& session_users_;
+    InboxRanges inbox_ranges_;
     InboxEvictions inbox_evictions_;
     std::vector<std::uint64_t> caught_up_session_ids_;
     AppendedTotals appended_totals_;

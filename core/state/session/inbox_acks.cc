@@ -2,6 +2,7 @@
 // member of a shared subscription. Apply thread only.
 #include <algorithm>
 #include <cstddef>
+#include <utility>
 
 #include "core/state/session/inbox.h"
 #include "core/state/session/push_window.h"
@@ -12,14 +13,16 @@ namespace {
 // An empty inbox keeps the memory for at most so many items in flight.
 constexpr std::size_t kIdleInFlightCapacityMax = 256;
 
-}  // namespace
-
-Session* Inboxes::acknowledging_session(std::uint64_t epoch, StreamId stream) {
-    Session* session = session_table_.find_by_connection(epoch, stream);
-    return session != nullptr
-               ? session
-               : session_table_.find(former_owners_.session_awaiting_close_of(epoch, stream));
+// Returns the session that this connection owns, or that waits for its CLOSE as a former owner.
+// In both cases the connection may acknowledge what its client has received.
+Session* acknowledging_session(SessionTable& table, const FormerOwners& former_owners,
+                               std::uint64_t epoch, StreamId stream) {
+    Session* session = table.find_by_connection(epoch, stream);
+    return session != nullptr ? session
+                              : table.find(former_owners.session_awaiting_close_of(epoch, stream));
 }
+
+}  // namespace
 
 ResultCode Inboxes::acknowledge(const Ack& command, StreamId stream) {
     const bool refills = !context_.below_level_21();
@@ -31,19 +34,24 @@ ResultCode Inboxes::acknowledge(const Ack& command, StreamId stream) {
         }
         const std::span<const AckRange> ranges = rest.first(count);
         rest = rest.subspan(count);
-        Session* session = acknowledging_session(ranges.front().epoch, stream);
+        Session* session =
+            acknowledging_session(session_table_, former_owners_, ranges.front().epoch, stream);
         if (session != nullptr && refills && ranges.front().last == 0) {
             inbox_store_.ensure_inbox(*session);
         }
         if (session == nullptr || !session->inbox) {
             continue;  // The connection is stale, and its successor gets the items again.
         }
-        if (inbox_store_.is_too_full_for_replay(*session)) {
+        if (push_window::takes_shared_backlogs(context_, *session) ||
+            inbox_store_.is_too_full_for_replay(*session)) {
             caught_up_session_ids_.push_back(session->id);
         }
-        const std::uint32_t freed = remove_acknowledged(*session, ranges);
-        if (refills) {
-            push_items_after_acks(*session, freed);
+        std::uint32_t freed = remove_acknowledged(*session, ranges);
+        if (refills) {  // This needs no step to pace it, because the link has carried as many
+                        // before.
+            std::swap(context_.replay_left, context_.pushes.refill_left);
+            push_waiting_items(*session, freed);
+            std::swap(context_.replay_left, context_.pushes.refill_left);
         }
         push_now_or_schedule(*session);
     }
@@ -53,7 +61,13 @@ ResultCode Inboxes::acknowledge(const Ack& command, StreamId stream) {
 std::uint32_t Inboxes::remove_acknowledged(Session& session, std::span<const AckRange> ranges) {
     Inbox& inbox = *session.inbox;
     auto& in_flight = inbox.in_flight;
-    const bool was_full = inbox.messages > session.connection.receive_maximum;
+    // What waits for a member of a shared subscription may be in another's inbox.
+    const bool was_full = inbox.messages > session.connection.receive_maximum ||
+                          (inbox.messages == session.connection.receive_maximum &&
+                           push_window::takes_shared_backlogs(context_, session));
+    if (context_.wants(EventKind::kMessageAcked)) {
+        inbox_store_.write_rows_in_flight(session);
+    }
     constexpr std::uint8_t kRemoved = 0xFF;  // Items are marked first, and removed in one pass.
     std::size_t below_qos2 = 0;
     auto end = in_flight.begin();
@@ -67,7 +81,8 @@ std::uint32_t Inboxes::remove_acknowledged(Session& session, std::span<const Ack
                 DropNotices::on_acknowledged(inbox, at->n);
                 rule_events_.emit_message_event(EventKind::kMessageAcked, session, at->n, {});
             }
-            inbox_store_.erase_item(session, at->n, at->body_id, at->bytes, at->qos == 0);
+            inbox_store_.erase_item(session, at->n, at->body_id, at->bytes, at->qos == 0,
+                                    at->lacks_row);
             inbox.in_flight_bytes -= at->bytes;
             below_qos2 += at->qos < 2 ? 1 : 0;
             at->qos = kRemoved;
@@ -97,7 +112,7 @@ std::uint32_t Inboxes::remove_acknowledged(Session& session, std::span<const Ack
 
 // After PUBREC the client owns the message, and only its number is kept («MQTT 5.0 §4.3.3»).
 ResultCode Inboxes::apply_pubrec(const Received& command, StreamId stream) {
-    Session* session = acknowledging_session(command.epoch, stream);
+    Session* session = acknowledging_session(session_table_, former_owners_, command.epoch, stream);
     if (session == nullptr || !session->inbox) {
         return ResultCode::kStale;
     }
@@ -108,6 +123,9 @@ ResultCode Inboxes::apply_pubrec(const Received& command, StreamId stream) {
     }
     if (at->received) {
         return ResultCode::kOk;
+    }
+    if (at->lacks_row) {
+        inbox_store_.write_rows_in_flight(*session);
     }
     rule_events_.emit_message_event(EventKind::kMessageAcked, *session, command.n, {});
     Inbox& inbox = *session->inbox;

@@ -17,8 +17,6 @@ constexpr std::uint64_t kItemNumberMax = ~std::uint64_t{0} - 1;
 // This many bytes may wait for a session that ends with its connection, however low the inbox
 // limits are. By default a gateway holds as much for a session without an inbox.
 constexpr std::uint64_t kConnectionBacklogBytes = 8U << 20;
-// The store takes about this many bytes for the key of a row.
-constexpr std::uint64_t kRowKeyBytes = 16;
 // A full inbox still takes this many command requests to the session's own device.
 constexpr std::uint64_t kCommandRequestsOverLimitMax = 64;
 
@@ -57,18 +55,41 @@ bool is_clean_session_lagging(const Context& context, const Session& session) {
            session.inbox->bytes >= session.inbox->in_flight_bytes + kPageBytes / 8;
 }
 
-InboxStore::MessagesAndBytes qos0_usage_of(
-    const absl::btree_map<std::uint64_t, InboxStore::MessagesAndBytes>& by_id,
-    const Session& session) {
-    const auto found = by_id.find(session.id);
-    return found == by_id.end() ? InboxStore::MessagesAndBytes{} : found->second;
+// A row would be erased again within milliseconds, and is most of what a copy costs. But the row of
+// the session is written anew with each commit, so it holds only what a quick reader has in flight.
+bool can_omit_row(const Context& context, const Inbox& inbox, const Item& item) {
+    constexpr std::size_t kItemsWithoutRowMax = 2'048;
+    const std::vector<InFlight>& sent = inbox.in_flight;
+    return item.body_share != 0 && item.qos == 1 && item.group.empty() && !item.from_event &&
+           item.subscription_ids.size() <= 1 && inbox.read_at_s != 0 &&
+           inbox.read_at_s + 1 >= context.now() / 1000 &&
+           (sent.size() < kItemsWithoutRowMax ||
+            !sent[sent.size() - kItemsWithoutRowMax].lacks_row);
 }
 
 }  // namespace
 
+Item item_without_row(const InFlight& sent) {
+    Item item;
+    item.body_id = sent.body_id;
+    item.body_bytes = sent.body_bytes;
+    item.body_share = sent.body_share;
+    item.qos = sent.qos;
+    item.retain = sent.retain;
+    if (sent.subscription_id != 0) {
+        item.subscription_ids.push_back(sent.subscription_id);
+    }
+    return item;
+}
+
 void InboxStore::on_row_loaded(Session& session, std::uint64_t item_number, const Item& item,
                                std::uint32_t bytes) {
-    add_item_to_totals(session, item, bytes);
+    if (item.range.count != 0) {
+        totals_.add_range(session, item.range);
+        audience_logs_.pin(item.range);
+        return;
+    }
+    totals_.add_item(session, item, bytes);
     if (item.body_id != 0) {
         item_store_.count_body(item);
     } else if (may_be_command_request(item.message) &&
@@ -95,6 +116,8 @@ bool InboxStore::load_replays_and_purges() {
             ok = decode(record, item);
             if (item.body_id != 0) {
                 item_store_.count_body(item);
+            } else if (item.range.count != 0) {
+                audience_logs_.pin(item.range);
             }
             return ok;
         });
@@ -112,6 +135,7 @@ void InboxStore::ensure_inbox(Session& session) {
 }
 
 void InboxStore::schedule_inbox_purge(Session& session) {
+    write_rows_in_flight(session);
     if (session.inbox && session.inbox->messages != 0) {
         const bool orphaned = context_.is_ghost(session.client_id);
         Counters& counters = context_.counters();
@@ -131,10 +155,7 @@ void InboxStore::schedule_inbox_purge(Session& session) {
         command_wake_up_bytes_by_item_.erase(
             command_wake_up_bytes_by_item_.lower_bound({session.id, 0}),
             command_wake_up_bytes_by_item_.lower_bound({session.id + 1, 0}));
-        qos0_usage_by_session_id_.erase(session.id);
-        total_messages_ -= session.inbox->messages;
-        subtract_bytes(session, session.inbox->bytes,
-                       session.inbox->bytes - session.inbox->charged_bytes);
+        totals_.remove_inbox(session);
     }
 }
 
@@ -162,66 +183,50 @@ std::uint32_t InboxStore::purge_slice(WorkItem& item, std::uint32_t budget, bool
         }
         item_store_.erase(item.id, item_number);
         item_store_.release_body(read.body_id);
+        if (read.range.count != 0) {
+            audience_logs_.unpin(read.range);
+        }
         item.after = item_number;
     }
     return static_cast<std::uint32_t>(found.size());
 }
 
-void InboxStore::set_charged_bytes(Session& session, std::uint64_t charged_bytes) {
-    const std::uint64_t before = std::exchange(session.inbox->charged_bytes, charged_bytes);
-    if (session.holder != nullptr) {
-        charge_inbox_bytes(context_, session, {before, charged_bytes});
-    }
-    total_charged_bytes_ += charged_bytes - before;
-    session_table_.inbox_ranks().on_size_changed(session);
-}
-
-void InboxStore::add_bytes(Session& session, std::uint64_t bytes, std::uint64_t uncharged) {
-    session.inbox->bytes += bytes;
-    set_charged_bytes(session, session.inbox->charged_bytes + bytes - uncharged);
-}
-
-void InboxStore::subtract_bytes(Session& session, std::uint64_t bytes, std::uint64_t uncharged) {
+InFlight InboxStore::append_item(Session& session, const Item& item, std::string_view record,
+                                 bool is_wake_up, bool is_pushed) {
     Inbox& inbox = *session.inbox;
-    inbox.bytes -= std::min(inbox.bytes, bytes);
-    set_charged_bytes(session,
-                      inbox.charged_bytes - std::min(inbox.charged_bytes, bytes - uncharged));
-}
-
-void InboxStore::add_item_to_totals(Session& session, const Item& item, std::uint64_t bytes) {
-    if (item.qos == 0) {
-        MessagesAndBytes& held = qos0_usage_by_session_id_[session.id];
-        ++held.messages;
-        held.bytes += bytes;
+    // [MQTT-4.6.0-5] [MQTT-4.6.0-6]
+    InFlight added{++inbox.tail, item.body_id, static_cast<std::uint32_t>(held_bytes(item, record)),
+                   item.qos};
+    if (is_pushed && can_omit_row(context_, inbox, item)) {
+        added.lacks_row = true;
+        added.retain = item.retain;
+        added.body_bytes = item.body_bytes;
+        added.body_share = item.body_share;
+        added.subscription_id = item.subscription_ids.empty() ? 0 : item.subscription_ids.front();
+    } else {
+        write_rows_in_flight(session);
+        context_.kv.append(ItemKey(session.id, added.n).view(), record);
     }
-    ++session.inbox->messages;
-    ++total_messages_;
-    add_bytes(session, bytes, uncharged_bytes(item));
-}
-
-std::uint64_t InboxStore::append_item(Session& session, const Item& item, std::string_view record,
-                                      bool is_wake_up) {
-    Inbox& inbox = *session.inbox;
-    const std::uint64_t item_number = ++inbox.tail;  // [MQTT-4.6.0-5] [MQTT-4.6.0-6]
-    context_.kv.append(ItemKey(session.id, item_number).view(), record);
-    add_item_to_totals(session, item, held_bytes(item, record));
+    totals_.add_item(session, item, added.bytes);
     if (is_wake_up) {
-        command_wake_up_bytes_by_item_[{session.id, item_number}] =
+        command_wake_up_bytes_by_item_[{session.id, added.n}] =
             static_cast<std::uint32_t>(record.size());
     }
     session_table_.mark_changed(session);
-    return item_number;
+    return added;
 }
 
-std::uint64_t InboxStore::total_bytes() const {
-    if (context_.below_level_22()) {
-        return total_charged_bytes_;
+void InboxStore::write_rows_in_flight(Session& session) {
+    Inbox* inbox = session.inbox.get();
+    if (inbox == nullptr || inbox->in_flight.empty() || !inbox->in_flight.back().lacks_row) {
+        return;
     }
-    // The sum is too low until the rows of ended sessions are purged.
-    const auto rows =
-        static_cast<std::int64_t>(total_charged_bytes_ + kRowKeyBytes * total_messages_);
-    return static_cast<std::uint64_t>(
-        std::max<std::int64_t>(rows + item_store_.unclaimed_bytes(), 0));
+    for (auto sent = in_flight_at(session, first_without_row(*inbox)->n);
+         sent != inbox->in_flight.end(); ++sent) {
+        item_store_.append(session.id, sent->n, item_without_row(*sent));
+        sent->lacks_row = false;
+    }
+    session_table_.mark_changed(session);
 }
 
 bool InboxStore::ends_with_unsent_command_wake_up(const Session& session,
@@ -244,32 +249,24 @@ std::uint32_t InboxStore::replace_by_pubrec_marker(Session& session, const InFli
     const std::uint32_t uncharged = item_store_.release_body(item.body_id);
     command_wake_up_bytes_by_item_.erase({session.id, item.n});
     const auto bytes = static_cast<std::uint32_t>(record.size());
-    subtract_bytes(session, item.bytes, uncharged);
-    add_bytes(session, bytes, 0);
+    totals_.subtract_bytes(session, item.bytes, uncharged);
+    totals_.add_bytes(session, bytes, 0);
     session_table_.mark_changed(session);
     return bytes;
 }
 
 void InboxStore::erase_item(Session& session, std::uint64_t item_number, std::uint64_t body_id,
-                            std::uint64_t bytes, bool at_qos0) {
-    Inbox& inbox = *session.inbox;
-    if (at_qos0) {
-        MessagesAndBytes& held = qos0_usage_by_session_id_[session.id];
-        held.bytes -= bytes;
-        if (--held.messages == 0) {
-            qos0_usage_by_session_id_.erase(session.id);
-        }
+                            std::uint64_t bytes, bool at_qos0, bool lacks_row) {
+    if (!lacks_row) {
+        item_store_.erase(session.id, item_number);
     }
-    item_store_.erase(session.id, item_number);
     const std::uint32_t uncharged = item_store_.release_body(body_id);
     if (!command_wake_up_bytes_by_item_.empty()) {
         command_wake_up_bytes_by_item_.erase({session.id, item_number});
     }
-    --inbox.messages;
-    --total_messages_;
-    subtract_bytes(session, bytes, uncharged);
+    totals_.remove_item(session, bytes, uncharged, at_qos0);
     session_table_.mark_changed(session);
-    if (inbox.replay_waits) {
+    if (session.inbox->replay_waits) {
         resume_replay_if_space(session);
     }
 }
@@ -309,7 +306,7 @@ void InboxStore::scan_items(const Session& session, std::uint64_t after,
     if (more) {
         item_store_.scan(session.id, std::max(after + 1, gap_end), inbox.tail, visit);
     }
-    if (more) {
+    if (more && first_without_row(inbox) == inbox.in_flight.end()) {  // Those may yet get rows.
         note_gap(inbox, last, inbox.tail + 1);
     }
 }
@@ -319,7 +316,7 @@ void InboxStore::scan_items(const Session& session, std::uint64_t after,
 std::uint64_t InboxStore::bytes_allowed(const Session& session, bool by_share) const {
     const StateLimits& limits = context_.meta.limits;
     const Inbox& inbox = *session.inbox;
-    const BudgetClaim claim = inbox_claim(context_, session, total_bytes());
+    const BudgetClaim claim = inbox_claim(context_, session, totals_.disk_bytes());
     const auto with_slack = [&inbox](std::int64_t slack) {
         return static_cast<std::uint64_t>(
             std::max<std::int64_t>(static_cast<std::int64_t>(inbox.bytes) + slack, 0));
@@ -340,21 +337,22 @@ std::uint64_t InboxStore::full_percent(std::uint64_t messages, std::uint64_t byt
     const std::uint64_t left_free = context_.below_level_21() ? bytes : bytes / 15;
     const std::uint64_t of_share =
         context_.below_level_22()
-            ? std::min(percent_full(left_free + total_charged_bytes_, limits.all_inboxes_bytes_max),
-                       percent_full(bytes, kGuaranteedInboxBytes))
-            : percent_full(beyond_share ? total_bytes() : 0, limits.all_inboxes_bytes_max);
+            ? std::min(
+                  percent_full(left_free + totals_.charged_bytes(), limits.all_inboxes_bytes_max),
+                  percent_full(bytes, kGuaranteedInboxBytes))
+            : percent_full(beyond_share ? totals_.disk_bytes() : 0, limits.all_inboxes_bytes_max);
     return std::max({of_share, percent_full(bytes, limits.inbox.bytes_max),
                      percent_full(messages, limits.inbox.messages_max)});
 }
 
 bool InboxStore::fits_at_qos0(const Session& session, std::uint64_t bytes) const {
-    const MessagesAndBytes held = qos0_usage_of(qos0_usage_by_session_id_, session);
+    const MessagesAndBytes held = totals_.qos0_usage_of(session);
     return held.messages < context_.meta.limits.inbox.messages_max / 8 &&
            held.bytes + bytes <= bytes_allowed(session, true) / 8;
 }
 
-InboxStore::MessagesAndBytes InboxStore::capacity(const Session& session, bool by_share) const {
-    MessagesAndBytes all = qos0_usage_of(qos0_usage_by_session_id_, session);
+MessagesAndBytes InboxStore::capacity(const Session& session, bool by_share) const {
+    MessagesAndBytes all = totals_.qos0_usage_of(session);
     all.messages += context_.meta.limits.inbox.messages_max;
     all.bytes += bytes_allowed(session, by_share);
     if (!command_wake_up_bytes_by_item_.empty() && !context_.below_level_21()) {
@@ -376,7 +374,7 @@ bool InboxStore::is_accepted_despite_limits(const Session& session, std::uint64_
                                                    kCommandRequestsOverLimitMax);
 }
 
-InboxStore::MessagesAndBytes InboxStore::free_capacity(const Session& session) const {
+MessagesAndBytes InboxStore::free_capacity(const Session& session) const {
     constexpr std::uint64_t kAny = std::numeric_limits<std::uint64_t>::max();
     if (!session.inbox) {
         return {kAny, kAny};

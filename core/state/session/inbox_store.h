@@ -1,11 +1,11 @@
-// Stores the rows of all inboxes, and counts their number, their bytes and the space left. It sends
-// nothing; inbox.h does. Apply thread only.
+// Stores the rows of all inboxes, and knows the space left in each. It sends nothing; inbox.h does.
+// Apply thread only.
 //
 // Invariants:
 // - The items of an inbox are numbered from 1 to `tail` in the order of their arrival. A number is
 //   never used again, so a gap that was seen once stays a gap.
-// - `messages`, `bytes` and `charged_bytes` of an inbox are the sums over its rows. The totals
-//   here and the ledger are sums of `charged_bytes`, so they count a shared body once.
+// - Items without a row (InFlight::lacks_row) are the last of their inbox, and its session is
+//   attached. Each holds a reference to its body, as a row does.
 // - A row that names a shared body holds one reference to it. The rows of a session that has ended
 //   leave the totals at once, but keep their references until they are purged.
 // - While a replay of retained messages is parked, `replay_waits` is set.
@@ -19,6 +19,8 @@
 #include <absl/container/btree_map.h>
 #include <absl/functional/function_ref.h>
 
+#include "core/state/session/audience_logs.h"
+#include "core/state/session/inbox_totals.h"
 #include "core/state/session/session_table.h"
 #include "core/state/table/context.h"
 #include "core/state/table/item.h"
@@ -26,10 +28,17 @@
 
 namespace causeway::state {
 
+// Returns the item that an InFlight without a row stands for.
+[[nodiscard]] Item item_without_row(const InFlight& sent);
+
 class InboxStore {
 public:
     InboxStore(Context& context, SessionTable& table, Items& items, WorkList& work)
         : context_(context), session_table_(table), item_store_(items), work_list_(work) {}
+
+    [[nodiscard]] AudienceLogs& audience_logs() { return audience_logs_; }
+    [[nodiscard]] InboxTotals& totals() { return totals_; }
+    [[nodiscard]] const InboxTotals& totals() const { return totals_; }
 
     // Call at start-up for each row of an inbox. Counts the row and its reference to a body.
     void on_row_loaded(Session& session, std::uint64_t item_number, const Item& item,
@@ -45,17 +54,20 @@ public:
     std::uint32_t purge_slice(WorkItem& item, std::uint32_t budget, bool& more,
                               PurgeVisitor before_purge);
 
-    // Returns the number of the new item, of which `record` is the encoding.
-    std::uint64_t append_item(Session& session, const Item& item, std::string_view record,
-                              bool is_wake_up);
+    // Returns the new item, of which `record` is the encoding. If it `is_pushed` at once, it may
+    // lack a row, and the caller must then add it to those in flight.
+    InFlight append_item(Session& session, const Item& item, std::string_view record,
+                         bool is_wake_up, bool is_pushed);
+    // Gives each item in flight a row of its own. Call before they are read from the table.
+    void write_rows_in_flight(Session& session);
     // Returns whether the last item is a CommandWakeUp with this topic, and has not been pushed.
     [[nodiscard]] bool ends_with_unsent_command_wake_up(const Session& session,
                                                         std::string_view topic) const;
     // Replaces the item by a marker that PUBREC was applied. Returns the marker's bytes.
     std::uint32_t replace_by_pubrec_marker(Session& session, const InFlight& item);
     void erase_item(Session& session, std::uint64_t item_number, std::uint64_t body_id,
-                    std::uint64_t bytes, bool at_qos0 = false);
-    // Visits the items after the number `after`, as Items::scan() does.
+                    std::uint64_t bytes, bool at_qos0 = false, bool lacks_row = false);
+    // Visits the rows after the number `after`, as Items::scan() does. A range is one of them.
     void scan_items(const Session& session, std::uint64_t after, Items::Visitor visitor) const;
     // Visits the items after the cursor. It is faster for a visitor that mostly stops at the first.
     void scan_waiting_items(const Session& session, Items::Visitor visitor) const;
@@ -65,10 +77,6 @@ public:
     // inboxes counts only for one that is `beyond_share` (overflow.h).
     [[nodiscard]] std::uint64_t full_percent(std::uint64_t messages, std::uint64_t bytes,
                                              bool beyond_share) const;
-    struct MessagesAndBytes {
-        std::uint64_t messages = 0;
-        std::uint64_t bytes = 0;
-    };
     // Returns what the inbox may hold before a new message evicts. Its QoS 0 items come on top, as
     // do its wake-ups from level 21 on. With `by_share`, the limit of all inboxes counts.
     [[nodiscard]] MessagesAndBytes capacity(const Session& session, bool by_share) const;
@@ -92,21 +100,11 @@ public:
     [[nodiscard]] bool must_replay_wait(Session& session, bool durable) const;
     void resume_replay_if_space(const Session& session);
 
-    [[nodiscard]] std::uint64_t total_messages() const { return total_messages_; }
-    [[nodiscard]] std::uint64_t charged_bytes() const { return total_charged_bytes_; }
-    // Returns the disk space of all inboxes. Below level 22 a shared body counts for each.
-    [[nodiscard]] std::uint64_t total_bytes() const;
-
 private:
     // No quota or share limits an inbox to less than this: a window in flight and one more message.
     static constexpr std::uint64_t kGuaranteedInboxBytes = 8U << 20;
 
     [[nodiscard]] std::uint64_t bytes_allowed(const Session& session, bool by_share) const;
-    // `uncharged` is the part of `bytes` with which other inboxes are charged.
-    void add_bytes(Session& session, std::uint64_t bytes, std::uint64_t uncharged);
-    void subtract_bytes(Session& session, std::uint64_t bytes, std::uint64_t uncharged);
-    void set_charged_bytes(Session& session, std::uint64_t charged_bytes);
-    void add_item_to_totals(Session& session, const Item& item, std::uint64_t bytes);
 
     Context& context_;
     SessionTable& session_table_;
@@ -115,9 +113,8 @@ private:
     // This map has the bytes of each stored wake-up, by its session's id and its number.
     absl::btree_map<std::pair<std::uint64_t, std::uint64_t>, std::uint32_t>
         command_wake_up_bytes_by_item_;
-    absl::btree_map<std::uint64_t, MessagesAndBytes> qos0_usage_by_session_id_;
-    std::uint64_t total_messages_ = 0;
-    std::uint64_t total_charged_bytes_ = 0;
+    AudienceLogs audience_logs_{context_, session_table_, item_store_, work_list_};
+    InboxTotals totals_{context_, session_table_, item_store_, audience_logs_};
 };
 
 }  // namespace causeway::state

@@ -27,7 +27,7 @@ void survey_inboxes(const Context& context, const SessionTable& table, const Inb
     survey.inbox_cursor.clear();
     // No inbox holds more than all of them together, so a hub with little backlog looks at none.
     if (survey.inbox_threshold_percent == 0 ||
-        store.full_percent(store.total_messages(), store.total_bytes(), true) <
+        store.full_percent(store.totals().messages(), store.totals().disk_bytes(), true) <
             survey.inbox_threshold_percent) {
         return;
     }

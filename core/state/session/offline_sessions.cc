@@ -200,7 +200,7 @@ Session* OfflineSessions::choose_session_to_evict(const BudgetClaim& claim,
 // The last tenth of the inboxes' limit stays for the clients that are not abandoned.
 std::uint64_t OfflineSessions::inbox_bytes_to_reclaim() const {
     const StateLimits& limits = context_.meta.limits;
-    const std::uint64_t total = inbox_store_.total_bytes();
+    const std::uint64_t total = inbox_store_.totals().disk_bytes();
     const std::uint64_t mark = limits.all_inboxes_bytes_max - (limits.all_inboxes_bytes_max / 10);
     return std::max(total - std::min(total, mark),
                     limits.disk_low && total >= kSweepInboxBytesMin ? total / 16 : 0);
@@ -230,7 +230,8 @@ std::vector<Session*> OfflineSessions::choose_sessions_to_reclaim() {
         sweep = {};
         return {};
     }
-    const UsageByOwner holdings{context_.ledger, Budget::kInboxBytes, inbox_store_.total_bytes()};
+    const UsageByOwner holdings{context_.ledger, Budget::kInboxBytes,
+                                inbox_store_.totals().disk_bytes()};
     std::vector<Session*> chosen;
     auto at = all_offline_sessions_.upper_bound({sweep.after_left_at, sweep.after_id});
     for (std::size_t seen = 0; wanted != 0 && seen < kSessionsScannedPerSliceMax &&

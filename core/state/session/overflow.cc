@@ -17,7 +17,7 @@ constexpr std::uint64_t kDropsPerEntryMin = 256;
 
 bool InboxOverflow::exceeds_total_limit(std::uint64_t margin_divisor) const {
     const std::uint64_t limit = context_.meta.limits.all_inboxes_bytes_max;
-    const std::uint64_t stored = inbox_store_.total_bytes();
+    const std::uint64_t stored = inbox_store_.totals().disk_bytes();
     return stored > limit && !context_.below_level_22() &&
            (margin_divisor == 0 || stored - limit > limit / margin_divisor);
 }
@@ -44,7 +44,8 @@ Session* InboxOverflow::session_with_largest_inbox() const {
             found = first;
         }
     };
-    weigh({}, inbox_store_.charged_bytes() - context_.ledger.usage_of_owners(Budget::kInboxBytes));
+    weigh({}, inbox_store_.totals().charged_bytes() -
+                  context_.ledger.usage_of_owners(Budget::kInboxBytes));
     for (const auto& [owner, account] : context_.ledger.accounts()) {
         if (!owner.empty() && account[Budget::kInboxBytes].used != 0) {
             weigh(owner, account[Budget::kInboxBytes].used);
@@ -98,7 +99,8 @@ std::vector<Session*> InboxOverflow::slow_readers() const {
 
 // A half of a split drops nothing, because it still counts the rows of the other half.
 Session* InboxOverflow::next_session_to_drop_from() const {
-    if (!exceeds_total_limit() || !context_.meta.limits.inboxes_yield || context_.half.other) {
+    if (!exceeds_total_limit() || !context_.meta.limits.inboxes_yield || context_.half.other ||
+        inbox_store_.totals().is_space_coming_back()) {
         return nullptr;
     }
     Session* session = session_with_largest_inbox();
@@ -115,9 +117,9 @@ void InboxOverflow::end_entry() {
          session = next_session_to_drop_from()) {
         const std::uint64_t before = session->inbox->bytes;
         // The inbox shrinks only to the next rank, where another inbox may be the largest.
-        std::uint64_t bytes =
-            std::min(inbox_store_.total_bytes() - context_.meta.limits.all_inboxes_bytes_max,
-                     before - InboxSizeRanks::smallest_size_of_same_rank(before) + 1);
+        std::uint64_t bytes = std::min(
+            inbox_store_.totals().disk_bytes() - context_.meta.limits.all_inboxes_bytes_max,
+            before - InboxSizeRanks::smallest_size_of_same_rank(before) + 1);
         bytes = for_events == 0 ? bytes : std::min(bytes, for_events);
         const std::size_t dropped = inboxes_.drop_oldest(*session, bytes, for_events != 0);
         budget -= dropped == 0 ? budget : std::min<std::uint64_t>(budget, dropped);

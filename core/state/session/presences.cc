@@ -3,26 +3,43 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/message/topic.h"
+#include "core/base/seeded_bug.h"
 
 namespace causeway::state {
+namespace {
+
+// A set offers no more room, which bounds what each other set sends it in one go.
+constexpr std::uint32_t kRoomMax = 4'096;
+
+}  // namespace
+
+std::uint32_t SharedSubscriberCounts::room_of(const Member& member) const {
+    if (member.session != nullptr) {
+        return inboxes_.room_for_backlog(*member.session, member.qos);
+    }
+    const Presence told = member.presence.value_or(Presence{});
+    // Below level 22 a set tells no room.
+    return CAUSEWAY_BUG(kFeedAbsentMembers) ? 0 : std::max(told.room, told.ready);
+}
+
+void SharedSubscriberCounts::ask_for_counts(Group& group, GroupId set) {
+    Member& member = *member_of(group, Member{nullptr, set}.order());
+    Presence spent = member.presence.value_or(Presence{});
+    spent.ready = 0;
+    spent.room = 0;
+    subscription_groups_.store_presence(group, member, spent);
+    PeerItem ask;
+    ask.kind = PeerItemKind::kPresenceAsk;
+    ask.filter = group.filter;
+    if (!CAUSEWAY_BUG(kCreditNotAskedAgain)) {
+        peer_channels_.append(set, ask);
+    }
+}
 
 void SharedSubscriberCounts::mark_for_recount(Group& group) {
     if (!group.touched && is_enabled()) {
         group.touched = true;
         filters_to_recount_.push_back(group.filter);
-    }
-}
-
-void SharedSubscriberCounts::mark_for_recount(const Session& session) {
-    if (!is_enabled()) {
-        return;
-    }
-    for (const Subscription& held : session.subscriptions) {
-        if (Group* group =
-                is_shared_filter(held.filter) ? subscription_groups_.find(held.filter) : nullptr) {
-            mark_for_recount(*group);
-        }
     }
 }
 
@@ -34,6 +51,30 @@ void SharedSubscriberCounts::force_resend(Group& group) {
     }
 }
 
+Presence SharedSubscriberCounts::count_members(const Group& group) const {
+    Presence counts;
+    for (const Member& member : group.members) {
+        const Session* session = member.session;
+        if (session == nullptr) {
+            break;
+        }
+        const Inbox* inbox = session->inbox.get();
+        if (session->connection.attached && command_channels_.alive(session->stream)) {
+            ++counts.connected;
+            const std::uint32_t room = context_.below_level_22() ? 0 : room_of(member);
+            const bool is_ready = context_.below_level_22()
+                                      ? inbox == nullptr || inbox->cursor == inbox->tail
+                                      : room != 0;
+            counts.ready += is_ready ? 1 : 0;
+            counts.room = std::min(counts.room + room, kRoomMax);
+        } else if (inbox != nullptr && member.qos != 0) {
+            ++counts.keeping;
+        }
+    }
+    counts.has_backlog = counts.connected == 0 && !group.backlog.holders.empty();
+    return counts;
+}
+
 PeerItemRefs SharedSubscriberCounts::send_counts_now(Group& group) {
     PeerItemRefs told;
     // Among the members of a shared subscription, local sessions sort before other sets.
@@ -43,19 +84,7 @@ PeerItemRefs SharedSubscriberCounts::send_counts_now(Group& group) {
     PeerItem item;
     item.kind = PeerItemKind::kPresence;
     item.filter = group.filter;
-    for (const Member& member : group.members) {
-        const Session* session = member.session;
-        if (session == nullptr) {
-            break;
-        }
-        const Inbox* inbox = session->inbox.get();
-        if (session->connection.attached && command_channels_.alive(session->stream)) {
-            ++item.presence.connected;
-            item.presence.ready += inbox == nullptr || inbox->cursor == inbox->tail ? 1 : 0;
-        } else if (inbox != nullptr && member.qos != 0) {
-            ++item.presence.keeping;
-        }
-    }
+    item.presence = count_members(group);
     if (group.told == item.presence) {
         return told;
     }

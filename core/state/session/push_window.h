@@ -35,6 +35,11 @@ inline bool has_filter_under(const Session& session, std::string_view prefix) {
     return at != session.subscriptions.end() && at->filter.starts_with(prefix);
 }
 
+// Returns whether the session is given waiting messages of other inboxes when it has room.
+inline bool takes_shared_backlogs(const Context& context, const Session& session) {
+    return !context.below_level_22() && has_filter_under(session, "$share/");
+}
+
 // Nothing is pushed ahead while the rules ask for the event message/delivered, which a push makes,
 // or while a page is full, since a gateway asks for the next page only when it holds little.
 inline std::size_t in_flight_max(const Context& context, const Session& session) {

@@ -12,6 +12,10 @@
 
 namespace causeway::state {
 
+// A trace gives this reason for a copy at QoS 0 to an offline session.
+inline constexpr std::string_view kNotKeptWhileOffline =
+    "not connected, and this message is not kept for it";
+
 struct Recipient {
     Session* session = nullptr;
     std::uint8_t qos = 0;
@@ -20,6 +24,7 @@ struct Recipient {
     std::string_view shared_filter;  // This is empty for a plain subscription.
     // A copy that bypasses the inbox fills the replay's page.
     bool counts_for_retained_page = false;
+    bool was_passed_on = false;  // See Item::was_passed_on.
 
     [[nodiscard]] bool uses_inbox() const { return qos != 0 && session->inbox; }
 };

@@ -109,7 +109,7 @@ std::uint32_t RetainedReplays::deliver_replay_slice(Session& session, WorkItem& 
     const bool paced = is_paced(context_);
     std::uint64_t bytes = paced ? kPageBytes - session.page_bytes : context_.replay_left;
     if (subscription.qos != 0 && !context_.below_level_3()) {
-        const InboxStore::MessagesAndBytes capacity = inbox_store_.free_capacity(session);
+        const MessagesAndBytes capacity = inbox_store_.free_capacity(session);
         bytes = std::min(bytes, capacity.bytes);
         budget = static_cast<std::uint32_t>(std::min<std::uint64_t>(budget, capacity.messages));
     }

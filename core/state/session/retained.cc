@@ -45,6 +45,32 @@ std::string_view literal_prefix(std::string_view filter) {
     return filter.substr(0, parent_too ? wildcard - 1 : wildcard);
 }
 
+// Returns a key behind the topic's own, before which no later topic matches the filter. Returns
+// nothing if the very next topic may match.
+std::string next_key_to_try(std::string_view filter, std::string_view topic) {
+    for (std::size_t matched = 0;;) {  // The topic's levels before this place match.
+        const std::string_view literal = literal_prefix(filter);
+        const std::string_view rest = topic.substr(matched);
+        const std::size_t plus = literal.size();
+        const bool is_last = plus == filter.size();
+        if (rest < literal) {
+            return key_of(Table::kRetained, topic.substr(0, matched)).append(literal);
+        }
+        if (is_last || !rest.starts_with(literal)) {
+            return after_prefix(key_of(Table::kRetained, topic.substr(0, matched)));
+        }
+        const std::size_t slash = topic.find('/', matched + plus);
+        if (filter[plus] != '+' || slash == std::string_view::npos) {
+            return {};
+        }
+        if (plus + 1 == filter.size()) {  // Nothing below this level matches.
+            return after_prefix(key_of(Table::kRetained, topic.substr(0, slash + 1)));
+        }
+        matched = slash + 1;
+        filter.remove_prefix(plus + 2);
+    }
+}
+
 }  // namespace
 
 void Retained::load() {
@@ -287,13 +313,22 @@ void Retained::scan(std::string_view filter, std::string_view after, Kv::Visitor
         }
         return;
     }
-    const std::string from =
+    std::string from =
         after.empty() ? prefix : std::max(prefix, key_of(Table::kRetained, after) + '\0');
     const std::string to = after_prefix(prefix);
-    if (from < to) {
+    while (!from.empty() && from < to) {
+        std::string next;
         context_.kv.scan(from, to, [&](std::string_view key, std::string_view value) {
-            return visitor(key.substr(1), value);
+            const std::string_view topic = key.substr(1);
+            if (!visitor(topic, value)) {
+                return false;
+            }
+            if (!context_.below_level_22() && !topic_matches(filter, topic)) {
+                next = next_key_to_try(filter, topic);
+            }
+            return next.empty();
         });
+        from = std::move(next);
     }
 }
 

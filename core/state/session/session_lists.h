@@ -5,6 +5,7 @@
 // - `all` holds every session. The other two hold those whose flag `in_backlog` or `in_dropped` in
 //   Session::rows is set, which is right as of the last commit.
 // - A subscriber that keeps up never changes lists, since messages in flight are no backlog.
+// - The member of an audience is always in `with_backlog`, since its messages come unseen.
 #pragma once
 
 #include <string_view>
@@ -34,6 +35,7 @@ struct SortedSessionLists {
     void update_session(Session& session) {
         if (const Inbox* inbox = session.inbox.get()) {
             const bool waits =
+                session.rows.in_audience ||
                 inbox->messages > (session.connection.attached ? sent_count(session) : 0);
             session.rows.in_backlog =
                 insert_or_erase(session, with_backlog, session.rows.in_backlog, waits);

@@ -53,16 +53,17 @@ struct SessionParts {
           inbox_overflow(context, table, inbox_store, inboxes),
           subscription_index(context, subscription_groups, users),
           shared_subscriber_counts(context, subscription_groups, uses.peer_channels, uses.work_list,
-                                   uses.command_channels),
+                                   uses.command_channels, inboxes),
           shared_subscriptions(
               context,
               {table, uses.item_store, uses.work_list, uses.command_channels, uses.peer_channels,
                subscription_groups, inbox_store, inboxes, shared_subscriber_counts, users}),
-          fanout(context, uses.peer_channels, subscription_index, inboxes, shared_subscriptions),
           routing_hints(context, uses.interests),
           subscriptions(context, {table, uses.work_list, uses.peer_channels, uses.interests,
                                   rule_events, inbox_store, drop_notices, subscription_index,
-                                  shared_subscriptions, routing_hints}),
+                                  shared_subscriptions, routing_hints, inboxes, users}),
+          fanout(context, uses.peer_channels, subscription_index, inboxes, shared_subscriptions,
+                 subscriptions.audiences()),
           deferred_replies(context, {table, uses.command_channels, uses.peer_channels,
                                      uses.interests, subscriptions}),
           paced_disconnects(context, uses.work_list),
@@ -77,9 +78,11 @@ struct SessionParts {
     // Call after the work list is loaded. Returns false if a row is damaged.
     bool load() {
         if (!subscription_groups.load() || !former_owners.load() || !table.load() ||
-            !users.load() || !quota_owners.load_stored_owners() || !subscriptions.load()) {
+            !users.load() || !quota_owners.load_stored_owners() || !subscriptions.load() ||
+            !inbox_store.audience_logs().load()) {
             return false;
         }
+        subscriptions.audiences().index_loaded_audiences();
         subscription_index.load_interests();
         routing_hints.load();
         paced_disconnects.load();
@@ -99,6 +102,7 @@ struct SessionParts {
     void flush() {
         table.flush();
         subscription_groups.flush();
+        inbox_store.audience_logs().flush();
     }
 
     Groups subscription_groups;
@@ -116,9 +120,9 @@ struct SessionParts {
     SubscriptionIndex subscription_index;
     SharedSubscriberCounts shared_subscriber_counts;
     SharedSubscriptions shared_subscriptions;
-    Fanout fanout;
     RoutingHints routing_hints;
     Subscriptions subscriptions;
+    Fanout fanout;
     DeferredReplies deferred_replies;
     PacedDisconnects paced_disconnects;
     OfflineSessions offline_sessions;

@@ -150,6 +150,7 @@ ResultCode Sessions::open(const Open& command, StreamId stream, std::string& ans
 
 void Sessions::attach(Session& session, const Open& command, StreamId stream) {
     disarm(session);  // [MQTT-4.1.0-1]
+    subscriptions_.audiences().leave(session);
     table_.attach(session, stream, command.nonce);
     paced_disconnects_.on_connected();
     if (users_.on_opened(session, command.opener)) {
@@ -182,6 +183,7 @@ void Sessions::detach(Session& session, CloseReason reason, SetMs at, std::strin
         why = "normal";
     }
     events_.emit_disconnected_event(session, why);
+    store_.write_rows_in_flight(session);
     table_.detach(session);
     groups_.disconnected(session.epoch);
     wills_.on_detached(session, reason, at);
@@ -194,6 +196,7 @@ void Sessions::detach(Session& session, CloseReason reason, SetMs at, std::strin
     arm(session);
     offline_sessions_.add_session(session);
     sharing_.on_detached(session);
+    subscriptions_.audiences().join(session);
 }
 
 void Sessions::arm(const Session& session) {
@@ -263,6 +266,7 @@ void Sessions::on_timer(std::uint64_t session_id) {
 }
 
 void Sessions::expire(Session& session) {
+    subscriptions_.audiences().leave(session);
     context_.note_expiry(ExpiryCause::kSession, session.client_id,
                          session.inbox ? session.inbox->messages : 0);
     end(session);
@@ -272,6 +276,7 @@ bool Sessions::give_up(Session* session) {
     if (session == nullptr) {
         return false;
     }
+    subscriptions_.audiences().leave(*session);
     context_.lose(Loss::kSessionEnded, session->client_id);
     context_.lose(Loss::kInboxEnded, session->client_id,
                   session->inbox ? session->inbox->messages : 0);

@@ -6,8 +6,6 @@
 #include <utility>
 #include <vector>
 
-#include "core/base/hash.h"
-#include "core/base/seeded_bug.h"
 #include "core/message/topic.h"
 #include "core/state/table/steps.h"
 
@@ -16,20 +14,11 @@ namespace {
 
 // Members whose waiting messages a new connection asks for, below level 12.
 constexpr std::size_t kWakeMax = 64;
-constexpr std::string_view kHandedOver = "handed to another member of the shared subscription";
 
 // A set that has told nothing may be.
 bool is_connected(const Member& member) {
     return member.session != nullptr ? member.session->connection.attached
                                      : !member.presence || member.presence->connected != 0;
-}
-
-std::size_t times_passed(std::string_view passed, GroupId set) {
-    std::size_t times = 0;
-    for (ByteReader in(passed); !in.at_end() && !in.failed();) {
-        times += in.varint() == set.value() ? 1 : 0;
-    }
-    return times;
 }
 
 }  // namespace
@@ -39,179 +28,13 @@ bool has_shared_subscription(const Session& session) {
                        [](const Subscription& held) { return is_shared_filter(held.filter); });
 }
 
-// 3: takes it at once. 2: when its window opens. 1: when it comes back. 0: not at all.
-SharedSubscriptions::MemberReadiness SharedSubscriptions::readiness_of(
-    const Member& member, const SubscriberCriteria& choice) const {
-    if (choice.skips_full_members && lacks_capacity(member)) {
-        return {};
-    }
-    if (member.session == nullptr) {
-        if (const std::size_t times = times_passed(choice.tried_sets, member.set); times != 0) {
-            return {times == 1 && choice.allows_offline_member && !choice.local_sessions_only ? 1
-                                                                                            : 0};
-        }
-        if (choice.local_sessions_only || !member.presence || CAUSEWAY_BUG(kFeedAbsentMembers)) {
-            return {choice.local_sessions_only ? 0 : 3};
-        }
-        const Presence& there = *member.presence;
-        if (there.connected != 0) {
-            return there.ready != 0 && !peer_channels_.busy(member.set) ? MemberReadiness{3, there.ready}
-                                                                : MemberReadiness{2, there.connected};
-        }
-        return {choice.allows_offline_member && there.keeping != 0 ? 1 : 0, there.keeping};
-    }
-    const Session& session = *member.session;
-    if (&session == choice.excluded_session) {
-        return {};
-    }
-    if (session.connection.attached && command_channels_.alive(session.stream)) {
-        return {!session.inbox || inboxes_.has_push_window_capacity(session) ? 3 : 2};
-    }
-    return {choice.allows_offline_member && session.inbox && member.qos != 0 ? 1 : 0};
-}
-
-bool SharedSubscriptions::lacks_capacity(const Member& member) const {
-    if (member.session == nullptr) {
-        return peer_channels_.busy(member.set) || (member.presence && member.presence->ready == 0);
-    }
-    const Session& session = *member.session;
-    return member.qos == 0 || !session.inbox ? page_is_full(session)
-                                             : inbox_store_.is_too_full_for_replay(session);
-}
-
-bool SharedSubscriptions::may_read(const Member& member, const Outgoing& message) const {
-    return member.session == nullptr || session_users_.may_read(*member.session, message.topic,
-                                                                std::min(member.qos, message.qos));
-}
-
-// One turn cannot serve topics that different members may read: with two such topics in
-// alternation, some members would never be next. The lot comes from what all replicas know.
-const Member* SharedSubscriptions::choose_at_random(const Group& group,
-                                                    const SubscriberCriteria& choice) {
-    const Counters& counters = context_.counters();
-    const std::uint64_t seed = choice.unlogged
-                                   ? ++qos0_random_choice_count_
-                                   : counters.publishes + counters.inbox.made + counters.peer.made +
-                                         counters.peer.accepted + counters.inbox.handed_over;
-    context_.spend(group.members.size());
-    std::vector<const Member*> readiest;
-    int best_readiness = choice.readiness_rank_min;
-    for (const Member& member : group.members) {
-        const int ready = readiness_of(member, choice).readiness;
-        if (ready < best_readiness || !may_read(member, choice.message)) {
-            continue;
-        }
-        if (ready > best_readiness) {
-            readiest.clear();
-            best_readiness = ready;
-        }
-        readiest.push_back(&member);
-    }
-    return readiest.empty() ? nullptr : readiest[hash64(group.filter, seed) % readiest.size()];
-}
-
-const Member* SharedSubscriptions::choose_next_in_turn(Group& group,
-                                                       const SubscriberCriteria& choice) {
-    Turns& turns = choice.unlogged ? group.unlogged : group.logged;
-    Turn& turn = choice.local_sessions_only && !context_.below_level_12() ? turns.own : turns.all;
-    const auto& members = group.members;
-    const auto after = std::ranges::upper_bound(members, turn.last, {}, &Member::order);
-    auto first = static_cast<std::size_t>(after - members.begin());
-    const Member* again = first == 0 ? nullptr : &members[first - 1];
-    if (again != nullptr && again->presence && again->order() == turn.last &&
-        turn.repeats + 1 < readiness_of(*again, choice).members) {
-        --first;
-    } else {
-        again = nullptr;
-    }
-    const Member* best = nullptr;
-    int best_readiness = choice.readiness_rank_min - 1;
-    for (std::size_t i = 0; i < members.size() && best_readiness < 3; ++i) {
-        const Member& member = members[(first + i) % members.size()];
-        context_.spend(1);
-        if (const int ready = readiness_of(member, choice).readiness; ready > best_readiness) {
-            best = &member;
-            best_readiness = ready;
-        }
-    }
-    if (best == nullptr) {
-        return nullptr;
-    }
-    if (may_read(*best, choice.message)) {
-        turn = Turn{best->order(), best == again ? turn.repeats + 1 : 0};
-    } else if (best = choose_at_random(group, choice); best != nullptr) {
-        best_readiness = readiness_of(*best, choice).readiness;
-    } else {
-        return nullptr;
-    }
-    if (!choice.unlogged) {
-        subscription_groups_.mark(group);
-        if (best->session != nullptr) {
-            shared_subscriber_counts_.mark_for_recount(group);  // it may have a backlog from now on
-        }
-        if (best->session != nullptr && best_readiness == 1) {
-            mark_backlog_at_offline_member(group);
-        }
-    }
-    return best;
-}
-
-// The other sets cannot tell from this set's presence that its members may not read the message.
-void SharedSubscriptions::add_self_to_tried_sets(const Group& group, const Outgoing& message,
-                                 std::string& passed) const {
-    SubscriberCriteria choice(message);
-    choice.local_sessions_only = true;
-    choice.allows_offline_member = message.qos != 0;
-    context_.spend(group.members.size());
-    bool any_denied = false;
-    int readiness = 0;
-    for (const Member& member : group.members) {
-        if (may_read(member, message)) {
-            readiness = std::max(readiness, readiness_of(member, choice).readiness);
-        } else {
-            any_denied = true;
-        }
-    }
-    const GroupId self = context_.layout.self();
-    const std::size_t times = !any_denied || readiness > 1 ? 0 : readiness == 1 ? 1 : 2;
-    while (times_passed(passed, self) < times) {
-        ByteWriter(passed).varint(self.value());
-    }
-}
-
-// The sender has chosen this set by what it was told, and that may be old.
-const Member* SharedSubscriptions::choose_for_forwarded_message(Group& group,
-                                                                const Outgoing& message,
-                                                                std::string_view passed) {
-    SubscriberCriteria choice(message);
-    choice.tried_sets = passed;
-    choice.allows_offline_member = message.qos != 0;
-    if (context_.below_level_12() || CAUSEWAY_BUG(kFeedAbsentMembers)) {
-        choice.local_sessions_only = !context_.layout.owns(message.topic);
-        return choose_next_in_turn(group, choice);
-    }
-    for (const int readiness_rank_min : {2, 1}) {
-        choice.readiness_rank_min = readiness_rank_min;
-        for (const bool own : {true, false}) {
-            choice.local_sessions_only = own;
-            if (const Member* member = choose_next_in_turn(group, choice)) {
-                return member;
-            }
-            if (own && readiness_rank_min == 2) {
-                shared_subscriber_counts_.send_counts_now(group);
-            }
-        }
-    }
-    return nullptr;
-}
-
 std::optional<SharedSubscriptions::ChosenSubscriber> SharedSubscriptions::choose_member_for(
     std::uint32_t slot, const Outgoing& message, bool unlogged) {
     Group& group = subscription_groups_.at(slot);
     SubscriberCriteria choice(message);
     choice.unlogged = unlogged;
     choice.allows_offline_member = message.qos != 0;
-    const Member* member = choose_next_in_turn(group, choice);
+    const Member* member = dispatch_.choose_member(group, choice);
     if (member == nullptr) {
         return std::nullopt;
     }
@@ -223,59 +46,27 @@ bool SharedSubscriptions::has_member_in(std::uint32_t slot, GroupId set) const {
                                       Member{nullptr, set}.order(), {}, &Member::order);
 }
 
-Recipient SharedSubscriptions::recipient_of(const Member& member, std::string_view filter) {
-    Recipient to;
-    to.session = member.session;
-    to.qos = member.qos;  // [MQTT-4.8.2-3]
-    to.retain = member.retain_as_published;
-    to.shared_filter = filter;
-    if (member.identifier != 0) {
-        to.subscription_ids.push_back(member.identifier);
-    }
-    return to;
-}
-
-void SharedSubscriptions::send_to_group_of(GroupId set, std::string_view filter,
-                                           const Outgoing& message, std::string_view passed) {
-    PeerItem item = peer_item_of(message, PeerItemKind::kGroup, context_.calendar());
-    item.passed = passed;
-    item.filter = filter;
-    peer_channels_.append(set, item);
-}
-
-void SharedSubscriptions::deliver_to_member(const Member& member, std::string_view filter,
-                                const Outgoing& message, bool paced) {
-    if (member.session == nullptr) {
-        send_to_group_of(member.set, filter, message);
-        return;
-    }
-    Recipient to = recipient_of(member, filter);
-    to.qos = std::min(to.qos, message.qos);
-    to.retain = to.retain && message.retain;
-    to.counts_for_retained_page = paced;
-    inboxes_.deliver(message, to);
-}
-
 void SharedSubscriptions::deliver_to_group(std::string_view filter, const Outgoing& message,
                                std::string_view passed) {
     const bool here = context_.layout.owns(message.topic);
     Group* group = subscription_groups_.find(filter);
     const Member* member =
-        group == nullptr ? nullptr : choose_for_forwarded_message(*group, message, passed);
+        group == nullptr ? nullptr : dispatch_.choose_for_forwarded_message(*group, message, passed);
     if (member != nullptr && member->session != nullptr) {
-        deliver_to_member(*member, filter, message);
+        dispatch_.deliver_to_member(*member, filter, message, false,
+                                    !passed.empty() && !context_.below_level_22());
         return;
     }
     std::string onward(passed);
     if (group != nullptr && session_users_.any_has_read_filter()) {
-        add_self_to_tried_sets(*group, message, onward);
+        dispatch_.add_self_to_tried_sets(*group, message, onward);
     }
     if (member != nullptr) {
-        send_to_group_of(member->set, filter, message, onward);
+        dispatch_.send_to_group_of(member->set, filter, message, onward);
     } else if (!here) {
         // Its last member left while the message was on its way; the topic's set has heard so
         // before it gets this.
-        send_to_group_of(context_.layout.owner(message.topic), filter, message, onward);
+        dispatch_.send_to_group_of(context_.layout.owner(message.topic), filter, message, onward);
     } else {
         steps::trace_dropped(context_, message.body, steps::subscriber_copy(filter),
                        onward.empty() ? "no member is left" : "no member may receive this");
@@ -292,23 +83,28 @@ std::optional<GroupId> SharedSubscriptions::deliver_unlogged_to_group(std::strin
     SubscriberCriteria choice(message);
     choice.local_sessions_only = true;
     choice.unlogged = true;
-    if (const Member* member = choose_next_in_turn(*group, choice)) {
-        deliver_to_member(*member, filter, message);
+    if (const Member* member = dispatch_.choose_member(*group, choice)) {
+        dispatch_.deliver_to_member(*member, filter, message);
         return std::nullopt;
     }
     const std::size_t before = passed.size();
-    add_self_to_tried_sets(*group, message, passed);
+    dispatch_.add_self_to_tried_sets(*group, message, passed);
     if (passed.size() == before) {
         return std::nullopt;
     }
     choice.local_sessions_only = false;
     choice.tried_sets = passed;
-    const Member* other = choose_next_in_turn(*group, choice);
+    const Member* other = dispatch_.choose_member(*group, choice);
     return other == nullptr ? std::nullopt : std::optional(other->set);
 }
 
 void SharedSubscriptions::redistribute_inbox(const Session& session) {
     if (!session.inbox || session.inbox->messages == 0) {
+        return;
+    }
+    if (!context_.below_level_22()) {
+        subscription_groups_.for_each_group_of(
+            session, [&](Group& group) { backlogs_.offer_inbox(group, session); });
         return;
     }
     WorkItem work;
@@ -324,7 +120,7 @@ void SharedSubscriptions::redistribute_inbox(const Session& session) {
 
 void SharedSubscriptions::on_detached(const Session& session) {
     if (has_shared_subscription(session)) {
-        shared_subscriber_counts_.mark_for_recount(session);
+        on_room_changed(session, true);
         redistribute_inbox(session);
         if (!context_.below_level_12() &&
             (page_is_full(session) || inbox_store_.is_too_full_for_replay(session))) {
@@ -343,13 +139,17 @@ PeerItemRefs SharedSubscriptions::on_subscriber_joined(std::string_view filter) 
 }
 
 void SharedSubscriptions::on_subscriber_left(const Session& session, std::string_view filter) {
-    if (session.connection.attached) {
+    if (session.connection.attached && context_.below_level_22()) {
         redistribute_inbox(session);
     }
     Group* group = subscription_groups_.find(filter);
     if (group == nullptr || context_.below_level_12()) {
         return;
     }
+    if (session.connection.attached && !context_.below_level_22()) {
+        backlogs_.offer_inbox(*group, session);
+    }
+    subscription_groups_.mark_for_hand_out(*group);  // its backlog may have waited for this one
     if (group->members.front().session == nullptr) {  // sessions come first
         shared_subscriber_counts_.force_resend(*group);
     }
@@ -362,14 +162,7 @@ void SharedSubscriptions::on_subscriber_left(const Session& session, std::string
 void SharedSubscriptions::on_layout_changed(std::string_view filter) {
     if (Group* group = subscription_groups_.find(filter)) {
         shared_subscriber_counts_.force_resend(*group);
-        mark_backlog_at_offline_member(*group);
-    }
-}
-
-void SharedSubscriptions::mark_backlog_at_offline_member(Group& group) {
-    if (!group.stranded && !context_.below_level_12()) {
-        group.stranded = true;
-        subscription_groups_.mark(group);
+        subscription_groups_.mark_stranded(*group);
     }
 }
 
@@ -379,6 +172,7 @@ void SharedSubscriptions::reassign_messages_of_offline_members(std::string_view 
     if (group == nullptr) {
         return;
     }
+    subscription_groups_.mark_for_hand_out(*group);
     if (!context_.below_level_12()) {
         if (!std::exchange(group->stranded, false)) {
             return;
@@ -388,7 +182,9 @@ void SharedSubscriptions::reassign_messages_of_offline_members(std::string_view 
     std::size_t left = context_.below_level_12() ? kWakeMax : group->members.size();
     for (std::size_t i = 0; i < group->members.size() && left != 0; ++i) {
         const Session* other = group->members[i].session;
-        if (other != nullptr && other != session && !other->connection.attached) {
+        if (other != nullptr && other != session && !context_.below_level_22()) {
+            backlogs_.offer_inbox(*group, *other);
+        } else if (other != nullptr && other != session && !other->connection.attached) {
             redistribute_inbox(*other);
             --left;
         }
@@ -403,8 +199,32 @@ void SharedSubscriptions::reassign_offline_backlog_to_session(const Session& ses
     }
 }
 
+void SharedSubscriptions::on_room_changed(const Session& session, bool has_come_or_gone) {
+    subscription_groups_.for_each_group_of(session, [&](Group& group) {
+        group.are_reachable_known = group.are_reachable_known && !has_come_or_gone;
+        shared_subscriber_counts_.mark_for_recount(group);
+        subscription_groups_.mark_for_hand_out(group);
+    });
+}
+
+void SharedSubscriptions::receive_counts(GroupId from, std::string_view filter,
+                                         const Presence& counts) {
+    Group* group = subscription_groups_.find(filter);
+    Member* member = subscription_groups_.find_member(filter, Member{nullptr, from}.order());
+    if (member == nullptr) {
+        return;
+    }
+    const Presence before = member->presence.value_or(Presence{});
+    subscription_groups_.store_presence(*group, *member, counts);
+    subscription_groups_.mark_for_hand_out(*group);
+    if (context_.below_level_22() ? counts.ready != 0 && before.ready == 0
+                                  : counts.connected > before.connected) {
+        reassign_messages_of_offline_members(filter, nullptr);
+    }
+}
+
 void SharedSubscriptions::on_attached(const Session& session) {
-    shared_subscriber_counts_.mark_for_recount(session);
+    on_room_changed(session, true);
     reassign_offline_backlog_to_session(session);
 }
 
@@ -412,17 +232,21 @@ void SharedSubscriptions::end_entry() {
     for (const std::uint64_t id : inboxes_.take_caught_up_sessions()) {
         const bool matters =
             !context_.below_level_12() && subscription_groups_.after({}) != nullptr;
-        if (const Session* session = matters ? session_table_.find(id) : nullptr) {
+        const Session* session = matters ? session_table_.find(id) : nullptr;
+        if (session != nullptr && context_.below_level_22()) {
             on_attached(*session);
+        } else if (session != nullptr) {
+            on_room_changed(*session, false);
         }
     }
+    backlogs_.end_entry();
     shared_subscriber_counts_.end_entry();
 }
 
 const Member* SharedSubscriptions::find_full_connected_member(const Group& group) const {
     const Member* slow = nullptr;
     for (const Member& member : group.members) {
-        if (is_connected(member) && lacks_capacity(member)) {
+        if (is_connected(member) && dispatch_.lacks_capacity(member)) {
             slow = &member;
             if (member.session == nullptr && peer_channels_.busy(member.set)) {
                 break;
@@ -435,14 +259,7 @@ const Member* SharedSubscriptions::find_full_connected_member(const Group& group
 // `from` keeps what nobody else can take at once; null: the session has ended.
 bool SharedSubscriptions::reassign_item_to_other_member(const Item& item, const ItemMessage& message,
                                               const Session* from) {
-    Outgoing outgoing;
-    outgoing.topic = message.topic;
-    outgoing.body = message.body;
-    outgoing.client_id = message.client_id;
-    outgoing.expires_at = message.expires_at;
-    outgoing.qos = item.qos;
-    outgoing.retain = item.retain;
-    outgoing.from_event = item.from_event;
+    const Outgoing outgoing = outgoing_of(item, message);
     const bool here = context_.layout.owns(message.topic);
     const bool one_broker = !context_.below_level_12();
     SubscriberCriteria choice(outgoing);
@@ -452,13 +269,13 @@ bool SharedSubscriptions::reassign_item_to_other_member(const Item& item, const 
     choice.readiness_rank_min = from == nullptr ? 1 : 2;
     choice.excluded_session = from;
     Group* group = subscription_groups_.find(item.group);
-    const Member* member = group == nullptr ? nullptr : choose_next_in_turn(*group, choice);
+    const Member* member = group == nullptr ? nullptr : dispatch_.choose_member(*group, choice);
     if (member != nullptr) {
-        deliver_to_member(*member, item.group, outgoing, choice.skips_full_members);
+        dispatch_.deliver_to_member(*member, item.group, outgoing, choice.skips_full_members);
         return true;
     }
     if (from == nullptr && !here) {
-        send_to_group_of(context_.layout.owner(message.topic), item.group, outgoing);
+        dispatch_.send_to_group_of(context_.layout.owner(message.topic), item.group, outgoing);
         return true;
     }
     return false;
@@ -505,6 +322,10 @@ std::uint32_t SharedSubscriptions::redistribute_slice(WorkItem& work, std::uint3
     if (session == nullptr || !session->inbox) {
         return 1;
     }
+    if (!context_.below_level_22()) {  // The work is from before the rise.
+        redistribute_inbox(*session);
+        return 1;
+    }
     const Inbox& inbox = *session->inbox;
     std::vector<std::pair<std::uint64_t, std::string>> found;
     std::uint32_t looked_at = 0;
@@ -545,7 +366,7 @@ std::uint32_t SharedSubscriptions::redistribute_slice(WorkItem& work, std::uint3
             if (group == nullptr) {
                 continue;
             }
-            mark_backlog_at_offline_member(*group);
+            subscription_groups_.mark_stranded(*group);
             const Member* slow = find_full_connected_member(*group);
             if (slow == nullptr) {
                 continue;

@@ -5,11 +5,8 @@
 // (presences.h), and passes on what it has no connected member for. Apply thread only.
 //
 // Invariants:
-// - A message goes to one member of a group: the next in turn among those that are readiest.
-// - Only a member that may read a message is chosen for it (users.h). A set that was chosen and has
-//   no such member adds itself to PeerItem::passed, and is not chosen for that message again.
-// - A set sends its presence before it passes on a message, so that no message circles forever.
-// - Unlogged messages have a turn of their own, so they change nothing that is replicated.
+// - A message goes to one member of a group (shared_dispatch.h). From level 22 on, those that
+//   wait go to whichever member has room (shared_backlogs.h).
 // - Redistributing takes a message out of an inbox only after it has handed it to another member.
 // - A session that is attached keeps what is in flight to it. One that is offline or has ended
 //   hands over nothing that it was sent at QoS 2.
@@ -25,6 +22,8 @@
 #include "core/state/session/inbox_store.h"
 #include "core/state/session/presences.h"
 #include "core/state/session/session_table.h"
+#include "core/state/session/shared_backlogs.h"
+#include "core/state/session/shared_dispatch.h"
 #include "core/state/session/users.h"
 #include "core/state/table/context.h"
 #include "core/state/table/item.h"
@@ -55,13 +54,21 @@ public:
           session_table_(uses.session_table),
           item_store_(uses.item_store),
           work_list_(uses.work_list),
-          command_channels_(uses.command_channels),
           peer_channels_(uses.peer_channels),
           subscription_groups_(uses.subscription_groups),
           inbox_store_(uses.inbox_store),
           inboxes_(uses.inboxes),
           shared_subscriber_counts_(uses.shared_subscriber_counts),
-          session_users_(uses.session_users) {}
+          session_users_(uses.session_users),
+          dispatch_(context, {uses.command_channels, uses.peer_channels, uses.subscription_groups,
+                              uses.inbox_store, uses.inboxes, uses.shared_subscriber_counts,
+                              uses.session_users}),
+          backlogs_(context,
+                    {uses.session_table, uses.item_store, uses.work_list, uses.subscription_groups,
+                     uses.inbox_store, uses.inboxes, uses.shared_subscriber_counts, dispatch_}) {}
+
+    [[nodiscard]] SharedDispatch& dispatch() { return dispatch_; }
+    [[nodiscard]] SharedBacklogs& backlogs() { return backlogs_; }
 
     struct ChosenSubscriber {
         Member member;
@@ -71,11 +78,6 @@ public:
     // nullopt if none can take it.
     std::optional<ChosenSubscriber> choose_member_for(std::uint32_t slot, const Outgoing& message,
                                                       bool unlogged);
-    // Returns the subscriber as a recipient. Precondition: it is a session, and not another set.
-    static Recipient recipient_of(const Member& member, std::string_view filter);
-    // Sends the message to `set`, which chooses among its own members of the group.
-    void send_to_group_of(GroupId set, std::string_view filter, const Outgoing& message,
-                          std::string_view passed = {});
     // Delivers a message from another set to one member of a shared subscription.
     void deliver_to_group(std::string_view filter, const Outgoing& message,
                           std::string_view passed);
@@ -95,6 +97,8 @@ public:
     // Offers the messages that wait for offline members to the others, now that `session` is among
     // them. `session` is null if the new member is in another set.
     void reassign_messages_of_offline_members(std::string_view filter, const Session* session);
+    // Applies a kPresence of another set.
+    void receive_counts(GroupId from, std::string_view filter, const Presence& counts);
     // Calls reassign_messages_of_offline_members() for all groups of the session.
     void on_attached(const Session& session);
     // Offers the messages that wait in the session's inbox to the other members of its groups.
@@ -104,8 +108,9 @@ public:
 
     void end_entry();
 
-    // Does a slice of redistribute_inbox(), returns the units done and sets `more`. If it sets
-    // `work.set`, the caller must park the rest until the peer channel to that set has space.
+    // Does a slice of redistribute_inbox() below level 22, returns the units done and sets `more`.
+    // If it sets `work.set`, the caller must park the rest until the peer channel to that set has
+    // space.
     std::uint32_t redistribute_slice(WorkItem& work, std::uint32_t budget, bool& more);
     // Purges the inbox of a session that has ended. What it had from groups goes to other members.
     std::uint32_t purge_slice(WorkItem& work, std::uint32_t budget, bool& more);
@@ -113,57 +118,25 @@ public:
     [[nodiscard]] bool has_member_in(std::uint32_t slot, GroupId set) const;
 
 private:
-    struct SubscriberCriteria {
-        explicit SubscriberCriteria(const Outgoing& of) : message(of) {}
-
-        const Outgoing& message;
-        std::string_view tried_sets;       // These sets had no member that may read the message.
-        bool local_sessions_only = false;  // Another set has chosen this set.
-        bool unlogged = false;
-        bool allows_offline_member = false;
-        int readiness_rank_min = 1;  // Less ready members are not chosen.
-        const Session* excluded_session = nullptr;
-        bool skips_full_members = false;  // The message is from a backlog, and can wait.
-    };
-    struct MemberReadiness {
-        int readiness = 0;
-        std::uint32_t members = 1;  // So many members have this readiness.
-    };
-    [[nodiscard]] MemberReadiness readiness_of(const Member& member,
-                                               const SubscriberCriteria& choice) const;
-    // Returns the subscriber whose turn it is, among those best able to take a message, or null.
-    const Member* choose_next_in_turn(Group& group, const SubscriberCriteria& choice);
-    [[nodiscard]] bool may_read(const Member& member, const Outgoing& message) const;
-    // Returns a pseudo-random subscriber among those that may read the message and are best able to
-    // take it now, or null.
-    const Member* choose_at_random(const Group& group, const SubscriberCriteria& choice);
-    void add_self_to_tried_sets(const Group& group, const Outgoing& message,
-                                std::string& passed) const;
-    const Member* choose_for_forwarded_message(Group& group, const Outgoing& message,
-                                               std::string_view passed);
-    void deliver_to_member(const Member& member, std::string_view filter, const Outgoing& message,
-                           bool paced = false);
     bool reassign_item_to_other_member(const Item& item, const ItemMessage& message,
                                        const Session* from);
-    // Returns whether the subscriber, a session or a set, would drop further messages of a backlog.
-    [[nodiscard]] bool lacks_capacity(const Member& member) const;
     // Returns a connected subscriber that lacks_capacity(), preferably a busy set, or null.
     [[nodiscard]] const Member* find_full_connected_member(const Group& group) const;
-    void mark_backlog_at_offline_member(Group& group);
+    void on_room_changed(const Session& session, bool has_come_or_gone);
     void reassign_offline_backlog_to_session(const Session& session);
 
     Context& context_;
     SessionTable& session_table_;
     const Items& item_store_;
     WorkList& work_list_;
-    const Streams& command_channels_;
     Peers& peer_channels_;
     Groups& subscription_groups_;
     InboxStore& inbox_store_;
     Inboxes& inboxes_;
     SharedSubscriberCounts& shared_subscriber_counts_;
     const SessionUsers& session_users_;
-    std::uint64_t qos0_random_choice_count_ = 0;
+    SharedDispatch dispatch_;
+    SharedBacklogs backlogs_;
 };
 
 }  // namespace causeway::state

@@ -268,6 +268,7 @@ PeerItemRefs Subscriptions::ask_peers_for_retained(const Session& session,
 }
 
 void Subscriptions::unsubscribe_from_filter(Session& session, SubscriptionSet::iterator at) {
+    audiences_.leave(session);
     subscription_index_.remove_subscription(session, at->filter);
     const auto ended = session.subscriptions.extract(at);  // the inbox stays [MQTT-3.10.4-3]
     const std::string& filter = ended.value().filter;
@@ -361,6 +362,10 @@ std::uint32_t Subscriptions::refresh_interests_slice(WorkItem& item, std::uint32
         looked_at += 1 + static_cast<std::uint32_t>(next->second->subscriptions.size());
         if (!context_.is_ghost(next->second->client_id)) {
             refresh_interests(*next->second);
+            if (!context_.below_level_22()) {  // The set may have just risen to that level.
+                audiences_.join(*next->second);
+                shared_subscriptions_.redistribute_inbox(*next->second);
+            }
         }
     }
     more = next != session_table_.all().end();

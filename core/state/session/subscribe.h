@@ -16,6 +16,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/state/session/audiences.h"
 #include "core/state/session/drop_notices.h"
 #include "core/state/session/events.h"
 #include "core/state/session/folds.h"
@@ -51,6 +52,8 @@ public:
         SubscriptionIndex& subscription_index;
         SharedSubscriptions& shared_subscriptions;
         RoutingHints& routing_hints;
+        Inboxes& inboxes;
+        const SessionUsers& session_users;
     };
     Subscriptions(Context& context, const Uses& uses)
         : context_(context),
@@ -63,7 +66,11 @@ public:
           drop_notices_(uses.drop_notices),
           subscription_index_(uses.subscription_index),
           shared_subscriptions_(uses.shared_subscriptions),
-          routing_hints_(uses.routing_hints) {}
+          routing_hints_(uses.routing_hints),
+          audiences_(context, {uses.session_table, uses.inbox_store.audience_logs(), uses.inboxes,
+                               uses.subscription_index, uses.session_users}) {}
+
+    [[nodiscard]] Audiences& audiences() { return audiences_; }
 
     // Reads the subscriptions of the sessions that were loaded. Returns false if a row is damaged.
     bool load();
@@ -125,6 +132,7 @@ private:
     SubscriptionIndex& subscription_index_;
     SharedSubscriptions& shared_subscriptions_;
     RoutingHints& routing_hints_;
+    Audiences audiences_;
     FilterFolds filter_folds_{context_, interests_, subscription_index_};
     std::vector<WorkItem> requested_replays_;
 };

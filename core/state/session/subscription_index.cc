@@ -16,7 +16,7 @@ bool is_remote_set(const MatchTarget& target) {
     return target.session == nullptr && !target.is_shared_subscription;
 }
 
-Member member_of(Session& session, const Subscription& subscription) {
+Member as_member(Session& session, const Subscription& subscription) {
     Member member;
     member.session = &session;
     member.identifier = subscription.identifier;
@@ -59,7 +59,7 @@ void SubscriptionIndex::add_subscription(Session& session, Subscription& subscri
     filter_heap_bytes_ += heap_bytes(subscription.filter);
     if (parse_shared_filter(subscription.filter)) {
         if (!context_.is_ghost(session.client_id)) {
-            join_group(subscription.filter, member_of(session, subscription));
+            join_group(subscription.filter, as_member(session, subscription));
         }
         return;
     }
@@ -154,13 +154,18 @@ bool SubscriptionIndex::leave_group(std::string_view filter, std::uint64_t membe
 bool SubscriptionIndex::has_local_subscription(std::string_view filter) {
     if (!parse_shared_filter(filter)) {
         return permitted_filters_.has_filter(filter) ||
-               target_trie_.find(filter, [](const MatchTarget& target) {
-                   return target.session != nullptr;
-               }) != nullptr;
+               any_subscriber_of(filter, [](const MatchTarget&) { return true; });
     }
     const Group* group = subscription_groups_.find(filter);
     // Among the members of a shared subscription, local sessions sort before other sets.
     return group != nullptr && group->members.front().session != nullptr;
+}
+
+bool SubscriptionIndex::any_subscriber_of(std::string_view filter,
+                                          absl::FunctionRef<bool(const MatchTarget&)> is_wanted) {
+    return target_trie_.find(filter, [is_wanted](const MatchTarget& target) {
+        return target.session != nullptr && is_wanted(target);
+    }) != nullptr;
 }
 
 const Session* SubscriptionIndex::other_subscriber(std::string_view filter,
@@ -226,19 +231,6 @@ void SubscriptionIndex::add_interest(GroupId set, std::string_view filter, bool 
     context_.kv.put(key_of(Table::kInterest, set.value(), filter), qos0_only ? kQos0OnlyRow : "");
 }
 
-bool SubscriptionIndex::set_peer_member_counts(GroupId set, std::string_view filter,
-                                               const Presence& presence) {
-    Member* member = subscription_groups_.find_member(filter, Member{nullptr, set}.order());
-    if (member == nullptr) {
-        return false;
-    }
-    std::string row;
-    encode(presence, row);
-    context_.kv.put(key_of(Table::kInterest, set.value(), filter), row);
-    const Presence before = std::exchange(member->presence, presence).value_or(Presence{});
-    return presence.ready != 0 && before.ready == 0;
-}
-
 void SubscriptionIndex::drop_interest(GroupId set, std::string_view filter) {
     if (const std::optional<Fold> fold = parse_fold(filter)) {
         remote_folds_.remove_fold(set, *fold);
@@ -259,6 +251,7 @@ void SubscriptionIndex::replace_members_moved_by_split(Group& group) {
         return member.session != nullptr && context_.is_ghost(member.session->client_id);
     };
     if (std::erase_if(group.members, is_ghost) != 0) {
+        group.are_reachable_known = false;
         add_interest(context_.half.other, group.filter);
     }
 }
@@ -284,14 +277,15 @@ bool SubscriptionIndex::erase_interests_moved_by_split(std::string& cursor, std:
 }
 
 void SubscriptionIndex::copy_shared_subscriptions_to_child(GroupId parent, GroupId child) {
-    for (const Group* group = subscription_groups_.after({}); group != nullptr;
+    for (Group* group = subscription_groups_.after({}); group != nullptr;
          group = subscription_groups_.after(group->filter)) {
         if (const Member* member =
                 subscription_groups_.find_member(group->filter, Member{nullptr, parent}.order())) {
             const std::optional<Presence> presence = member->presence;
             add_interest(child, group->filter);
             if (presence) {
-                set_peer_member_counts(child, group->filter, *presence);
+                subscription_groups_.store_presence(
+                    *group, *member_of(*group, Member{nullptr, child}.order()), *presence);
             }
         }
     }

@@ -6,6 +6,7 @@
 //   group, and the group is one target for as long as it has members.
 // - A plain subscription that matches more than its session may read is in the PermittedFilterIndex
 //   instead, by the read filter that the session has now.
+// - What an audience subscribes to is one target for all its members (audiences.h).
 // - A fold of another set is in the FoldIndex, and matches as an interest of that set does.
 // - Only this part lets members join and leave groups.
 // - An interest of another set is held once, however often it is added, and has one row.
@@ -18,6 +19,8 @@
 #include <string>
 #include <string_view>
 #include <vector>
+
+#include <absl/functional/function_ref.h>
 
 #include "core/message/trie.h"
 #include "core/state/session/fold_index.h"
@@ -40,14 +43,14 @@ public:
     void add_subscription(Session& session, Subscription& subscription);
     // Removes the subscription from the index. Precondition: it is there, and the session has it.
     void remove_subscription(Session& session, std::string_view filter);
+    // These two only place a plain subscription, for audiences, and do not count it.
+    void add_plain_subscription(Session& session, const Subscription& subscription);
+    void remove_plain_subscription(const Session& session, const Subscription& subscription);
     // Call it when the session's read filter has changed.
     void reindex_session(Session& session);
     // These two note that another set has subscriptions to the filter, or no longer has any.
     void add_interest(GroupId set, std::string_view filter, bool qos0_only = false);
     void drop_interest(GroupId set, std::string_view filter);
-    // Stores how many subscribers `set` has in this shared subscription. Returns true if it newly
-    // has some that can take messages.
-    bool set_peer_member_counts(GroupId set, std::string_view filter, const Presence& presence);
 
     // Replaces the subscribers that a split has moved by one member that stands for their set.
     void replace_members_moved_by_split(Group& group);
@@ -77,6 +80,9 @@ public:
     // listed prefix. Returns nullopt if none does.
     [[nodiscard]] std::optional<std::uint8_t> highest_plain_qos(std::string_view topic);
     [[nodiscard]] bool has_local_subscription(std::string_view filter);
+    // Returns whether `is_wanted` is true of a plain subscription in the trie with this filter.
+    [[nodiscard]] bool any_subscriber_of(std::string_view filter,
+                                         absl::FunctionRef<bool(const MatchTarget&)> is_wanted);
     // Returns any other session with exactly this plain filter, or null.
     [[nodiscard]] const Session* other_subscriber(std::string_view filter, const Session& session);
 
@@ -98,8 +104,6 @@ public:
 
 private:
     void refresh_match_cache(std::string_view topic, bool also_denied);
-    void add_plain_subscription(Session& session, const Subscription& subscription);
-    void remove_plain_subscription(const Session& session, const Subscription& subscription);
     // These two functions are for the targets of sessions and groups, which count in
     // FiltersWithManySubscribers.
     std::uint32_t insert_target(std::string_view filter, const MatchTarget& target);

@@ -1,5 +1,7 @@
 #include "core/state/table/item.h"
 
+#include <algorithm>
+
 #include "core/state/table/rows.h"
 #include "core/state/table/tables.h"
 
@@ -39,7 +41,8 @@ void Items::scan(std::uint64_t queue, std::uint64_t from, std::uint64_t to, Visi
     });
 }
 
-std::uint64_t Items::put_body(const ItemMessage& message, std::uint32_t references) {
+std::uint64_t Items::put_body(const ItemMessage& message, std::uint32_t references,
+                              std::uint64_t copies) {
     if (references_.size() >= bodies_max_ && !context_.below_level_3()) {
         return 0;
     }
@@ -53,8 +56,9 @@ std::uint64_t Items::put_body(const ItemMessage& message, std::uint32_t referenc
     encode(message, scratch_);
     context_.kv.put(key_of(Table::kBody, id), scratch_);
     const auto bytes = static_cast<std::uint32_t>(message.bytes());
-    const std::uint32_t charge =
-        context_.below_level_22() ? bytes : (bytes + references - 1) / references;
+    copies = std::max<std::uint64_t>(copies, references);
+    const auto charge = static_cast<std::uint32_t>(
+        context_.below_level_22() ? bytes : (bytes + copies - 1) / copies);
     references_[id] = {references, bytes, charge};
     unclaimed_bytes_ += bytes - std::int64_t{references} * charge;
     return id;

@@ -32,7 +32,29 @@ struct ItemMessage {
     }
 };
 
-struct Item {
+// Consecutive messages of an audience's log (core/state/session/audience_logs.h).
+struct LogRange {
+    std::uint64_t audience_id = 0;
+    std::uint64_t first = 0;  // the position of the first
+    std::uint64_t count = 0;
+    std::uint64_t bytes = 0;         // the sum of their held_bytes()
+    std::uint64_t sharer_count = 1;  // so many inboxes are charged for them together
+};
+
+// What only the items of queues have.
+struct QueueItemFields {
+    // An original in the self stream has its redrive's queue and job as key and lease.
+    std::string_view key;
+    std::string_view tags;  // { string }
+    std::string_view reason;
+    SetMs sent_at = 0;
+    SetMs visible_at = 0;  // of a leased or delayed item; 0: neither
+    SetMs first_received_at = 0;
+    std::uint64_t lease = 0;
+    std::uint32_t receive_count = 0;
+};
+
+struct Item : QueueItemFields {
     ItemMessage message;           // when body_id is 0
     std::uint64_t body_id = 0;     // else where the message is
     std::uint32_t body_bytes = 0;  // and its size; 0 in records of older versions
@@ -46,15 +68,9 @@ struct Item {
     std::string_view event;   // of the self stream: an event (core/message/event.h)
                               // Of an outbox: its original (core/queue/parking.h), if it is kept.
     bool published = false;   // of the self stream: a will that only the rules have not seen yet
-    // Queues only. An original in the self stream has its redrive's queue and job as key and lease.
-    std::string_view key;
-    std::string_view tags;  // { string }
-    std::string_view reason;
-    SetMs sent_at = 0;
-    SetMs visible_at = 0;  // of a leased or delayed item; 0: neither
-    SetMs first_received_at = 0;
-    std::uint64_t lease = 0;
-    std::uint32_t receive_count = 0;
+    // Inboxes only, from level 22 on.
+    LogRange range;              // with a count: the row stands for these items, and is none itself
+    bool was_passed_on = false;  // another set had no member of `group` that may read it
 
     [[nodiscard]] std::uint64_t bytes() const {
         return message.topic.size() + unmarked(message.body).size() + key.size() + tags.size() +
@@ -101,15 +117,16 @@ public:
     void scan(std::uint64_t queue, std::uint64_t from, std::uint64_t to, Visitor visitor) const;
 
     // Stores a message once for `references` items. 0: there are too many such messages, and each
-    // item holds its own.
-    std::uint64_t put_body(const ItemMessage& message, std::uint32_t references);
+    // item holds its own. `copies` also counts the items that are yet to come from a log.
+    std::uint64_t put_body(const ItemMessage& message, std::uint32_t references,
+                           std::uint64_t copies = 0);
     // The message of an item, wherever it is. Views point into the item's record or into `record`.
     bool message_of(const Item& item, std::string& record, ItemMessage& message) const;
     // What Item::body_share is for the items of a stored message.
     [[nodiscard]] std::uint32_t share_of(std::uint64_t body_id) const;
     // One item less points to it; 0 is allowed. Returns that item's uncharged_bytes().
     std::uint32_t release_body(std::uint64_t body_id);
-    // For load(): one more item points to its body.
+    // One more item points to its body.
     void count_body(const Item& item);
     // What the stored messages take beyond what their items are charged for them.
     [[nodiscard]] std::int64_t unclaimed_bytes() const { return unclaimed_bytes_; }

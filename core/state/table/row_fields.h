@@ -138,6 +138,28 @@ void fields(auto& a, flat::Is<Inbox> auto& v) {
     a.boolean("pumping", v.pumping);
 }
 
+void fields(auto& a, flat::Is<InFlight> auto& v) {
+    a.packed(flat::bits<0x03>("QoS", v.qos), flat::bits<0x04>("retain", v.retain),
+             flat::bits<0x08>("has no row of its own", v.lacks_row));
+    a.varint("n", v.n);
+    a.varint("body id", v.body_id);
+    a.varint("size of the shared body", v.body_bytes);
+    a.varint("its share of that", v.body_share);
+    a.varint("size of the body and the item's row together", v.bytes);
+    a.varint("subscription identifier (0: none)", v.subscription_id);
+}
+
+void reading_fields(auto& a, Inbox& inbox) {
+    a.varint("when it has last read its inbox, in s", inbox.read_at_s);
+    std::vector<InFlight> without_rows(first_without_row(inbox), inbox.in_flight.cend());
+    a.trailing("there are any", !without_rows.empty(), [&] {
+        a.list("items in flight that have no rows", without_rows, kRowListLengthMax);
+    });
+    if (inbox.in_flight.empty() && !without_rows.empty()) {  // The row is being read.
+        inbox.in_flight = std::move(without_rows);
+    }
+}
+
 void fields(auto& a, flat::Is<Session> auto& v) {
     bool has_will = v.will != nullptr;
     bool has_inbox = v.inbox != nullptr;
@@ -183,9 +205,8 @@ void fields(auto& a, flat::Is<Session> auto& v) {
                     a.trailing("it was opened or has read from level 22 on", has_22, [&] {
                         a.fixed("identity of its owner (1: anonymous)", v.identity);
                         a.boolean("the client id is its owner's own", v.login.by_own_name);
-                        a.trailing("it has read", inbox.read_at_s != 0, [&] {
-                            a.varint("when it has last read its inbox, in s", inbox.read_at_s);
-                        });
+                        a.trailing("it has read", inbox.read_at_s != 0,
+                                   [&] { reading_fields(a, inbox); });
                     });
                 });
             });
@@ -246,6 +267,43 @@ void fields(auto& a, flat::Is<SharedSubscriptionTurnRow> auto& v) {
                });
 }
 
+void fields(auto& a, flat::Is<BacklogHolder> auto& v) {
+    a.varint("session id", v.session_id);
+    a.varint("nothing is left up to this n", v.after);
+    a.varint("what was passed on is tried again up to this n", v.retry_up_to);
+}
+
+void fields(auto& a, flat::Is<SharedBacklogRow> auto& v) {
+    a.list("inboxes, the oldest backlog first", v.holders, flat::kAnyCount);
+    a.boolean("the work list goes on with it", v.has_work_item);
+}
+
+void fields(auto& a, flat::Is<AudienceRow> auto& v) {
+    a.string("subscriptions (two strings each: the filter and its row)", v.subscriptions);
+    a.varint("first stored position", v.first);
+    a.varint("last position", v.end.messages);
+    a.varint("bytes up to there", v.end.bytes);
+    a.varint("last position when settling last began", v.end_at_last_settling.messages);
+    a.varint("bytes up to there", v.end_at_last_settling.bytes);
+    a.varint("last position at the last split", v.end_at_split.messages);
+    a.varint("bytes up to there", v.end_at_split.bytes);
+    a.varint("last position that is traced", v.last_traced_position);
+    a.varint("last position made by a rule of an event", v.last_position_from_event);
+    a.packed(flat::bits<0x01>("settling", v.is_settling),
+             flat::bits<0x02>("trimming", v.is_trimming));
+}
+
+void fields(auto& a, flat::Is<AudienceMemberRow> auto& v) {
+    a.varint("audience id", v.audience_id);
+    a.varint("last position that it is not owed", v.place.messages);
+    a.varint("bytes up to there", v.place.bytes);
+}
+
+void fields(auto& a, flat::Is<AudienceLogRow> auto& v) {
+    a.varint("bytes of the log before it", v.bytes_before);
+    a.string("item", v.item);
+}
+
 // --- messages -----------------------------------------------------------------------------------
 
 void fields(auto& a, flat::Is<ItemMessage> auto& v) {
@@ -264,7 +322,9 @@ void fields(auto& a, flat::Is<Item> auto& v) {
     bool has_tags = !v.tags.empty();
     bool has_size = v.body_bytes != 0;
     bool has_share = v.body_share != 0;
-    bool more = v.from_event || has_event || has_tags || has_size || v.published;
+    bool is_range = v.range.count != 0;
+    bool more = v.from_event || has_event || has_tags || has_size || v.published || is_range ||
+                v.was_passed_on;
 
     a.packed(flat::bits<0x03>("QoS", v.qos), flat::bits<0x04>("retain", v.retain),
              flat::bits<0x08>("received", v.received), flat::bits<0x10>("has group", has_group),
@@ -287,11 +347,20 @@ void fields(auto& a, flat::Is<Item> auto& v) {
         a.packed(flat::bits<0x01>("made by a rule of an event", v.from_event),
                  flat::bits<0x02>("has event", has_event), flat::bits<0x04>("has tags", has_tags),
                  flat::bits<0x08>("has size", has_size), flat::bits<0x10>("published", v.published),
-                 flat::bits<0x20>("has share, from level 22", has_share));
+                 flat::bits<0x20>("has share, from level 22", has_share),
+                 flat::bits<0x40>("is a range, from level 22", is_range),
+                 flat::bits<0x80>("was passed on, from level 22", v.was_passed_on));
         a.when("has event", has_event, [&] { a.string("event", v.event); });
         a.when("has tags", has_tags, [&] { a.string("tags (a string each)", v.tags); });
         a.when("has size", has_size, [&] { a.varint("size of the shared body", v.body_bytes); });
         a.when("has share", has_share, [&] { a.varint("its share of that", v.body_share); });
+        a.when("is a range", is_range, [&] {
+            a.varint("audience id", v.range.audience_id);
+            a.varint("first position", v.range.first);
+            a.varint("messages", v.range.count);
+            a.varint("bytes", v.range.bytes);
+            a.varint("inboxes that share the charge", v.range.sharer_count);
+        });
     });
 }
 

@@ -110,6 +110,14 @@ template void encode(const RuleKeyRow&, std::string&);
 template bool decode(std::string_view, RuleKeyRow&);
 template void encode(const SharedSubscriptionTurnRow&, std::string&);
 template bool decode(std::string_view, SharedSubscriptionTurnRow&);
+template void encode(const SharedBacklogRow&, std::string&);
+template bool decode(std::string_view, SharedBacklogRow&);
+template void encode(const AudienceRow&, std::string&);
+template bool decode(std::string_view, AudienceRow&);
+template void encode(const AudienceMemberRow&, std::string&);
+template bool decode(std::string_view, AudienceMemberRow&);
+template void encode(const AudienceLogRow&, std::string&);
+template bool decode(std::string_view, AudienceLogRow&);
 
 void encode(const PublisherFenceAgeRow& row, std::string& out) { flat::write(row, out); }
 bool decode(std::string_view in, PublisherFenceAgeRow& out) { return flat::read_exactly(in, out); }

@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 #include <type_traits>
+#include <vector>
 
 #include "core/base/check.h"
 #include "core/state/table/kv.h"
@@ -68,6 +69,41 @@ struct SharedSubscriptionTurnRow {
     std::optional<Presence> last_sent_subscriber_counts{};
     bool has_backlog_at_offline_member = false;
 };
+// An inbox in which messages of a shared subscription wait for any member.
+struct BacklogHolder {
+    std::uint64_t session_id = 0;
+    std::uint64_t after = 0;  // No item up to this number is left to hand out.
+    // Items up to this number may go to another set although one has passed them on.
+    std::uint64_t retry_up_to = 0;
+};
+struct SharedBacklogRow {
+    std::vector<BacklogHolder> holders;  // The one with the oldest messages is first.
+    bool has_work_item = false;
+};
+// What an audience's log had taken up to some moment.
+struct LogPlace {
+    std::uint64_t messages = 0;
+    std::uint64_t bytes = 0;
+};
+struct AudienceRow {
+    std::string subscriptions;  // Each is two strings: its filter and its row.
+    std::uint64_t first = 1;    // This is the lowest position that is still stored.
+    LogPlace end{};
+    LogPlace end_at_last_settling{};
+    LogPlace end_at_split{};
+    std::uint64_t last_traced_position = 0;
+    std::uint64_t last_position_from_event = 0;  // A rule of an event has made that message.
+    bool is_settling = false;                    // The work list has a kSettleAudience.
+    bool is_trimming = false;                    // The work list has a kTrimAudience.
+};
+struct AudienceMemberRow {
+    std::uint64_t audience_id = 0;
+    LogPlace place{};
+};
+struct AudienceLogRow {
+    std::uint64_t bytes_before = 0;
+    std::string_view item;
+};
 struct DeviceRecordRow {
     std::uint64_t revision = 0;
     std::string_view value;
@@ -113,7 +149,8 @@ concept PlainRow =
                 RefusedPublishRow, PublisherFenceRow, FormerOwnerRow, SessionLoginRow, SplitRow,
                 MirrorRow, SessionDeviceRow, SessionUserRow, DeviceRecordTotalsRow, DeviceRecordRow,
                 RetainedRow, RetainedExpiryTimerRow, LastAlarmAnnouncementRow, RuleStateRow,
-                RuleKeyRow, SharedSubscriptionTurnRow>;
+                RuleKeyRow, SharedSubscriptionTurnRow, SharedBacklogRow, AudienceRow,
+                AudienceMemberRow, AudienceLogRow>;
 
 template <PlainRow Row>
 void encode(const Row& row, std::string& out);

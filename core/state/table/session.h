@@ -13,8 +13,9 @@
 //   Wills          will, will_at
 //   Subscriptions  subscriptions; lowered, which Inboxes clears
 //   IncomingQos2Ids incoming
-//   InboxStore     inbox, and in it tail, messages, bytes, charged_bytes, gap, gap_end,
-//                  replay_waits
+//   InboxStore     inbox, and in it tail, gap, gap_end, replay_waits; InboxRanges changes them too
+//   InboxTotals    in the inbox messages, bytes, charged_bytes
+//   AudienceLogs   in_audience, is_audience
 //   InboxSizeRanks in the inbox rank
 //   RetainedReplays page_bytes, to which Inboxes adds
 //   Inboxes        direct, pace; in the inbox cursor, pushed, in_flight, in_flight_bytes, pumping,
@@ -66,6 +67,13 @@ struct InFlight {
     std::uint32_t bytes = 0;  // held_bytes() of the item
     std::uint8_t qos = 0;
     bool received = false;  // QoS 2: PUBREC was applied
+    // From level 22 on a copy of a shared body may be stored only here, in the row of its session.
+    // Such items are the last of their inbox, and the fields below are the rest of each.
+    bool lacks_row = false;
+    bool retain = false;
+    std::uint32_t body_bytes = 0;
+    std::uint32_t body_share = 0;
+    std::uint32_t subscription_id = 0;  // 0: none
 };
 
 struct Inbox {
@@ -138,6 +146,8 @@ struct Session {
         bool has_holder : 1 = false;  // it has a row in Table::kHolder
         bool in_backlog : 1 = false;  // these two: it is in that list of session_lists.h
         bool in_dropped : 1 = false;
+        bool in_audience : 1 = false;  // it has a row in Table::kAudienceMember
+        bool is_audience : 1 = false;  // it only stands in for one, and has no row
     } rows{};
     std::uint32_t page_bytes = 0;  // of paced deliveries since its client last asked for more
     SetMs expires_at = 0;          // when detached; session_end_time() says if it ends then
@@ -164,6 +174,12 @@ inline std::vector<InFlight>::iterator in_flight_at(Session& session, std::uint6
     auto& in_flight = session.inbox->in_flight;
     return std::lower_bound(in_flight.begin(), in_flight.end(), n,
                             [](const InFlight& a, std::uint64_t other) { return a.n < other; });
+}
+
+// The first of the items in flight that have no row of their own.
+inline std::vector<InFlight>::const_iterator first_without_row(const Inbox& inbox) {
+    return std::ranges::partition_point(inbox.in_flight,
+                                        [](const InFlight& sent) { return !sent.lacks_row; });
 }
 
 // How many of the pushed items its client can have been sent. The rest wait in its gateway.

@@ -84,7 +84,7 @@ enum class Table : char {
     kShadowTotals = '#',
     kShadow = '$',        // kind, subject, name: a shadow, a command, a job or one of its devices
     kCommandTimer = '%',  // due at, number: the key of that command
-    // All others are from level 21 on.
+    // From level 21 on.
     kShortage = '(',     // what this set and the others have no room for (shortages.h)
     kPeerWill = ')',     // set, n: the client whose will that item is
     kAskedQos0 = '*',    // filter: the other sets were told that it is wanted only at QoS 0
@@ -99,6 +99,11 @@ enum class Table : char {
     kBirthHolder = '[',  // storage, key: the device that has sent that birth (births.h)
     kBirthsHeld = ']',   // key of a device: how many births it has, and their bytes
     kLastSeen = '@',     // key of a record: when its device was last connected
+    // All others are from level 22 on.
+    kAudience = '<',        // audience id (session/audience_logs.h)
+    kAudienceMember = '=',  // session id: its audience, and its place in that log
+    kAudienceLog = '>',     // audience id, position
+    kSharedBacklog = '?',   // "$share/...": the inboxes in which its messages wait
 };
 
 inline std::string key_of(Table table) { return {static_cast<char>(table)}; }

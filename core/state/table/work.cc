@@ -61,7 +61,8 @@ bool WorkList::load() {
 
 std::deque<WorkItem>& WorkList::list_of(WorkItem::Kind kind) {
     const bool quiet = kind == WorkItem::Kind::kDetach || kind == WorkItem::Kind::kTrim ||
-                       kind == WorkItem::Kind::kFit || kind == WorkItem::Kind::kRetell || kind == WorkItem::Kind::kLeave;
+                       kind == WorkItem::Kind::kFit || kind == WorkItem::Kind::kRetell || kind == WorkItem::Kind::kLeave ||
+                       kind == WorkItem::Kind::kSettleAudience || kind == WorkItem::Kind::kTrimAudience;
     return quiet ? quiet_ : sending_;
 }
 

@@ -33,6 +33,9 @@ struct WorkItem {
                    // from level 12 on a varint, the n to end at
         kRetell,   // set: it missed who is present in groups; after_text: the last group told
         kLeave,    // text: varints, the epochs of connections that have sent DISCONNECT
+        kSettleAudience,  // id: an audience; after: the last member whose inbox has caught up
+        kTrimAudience,    // id: an audience whose log has messages that nobody needs
+        kHandOut,         // text: a shared subscription with a backlog and a member that has room
     };
     enum PeerReplay : std::uint8_t { kAll, kPage, kResumedPage };
     // The options of a purge that only erases, since the rows are the other half's.

@@ -15,6 +15,7 @@ constexpr GroupId kBusy{1};
 constexpr std::uint64_t kSessions = 256;
 
 // All subscribers are away, so a publish at QoS 0 costs much and delivers nothing.
+// Their filter begins with `$`, so they form no audience.
 class CostlyEntries : public ::testing::Test, public SetSink {
 protected:
     CostlyEntries() {
@@ -28,7 +29,7 @@ protected:
             open.session_expiry_interval_s = 60;
             Subscribe subscribe;
             subscribe.epoch = epoch;
-            subscribe.filters.emplace_back().filter = "a";
+            subscribe.filters.emplace_back().filter = "$a";
             commands.push_back(rig.numbered(stream, open));
             commands.push_back(rig.numbered(stream, subscribe));
             commands.push_back(rig.numbered(stream, Close{epoch, CloseReason::kLost, {}}));
@@ -44,7 +45,7 @@ protected:
     std::string slice_of_publishes() {
         std::string frames;
         for (std::uint64_t cost = 0; cost < state::kApplyCostPerSlice; cost += kSessions) {
-            append_frame(rig.publish_command("a", "x", 0), frames);
+            append_frame(rig.publish_command("$a", "x", 0), frames);
         }
         return frames;
     }

@@ -25,6 +25,8 @@ causeway_test(core_state_split_test SECONDS 5 SOURCES split_test.cc DEPS core_st
 causeway_test(core_state_campus_follower_test SECONDS 8 SOURCES campus_follower_test.cc DEPS core_state state_rig)
 causeway_test(core_state_spread_test SECONDS 5 SOURCES spread_test.cc DEPS core_state state_rig)
 causeway_test(core_state_folds_test SECONDS 5 SOURCES session/folds_test.cc DEPS core_state state_rig)
+causeway_test(core_state_fleet_test SECONDS 20
+  SOURCES session/audiences_test.cc session/retained_test.cc session/shared_backlogs_test.cc DEPS core_state state_rig)
 causeway_test(core_state_owners_test SECONDS 5 SOURCES owners_test.cc usage_view_test.cc DEPS core_state state_rig)
 causeway_test(core_state_fair_subscribes_test SECONDS 5 SOURCES session/fair_subscribes_test.cc DEPS core_state state_rig)
 causeway_test(core_state_shared_waits_test SECONDS 5 SOURCES shared_waits_test.cc DEPS core_state state_rig)

@@ -38,6 +38,13 @@ struct Found {
     std::uint64_t retained = 0;
     std::set<std::string> expiring;  // topics of those that expire
     std::uint64_t damaged = 0;
+    std::map<std::uint64_t, std::uint64_t> lowest_pins;  // by audience
+    std::uint64_t owed_by_audiences = 0;
+
+    void pin(std::uint64_t audience, std::uint64_t position) {
+        const auto at = lowest_pins.emplace(audience, position).first;
+        at->second = std::min(at->second, position);
+    }
 };
 
 void scan_table(Kv& kv, Table table, Kv::Visitor visitor) {
@@ -56,7 +63,10 @@ Found read_tables(Kv& kv, const std::set<std::uint64_t>& trash) {
         const std::uint64_t n = reader.key_u64();
         Item item;
         found.damaged += decode(value, item) ? 0 : 1;
-        ++found.by_queue[queue].items;
+        found.by_queue[queue].items += std::max<std::uint64_t>(item.range.count, 1);
+        if (item.range.count != 0) {
+            found.pin(item.range.audience_id, item.range.first);
+        }
         found.by_queue[queue].last = n;
         if (item.body_id != 0) {
             found.referenced.insert(item.body_id);
@@ -206,6 +216,63 @@ void audit_sessions(Kv& kv, const Found& found, const Statistics& all, Report& r
     report.require(are_distinct(std::move(epochs)), "INV-one-owner: two sessions have one epoch");
     report.require(are_distinct(std::move(client_ids)),
                    "INV-one-owner: a client id has two sessions");
+}
+
+// Adds the copies that have no row: those in the rows of sessions, and those that audiences owe.
+void audit_audiences(Kv& kv, const Machine& machine, Found& found, Report& report) {
+    std::set<std::uint64_t> orphans;
+    scan_table(kv, Table::kSession, [&](std::string_view key, std::string_view value) {
+        const std::uint64_t id = ByteReader(key.substr(1)).key_u64();
+        Session session;
+        decode(value, session);
+        const SetLayout* layout = machine.layout();
+        if (machine.split().stage == SplitStage::kHalf &&
+            layout->slots.set_of(session.client_id) != layout->self) {
+            orphans.insert(id);
+        }
+        for (const InFlight& sent : session.inbox ? session.inbox->in_flight : std::vector<InFlight>()) {
+            report.require(session.connection.attached && sent.n > found.by_queue[id].last,
+                           "INV-inbox-order: an item without a row is not among the last");
+            ++found.by_queue[id].items;
+            found.referenced.insert(sent.body_id);
+        }
+        return true;
+    });
+    std::map<std::uint64_t, AudienceRow> audiences;
+    scan_table(kv, Table::kAudience, [&](std::string_view key, std::string_view value) {
+        return decode(value, audiences[ByteReader(key.substr(1)).key_u64()]);
+    });
+    scan_table(kv, Table::kAudienceMember, [&](std::string_view key, std::string_view value) {
+        AudienceMemberRow member;
+        decode(value, member);
+        const AudienceRow& audience = audiences[member.audience_id];
+        const bool is_orphan = orphans.contains(ByteReader(key.substr(1)).key_u64());
+        found.owed_by_audiences +=
+            (is_orphan ? audience.end_at_split : audience.end).messages - member.place.messages;
+        found.pin(member.audience_id, member.place.messages + 1);
+        return true;
+    });
+    std::map<std::uint64_t, std::uint64_t> rows;
+    scan_table(kv, Table::kAudienceLog, [&](std::string_view key, std::string_view value) {
+        AudienceLogRow row;
+        Item item;
+        found.damaged += decode(value, row) && decode(row.item, item) ? 0 : 1;
+        ++rows[ByteReader(key.substr(1)).key_u64()];
+        if (item.body_id != 0) {
+            found.referenced.insert(item.body_id);
+        }
+        return true;
+    });
+    for (const auto& [id, audience] : audiences) {
+        report.equal("INV-audience: messages of a log", rows[id],
+                     audience.end.messages + 1 - audience.first);
+        const auto pin = found.lowest_pins.find(id);
+        report.require(pin == found.lowest_pins.end() ? audience.is_trimming
+                       : audience.is_trimming         ? audience.first <= pin->second
+                                                      : audience.first == pin->second,
+                       "INV-audience: a log has lost what is needed, or keeps what is not");
+    }
+    report.equal("INV-audience: logs", rows.size(), audiences.size());
 }
 
 void audit_peers(Kv& kv, const Found& found, Report& report) {
@@ -358,10 +425,11 @@ std::string audit_hints(const std::vector<AuditedSet>& sets) {
 
 std::string audit(Kv& kv, const Machine& machine) {
     const QueueTables blocks = audit_queues(kv);
-    const Found found = read_tables(kv, blocks.trash);
+    Found found = read_tables(kv, blocks.trash);
     const Statistics all = machine.statistics();
     const Counters& c = all.counters;
     Report report;
+    audit_audiences(kv, machine, found, report);
     report.equal("records that do not decode or fit together", found.damaged, 0);
     std::uint64_t queued = 0;
     std::uint64_t leased = 0;
@@ -398,7 +466,7 @@ std::string audit(Kv& kv, const Machine& machine) {
                  c.peer.made);
     report.equal("items of other sets", c.peer.done + c.peer.expired + c.peer.invalid,
                  c.peer.accepted);
-    report.equal("item records", items + blocks.messages,
+    report.equal("item records", items + blocks.messages + found.owed_by_audiences,
                  queued + owed + all.inbox_messages + (c.self_made - c.self_done) + for_peers);
     report.equal("due records", due + blocks.hidden, leased);
     report.equal("items that are due", found.due_items.size() + blocks.hidden, leased);

@@ -4,7 +4,7 @@ set(simulator app.cc checker.cc device.cc device_packets.cc faults.cc gateway.cc
     control_check.cc node_control.cc node_start.cc operator.cc settled.cc world.cc
     node_mail.cc outboxes.cc settings.cc slot_watch.cc split_check.cc split_faults.cc
     campus_check.cc campus_link.cc campuses.cc node_campus.cc cover_faults.cc ordered_sender.cc
-    bounds.cc node_room.cc node_volume.cc slow_ways.cc spreads.cc spread_outputs.cc
+    bounds.cc node_room.cc node_volume.cc sleepers.cc slow_ways.cc spreads.cc spread_outputs.cc
     ../history/delivery_check.cc ../history/register_check.cc)
 # One compilation: most of its time goes into headers.
 set_source_files_properties(${simulator} PROPERTIES UNITY_GROUP simulator)
@@ -83,6 +83,9 @@ causeway_add_test(cluster_sim_spread_light LONG simulation SECONDS 20 BACKGROUND
                   COMMAND cluster_sim --spread --light --seeds 500)
 causeway_add_test(cluster_sim_spread_light_splits LONG simulation SECONDS 20 BACKGROUND
                   COMMAND cluster_sim --spread --splits --light --seeds 200)
+causeway_add_test(cluster_sim_sleepers LONG simulation SECONDS 100 BACKGROUND COMMAND cluster_sim --sleepers --seeds 2000)
+causeway_add_test(cluster_sim_sleepers_splits LONG simulation SECONDS 40 BACKGROUND
+                  COMMAND cluster_sim --sleepers --splits --seeds 400)
 
 # A seed is the whole run: its trace is the same each time.
 causeway_add_test(cluster_sim_replays LONG simulation
@@ -108,6 +111,7 @@ causeway_add_test(cluster_sim_sanitized_splits SECONDS 8 COMMAND cluster_sim_san
 causeway_add_test(cluster_sim_sanitized_campus SECONDS 8 COMMAND cluster_sim_sanitized --campus --seeds 3)
 causeway_add_test(cluster_sim_sanitized_covers SECONDS 8 COMMAND cluster_sim_sanitized --covers --seeds 2)
 causeway_add_test(cluster_sim_sanitized_spread SECONDS 12 COMMAND cluster_sim_sanitized --spread --seeds 3)
+causeway_add_test(cluster_sim_sanitized_sleepers SECONDS 5 COMMAND cluster_sim_sanitized --sleepers --seeds 3)
 
 # The test of the tests: each bug of core/base/seeded_bug.h that is planted for it must be found, and by
 # the check that is there for it.
@@ -186,6 +190,10 @@ endforeach()
 foreach(bug child_lacks_hint split_divides_by_topic)
   causeway_add_test(cluster_sim_${bug} LONG simulation SECONDS 5 BACKGROUND
                     COMMAND cluster_sim --spread --splits --full --bug ${bug} --seeds 300)
+endforeach()
+foreach(bug audience_log_trimmed_early unpacked_into_gap member_gets_both_copies credit_not_asked_again)
+  causeway_add_test(cluster_sim_${bug} LONG simulation SECONDS 5 BACKGROUND
+                    COMMAND cluster_sim --sleepers --bug ${bug} --seeds 300)
 endforeach()
 causeway_add_test(cluster_sim_fold_ends_with_first_filter LONG simulation SECONDS 5 BACKGROUND
                   COMMAND cluster_sim --full --bug fold_ends_with_first_filter --seeds 300)

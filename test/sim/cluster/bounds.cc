@@ -104,6 +104,7 @@ std::size_t PayloadSizes::bytes_max() const {
 void NarrowLimits::put_into(StateLimits& limits) const {
     limits.peer.messages_max = peer_messages_max;
     limits.peer.bytes_max = peer_bytes_max;
+    limits.inbox.messages_max = inbox_messages_max;
     limits.retained.messages_max = retained_max;
     limits.outbox.messages_max = outbox_messages_max;
 }

@@ -4,7 +4,8 @@
 // --full. With --splits the sets split, and with --campus a second campus follows and takes over;
 // the seed then chooses the workload unless one is named. --covers is a full run on five nodes,
 // whose sets lose their majorities. --spread goes with all of these, and alone the seed chooses
-// among them. Every failing seed is listed, also one that ends its process; the first is run again,
+// among them. --sleepers adds sleepers and workers to a light run, with or without --splits.
+// Every failing seed is listed, also one that ends its process; the first is run again,
 // and the last lines of its trace are printed.
 #include <sys/mman.h>
 #include <sys/prctl.h>
@@ -216,6 +217,10 @@ constexpr struct {
     {"home_calls_sink_early", SeededBug::kHomeCallsSinkEarly, {"order"}},
     {"fold_ends_with_first_filter", SeededBug::kFoldEndsWithFirstFilter, {"acknowledged"}},
     {"fold_forgets_child", SeededBug::kFoldForgetsChild, {"acknowledged"}},
+    {"audience_log_trimmed_early", SeededBug::kAudienceLogTrimmedEarly, {"INV-audience"}},
+    {"unpacked_into_gap", SeededBug::kUnpackedIntoGap, {"INV-liveness", "acknowledged", "order"}},
+    {"member_gets_both_copies", SeededBug::kMemberGetsBothCopies, {"twice"}},
+    {"credit_not_asked_again", SeededBug::kCreditNotAskedAgain, {"INV-present-first"}},
 };
 
 bool plant(const std::string& name) {
@@ -262,6 +267,7 @@ struct Arguments {
     bool campus = false;
     bool covers = false;
     bool spread = false;
+    bool sleepers = false;
     std::optional<Workload> workload;
     std::uint64_t seconds_max = 0;  // of this machine's time; 0: no limit
     std::size_t lines = kTraceLines;
@@ -273,6 +279,10 @@ bool parse(int argc, char** argv, Arguments& out) {
         if (name == "--trace") {
             out.trace = true;
             out.lines = 10'000'000;
+            continue;
+        }
+        if (name == "--sleepers") {
+            out.sleepers = true;
             continue;
         }
         if (name == "--spread") {
@@ -315,6 +325,10 @@ bool parse(int argc, char** argv, Arguments& out) {
             return false;
         }
     }
+    if (out.sleepers) {
+        out.workload = out.workload.value_or(Workload::kLight);
+        return out.workload == Workload::kLight && !out.spread && !out.campus && !out.covers;
+    }
     return !(out.spread && out.splits && out.workload == Workload::kRules);
 }
 
@@ -354,6 +368,7 @@ RunOptions options_of(const Arguments& arguments, std::uint64_t seed) {
     options.seed = seed;
     options.trace_lines = arguments.trace ? arguments.lines : 0;
     options.spread = arguments.spread;
+    options.sleepers = arguments.sleepers;
     return options;
 }
 
@@ -361,6 +376,7 @@ RunOptions options_of(const Arguments& arguments, std::uint64_t seed) {
 std::string run_seed(const Arguments& arguments, Progress& progress) {
     RunOptions options = options_of(arguments, progress.seed);
     const std::string switches = std::string(options.spread ? " --spread" : "") +
+                                 (options.sleepers ? " --sleepers" : "") +
                                  (options.splits   ? " --splits"
                                   : options.campus ? " --campus"
                                   : options.covers ? " --covers"
@@ -418,22 +434,43 @@ int run_seeds(const Arguments& arguments, Progress& progress) {
     return missed.empty() && progress.failed == 0 ? 0 : 1;
 }
 
+// Prints what a process has written to `errors`. Returns whether it ended at a check of the product
+// that is there for the planted bug.
+bool ended_at_finding(std::FILE* errors) {
+    std::rewind(errors);
+    bool found = false;
+    for (std::array<char, 1024> line{}; std::fgets(line.data(), line.size(), errors) != nullptr;) {
+        std::fputs(line.data(), stderr);
+        const char* invariant = std::strstr(line.data(), "INV-");
+        found = invariant != nullptr && is_finding(invariant);
+    }
+    return found;
+}
+
 // A check of the code under test ends its process: another one goes on behind that seed.
 int supervise(const Arguments& arguments, Progress& progress) {
     const auto work = hunting ? hunt : run_seeds;
     if (arguments.seeds == 1) {
         return work(arguments, progress);  // where a debugger finds it
     }
+    std::FILE* errors = hunting ? std::tmpfile() : nullptr;
     while (true) {
         const pid_t child = fork();
         if (child == 0) {
             prctl(PR_SET_PDEATHSIG, SIGKILL);
+            if (errors != nullptr) {
+                dup2(fileno(errors), STDERR_FILENO);
+            }
             return work(arguments, progress);
         }
         int status = 0;
         if (child < 0 || waitpid(child, &status, 0) != child) {
             std::perror("cluster_sim");
             return 2;
+        }
+        if (errors != nullptr && ended_at_finding(errors)) {
+            std::printf("seed %llu FAILED at that check\nfound\n", progress.seed);
+            return 0;
         }
         if (WIFEXITED(status)) {
             return WEXITSTATUS(status);
@@ -460,7 +497,8 @@ int main(int argc, char** argv) {
             "With --campus in its place, a second campus follows and takes over.\n"
             "With --covers alone, sets lose their majorities and are covered.\n"
             "With --spread, alone or beside any of these, prefixes are spread. Only --rules with\n"
-            "--splits cannot have it.\n",
+            "--splits cannot have it.\n"
+            "With --sleepers, a light run has sleepers and workers. It goes with --splits.\n",
             stderr);
         return 2;
     }

@@ -45,6 +45,9 @@ public:
     void erases(NodeId node, GroupId set);
     // The same for a replica that stays, and is to be refilled.
     void makes_room(NodeId node, GroupId set);
+    [[nodiscard]] bool has_made_room(NodeId node, GroupId set) const {
+        return refilled_.contains({node, set});
+    }
     // A data directory takes no program below this level any more.
     void marked(NodeId node, std::uint32_t level) { marks_[node] = level; }
 

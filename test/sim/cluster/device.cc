@@ -132,7 +132,7 @@ void SimDevice::act() {
     Random& random = world_.random;
     if (!socket_) {
         // A clean session that has nothing left to say stays away at the end.
-        const bool away = away_until_ > world_.now() && !fleet_.finishing;
+        const bool away = stays_away_ || (away_until_ > world_.now() && !fleet_.finishing);
         if (fleet_.finishing && !open_unknown_ && !abandoned_.empty()) {
             end_abandoned();
         } else if (!away && (!fleet_.finishing || !quiet())) {
@@ -161,7 +161,10 @@ void SimDevice::act() {
         subscribe_wanted();
         return;
     }
-    if (!fleet_.rests()) {
+    if (options_.awake_max != 0 && now >= awake_until_ &&
+        std::ranges::count(subscriptions_, Wish::kAsked, &Subscription::wish) == 0) {
+        fall_asleep();
+    } else if (!fleet_.rests()) {
         act_online();
     }
 }
@@ -181,6 +184,25 @@ void SimDevice::flee_from(const GatewayHost& host) {
 void SimDevice::leave() {
     ++totals_.away;
     away_until_ = world_.now() + world_.delay(1 * kSecond, 14 * kSecond);
+}
+
+void SimDevice::fall_asleep() {
+    ++totals_.sleeps;
+    world_.random.chance(1, 2) ? disconnect() : drop(true);
+    away_until_ = world_.now() + world_.random.below(options_.asleep_max);
+}
+
+void SimDevice::stay_away() {
+    stays_away_ = true;
+    if (socket_) {
+        drop(true);
+    }
+}
+
+void SimDevice::come_back() {
+    stays_away_ = false;
+    away_until_ = 0;
+    options_.awake_max = 0;
 }
 
 void SimDevice::act_online() {
@@ -452,9 +474,10 @@ void SimDevice::publish(std::size_t beyond) {
         send_publish(out);
         return;
     }
-    if (outgoing_.size() >= kOutgoingMax + beyond) {
+    if (outgoing_.size() >= kOutgoingMax + beyond || options_.publishes_max == 0) {
         return;
     }
+    --options_.publishes_max;
     Outgoing out;
     out.id = fleet_.next_id++;
     out.qos = qos;

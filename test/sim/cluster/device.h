@@ -81,6 +81,7 @@ struct DeviceTotals {
     std::uint64_t retained_written = 0;
     std::uint64_t retained_read = 0;
     std::uint64_t floods = 0;
+    std::uint64_t sleeps = 0;
 };
 
 struct DeviceOptions {
@@ -89,6 +90,10 @@ struct DeviceOptions {
     bool persistent = true;
     bool of_crew = false;
     bool steady = false;  // it changes its connection far less often
+    std::uint64_t publishes_max = ~std::uint64_t{0};  // above QoS 0
+    // Above 0, it ends each connection within this time, and then sleeps for up to `asleep_max`.
+    TimeUs awake_max = 0;
+    TimeUs asleep_max = 0;
     bool will = false;
     std::string will_stem = "w/";  // of the topics of its will and its first word
     std::uint8_t will_qos = 1;
@@ -119,6 +124,10 @@ public:
     void start();
     // Effect: if it is online there, it publishes once more and takes its session to any gateway.
     void flee_from(const GatewayHost& host);
+    // Effect: it closes its connection, and makes no other until come_back().
+    void stay_away();
+    // Effect: it connects, and sleeps no more.
+    void come_back();
     // Nothing of it waits, and if its session outlives connections, it is connected to take it.
     [[nodiscard]] bool quiet() const;
     // After the run: wills that must have been published count as acknowledged. One whose CONNECT
@@ -173,6 +182,7 @@ private:
     void drop(bool tell);
     void disconnect();
     void leave();
+    void fall_asleep();
     // `beyond`: so many more publishes than usual may be unacknowledged.
     void publish(std::size_t beyond = 0);
     void check_receive_maximum(const mqtt::Publish& packet);
@@ -245,6 +255,8 @@ private:
     TimeUs waiting_since_ = 0;  // an answer is due since; 0: none
     TimeUs subscribed_at_ = 0;  // of a reader; 0: it has read
     TimeUs away_until_ = 0;
+    bool stays_away_ = false;
+    TimeUs awake_until_ = 0;
     TimeUs known_at_ = 0;  // the last time the core was heard of, on any connection
 };
 

@@ -49,6 +49,9 @@ void SimDevice::take(const mqtt::Connack& packet) {
         return;
     }
     online_ = true;
+    if (options_.awake_max != 0) {
+        awake_until_ = world_.now() + world_.random.below(options_.awake_max);
+    }
     waiting_since_ = 0;
     for (WillRecord& will : wills_) {
         if (will.accepted && will.next_generation == 0) {

@@ -27,6 +27,7 @@
 #include "test/sim/cluster/control_check.h"
 #include "test/sim/cluster/gateway.h"
 #include "test/sim/cluster/network.h"
+#include "test/sim/cluster/sleepers.h"
 #include "test/sim/cluster/slow_ways.h"
 #include "test/sim/cluster/small_disks.h"
 #include "test/sim/cluster/split_check.h"
@@ -43,6 +44,7 @@ struct NodeSettings {
     std::uint32_t splits = 0;  // that the operator wants
     bool covers = false;       // two nodes join at once, and most devices have a standby
     bool spreads = false;      // the operator spreads prefixes
+    bool sleepers = false;     // NodeTotals::sleepers is counted
     MonoMs split_patience_ms = node::ControlOptions{}.split_patience_ms;
     TimeUs fault_pause_max = 2'500 * kMs;
     Bounds bounds;
@@ -95,6 +97,7 @@ struct NodeTotals {
     std::uint64_t strangers_refused = 0;
     std::uint64_t paced_for_snapshots = 0;
     SlowWays slow_ways;
+    SleeperTotals sleepers;
 };
 
 // What the nodes of a run live in.

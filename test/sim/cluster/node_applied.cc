@@ -125,6 +125,9 @@ void SimNode::on_applied(replica::Applied& applied) {
 void SimNode::note_table(GroupId group) {
     const MemoryKv& kv = kvs_.at(group);
     const std::uint64_t hash = hash_of_rows(kv.committed());
+    if (settings_.sleepers) {
+        totals.sleepers.count_rows(kv.committed());
+    }
     split_check_.table(id_, group, kv, hash);
     checker_.table(id_, group, kv.applied(), hash);
 }

@@ -46,6 +46,10 @@ void SimNode::send(NodeId to, const wire::Frame& frame) {
 }
 
 void SimNode::send_now(NodeId to, const wire::Frame& frame) {
+    if (const auto* items = std::get_if<wire::PeerItems>(&frame);
+        items != nullptr && settings_.sleepers) {
+        totals.sleepers.count_batch(items->items);
+    }
     if (to == id_) {
         pass_on(node::FrameFromLoop{to, frame});
         return;

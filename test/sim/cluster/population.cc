@@ -1,7 +1,9 @@
 #include "test/sim/cluster/population.h"
 
 #include <algorithm>
+#include <array>
 #include <string>
+#include <utility>
 
 namespace causeway::sim {
 namespace {
@@ -133,6 +135,49 @@ void subscribe_under(Random& random, const std::vector<std::string>& prefixes,
     device.filters = std::move(filters);
 }
 
+// The rest of a name decides in which half of a split it is.
+std::string name_in_set(Random& random, const SlotMap& slots, GroupId set,
+                        const std::string& stem) {
+    while (true) {
+        if (std::string name = stem + "-" + std::to_string(random.below(1000));
+            slots.set_of(name) == set) {
+            return name;
+        }
+    }
+}
+
+DeviceOptions draw_sleeper(Random& random, std::string name) {
+    DeviceOptions sleeper;
+    sleeper.name = std::move(name);
+    sleeper.version = draw_version(random);
+    sleeper.receive_maximum = static_cast<std::uint16_t>(random.chance(1, 2) ? 3 : 50);
+    sleeper.read_delay = random.chance(1, 3) ? 30 * kMs : 0;
+    sleeper.act_every = 200 * kMs;
+    sleeper.awake_max = 400 * kMs;
+    sleeper.asleep_max = random.between(2, 12) * kSecond;
+    // Another QoS makes another audience.
+    sleeper.filters = {{"b/+/0", static_cast<std::uint8_t>(random.chance(1, 3) ? 1 : 2)}};
+    if (random.chance(1, 2)) {
+        // The first two overlap with the common filter, and the last does not.
+        constexpr std::array kOwnFilters{"b/all/0", "b/all/#", "b/all/1"};
+        sleeper.filters.push_back({kOwnFilters.at(random.below(kOwnFilters.size())),
+                                   static_cast<std::uint8_t>(1 + random.below(2))});
+    }
+    return sleeper;
+}
+
+DeviceOptions draw_sender(Random& random, std::string name, std::vector<std::string> topics) {
+    DeviceOptions sender;
+    sender.name = std::move(name);
+    sender.version = draw_version(random);
+    sender.steady = true;
+    sender.act_every = 200 * kMs;
+    sender.publishes_max = 250;  // An inbox that the settings draw holds them all.
+    sender.topics = std::move(topics);
+    sender.qos = {1, 1, 2};
+    return sender;
+}
+
 }  // namespace
 
 void vary_as_fleet(Random& random, std::vector<DeviceOptions>& devices) {
@@ -239,12 +284,43 @@ void add_downlinks(Random& random, const std::string& prefix, std::vector<Device
     }
 }
 
+void add_sleepers(Random& random, const SlotMap& slots, std::vector<DeviceOptions>& devices) {
+    const std::vector<GroupId> sets = slots.sets();
+    const std::size_t home = random.below(sets.size());
+    const auto name = [&](const char* stem, std::size_t set) {
+        return name_in_set(random, slots, sets[set % sets.size()],
+                           stem + std::to_string(devices.size()));
+    };
+    const bool has_second_common_filter = random.chance(1, 3);
+    for (std::size_t i = random.between(9, 11); i > 0; --i) {
+        DeviceOptions sleeper = draw_sleeper(random, name("z/c", home));
+        if (has_second_common_filter) {
+            sleeper.filters.push_back({"b/some/+", 1});
+        }
+        devices.push_back(std::move(sleeper));
+    }
+    devices.push_back(draw_sender(random, name("b/c", random.below(sets.size())),
+                                  {"b/all/0", "b/all/1", "b/some/0"}));
+    for (std::size_t i = random.between(2, 4); i > 0; --i) {
+        DeviceOptions worker = draw_sleeper(random, name("m/c", home + i));
+        worker.of_crew = true;
+        worker.version = mqtt::Version::k5;
+        worker.receive_maximum = static_cast<std::uint16_t>(random.between(1, 3));
+        worker.awake_max = kSecond;
+        worker.filters = {{Crew::shared_filter(), static_cast<std::uint8_t>(1 + random.below(2))}};
+        devices.push_back(std::move(worker));
+    }
+    devices.push_back(
+        draw_sender(random, name("j/c", random.below(sets.size())),
+                    {topic(random.between(10, 49), 0), topic(random.between(50, 99), 0)}));
+}
+
 void draw_crew(Random& random, std::vector<DeviceOptions>& devices) {
     for (std::size_t i = random.between(1, 3); i > 0; --i) {
         DeviceOptions& member = devices.emplace_back(draw_subscriber(random, i));
         member.name = "m/c" + std::to_string(i);
         member.persistent = member.of_crew = true;
-        member.filters = {{std::string{Crew::kShare}.append(Crew::kFilter), 2}};
+        member.filters = {{Crew::shared_filter(), 2}};
     }
 }
 

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "core/base/random.h"
+#include "core/message/slots.h"
 #include "test/sim/cluster/device.h"
 
 namespace causeway::sim {
@@ -48,5 +49,8 @@ std::vector<std::string> vary_for_spreading(Random& random, std::vector<DeviceOp
 // Effect: adds subscribers whose filters under the prefix name them, so that their sets fold these.
 // Some also watch a neighbour's topic. All publishers send to some of them.
 void add_downlinks(Random& random, const std::string& prefix, std::vector<DeviceOptions>& devices);
+// Effect: adds a broadcaster and its sleepers, enough of which are in one set to form audiences.
+// Also adds workers of crew.h in all sets, who come and go, and a publisher of their jobs.
+void add_sleepers(Random& random, const SlotMap& slots, std::vector<DeviceOptions>& devices);
 
 }  // namespace causeway::sim

@@ -9,6 +9,7 @@
 
 #include "core/state/table/tables.h"
 #include "test/core/state/audit.h"
+#include "core/raft/quorum.h"
 #include "test/sim/cluster/app.h"
 #include "test/sim/cluster/campuses.h"
 #include "test/sim/cluster/clock_steps.h"
@@ -96,8 +97,11 @@ private:
     void audit_tables();
     void expect_grown();
     void expect_settled();
+    void send_workers_away();
+    void expect_backlog_taken();
     void make_devices();
     void heal();
+    bool needs_replica_that_made_room(GroupId set);
     void expect_leaders();
     void expect_returns();
     void expect_one_broker();
@@ -142,6 +146,8 @@ private:
     SimCluster* at_ = &founded_;               // that is waited for, and judged
     std::unique_ptr<RollingUpgrade> upgrade_;  // null: one program all the time
     std::vector<std::unique_ptr<SimDevice>> devices_;
+    SimDevice* last_worker_ = nullptr;  // It alone takes the backlog in a run with sleepers.
+    TimeUs workers_left_at_ = 0;
     SplitFaults split_faults_{founded_.around, founded_.faults, founded_.people, devices_};
     CoverFaults cover_faults_{founded_.around, founded_.faults, founded_.nodes};
     std::unique_ptr<OrderedSender> sender_;  // null: the run has no covers
@@ -196,6 +202,9 @@ void ClusterRun::make_devices() {
     }
     if (options_.spread) {
         prefixes_ = vary_for_spreading(world_.random, drawn);
+    }
+    if (options_.sleepers) {
+        add_sleepers(world_.random, SlotMap::even(GroupId(1), settings_.sets), drawn);
     }
     // These dice are separate, so that the other runs draw what they would without downlinks.
     if (Random dice(~options_.seed); options_.workload == Workload::kFull && dice.chance(1, 3)) {
@@ -310,6 +319,17 @@ void ClusterRun::heal() {
     });
 }
 
+// That happens if a voter is given up after another has erased its table for a snapshot.
+bool ClusterRun::needs_replica_that_made_room(GroupId set) {
+    const SmallDisks& disks = *settings_.small_disks;
+    const auto& voters = at_->checker.members(set).voters;
+    const auto able = std::ranges::count_if(voters, [&](NodeId voter) {
+        return !disks.given_up.contains(voter) && !at_->control_check.has_made_room(voter, set);
+    });
+    return !raft::is_majority(static_cast<std::size_t>(able), voters.size()) &&
+           std::ranges::any_of(voters, [&](NodeId voter) { return disks.given_up.contains(voter); });
+}
+
 // The control group and the sets have the same time, in which a cluster may have to be founded too.
 void ClusterRun::expect_leaders() {
     const TimeUs until = world_.now() + kLeaderWithin;
@@ -322,8 +342,8 @@ void ClusterRun::expect_leaders() {
                        : "set " + std::to_string(set.value()) + " has no leader in time";
         };
         expect("INV-liveness", until - std::min(until, world_.now()), [&] {
-            const bool was_full =
-                settings_.small_disks && settings_.small_disks->any_was_enlarged();
+            const bool was_full = settings_.small_disks && (settings_.small_disks->any_was_enlarged() ||
+                                                            needs_replica_that_made_room(set));
             return was_full ? "" : lacks_leader();
         });
         // A majority that includes a full disk waits for an operator, and then for a snapshot.
@@ -379,6 +399,45 @@ void ClusterRun::expect_settled() {
         const std::string job = spreading.empty() ? at_->people.unfinished() : spreading;
         return job.empty() ? unsettled(at_->around, at_->nodes) : job;
     });
+}
+
+// The last worker either stays, or returns when all is settled. Jobs go on for a moment.
+void ClusterRun::send_workers_away() {
+    std::vector<SimDevice*> workers;
+    for (const auto& device : devices_) {
+        if (device->options().of_crew) {
+            workers.push_back(device.get());
+            device->stay_away();
+        }
+    }
+    workers_left_at_ = world_.now();
+    last_worker_ = world_.any_of(workers);
+    if (world_.random.chance(1, 2)) {
+        last_worker_->come_back();
+    }
+    world_.run_until(world_.now() + kSecond);
+}
+
+// Nothing new is published, so no later message can make up for a hand-out that was missed.
+void ClusterRun::expect_backlog_taken() {
+    std::size_t in_flight_max = 0;
+    std::size_t qos2_kept_max = 0;
+    for (const auto& device : devices_) {
+        const DeviceOptions& worker = device->options();
+        if (worker.of_crew) {
+            in_flight_max += worker.receive_maximum;
+            const bool may_keep = device.get() != last_worker_ && worker.filters.front().qos == 2;
+            qos2_kept_max += may_keep ? worker.receive_maximum : 0;
+        }
+    }
+    last_worker_->come_back();
+    expect("INV-present-first", kQuietWithin, [&] { return crew.judge(history, qos2_kept_max); });
+    // The order holds within one set, and not for a backlog of the older level.
+    if (sets().size() == 1 && !upgrade_ &&
+        crew.longest_overtaken_run(history, workers_left_at_) > in_flight_max) {
+        world_.fail("shared order: more messages in a row were overtaken than can have been in flight");
+    }
+    std::ranges::for_each(devices_, &SimDevice::come_back);
 }
 
 // Streams that a gateway gave up amid the faults are declared dead first.
@@ -714,6 +773,7 @@ void ClusterRun::check_shadow_history() {
 
 void ClusterRun::collect(RunTotals& totals) {
     totals.runs = 1;
+    totals.runs_with_sleepers = options_.sleepers ? 1 : 0;
     totals.events = world_.events();
     totals.relayed = at_->network.relayed();
     totals.log = at_->checker.totals;
@@ -851,6 +911,7 @@ void ClusterRun::expect_campuses() {
 void ClusterRun::judge() {
     const bool plain =
         !options_.splits && !options_.campus && !options_.covers && !spreads_ &&
+        !options_.sleepers &&
         (options_.workload == Workload::kFull || options_.workload == Workload::kLight);
     // With a window of one entry or one CONNECT, a slow disk could not keep up with anything.
     const auto& channels = settings_.bounds.streams;
@@ -861,6 +922,9 @@ void ClusterRun::judge() {
                       channels.window_bytes == product.window_bytes;
     if (world_.failure.empty() && plain && wide) {
         SlowDisks(founded_, *this).judge();
+    }
+    if (world_.failure.empty() && options_.sleepers) {
+        expect_backlog_taken();
     }
     if (world_.failure.empty() && options_.workload == Workload::kFloods) {
         expect_floods();
@@ -953,6 +1017,9 @@ RunResult ClusterRun::run() {
         if (options_.splits) {
             expect_grown();
         }
+        if (options_.sleepers) {
+            send_workers_away();
+        }
         expect_settled();
     }
     if (!went_back) {
@@ -961,7 +1028,7 @@ RunResult ClusterRun::run() {
     if (world_.failure.empty()) {
         audit_tables();
     }
-    if (world_.failure.empty() && options_.seed % 5 == 2 && !campuses_ &&
+    if (world_.failure.empty() && options_.seed % 5 == 2 && !campuses_ && !options_.sleepers &&
         has_level(kLevelOfTwoTimes)) {
         ClockSteps(founded_, *this).run(options_.workload == Workload::kLight);
     }

@@ -18,6 +18,7 @@ struct RunOptions {
     bool campus = false;  // a second one follows, and takes over
     bool covers = false;
     bool spread = false;  // prefixes are spread; not with both Workload::kRules and `splits`
+    bool sleepers = false;  // only with Workload::kLight, and with `splits` or nothing else
 };
 
 struct RunResult {

@@ -91,6 +91,13 @@ void draw_spreading(Random& random, NodeSettings& settings) {
     }
 }
 
+// The members of an audience all catch up after an eighth of an inbox.
+void draw_sleepers(Random& random, NodeSettings& settings) {
+    settings.sleepers = true;
+    settings.sets = static_cast<std::uint32_t>(random.between(1, 3));
+    settings.narrow.inbox_messages_max = random.between(256, 320);
+}
+
 // Short logs make every absence end with a snapshot.
 void draw_small_disks(const RunOptions& options, NodeSettings& settings) {
     if (options.campus || options.covers) {
@@ -99,6 +106,15 @@ void draw_small_disks(const RunOptions& options, NodeSettings& settings) {
     if (Random dice(options.seed * 0x9E37'79B9U + 86); settings.founders > 1 && dice.chance(1, 3)) {
         settings.small_disks = std::make_shared<SmallDisks>(dice.next());
         settings.bounds.kept_entries = std::min(settings.bounds.kept_entries, dice.below(32));
+    }
+}
+
+void draw_population(Random& random, const RunOptions& options, NodeSettings& settings) {
+    if (options.spread) {
+        draw_spreading(random, settings);
+    }
+    if (options.sleepers) {
+        draw_sleepers(random, settings);
     }
 }
 
@@ -116,9 +132,7 @@ NodeSettings draw_settings(Random& random, const RunOptions& options) {
         options.workload == Workload::kBroker || options.workload == Workload::kFloods;
     const std::uint64_t sets_max = broker ? 4 : 3;
     settings.sets = static_cast<std::uint32_t>(1 + random.below(light ? 2 : sets_max));
-    if (options.spread) {
-        draw_spreading(random, settings);
-    }
+    draw_population(random, options, settings);
     const bool shadows = options.workload == Workload::kShadows;
     settings.bounds =
         draw_bounds(random, light || broker || shadows || options.workload == Workload::kQueues,

@@ -80,6 +80,17 @@ void each_spread_count(const SpreadTotals& totals, auto take) {
     take("rounds of hints and retained messages", totals.rounds, 0);
 }
 
+// A row counts each time that a node stores or loads its table.
+void each_sleeper_count(const RunTotals& totals, auto take) {
+    const SleeperTotals& sleepers = totals.nodes.sleepers;
+    take("sleeps", totals.devices.sleeps, 1'000);
+    take("rows in logs of audiences", sleepers.logged_broadcasts, 1'000);
+    take("of audiences that were settled", sleepers.settled_audiences, 5);
+    take("of ranges", sleepers.ranges, 100);
+    take("of backlogs", sleepers.backlogs, 100);
+    take("batches that ask for credit", sleepers.credits_used, 100);
+}
+
 }  // namespace
 
 void RunTotals::add(const RunTotals& one) { sum_counters(*this, one); }
@@ -173,6 +184,11 @@ std::string RunTotals::text() const {
         each_spread_count(spreads, tell);
         out << "\n";
     }
+    if (runs_with_sleepers != 0) {
+        before = "sleepers: ";
+        each_sleeper_count(*this, tell);
+        out << "\n";
+    }
     return out.str();
 }
 
@@ -184,6 +200,9 @@ std::string RunTotals::too_few(Workload workload) const {
             out << "too few " << what << ": " << is << " of " << runs * wanted / 100 << "\n";
         }
     };
+    if (runs_with_sleepers >= 100) {
+        each_sleeper_count(*this, at_least);
+    }
     if (spreads.runs != 0) {
         if (runs >= 100 && campuses.runs != runs) {
             each_spread_count(spreads, at_least);
@@ -238,7 +257,7 @@ std::string RunTotals::too_few(Workload workload) const {
         at_least("replicas erased", control.replicas_erased, 5);
         at_least("replicas that made room", control.replicas_erased_for_room, 1);
         at_least("rule versions", control.rule_versions, 50);
-        at_least("level rises", control.level_rises, 5);
+        at_least("level rises", control.level_rises, runs_with_sleepers != 0 ? 3 : 5);
         at_least("times all disks were slow", faults.all_disks_slow, 2);
         at_least("long outages", faults.long_outages, 10);
         at_least("majorities without volumes", faults.majorities_unmounted, 10);

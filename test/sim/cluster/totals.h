@@ -38,6 +38,7 @@ void sum_counters(Counters& into, const Counters& one) {
 
 struct RunTotals {
     std::uint64_t runs = 0;
+    std::uint64_t runs_with_sleepers = 0;
     std::uint64_t events = 0;
     std::uint64_t sent = 0;
     std::uint64_t acknowledged = 0;

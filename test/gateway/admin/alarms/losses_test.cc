@@ -120,6 +120,7 @@ TEST(InboxSurvey, FindsTheFullestAmongManyInSlices) {
     }
     commands.push_back(rig.publish_command("t", "for all", 1));
     rig.entry(commands);
+    rig.settle();  // The members of an audience count the message once they have caught up.
     AlarmSurvey survey;
     survey.inbox_threshold_percent = 50;
     rig.machine().survey_queues(survey);
