@@ -12,6 +12,14 @@ LOSE_AN_ANSWER = """(ask => { window.fetch = async (url, options) => {
     window.fetch = ask;
     throw new TypeError("lost");
 } })(fetch)"""
+# The page gets the answer to the next PUT only when `answerNow` is called.
+HOLD_AN_ANSWER = """(ask => { window.fetch = async (url, options) => {
+    const answer = await ask(url, options);
+    if (options?.method !== "PUT") return answer;
+    window.fetch = ask;
+    await new Promise(done => { window.answerNow = done; });
+    return answer;
+} })(fetch)"""
 
 
 def text_of(name, queue):
@@ -40,6 +48,20 @@ def refuses(page, button, text):
     page.click(button)
     page.do("wait", f"dialog [role=alert]:has-text('{text}')", "visible")
     page.answer("Cancel")
+
+
+def test_edits_whose_answer_is_late_leave_one_where_one_has_gone(walk, page):
+    with in_force(walk, rule("late", "SELECT * FROM 'late/#'")):
+        walk.open("rules/rule/late")
+        page.fill({"Description": "mine"})
+        page.see("No errors")
+        page.do("evaluate", HOLD_AN_ANSWER)
+        page.click("Save and activate")
+        walk.until("the held answer", lambda: page.do("evaluate", "!!window.answerNow"))
+        page.click("Sinks")
+        page.do("evaluate", "answerNow()")
+        page.see(f"Version {walk.api('GET', '/v1/rules')['active']} is active")
+        assert page.do("evaluate", "location.hash") == "#/sinks"
 
 
 def test_edits_cannot_replace_files_that_are_withheld(walk, page):

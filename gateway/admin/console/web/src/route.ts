@@ -44,6 +44,26 @@ export function go(link: string): void {
   location.hash = link;
 }
 
+const unansweredSubmits = new Set<{ place: string }>();
+
+/** Notes where a form was submitted for as long as its work takes. */
+export async function submitting(work: () => unknown): Promise<void> {
+  const submit = { place: location.hash };
+  unansweredSubmits.add(submit);
+  try {
+    await work();
+  } finally {
+    unansweredSubmits.delete(submit);
+  }
+}
+
+/** Like go(), for the end of a form's work. Who has gone elsewhere meanwhile stays there, and it returns false. */
+export function goOn(link: string): boolean {
+  const waited = [...unansweredSubmits].every(({ place }) => place === location.hash);
+  if (waited) go(link);
+  return waited;
+}
+
 /** Like go(), but the place that is left does not stay in the browser's history. */
 export function replace(link: string): void {
   history.replaceState(null, "", link);

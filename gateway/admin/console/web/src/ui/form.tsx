@@ -2,7 +2,7 @@
 import type { ComponentChildren } from "preact";
 import { useContext, useId, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { UnknownOutcome, messageOf, refresh } from "../hub/request";
-import { go, here, useRoute } from "../route";
+import { go, here, submitting, useRoute } from "../route";
 import { KeptEdits } from "./edits";
 import { withLabels } from "./labels";
 import { Notice } from "./layout";
@@ -143,7 +143,7 @@ export function Form({ parts, fields = [], submit, others, danger, inline, run, 
     setBusy(true);
     setProblem(undefined);
     try {
-      await run(others ? { ...values, button: event.submitter?.textContent ?? submit } : values);
+      await submitting(() => run(others ? { ...values, button: event.submitter?.textContent ?? submit } : values));
       unanswered.current = false;
     } catch (thrown) {
       const unknown = thrown instanceof UnknownOutcome;

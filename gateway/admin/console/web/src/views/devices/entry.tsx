@@ -2,7 +2,7 @@
 import { useWatch } from "../../hub/hooks";
 import { change } from "../../hub/request";
 import { may } from "../../hub/session";
-import { encode, go, useRoute, withQuery } from "../../route";
+import { encode, goOn, useRoute, withQuery } from "../../route";
 import { count, words } from "../../text/format";
 import { type Question, Action, Badge, Card, Facts, Loaded, Name, Notice, Table, Time, View } from "../../ui";
 import { disconnect } from "../clients/actions";
@@ -59,7 +59,7 @@ const remove = (path: string, title: string, list: string, { revision }: Registe
   body: "Its secrets and permissions are deleted with it. This cannot be undone.",
   async run() {
     await change("DELETE", withQuery(path, { revision }));
-    go(list);
+    goOn(list);
     return `${title} is deleted.`;
   },
 });

@@ -1,7 +1,7 @@
 // The forms of a product and of a device.
 import { useState } from "preact/hooks";
 import { change } from "../../hub/request";
-import { go, withQuery } from "../../route";
+import { goOn, withQuery } from "../../route";
 import { isObject, pretty } from "../../text/json";
 import { type Question, Bound, Choices, Document, Input, More, Repeat, objectOf, useDocument } from "../../ui";
 import { type Told, CredentialFields, reveal, waysOf } from "./credentials";
@@ -151,10 +151,9 @@ export function nameIn(record: Record<string, unknown>): string {
 async function create<T>(area: string, names: string[], query: string, record: object): Promise<T> {
   const told = await change<T>("PUT", `/v1/${area}/${pathOf(names)}?revision=0${query}`, record);
   // A change of the view closes the dialog, so it must be over before the next one opens.
-  await new Promise((done) => {
-    addEventListener("hashchange", done, { once: true });
-    go(`#/${area}/${pathOf(names)}`);
-  });
+  if (goOn(`#/${area}/${pathOf(names)}`)) {
+    await new Promise((done) => addEventListener("hashchange", done, { once: true }));
+  }
   return told;
 }
 

@@ -2,7 +2,7 @@
 import { useWatch } from "../../hub/hooks";
 import { type Refusal, change, request } from "../../hub/request";
 import { may } from "../../hub/session";
-import { type Query, decode, go, here, useRoute, withQuery } from "../../route";
+import { type Query, decode, go, goOn, here, useRoute, withQuery } from "../../route";
 import { count, duration, number, words } from "../../text/format";
 import type { Field, Question } from "../../ui";
 import { Action, Card, Facts, Input, Loaded, Name, Notice, Pager, Table, Time, View } from "../../ui";
@@ -88,7 +88,7 @@ async function askToStart(name: string, plan: Plan, payload?: string, search?: Q
       if (typeof tagged === "object") return { ...tagged, title: `The job was not started: ${tagged.title}` };
       if (bulk?.stopped) return "The job was not started.";
       const job = await change<Job>("PUT", path, text);
-      go(`#/jobs/${name}`);
+      goOn(`#/jobs/${name}`);
       return `The job is ${job.state}, with ${count(job.devices.all, "device")}.`;
     },
   };
@@ -142,7 +142,7 @@ function Steering({ path, job: { state } }: { path: string; job: Job }) {
     async function run() {
       if (verb !== "Delete") return `The job is ${(await change<Job>("POST", `${path}/${verb.toLowerCase()}`)).state}.`;
       await change("DELETE", path);
-      go("#/jobs");
+      goOn("#/jobs");
       return "The job is deleted.";
     }
     return <Action label={label} look={look} ask={() => ({ title: `${verb} this job?`, body, run })} />;

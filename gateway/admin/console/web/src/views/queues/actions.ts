@@ -1,6 +1,6 @@
 // What can be done to a queue.
 import { change, request } from "../../hub/request";
-import { go } from "../../route";
+import { goOn } from "../../route";
 import { count, duration } from "../../text/format";
 import { type Field, type Question, type Values, PAYLOAD_FIELDS, jsonOf, listOf, numberOf } from "../../ui";
 import { type Queue, linkOf, pathOf } from "./model";
@@ -54,7 +54,7 @@ export function send(path: string, name: string, byContent: boolean, more: Field
 
 async function startJob(name: string, kind: string, { rate_per_s, ...values }: Values, more?: object) {
   await change("POST", `${pathOf(name)}/${kind}`, { ...values, ...more, rate_per_s: numberOf(rate_per_s) });
-  go(`${linkOf(name)}/jobs`);
+  goOn(`${linkOf(name)}/jobs`);
   return "The job has started.";
 }
 
@@ -120,7 +120,7 @@ export const remove = ({ name, revision, counts }: Queue): Question => ({
   body: `This deletes its settings, its transactions and ${count(counts.messages, "message")}. It cannot be undone.`,
   async run() {
     await change("DELETE", `${pathOf(name)}?revision=${revision}`);
-    go("#/queues");
+    goOn("#/queues");
     return `${name} is deleted.`;
   },
 });

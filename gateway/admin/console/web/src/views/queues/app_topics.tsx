@@ -1,7 +1,7 @@
 // The topics that copy apps' messages into queues (docs/apps/topics.md).
 import { useWatch } from "../../hub/hooks";
 import { change } from "../../hub/request";
-import { encode, go, useRoute, withQuery } from "../../route";
+import { encode, goOn, useRoute, withQuery } from "../../route";
 import {
   type Question,
   Action,
@@ -43,7 +43,7 @@ export const createTopic = (): Question => ({
   ],
   async run({ name = "", description }) {
     await change("PUT", `${pathOf(name)}?revision=0`, { description });
-    go(`#/app-topics/${encode(name)}`);
+    goOn(`#/app-topics/${encode(name)}`);
     return "The topic is created.";
   },
 });
@@ -74,7 +74,7 @@ const remove = ({ name, revision }: Topic): Question => ({
   body: "Its subscriptions end. Queues keep their messages, but what waits for an HTTP endpoint is deleted.",
   async run() {
     await change("DELETE", `${pathOf(name)}?revision=${revision}`);
-    go("#/app-topics");
+    goOn("#/app-topics");
     return `${name} is deleted.`;
   },
 });

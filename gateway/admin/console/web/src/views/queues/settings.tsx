@@ -1,7 +1,7 @@
 // The settings of a queue: how each kind is shown, edited and sent.
 import { type Refusal, change, request } from "../../hub/request";
 import { type Setting, QUEUE_SETTINGS } from "../../hub/settings";
-import { go } from "../../route";
+import { goOn } from "../../route";
 import { bytes, duration } from "../../text/format";
 import {
   type Field,
@@ -91,7 +91,7 @@ export function createQueue(): Question {
       if (exists) throw new Error(`${name} exists already. Choose another name.`);
       const create = async (query = "") => {
         await change("PUT", `${pathOf(name)}?revision=0${query}`, changesOf(settings, values));
-        go(linkOf(name));
+        goOn(linkOf(name));
         return "The queue is created.";
       };
       return create().catch((problem: Refusal): Question => {

@@ -1,6 +1,6 @@
 // Checking and reviewing edited rule files, and activating them.
 import { change, refresh, request } from "../../hub/request";
-import { go } from "../../route";
+import { goOn } from "../../route";
 import { count } from "../../text/format";
 import { type Field, type Question, Facts, Notice, confirming, numberOf } from "../../ui";
 import { activateBy, editableFiles, readRuleSets, versionBy } from "./activation";
@@ -68,7 +68,7 @@ async function examine(edits: Edit[]) {
 
 function leave(outcome: string): string {
   draft.set([]);
-  go("#/rules");
+  goOn("#/rules");
   return outcome;
 }
 

@@ -2,7 +2,7 @@
 import { useMemo, useState } from "preact/hooks";
 import { useRead } from "../../hub/hooks";
 import { messageOf } from "../../hub/request";
-import { go, withQuery } from "../../route";
+import { goOn, withQuery } from "../../route";
 import { useStore } from "../../store";
 import { placeOf, pretty, spanAt } from "../../text/json";
 import {
@@ -116,7 +116,7 @@ export function Rule({ sets, id }: { sets: RuleSets; id?: string }) {
 
   function done() {
     forget(id);
-    go("#/rules");
+    goOn("#/rules");
   }
   async function save({ document }: Values) {
     const rule = checkedEntry(document, "id");

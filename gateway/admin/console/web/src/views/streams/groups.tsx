@@ -1,7 +1,7 @@
 import { useWatch } from "../../hub/hooks";
 import { change } from "../../hub/request";
 import { may } from "../../hub/session";
-import { encode, go } from "../../route";
+import { encode, goOn } from "../../route";
 import { type Question, Action, Card, Facts, Loaded, Name, Table, Time, View, numberOf } from "../../ui";
 import { type GroupRow, PARTITION, streamLink } from "./model";
 
@@ -67,7 +67,7 @@ const remove = (name: string): Question => ({
   body: "This deletes its offsets. It cannot be undone.",
   async run() {
     await change("DELETE", groupPath(name));
-    go("#/groups");
+    goOn("#/groups");
     return `${name} is deleted.`;
   },
 });

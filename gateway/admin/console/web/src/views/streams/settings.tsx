@@ -1,7 +1,7 @@
 import { change } from "../../hub/request";
 import { may } from "../../hub/session";
 import { STREAM_SETTINGS } from "../../hub/settings";
-import { go } from "../../route";
+import { goOn } from "../../route";
 import { bytes, duration } from "../../text/format";
 import { type Field, type Question, type Values, Action, Card, Facts, confirming } from "../../ui";
 import { type Stream, linkOf, pathOf } from "./model";
@@ -64,7 +64,7 @@ export function createStream(): Question {
     fields: [{ name: "name", label: "Name", required: true, trim: true }, ...fields],
     async run({ name = "", ...values }) {
       await change("PUT", `${pathOf(name)}?revision=0`, edited(fields, values));
-      go(linkOf(name));
+      goOn(linkOf(name));
       return `${name} is created.`;
     },
   };

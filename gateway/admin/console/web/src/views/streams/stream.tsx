@@ -1,7 +1,7 @@
 import { useWatch } from "../../hub/hooks";
 import { change } from "../../hub/request";
 import { may } from "../../hub/session";
-import { go } from "../../route";
+import { goOn } from "../../route";
 import { bytes, count } from "../../text/format";
 import { type Question, PAYLOAD_FIELDS, Action, Card, Facts, Loaded, Table, Time, View, numberOf } from "../../ui";
 import { GroupTable } from "./groups";
@@ -36,7 +36,7 @@ const remove = ({ name, revision, counts }: Stream): Question => ({
   body: `This deletes its settings and ${count(counts.retained, "record")}. It cannot be undone.`,
   async run() {
     await change("DELETE", `${pathOf(name)}?revision=${revision}`);
-    go("#/streams");
+    goOn("#/streams");
     return `${name} is deleted.`;
   },
 });

@@ -1,5 +1,5 @@
 import { change } from "../../hub/request";
-import { go, withQuery } from "../../route";
+import { goOn, withQuery } from "../../route";
 import { type Question, numberOf } from "../../ui";
 
 export const startTrace = (clientId?: string): Question => ({
@@ -28,7 +28,7 @@ export const startTrace = (clientId?: string): Question => ({
       one_in: numberOf(one_in),
       for_s: numberOf(for_s),
     });
-    go(withQuery("#/trace", { trace: id }));
+    goOn(withQuery("#/trace", { trace: id }));
     return "The trace has started.";
   },
 });
