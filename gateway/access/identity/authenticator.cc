@@ -68,7 +68,6 @@ void Authenticator::attach(Submitter& submitter) {
 
 void Authenticator::set_settings(std::shared_ptr<const auth::Settings> settings) {
     options_.settings = std::move(settings);
-    host_.on_recheck({}, false, true);
 }
 
 void Authenticator::tell(std::string_view host, std::string_view identity, std::string_view why,

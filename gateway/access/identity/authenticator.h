@@ -78,8 +78,8 @@ public:
 
     [[nodiscard]] Memberships& memberships() { return memberships_; }
 
-    // Effect: tokens are checked with other keys from now on; who came with one that is gone is
-    // closed.
+    // Effect: tokens are checked with other keys from now on. Connected clients stay until the
+    // host checks them again.
     void set_settings(std::shared_ptr<const auth::Settings> settings);
     [[nodiscard]] const AuthStatus& status() const { return status_; }
     // 24 random bytes as text.

@@ -167,11 +167,23 @@ void Gateway::stop() {
     threads_.clear();
 }
 
-void Gateway::set_tls(std::size_t listener, const ListenerTls& tls, bool recheck) {
+void Gateway::change_then_recheck(TrustChange kind, const std::function<void(Shard&)>& change) {
+    const auto changed = after_all(shards_.size(), [this, kind] {
+        for (auto& shard : shards_) {
+            shard->loop().post([&shard, kind] { shard->recheck(kind); });
+        }
+    });
     for (auto& shard : shards_) {
-        shard->loop().post(
-            [&shard, listener, tls, recheck] { shard->set_tls(listener, tls, recheck); });
+        shard->loop().post([&shard, change, changed] {
+            change(*shard);
+            changed->arrive();
+        });
     }
+}
+
+void Gateway::set_tls(std::size_t listener, const ListenerTls& tls, bool recheck) {
+    change_then_recheck(recheck ? TrustChange::kTls : TrustChange::kNone,
+                        [listener, tls](Shard& shard) { shard.listeners().set_tls(listener, tls); });
 }
 
 void Gateway::publish(std::vector<SysMessage> messages) {
@@ -186,9 +198,8 @@ void Gateway::wake_queues(const std::vector<std::string>& queues) {
 }
 
 void Gateway::set_auth_settings(const std::shared_ptr<const auth::Settings>& settings) {
-    for (auto& shard : shards_) {
-        shard->loop().post([&shard, settings] { shard->set_auth_settings(settings); });
-    }
+    change_then_recheck(TrustChange::kTokenKeys,
+                        [settings](Shard& shard) { shard.authenticator().set_settings(settings); });
 }
 
 void Gateway::status(io::Loop& loop, absl::AnyInvocable<void(ShardStatus)> take) {

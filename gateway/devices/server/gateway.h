@@ -47,7 +47,8 @@ public:
     void shut_down(std::uint64_t grace_ms);
     // Effect: ends the loops and their threads. Call after the core has stopped.
     void stop();
-    // Effect: Shard::set_tls() on every loop. Any thread.
+    // Effect: connections of this listener (its place in the order of listen()) that begin TLS from
+    // now on use these. With `recheck`, Shard::recheck() follows. Any thread.
     void set_tls(std::size_t listener, const ListenerTls& tls, bool recheck);
     // Effect: publishes at QoS 0, as nobody's, from one of the loops. Any thread.
     void publish(std::vector<SysMessage> messages);
@@ -64,6 +65,9 @@ public:
 
 private:
     Gateway() = default;
+    // Runs `change` on each loop. No loop checks its connections again before all have done so,
+    // since a client that it closes could otherwise get in again at another.
+    void change_then_recheck(TrustChange kind, const std::function<void(Shard&)>& change);
     void shed_from(std::size_t shard, std::size_t shards_left, std::size_t count, Shed why);
 
     identity::ProductCounts counts_;

@@ -92,9 +92,10 @@ void Shard::end_turn() {
     memberships().count_open(with_socket(connection_count(), *submitter_));
 }
 
-void Shard::set_tls(std::size_t listener, const ListenerTls& tls, bool recheck) {
-    listeners_.set_tls(listener, tls);
-    if (recheck) {
+void Shard::recheck(TrustChange change) {
+    if (change == TrustChange::kTokenKeys) {
+        on_recheck({}, false, true);
+    } else if (change == TrustChange::kTls) {
         recheck_.on_trust_changed();
         if (guest_.driver != nullptr) {
             guest_.driver->on_trust_changed();

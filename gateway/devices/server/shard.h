@@ -49,6 +49,8 @@ struct Guest {
     transport::Driver* driver = nullptr;    // needed if a listener has `of_driver`
 };
 
+enum class TrustChange : std::uint8_t { kNone, kTls, kTokenKeys };
+
 // Large because it wires the parts of one loop: most of its methods are their ports, of one line.
 class Shard final : public SubmitterEvents,
                     transport::Admission::Host,
@@ -74,10 +76,9 @@ public:
     [[nodiscard]] Guest& guest() { return guest_; }
     [[nodiscard]] transport::Listeners& listeners() { return listeners_; }
 
-    // Effect: connections of this listener (its place in the order of listen()) that begin TLS from
-    // now on use these. With `recheck` every open connection is looked at again, some a turn, and
-    // closed (0x87) if its certificate or key is not good for its listener any more.
-    void set_tls(std::size_t listener, const ListenerTls& tls, bool recheck);
+    // Effect: after a change, every open connection is looked at again, some a turn. It is closed
+    // if its certificate, its key or the key of its token is not good any more.
+    void recheck(TrustChange change);
     // Effect: stops accepting and, when what has come is read, reading; each connection is closed
     // with kServerShuttingDown when all of that was taken and its publishes are answered; `done` is
     // called when all are gone and the sets know when they were last seen, or after `grace_ms`.
@@ -90,10 +91,7 @@ public:
         queues_.consumers().wake(queues, loop_.now_ms());
     }
 
-    // Effect: tokens are checked with other keys from now on. Loop thread.
-    void set_auth_settings(std::shared_ptr<const auth::Settings> settings) {
-        authenticator_.set_settings(std::move(settings));
-    }
+    [[nodiscard]] identity::Authenticator& authenticator() { return authenticator_; }
 
     // SubmitterEvents.
     void on_result(const CommandTag& tag, ResultCode code, std::string_view detail) override;
