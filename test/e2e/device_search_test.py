@@ -170,6 +170,9 @@ def test_what_a_search_finds_is_changed_in_bulk():
                              (("--yes", key(0), *north), "name one device"), (("--yes", "--product", ""), "product")):
         done = change("delete", *arguments)
         assert done.returncode != 0 and words in done.stderr.replace(",", ""), done
+    for condition, words in (("--product", "thermoz"), "there is no product thermoz"), (("--tag", ""), "tag"):
+        done = change("delete", "--yes", *condition)
+        assert (done.returncode, done.stdout) == (2, "") and words in done.stderr and "again" not in done.stderr, done
     assert counted()[::2] == (len(FLEET) + 1, len(disabled))
 
     done = change("disable", *north, "--yes", "--json")

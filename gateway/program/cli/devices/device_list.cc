@@ -85,6 +85,8 @@ public:
         return page;
     }
 
+    // Returns whether the hub has answered the last request with a status of 4xx.
+    [[nodiscard]] bool was_refused() const { return was_refused_; }
     [[nodiscard]] bool searches() const { return !search_.empty(); }
     // The key after which the next page begins. It is empty after the last page.
     [[nodiscard]] const std::string& after() const { return after_; }
@@ -103,6 +105,7 @@ private:
             std::this_thread::sleep_for(std::chrono::seconds(1));
             answer = send();
         }
+        was_refused_ = answer.status / 100 == 4;
         return answer;
     }
 
@@ -112,6 +115,7 @@ private:
     std::string after_;
     std::set<std::string> missing_nodes_;
     bool changes_ = false;
+    bool was_refused_ = false;
 };
 
 std::string last_seen_cell(const Json& device) {
@@ -280,7 +284,14 @@ int confirm_device_change(DeviceListArguments arguments, const std::string& verb
         std::cerr << "no device matches, so nothing was done\n";
         return 1;
     }
-    return queue_cli::Call().confirm(verb + " " + display::counted(all, "device"));
+    return queue_cli::Call().confirm(verb + " " + display::counted(all, "device"),
+                                     verb == "delete");
+}
+
+// A change also takes the devices of a deleted product, so only a count tells of a mistyped one.
+bool can_be_counted(DeviceListArguments arguments) {
+    arguments.count = true;
+    return DevicePages(arguments).next(1).has_value();
 }
 
 }  // namespace
@@ -309,6 +320,10 @@ int change_devices(const DeviceListArguments& arguments, const std::string& verb
             std::cerr << display::cell(failure, "key") << ": " << display::cell(failure, "error")
                       << "\n";
         }
+    }
+    // A refusal of the request itself has changed nothing, and stderr has its reason.
+    if (sums["matched"] == 0 && (whole ? !can_be_counted(arguments) : pages.was_refused())) {
+        return 2;
     }
     if (arguments.json) {
         print_answer(Json(sums));

@@ -84,7 +84,7 @@ int Call::show(const std::string& path, const std::function<void(const Json&)>& 
     return 0;
 }
 
-int Call::confirm(const std::string& what) const {
+int Call::confirm(const std::string& what, bool is_final) const {
     if (yes) {
         return 0;
     }
@@ -92,7 +92,8 @@ int Call::confirm(const std::string& what) const {
         std::cerr << "This would " << what << ". Add --yes to do it.\n";
         return 2;
     }
-    std::cerr << "This will " << what << ", and cannot be undone. Go on? [y/N] ";
+    std::cerr << "This will " << what << (is_final ? ", and cannot be undone" : "")
+              << ". Go on? [y/N] ";
     std::string answer;
     std::getline(std::cin, answer);
     if (answer == "y" || answer == "Y" || answer == "yes") {

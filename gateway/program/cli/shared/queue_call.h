@@ -61,7 +61,7 @@ struct Call {
     [[nodiscard]] int show(const std::string& path,
                            const std::function<void(const Json&)>& print) const;
     // Effect: asks at the terminal whether to do `what`, unless --yes was given. 0: go on.
-    [[nodiscard]] int confirm(const std::string& what) const;
+    [[nodiscard]] int confirm(const std::string& what, bool is_final = true) const;
 };
 
 // Sends a request. If the hub answers that it would delete something at once, this says how much
