@@ -49,6 +49,8 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--warmup", type=float, default=1, help="publish, fan-out: seconds before that")
     parser.add_argument("--qos", type=int, choices=(0, 1, 2), default=1, help="publish, fan-out")
     parser.add_argument("--subscribers", type=count, default=1_000, help="fan-out")
+    parser.add_argument("--inflight", type=count, default=10, help="fan-out: messages that the publisher has under way")
+    parser.add_argument("--no-wildcard", action="store_true", help="fan-out: the filter is the topic itself")
     parser.add_argument("--persistent", action="store_true", help="fan-out: the sessions are persistent")
     parser.add_argument("--connections", type=count, default=15_000, help="connect, memory, handshake")
     parser.add_argument("--tls", action="store_true", help="connect, memory: over TLS")
@@ -71,7 +73,7 @@ def fan_out(loads: Workloads, hub: Broker, options: argparse.Namespace) -> Json:
     """Only Causeway, which is the broker with an API, has the figure `apply_us`."""
     before_us = apply_us(hub)
     figures = loads.deliver(hub, 1, options.subscribers, options.qos, may_lose=options.qos == 0 or not hub.api,
-                            persistent=options.persistent)
+                            persistent=options.persistent, inflight=options.inflight, wildcard=not options.no_wildcard)
     return figures | ({"apply_us": round((apply_us(hub) - before_us) / figures["received"], 4)} if hub.api else {})
 
 

@@ -106,12 +106,13 @@ class Workloads:
                 "cpu_us": round(used_us / seen["sent"], 4)}
 
     def deliver(self, broker: Broker, publishers: int, subscribers: int, qos: int, may_lose: bool = True,
-                drain: float | None = None, persistent: bool = False) -> Json:
+                drain: float | None = None, persistent: bool = False, inflight: int = 4,
+                wildcard: bool = False) -> Json:
         """From one to all, from all to one, or in pairs. At QoS 1 it waits long, so that late is not taken for lost."""
         topic = "bench/all" if publishers == 1 else "bench/%i/up"
         report, used_us = self._run(
             broker, "sub", may_lose=may_lose, publishers=publishers, subscribers=subscribers, qos=qos, sub_qos=qos,
-            payload=64, topic=topic, filter="bench/#" if subscribers == 1 else topic, inflight=4,
+            payload=64, topic=topic, filter="bench/#" if subscribers == 1 or wildcard else topic, inflight=inflight,
             persistent=persistent, drain=drain or (60 if qos else 5), duration=self.duration, warmup=self.warmup)
         seen = report["receive"]
         require(seen["received"], f"{broker.name}: nothing was received: {report}")
