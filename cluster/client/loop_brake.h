@@ -35,7 +35,7 @@ public:
     // serves reaches that one in one burst.
     void on_leader_lost() {
         brake_engaged_ = false;
-        set_slow_readers({});
+        set_slow_readers({}, {});
     }
     // Lifts the window's limit. Call when the set is unavailable, since a held client cannot ping.
     void reset_window() { congestion_window_ = kUnlimitedWindow; }
@@ -51,9 +51,12 @@ public:
 
     // Returns the set's part of Submitter::slow_readers().
     [[nodiscard]] const std::string& slow_readers() const { return slow_readers_; }
-    void set_slow_readers(std::string_view list) {
-        slow_readers_changed_ = slow_readers_changed_ || list != slow_readers_;
+    [[nodiscard]] const std::string& wide_filters() const { return wide_filters_; }
+    void set_slow_readers(std::string_view list, std::string_view wide_filters) {
+        slow_readers_changed_ =
+            slow_readers_changed_ || list != slow_readers_ || wide_filters != wide_filters_;
         slow_readers_ = list;
+        wide_filters_ = wide_filters;
     }
     [[nodiscard]] bool take_slow_readers_changed() {
         return std::exchange(slow_readers_changed_, false);
@@ -84,6 +87,7 @@ private:
     std::size_t recent_unanswered_peak_ = 0;
     MonoMs peak_decays_at_ = 0;
     std::string slow_readers_;
+    std::string wide_filters_;
     bool slow_readers_changed_ = false;
 };
 

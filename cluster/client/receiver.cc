@@ -116,7 +116,7 @@ void LeaderMessageReceiver::on_notifications(GroupId set, wire::Attachment attac
     channel->format_level = std::max(channel->format_level, outputs->level);
     if (outputs->brake != Brake::kUnchanged) {
         channel->brake.set_engaged(outputs->brake == Brake::kShut);
-        channel->brake.set_slow_readers(outputs->slow_readers);
+        channel->brake.set_slow_readers(outputs->slow_readers, outputs->wide_filters);
     }
     channel->in_flight_qos0.on_bytes_credited(outputs->unlogged_bytes_done, channels_.now_);
     // The next attach asks only for what follows these outputs, so all of them are taken first.

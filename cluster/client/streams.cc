@@ -229,11 +229,13 @@ void Streams::tell_room() {
         opened = stream.brake.take_resume_signal(stream.commands.pending().size()) || opened;
     }
     if (other_readers) {
-        slow_readers_.clear();
+        slow_readers_.list.clear();
+        slow_readers_.wide_filters.clear();
         for (const auto& [set, stream] : streams_) {
-            slow_readers_ += stream.brake.slow_readers();
+            slow_readers_.list += stream.brake.slow_readers();
+            slow_readers_.wide_filters += stream.brake.wide_filters();
         }
-        slow_readers_version_ = static_cast<std::uint8_t>(slow_readers_version_ % 255 + 1);
+        slow_readers_.version = static_cast<std::uint8_t>(slow_readers_.version % 255 + 1);
     }
     if (opened || other_readers) {
         events_.on_room();

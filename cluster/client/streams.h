@@ -77,7 +77,7 @@ public:
     [[nodiscard]] bool has_room(GroupId set) const override;
     [[nodiscard]] bool is_braked(GroupId set) const override;
     [[nodiscard]] SlowReaders slow_readers() const override {
-        return {slow_readers_, slow_readers_version_};
+        return {slow_readers_.list, slow_readers_.version, slow_readers_.wide_filters};
     }
     [[nodiscard]] std::size_t run_messages_max(GroupId set) const override;
     [[nodiscard]] bool available(GroupId set) const override;
@@ -181,8 +181,11 @@ private:
                     },
                     [this](Stream& stream) { receiver_.answer_deferred_retained_publishes(stream); }}};
     std::optional<std::string> elsewhere_;
-    std::string slow_readers_;  // of all sets
-    std::uint8_t slow_readers_version_ = 0;
+    struct {
+        std::string list;
+        std::string wide_filters;
+        std::uint8_t version = 0;
+    } slow_readers_;  // of all sets
     wire::Attachment last_attachment_;
     MonoMs acks_since_ = 0;  // 0: no acknowledgement waits
     std::uint64_t unlogged_dropped_ = 0;

@@ -224,6 +224,7 @@ void CommandAdmission::adjust_brake() {
         unapplied_cost_.on_all_proposed_up_to(replica_.raft().log().last());
     }
     unapplied_cost_.on_applied(replica_.applied());
+    peer_channels_.announce_wide_filters(publish_costs_.wide_filters());
     // A loop that has met the brake starts slowly, so not even the first burst is large.
     if (!std::exchange(braked_since_last_attach_, true)) {
         peer_channels_.brake_if_apply_overloaded(true);

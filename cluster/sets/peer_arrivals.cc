@@ -13,6 +13,10 @@ namespace {
 // This is twice a sender's window. The sender repeats the frames that are dropped beyond it.
 constexpr std::size_t kDeferredFramesMax = 64;
 
+// Pages of retained messages count as the commands of one client. A publish that follows an item
+// waits for that client too, since the item may be a page.
+constexpr Qos0CommandOrder::Key kRetainedPages = 0;
+
 // Calls `visit` with each publish, the number of the item that it follows, and its client.
 void for_each_publish(std::string_view frames, auto visit) {
     ByteReader in(frames);
@@ -21,7 +25,8 @@ void for_each_publish(std::string_view frames, auto visit) {
         CommandHeader header;
         if (Publish publish; decode_header(fields, header) && decode(fields, publish)) {
             const Qos0CommandOrder::Key key = Qos0CommandOrder::key_of(publish.client_id);
-            visit(command, header.seq, Qos0CommandOrder::Keys{key, key});
+            visit(command, header.seq,
+                  Qos0CommandOrder::Keys{key, header.seq == 0 ? key : kRetainedPages});
         }
     }
 }
@@ -159,7 +164,9 @@ void PeerChannelReceiver::take_items(NodeId from, const wire::PeerItems& items,
         }
         release_qos0_up_to(sender, item_number - 1);  // A gap in the numbers means evicted items.
         if (PeerItem item; item_number > sender.last_proposed_item && decode(bytes, item)) {
-            const Qos0CommandOrder::Key client = Qos0CommandOrder::key_of(item.client_id);
+            const Qos0CommandOrder::Key client = item.kind == PeerItemKind::kPage
+                                                     ? kRetainedPages
+                                                     : Qos0CommandOrder::key_of(item.client_id);
             if (qos0_order_.qos0_waits_for_last_entry(client) || replica_.entry_is_costly()) {
                 add_part(part.items.size() - left,
                          part.items.size() == left ? 0 : assign_command_number(feed));

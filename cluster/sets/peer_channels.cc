@@ -107,6 +107,13 @@ void PeerChannels::brake_if_apply_overloaded(bool overloaded) {
     }
 }
 
+void PeerChannels::announce_wide_filters(std::string_view filters) {
+    if (filters != wide_filters_) {
+        wide_filters_ = filters;
+        node_view_.ports.apply(own_set_, replica::SetBrake{publishers_braked_, wide_filters_});
+    }
+}
+
 MonoMs PeerChannels::acked_at(GroupId set) const {
     const auto found = channel_by_set_.find(set);
     return found == channel_by_set_.end() ? 0 : found->second.acked_at();
@@ -143,7 +150,7 @@ void PeerChannels::adjust_brake() {
     const bool disk_fills = has_node_with_filling_disk(node_view_, replica_);
     if (publishers_braked_ != (has_long_backlog_ || feeds || apply_overloaded_ || disk_fills)) {
         publishers_braked_ = !publishers_braked_;
-        node_view_.ports.apply(own_set_, replica::SetBrake{publishers_braked_});
+        node_view_.ports.apply(own_set_, replica::SetBrake{publishers_braked_, wide_filters_});
     }
 }
 

@@ -37,6 +37,8 @@ public:
     void acknowledge(NodeId leader, GroupId from, std::uint64_t accepted, bool feed);
 
     void brake_if_apply_overloaded(bool overloaded);
+    // Tells the gateway loops of StreamOutputs::wide_filters, if they have changed.
+    void announce_wide_filters(std::string_view filters);
 
     // Returns when `set` last acknowledged items, or 0 if it never did.
     [[nodiscard]] MonoMs acked_at(GroupId set) const;
@@ -60,6 +62,7 @@ private:
     const ProposalDelay& proposal_delay_;
     std::map<GroupId, PeerChannel> channel_by_set_;
     std::map<GroupId, NodeId> leader_by_braked_sending_set_;
+    std::string wide_filters_;
     bool has_long_backlog_ = false;
     bool apply_overloaded_ = false;
     bool publishers_braked_ = false;

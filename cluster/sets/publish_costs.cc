@@ -1,13 +1,23 @@
 #include "cluster/sets/publish_costs.h"
 
+#include <utility>
+
 #include "core/message/command.h"
 
 namespace causeway::node {
+namespace {
+
+constexpr std::uint64_t kCostWithEvent = 8;
+// A gateway loop tries each of the wide filters for each publish.
+constexpr std::size_t kWideFiltersBytesMax = 2'048;
+
+}  // namespace
 
 void PublishCosts::update_subscription_counts(const state::SubscriberCountChanges& changes,
                                               bool replace_all) {
     if (replace_all) {
         subscription_counts_.reset();
+        counts_wide_with_events_.clear();
     }
     const auto any = [](std::int64_t) { return true; };
     for (const auto& [filter, change] : changes) {
@@ -20,14 +30,34 @@ void PublishCosts::update_subscription_counts(const state::SubscriberCountChange
         if (width > 0) {
             subscription_counts_->insert(filter, width);
         }
+        if (std::cmp_greater_equal(width, state::kApplyCostToBrake / kCostWithEvent)) {
+            counts_wide_with_events_[filter] = static_cast<std::uint64_t>(width);
+        } else {
+            counts_wide_with_events_.erase(filter);
+        }
+    }
+    if (replace_all || !changes.empty()) {
+        list_wide_filters();
+    }
+}
+
+void PublishCosts::list_wide_filters() {
+    wide_filters_.clear();
+    for (const auto& [filter, count] : counts_wide_with_events_) {
+        if (count * cost_per_delivery_ >= state::kApplyCostToBrake &&
+            wide_filters_.size() < kWideFiltersBytesMax) {
+            ByteWriter(wide_filters_).string(filter);
+        }
     }
 }
 
 void PublishCosts::price_in_delivery_events(EventMask events) {
-    constexpr std::uint64_t kCostWithEvent = 8;
     constexpr EventMask kOfCopies =
         mask_of(EventKind::kMessageDelivered) | mask_of(EventKind::kMessageDropped);
-    cost_per_delivery_ = (events & kOfCopies) == 0 ? 1 : kCostWithEvent;
+    const std::uint64_t cost = (events & kOfCopies) == 0 ? 1 : kCostWithEvent;
+    if (std::exchange(cost_per_delivery_, cost) != cost) {
+        list_wide_filters();
+    }
 }
 
 std::uint64_t PublishCosts::cost_of_matching_subscriptions(std::string_view topic,

@@ -3,7 +3,9 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
+#include <string>
 #include <string_view>
 
 #include "core/message/event.h"
@@ -26,12 +28,17 @@ public:
                                         std::string_view outputs = {}) const {
         return subscription_counts_ == nullptr ? 0 : cost_of_matching_subscriptions(topic, outputs);
     }
+    // Returns the filters for which one publish alone engages the brake, a string each.
+    [[nodiscard]] std::string_view wide_filters() const { return wide_filters_; }
 
 private:
+    void list_wide_filters();
     [[nodiscard]] std::uint64_t cost_of_matching_subscriptions(std::string_view topic,
                                                                std::string_view outputs) const;
 
     std::unique_ptr<TopicTrie<std::int64_t>> subscription_counts_;  // It is null while empty.
+    std::map<std::string, std::uint64_t> counts_wide_with_events_;  // by filter
+    std::string wide_filters_;
     std::uint64_t cost_per_delivery_ = 1;
 };
 

@@ -29,7 +29,7 @@ public:
         }
     }
     [[nodiscard]] bool exceeds_brake_threshold() const {
-        return total_cost_ >= state::kApplyCostPerSlice / 4;
+        return total_cost_ >= state::kApplyCostToBrake;
     }
 
 private:

@@ -133,7 +133,8 @@ void fields(auto& a, flat::Is<StreamOutputs> auto& v) {
     });
     a.list("takeovers", v.takeovers, flat::kAnyCount);
     a.list("late answers", v.settled, flat::kAnyCount);
-    const bool spreads = !v.spread.empty() || !v.slow_readers.empty();
+    const bool paces = !v.slow_readers.empty() || !v.wide_filters.empty();
+    const bool spreads = !v.spread.empty() || paces;
     const bool brakes = v.brake != Brake::kUnchanged || spreads;
     a.trailing("it is told, from level 7", v.level != 0 || v.child || brakes, [&] {
         a.varint("level of the set", v.level);
@@ -141,14 +142,15 @@ void fields(auto& a, flat::Is<StreamOutputs> auto& v) {
             a.varint("child", v.child);
             a.trailing("it has changed or more follows, from level 13", brakes, [&] {
                 a.fixed("brake (1 open, 2 shut)", v.brake);
-                a.trailing(
-                    "the set has spread a prefix or more follows, from level 16", spreads, [&] {
-                        a.string("prefix", v.spread);
-                        a.trailing("there are any, from level 22", !v.slow_readers.empty(), [&] {
-                            a.string("slow readers (filters and a read filter for each)",
-                                     v.slow_readers);
-                        });
-                    });
+                a.trailing("the set has spread a prefix or more follows, from level 16", spreads,
+                           [&] {
+                               a.string("prefix", v.spread);
+                               a.trailing("there are any, from level 22", paces, [&] {
+                                   a.string("slow readers (filters and a read filter for each)",
+                                            v.slow_readers);
+                                   a.string("wide filters (a string each)", v.wide_filters);
+                               });
+                           });
             });
         });
     });

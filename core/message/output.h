@@ -80,6 +80,9 @@ struct StreamOutputs {
     Brake brake = Brake::kUnchanged;
     // With each word on the brake: the readers (readers.h) for which publishes have to wait.
     std::string slow_readers{};
+    // With each such word too: the wide filters, a string each. A client has one publish at a time
+    // under way to their topics.
+    std::string wide_filters{};
     // Behind all of the above the set has spread this prefix (spread.h); empty: it has not.
     std::string spread{};
 

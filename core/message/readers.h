@@ -10,15 +10,20 @@
 
 namespace causeway {
 
-// `filters` is a string for each subscription above QoS 0, and `readable` a read filter.
-[[nodiscard]] inline bool would_receive(std::string_view filters, std::string_view readable,
-                                        std::string_view topic) {
+// `filters` has a string for each.
+[[nodiscard]] inline bool any_filter_matches(std::string_view filters, std::string_view topic) {
     for (ByteReader in(filters); !in.at_end() && !in.failed();) {
         if (topic_matches(in.string(), topic)) {
-            return read_filter_passes(readable, topic, 1);
+            return true;
         }
     }
     return false;
+}
+
+// `filters` is a string for each subscription above QoS 0, and `readable` a read filter.
+[[nodiscard]] inline bool would_receive(std::string_view filters, std::string_view readable,
+                                        std::string_view topic) {
+    return any_filter_matches(filters, topic) && read_filter_passes(readable, topic, 1);
 }
 
 // A list of readers has these two strings for each. Two lists in a row are one list.

@@ -133,6 +133,7 @@ public:
     struct SlowReaders {
         std::string_view list;
         std::uint8_t version = 0;  // It is never 0 with a list. on_room() follows each change.
+        std::string_view wide_filters{};  // Those of all sets, as StreamOutputs has them.
     };
     [[nodiscard]] virtual SlowReaders slow_readers() const { return {}; }
     [[nodiscard]] bool takes_messages(GroupId set) const {

@@ -167,7 +167,7 @@ void SetState::hand_out_outputs(Index index, std::string_view entry) {
     outputs_.streams.clear();
     if (outputs_.slow_readers != brake_.slow_readers) {
         brake_.slow_readers = outputs_.slow_readers;
-        SetBrake same{brake_.shut};
+        SetBrake same{brake_.shut, brake_.wide_filters};
         perform(same);
     }
 }
@@ -344,6 +344,7 @@ void SetState::perform(ReadPeer& work) {
 
 void SetState::perform(SetBrake& work) {
     brake_.shut = work.shut;
+    brake_.wide_filters = std::move(work.wide_filters);
     for (const auto& [stream, route] : routes_) {
         tell_brake(stream, route);
     }
@@ -354,6 +355,7 @@ void SetState::tell_brake(StreamId stream, const Route& route) {
     outputs->stream = stream;
     outputs->brake = brake_.shut ? Brake::kShut : Brake::kOpen;
     outputs->slow_readers = brake_.slow_readers;
+    outputs->wide_filters = brake_.wide_filters;
     sink_.on_news(group_, route, machine_->applied(), std::move(outputs));
 }
 
@@ -375,6 +377,7 @@ void SetState::perform(ReadRecords& work) {
 void SetState::perform(Serve& work) {
     serving_ = work.serving;
     brake_.shut = false;
+    brake_.wide_filters.clear();
     reign_ = work.reign;
     routes_.clear();
     drop_unlogged();  // of those who were attached
@@ -414,7 +417,7 @@ void SetState::perform(OpenRoute& work) {
                opened.layout);
     }
     sink_.on_opened(group_, work.route, opened);
-    if (brake_.holds_any()) {
+    if (brake_.holds_any() || !brake_.wide_filters.empty()) {
         tell_brake(work.stream, work.route);
     }
 }
@@ -443,7 +446,7 @@ void SetState::perform(AttachRoute& work) {
         }
     }
     sink_.on_news(group_, work.route, machine_->applied(), nullptr);
-    if (brake_.holds_any()) {
+    if (brake_.holds_any() || !brake_.wide_filters.empty()) {
         tell_brake(work.stream, work.route);
     }
 }

@@ -191,6 +191,7 @@ struct ReadPeer {
 // Tells every gateway loop, also those that attach later, whether it may take messages.
 struct SetBrake {
     bool shut = false;
+    std::string wide_filters{};  // as StreamOutputs has them
 };
 // A gateway loop reads records of the set it is attached to.
 struct ReadRecords {
@@ -346,6 +347,7 @@ private:
     struct {
         bool shut = false;
         std::string slow_readers;
+        std::string wide_filters;
 
         [[nodiscard]] bool holds_any() const { return shut || !slow_readers.empty(); }
     } brake_;

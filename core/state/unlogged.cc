@@ -78,7 +78,8 @@ void UnloggedPublisher::forward_to_sets(const Publish& stripped_publish,
         CommandHeader place;
         place.seq = CAUSEWAY_BUG(kCopyPassesStream)
                         ? 0
-                        : peer_channels_.under_way(set, stripped_publish.client_id);
+                        : peer_channels_.place_qos0(set, stripped_publish.client_id,
+                                                    stripped_publish.topic);
         if (place.seq == 0 && unplaced) {
             all[*unplaced].sets.push_back(set);
             continue;

@@ -13,7 +13,7 @@ namespace causeway::state {
 
 class UnloggedPublisher {
 public:
-    UnloggedPublisher(Context& context, const Peers& peers, SessionParts& sessions)
+    UnloggedPublisher(Context& context, Peers& peers, SessionParts& sessions)
         : context_(context),
           peer_channels_(peers),
           fanout_(sessions.fanout),
@@ -28,7 +28,7 @@ private:
     void forward_to_sets(const Publish& stripped_publish, const std::vector<GroupId>& sets);
 
     Context& context_;
-    const Peers& peer_channels_;
+    Peers& peer_channels_;
     Fanout& fanout_;
     SharedSubscriptions& shared_subscriptions_;
 };

@@ -102,6 +102,7 @@ causeway_e2e(sqs quick 20 3 ${downloads}/sqs hub)
 causeway_e2e(cluster_first quick 20 3 SCRIPT cluster test_publish_anywhere_subscribe_anywhere
              test_session_resumes_on_another_node test_leader_killed)
 causeway_e2e(differential_first quick 10 4 SCRIPT differential --scripts 30)
+causeway_e2e(retained_order quick 10 2 THREADS)
 causeway_e2e(backup_first quick 30 3 SCRIPT backup one-node)
 causeway_e2e(trace quick 30 2 THREADS)
 causeway_e2e(alarms_first quick 10 3 SCRIPT alarms test_a_queue_is_told_of_in_every_way)

@@ -64,6 +64,10 @@ public:
     }
     // Returns the audience with members that has these AudienceRow::subscriptions, or a new one.
     Audience& open_audience(std::string_view subscriptions);
+    // Returns whether open_audience() would find one.
+    [[nodiscard]] bool is_open(std::string_view subscriptions) const {
+        return open_audience_by_subscriptions_.contains(subscriptions);
+    }
     // The session is owed what is appended from now on.
     void add_member(Audience& audience, Session& session);
     // Precondition: the member is owed nothing. The audience may end with this call.

@@ -82,8 +82,8 @@ std::string Audiences::common_subscriptions_of(const Session& session) const {
                     ++count == kCommonSubscribersMin);
         };
         if (!held.filter.starts_with('$') && held.waiting == 0 && !held.folded &&
-            subscription_index_.any_subscriber_of(held.filter, makes_common) &&
-            can_share(session, held.filter, held.qos)) {
+            can_share(session, held.filter, held.qos) &&
+            subscription_index_.any_subscriber_of(held.filter, makes_common)) {
             std::string options;
             encode(Subscription{{}, held.identifier, held.qos, false, held.retain_as_published},
                    options);
@@ -97,12 +97,12 @@ std::string Audiences::common_subscriptions_of(const Session& session) const {
 void Audiences::join(Session& session) {
     if (context_.below_level_22() || session.rows.in_audience || session.connection.attached ||
         session.connection.refuses_when_full || !session.inbox ||
-        session.subscriptions.size() > kMemberSubscriptionsMax ||
-        audience_logs_.all().size() >= kAudiencesMax) {
+        session.subscriptions.size() > kMemberSubscriptionsMax) {
         return;
     }
     const std::string common = common_subscriptions_of(session);
-    if (common.empty()) {
+    if (common.empty() ||
+        (audience_logs_.all().size() >= kAudiencesMax && !audience_logs_.is_open(common))) {
         return;
     }
     Audience& audience = audience_logs_.open_audience(common);

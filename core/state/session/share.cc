@@ -179,16 +179,18 @@ void SharedSubscriptions::reassign_messages_of_offline_members(std::string_view 
         }
         subscription_groups_.mark(*group);
     }
+    std::vector<const Session*> others;
     std::size_t left = context_.below_level_12() ? kWakeMax : group->members.size();
     for (std::size_t i = 0; i < group->members.size() && left != 0; ++i) {
         const Session* other = group->members[i].session;
         if (other != nullptr && other != session && !context_.below_level_22()) {
-            backlogs_.offer_inbox(*group, *other);
+            others.push_back(other);
         } else if (other != nullptr && other != session && !other->connection.attached) {
             redistribute_inbox(*other);
             --left;
         }
     }
+    backlogs_.offer_inboxes(*group, others);
 }
 
 void SharedSubscriptions::reassign_offline_backlog_to_session(const Session& session) {

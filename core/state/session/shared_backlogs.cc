@@ -4,6 +4,8 @@
 #include <string_view>
 #include <utility>
 
+#include <absl/container/flat_hash_map.h>
+
 #include "core/state/table/steps.h"
 
 namespace causeway::state {
@@ -20,17 +22,31 @@ bool has_connection(const Member& member) {
 
 }  // namespace
 
-void SharedBacklogs::offer_inbox(Group& group, const Session& session) {
-    if (!session.inbox || session.inbox->messages == 0) {
+void SharedBacklogs::offer_inboxes(Group& group, std::span<const Session* const> sessions) {
+    absl::flat_hash_map<std::uint64_t, BacklogHolder> offered;
+    for (const Session* session : sessions) {
+        if (session->inbox && session->inbox->messages != 0) {
+            offered[session->id] = {session->id,
+                                    uses_.inbox_store.number_before_first_item(*session->inbox),
+                                    session->inbox->tail};
+        }
+    }
+    if (offered.empty()) {
         return;
     }
     auto& holders = group.backlog.holders;
-    auto own = std::ranges::find(holders, session.id, &BacklogHolder::session_id);
-    if (own == holders.end()) {
-        own = holders.emplace(holders.begin());
+    for (BacklogHolder& holder : holders) {
+        if (const auto again = offered.extract(holder.session_id)) {
+            holder = again.mapped();
+        }
     }
-    *own = {session.id, uses_.inbox_store.number_before_first_item(*session.inbox),
-            session.inbox->tail};
+    std::vector<BacklogHolder> added;
+    for (const Session* session : sessions) {
+        if (const auto first = offered.extract(session->id)) {
+            added.push_back(first.mapped());
+        }
+    }
+    holders.insert(holders.begin(), added.rbegin(), added.rend());
     uses_.subscription_groups.mark_backlog(group);
     uses_.subscription_groups.mark_for_hand_out(group);
 }

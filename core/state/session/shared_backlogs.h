@@ -10,7 +10,9 @@
 // - When an entry ends, no member has room for the first message of a backlog, or a kHandOut waits.
 #pragma once
 
+#include <array>
 #include <cstdint>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -41,7 +43,11 @@ public:
     SharedBacklogs(Context& context, const Uses& uses) : context_(context), uses_(uses) {}
 
     // Makes all that the inbox has of the group a part of its backlog, ahead of the rest.
-    void offer_inbox(Group& group, const Session& session);
+    void offer_inbox(Group& group, const Session& session) {
+        offer_inboxes(group, std::array{&session});
+    }
+    // Does the same for each in turn, in one pass over the backlog's holders.
+    void offer_inboxes(Group& group, std::span<const Session* const> sessions);
     // Hands out the backlogs of the groups that Groups::mark_for_hand_out() has named.
     void end_entry();
     // Does a slice of a kHandOut, returns the units done and sets `more`.

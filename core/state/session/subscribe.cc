@@ -43,6 +43,14 @@ std::string waiter_of(const Session& session) {
                                      : "/" + session.client_id.substr(0, kRecordKeyBytesMax);
 }
 
+// A set applies its items in order, so a wait needs only the last.
+void keep_last_for_each_set(const PeerItemRefs& newer, PeerItemRefs& kept) {
+    for (const PeerItemRef& item : newer) {
+        const auto same = std::ranges::find(kept, item.set, &PeerItemRef::set);
+        (same == kept.end() ? kept.emplace_back() : *same) = item;
+    }
+}
+
 }  // namespace
 
 bool Subscriptions::is_queue_subscription(std::string_view filter) const {
@@ -100,8 +108,9 @@ ResultCode Subscriptions::subscribe(const Subscribe& command, const CommandHeade
     waiting.nonce = session->nonce;
     waiting.epoch = session->epoch;
     waiting.seq = header.seq;
+    PeerItemRefs retained_asks;
     for (const SubscriptionRequest& request : command.filters) {
-        const char code = subscribe_to_filter(*session, request, waiting);
+        const char code = subscribe_to_filter(*session, request, waiting, retained_asks);
         waiting.detail.push_back(code);
     }
     if (std::any_of(
@@ -110,18 +119,31 @@ ResultCode Subscriptions::subscribe(const Subscribe& command, const CommandHeade
         append_queue_filters(*session, waiting.detail);
     }
     answer = waiting.detail;
+    const bool awaits_interests = !waiting.filters.empty();
+    // What is published after the SUBACK then comes behind the retained messages. Without a filter,
+    // this part of the wait refuses nothing when its time is over.
+    if (!retained_asks.empty() && !context_.below_level_22() &&
+        (awaits_interests || interests_.retained_asks_may_wait())) {
+        waiting.filters.push_back(WaitingFilter{0, {}, std::move(retained_asks)});
+    }
     if (waiting.filters.empty() || CAUSEWAY_BUG(kSubackBeforeInterest)) {
         return ResultCode::kOk;
     }
-    waiting.deadline =
-        context_.now() + (context_.below_level_21() ? kSubscribeWaitMs : kSubackWaitFirstCheckMs);
-    waiting.items_before = context_.below_level_21() ? 0 : kSubackWaitNotStarted;
+    if (!awaits_interests) {
+        waiting.id = interests_.next_id();
+        waiting.deadline = context_.now() + kRetainedAsksWaitMs;
+    } else if (context_.below_level_21()) {
+        waiting.deadline = context_.now() + kSubscribeWaitMs;
+    } else {
+        waiting.deadline = context_.now() + kSubackWaitFirstCheckMs;
+        waiting.items_before = kSubackWaitNotStarted;
+    }
     interests_.wait(std::move(waiting));
     return ResultCode::kLater;
 }
 
 char Subscriptions::subscribe_to_filter(Session& session, const SubscriptionRequest& request,
-                                  WaitingSubscribe& waiting) {
+                                        WaitingSubscribe& waiting, PeerItemRefs& retained_asks) {
     auto& held = session.subscriptions;
     const auto same = held.lower_bound(request.filter);
     const bool is_new = same == held.end() || same->filter != request.filter;
@@ -175,6 +197,7 @@ char Subscriptions::subscribe_to_filter(Session& session, const SubscriptionRequ
         if (is_new && subscription.folded) {
             on.insert(on.end(), asks.begin(), asks.end());
         }
+        keep_last_for_each_set(asks, retained_asks);
     }
     if (!on.empty()) {
         waiting.id = waiting.id == 0 ? interests_.next_id() : waiting.id;

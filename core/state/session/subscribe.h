@@ -38,6 +38,9 @@ namespace causeway::state {
 // kSubackWaitNotStarted.
 inline constexpr SetMs kSubackWaitFirstCheckMs = 250;
 inline constexpr std::uint64_t kSubackWaitNotStarted = ~std::uint64_t{0};
+// A SUBACK waits at most this long for sets that have its interests already, but have not yet been
+// asked for its retained messages.
+inline constexpr SetMs kRetainedAsksWaitMs = 1'000;
 
 class Subscriptions {
 public:
@@ -108,9 +111,10 @@ public:
 
 private:
     [[nodiscard]] bool is_queue_subscription(std::string_view filter) const;
-    // Returns the filter's reason code. `waiting` gets what the filter waits for.
+    // Returns the filter's reason code. `waiting` gets what the filter waits for, and
+    // `retained_asks` the last request for retained messages to each other set.
     char subscribe_to_filter(Session& session, const SubscriptionRequest& request,
-                             WaitingSubscribe& waiting);
+                             WaitingSubscribe& waiting, PeerItemRefs& retained_asks);
     // Announces a new subscription to other sets. Returns the items that its SUBACK waits for.
     PeerItemRefs announce_interest(const Session& session, const Subscription& held, bool across,
                                    bool alone);

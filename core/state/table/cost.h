@@ -14,6 +14,8 @@ namespace causeway::state {
 
 // A leader closes an entry at this cost, and apply attends to other work after as much.
 inline constexpr std::uint64_t kApplyCostPerSlice = 65'536;
+// A leader brakes its publishers while their unapplied publishes cost this much.
+inline constexpr std::uint64_t kApplyCostToBrake = kApplyCostPerSlice / 4;
 
 using SubscriberCountChanges = std::map<std::string, std::int64_t>;  // by filter
 

@@ -33,7 +33,8 @@ struct WaitingFilter {
 // In the place of an item's number: not its acknowledgement is waited for, but kMarkPassed.
 inline constexpr std::uint64_t kUntilPassed = ~std::uint64_t{0};
 
-// A SUBSCRIBE that was answered kLater. With one filter that is empty it is an OPEN that waits for
+// A SUBSCRIBE that was answered kLater. Its last filter may be empty, and then stands for its
+// requests for retained messages. With one filter that is empty it may also be an OPEN that waits for
 // wills, or if its epoch is 0 a barrier or the mark of another set (deferred_replies.h).
 struct WaitingSubscribe {
     std::uint64_t id = 0;
@@ -81,10 +82,9 @@ public:
     // From level 12 on SUBSCRIBEs have their room, and the rest as much again.
     [[nodiscard]] bool may_wait(bool subscribe) const;
     // Publishes get only half of the second room, so that they crowd out no OPEN and no barrier.
-    [[nodiscard]] bool publish_may_wait() const {
-        return waiting_.size() - subscribes_.total_units() <
-               context_.meta.limits.waiting_subscribes_max / 2;
-    }
+    [[nodiscard]] bool publish_may_wait() const { return is_second_room_below(2); }
+    // SUBSCRIBEs that wait only for retained messages get a quarter of it, for the same reason.
+    [[nodiscard]] bool retained_asks_may_wait() const { return is_second_room_below(4); }
     // Effect: keeps it, sets its timer. `waiting.id` must come from next_id().
     void wait(WaitingSubscribe waiting);
     [[nodiscard]] std::uint64_t next_id() { return context_.meta.next_id++; }
@@ -102,6 +102,10 @@ public:
     [[nodiscard]] std::size_t waiting() const { return waiting_.size(); }
 
 private:
+    [[nodiscard]] bool is_second_room_below(std::uint64_t divisor) const {
+        return waiting_.size() - subscribes_.total_units() <
+               context_.meta.limits.waiting_subscribes_max / divisor;
+    }
     [[nodiscard]] bool is_qos0_only(std::string_view filter) const;
     void tell(GroupId set, std::string_view filter, PeerItemKind kind, PeerItemRefs& told);
     void keep(std::string_view filter, PeerItemRefs told);

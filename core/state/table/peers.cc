@@ -17,7 +17,20 @@ constexpr std::uint64_t kBusyItems = 24'576;
 constexpr std::uint64_t kBusyBytes = 12U << 20;
 constexpr std::uint64_t kCrowdedItems = 65'536;
 constexpr std::uint64_t kCrowdedBytes = 128U << 20;
-constexpr std::size_t kClientHashes = 2048;
+constexpr std::size_t kHashes = 2048;
+
+std::uint64_t& last_item_of(Peer& peer, std::string_view client_id_or_topic) {
+    peer.last_by_hash.resize(kHashes);
+    return peer.last_by_hash[hash64(client_id_or_topic) % kHashes];
+}
+
+// The channel's last item is a page with these retained messages.
+void note_retained_page(Peer& peer, std::string_view messages) {
+    ByteReader in(messages);
+    for (PeerItem one; !in.at_end() && decode(in.string(), one);) {
+        last_item_of(peer, one.topic) = peer.last_retained_page = peer.tail;
+    }
+}
 
 bool evictable(std::string_view item) {
     const auto kind = static_cast<PeerItemKind>(ByteReader(item).u8());
@@ -112,15 +125,18 @@ void Peers::acknowledge(Peer& peer, std::uint64_t upto) {
     wills_.forget_wills_in_item_range(peer.set, 0, upto);
 }
 
-std::uint64_t Peers::under_way(GroupId set, std::string_view client_id) const {
-    const Peer* peer = find(set);
-    if (peer == nullptr || peer->acked == peer->tail) {
+std::uint64_t Peers::place_qos0(GroupId set, std::string_view client_id, std::string_view topic) {
+    const auto found = peers_.find(set);
+    if (found == peers_.end() || found->second.acked == found->second.tail) {
         return 0;
     }
-    const auto& last = peer->last_by_client;
-    const std::uint64_t n =
-        std::max(peer->loaded, last.empty() ? 0 : last[hash64(client_id) % kClientHashes]);
-    return n > peer->acked ? n : 0;
+    Peer& peer = found->second;
+    std::uint64_t& of_client = last_item_of(peer, client_id);
+    if (peer.last_retained_page > peer.acked) {  // The client's next publishes stay behind this one.
+        of_client = std::max(of_client, last_item_of(peer, topic));
+    }
+    const std::uint64_t n = std::max(peer.loaded, of_client);
+    return n > peer.acked ? n : 0;
 }
 
 void Peers::flush() {
@@ -234,8 +250,9 @@ std::uint64_t Peers::append(GroupId set, const PeerItem& item) {
         peer->cover.bytes += stored.bytes();
     }
     if (!item.topic.empty() && item.kind != PeerItemKind::kRetained) {
-        peer->last_by_client.resize(kClientHashes);
-        peer->last_by_client[hash64(item.client_id) % kClientHashes] = n;
+        last_item_of(*peer, item.client_id) = n;
+    } else if (item.kind == PeerItemKind::kPage) {
+        note_retained_page(*peer, item.page.messages);
     }
     if (item.will) {
         wills_.add_will(*peer, n, item.client_id);

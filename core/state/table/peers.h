@@ -60,9 +60,10 @@ struct Peer {
     std::uint64_t accepted = 0;   // the last item of its stream that was applied here
     bool dirty = false;
     // In memory only, so they differ between replicas: the last item when it was loaded, and since
-    // then the last message of the clients whose ids have each hash.
+    // then the item that QoS 0 must follow, by the hash of its client's id or of its topic.
     std::uint64_t loaded = 0;
-    std::vector<std::uint64_t> last_by_client{};
+    std::vector<std::uint64_t> last_by_hash{};
+    std::uint64_t last_retained_page = 0;
     PeerCover cover{};
     std::uint64_t indexed_from = 0;  // wills from this item on are in Table::kPeerWill; 0: none
 
@@ -140,9 +141,11 @@ public:
         const Peer* peer = find(set);
         return peer != nullptr && n <= peer->acked;
     }
-    // A number at or behind the client's last message for that set; 0: it has applied them all.
-    // For QoS 0 only: nothing that is replicated may depend on it.
-    [[nodiscard]] std::uint64_t under_way(GroupId set, std::string_view client_id) const;
+    // Returns the item that a publish at QoS 0 must follow to that set, or 0 for none. It is at or
+    // behind the client's last message and the topic's retained one. Nothing that is replicated may
+    // depend on it.
+    [[nodiscard]] std::uint64_t place_qos0(GroupId set, std::string_view client_id,
+                                           std::string_view topic);
     // The wills of a client that other sets have not applied yet.
     [[nodiscard]] PeerItemRefs wills_of(std::string_view client_id) const {
         return wills_.wills_of_client(client_id);

@@ -38,8 +38,7 @@ GroupId logging_set_of(const Context& c, const mqtt::Publish& publish, const Sub
 
 // A client that owes acknowledgements may be the slow reader itself, so it must go on being read.
 std::uint8_t blocking_readers_version(const Context& c, const mqtt::Publish& publish,
-                                      const Submitter& core) {
-    const Submitter::SlowReaders slow = core.slow_readers();
+                                      const Submitter::SlowReaders& slow) {
     const bool waits = !slow.list.empty() && publish.qos != 0 &&
                        c.outbound.in_flight().size() == 0 &&
                        any_would_receive(slow.list, c.inbound.topic_of(c, publish));
@@ -54,17 +53,12 @@ bool PacketOrder::may_process_packet(Context& c, const mqtt::Packet& packet, con
         return true;
     }
     const auto* publish = std::get_if<mqtt::Publish>(&packet);
-    if (publish != nullptr && out.run.is_repeated_by(*publish, c.inbound.topic_of(c, *publish))) {
+    if (publish != nullptr && !last_publish_is_wide_ &&
+        out.run.is_repeated_by(*publish, c.inbound.topic_of(c, *publish))) {
         return true;
     }
-    if (publish != nullptr) {
-        const GroupId set = logging_set_of(c, *publish, core);
-        braking_set_ =
-            core.is_braked(standby_in_effect_ ? core.taker_of(set) : set) ? set : GroupId();
-        awaited_slow_readers_version_ = blocking_readers_version(c, *publish, core);
-        if (braking_set_ || awaited_slow_readers_version_ != 0) {
-            return false;
-        }
+    if (publish != nullptr && is_braked(c, *publish, core)) {
+        return false;
     }
     // A barrier could take as long as the outage, and a client whose pings go unread disconnects.
     if (standby_in_effect_ && !core.all_available()) {
@@ -88,6 +82,21 @@ bool PacketOrder::may_process_packet(Context& c, const mqtt::Packet& packet, con
         submit_barriers(c, core, out);
     }
     return c.takes_packets();
+}
+
+bool PacketOrder::is_braked(const Context& c, const mqtt::Publish& publish, const Submitter& core) {
+    const GroupId set = logging_set_of(c, publish, core);
+    braking_set_ = core.is_braked(standby_in_effect_ ? core.taker_of(set) : set) ? set : GroupId();
+    const Submitter::SlowReaders slow = core.slow_readers();
+    awaited_slow_readers_version_ = blocking_readers_version(c, publish, slow);
+    last_publish_is_wide_ = !slow.wide_filters.empty() && publish.qos != 0 &&
+                            any_filter_matches(slow.wide_filters, c.inbound.topic_of(c, publish));
+    // While a set is away, an earlier publish may wait for as long, and pings would go unread.
+    if (last_publish_is_wide_ && c.inbound.unanswered_publishes() != 0 && core.all_available()) {
+        awaits_core_result_ = true;
+        return true;
+    }
+    return braking_set_ || awaited_slow_readers_version_ != 0;
 }
 
 void PacketOrder::on_split(Context& c, GroupId parent, GroupId child, const Submitter& core) {

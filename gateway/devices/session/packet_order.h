@@ -39,6 +39,9 @@ public:
     bool request_next_retained_page(Context& c, std::size_t unsent_bytes, Effects& out);
 
 private:
+    // Returns whether the publish must wait for its set's brake, for a slow reader or, if its topic
+    // is wide, for the client's earlier publishes.
+    bool is_braked(const Context& c, const mqtt::Publish& publish, const Submitter& core);
     CrossSetTraffic& ensure_cross_set_traffic();
     // Records the packet as in flight. Returns false instead if it would overtake an earlier one.
     bool record_packet_unless_overtaking(Context& c, const mqtt::Packet& packet,
@@ -55,6 +58,7 @@ private:
     bool awaits_core_result_ : 1 = false;
     bool drains_after_split_ : 1 = false;   // After a split, some of its commands may be held back.
     bool retained_page_ended_ : 1 = false;  // The next page was not asked for yet.
+    bool last_publish_is_wide_ : 1 = false;
     bool wants_standby_ : 1 = false;
     bool standby_in_effect_ : 1 = false;
 };

@@ -10,6 +10,7 @@
 
 #include "core/message/body.h"
 #include "core/message/peer.h"
+#include "core/message/readers.h"
 #include "test/cluster/sets/core_world.h"
 
 namespace causeway::node::publish_costs_test {
@@ -51,6 +52,7 @@ protected:
         if (outputs != nullptr) {
             if (outputs->brake != Brake::kUnchanged) {
                 brakes.emplace_back(outputs->brake, delivered);
+                wide_filters = outputs->wide_filters;
             }
             delivered += outputs->deliveries.size();
             most_in_entry = std::max<std::uint64_t>(most_in_entry, outputs->deliveries.size());
@@ -92,9 +94,27 @@ protected:
     std::string body = make_body({}, "x");
     std::uint64_t delivered = 0;
     std::vector<std::pair<Brake, std::uint64_t>> brakes;  // each with `delivered` by then
+    std::string wide_filters;
     std::uint64_t most_in_entry = 0;
     std::uint64_t delivered_at_answer = 0;
 };
+
+class VeryWideTopic : public WideTopic {
+protected:
+    VeryWideTopic() { sessions = state::kApplyCostToBrake; }
+};
+
+TEST_F(VeryWideTopic, IsNamedToTheLoopsWhileOnePublishWouldBrake) {
+    EXPECT_TRUE(any_filter_matches(wide_filters, topic));
+    Unsubscribe unsubscribe;
+    unsubscribe.epoch = 1;
+    unsubscribe.filters.emplace_back(topic);
+    std::string frames;
+    add(unsubscribe, frames);
+    send(frames);
+    run(100);
+    EXPECT_EQ(wide_filters, "");
+}
 
 TEST_F(WideTopic, SinglePublishes) {
     publish_all(topic);

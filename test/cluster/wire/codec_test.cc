@@ -132,6 +132,7 @@ TEST(Codec, WhatALaterVersionAddedIsIgnored) {
         } else if (auto* news = std::get_if<StreamNews>(&frame)) {
             news->outputs.spread = "a/b";
             news->outputs.slow_readers = "readers";
+            news->outputs.wide_filters = "filters";
         }
         const Encoded whole = encoded(frame);
         const auto longer = SharedBytes::copy(std::string(whole.body.view()) + "new fields");

@@ -317,4 +317,57 @@ TEST_P(Audiences, AFleetIsSentExactlyWhatLevel21SendsIt) {
     }
 }
 
+TEST_P(Audiences, ASessionWithMoreThan64SubscriptionsStaysAloneAndMissesNothing) {
+    fleet_sleeps("all");
+    for (const int subscription_count : {64, 65}) {
+        std::vector<std::string> filters(1, "all");
+        for (int i = 1; i < subscription_count; ++i) {
+            filters.push_back("own/" + std::to_string(i));
+        }
+        Subscribe command;
+        command.epoch = connect(subscription_count);
+        for (const std::string& filter : filters) {
+            SubscriptionRequest request;
+            request.filter = filter;
+            request.qos = 1;
+            command.filters.push_back(request);
+        }
+        EXPECT_EQ(rig.run(stream, command).code, ResultCode::kOk);
+        rig.close(stream, command.epoch);
+        EXPECT_EQ(rows_in(rig, Table::kAudienceMember), kFleet + 1U);
+    }
+    rig.settle();
+    publish_each("all", "a");
+    publish_each("own/63", "b");
+    publish_each("all", "c");
+    EXPECT_EQ(wake(64), "abc");
+    EXPECT_EQ(wake(65), "abc");
+    EXPECT_EQ(wake(0), "ac");
+}
+
+TEST_P(Audiences, MoreThan2048CopiesInFlightGetRowsAndKeepTheirOrder) {
+    const std::uint64_t first = rig.open(stream, "a", 1);
+    const std::uint64_t second = rig.open(stream, "b", 2);
+    rig.subscribe(stream, first, "all", 1);
+    rig.subscribe(stream, second, "all", 1);
+    std::vector<std::string> commands;
+    commands.reserve(2'048);
+    for (int n = 1; n <= 2'048; ++n) {
+        commands.push_back(rig.publish_command("all", std::to_string(n), 1));
+    }
+    rig.entry(commands);
+    EXPECT_EQ(rows_in(rig, Table::kItem), 0U);
+    rig.publish("all", "2049");
+    EXPECT_EQ(rows_in(rig, Table::kItem), 2U * 2'049);
+    rig.publish("all", "2050");  // This one needs no row again.
+    EXPECT_EQ(rows_in(rig, Table::kItem), 2U * 2'049);
+    rig.ack(stream, {{first, 1, 2'050}, {second, 2, 2'047}});
+    const std::uint64_t third = rig.open(stream, "b", 3);
+    EXPECT_THAT(rig.delivered(stream),
+                ElementsAre("3 n1 q1 all=1 dup", "3 n2048 q1 all=2048 dup",
+                            "3 n2049 q1 all=2049 dup", "3 n2050 q1 all=2050 dup"));
+    rig.ack(stream, {{third, 1, 2'050}});
+    EXPECT_EQ(rows_in(rig, Table::kItem) + rows_in(rig, Table::kBody), 0U);
+}
+
 }  // namespace causeway::state::audiences_test

@@ -121,6 +121,29 @@ TEST_P(Interest, TheSecondSubscriptionNeedsNobodyAndTheLastOneGoesQuietly) {
     EXPECT_EQ(sets.publish(in_3, 1, filter, "x").code, ResultCode::kNoSubscribers);
 }
 
+TEST_P(Interest, TheSecondSubscriptionIsAnsweredWhenItsRetainedMessagesAreOnTheirWay) {
+    sets.rig(1).rise();
+    const std::string topic = in_2 + "/t";
+    const std::string other = sets.key_in(1, 1);
+    const std::uint64_t second = sets.open(other, 2);
+    sets.subscribe(in_1, epoch, topic);
+    sets.pump();
+    settled();
+    EXPECT_EQ(sets.subscribe(other, second, topic).code, ResultCode::kLater);
+    EXPECT_THAT(settled(), IsEmpty());
+    sets.pump();
+    EXPECT_THAT(settled(), SizeIs(1));
+
+    // It is granted after a second, even if the other set stays away.
+    EXPECT_EQ(sets.subscribe(other, second, topic).code, ResultCode::kLater);
+    sets.pass_ms(1000);
+    sets.step(1);
+    const std::vector<Settled> got = settled();
+    ASSERT_THAT(got, SizeIs(1));
+    EXPECT_EQ(got[0].detail, std::string(1, '\1'));
+    EXPECT_EQ(sets.rig(1).statistics().subscriptions, 2U);
+}
+
 TEST_P(Interest, TheOrderOfTheStreamDecides) {
     const std::string filter = in_2 + "/t";
     for (int i = 0; i < 4; ++i) {

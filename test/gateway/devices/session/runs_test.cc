@@ -32,11 +32,13 @@ public:
     [[nodiscard]] bool available(GroupId) const override { return true; }
     [[nodiscard]] bool all_available() const override { return true; }
     [[nodiscard]] bool is_braked(GroupId set) const override { return set == braked; }
+    [[nodiscard]] SlowReaders slow_readers() const override { return {{}, 1, wide_filters}; }
     void flush() override {}
     void add_spread(std::string_view prefix) { spread_.add(prefix); }
 
     std::size_t room = kRunMessagesMax;
     GroupId braked;
+    std::string wide_filters;
 
 private:
     std::vector<GroupId> sets_{GroupId(1), GroupId(2), GroupId(3)};
@@ -271,6 +273,19 @@ TEST_F(InTurnAtHome, ItIsTheHomeThatBrakes) {
     EXPECT_TRUE(offer_publish(1));
     core.braked = GroupId(1);
     EXPECT_FALSE(offer_publish(1));
+}
+
+TEST_F(InTurnAtHome, OnePublishAtATimeIsUnderWayToAWideTopic) {
+    ByteWriter(core.wide_filters).string("far/x/+");
+    EXPECT_TRUE(offer_publish(1));
+    EXPECT_TRUE(offer_publish(0));
+    EXPECT_FALSE(offer_publish(1));
+    EXPECT_FALSE(device.session.takes_packets());
+    device.answer_range(1, ResultCode::kOk);
+    EXPECT_TRUE(offer_publish(1));
+    mqtt::Publish narrow = to("far/x/1/up");
+    narrow.packet_id = 99;
+    EXPECT_TRUE(offer(narrow));
 }
 
 TEST_F(InTurnAtHome, APublishWaitsForASubackEvenInsideTheHome) {
