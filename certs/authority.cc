@@ -4,6 +4,7 @@
 #include <openssl/ec.h>
 #include <openssl/err.h>
 #include <openssl/rand.h>
+#include <openssl/sha.h>
 #include <openssl/x509v3.h>
 
 #include <algorithm>
@@ -13,7 +14,9 @@
 #include <system_error>
 #include <vector>
 
+#include "certs/cluster_trust.h"
 #include "certs/files.h"
+#include "core/base/digits.h"
 
 namespace causeway::certs {
 namespace {
@@ -42,17 +45,33 @@ bool set_subject(X509* certificate, const Draft& draft) {
         return true;
     }
     return X509_NAME_add_entry_by_NID(
-               X509_get_subject_name(certificate), NID_commonName, MBSTRING_UTF8,
+               X509_get_subject_name(certificate), draft.name_nid, MBSTRING_UTF8,
                reinterpret_cast<const unsigned char*>(draft.common_name.data()),
                static_cast<int>(draft.common_name.size()), -1, 0) == 1;
 }
 
 bool set_validity(X509* certificate, const Draft& draft) {
     time_t now = time(nullptr);
-    return X509_time_adj_ex(X509_getm_notBefore(certificate), 0,
-                            -static_cast<long>(draft.backdate_s), &now) != nullptr &&
-           X509_time_adj_ex(X509_getm_notAfter(certificate), draft.days,
-                            -static_cast<long>(draft.backdate_s), &now) != nullptr;
+    const auto back_s = -static_cast<long>(draft.backdate_s);
+    ASN1_TIME* end = X509_getm_notAfter(certificate);
+    return X509_time_adj_ex(X509_getm_notBefore(certificate), 0, back_s, &now) != nullptr &&
+           (draft.ends_s != 0 ? ASN1_TIME_set(end, draft.ends_s)
+                              : X509_time_adj_ex(end, draft.days, back_s, &now)) != nullptr;
+}
+
+// The names do not pass OpenSSL's text form, in which a comma would begin another name.
+bool add_uris(X509* certificate, const Draft& draft) {
+    const Owned<GENERAL_NAMES, GENERAL_NAMES_free> names(GENERAL_NAMES_new());
+    for (const std::string& uri : draft.uris) {
+        GENERAL_NAME* name = a2i_GENERAL_NAME(nullptr, nullptr, nullptr, GEN_URI, uri.c_str(), 0);
+        if (name == nullptr || sk_GENERAL_NAME_push(names.get(), name) <= 0) {
+            GENERAL_NAME_free(name);
+            return false;
+        }
+    }
+    const int critical = draft.common_name.empty() ? 1 : 0;  // «RFC 5280» §4.1.2.6
+    return draft.uris.empty() ||
+           X509_add1_ext_i2d(certificate, NID_subject_alt_name, names.get(), critical, 0) == 1;
 }
 
 bool add_extension(X509* certificate, X509V3_CTX& context, int nid, const std::string& text) {
@@ -81,10 +100,14 @@ bool add_extensions(X509* certificate, const Draft& draft) {
     X509V3_set_ctx(&context, draft.issuer != nullptr ? draft.issuer : certificate, certificate,
                    nullptr, nullptr, 0);
     const auto add = [&](const auto& extension) {
-        return add_extension(certificate, context, extension.first, extension.second);
+        const bool nothing_to_name = extension.first == NID_authority_key_identifier &&
+                                     X509_get0_subject_key_id(draft.issuer) == nullptr;
+        return nothing_to_name ||
+               add_extension(certificate, context, extension.first, extension.second);
     };
     return (draft.like == nullptr || copy_extensions(certificate, draft)) &&
-           std::all_of(draft.extensions.begin(), draft.extensions.end(), add);
+           std::all_of(draft.extensions.begin(), draft.extensions.end(), add) &&
+           add_uris(certificate, draft);
 }
 
 // The certificates of a CA that is not the root: its own and those above it, without the root's.
@@ -99,6 +122,19 @@ Result<std::string> read_chain(const std::string& dir, X509* certificate) {
 
 const EVP_MD* digest_for(EVP_PKEY* key) {
     return EVP_PKEY_get_base_id(key) == EVP_PKEY_ED25519 ? nullptr : EVP_sha256();
+}
+
+Extensions ca_extensions(int path_length) {
+    return {{NID_basic_constraints, "critical,CA:TRUE,pathlen:" + std::to_string(path_length)},
+            {NID_key_usage, "critical,keyCertSign,cRLSign"},
+            {NID_subject_key_identifier, "hash"}};
+}
+
+Extensions leaf_extensions(const char* usage) {
+    return {{NID_basic_constraints, "critical,CA:FALSE"},
+            {NID_ext_key_usage, usage},
+            {NID_subject_key_identifier, "hash"},
+            {NID_authority_key_identifier, "keyid"}};
 }
 
 Result<CertificatePtr> sign(const Draft& draft) {
@@ -118,6 +154,46 @@ Result<CertificatePtr> sign(const Draft& draft) {
                     openssl_reason());
     }
     return made;
+}
+
+Result<Draft> draft_below(const Authority& parent, EVP_PKEY* key, int path_length) {
+    const long depth = X509_get_pathlen(parent.certificate.get());
+    if (depth == 0) {
+        return fail("the CA in " + parent.dir +
+                    " may not sign other CAs; make one with --path-length 1 or more");
+    }
+    Draft draft;
+    draft.public_key = key;
+    draft.issuer = parent.certificate.get();
+    draft.issuer_key = parent.key.get();
+    draft.extensions = ca_extensions(path_length);
+    draft.extensions.emplace_back(NID_authority_key_identifier, "keyid");
+    return draft;
+}
+
+std::string common_name_for(std::string_view device_id) {
+    return std::string(device_id.size() <= kCommonNameBytesMax ? device_id : std::string_view{});
+}
+
+Result<> check_not_reserved(std::string_view device_id) {
+    if (device_id.starts_with(kNodePrefix) || device_id.starts_with(kOperatorPrefix)) {
+        return fail(
+            "a device id must not begin with node: or operator: (only these have such names)");
+    }
+    return {};
+}
+
+std::string public_key_hash(EVP_PKEY* key) {
+    const std::string der = to_der<i2d_PUBKEY>(key);
+    std::string hash(SHA256_DIGEST_LENGTH, '\0');
+    CW_CHECK(EVP_Digest(der.data(), der.size(), reinterpret_cast<unsigned char*>(hash.data()),
+                        nullptr, EVP_sha256(), nullptr) == 1);
+    return hash;
+}
+
+std::string fingerprint_text(const X509* certificate) {
+    const Fingerprint fingerprint = fingerprint_of(certificate);
+    return to_hex({reinterpret_cast<const char*>(fingerprint.data()), fingerprint.size()});
 }
 
 Result<KeyPtr> new_key(KeyKind kind) {
@@ -224,11 +300,11 @@ std::string holder_of(const X509* certificate) {
             holder = uri.substr(kDeviceUri.size());
         }
     }
-    return holder;
+    return holder.empty() ? name_text(X509_get_subject_name(certificate)) : holder;
 }
 
 std::string_view word_of(Kind kind) {
-    constexpr std::string_view kWords[] = {"server", "node", "device", "operator", "ca"};
+    constexpr std::string_view kWords[] = {"server", "node", "device", "operator", "ca", "claim"};
     return kWords[static_cast<std::size_t>(kind)];
 }
 
@@ -242,6 +318,10 @@ Kind kind_of(X509* certificate) {
     }
     if (name.starts_with(kOperatorPrefix)) {
         return Kind::kOperator;
+    }
+    if (std::ranges::any_of(alternative_names_in(certificate, GEN_URI),
+                            [](const std::string& uri) { return uri.starts_with(kClaimUri); })) {
+        return Kind::kClaim;
     }
     return (X509_get_extended_key_usage(certificate) & XKU_SSL_SERVER) != 0 ? Kind::kServer
                                                                             : Kind::kDevice;

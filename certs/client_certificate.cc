@@ -14,6 +14,7 @@
 #include "certs/tickets.h"
 #include "certs/trust.h"
 #include "core/base/check.h"
+#include "core/base/digits.h"
 
 namespace causeway::certs {
 namespace {
@@ -46,8 +47,7 @@ std::string lineage_key(X509* leaf, const Issuers& above, std::uint64_t context_
 
 // A CA's certificate may be made anew, or be signed by another CA too.
 bool is_same_authority(const X509* one, const X509* other) {
-    return X509_subject_name_cmp(one, other) == 0 &&
-           ASN1_STRING_cmp(X509_get0_pubkey_bitstr(one), X509_get0_pubkey_bitstr(other)) == 0;
+    return X509_subject_name_cmp(one, other) == 0 && have_same_key(one, other);
 }
 
 }  // namespace
@@ -70,6 +70,12 @@ struct ClientCertificate::Lineage {
         auto made = std::make_shared<Lineage>();
         made->context_id = extra->id;
         made->sibling = held(leaf);
+        for (const CertificatePtr& one : above) {
+            const Fingerprint fingerprint = fingerprint_of(one.get());
+            made->authorities.push_back(
+                to_hex(std::string(fingerprint.begin(), fingerprint.end())));
+        }
+        made->curve_order = curve_order_of(above);
         made->above = std::move(above);
         place = made;
         return made;
@@ -78,6 +84,8 @@ struct ClientCertificate::Lineage {
     std::uint64_t context_id = 0;  // of the handshake
     CertificatePtr sibling;        // The first one that came. It is only asked who has issued it.
     Issuers above;
+    std::vector<std::string> authorities;  // the fingerprints of `above`
+    Owned<BIGNUM, BN_free> curve_order;
 };
 
 void ClientCertificate::FreeSerial::operator()(asn1_string_st* serial) const {
@@ -88,6 +96,7 @@ ClientCertificate::ClientCertificate(x509_st* leaf, const stack_st_X509* chain, 
     : lineage_(Lineage::of(leaf, chain, made_by)),
       serial_(ASN1_INTEGER_dup(X509_get0_serialNumber(leaf))),
       fingerprint_(fingerprint_of(leaf)),
+      twin_hash_(twin_hash_of(leaf, lineage_->curve_order.get())),
       end_s_(static_cast<std::uint64_t>(
           std::max<std::int64_t>(seconds_of(X509_get0_notAfter(leaf)), 0))) {
     CW_CHECK(serial_ != nullptr);
@@ -99,10 +108,15 @@ bool ClientCertificate::trusted_by(SslContext* context) const {
     if (lineage_->context_id == extra->id || SSL_CTX_get_verify_mode(context) == SSL_VERIFY_NONE) {
         return true;
     }
+    const ClusterRules& cluster = extra->cluster;
+    if (cluster.is_revoked(short_hash_of(fingerprint_)) || cluster.is_revoked(twin_hash_)) {
+        return false;
+    }
     const Issuers& above = lineage_->above;
     for (std::size_t i = 0; i < above.size(); ++i) {
         X509* below = i == 0 ? lineage_->sibling.get() : above[i - 1].get();
-        if (find_revocation(extra->lists, below, above[i].get(),
+        if (cluster.refuses_authority(above[i].get()) ||
+            find_revocation(extra->lists, below, above[i].get(),
                             i == 0 ? serial_.get() : nullptr) != nullptr) {
             return false;
         }
@@ -113,6 +127,10 @@ bool ClientCertificate::trusted_by(SslContext* context) const {
                    return is_same_authority(authority.certificate.get(), one.get());
                });
     });
+}
+
+std::shared_ptr<const std::vector<std::string>> ClientCertificate::authorities() const {
+    return {lineage_, &lineage_->authorities};
 }
 
 bool ClientCertificate::expired() const {

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "certs/issue.h"
+#include "certs/lean_library.h"
 #include "certs/openssl.h"
 #include "certs/tickets.h"
 #include "certs/trust.h"
@@ -54,12 +55,13 @@ void rate_ccm8_by_its_key(SSL_CTX* context) {
     });
 }
 
-Result<Context> new_context(const SSL_METHOD* method, TlsVersion min_version) {
+Result<Context> new_context(const SSL_METHOD* method, TlsVersion min_version,
+                            OSSL_LIB_CTX* library = nullptr) {
     const int version = min_version == TlsVersion::kDtls12  ? DTLS1_2_VERSION
                         : min_version == TlsVersion::kTls13 ? TLS1_3_VERSION
                                                             : TLS1_2_VERSION;
     ERR_clear_error();
-    Context context(SSL_CTX_new(method), SSL_CTX_free);
+    Context context(SSL_CTX_new_ex(library, nullptr, method), SSL_CTX_free);
     SSL_CTX* raw = context.get();
     if (raw == nullptr || SSL_CTX_set_min_proto_version(raw, version) != 1 ||
         SSL_CTX_set_cipher_list(raw, kTls12Ciphers) != 1 ||
@@ -132,12 +134,13 @@ int choose_key_or_certificates(SSL* ssl, void* extra) {
 }
 
 Result<> verify_clients(SSL_CTX* context, const ServerTlsConfig& config,
-                        const Revocations& revocations) {
+                        const Revocations& revocations, ClusterRules cluster) {
     if (config.client_ca.empty()) {
         return fail("to verify client certificates, name the CA file that signed them");
     }
     if (auto trusted = trust(context, {config.client_ca, revocations.in_force(config.crls),
-                                       config.crl_required, true});
+                                       config.crl_required, true, std::move(cluster),
+                                       config.admits_ended_enrolled});
         !trusted) {
         return trusted;
     }
@@ -178,12 +181,13 @@ Result<std::shared_ptr<SslContext>> make_server_context(const ServerTlsConfig& c
     });
 }
 
-Result<std::shared_ptr<SslContext>> make_server_context(const ServerTlsConfig& config,
-                                                        const Shown& shown,
-                                                        const Revocations& revocations) {
+namespace {
+
+Result<Context> server_context(const ServerTlsConfig& config, const Shown& shown,
+                               const Revocations& revocations, ClusterRules cluster) {
     auto context = new_context(
         config.min_version == TlsVersion::kDtls12 ? DTLS_server_method() : TLS_server_method(),
-        config.min_version);
+        config.min_version, config.verify != Verify::kNone ? lean_library() : nullptr);
     if (!context) {
         return context;
     }
@@ -196,22 +200,21 @@ Result<std::shared_ptr<SslContext>> make_server_context(const ServerTlsConfig& c
         }
     }
     if (made && config.verify != Verify::kNone) {
-        made = verify_clients(raw, config, revocations);
+        made = verify_clients(raw, config, revocations, std::move(cluster));
     }
     if (!made) {
         return tl::unexpected(made.error());
     }
-    SSL_CTX_set_num_tickets(raw, 1);
+    SSL_CTX_set_num_tickets(raw, config.tickets ? 1 : 0);
+    SSL_CTX_set_options(raw, config.tickets ? 0 : SSL_OP_NO_TICKET);
     SSL_CTX_set_timeout(raw, kSessionLifetimeS);
     SSL_CTX_set_session_id_context(raw, kSessionIdContext, sizeof(kSessionIdContext) - 1);
     limit_resumption(raw);
     return context;
 }
 
-namespace {
-
 Result<Context> client_context(const ClientTlsConfig& config, const Shown& shown,
-                               const Revocations& revocations) {
+                               const Revocations& revocations, ClusterRules cluster = {}) {
     auto context = new_context(TLS_client_method(), config.min_version);
     if (!context) {
         return context;
@@ -223,7 +226,10 @@ Result<Context> client_context(const ClientTlsConfig& config, const Shown& shown
         }
     }
     if (!config.ca.empty()) {
-        if (auto trusted = trust(raw, {config.ca, revocations.in_force(config.crls)}); !trusted) {
+        if (auto trusted = trust(raw, {.ca = config.ca,
+                                       .lists = revocations.in_force(config.crls),
+                                       .cluster = std::move(cluster)});
+            !trusted) {
             return tl::unexpected(trusted.error());
         }
     } else if (SSL_CTX_set_default_verify_paths(raw) != 1) {
@@ -233,7 +239,22 @@ Result<Context> client_context(const ClientTlsConfig& config, const Shown& shown
     return context;
 }
 
+ClusterRules rules_of_links(const Identity& own, const Revocations& revocations) {
+    std::vector<X509*> chain{own.certificate.get()};
+    for (int i = 0; i < sk_X509_num(own.chain); ++i) {
+        chain.push_back(sk_X509_value(own.chain, i));
+    }
+    return {revocations.cluster_trust(), Peers::kNodes, chain};
+}
+
 }  // namespace
+
+Result<std::shared_ptr<SslContext>> make_server_context(const ServerTlsConfig& config,
+                                                        const Shown& shown,
+                                                        const Revocations& revocations) {
+    const Peers peers = config.for_devices ? Peers::kDevices : Peers::kOperators;
+    return server_context(config, shown, revocations, {revocations.cluster_trust(), peers});
+}
 
 Result<std::shared_ptr<SslContext>> make_client_context(const ClientTlsConfig& config) {
     if (config.certificate.empty() != config.private_key.empty()) {
@@ -279,22 +300,21 @@ Result<PeerContexts> make_peer_contexts(const PeerTlsConfig& config, const Shown
     if (!config.crl.empty()) {
         server.crls.push_back(config.crl);
     }
+    server.tickets = false;  // A resumed session's certificate would not be looked at again.
     ClientTlsConfig client{config.ca, config.certificate, config.private_key, TlsVersion::kTls13};
     client.crls = server.crls;
-    auto accepting = make_server_context(server, shown, revocations);
+    const Identity& own = *shown.all.front();
+    auto accepting = server_context(server, shown, revocations, rules_of_links(own, revocations));
     if (!accepting) {
         return tl::unexpected(accepting.error());
     }
-    auto dialing = client_context(client, shown, revocations);
+    auto dialing = client_context(client, shown, revocations, rules_of_links(own, revocations));
     if (!dialing) {
         return tl::unexpected(dialing.error());
     }
-    // A resumed session would be one whose certificate is not looked at again.
-    if (SSL_CTX_set_num_tickets(accepting->get(), 0) != 1 ||
-        SSL_CTX_set_purpose(accepting->get(), X509_PURPOSE_SSL_SERVER) != 1) {
+    if (SSL_CTX_set_purpose(accepting->get(), X509_PURPOSE_SSL_SERVER) != 1) {
         return fail("cannot set up TLS between nodes: " + openssl_reason());
     }
-    SSL_CTX_set_options(accepting->get(), SSL_OP_NO_TICKET);
     return PeerContexts{std::move(*accepting), std::move(*dialing)};
 }
 

@@ -61,6 +61,12 @@ struct ServerTlsConfig {
     // the others' session tickets. Empty: the keys are of this one alone.
     std::string ticket_secret{};
     bool ended_too = false;  // Show a certificate whatever its dates say.
+    // Its clients are devices, so it accepts the cluster's issuers (certs/cluster_trust.h).
+    bool for_devices = false;
+    // With `for_devices`: a client's own certificate may have ended, if it has kEnrolledUri and is
+    // of an issuer that is not retired. The caller must then look at its end.
+    bool admits_ended_enrolled = false;
+    bool tickets = true;  // False: no session is resumed.
 };
 
 struct ClientTlsConfig {
@@ -100,7 +106,6 @@ struct TicketKeys {
     unsigned char bytes[80] = {};
 };
 TicketKeys random_ticket_keys();
-void use_ticket_keys(SslContext* context, const TicketKeys& keys);
 // Effect: new tickets have the first of `keys`, one at least. Tickets of the others are taken, and
 // replaced.
 void use_ticket_keys(SslContext* context, std::vector<TicketKeys> keys);

@@ -323,9 +323,4 @@ TicketKeys random_ticket_keys() {
     return keys;
 }
 
-void use_ticket_keys(SslContext* context, const TicketKeys& keys) {
-    TicketKeys copy = keys;
-    SSL_CTX_set_tlsext_ticket_keys(context, copy.bytes, sizeof(copy.bytes));
-}
-
 }  // namespace causeway::certs

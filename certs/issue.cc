@@ -2,7 +2,6 @@
 #include "certs/issue.h"
 
 #include <arpa/inet.h>
-#include <openssl/err.h>
 #include <openssl/x509v3.h>
 
 #include <algorithm>
@@ -10,13 +9,13 @@
 #include <filesystem>
 
 #include "certs/authority.h"
+#include "certs/cluster_trust.h"
 #include "certs/files.h"
+#include "certs/issuer.h"
 #include "certs/openssl.h"
 
 namespace causeway::certs {
 namespace {
-
-constexpr std::size_t kCommonNameBytesMax = 64;  // ub-common-name of X.520.
 
 Result<> check_common_name(std::string_view name, std::string_view what) {
     if (name.empty() || name.size() > kCommonNameBytesMax) {
@@ -37,19 +36,17 @@ bool is_made_of(std::string_view name, std::size_t bytes_max, std::string_view s
     });
 }
 
+bool is_registry_name(std::string_view name) { return is_made_of(name, 64, "_.:-"); }
+
 bool is_device_key(std::string_view id) {
-    const auto is_name = [](std::string_view name) { return is_made_of(name, 64, "_.:-"); };
     const std::size_t slash = id.find('/');
-    return slash != std::string_view::npos && is_name(id.substr(0, slash)) &&
-           is_name(id.substr(slash + 1));
+    return slash != std::string_view::npos && is_registry_name(id.substr(0, slash)) &&
+           is_registry_name(id.substr(slash + 1));
 }
 
 Result<> check_device_id(std::string_view id) {
-    if (id.starts_with(kNodePrefix) || id.starts_with(kOperatorPrefix)) {
-        return fail(
-            "a device id must not begin with node: or operator: (only these have such names)");
-    }
-    return is_device_key(id) ? Result<>() : check_common_name(id, "the device id");
+    return check_not_reserved(id).and_then(
+        [id] { return is_device_key(id) ? Result<>() : check_common_name(id, "the device id"); });
 }
 
 Result<> check_plain_name(std::string_view name, std::string_view prefix, std::string_view whose) {
@@ -81,44 +78,35 @@ Result<std::string> alternative_names(const std::vector<std::string>& names) {
     return text;
 }
 
-std::vector<std::pair<int, std::string>> ca_extensions(int path_length) {
-    return {{NID_basic_constraints, "critical,CA:TRUE,pathlen:" + std::to_string(path_length)},
-            {NID_key_usage, "critical,keyCertSign,cRLSign"},
-            {NID_subject_key_identifier, "hash"}};
-}
-
-std::vector<std::pair<int, std::string>> leaf_extensions(const char* usage) {
-    return {{NID_basic_constraints, "critical,CA:FALSE"},
-            {NID_ext_key_usage, usage},
-            {NID_subject_key_identifier, "hash"},
-            {NID_authority_key_identifier, "keyid"}};
-}
-
-// Leaves the CN of a name that is too long for one to the URI.
-std::string common_name_for(std::string_view device_id) {
-    return std::string(device_id.size() <= kCommonNameBytesMax ? device_id : std::string_view{});
-}
-
-std::vector<std::pair<int, std::string>> device_extensions(std::string_view device_id) {
-    auto extensions = leaf_extensions("clientAuth");
-    if (is_device_key(device_id)) {
-        // «RFC 5280» §4.1.2.6: critical without a subject.
-        const char* critical = device_id.size() > kCommonNameBytesMax ? "critical," : "";
-        extensions.emplace_back(
-            NID_subject_alt_name,
-            critical + std::string("URI:") + std::string(kDeviceUri) + std::string(device_id));
-    }
-    return extensions;
+std::vector<std::string> device_uris(std::string_view device_id) {
+    return is_device_key(device_id) ? std::vector{std::string(kDeviceUri).append(device_id)}
+                                    : std::vector<std::string>();
 }
 
 struct Leaf {
     std::string common_name;
-    std::vector<std::pair<int, std::string>> extensions;
+    Extensions extensions;
     IssuedFiles files;
     Kind kind = Kind::kDevice;
+    std::vector<std::string> uris{};
 };
 
-Result<IssuedFiles> issue(const std::string& dir, Leaf leaf, const IssueOptions& options) {
+Leaf device_leaf(std::string_view device_id, IssuedFiles files) {
+    return {common_name_for(device_id), leaf_extensions("clientAuth"), std::move(files),
+            Kind::kDevice, device_uris(device_id)};
+}
+
+Result<CertificatePtr> sign_leaf(const Authority& authority, Leaf leaf, EVP_PKEY* key,
+                                 const IssueOptions& options) {
+    leaf.extensions.push_back(key_usage_of(key));
+    // On a listener that has a product, any CN is the name of a device.
+    const int name_nid = leaf.kind == Kind::kClaim ? NID_organizationalUnitName : NID_commonName;
+    return sign(Draft{std::move(leaf.common_name), key, authority.certificate.get(),
+                      authority.key.get(), options.backdate_s, options.days,
+                      std::move(leaf.extensions), nullptr, std::move(leaf.uris), name_nid});
+}
+
+Result<IssuedFiles> issue(const std::string& dir, const Leaf& leaf, const IssueOptions& options) {
     const auto authority = read_authority(dir);
     if (!authority) {
         return tl::unexpected(authority.error());
@@ -133,10 +121,7 @@ Result<IssuedFiles> issue(const std::string& dir, Leaf leaf, const IssueOptions&
     if (!key) {
         return tl::unexpected(key.error());
     }
-    leaf.extensions.push_back(key_usage_of(key->get()));
-    const auto certificate = sign(
-        Draft{std::move(leaf.common_name), key->get(), authority->certificate.get(),
-              authority->key.get(), options.backdate_s, options.days, std::move(leaf.extensions)});
+    const auto certificate = sign_leaf(*authority, leaf, key->get(), options);
     if (!certificate) {
         return tl::unexpected(certificate.error());
     }
@@ -147,30 +132,6 @@ Result<IssuedFiles> issue(const std::string& dir, Leaf leaf, const IssueOptions&
                               {authority->chain, options.force});
         })
         .map([&] { return leaf.files; });
-}
-
-Result<std::string> requested_name(X509_REQ* request) {
-    std::string name = common_name_of(X509_REQ_get_subject_name(request));
-    if (name.empty()) {
-        return fail("the signing request names no device: give it a CN, or say the device id");
-    }
-    return name;
-}
-
-Result<> check_request(X509_REQ* request) {
-    EVP_PKEY* key = X509_REQ_get0_pubkey(request);
-    if (key == nullptr || X509_REQ_verify(request, key) != 1) {
-        ERR_clear_error();
-        return fail("the signing request's signature is wrong; make it anew with the device's key");
-    }
-    const int type = EVP_PKEY_get_base_id(key);
-    const bool strong = (type == EVP_PKEY_EC && EVP_PKEY_get_bits(key) >= 256) ||
-                        (type == EVP_PKEY_RSA && EVP_PKEY_get_bits(key) >= 2048) ||
-                        type == EVP_PKEY_ED25519;
-    if (!strong) {
-        return fail("the signing request's key is too weak; use EC P-256, Ed25519 or RSA 2048");
-    }
-    return {};
 }
 
 }  // namespace
@@ -206,29 +167,23 @@ Result<IssuedFiles> init_intermediate(const std::string& dir, const std::string&
     if (!authority) {
         return tl::unexpected(authority.error());
     }
-    const long depth = X509_get_pathlen(authority->certificate.get());
-    if (depth == 0) {
-        return fail("the CA in " + parent +
-                    " may not sign other CAs; make one with --path-length 1 or more");
-    }
     // A revocation list is found by its CA's name.
     if (options.common_name ==
         common_name_of(X509_get_subject_name(authority->certificate.get()))) {
         return fail("the CA needs a name of its own, other than its parent's: --name");
     }
-    const auto key = make_folder(dir).and_then([&] { return new_key(options.key); });
+    const auto key = new_key(options.key);
     if (!key) {
         return tl::unexpected(key.error());
     }
-    Draft draft;
-    draft.common_name = options.common_name;
-    draft.public_key = key->get();
-    draft.issuer = authority->certificate.get();
-    draft.issuer_key = authority->key.get();
-    draft.days = options.days;
-    draft.extensions = ca_extensions(depth < 0 ? options.path_length : static_cast<int>(depth) - 1);
-    draft.extensions.emplace_back(NID_authority_key_identifier, "keyid");
-    const auto certificate = sign(draft);
+    const long depth = X509_get_pathlen(authority->certificate.get());
+    const int path_length = depth < 0 ? options.path_length : static_cast<int>(depth) - 1;
+    const auto certificate =
+        draft_below(*authority, key->get(), path_length).and_then([&](Draft draft) {
+            draft.common_name = options.common_name;
+            draft.days = options.days;
+            return make_folder(dir).and_then([&] { return sign(draft); });
+        });
     if (!certificate) {
         return tl::unexpected(certificate.error());
     }
@@ -259,7 +214,7 @@ Result<IssuedFiles> issue_server(const std::string& dir, const std::vector<std::
               {dir + "/server.crt", dir + "/server.key"},
               Kind::kServer};
     leaf.extensions.emplace_back(NID_subject_alt_name, *alternatives);
-    return issue(dir, std::move(leaf), options);
+    return issue(dir, leaf, options);
 }
 
 Result<IssuedFiles> issue_node(const std::string& dir, std::string_view name,
@@ -281,7 +236,7 @@ Result<IssuedFiles> issue_node(const std::string& dir, std::string_view name,
     if (!alternatives->empty()) {
         leaf.extensions.emplace_back(NID_subject_alt_name, *alternatives);
     }
-    return issue(dir, std::move(leaf), options);
+    return issue(dir, leaf, options);
 }
 
 Result<IssuedFiles> issue_operator(const std::string& dir, std::string_view name,
@@ -304,38 +259,50 @@ Result<IssuedFiles> issue_device(const std::string& dir, std::string_view device
         return tl::unexpected(named.error());
     }
     const std::string path = dir + "/devices/" + file_name_of(device_id);
-    return issue(dir,
-                 Leaf{common_name_for(device_id),
-                      device_extensions(device_id),
-                      {path + ".crt", path + ".key"},
-                      Kind::kDevice},
-                 options);
+    return issue(dir, device_leaf(device_id, {path + ".crt", path + ".key"}), options);
+}
+
+Result<IssuedFiles> issue_claim(const std::string& dir, std::string_view product,
+                                const IssueOptions& options) {
+    if (!is_registry_name(product)) {
+        return fail("a product's name must have 1 to 64 letters, digits, '-', '_', '.' or ':'");
+    }
+    const auto issued = read_issued(dir);
+    if (!issued) {
+        return tl::unexpected(issued.error());
+    }
+    Leaf leaf{{}, leaf_extensions("clientAuth"), {}, Kind::kClaim};
+    leaf.uris.push_back(std::string(kClaimUri).append(product));
+    // The files of an earlier claim may have gone to the factory, but the ledger still has it.
+    for (std::size_t count = 1;; ++count) {
+        const std::string number = std::to_string(count);
+        const std::string path = dir + "/claims/" + file_name_of(product).append("-" + number);
+        leaf.common_name = ("Causeway claim " + number).append(" for ").append(product);
+        leaf.common_name.resize(std::min(leaf.common_name.size(), kCommonNameBytesMax));
+        leaf.files = {path + ".crt", path + ".key"};
+        if (std::ranges::count(*issued, "OU=" + leaf.common_name, &Issued::name) == 0 &&
+            check_free(leaf.files.certificate, false)) {
+            return issue(dir, leaf, options);
+        }
+    }
 }
 
 Result<std::string> sign_csr(const std::string& dir, std::string_view csr_pem,
                              std::string_view device_id, const IssueOptions& options) {
-    const RequestPtr request = parse_request(csr_pem);
-    if (request == nullptr) {
-        return fail("not a PEM certificate signing request: " + openssl_reason());
+    const auto request = read_signing_request(csr_pem);
+    if (!request) {
+        return tl::unexpected(request.error());
     }
-    if (auto good = check_request(request.get()); !good) {
-        return tl::unexpected(good.error());
+    const std::string_view name = device_id.empty() ? request->common_name : device_id;
+    if (name.empty()) {
+        return fail("the signing request names no device: give it a CN, or say the device id");
     }
-    auto name = device_id.empty() ? requested_name(request.get())
-                                  : Result<std::string>(std::string(device_id));
-    if (!name) {
-        return name;
-    }
-    const auto authority = check_device_id(*name).and_then([&] { return read_authority(dir); });
+    const auto authority = check_device_id(name).and_then([&] { return read_authority(dir); });
     if (!authority) {
         return tl::unexpected(authority.error());
     }
-    EVP_PKEY* key = X509_REQ_get0_pubkey(request.get());
-    auto extensions = device_extensions(*name);
-    extensions.push_back(key_usage_of(key));
     const auto certificate =
-        sign(Draft{common_name_for(*name), key, authority->certificate.get(), authority->key.get(),
-                   options.backdate_s, options.days, std::move(extensions)});
+        sign_leaf(*authority, device_leaf(name, {}), request->key.get(), options);
     if (!certificate) {
         return tl::unexpected(certificate.error());
     }

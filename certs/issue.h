@@ -8,6 +8,7 @@
 //   ca.crl                    what it has revoked
 //   server.crt, server.key
 //   nodes/<name>.crt, .key, devices/<id>.crt, .key, operators/<name>.crt, .key
+//   claims/<product>-<number>.crt, .key
 //   issued.tsv, revoked.tsv   what it has signed and revoked: the source of ca.crl
 // Characters of an id that are not letters, digits, '-', '_' or '.' become '_' in file names. Keys
 // have mode 0600 and are refused with any other; every file is written beside its place, synced and
@@ -89,14 +90,20 @@ inline constexpr std::string_view kDeviceUri = "urn:causeway:device:";
 Result<IssuedFiles> issue_device(const std::string& dir, std::string_view device_id,
                                  const IssueOptions& options = {});
 
+// Effect: a claim certificate, which many devices of the product may share to enrol, under the next
+// free number. Its URI is kClaimUri and the product. It has no CN, and so names no device, node or
+// operator: its subject is like «OU=Causeway claim 1 for pump».
+Result<IssuedFiles> issue_claim(const std::string& dir, std::string_view product,
+                                const IssueOptions& options = {});
+
 // Effect: returns a device certificate (PEM, with the CA's chain) for the key of `csr_pem`. CN =
 // `device_id`, or what the request says if that is empty; nothing else is taken from the request.
-// Refused: a request whose signature does not prove its key, keys below EC P-256 or RSA 2048, a
-// node's or operator's name. Writes nothing but the list of what was issued.
+// Refused: what read_signing_request() refuses, and a node's or operator's name. Writes nothing but
+// the list of what was issued.
 Result<std::string> sign_csr(const std::string& dir, std::string_view csr_pem,
                              std::string_view device_id, const IssueOptions& options = {});
 
-// Effect: writes a certificate (and its chain), at once or not at all. A file that is there is
+// Effect: writes a certificate with its chain, or a list, at once or not at all. An existing file is
 // replaced if it is empty or a certificate for the same key or name, else only with `force`; one
 // with a private key never. What is no regular file (a pipe) is written to.
 Result<> write_certificate(const std::string& path, const std::string& pem, bool force);
@@ -136,7 +143,7 @@ enum class Standing : std::uint8_t { kValid, kExpired, kRevoked, kReplaced };
 struct Listed {
     std::string serial;
     std::int64_t not_after = 0;  // seconds since 1970
-    std::string kind;            // ca, crl, server, node, device, operator
+    std::string kind;            // ca, crl, server, node, device, operator, claim
     std::string name;            // the CN
     Standing standing = Standing::kValid;
 };

@@ -113,14 +113,20 @@ Result<KeyPtr> read_key(const std::string& path, std::string_view what) {
     return key;
 }
 
-RequestPtr parse_request(std::string_view pem) {
-    return RequestPtr(PEM_read_bio_X509_REQ(reading(pem).get(), nullptr, no_password, nullptr));
-}
-
 CertificatePtr parse_certificate(std::string_view pem) {
     CertificatePtr found(PEM_read_bio_X509(reading(pem).get(), nullptr, nullptr, nullptr));
     ERR_clear_error();
     return found;
+}
+
+std::vector<CertificatePtr> parse_certificates(std::string_view pem) {
+    std::vector<CertificatePtr> all;
+    const BioPtr text = reading(pem);
+    while (X509* one = PEM_read_bio_X509(text.get(), nullptr, no_password, nullptr)) {
+        all.emplace_back(one);
+    }
+    ERR_clear_error();
+    return all;
 }
 
 std::string to_pem(X509* certificate) {
@@ -206,6 +212,10 @@ std::string date_text(const ASN1_TIME* time) {
     const BioPtr text(BIO_new(BIO_s_mem()));
     ASN1_TIME_print(text.get(), time);
     return contents(text.get());
+}
+
+bool have_same_key(const X509* one, const X509* other) {
+    return ASN1_STRING_cmp(X509_get0_pubkey_bitstr(one), X509_get0_pubkey_bitstr(other)) == 0;
 }
 
 bool has_signed(X509* issuer, X509* certificate) {

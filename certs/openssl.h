@@ -50,9 +50,10 @@ Result<std::vector<CertificatePtr>> read_certificates(const std::string& path,
 Result<KeyPtr> read_key(const std::string& path, std::string_view what);
 // Every revocation list of a file, in PEM or DER; at least one.
 Result<std::vector<CrlPtr>> read_crls(const std::string& path);
-RequestPtr parse_request(std::string_view pem);
 // The first certificate of the text; null: there is none.
 CertificatePtr parse_certificate(std::string_view pem);
+// Those of the text, up to the first that cannot be read.
+std::vector<CertificatePtr> parse_certificates(std::string_view pem);
 std::string to_pem(X509* certificate);
 std::string to_pem(EVP_PKEY* key);
 std::string to_pem(X509_CRL* crl);
@@ -75,6 +76,9 @@ std::string common_name_of(const X509_NAME* name);
 std::string name_text(const X509_NAME* name);
 // Such as "Jan  5 03:00:00 2027 GMT".
 std::string date_text(const ASN1_TIME* time);
+// What the CN of the CAs that make_issuer() writes begins with.
+inline constexpr std::string_view kIssuerNamePrefix = "Causeway device issuer";
+bool have_same_key(const X509* one, const X509* other);
 // Whether `issuer` has issued the certificate, by names, key identifiers and signature.
 bool has_signed(X509* issuer, X509* certificate);
 // Of the certificates behind the first, its issuer that ends last; null: none is its issuer.

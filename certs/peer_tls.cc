@@ -146,6 +146,12 @@ std::vector<std::string> PeerTls::warnings(std::int64_t now_s, int days) const {
         named.push_back(config_.crl);
     }
     append_unnamed_lists(contexts_.server.get(), config_.ca, named, lines);
+    for (const CertificatePtr& issuer : extra_of(contexts_.server.get())->cluster.excepted()) {
+        lines.push_back("certificate " + config_.certificate + " is of the devices' issuer " +
+                        name_text(X509_get_subject_name(issuer.get())) +
+                        ", so nodes of other CAs refuse it; give all nodes certificates of "
+                        "another CA with: causeway cert issue-node");
+    }
     append_doubts(contexts_.server.get(), config_, *shown_, lines);
     return lines;
 }

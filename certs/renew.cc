@@ -69,7 +69,7 @@ Result<> write_certificate(const std::string& path, const std::string& pem, bool
         out.close();
         return out ? Result<>() : fail("cannot write " + path);
     }
-    const auto old = read_file(path, "file");
+    const auto old = read_file(path, "file", {.bytes_max = kListBytesMax});
     if (!old) {
         return tl::unexpected(old.error());
     }

@@ -7,6 +7,7 @@
 #include <set>
 
 #include "certs/decode.h"
+#include "certs/fetched_lists.h"
 #include "certs/files.h"
 #include "certs/revocation_list.h"
 #include "certs/watch.h"
@@ -52,6 +53,9 @@ Result<Lists> parse_lists(const std::string& path, const Lists& known,
     if (!objects) {
         std::error_code unknown;
         const bool missing = !std::filesystem::exists(path, unknown) && !unknown;
+        if (missing && path.ends_with(kFetchedListsSuffix)) {
+            return Lists();
+        }
         return fail(objects.error().message +
                     (missing ? "; make one with: causeway cert crl" : ""));
     }
@@ -222,6 +226,13 @@ bool Revocations::is_reading(std::span<const std::string> files, const std::stri
         any = any || source.reading.valid();
     }
     return any;
+}
+
+void Revocations::set_cluster_trust(ClusterTrust trust) {
+    if (trust != cluster_trust_) {
+        cluster_trust_ = std::move(trust);
+        ++version_;
+    }
 }
 
 bool Revocations::take_activity() {

@@ -16,6 +16,7 @@
 #include <utility>
 #include <vector>
 
+#include "certs/cluster_trust.h"
 #include "core/base/result.h"
 
 namespace causeway::certs {
@@ -38,14 +39,19 @@ public:
     // As load(), but a file that cannot be read counts with what it last had, if that is known.
     Result<> load_or_recall(std::span<const std::string> files, const std::string& ca);
 
+    // Effect: contexts that are made from now on go by it. It changes version() if it differs.
+    void set_cluster_trust(ClusterTrust trust);
+    [[nodiscard]] const ClusterTrust& cluster_trust() const { return cluster_trust_; }
+
     // All lists. Those that `files` hold now are marked as named.
     [[nodiscard]] std::vector<ListInForce> in_force(std::span<const std::string> files) const;
     // Of the lists that `files` hold now. Nodes with the same files have the same hash.
     [[nodiscard]] std::uint64_t hash_of(std::span<const std::string> files) const;
-    // Changes whenever in_force() does.
+    // Changes whenever in_force() or cluster_trust() does.
     [[nodiscard]] std::uint64_t version() const { return version_; }
     // Whether a file is being read in the background, or version() has changed since the last call.
     [[nodiscard]] bool take_activity();
+    [[nodiscard]] const std::string& folder() const { return folder_; }
     // Why lists that are in force would not outlive the process; empty: they would.
     [[nodiscard]] std::string fault() const;
     // Effect: takes what the background has read, and tries again every 10 s to store what could
@@ -79,6 +85,7 @@ private:
     std::string folder_;
     bool recalled_ = false;
     std::map<std::string, Source> sources_;  // by a hash of the path, which also names its copies
+    ClusterTrust cluster_trust_;
     std::uint64_t version_ = 0;
     std::uint64_t version_taken_ = 0;
 };

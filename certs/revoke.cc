@@ -11,6 +11,7 @@
 
 #include "certs/authority.h"
 #include "certs/files.h"
+#include "certs/issuer.h"
 
 namespace causeway::certs {
 namespace {
@@ -123,7 +124,7 @@ bool add_entry(X509_CRL* crl, const Revoked& revoked) {
 }
 
 // Above that of the list before, and above what a lost one may have had.
-bool set_number(X509_CRL* crl, const std::string& path, std::int64_t now) {
+std::int64_t next_list_number(const std::string& path, std::int64_t now) {
     std::int64_t number = now;
     if (const auto old = read_crls(path)) {
         const Owned<ASN1_INTEGER, ASN1_INTEGER_free> text(static_cast<ASN1_INTEGER*>(
@@ -133,6 +134,10 @@ bool set_number(X509_CRL* crl, const std::string& path, std::int64_t now) {
             number = std::max(number, before + 1);
         }
     }
+    return number;
+}
+
+bool set_number(X509_CRL* crl, std::int64_t number) {
     const Owned<ASN1_INTEGER, ASN1_INTEGER_free> value(ASN1_INTEGER_new());
     return value != nullptr && ASN1_INTEGER_set_int64(value.get(), number) == 1 &&
            X509_CRL_add1_ext_i2d(crl, NID_crl_number, value.get(), 0, 0) == 1;
@@ -147,6 +152,9 @@ bool set_times(X509_CRL* crl, std::int64_t now, int days) {
 }
 
 bool name_key(X509_CRL* crl, X509* issuer) {
+    if (X509_get0_subject_key_id(issuer) == nullptr) {
+        return true;
+    }
     X509V3_CTX context;
     X509V3_set_ctx(&context, issuer, nullptr, nullptr, crl, 0);
     const Owned<X509_EXTENSION, X509_EXTENSION_free> made(
@@ -180,32 +188,44 @@ std::vector<Revoked> entries_of(const std::vector<CrlPtr>& lists, X509* authorit
 
 // The folder is locked.
 Result<std::string> make_crl(const Authority& authority, int days) {
-    const auto revoked = all_revoked(authority.dir);
+    auto revoked = all_revoked(authority.dir);
     if (!revoked) {
         return tl::unexpected(revoked.error());
     }
-    ERR_clear_error();
     const std::string path = authority.dir + "/ca.crl";
     const std::int64_t now = ::time(nullptr);
-    const CrlPtr crl(X509_CRL_new());
-    X509_CRL* raw = crl.get();
-    X509* issuer = authority.certificate.get();
-    bool made = raw != nullptr && X509_CRL_set_version(raw, X509_CRL_VERSION_2) == 1 &&
-                X509_CRL_set_issuer_name(raw, X509_get_subject_name(issuer)) == 1 &&
-                set_times(raw, now, days) && name_key(raw, issuer) && set_number(raw, path, now);
-    for (const Revoked& one : *revoked) {
-        if (one.not_after == 0 || one.not_after + kKeptAfterExpiryS > now) {
-            made = made && add_entry(raw, one);
-        }
+    std::erase_if(*revoked, [now](const Revoked& one) {
+        return one.not_after != 0 && one.not_after + kKeptAfterExpiryS <= now;
+    });
+    const auto crl = sign_list(authority, *revoked, days, next_list_number(path, now));
+    if (!crl) {
+        return tl::unexpected(crl.error());
     }
-    if (!made || X509_CRL_sort(raw) != 1 ||
-        X509_CRL_sign(raw, authority.key.get(), digest_for(authority.key.get())) <= 0) {
-        return fail("cannot make the revocation list: " + openssl_reason());
-    }
-    return write_file(path, to_pem(raw), {0644, true}).map([&] { return path; });
+    return write_file(path, to_pem(crl->get()), {0644, true}).map([&] { return path; });
 }
 
 }  // namespace
+
+bool is_revocation_reason(std::string_view word) { return reason_of(word) != nullptr; }
+
+Result<CrlPtr> sign_list(const Authority& authority, std::span<const Revoked> revoked, int days,
+                         std::int64_t number) {
+    ERR_clear_error();
+    CrlPtr crl(X509_CRL_new());
+    X509_CRL* raw = crl.get();
+    X509* issuer = authority.certificate.get();
+    const bool made =
+        raw != nullptr && X509_CRL_set_version(raw, X509_CRL_VERSION_2) == 1 &&
+        X509_CRL_set_issuer_name(raw, X509_get_subject_name(issuer)) == 1 &&
+        set_times(raw, ::time(nullptr), days) && name_key(raw, issuer) && set_number(raw, number) &&
+        std::ranges::all_of(revoked, [raw](const Revoked& one) { return add_entry(raw, one); }) &&
+        X509_CRL_sort(raw) == 1 &&
+        X509_CRL_sign(raw, authority.key.get(), digest_for(authority.key.get())) > 0;
+    if (!made) {
+        return fail("cannot make the revocation list: " + openssl_reason());
+    }
+    return crl;
+}
 
 Result<std::vector<Revoked>> all_revoked(const std::string& dir) {
     auto all = read_revoked(dir);
@@ -241,7 +261,7 @@ Result<std::vector<Revoked>> all_revoked(const std::string& dir) {
 
 Result<std::vector<std::string>> revoke(const std::string& dir, const RevokeTarget& target,
                                         const RevokeOptions& options) {
-    if (reason_of(options.reason) == nullptr) {
+    if (!is_revocation_reason(options.reason)) {
         std::string words;
         for (const Reason& reason : kReasons) {
             words += (words.empty() ? "" : ", ") + std::string(reason.word);

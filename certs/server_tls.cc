@@ -83,14 +83,6 @@ bool ServerTls::is_reading() {
 
 bool ServerTls::is_early() const { return shown_->is_early(); }
 
-std::int64_t ServerTls::authorities_end_s(std::int64_t now_s) const {
-    return certs::authorities_end_s(context_.get(), now_s);
-}
-
-std::int64_t ServerTls::required_lists_end_s(std::int64_t now_s) const {
-    return certs::required_lists_end_s(context_.get(), now_s);
-}
-
 Result<> ServerTls::choose_ticket_keys(SslContext* context, std::uint64_t trust,
                                        std::int64_t now_s) {
     if (config_.ticket_secret.empty()) {
@@ -98,7 +90,7 @@ Result<> ServerTls::choose_ticket_keys(SslContext* context, std::uint64_t trust,
             ticket_keys_ = random_ticket_keys();
             ticket_keys_at_s_ = now_s;
         }
-        use_ticket_keys(context, ticket_keys_);
+        use_ticket_keys(context, {ticket_keys_});
         return {};
     }
     const auto secret = read_ticket_secret(config_.ticket_secret);

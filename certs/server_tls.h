@@ -55,12 +55,10 @@ public:
     // Whether refresh() should be put off, because a large list is being read in the background.
     // Effect: begins that reading if the list has changed.
     [[nodiscard]] bool is_reading();
+    // Whether the node has revocations or issuers that context() lacks.
+    [[nodiscard]] bool has_new_lists() const;
     // Whether it shows a certificate that has not begun by this machine's clock.
     [[nodiscard]] bool is_early() const;
-    // When clients begin to be refused because their CA ends, or because a required list does, in
-    // seconds since 1970; the largest number: that is not in sight.
-    [[nodiscard]] std::int64_t authorities_end_s(std::int64_t now_s) const;
-    [[nodiscard]] std::int64_t required_lists_end_s(std::int64_t now_s) const;
 
     // What an operator should know, a line each: lists that are due, CAs without one, certificates
     // that end within `days`, and what certs/doubts.h finds.
@@ -74,7 +72,6 @@ private:
     [[nodiscard]] std::vector<std::string> files() const;
     [[nodiscard]] std::string stamps() const;
     [[nodiscard]] std::uint64_t trust_hash() const;
-    [[nodiscard]] bool has_new_lists() const;
 
     ServerTlsConfig config_;
     Prepare prepare_;

@@ -1,6 +1,7 @@
 #include "certs/tickets.h"
 
 #include <openssl/core_names.h>
+#include <openssl/err.h>
 #include <openssl/evp.h>
 #include <openssl/kdf.h>
 #include <openssl/params.h>
@@ -12,10 +13,12 @@
 #include <cstring>
 #include <ctime>
 #include <memory>
+#include <span>
 #include <utility>
 #include <vector>
 
 #include "certs/files.h"
+#include "certs/lean_library.h"
 #include "certs/openssl.h"
 #include "certs/trust.h"
 #include "core/base/check.h"
@@ -35,6 +38,7 @@ enum Answer : int { kError = -1, kUnknown = 0, kGood = 1, kReplace = 2 };  // Op
 
 int on_ticket_key(SSL* ssl, unsigned char* name, unsigned char* iv, EVP_CIPHER_CTX* cipher,
                   EVP_MAC_CTX* mac, int encrypt) {
+    decode_keys_again();
     ContextExtra* extra = extra_of(SSL_get_SSL_CTX(ssl));
     if (extra == nullptr || extra->ticket_keys.empty()) {
         return kError;
@@ -65,65 +69,89 @@ int on_ticket_key(SSL* ssl, unsigned char* name, unsigned char* iv, EVP_CIPHER_C
         EVP_MAC_CTX_set_params(mac, params) != 1) {
         return kError;
     }
-    // In TLS 1.3 a ticket is for one use, and OpenSSL replaces those of its own keys by itself.
+    if (encrypt == 0) {
+        skip_decoding_keys();  // until on_ticket()
+    }
+    // In TLS 1.3 a ticket is for one use.
     const bool once = SSL_version(ssl) == TLS1_3_VERSION;
     return encrypt != 0 || (keys == all.begin() && !once) ? kGood : kReplace;
 }
 
 std::int64_t now_s(const ContextExtra& extra) { return std::time(nullptr) + extra.ahead_s; }
 
-// Not 0.
-std::uint64_t hash_of(const Fingerprint& fingerprint) {
-    std::uint64_t hash = 0;
-    std::memcpy(&hash, fingerprint.data(), sizeof(hash));
-    return hash | 1;
-}
-
 std::atomic<std::uint64_t>& place_of(ContextExtra& extra, std::uint64_t hash) {
     return extra.not_resumed[(hash >> 1) % extra.not_resumed.size()];
 }
 
-// A session keeps its data when it is resumed, so each of its tickets has the time of the full
-// handshake.
+// What a ticket says of its session's full handshake.
+struct TicketOrigin {
+    std::int64_t at_s = 0;
+    // The SHA-256 of the key that signed the client's certificate. A ticket leaves it out if there
+    // is none. Resumption finds the issuer by name and key identifier, which another CA may copy.
+    Fingerprint issuer{};
+};
+
+Fingerprint key_hash_of(const X509* issuer) {
+    Fingerprint hash{};
+    CW_CHECK(issuer == nullptr ||
+             X509_pubkey_digest(issuer, EVP_sha256(), hash.data(), nullptr) == 1);
+    return hash;
+}
+
+// A session keeps its data when it is resumed, so each of its tickets has the same origin.
 int on_new_ticket(SSL* ssl, void* argument) {
     SSL_SESSION* session = SSL_get0_session(ssl);
     void* data = nullptr;
     std::size_t size = 0;
-    if (SSL_SESSION_get0_ticket_appdata(session, &data, &size) == 1 && size != 0) {
-        return 1;
+    if (SSL_SESSION_get0_ticket_appdata(session, &data, &size) != 1 || size == 0) {
+        const STACK_OF(X509)* chain = SSL_get0_verified_chain(ssl);
+        const X509* issuer = sk_X509_num(chain) > 1 ? sk_X509_value(chain, 1) : nullptr;
+        const TicketOrigin origin{now_s(*static_cast<const ContextExtra*>(argument)),
+                                  key_hash_of(issuer)};
+        size = issuer != nullptr ? sizeof(origin) : sizeof(origin.at_s);
+        if (SSL_SESSION_set1_ticket_appdata(session, &origin, size) != 1) {
+            return 0;
+        }
     }
-    const std::int64_t at_s = now_s(*static_cast<const ContextExtra*>(argument));
-    return SSL_SESSION_set1_ticket_appdata(session, &at_s, sizeof(at_s));
+    skip_decoding_keys();  // until on_ticket_key()
+    return 1;
 }
 
 bool may_resume(SSL_SESSION* session, ContextExtra& extra) {
     void* data = nullptr;
     std::size_t size = 0;
-    std::int64_t at_s = 0;
-    if (SSL_SESSION_get0_ticket_appdata(session, &data, &size) != 1 || size != sizeof(at_s)) {
+    TicketOrigin origin;
+    if (SSL_SESSION_get0_ticket_appdata(session, &data, &size) != 1 ||
+        (size != sizeof(origin) && size != sizeof(origin.at_s))) {
         return size == SHA256_DIGEST_LENGTH;
     }
-    std::memcpy(&at_s, data, sizeof(at_s));
+    std::memcpy(&origin, data, size);
     const std::int64_t now = now_s(extra);
-    if (now - at_s > kResumedForS) {
+    if (now - origin.at_s > kResumedForS) {
         return false;
     }
     X509* certificate = SSL_SESSION_get0_peer(session);
     if (certificate == nullptr) {
         return true;
     }
-    const std::uint64_t hash = hash_of(fingerprint_of(certificate));
+    const std::uint64_t hash = short_hash_of(fingerprint_of(certificate));
     if (seconds_of(X509_get0_notAfter(certificate)) <= now ||
         place_of(extra, hash).load(std::memory_order_relaxed) == hash) {
         return false;
     }
     // The node that made the ticket may know fewer lists, and a required one may be overdue by now.
     const auto issuers = issuers_of(extra, certificate);
-    return issuers && judge_by_lists(extra, certificate, *issuers).error == X509_V_OK;
+    const bool good =
+        issuers &&
+        key_hash_of(issuers->empty() ? nullptr : issuers->front().get()) == origin.issuer &&
+        judge_peer(extra, certificate, *issuers).error == X509_V_OK;
+    ERR_clear_error();
+    return good;
 }
 
 SSL_TICKET_RETURN on_ticket(SSL*, SSL_SESSION* session, const unsigned char*, std::size_t,
                             SSL_TICKET_STATUS status, void* argument) {
+    decode_keys_again();
     switch (status) {
         case SSL_TICKET_SUCCESS:
         case SSL_TICKET_SUCCESS_RENEW:
@@ -138,6 +166,26 @@ SSL_TICKET_RETURN on_ticket(SSL*, SSL_SESSION* session, const unsigned char*, st
         default:
             return SSL_TICKET_RETURN_ABORT;
     }
+}
+
+// A handshake that fails over a ticket may not come to the callback that ends the skipping.
+void on_handshake_step(const SSL*, int where, int) {
+    if (where == SSL_CB_ACCEPT_EXIT) {
+        decode_keys_again();
+    }
+}
+
+// In TLS 1.3 OpenSSL would send a ticket also to a client that has not named a way to resume with
+// one, «RFC 8446» §4.2.9. In TLS 1.2 it waits to be asked.
+int spare_unusable_ticket(SSL* ssl, int*, void*) {
+    constexpr unsigned char kPskWithDhe = 1;
+    const unsigned char* modes = nullptr;  // behind a byte with their count
+    std::size_t size = 0;
+    if (SSL_client_hello_get0_ext(ssl, TLSEXT_TYPE_psk_kex_modes, &modes, &size) != 1 ||
+        size == 0 || std::ranges::count(std::span(modes, size).subspan(1), kPskWithDhe) == 0) {
+        SSL_set_num_tickets(ssl, 0);
+    }
+    return SSL_CLIENT_HELLO_SUCCESS;
 }
 
 }  // namespace
@@ -177,11 +225,15 @@ void limit_resumption(SslContext* context) {
     ContextExtra* extra = extra_of(context);
     CW_CHECK(extra != nullptr);
     SSL_CTX_set_session_ticket_cb(context, on_new_ticket, on_ticket, extra);
+    SSL_CTX_set_tlsext_ticket_key_evp_cb(context, on_ticket_key);
+    SSL_CTX_set_info_callback(context, on_handshake_step);
+    SSL_CTX_set_client_hello_cb(context, spare_unusable_ticket, nullptr);
+    use_ticket_keys(context, {random_ticket_keys()});
 }
 
 void refuse_tickets_of(SslContext* context, const Fingerprint& certificate) {
     if (ContextExtra* extra = extra_of(context)) {
-        const std::uint64_t hash = hash_of(certificate);
+        const std::uint64_t hash = short_hash_of(certificate);
         place_of(*extra, hash).store(hash, std::memory_order_relaxed);
     }
 }
@@ -190,7 +242,6 @@ void use_ticket_keys(SslContext* context, std::vector<TicketKeys> keys) {
     ContextExtra* extra = extra_of(context);
     CW_CHECK(extra != nullptr && !keys.empty());
     extra->ticket_keys = std::move(keys);
-    SSL_CTX_set_tlsext_ticket_key_evp_cb(context, on_ticket_key);
 }
 
 }  // namespace causeway::certs

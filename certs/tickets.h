@@ -22,7 +22,8 @@ TicketKeys derive_ticket_keys(std::string_view secret, std::string_view purpose)
 // within 12 hours, by this or an earlier ticket, and whose certificate has not ended, is not
 // revoked and has an issuer that the context knows; others begin a full handshake. A session that
 // bears other data (SSL_SESSION_set1_ticket_appdata) is not resumed, unless that is the SHA-256 of
-// a pre-shared key, which core/io/tls_psk.h checks.
+// a pre-shared key, which core/io/tls_psk.h checks. The context gets ticket keys of its own, and
+// issues no ticket to a client whose hello shows that it cannot use one.
 void limit_resumption(SslContext* context);
 // See ClientCertificate::stop_resuming().
 void refuse_tickets_of(SslContext* context, const Fingerprint& certificate);

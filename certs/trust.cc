@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <limits>
-#include <map>
 #include <set>
 #include <utility>
 
@@ -95,15 +94,17 @@ bool share_a_name(const std::vector<Trusted>& all) {
     });
 }
 
-Result<> announce(SSL_CTX* context, const std::vector<Trusted>& all) {
-    std::size_t size = 0;
-    for (const Trusted& one : all) {
-        size += 2 + static_cast<std::size_t>(
-                        i2d_X509_NAME(X509_get_subject_name(one.certificate.get()), nullptr));
+// Go and Java show a certificate only if one of these has signed a part of their chain.
+Result<> announce(SSL_CTX* context, const std::vector<Trusted>& trusted, std::vector<X509*> all) {
+    for (const Trusted& one : trusted) {
+        all.push_back(one.certificate.get());
     }
-    for (const Trusted& one : all) {
-        if (size <= kAnnouncedBytesMax &&
-            SSL_CTX_add_client_CA(context, one.certificate.get()) != 1) {
+    std::size_t size = 0;
+    for (const X509* one : all) {
+        size += 2 + static_cast<std::size_t>(i2d_X509_NAME(X509_get_subject_name(one), nullptr));
+    }
+    for (X509* one : all) {
+        if (size <= kAnnouncedBytesMax && SSL_CTX_add_client_CA(context, one) != 1) {
             return fail("cannot set up TLS: " + openssl_reason());
         }
     }
@@ -123,6 +124,8 @@ Result<> trust(SSL_CTX* context, TrustRules rules) {
     }
     extra->lists = std::move(rules.lists);
     extra->crl_required = rules.crl_required;
+    extra->cluster = std::move(rules.cluster);
+    extra->admits_ended_enrolled = rules.admits_ended_enrolled;
     for (ListInForce& one : extra->lists) {
         one.verified = std::ranges::any_of(*all, [&](const CertificatePtr& authority) {
             return one.list->is_signed_by(authority.get());
@@ -150,50 +153,8 @@ Result<> trust(SSL_CTX* context, TrustRules rules) {
         X509_STORE_set_get_issuer(store, find_signer);
     }
     X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);
-    return rules.announce ? announce(context, extra->trusted) : Result<>();
-}
-
-std::int64_t authorities_end_s(SSL_CTX* context, std::int64_t now_s) {
-    const ContextExtra* extra = extra_of(context);
-    if (extra == nullptr || extra->trusted.empty()) {
-        return kNoEnd;
-    }
-    std::map<std::string_view, std::int64_t> last_by_name;
-    for (const Trusted& one : extra->trusted) {
-        const unsigned char* name = nullptr;
-        std::size_t size = 0;
-        X509_NAME_get0_der(X509_get_subject_name(one.certificate.get()), &name, &size);
-        std::int64_t& last = last_by_name[{reinterpret_cast<const char*>(name), size}];
-        last = std::max(last, seconds_of(X509_get0_notAfter(one.certificate.get())));
-    }
-    std::set<std::int64_t> ends;
-    for (const auto& [name, end] : last_by_name) {
-        ends.insert(end);
-    }
-    const auto next = ends.upper_bound(now_s);
-    return next != ends.end() ? *next : *ends.rbegin();
-}
-
-std::int64_t required_lists_end_s(SSL_CTX* context, std::int64_t now_s) {
-    constexpr std::int64_t kParts = 20;
-    const ContextExtra* extra = extra_of(context);
-    std::int64_t first = kNoEnd;
-    if (extra == nullptr || !extra->crl_required) {
-        return first;
-    }
-    for (const ListInForce& one : extra->lists) {
-        const RevocationList& list = *one.list;
-        const auto lasts_longer = [&](const ListInForce& other) {
-            return other.named && other.list->due_s() > list.due_s() &&
-                   X509_NAME_cmp(other.list->issuer(), list.issuer()) == 0;
-        };
-        if (one.named && list.due_s() < first &&
-            now_s >= list.due_s() - (list.due_s() - list.made_s()) / kParts &&
-            std::ranges::none_of(extra->lists, lasts_longer)) {
-            first = list.due_s();
-        }
-    }
-    return first;
+    std::vector<X509*> issuers = learn_cluster_issuers(*extra, store);
+    return rules.announce ? announce(context, extra->trusted, std::move(issuers)) : Result<>();
 }
 
 void append_lists_due(SSL_CTX* context, std::int64_t now_s, std::vector<std::string>& lines) {
@@ -206,6 +167,10 @@ void append_lists_due(SSL_CTX* context, std::int64_t now_s, std::vector<std::str
     }
     for (const Trusted& authority : extra->trusted) {
         const std::string name = common_name_of(X509_get_subject_name(authority.certificate.get()));
+        if (authority.listed_until_s == 0 &&
+            extra->cluster.accepts_issuer(authority.certificate.get())) {
+            continue;  // The registry decides on what it signs.
+        }
         if (authority.listed_until_s == 0) {
             lines.push_back("CA " + name + " has no revocation list");
         } else if (authority.listed_until_s < now_s) {

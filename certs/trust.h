@@ -14,6 +14,7 @@
 
 #include <absl/container/flat_hash_map.h>
 
+#include "certs/cluster_rules.h"
 #include "certs/context.h"
 #include "certs/openssl.h"
 #include "certs/revocation_list.h"
@@ -87,17 +88,17 @@ struct Trusted {
     std::int64_t vouched_until_s = 0;
 };
 
-// The CAs above a certificate, from its issuer to one that is trusted.
-using Issuers = std::vector<CertificatePtr>;
-
 struct ContextExtra {
     std::uint64_t id = 0;                    // no other context of the process has had it
     std::vector<Trusted> trusted;            // without the revoked
     std::vector<std::string> revoked_names;  // of CAs, or of CAs that only such a one has signed
     std::vector<ListInForce> lists;
     bool crl_required = false;
-    // Those that clients have sent and that were verified, for sessions that are resumed: a ticket
-    // holds only the client's own certificate.
+    ClusterRules cluster;
+    bool admits_ended_enrolled = false;
+    // The chains that were verified: those of the cluster's issuers, and those that clients have
+    // sent. Their signatures are not checked again, and sessions that are resumed need them: a
+    // ticket holds only the client's own certificate.
     mutable std::mutex sent_mutex;
     std::vector<Issuers> sent;
     std::vector<std::shared_ptr<const Identity>> identities;
@@ -106,7 +107,7 @@ struct ContextExtra {
     std::vector<std::size_t> nameless;  // the places of those without a DNS name
     // All places: 0, those that share a name with it, and then the others.
     std::vector<std::size_t> for_anybody;
-    std::vector<TicketKeys> ticket_keys;  // see use_ticket_keys(); empty: OpenSSL has them
+    std::vector<TicketKeys> ticket_keys;  // see use_ticket_keys()
     std::int64_t ahead_s = 0;             // the clock that ServerTls goes by, of the system's
     // See refuse_tickets_of(): hashes of certificates, each at its place. One may push out another.
     std::array<std::atomic<std::uint64_t>, 1024> not_resumed{};
@@ -120,18 +121,20 @@ Issuers issuers_in(const STACK_OF(X509) * chain);
 // itself. Nothing: neither the CA file nor a chain that a client has sent has its issuer.
 std::optional<Issuers> issuers_of(const ContextExtra& extra, X509* certificate);
 
-// Why the revocation lists keep a certificate out.
-struct Objection {
-    int error = X509_V_OK;  // X509_V_OK: they do not
-    std::string seen;       // for a message
-};
-Objection judge_by_lists(const ContextExtra& extra, X509* certificate, const Issuers& issuers);
+// Effect: the context knows the chain of each of the cluster's issuers that the CAs in `store`
+// vouch for. Returns those issuers, but for the ones that are in `store` themselves.
+std::vector<X509*> learn_cluster_issuers(ContextExtra& extra, X509_STORE* store);
+
+// What the cluster or a revocation list has against a certificate whose chain is good.
+Objection judge_peer(const ContextExtra& extra, X509* certificate, const Issuers& issuers);
 
 struct TrustRules {
     std::string ca;  // the file
     std::vector<ListInForce> lists;
     bool crl_required = false;  // see ServerTlsConfig
     bool announce = false;      // a server names its CAs when it asks for a certificate
+    ClusterRules cluster{};
+    bool admits_ended_enrolled = false;  // see ServerTlsConfig
 };
 // Effect: the context trusts every certificate of the CA file, but those that the lists revoke and
 // those that only such a one has signed. Once for a context, with verify_peers().
@@ -141,13 +144,6 @@ void verify_peers(SSL_CTX* context, int mode);
 // Effect: a line for each CA of the context that is revoked, or whose revocation list is late or
 // not there. `now_s`: seconds since 1970.
 void append_lists_due(SSL_CTX* context, std::int64_t now_s, std::vector<std::string>& lines);
-// When clients begin to be refused because a CA ends, in seconds since 1970; the largest number:
-// never. A CA that has a successor of its name does not count, nor one that has ended beside
-// others.
-std::int64_t authorities_end_s(SSL_CTX* context, std::int64_t now_s);
-// The same, because a required list is overdue. A list counts only in the last twentieth of its
-// time, since its successor is not due before.
-std::int64_t required_lists_end_s(SSL_CTX* context, std::int64_t now_s);
 // Effect: a client that asks for a name is shown the certificates with that name, and any other the
 // first of all. If it cannot use their keys, it gets the first that it can use: for a name, of
 // those with its wildcard or without any name; else of all, beginning with the first one's names.

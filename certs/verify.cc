@@ -1,5 +1,5 @@
 // Judges a peer's chain: OpenSSL verifies it, and then each certificate is looked up in the
-// revocation lists. See trust.h. Runs in handshakes, on any thread.
+// cluster's rules and the revocation lists. See trust.h. Runs in handshakes, on any thread.
 #include <openssl/err.h>
 #include <openssl/x509v3.h>
 
@@ -83,15 +83,108 @@ int refused_index() {
     return index;
 }
 
+struct FreeStack {
+    void operator()(STACK_OF(X509) * stack) const { sk_X509_free(stack); }
+};
+using StackPtr = std::unique_ptr<STACK_OF(X509), FreeStack>;  // It owns no certificates.
+
+// `sent`, which may be null, and then the chains of the cluster's issuers.
+StackPtr with_cluster_chains(const STACK_OF(X509) * sent, const ClusterRules& cluster) {
+    StackPtr all(sent == nullptr ? sk_X509_new_null() : sk_X509_dup(sent));
+    for (const CertificatePtr& one : cluster.chains()) {
+        CW_CHECK(sk_X509_push(all.get(), one.get()) > 0);
+    }
+    return all;
+}
+
+// What the steps of one X509_verify_cert() share.
+struct Verification {
+    const ContextExtra& extra;
+    SSL* ssl;
+    X509_STORE_CTX_verify_fn check_signatures_and_dates;  // OpenSSL's
+
+    static const Verification& of(const X509_STORE_CTX* verified) {
+        return *static_cast<const Verification*>(X509_STORE_CTX_get_app_data(verified));
+    }
+};
+
+// Whether exactly these CAs were verified before, and are all between their dates now.
+bool has_known_issuers(const ContextExtra& extra, const STACK_OF(X509) * chain) {
+    const Issuers issuers = issuers_in(chain);
+    const auto is_valid = [](const CertificatePtr& one) {
+        return X509_cmp_current_time(X509_get0_notBefore(one.get())) < 0 &&
+               X509_cmp_current_time(X509_get0_notAfter(one.get())) > 0;
+    };
+    const auto is_same = [](const CertificatePtr& one, const CertificatePtr& other) {
+        return X509_cmp(one.get(), other.get()) == 0;
+    };
+    if (!std::ranges::all_of(issuers, is_valid)) {
+        return false;
+    }
+    const std::lock_guard lock(extra.sent_mutex);
+    return std::ranges::any_of(extra.sent, [&](const Issuers& known) {
+        return std::ranges::equal(known, issuers, is_same);
+    });
+}
+
+// Hides the upper part of a known chain from the one step of OpenSSL that checks signatures and
+// dates. Its other steps, which check purposes, path lengths, names and key sizes, see all of it.
+int check_new_signatures(X509_STORE_CTX* verified) {
+    const Verification& verification = Verification::of(verified);
+    STACK_OF(X509)* chain = X509_STORE_CTX_get0_chain(verified);
+    std::vector<X509*> hidden;
+    if (sk_X509_num(chain) > 2 && has_known_issuers(verification.extra, chain)) {
+        while (sk_X509_num(chain) > 2) {
+            hidden.push_back(sk_X509_pop(chain));
+        }
+    }
+    const int good = verification.check_signatures_and_dates(verified);
+    for (; !hidden.empty(); hidden.pop_back()) {
+        CW_CHECK(sk_X509_push(chain, hidden.back()) > 0);
+    }
+    return good;
+}
+
+// OpenSSL calls it for each fault, and goes on with its other checks if that one is forgiven.
+int forgive_ended_enrolled(int good, X509_STORE_CTX* verified) {
+    const STACK_OF(X509)* chain = X509_STORE_CTX_get0_chain(verified);
+    if (good != 0 || X509_STORE_CTX_get_error(verified) != X509_V_ERR_CERT_HAS_EXPIRED ||
+        X509_STORE_CTX_get_error_depth(verified) != 0 || sk_X509_num(chain) < 2) {
+        return good;
+    }
+    const Verification& verification = Verification::of(verified);
+    if (!verification.extra.cluster.is_enrolled(sk_X509_value(chain, 0), sk_X509_value(chain, 1))) {
+        return 0;
+    }
+    X509_STORE_CTX_set_error(verified, X509_V_OK);
+    SSL_set_num_tickets(verification.ssl, 0);  // No session of an ended certificate is resumed.
+    return 1;
+}
+
+bool has_good_chain(X509_STORE_CTX* verified, const ContextExtra& extra, SSL* ssl) {
+    Verification verification{extra, ssl, X509_STORE_CTX_get_verify(verified)};
+    CW_CHECK(X509_STORE_CTX_set_app_data(verified, &verification) == 1);
+    X509_STORE_CTX_set_verify(verified, check_new_signatures);
+    if (extra.admits_ended_enrolled) {
+        X509_STORE_CTX_set_verify_cb(verified, forgive_ended_enrolled);
+    }
+    STACK_OF(X509)* sent = X509_STORE_CTX_get0_untrusted(verified);
+    const StackPtr untrusted = with_cluster_chains(sent, extra.cluster);
+    X509_STORE_CTX_set0_untrusted(verified, untrusted.get());
+    const bool good = X509_verify_cert(verified) == 1;
+    X509_STORE_CTX_set0_untrusted(verified, sent);
+    return good;
+}
+
 int verify_chain(X509_STORE_CTX* verified, void* argument) {
     auto& extra = *static_cast<ContextExtra*>(argument);
     auto* ssl = static_cast<SSL*>(
         X509_STORE_CTX_get_ex_data(verified, SSL_get_ex_data_X509_STORE_CTX_idx()));
     X509* leaf = X509_STORE_CTX_get0_cert(verified);
     std::string seen;
-    if (X509_verify_cert(verified) == 1) {
+    if (has_good_chain(verified, extra, ssl)) {
         Issuers issuers = issuers_in(X509_STORE_CTX_get0_chain(verified));
-        Objection objection = judge_by_lists(extra, leaf, issuers);
+        Objection objection = judge_peer(extra, leaf, issuers);
         if (objection.error == X509_V_OK) {
             if (issuers.size() > 1) {
                 remember_sent(extra, std::move(issuers));
@@ -131,9 +224,32 @@ Issuers issuers_in(const STACK_OF(X509) * chain) {
     return issuers;
 }
 
+std::vector<X509*> learn_cluster_issuers(ContextExtra& extra, X509_STORE* store) {
+    const StackPtr untrusted = with_cluster_chains(nullptr, extra.cluster);
+    std::vector<X509*> learned;
+    for (const CertificatePtr& issuer : extra.cluster.accepted()) {
+        const Owned<X509_STORE_CTX, X509_STORE_CTX_free> verified(X509_STORE_CTX_new());
+        CW_CHECK(verified != nullptr &&
+                 X509_STORE_CTX_init(verified.get(), store, issuer.get(), untrusted.get()) == 1);
+        X509_STORE_CTX_set_flags(verified.get(), X509_V_FLAG_NO_CHECK_TIME);  // Handshakes do that.
+        if (find_trusted(extra, issuer.get()) == nullptr && X509_verify_cert(verified.get()) == 1) {
+            Issuers chain = issuers_in(X509_STORE_CTX_get0_chain(verified.get()));
+            chain.insert(chain.begin(), held(issuer.get()));
+            remember_sent(extra, std::move(chain));
+            learned.push_back(issuer.get());
+        }
+    }
+    ERR_clear_error();
+    return learned;
+}
+
 // A chain ends at the first certificate that stands in the CA file. What the lists say of that one
 // was looked at when the context was made.
-Objection judge_by_lists(const ContextExtra& extra, X509* certificate, const Issuers& issuers) {
+Objection judge_peer(const ContextExtra& extra, X509* certificate, const Issuers& issuers) {
+    if (Objection objection = extra.cluster.judge(certificate, issuers);
+        objection.error != X509_V_OK) {
+        return objection;
+    }
     X509* below = certificate;
     for (const CertificatePtr& issuer : issuers) {
         if (const ListInForce* list = find_revocation(extra.lists, below, issuer.get())) {
@@ -143,7 +259,9 @@ Objection judge_by_lists(const ContextExtra& extra, X509* certificate, const Iss
                                                  serial_of(below) + ", issuer " +
                                                  name_text(X509_get_issuer_name(below))};
         }
-        if (extra.crl_required) {
+        // The registry decides on an enrolled certificate.
+        if (extra.crl_required &&
+            (below != certificate || !extra.cluster.is_enrolled(below, issuer.get()))) {
             Objection late = unless_current(listed_until(extra.lists, issuer.get(), below),
                                             "issuer ", issuer.get());
             if (late.error != X509_V_OK) {

@@ -182,15 +182,24 @@ void HttpConnection::dispatch(HttpRequest request) {
     if (stream_->tls() != nullptr) {
         // A connection may live for long, and be of a session before: nobody looked since then.
         if (peer_ended(*stream_->tls(), host_.now_s())) {
-            refuse(http_error(403, "the certificate has ended"));
-            return;
+            // The handshake may have admitted it as ended, which counts for one request.
+            if (!host_.options().describes_peers || !peer_.empty()) {
+                refuse(http_error(403, "the certificate has ended"));
+                return;
+            }
+            keep_alive_ = request.keep_alive = false;
         }
         if (peer_distrusted(stream_, host_)) {  // A set_tls() came during its handshake.
             refuse(http_error(403, "the certificate is not trusted any more"));
             return;
         }
-        const auto peer = stream_->tls()->peer();
-        request.client_name = peer && peer->verified ? peer->common_name : "";
+        if (auto peer = stream_->tls()->peer(); peer && peer->verified) {
+            request.client_name = peer->common_name;
+            if (host_.options().describes_peers) {
+                peer->authorities = authorities_in(stream_->tls()->shown().chain);
+                request.peer = std::make_shared<const TlsPeer>(std::move(*peer));
+            }
+        }
     }
     if (host_.passes_on(request, slot_)) {
         leaving_ = std::make_unique<HttpParcel>();

@@ -1,6 +1,7 @@
 // HTTP/1.1 requests and responses as values.
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -8,6 +9,8 @@
 #include <vector>
 
 namespace causeway::io {
+
+struct TlsPeer;
 
 struct HttpRequest {
     std::string method;                                        // As sent: «GET».
@@ -20,6 +23,8 @@ struct HttpRequest {
     std::string client_name;
     bool keep_alive = true;
     bool http_1_0 = false;
+    // That certificate, with HttpServerOptions::describes_peers; null: none was verified.
+    std::shared_ptr<const TlsPeer> peer{};
 
     // The first header of that name, whatever its case; nothing if there is none.
     [[nodiscard]] std::optional<std::string_view> header(std::string_view name) const;

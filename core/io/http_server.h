@@ -18,6 +18,7 @@
 #include "core/io/http_message.h"
 #include "core/io/http_parser.h"
 #include "core/io/loop.h"
+#include "core/io/tls_peer.h"
 
 struct ssl_ctx_st;
 
@@ -97,6 +98,9 @@ struct HttpServerOptions {
     // What requests with other credentials hold counts at 8/9, so one client cannot take all.
     std::size_t requests_bytes_max = std::size_t{64} << 20;
     std::function<std::uint64_t()> wall_ms{};  // Since 1970; none: the system's clock.
+    // See HttpRequest::peer. The handler must look at the certificate's end: the first request of a
+    // connection then reaches it with one that has ended, and is the last.
+    bool describes_peers = false;
 };
 
 // Made, used and destroyed on the loop's thread (or while it does not run), before the loop.

@@ -6,6 +6,7 @@
 #include <openssl/x509v3.h>
 
 #include <algorithm>
+#include <ctime>
 #include <memory>
 
 #include "core/base/digits.h"
@@ -13,8 +14,19 @@
 namespace causeway::io {
 namespace {
 
-std::string hex(const unsigned char* bytes, std::size_t size) {
-    return to_hex({reinterpret_cast<const char*>(bytes), size});
+std::string fingerprint_digits(const X509* certificate) {
+    unsigned char digest[EVP_MAX_MD_SIZE];
+    unsigned size = 0;
+    return X509_digest(certificate, EVP_sha256(), digest, &size) == 1
+               ? to_hex({reinterpret_cast<const char*>(digest), size})
+               : std::string();
+}
+
+// A certificate that ended in 1970 or before, or whose end cannot be read, has ended at 1.
+std::uint64_t end_s_of(const X509* certificate) {
+    std::tm parts{};
+    const bool read = ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &parts) == 1;
+    return static_cast<std::uint64_t>(std::max<std::time_t>(read ? ::timegm(&parts) : 0, 1));
 }
 
 // Two names are a riddle and a zero byte is a trick («good.example\0.evil.example»): neither is a
@@ -78,24 +90,19 @@ TlsPeer describe_peer(const x509_st* certificate) {
     const X509_NAME* subject = X509_get_subject_name(certificate);
     peer.common_name = common_name_of(subject);
     peer.subject = rfc2253_of(subject);
-    peer.issuer = rfc2253_of(X509_get_issuer_name(certificate));
-    const ASN1_INTEGER* serial = X509_get0_serialNumber(certificate);
-    peer.serial =
-        hex(ASN1_STRING_get0_data(serial), static_cast<std::size_t>(ASN1_STRING_length(serial)));
-    unsigned char digest[EVP_MAX_MD_SIZE];
-    unsigned digest_size = 0;
-    if (X509_digest(certificate, EVP_sha256(), digest, &digest_size) == 1) {
-        peer.fingerprint = hex(digest, digest_size);
-    }
+    peer.fingerprint = fingerprint_digits(certificate);
+    peer.ends_s = end_s_of(certificate);
     add_alternative_names(certificate, peer);
-    unsigned char* der = nullptr;
-    const int size = i2d_X509(certificate, &der);
-    if (size > 0) {
-        peer.der.assign(reinterpret_cast<const char*>(der), static_cast<std::size_t>(size));
-        OPENSSL_free(der);
-    }
     ERR_clear_error();
     return peer;
+}
+
+std::vector<std::string> authorities_in(const stack_st_X509* chain) {
+    std::vector<std::string> all;
+    for (int i = 1; i < sk_X509_num(chain); ++i) {
+        all.push_back(fingerprint_digits(sk_X509_value(chain, i)));
+    }
+    return all;
 }
 
 std::optional<TlsPeer> parse_peer(std::string_view der) {

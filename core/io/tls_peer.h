@@ -3,12 +3,14 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 struct x509_st;
+struct stack_st_X509;
 
 namespace causeway::io {
 
@@ -18,21 +20,24 @@ inline constexpr std::size_t kPeerNameBytesMax = 1024;
 struct TlsPeer {
     std::string common_name;  // Of the subject; empty: none, several, or one with a zero byte.
     std::string subject;      // In the form of RFC 2253.
-    std::string issuer;       // The same.
-    std::string serial;       // Lower-case hexadecimal digits.
     std::string fingerprint;  // SHA-256 of the whole certificate, lower-case hexadecimal digits.
     // Alternative names: at most kPeerNamesMax together; one longer than kPeerNameBytesMax or with
     // a byte that is not printable ASCII is left out.
     std::vector<std::string> dns_names;
     std::vector<std::string> uris;
-    std::string der;        // The whole certificate.
     bool verified = false;  // The chain leads to a trusted CA and was valid at the handshake.
     // Of a session without a certificate: the identity whose pre-shared key the peer has.
     std::string psk_identity;
+    std::uint64_t ends_s = 0;  // The certificate's notAfter, in seconds since 1970; 0: none.
+    // The fingerprints of the CAs of the verified chain, the issuer's first. Only
+    // HttpRequest::peer has them, and not after TLS resumption.
+    std::vector<std::string> authorities;
 };
 
 // Any thread. Nothing of it is trusted: `verified` is false.
 TlsPeer describe_peer(const x509_st* certificate);
+// The fingerprints of all certificates of the chain but its first; none for null.
+std::vector<std::string> authorities_in(const stack_st_X509* chain);
 // Nothing if `der` is not exactly one certificate.
 std::optional<TlsPeer> parse_peer(std::string_view der);
 

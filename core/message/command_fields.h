@@ -486,6 +486,17 @@ void fields(auto& a, flat::Is<DevicesSeen> auto& v) {
         a.string("key", device.key);
         a.varint("age in ms", device.age_ms);
     });
+    a.trailing("a device has shown a certificate, from level 22", !v.certificates.empty(), [&] {
+        a.list("certificates", v.certificates, DevicesSeen::kDevicesMax, [&](auto& shown) {
+            a.string("SHA-256 fingerprint, or nothing", shown.fingerprint);
+            a.check("0 or 32 bytes",
+                    shown.fingerprint.empty() ||
+                        shown.fingerprint.size() == SeenCertificate::kFingerprintBytes);
+            a.varint("its end in s", shown.ends_s);
+            a.varint("age of the login in ms", shown.age_ms);
+        });
+        a.check("one for each device", v.certificates.size() == v.devices.size());
+    });
 }
 
 void fields(auto& a, flat::Is<Reread> auto& v) {

@@ -28,6 +28,8 @@ inline constexpr std::uint32_t kLevelOfTwoTimes = 22;
 inline constexpr std::uint32_t kLevelOfKeptFailures = 22;
 // From this level on rules have JSON Schemas, and may reject a publish.
 inline constexpr std::uint32_t kLevelOfValidation = 22;
+// From this level on the hub issues and revokes devices' certificates.
+inline constexpr std::uint32_t kLevelOfEnrolment = 22;
 // The highest level that this program knows. It also applies entries at every lower level.
 inline constexpr std::uint32_t kLevel = 22;
 

@@ -195,11 +195,17 @@ void fields(auto& a, flat::Is<Search> auto& v) {
 
 void fields(auto& a, flat::Is<ExaminedDevice> auto& v) {
     a.string("key", v.record.key);
-    a.boolean("matches", v.matches);
+    bool has_certificate = !v.certificate_fingerprint.empty();
+    a.packed(flat::bits<0x01>("matches", v.matches),
+             flat::bits<0x02>("has shown a certificate, from level 22", has_certificate));
     a.varint("revision", v.record.revision);
     a.string("record", v.record.value);
     a.list("values", v.values, kConditionsMax);
     a.varint("last seen in s (0: never)", v.last_seen_s);
+    a.when("has shown a certificate", has_certificate, [&] {
+        a.string("SHA-256 fingerprint", v.certificate_fingerprint);
+        a.varint("its end in s", v.certificate_ends_s);
+    });
 }
 
 void fields(auto& a, flat::Is<SearchSlice> auto& v) {

@@ -70,6 +70,9 @@ struct ExaminedDevice {
     bool matches = false;
     std::vector<std::string> values{};  // as matched_values() returns them
     std::uint64_t last_seen_s = 0;      // since 1970; 0: never
+    // Of the certificate that the device has shown last.
+    std::uint64_t certificate_ends_s = 0;   // since 1970
+    std::string certificate_fingerprint{};  // the 32 bytes of its SHA-256; empty: there is none
 };
 
 struct SearchSlice {

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "core/base/seeded_bug.h"
-#include "core/message/client_id_record.h"
+#include "core/message/side_records.h"
 #include "core/state/table/hinted_handoff_holder.h"
 #include "core/state/table/steps.h"
 
@@ -37,7 +37,7 @@ void Exchange::fit() {
 // A deletion is never refused, so it leaves out a set whose channel has no room even for this.
 void Exchange::on_device_deleted(std::string_view device) {
     shadows_.erase_device_rows(device);
-    if (context_.below_level_22() || device.empty() || is_client_id_record(device)) {
+    if (context_.below_level_22() || device.empty() || is_side_record(device)) {
         return;
     }
     sessions_.wills.cancel_wills_of_device(device);

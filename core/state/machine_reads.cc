@@ -147,11 +147,8 @@ RecordReadPlan Machine::plan_read(const RecordQuery& query) const {
     } else if (const auto of_shadows = shadow::query_of(query.key)) {
         encode(parts_->shadows.answer_query(*of_shadows), found.records.emplace_back().value);
     } else if (const auto search = shadow::search_of(query.key)) {
-        const std::uint32_t max =
-            search->conditions.empty() ? kRecordScanMax : shadow::kSliceDevicesMax;
-        const RecordQuery devices{search->prefix, true, search->after, std::min(search->max, max)};
         shadow::SearchSlice slice =
-            parts_->shadows.search(*search, parts_->device_records.read(devices));
+            parts_->shadows.search(*search, parts_->device_records.read_devices(*search));
         parts_->device_records.read_last_seen(slice);
         encode(slice, found.records.emplace_back().value);
     } else if (query.key == kUsageQuery && !parts_->context.below_level_21()) {

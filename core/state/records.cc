@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "core/message/client_id_record.h"
+#include "core/message/side_records.h"
 #include "core/state/table/budgets.h"
 #include "core/state/table/orphaned_rows.h"
 #include "core/state/table/tables.h"
@@ -18,6 +18,20 @@ std::uint64_t record_bytes(std::string_view key, std::string_view value) {
 // The product of a device's key.
 std::string_view product_in(std::string_view key) {
     return member_in(key).empty() ? std::string_view() : owner_in(key);
+}
+
+// Effect: the row has the certificate, unless it has one of a later login. Returns whether it does.
+bool note_certificate(const SeenCertificate& shown, std::uint64_t date_ms, DeviceLastSeenRow& row) {
+    const std::uint64_t shown_ms = date_ms - std::min(date_ms, shown.age_ms);
+    const bool is_later = shown_ms != 0 && (shown_ms >= row.certificate_shown_ms ||
+                                            row.certificate_shown_ms > date_ms);
+    if (shown.fingerprint.empty() || !(is_later || row.certificate_fingerprint.empty())) {
+        return false;
+    }
+    row.certificate_fingerprint = shown.fingerprint;
+    row.certificate_ends_s = shown.ends_s;
+    row.certificate_shown_ms = shown_ms;
+    return true;
 }
 
 }  // namespace
@@ -94,7 +108,7 @@ ResultCode Records::put(const RecordPut& command, std::string& detail) {
     const std::uint64_t freed = fresh ? 0 : record_bytes(command.key, held.value);
     const std::uint64_t bytes = totals_.bytes - freed + record_bytes(command.key, command.value);
     const OwnerAccount& account = context_.ledger.find_account(product_in(command.key));
-    const bool new_device = fresh && !is_client_id_record(command.key);
+    const bool new_device = fresh && !is_side_record(command.key);
     if ((new_device &&
          !is_within_share_and_quota(context_, {Budget::kDevices, totals_.count, account}, 1)) ||
         (bytes > totals_.bytes &&
@@ -133,7 +147,7 @@ ResultCode Records::erase(const RecordDelete& command) {
 void Records::remove(std::string_view key, const Held& held) {
     enter(key, held, 0);
     totals_.bytes -= record_bytes(key, held.value);
-    totals_.count -= is_client_id_record(key) ? 0 : 1;
+    totals_.count -= is_side_record(key) ? 0 : 1;
     dirty_ = true;
     context_.kv.erase(key_of(Table::kRecord, key));
     const std::string seen_key = key_of(Table::kLastSeen, key);
@@ -147,7 +161,9 @@ ResultCode Records::note_seen(const DevicesSeen& command) {
         return ResultCode::kInvalid;
     }
     ResultCode code = ResultCode::kOk;
-    for (const SeenDevice& device : command.devices) {
+    const bool has_certificates = !command.certificates.empty() && !context_.below_level_22();
+    for (std::size_t i = 0; i < command.devices.size(); ++i) {
+        const SeenDevice& device = command.devices[i];
         if (context_.has_moved(device.key)) {
             code = ResultCode::kMoved;
             continue;
@@ -157,11 +173,17 @@ ResultCode Records::note_seen(const DevicesSeen& command) {
         const std::string key = key_of(Table::kLastSeen, device.key);
         // A row proves that the record is there, which then need not be read.
         DeviceLastSeenRow seen;
-        const bool exists = get_row(context_.kv, key, seen) || find(device.key).revision != 0;
+        if (!get_row(context_.kv, key, seen) && find(device.key).revision == 0) {
+            continue;
+        }
         // A date that lies ahead is that of a clock which was put back since.
         const bool lies_ahead = !context_.below_level_22() && seen.at_s > context_.date() / 1000;
-        if (exists && (at_s > seen.at_s || lies_ahead)) {
-            put_row(context_.kv, key, DeviceLastSeenRow{at_s});
+        const bool has_new_date = at_s > seen.at_s || lies_ahead;
+        seen.at_s = has_new_date ? at_s : seen.at_s;
+        const bool has_new_certificate =
+            has_certificates && note_certificate(command.certificates[i], context_.date(), seen);
+        if (has_new_date || has_new_certificate) {
+            put_row(context_.kv, key, seen);
         }
     }
     return code;
@@ -185,8 +207,8 @@ RecordsFound Records::read(const RecordQuery& query) const {
     if (query.prefix && query.after > query.key) {
         from = key_of(Table::kRecord, query.after) + '\0';
     }
-    if (query.prefix) {
-        to = std::min(to, key_of(Table::kRecord, kClientIdRecordPrefix));
+    if (query.prefix && !is_side_record(query.key)) {
+        to = std::min(to, key_of(Table::kRecord, kSideRecordPrefix));
     }
     if (from >= to) {
         return found;
@@ -212,6 +234,13 @@ RecordsFound Records::read(const RecordQuery& query) const {
     return found;
 }
 
+RecordsFound Records::read_devices(const shadow::Search& search) const {
+    const std::uint32_t max = search.conditions.empty() ? kRecordScanMax : shadow::kSliceDevicesMax;
+    return is_side_record(search.prefix)
+               ? RecordsFound{}
+               : read({search.prefix, true, search.after, std::min(search.max, max)});
+}
+
 // The range has at most a row for each record that was read for the slice, ghosts included.
 void Records::read_last_seen(shadow::SearchSlice& slice) const {
     if (slice.devices.empty()) {
@@ -226,6 +255,8 @@ void Records::read_last_seen(shadow::SearchSlice& slice) const {
         }
         if (DeviceLastSeenRow seen; device->record.key == key.substr(1) && read_row(value, seen)) {
             device->last_seen_s = seen.at_s;
+            device->certificate_ends_s = seen.certificate_ends_s;
+            device->certificate_fingerprint = std::move(seen.certificate_fingerprint);
         }
         return true;
     });

@@ -1,7 +1,7 @@
 // Records of a set: keys with values that the state does not look into (RecordPut, command.h), one
 // each in the table; memory holds their number, bytes and the next revision only. A record may have
-// a second row, with the time at which its device was last seen, and that goes with the record.
-// Apply thread only.
+// a second row, with the time at which its device was last seen and the certificate that it last
+// showed, and that goes with the record. Apply thread only.
 #pragma once
 
 #include <cstdint>
@@ -35,7 +35,9 @@ public:
     bool erase_ghosts(std::string& cursor);
 
     [[nodiscard]] RecordsFound read(const RecordQuery& query) const;
-    // Effect: each device of the slice that was ever seen gets its time.
+    // The records that a search examines, which are never side records.
+    [[nodiscard]] RecordsFound read_devices(const shadow::Search& search) const;
+    // Effect: each device of the slice that was ever seen gets its time and its certificate.
     void read_last_seen(shadow::SearchSlice& slice) const;
     [[nodiscard]] std::uint64_t count() const { return totals_.count; }
     [[nodiscard]] std::uint64_t bytes() const { return totals_.bytes; }

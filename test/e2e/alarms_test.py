@@ -13,6 +13,7 @@ import tempfile
 import urllib.parse
 from pathlib import Path
 
+from certificate_ends_test import site_where_all_ends
 from client import Client
 from hub import Api, Hook, Hub, wait_until
 from local_cluster import ROOT, STEADY_LEADERS, LocalCluster
@@ -192,6 +193,9 @@ def check_queries(prometheus):
     wait_until("every rule is evaluated", lambda: {rule["health"] for rule in alerts()} == {"ok"}, LIMIT_S)
     wait_until("the alert", lambda: query('ALERTS{alertname="CausewayAlarm",kind="queue_old",alertstate="firing"}'),
                LIMIT_S)
+    for alert in ('DeviceCertificatesEnd",product="car"', 'AuthorityEnds",ca="CN=Old"', 'AuthorityEnds",part="issuer"',
+                  'RevocationListIsLate"', 'RevocationListIsNotFetched"'):
+        wait_until(alert, lambda: query(f'ALERTS{{alertname="Causeway{alert}}}'), LIMIT_S)
     board = json.loads((MONITORING / "grafana.json").read_text())
     panels = [target["expr"].replace("$cluster", "causeway").replace("$__rate_interval", "1m")
               for panel in board["panels"] for target in panel["targets"]]
@@ -210,9 +214,14 @@ def test_prometheus_takes_the_examples():
     for method, path, body in (("PUT", "streams/s", {}),
                                ("POST", "consumer-groups/g/reset", {"stream": "s", "to": 0, "confirm": True})):
         wait_until(path, lambda: living()[0].send(method, "/v1/" + path, body)[0] in (200, 201), LIMIT_S)
+    with site_where_all_ends() as site:
+        check_with_prometheus([*cluster.nodes, site])
+
+
+def check_with_prometheus(nodes):
     folder = shutil.copytree(MONITORING, cluster.folder / "monitoring")
     config = folder / "prometheus.yml"
-    targets = json.dumps([node.api.removeprefix("http://") for node in cluster.nodes])
+    targets = json.dumps([node.api.removeprefix("http://") for node in nodes])
     config.write_text(config.read_text().replace('["127.0.0.1:8080"]', targets).replace("15s", "2s"))
     prometheus = Api()
     address = f"127.0.0.1:{reserved_port()}"

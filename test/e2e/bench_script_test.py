@@ -119,6 +119,12 @@ def measured(mode, *words):
         return said, json.loads(output.read_text())
 
 
+def test_devices_return_under_each_load_to_both_builds():
+    said, figures = measured("returning", "--against", PROGRAM, "--devices=4", "--revoked=10", "--rounds=1")
+    assert len(figures["cpu_us"]) == 8 and all(min(one) > 0 for [one] in figures["cpu_us"].values()), figures
+    assert "| resumed / mutual |" in said and "| A | B | A / B |" in said, said
+
+
 def test_the_hub_counts_what_devices_of_each_protocol_count():
     said, figures = measured("devices", "--clients=4", "--rounds=1", "--warmup=0", "--duration=0.2")
     assert all(way["messages"] >= 12 for way in figures["rounds"][0].values()) and "share of MQTT's rate" in said, said

@@ -104,6 +104,7 @@ HARMLESS = {
         "listeners[].inflight_bytes_max | listeners[].tls_record_bytes_max | auth.jwt_lifetime_max_s | "
         "auth.hmac_age_max_s | limits.rule_steps_max | limits.rule_memory_bytes_max | limits.rule_output_bytes_max",
     "Each device, session, queue, stream or group has its own.":
+        "the requests of one device | the certificates in a device | the revoked certificates of one | "
         "a device's further | a device's clients | subscriptions of a fan-out | owner, rights, labels | "
         "partitions of a stream | members of a group | a compressed batch | limits.publish_rate_max | "
         "limits.publish_bytes_rate_max | limits.client_rate_max | auth.flapping_max | limits.inbox_messages_max | "
@@ -112,6 +113,7 @@ HARMLESS = {
     "It is the rate of a quota, which only its owner pays.":
         "devices, by MQTT | the API's publishes | Kafka's Produce",
     "Only operators, their rules or the nodes use it.":
+        "revoked certificates of other CAs | the factory CAs | issuers | an answer from crl_url | "
         "backfills that run | backfills that a set | spread prefixes | a page of clients | what is shown of one | "
         "long names that | a device's record | the tags of a device | a version of rules | the versions of rules | "
         "the configuration file | a row or line | devices in one import | import requests | devices that an import | "
@@ -145,10 +147,12 @@ HARMLESS = {
     "A slow or absent node, link, disk or loop fills it, and then all its clients suffer from that.":
         "QoS 0 messages that wait for another | frames queued | "
         "answers and deliveries that each | deliveries that wait for a slow loop on the | the same | "
-        "deliveries that wait for a slow loop on any | deliveries that wait for a loop",
+        "deliveries that wait for a slow loop on any | deliveries that wait for a loop | "
+        "a request for a certificate | a session that can only enrol | an ownership token",
     "test_large_messages_for_many_clean_sessions tries with 600 MB, and closes no neighbour.": "what one entry sends",
     "Further filters are folded, and nobody is refused.": "limits.unfolded_filters_max",
     "Only readers of the manual are refused, and manual_test.py uses it up.": "bytes of the manual",
+    "Each device and claim has a rate, so only a crowd fills it, and that asks again.": "the requests at one node",
     "The kernel makes a client repeat its SYN.": "limits.listen_backlog",
 }
 

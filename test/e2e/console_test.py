@@ -536,7 +536,8 @@ def test_what_is_watched(walk, page):
 
 def test_actions_are_offered_by_role(walk, page):
     for route, text in (("queues/mail-failed", "may not see the messages"), ("rules", "meters"),
-                        ("rules/versions", "the first rules"), ("clients/nobody", "holds no session")):
+                        ("rules/versions", "the first rules"), ("clients/nobody", "holds no session"),
+                        ("certificates", "The hub has no issuer")):
         walk.open(route, "read-only")
         page.see(text)
         walk.shows("main button", [])

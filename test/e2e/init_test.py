@@ -337,7 +337,9 @@ def test_the_package_has_what_init_writes():
 def test_a_cluster_takes_the_bootstrap_file_once():
     with Site() as site:
         site.init(cluster=True)
-        assert site.sh("find hub/n? -name '*.key' -printf '%f\n' | sort -u").split() == ["node.key", "server.key"]
+        *issuers, node, server = site.sh("find hub/n? -name '*.key' -printf '%P\n' | sort -u").split()
+        assert (node, server) == ("certs/node.key", "certs/server.key")
+        assert len(issuers) == 1 and issuers[0].startswith("certs/issuers/"), issuers
         site.start()
         assert "bootstrap_file" in site.admin("audit search")
         site.admin("device delete devices/dev1")

@@ -1,4 +1,5 @@
 // What sets log, store and answer about when devices were last seen.
+#include <string>
 #include <vector>
 
 #include "core/message/seen.h"
@@ -15,6 +16,15 @@ void add_seen_samples(std::vector<Sample>& all) {
     shadow::SearchSlice slice;
     slice.devices.push_back({{"red/d1", 2, "v"}, true, {"1"}, 1'800'000'000});
     all.push_back(record_sample("seen/slice", slice));
+
+    static const std::string fingerprint(SeenCertificate::kFingerprintBytes, 'f');
+    all.push_back(command_sample("seen/certificates",
+                                 DevicesSeen{devices, {{}, {fingerprint, 1'900'000'000, 5}}}));
+    all.push_back(flat_sample(
+        "seen/certificate_row",
+        state::DeviceLastSeenRow{1'800'000'000, fingerprint, 1'900'000'000, 1'800'000'000'000}));
+    slice.devices.push_back({{"red/d2", 3, "v"}, true, {}, 1, 1'900'000'000, fingerprint});
+    all.push_back(record_sample("seen/certificate_slice", slice));
 }
 
 }  // namespace causeway::formats

@@ -498,7 +498,15 @@ void fields(auto& a, flat::Is<DeviceRecordRow> auto& v) {
     a.rest("value", v.value);
 }
 
-void fields(auto& a, flat::Is<DeviceLastSeenRow> auto& v) { a.varint("date in s", v.at_s); }
+void fields(auto& a, flat::Is<DeviceLastSeenRow> auto& v) {
+    a.varint("date in s", v.at_s);
+    a.trailing("it has shown a certificate, from level 22", !v.certificate_fingerprint.empty(),
+               [&] {
+                   a.string("SHA-256 fingerprint", v.certificate_fingerprint);
+                   a.varint("its end in s", v.certificate_ends_s);
+                   a.varint("date of the login in ms (0: not known)", v.certificate_shown_ms);
+               });
+}
 
 void fields(auto& a, flat::Is<DeviceRecordTotalsRow> auto& v) {
     a.varint("next revision", v.next_revision);

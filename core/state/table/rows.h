@@ -110,6 +110,10 @@ struct DeviceRecordRow {
 };
 struct DeviceLastSeenRow {
     std::uint64_t at_s = 0;  // This is in set time.
+    // These three are of the certificate that the device has shown last, if any.
+    std::string certificate_fingerprint{};
+    std::uint64_t certificate_ends_s = 0;
+    std::uint64_t certificate_shown_ms = 0;  // This is 0 if the date of that login is not known.
 };
 struct DeviceRecordTotalsRow {
     std::uint64_t next_revision = 1;

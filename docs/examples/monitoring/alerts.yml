@@ -41,6 +41,42 @@ groups:
           summary: "The alarms of {{ $labels.instance }} reach no rule and no subscriber."
           description: "`causeway alarm list` on that node says why. An upgrade may not be finished."
 
+      # The hub raises alarms for these four too. These alerts also say which product, CA or listener it is.
+      - alert: CausewayDeviceCertificatesEnd
+        expr: max by (cluster, product, state) (causeway_device_certificates{state=~"ending|ended"}) > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} certificates of {{ $labels.product }} in {{ $labels.cluster }} are in the state {{ $labels.state }}."
+          description: "`causeway device list {{ $labels.product }} --expires-within 30d` shows the devices."
+
+      - alert: CausewayAuthorityEnds
+        expr: >
+          min by (cluster, part, ca)
+          (causeway_ca_end_timestamp_seconds or causeway_certificate_end_timestamp_seconds{part="issuer"})
+          - time() < 30 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: "The CA {{ $labels.ca }} of {{ $labels.part }} in {{ $labels.cluster }} ends within 30 days."
+          description: "Its devices need certificates of a successor. See 'Watch what ends' in docs/devices/certificates.md."
+
+      # This series is there only while a list is late.
+      - alert: CausewayRevocationListIsLate
+        expr: causeway_certificate_end_timestamp_seconds{part=~".* crl"}
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A revocation list in {{ $labels.part }} of {{ $labels.instance }} should have been replaced by now."
+          description: "See to the timer or the CA that makes it. With crl_required, its devices are refused once it is overdue."
+
+      - alert: CausewayRevocationListIsNotFetched
+        expr: causeway_files_refused{part=~".* crl_url"} == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot fetch a revocation list for {{ $labels.part }}."
+          description: "The node's log names the address and the cause."
+
       - alert: CausewayLeadersChangeOften
         expr: max by (cluster) (delta(causeway_core_term[15m])) > 10
         labels: {severity: warning}

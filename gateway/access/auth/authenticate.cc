@@ -4,6 +4,7 @@
 #include <array>
 #include <utility>
 
+#include "core/base/concat.h"
 #include "core/crypto/crypto.h"
 
 namespace causeway::auth {
@@ -22,25 +23,6 @@ tl::expected<Claim, Denial> scram_claim(const Presented& presented, const Naming
     claim.device_key = claim.scram ? naming.key_of(claim.scram->user) : std::string();
     if (claim.device_key.empty()) {
         return tl::unexpected(Denial::kBadCredentials);
-    }
-    return claim;
-}
-
-tl::expected<Claim, Denial> x509_claim(const Presented& presented, const Naming& naming) {
-    Claim claim;
-    claim.scheme = Scheme::kX509;
-    claim.expires_s = presented.certificate->ends_s;
-    claim.device_key = named_device(*presented.certificate);
-    const std::string& common_name = presented.certificate->common_name;
-    if (!naming.product.empty() && (claim.device_key.empty() || claim.device_key == common_name)) {
-        claim.device_key = naming.key_of(common_name);
-    }
-    claim.certificate_names = !claim.device_key.empty();
-    if (claim.device_key.empty()) {
-        claim.device_key = claimed_device(presented);
-    }
-    if (claim.device_key.empty()) {
-        return tl::unexpected(Denial::kUnknownDevice);
     }
     return claim;
 }
@@ -77,23 +59,6 @@ tl::expected<Claim, Denial> jwt_claim(std::string_view token, const Settings& se
     claim.token_key = std::move(claims->key);
     claim.token_claims = std::move(claims->json);
     return claim;
-}
-
-Denial prove_x509(const Claim& claim, const Certificate& certificate, const Device& device,
-                  std::uint64_t now_s, std::string& credential) {
-    credential = certificate.fingerprint;
-    if (!device.subject.empty() && device.subject != certificate.subject) {
-        return Denial::kBadCredentials;
-    }
-    if (device.certificates.empty()) {
-        return claim.certificate_names ? Denial::kNone : Denial::kBadCredentials;
-    }
-    for (const Credential& pinned : device.certificates) {
-        if (pinned.value == certificate.fingerprint) {
-            return pinned.live(now_s) ? Denial::kNone : Denial::kExpired;
-        }
-    }
-    return Denial::kBadCredentials;
 }
 
 // Both are computed, whichever is right: the time does not say which.
@@ -144,6 +109,38 @@ bool is_failure(Denial denial) {
            denial == Denial::kClientId || denial == Denial::kNotBound;
 }
 
+tl::expected<Claim, Denial> claim_by_certificate(const Presented& presented, const Naming& naming) {
+    Claim claim;
+    claim.scheme = Scheme::kX509;
+    claim.expires_s = presented.certificate->ends_s;
+    claim.device_key = named_device(*presented.certificate);
+    const auto enrolled_in = name_under(*presented.certificate, kEnrolledUrn);
+    if (enrolled_in) {
+        claim.enrolled = true;
+        claim.certificate_names = !claim.device_key.empty();
+        if (!claim.certificate_names) {  // AWS's provisioning has bound it by its fingerprint.
+            const auto key = parse_device_key(presented.client_id);
+            const std::string_view name = key ? key->name : presented.client_id;
+            claim.device_key = concat(*enrolled_in, "/", name.substr(0, name.find('/')));
+        }
+        return is_plain_key(claim.device_key) || claim.certificate_names
+                   ? tl::expected<Claim, Denial>(claim)
+                   : tl::unexpected(Denial::kUnknownDevice);
+    }
+    const std::string& common_name = presented.certificate->common_name;
+    if (!naming.product.empty() && (claim.device_key.empty() || claim.device_key == common_name)) {
+        claim.device_key = naming.key_of(common_name);
+    }
+    claim.certificate_names = !claim.device_key.empty();
+    if (claim.device_key.empty()) {
+        claim.device_key = claimed_device(presented);
+    }
+    if (claim.device_key.empty()) {
+        return tl::unexpected(Denial::kUnknownDevice);
+    }
+    return claim;
+}
+
 tl::expected<Claim, Denial> claim_of(const Presented& presented, SchemeSet schemes,
                                      const Settings& settings, std::uint64_t now_s,
                                      std::optional<JwtFault>* token_fault, const Naming& naming) {
@@ -154,7 +151,7 @@ tl::expected<Claim, Denial> claim_of(const Presented& presented, SchemeSet schem
         return scram_claim(presented, naming);
     }
     if (schemes.has(Scheme::kX509) && presented.certificate != nullptr) {
-        return x509_claim(presented, naming);
+        return claim_by_certificate(presented, naming);
     }
     if (schemes.has(Scheme::kPsk) && !presented.psk_identity.empty()) {
         Claim claim;
@@ -207,11 +204,35 @@ std::vector<std::string> live_values(const std::vector<Credential>& credentials,
     return values;
 }
 
+Denial check_certificate(const ShownCertificate& shown, const Device& device, std::uint64_t now_s) {
+    if (shown.enrolled) {
+        const IssuedCertificate* issued = device.enrolled.find(shown.fingerprint);
+        return issued != nullptr && issued->is_live() ? Denial::kNone : Denial::kBadCredentials;
+    }
+    if (!device.subject.empty() && device.subject != shown.subject) {
+        return Denial::kBadCredentials;
+    }
+    if (device.certificates.empty()) {
+        return shown.names_device && !device.enrolled.supersedes_other_cas()
+                   ? Denial::kNone
+                   : Denial::kBadCredentials;
+    }
+    for (const Credential& pinned : device.certificates) {
+        if (pinned.value == shown.fingerprint) {
+            return pinned.live(now_s) ? Denial::kNone : Denial::kExpired;
+        }
+    }
+    return Denial::kBadCredentials;
+}
+
 Denial prove(const Claim& claim, const Presented& presented, const Device& device,
              const Settings& settings, std::uint64_t now_s, std::string& credential) {
     switch (claim.scheme) {
         case Scheme::kX509:
-            return prove_x509(claim, *presented.certificate, device, now_s, credential);
+            credential = presented.certificate->fingerprint;
+            return check_certificate({credential, presented.certificate->subject,
+                                      claim.certificate_names, is_enrolled(*presented.certificate)},
+                                     device, now_s);
         case Scheme::kHmac:
             return prove_hmac(*claim.hmac, device, settings, now_s, credential);
         case Scheme::kPsk:  // the handshake did; its key must not have ended since
@@ -261,7 +282,9 @@ bool is_namesake(Scheme scheme, bool of_users, const Device& device, const Produ
     return (!device.passwords.empty() && used.has(Scheme::kPassword)) ||
            (!device.secrets.empty() &&
             (used.has(Scheme::kHmac) || used.has(Scheme::kPsk) || used.has(Scheme::kScram))) ||
-           ((!device.certificates.empty() || !device.subject.empty()) && used.has(Scheme::kX509));
+           ((!device.certificates.empty() || !device.subject.empty() ||
+             device.enrolled != Enrolled()) &&
+            used.has(Scheme::kX509));
 }
 
 bool still_good(const Proof& proof, const Device& device, const Catalogue& catalogue,
@@ -274,10 +297,9 @@ bool still_good(const Proof& proof, const Device& device, const Catalogue& catal
     }
     switch (proof.scheme) {
         case Scheme::kX509:
-            return (device.subject.empty() || device.subject == proof.subject) &&
-                   (device.certificates.empty()
-                        ? proof.certificate_names
-                        : has_live(device.certificates, proof.credential, now_s));
+            return check_certificate(
+                       {proof.credential, proof.subject, proof.certificate_names, proof.enrolled},
+                       device, now_s) == Denial::kNone;
         case Scheme::kHmac:
         case Scheme::kPsk:
         case Scheme::kScram:
@@ -360,7 +382,8 @@ bool is_client_id_of(std::string_view client_id, std::string_view device_key) {
 bool may_have_client_id(std::string_view client_id, const Device& device, const Product& product,
                         bool user, const Catalogue& catalogue) {
     const bool any =
-        product.bind_client_ids ? client_id == device.name : user || product.any_client_id;
+        (product.binds_bare_names() && client_id == device.name) ||
+        (!product.bind_client_ids && (user || product.any_client_id));
     return client_id.empty() ||  // the server assigns one
            (!device.client_id.empty() && client_id == device.client_id) ||
            is_client_id_of(client_id, device.key()) ||

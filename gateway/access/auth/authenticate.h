@@ -84,6 +84,7 @@ struct Claim {
     std::string token_key;           // kJwt: the mark of the key that signed it
     std::string token_claims;        // kJwt: all of them, as JSON
     bool certificate_names = false;  // kX509: the certificate itself, not the client
+    bool enrolled = false;           // kX509: the hub has issued the certificate
     bool other_client_id = false;    // kHmac: what was signed was signed for another
     bool user = false;               // its product is the one that the listener names
     bool of_users = false;           // its product is one that any listener names
@@ -96,12 +97,16 @@ struct Proof {
     std::string subject;     // kX509: of the certificate
     Scheme scheme{};
     bool certificate_names = false;
+    bool enrolled = false;  // kX509: the hub has issued the certificate
     bool user = false;
     bool of_users = false;
     bool unregistered = false;  // it has no record, and its product needs none
     bool own_id = false;        // is_own_client_id() held when its record was last read
 };
 
+// The claim of the scheme x509. Precondition: a certificate is presented.
+[[nodiscard]] tl::expected<Claim, Denial> claim_by_certificate(const Presented& presented,
+                                                               const Naming& naming);
 // The first scheme of the listener whose credentials are shown decides; no other is tried after it.
 // In this order: scram, x509, psk, hmac, jwt, password, http. kNone as an error: nothing was shown.
 // `token_fault`, if not null, gets what is wrong with a token that is refused.
@@ -109,6 +114,17 @@ struct Proof {
                                                    const Settings& settings, std::uint64_t now_s,
                                                    std::optional<JwtFault>* token_fault = nullptr,
                                                    const Naming& naming = {});
+
+// What counts of a verified certificate when it is held against a device's record.
+struct ShownCertificate {
+    std::string_view fingerprint;
+    std::string_view subject;
+    bool names_device = false;
+    bool enrolled = false;  // is_enrolled()
+};
+// Whether the device may log in with it. Its dates are not looked at.
+[[nodiscard]] Denial check_certificate(const ShownCertificate& shown, const Device& device,
+                                       std::uint64_t now_s);
 
 // Whether the device's credentials bear the claim out. kPassword: kNone means "ask scrypt", with
 // live_passwords(); kScram: "begin the exchange". `credential` gets which one did it (empty: none

@@ -5,10 +5,9 @@
 namespace causeway::auth {
 
 std::string named_device(const Certificate& certificate) {
-    constexpr std::string_view kUrn = "urn:causeway:device:";
     std::string_view named;
     for (const std::string_view uri : certificate.uris) {
-        if (uri.starts_with(kUrn)) {
+        if (uri.starts_with(kDeviceUrn)) {
             if (!named.empty()) {
                 return {};  // two names are none
             }
@@ -18,9 +17,18 @@ std::string named_device(const Certificate& certificate) {
     if (named.empty()) {
         named = certificate.common_name;
     } else {
-        named.remove_prefix(kUrn.size());
+        named.remove_prefix(kDeviceUrn.size());
     }
     return is_plain_key(named) ? std::string(named) : std::string();
+}
+
+std::optional<std::string_view> name_under(const Certificate& certificate, std::string_view urn) {
+    for (const std::string_view uri : certificate.uris) {
+        if (uri.starts_with(urn)) {
+            return uri.substr(urn.size());
+        }
+    }
+    return std::nullopt;
 }
 
 }  // namespace causeway::auth

@@ -53,6 +53,9 @@ void CertifiedDevice::set_record(const Device* device, std::uint64_t now_s) {
 }
 
 Denial CertifiedDevice::denial(const Catalogue& catalogue, std::uint64_t now_s) const {
+    if (!has_record_ && is_enrolled(certificate_)) {
+        return Denial::kUnknownDevice;
+    }
     if (!names_product_ && !has_record_) {  // Its CN may have nothing to do with the users.
         return Denial::kNone;
     }

@@ -30,6 +30,7 @@ public:
     [[nodiscard]] Denial denial(const Catalogue& catalogue, std::uint64_t now_s) const;
     // When the certificate, or its place in the record, ends. Seconds since 1970; 0: never.
     [[nodiscard]] std::uint64_t ends_s() const;
+    [[nodiscard]] const Certificate& certificate() const { return certificate_; }
     [[nodiscard]] const std::string& key() const { return key_; }
 
 private:

@@ -18,15 +18,6 @@ constexpr std::uint8_t kRecordVersion = 1;
 constexpr std::size_t kSubjectBytesMax = 1024;
 constexpr std::size_t kClientIdBytesMax = 256;
 
-std::string_view check_fingerprint(std::string_view value) {
-    const bool hex = std::all_of(value.begin(), value.end(), [](char c) {
-        return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f');
-    });
-    return hex && value.size() == 64
-               ? ""
-               : "must be a SHA-256 fingerprint, 64 lower-case hexadecimal digits";
-}
-
 // Effect: reads the hashes, and the clear password if the caller takes one.
 void read_passwords(JsonFields& fields, Device& out, std::string* clear) {
     const auto any = [](std::string_view) { return std::string_view(); };
@@ -50,6 +41,21 @@ void read_passwords(JsonFields& fields, Device& out, std::string* clear) {
                       "is a hash already: put it into the list passwords, or into a table's column "
                       "password_hash");
     }
+}
+
+void read_enrolment_secret(JsonFields& fields, Credential& out) {
+    constexpr std::string_view kKey = "enrolment_secret";
+    if (!fields.names(kKey)) {
+        return;
+    }
+    const api::JsonView* given = fields.find(kKey);
+    out = given != nullptr && given->kind == api::JsonView::Kind::kText
+              ? Credential{std::string(given->text)}
+              : read_credential(fields.inner(kKey));
+    if (const std::string_view wrong = check_secret(out.value); !wrong.empty()) {
+        fields.refuse(kKey, wrong);
+    }
+    out.value = hash_of_enrolment_secret(out.value);
 }
 
 void put(ByteWriter& writer, const std::vector<Credential>& credentials) {
@@ -143,6 +149,7 @@ Result<Device> parse_device(std::string_view text, std::string* clear_password) 
     read_credentials(fields, "secrets", check_secret, device.secrets);
     read_passwords(fields, device, clear_password);
     read_credentials(fields, "certificates", check_fingerprint, device.certificates);
+    read_enrolment_secret(fields, device.enrolled.secret);
     read_line(fields, "subject", kSubjectBytesMax, device.subject);
     read_line(fields, "client_id", kClientIdBytesMax, device.client_id);
     read_permissions(fields, device.permissions);
@@ -153,7 +160,7 @@ Result<Device> parse_device(std::string_view text, std::string* clear_password) 
     // The last key is only for a caller that takes a clear password.
     constexpr auto kKeys = std::to_array<std::string_view>(
         {"product", "name", "enabled", "secrets", "passwords", "certificates", "subject",
-         "client_id", "permissions", "limits", "tags", "password"});
+         "client_id", "permissions", "limits", "tags", "enrolment_secret", "password"});
     fields.only_of({kKeys.data(), kKeys.size() - (clear_password == nullptr ? 1 : 0)});
     if (fields.failed()) {
         return fail(fields.problem());
@@ -213,13 +220,17 @@ std::string encode(const Device& device) {
         writer.string(key);
         writer.string(value);
     }
-    const bool rotated = device.secret_rotated || device.password_rotated;
-    if (device.incarnation != 0 || rotated) {
+    const bool enrolled = device.enrolled != Enrolled();
+    const bool has_marks = device.secret_rotated || device.password_rotated || enrolled;
+    if (device.incarnation != 0 || has_marks) {
         writer.varint(device.incarnation);
     }
-    if (rotated) {
+    if (has_marks) {
         writer.u8(device.secret_rotated ? 1 : 0);
         writer.u8(device.password_rotated ? 1 : 0);
+    }
+    if (enrolled) {
+        write_enrolled(writer, device.enrolled);
     }
     return out;
 }
@@ -254,6 +265,9 @@ std::optional<Device> decode_device(std::string_view key, std::string_view value
     if (!reader.at_end()) {
         device.secret_rotated = reader.u8() == 1;
         device.password_rotated = reader.u8() == 1;
+    }
+    if (!reader.at_end()) {
+        device.enrolled = read_enrolled(reader);
     }
     return reader.done() ? std::optional(std::move(device)) : std::nullopt;
 }

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "core/base/result.h"
+#include "gateway/access/auth/enrolled.h"
 #include "gateway/access/auth/permission.h"
 
 namespace causeway::auth {
@@ -45,16 +46,6 @@ struct DeviceKey {
 // as a client id or the name in a certificate.
 [[nodiscard]] bool is_plain_key(std::string_view key);
 
-// Something a device proves itself with. Two of a kind may be live, so that one can be replaced
-// without a moment in which neither is taken.
-struct Credential {
-    std::string value;
-    std::uint64_t until_s = 0;  // seconds since 1970 after which it is not taken; 0: no end
-
-    [[nodiscard]] bool live(std::uint64_t now_s) const { return until_s == 0 || now_s < until_s; }
-    friend bool operator==(const Credential&, const Credential&) = default;
-};
-
 // 0: no limit of its own.
 struct DeviceLimits {
     std::uint32_t publish_rate_max = 0;        // publishes a second
@@ -85,9 +76,16 @@ struct Device {
     // older one. From level 22 on; not in the JSON either.
     bool secret_rotated = false;
     bool password_rotated = false;
+    // From level 22 on. The JSON can only set its secret.
+    Enrolled enrolled;
 
     // What the registry has it under.
     [[nodiscard]] std::string key() const { return product + "/" + name; }
+    // Whether anything in the record can prove the device, or once could.
+    [[nodiscard]] bool has_credentials() const {
+        return !secrets.empty() || !passwords.empty() || !certificates.empty() ||
+               !enrolled.secret.value.empty() || !enrolled.certificates.empty();
+    }
     friend bool operator==(const Device&, const Device&) = default;
 };
 

@@ -192,20 +192,31 @@ std::string_view check_secret(std::string_view value) {
                : "must be 16 to 256 printable ASCII characters without spaces";
 }
 
+std::string_view check_fingerprint(std::string_view value) {
+    const bool hex = std::all_of(value.begin(), value.end(), [](char c) {
+        return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f');
+    });
+    return hex && value.size() == 64
+               ? ""
+               : "must be a SHA-256 fingerprint, 64 lower-case hexadecimal digits";
+}
+
+Credential read_credential(JsonFields fields) {
+    Credential credential;
+    fields.require("value");
+    read_line(fields, "value", 512, credential.value);
+    credential.until_s = fields.wide("until", 0, kSecondsMax).value_or(0);
+    fields.only({"value", "until"});
+    return credential;
+}
+
 void read_credentials(JsonFields& fields, std::string_view key, CredentialCheck check,
-                      std::vector<Credential>& out) {
-    const auto list = fields.list(key, 0, kLiveCredentialsMax);
+                      std::vector<Credential>& out, std::size_t count_max) {
+    const auto list = fields.list(key, 0, count_max);
     for (std::size_t i = 0; i < list.size(); ++i) {
-        Credential credential;
-        if (list[i].kind == api::JsonView::Kind::kText) {
-            credential.value = list[i].text;
-        } else {
-            JsonFields one = fields.item(key, i);
-            one.require("value");
-            read_line(one, "value", 512, credential.value);
-            credential.until_s = one.wide("until", 0, kSecondsMax).value_or(0);
-            one.only({"value", "until"});
-        }
+        Credential credential = list[i].kind == api::JsonView::Kind::kText
+                                    ? Credential{std::string(list[i].text)}
+                                    : read_credential(fields.item(key, i));
         if (const std::string_view wrong = check(credential.value); !wrong.empty()) {
             fields.refuse(api::item_place(key, i), wrong);
         }

@@ -58,11 +58,17 @@ void read_count(JsonFields& fields, std::string_view key, std::uint32_t& out);
 void read_line(JsonFields& fields, std::string_view key, std::size_t bytes_max, std::string& out);
 using CredentialCheck = std::string_view (*)(std::string_view value);  // "" or what is wrong
 void read_credentials(JsonFields& fields, std::string_view key, CredentialCheck check,
-                      std::vector<Credential>& out);
+                      std::vector<Credential>& out, std::size_t count_max = kLiveCredentialsMax);
+// Reads the object {"value", "until"}.
+[[nodiscard]] Credential read_credential(JsonFields fields);
 void read_permissions(JsonFields& fields, std::vector<Permission>& out);
 void read_tags(JsonFields& fields, std::vector<std::pair<std::string, std::string>>& out);
 void read_device_limits(JsonFields& fields, DeviceLimits& out);
 [[nodiscard]] std::string_view check_secret(std::string_view value);
+[[nodiscard]] std::string_view check_fingerprint(std::string_view value);
+// These two are in enrolment_json.cc.
+void read_enrolment_rules(JsonFields fields, EnrolmentRules& out);
+nlohmann::json json_of(const EnrolmentRules& rules);
 
 nlohmann::json json_of(const std::vector<Credential>& credentials, bool shown);
 nlohmann::json json_of(const std::vector<Permission>& permissions);

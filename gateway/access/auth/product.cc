@@ -56,7 +56,7 @@ void read_limits(JsonFields fields, ProductLimits& out) {
 
 constexpr std::array<std::string_view, 3> kDialects = {"", "aws", "tencent"};
 
-void read_features(JsonFields& fields, shadow::Features& out) {
+void read_features(JsonFields& fields, bool enrols, shadow::Features& out) {
     read_flag(fields, "shadows", out.shadows);
     read_flag(fields, "commands", out.commands);
     std::string dialect;
@@ -64,13 +64,27 @@ void read_features(JsonFields& fields, shadow::Features& out) {
     const auto* known = std::ranges::find(kDialects, dialect);
     if (known == kDialects.end()) {
         fields.refuse("dialect", "must be aws or tencent");
-    } else if (!dialect.empty() && !out.shadows && !out.commands) {
+    } else if (!dialect.empty() && !out.shadows && !out.commands && !(enrols && dialect == "aws")) {
         fields.refuse("dialect", R"(needs "shadows": true or "commands": true)");
     } else {
         out.dialect = static_cast<shadow::Dialect>(known - kDialects.begin());
     }
     out.devices_set_desired = out.dialect == shadow::Dialect::kAws;
     read_flag(fields, "devices_set_desired", out.devices_set_desired);
+}
+
+void read_certificate_keys(JsonFields& fields, Product& out) {
+    read_enrolment_rules(fields.inner("enrolment"), out.enrolment);
+    read_flag(fields, "register_on_connect", out.register_on_connect);
+    if ((out.enrolment.enabled || out.register_on_connect) && !out.auth.has(Scheme::kX509)) {
+        fields.refuse("auth", "must have x509 for enrolment and for register_on_connect");
+    }
+    if (out.enrolment.create && !out.enrolment.claims.empty() &&
+        (out.any_certificate || out.outside_logins)) {
+        fields.refuse("enrolment",
+                      "with create, a claim could take the name of a client that needs no record: "
+                      "turn off create, or any_certificate and outside_logins");
+    }
 }
 
 // Only what is set, because programs up to 1.17 refuse these keys.
@@ -142,14 +156,16 @@ Result<Product> parse_product(std::string_view text) {
     read_line(fields, "tags_claim", kClaimBytesMax, product.tags_claim);
     read_flag(fields, "filter_deliveries", product.filter_deliveries);
     read_flag(fields, "standby", product.standby);
-    read_features(fields, product.features);
+    read_certificate_keys(fields, product);
+    read_features(fields, product.enrolment != EnrolmentRules(), product.features);
     read_permissions(fields, product.permissions);
     read_limits(fields.inner("limits"), product.limits);
     read_registration(fields.inner("registration"), product.registration);
     fields.only({"name", "description", "enabled", "auth", "any_client_id", "bind_client_ids",
                  "any_certificate", "outside_logins", "permissions_claim", "tags_claim",
                  "filter_deliveries", "standby", "shadows", "commands", "dialect",
-                 "devices_set_desired", "permissions", "limits", "registration"});
+                 "devices_set_desired", "permissions", "limits", "registration", "enrolment",
+                 "register_on_connect"});
     if (fields.failed()) {
         return fail(fields.problem());
     }
@@ -205,6 +221,12 @@ std::string to_json(const Product& product, Secrets secrets) {
     }
     if (product.limits.sessions_max) {
         json["limits"]["sessions_max"] = *product.limits.sessions_max;
+    }
+    if (product.enrolment != EnrolmentRules()) {
+        json["enrolment"] = json_of(product.enrolment);
+    }
+    if (product.register_on_connect) {
+        json["register_on_connect"] = true;
     }
     if (product.registration != Registration{}) {
         json["registration"] = {

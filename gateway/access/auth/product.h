@@ -89,12 +89,21 @@ struct Product {
     std::vector<Permission> permissions;
     ProductLimits limits;
     Registration registration;
+    EnrolmentRules enrolment;
+    // A device that has no record gets one when it first shows a certificate that names it.
+    bool register_on_connect = false;
 
     // `certified_user`: the client is a user, and its certificate names it.
     [[nodiscard]] bool needs_no_record(Scheme scheme, bool certified_user) const {
         return scheme == Scheme::kJwt || scheme == Scheme::kHttp
                    ? outside_logins
                    : any_certificate && certified_user;
+    }
+    // Whether a device may keep a session under its bare name, as those do that AWS's provisioning
+    // has named. Only `bind_client_ids` lets it take that id from others.
+    [[nodiscard]] bool binds_bare_names() const {
+        return bind_client_ids ||
+               (enrolment.enabled && features.dialect == shadow::Dialect::kAws && !any_client_id);
     }
     friend bool operator==(const Product&, const Product&) = default;
 };

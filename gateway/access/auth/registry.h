@@ -61,10 +61,23 @@ struct Catalogue {
     absl::btree_map<std::string, std::shared_ptr<const Product>, std::less<>> products;
     std::multiset<Ban, BanOrder> bans;
     absl::btree_map<std::string, std::shared_ptr<const Quota>, std::less<>> quotas;  // by owner
+    // The products' names, by the fingerprints of their claims and of their factory CAs.
+    absl::btree_map<std::string, std::string, std::less<>> claims;
+    absl::btree_multimap<std::string, std::string, std::less<>> factory_cas;
+    CurrentIssuer issuer;
     std::uint32_t level = kLevel;  // the format level of the cluster
     // The node has just started, and may have missed changes. Bans hold, but nobody can log in.
     bool is_provisional = false;
 
+    void add(const std::shared_ptr<const Product>& added) {
+        products.emplace(added->name, added);
+        for (const Credential& claim : added->enrolment.claims) {
+            claims.emplace(claim.value, added->name);
+        }
+        for (const std::string& ca : added->enrolment.factory_cas) {
+            factory_cas.emplace(ca, added->name);
+        }
+    }
     [[nodiscard]] std::shared_ptr<const Product> product(std::string_view name) const {
         const auto found = products.find(name);
         return found == products.end() ? nullptr : found->second;

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "core/base/digits.h"
-#include "core/base/hash.h"
 #include "core/base/one_line.h"
 #include "core/crypto/crypto.h"
 #include "core/io/address.h"
@@ -30,6 +29,23 @@ std::string flapping_name(bool user, const std::string& device_key, const std::s
 
 std::string text(const std::optional<std::string_view>& value) {
     return std::string(value.value_or(std::string_view{}));
+}
+
+// The workers' answer is of the record as it was when they were asked.
+void forget_what_changed(Attempt& attempt, std::uint64_t now_s) {
+    const auth::Device* device = attempt.lookup->device.get();
+    const auto live = [&](const std::vector<auth::Credential>& credentials) {
+        return auth::live_values(credentials, now_s);
+    };
+    const auto none = std::vector<std::string>();
+    if (attempt.password &&
+        attempt.checked != (device == nullptr ? none : live(device->passwords))) {
+        attempt.password.reset();
+    }
+    if (attempt.derived &&
+        attempt.scram->secrets != (device == nullptr ? none : live(device->secrets))) {
+        attempt.derived = false;
+    }
 }
 
 }  // namespace
@@ -117,6 +133,9 @@ Verdict Authenticator::step(std::uint64_t nonce, const std::shared_ptr<Attempt>&
             return std::move(*verdict);
         }
     }
+    if (attempt->applicant) {
+        return grant_applicant(nonce, attempt, presented, listener);
+    }
     if (attempt->is_no_device) {
         return grant_nobody(nonce, attempt, presented, listener);
     }
@@ -128,6 +147,9 @@ Verdict Authenticator::step(std::uint64_t nonce, const std::shared_ptr<Attempt>&
         return std::move(*verdict);
     }
     if (auto verdict = ask_registry(nonce, attempt)) {
+        return std::move(*verdict);
+    }
+    if (auto verdict = ask_for_record(nonce, attempt, presented)) {
         return std::move(*verdict);
     }
     if (auto verdict = ask_workers(nonce, attempt, presented)) {
@@ -168,7 +190,8 @@ std::optional<Verdict> Authenticator::begin(Attempt& attempt, const auth::Presen
     if (banned({})) {
         return deny(Denial::kBanned, presented, {});
     }
-    if (listener.schemes.empty()) {
+    attempt.applicant = auth::applicant_at_login(presented, listener, catalogue.get(), now_s());
+    if (listener.schemes.empty() || attempt.applicant) {
         attempt.claimed = attempt.is_no_device = true;
         return std::nullopt;
     }
@@ -312,7 +335,7 @@ std::optional<Verdict> Authenticator::ask_workers(std::uint64_t nonce,
     if (attempt->lookup->status == auth::DeviceLookup::Status::kUnavailable) {
         return deny(Denial::kUnavailable, presented, {});
     }
-    forget_what_changed(*attempt);
+    forget_what_changed(*attempt, now_s());
     if (attempt->claim.scheme == Scheme::kPassword && !attempt->password) {
         return check_password(nonce, attempt, presented);
     }
@@ -324,23 +347,6 @@ std::optional<Verdict> Authenticator::ask_workers(std::uint64_t nonce,
         return deny(Denial::kBusy, presented, {}, std::uint64_t{kBusyRetryS} * 1000);
     }
     return verdict;
-}
-
-// The workers' answer is of the record as it was when they were asked.
-void Authenticator::forget_what_changed(Attempt& attempt) const {
-    const auth::Device* device = attempt.lookup->device.get();
-    const auto live = [&](const std::vector<auth::Credential>& credentials) {
-        return auth::live_values(credentials, now_s());
-    };
-    const auto none = std::vector<std::string>();
-    if (attempt.password &&
-        attempt.checked != (device == nullptr ? none : live(device->passwords))) {
-        attempt.password.reset();
-    }
-    if (attempt.derived &&
-        attempt.scram->secrets != (device == nullptr ? none : live(device->secrets))) {
-        attempt.derived = false;
-    }
 }
 
 std::optional<Verdict> Authenticator::check_password(std::uint64_t nonce,
@@ -431,6 +437,15 @@ Verdict Authenticator::decide(std::uint64_t nonce, const std::shared_ptr<Attempt
         // By a record of seconds ago; a secret may be new since.
         return ask_past_cache(nonce, attempt);
     }
+    if (claim.scheme == Scheme::kX509 &&
+        (denial == Denial::kUnknownDevice || denial == Denial::kBadCredentials)) {
+        attempt->applicant =
+            auth::factory_applicant(*presented.certificate, *catalogue, listener.product);
+    }
+    if (attempt->applicant) {
+        attempt->lookup.reset();
+        return grant_applicant(nonce, attempt, presented, listener);
+    }
     const auto product = catalogue->product(key.substr(0, key.find('/')));
     if (product == nullptr && (claim.scheme == Scheme::kJwt || claim.scheme == Scheme::kHttp)) {
         return deny(denial, presented, key, 0, auth::kWhyNoSuchProduct,
@@ -478,40 +493,6 @@ Verdict Authenticator::grant(Attempt& attempt, const auth::Presented& presented,
     conduct_.forgive(attempt.claim.device_key, presented.host, loop_.now_ms());
     passwords_.welcome(attempt);
     return verdict;
-}
-
-// --- pre-shared keys ----------------------------------------------------------------------------
-
-void Authenticator::find_psk(std::string_view identity, std::string_view host, TakeKey take) {
-    const std::string key = auth::Naming{}.key_of(identity);
-    const MonoMs now = loop_.now_ms();
-    const bool out =
-        conduct_.address_out_ms(host, now) != 0 || conduct_.identity_out_ms(key, host, now) != 0;
-    if (registry_ == nullptr || key.empty() || out) {
-        take({});
-        return;
-    }
-    // Past the cache: a failed handshake is known too late to ask again.
-    registry_->find_fresh(
-        key, now + options_.lookup_timeout_ms,
-        [this, key, take = std::move(take)](const auth::DeviceLookup& lookup) mutable {
-            std::vector<std::string> secrets;
-            if (lookup.device != nullptr) {
-                secrets = auth::live_values(lookup.device->secrets, now_s());
-            }
-            if (secrets.empty()) {
-                take({{}, {}, lookup.status == auth::DeviceLookup::Status::kUnavailable});
-                return;
-            }
-            const std::string& secret = secrets[choices_.choose(hash64(key), secrets.size())];
-            const std::string bytes = from_base64(secret).value_or(secret);
-            take({bytes, secret, false});
-        });
-}
-
-void Authenticator::psk_failed(std::string_view identity, std::string_view host) {
-    choices_.failed(hash64(auth::Naming{}.key_of(identity)));
-    proof_failed(identity, host);
 }
 
 void Authenticator::proof_failed(std::string_view identity, std::string_view host, Denial why) {
@@ -569,6 +550,6 @@ void Authenticator::on_catalogue_changed() {
     }
 }
 
-std::string Authenticator::random_text() { return to_base64(crypto::random_bytes(24)); }
+std::string random_text() { return to_base64(crypto::random_bytes(24)); }
 
 }  // namespace causeway::identity

@@ -23,6 +23,9 @@
 
 namespace causeway::identity {
 
+// 24 random bytes as text.
+[[nodiscard]] std::string random_text();
+
 class Authenticator final : auth::RegistryEvents {
 public:
     class Host {
@@ -82,8 +85,6 @@ public:
     // host checks them again.
     void set_settings(std::shared_ptr<const auth::Settings> settings);
     [[nodiscard]] const AuthStatus& status() const { return status_; }
-    // 24 random bytes as text.
-    [[nodiscard]] static std::string random_text();
 
 private:
     static constexpr std::uint32_t kBusyRetryS = 5;
@@ -105,7 +106,6 @@ private:
     Verdict ask_past_cache(std::uint64_t nonce, const std::shared_ptr<Attempt>& attempt);
     std::optional<Verdict> ask_workers(std::uint64_t nonce, const std::shared_ptr<Attempt>& attempt,
                                        const auth::Presented& presented);
-    void forget_what_changed(Attempt& attempt) const;
     std::optional<Verdict> check_password(std::uint64_t nonce,
                                           const std::shared_ptr<Attempt>& attempt,
                                           const auth::Presented& presented);
@@ -119,6 +119,12 @@ private:
                   auth::Denial after_proof);
     Verdict grant_nobody(std::uint64_t nonce, const std::shared_ptr<Attempt>& attempt,
                          const auth::Presented& presented, const auth::ListenerPolicy& listener);
+    // These two are in applicants.cc.
+    Verdict grant_applicant(std::uint64_t nonce, const std::shared_ptr<Attempt>& attempt,
+                            const auth::Presented& presented, const auth::ListenerPolicy& listener);
+    std::optional<Verdict> ask_for_record(std::uint64_t nonce,
+                                          const std::shared_ptr<Attempt>& attempt,
+                                          const auth::Presented& presented);
     // `why`: in the log; empty: what is known of the denial. `found`: what the client has shown,
     // which the log does not count as another cause.
     Verdict deny(auth::Denial denial, const auth::Presented& presented, std::string_view identity,

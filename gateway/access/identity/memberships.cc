@@ -104,7 +104,8 @@ std::pair<Denial, std::string_view> Memberships::note_login(
     }
     if (attempt.lookup && attempt.lookup->status == auth::DeviceLookup::Status::kNone) {
         attempt.unregistered =
-            product->needs_no_record(claim.scheme, claim.user && claim.certificate_names);
+            product->needs_no_record(claim.scheme,
+                                     claim.user && claim.certificate_names && !claim.enrolled);
         attempt.lookup->device =
             attempt.unregistered ? stand_in(key, attempt.brought.get()) : nullptr;
     }
@@ -141,6 +142,7 @@ Denial Memberships::admit_as(Attempt& attempt, const auth::Presented& presented,
     if (presented.certificate != nullptr) {
         proof.subject = presented.certificate->subject;
         proof.certificate_names = attempt.claim.certificate_names;
+        proof.enrolled = attempt.claim.enrolled;
     }
     membership->host = presented.host;
     const bool own = !device.permissions.empty() || device.limits != auth::DeviceLimits{};
@@ -171,7 +173,7 @@ Denial Memberships::admit_as(Attempt& attempt, const auth::Presented& presented,
     verdict.grant.checks_resumed_groups = registry_->catalogue()->level >= kLevelOfProvenNames;
     // Else a device could leave any number of sessions behind, each under a name of its own.
     const bool further = !proof.user && !product->any_client_id && !verdict.grant.own_id &&
-                         !verdict.grant.name.is_client_id;
+                         !(product->binds_bare_names() && proof.client_id == device.name);
     verdict.grant.ends_with_connection = further;
     verdict.grant.device = encode_device_facts(device.product, device.name, device.tags);
     Entrant entrant{device.key(), proof.client_id, product->limits.connections_max,

@@ -10,6 +10,7 @@
 
 #include "gateway/access/auth/authenticate.h"
 #include "gateway/access/auth/callout.h"
+#include "gateway/access/auth/enrolment_request.h"
 #include "gateway/access/auth/registry.h"
 #include "gateway/access/auth/strikes.h"
 
@@ -45,6 +46,8 @@ struct AuthOptions {
     // Effect: `done` is called on the loop when the issuer of tokens has been asked for new keys,
     // and after any new settings. Null: the keys come from a file.
     std::function<void(io::Loop&, absl::AnyInvocable<void(bool answered)> done)> await_keys;
+    // Effect: `take` is called once, later, on the loop. Null: this node serves no enrolment.
+    std::function<void(io::Loop&, auth::EnrolmentRequest, auth::TakeEnrolment take)> enrol;
     std::function<std::uint64_t()> wall_s;  // null: the system's clock; seconds since 1970
     std::shared_ptr<RefusalLog> refusals;   // null: nothing is logged
 };

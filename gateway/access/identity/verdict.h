@@ -12,6 +12,7 @@
 
 #include "core/base/time.h"
 #include "gateway/access/auth/acl.h"
+#include "gateway/access/auth/applicant.h"
 #include "gateway/access/auth/authenticate.h"
 #include "gateway/access/auth/brought.h"
 #include "gateway/access/auth/callout.h"
@@ -107,6 +108,9 @@ struct Attempt {
     std::shared_ptr<ScramProof> scram;
     bool is_no_device = false;
     std::unique_ptr<auth::CertifiedDevice> certified;  // as in Verdict
+    std::optional<auth::Applicant> applicant;          // The client can do nothing but enrol.
+    // The record that register_on_connect gives was asked for; the refusal, if there was one.
+    std::optional<auth::MaybeRefusal> registration;
 };
 
 // What the protocol needs to run SCRAM with a client.
@@ -136,6 +140,7 @@ struct Grant {
     std::uint64_t incarnation = 0;
     auth::ProvenName name;
     std::string device{};  // core/message/device_facts.h; empty: the client is no device
+    std::unique_ptr<auth::Applicant> applicant{};  // not null: it can do nothing but enrol
 };
 
 struct Verdict {

@@ -130,7 +130,7 @@ public:
         io::TlsSession& tls = *channel_.stream().tls();
         services_.status.tls_resumed += tls.resumed() ? 1 : 0;
         services_.status.tls_handed_over += tls.handed_over() ? 1 : 0;
-        const auto peer = tls.peer();
+        auto peer = tls.peer();
         if (peer) {
             channel_.certificate_ = keep_certificate(tls, *peer);
         }
@@ -148,8 +148,15 @@ public:
             who = at.named != nullptr ? std::move(at.named) : std::make_unique<TlsIdentity>();
             who->verified = peer->verified;
             who->psk_identity = peer->psk_identity;
-            who->certificate = {peer->common_name, peer->subject, peer->fingerprint, peer->uris,
-                                certificate == nullptr ? 0 : certificate->trust.end_s()};
+            who->certificate = {
+                std::move(peer->common_name),
+                std::move(peer->subject),
+                std::move(peer->fingerprint),
+                std::move(peer->uris),
+                peer->ends_s,
+                certificate == nullptr ? nullptr : certificate->trust.authorities()};
+            who->certificate.twin_hash =
+                certificate == nullptr ? 0 : certificate->trust.twin_hash();
         }
         if (!peer || peer->psk_identity.empty()) {
             channel_.psk_file_key_ = 0;  // named, but not used
@@ -236,6 +243,10 @@ private:
                 deny(verdict, attempt->claim, connect.decision);
                 break;
             case identity::Verdict::Kind::kGrant:
+                // Its ticket would bring it back as an applicant when it has its own certificate.
+                if (verdict.grant.applicant != nullptr && channel_.certificate() != nullptr) {
+                    channel_.certificate()->trust.stop_resuming(options_.tls.get());
+                }
                 channel_.membership_ = std::move(verdict.membership);
                 channel_.certified_ = std::move(verdict.certified);
                 connect.decision.grant = std::move(verdict.grant);

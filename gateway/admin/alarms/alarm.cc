@@ -173,6 +173,9 @@ constexpr std::array<Meaning, kKinds> kMeanings{{
     {"quota_full", "At its quota, the new writes of this owner or device are refused.",
      "`causeway usage` shows who holds what. Remove what is not needed, or raise the quota with "
      "`causeway quota set`. The ids that queues remember go by themselves, within a day."},
+    {"device_certificates", "A device whose certificate has ended cannot connect with it.",
+     "`causeway device list NAME --expires-within 30d` shows the devices. Have them renew, or "
+     "disable those that are out of service."},
 }};
 
 const Meaning& meaning_of(Kind kind) { return kMeanings.at(static_cast<std::size_t>(kind)); }
@@ -187,6 +190,25 @@ std::string remedy_of_prefix(const Finding& finding) {
     return finding.cause.starts_with(kOnlyOneSet)
                ? remedy + " Then run `causeway cluster grow --sets 2`, or ask for more."
                : remedy;
+}
+
+// Returns the remedy for the end of a list, a CA or the issuer; empty: it is about none of these.
+std::string_view remedy_of_trust(const Finding& finding) {
+    if (finding.kind != Kind::kCertificate) {
+        return {};
+    }
+    if (finding.subject.ends_with(" crl")) {
+        return "Have the CA make a new list, with `causeway cert crl` if it is the hub's, and see "
+               "to the timer or the server that should bring it. No restart is needed.";
+    }
+    if (finding.subject.ends_with(" client_ca")) {
+        return "Add its successor to `client_ca`, give the devices certificates of that, and then "
+               "remove the old CA from the file. No restart is needed.";
+    }
+    return finding.subject == "issuer"
+               ? "Make a new issuer with `causeway cert init-issuer`, copy it to all nodes, and "
+                 "move the devices to it with `causeway issuer use`."
+               : "";
 }
 
 }  // namespace
@@ -227,6 +249,9 @@ std::string remedy_of(const Finding& finding) {
     if (finding.kind == Kind::kBusyPrefix) {
         return remedy_of_prefix(finding);
     }
+    if (const std::string_view remedy = remedy_of_trust(finding); !remedy.empty()) {
+        return std::string(remedy);
+    }
     return absl::StrReplaceAll(std::string(meaning_of(finding.kind).remedy),
                                {{"NAME", finding.subject}});
 }
@@ -241,7 +266,7 @@ std::string past_cause_of(const Finding& finding) {
                                  {"can", "could"},       {"does", "did"},    {"takes", "took"},
                                  {"turns", "turned"},    {"holds", "held"},  {"hears", "heard"},
                                  {"reaches", "reached"}, {"wait", "waited"}, {"fail:", "failed:"},
-                                 {"ends", "was to end"}};
+                                 {"ends", "was to end"}, {"have", "had"}};
     std::vector<std::string> words = absl::StrSplit(finding.cause, ' ');
     for (std::string& word : words) {
         const auto* verb = std::ranges::find(kVerbs, std::string_view{word}, &Tenses::first);

@@ -58,8 +58,9 @@ enum class Kind : std::uint8_t {
     kBusyPrefix,
     kBudgetFull,
     kQuotaFull,
+    kDeviceCertificates,
 };
-inline constexpr std::size_t kKinds = static_cast<std::size_t>(Kind::kQuotaFull) + 1;
+inline constexpr std::size_t kKinds = static_cast<std::size_t>(Kind::kDeviceCertificates) + 1;
 
 enum class Severity : std::uint8_t { kNone, kWarning, kCritical };
 

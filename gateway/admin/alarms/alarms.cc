@@ -158,6 +158,7 @@ void Alarms::Keeper::on_sights(const std::vector<api::NodeSays>& said) {
     find_losses(losses, round.findings);
     name_owners(watcher_.usage(), round.findings);
     round.all_sets = !sets.empty() && sets.size() == parts_.node.sets().size();
+    round.devices_counted = watcher_.usage().certificates.has_value();
     const Book next = judge_.next(stored_, round);
     if (next == stored_) {
         unwritten_.clear();

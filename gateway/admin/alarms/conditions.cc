@@ -12,6 +12,7 @@
 
 #include "core/base/one_line.h"
 #include "gateway/admin/alarms/age_texts.h"
+#include "gateway/admin/alarms/certificate_ends.h"
 
 namespace causeway::alarms {
 namespace {
@@ -19,7 +20,6 @@ namespace {
 using absl::StrCat;
 using Grade = std::optional<Severity>;  // nullopt: all is well
 
-constexpr std::int64_t kDayS = 86'400;
 constexpr std::uint64_t kAsGoodAsFullPercent = 98;
 constexpr std::uint64_t kStalledTimes = 20;  // of Options::fsync_ms
 constexpr std::uint32_t kStuckTries = 3;
@@ -154,18 +154,6 @@ struct Examination {
             add(Severity::kWarning, Kind::kFileRefused, facts.node, state.part,
                 StrCat("Something is wrong with the ", what, " for ", where, ": ", state.trouble,
                        "."));
-        }
-        const std::int64_t left_s = state.ends_s - facts.wall_s;
-        const char* ending =
-            state.part.ends_with(" crl") ? "A revocation list of " : "The certificate for ";
-        if (left_s <= 0) {
-            add(Severity::kCritical, Kind::kCertificate, facts.node, state.part,
-                StrCat(ending, where, " has ended."));
-        } else if (left_s < static_cast<std::int64_t>(options.certificate_days) * kDayS) {
-            add(left_s < kDayS ? Severity::kCritical : Severity::kWarning, Kind::kCertificate,
-                facts.node, state.part,
-                StrCat(ending, where, " ends within ",
-                       left_s < kDayS ? "a day." : StrCat(left_s / kDayS + 1, " days.")));
         }
     }
 
@@ -555,6 +543,9 @@ std::vector<Finding> findings_of(const Facts& facts, const Options& options) {
     examine.backlog_room();
     for (const FilesState& state : facts.files) {
         examine.files(state);
+    }
+    for (const Finding& end : certificate_findings_of(facts, options)) {
+        examine.add(end.severity, end.kind, end.node, end.subject, end.cause);
     }
     examine.traffic();
     for (const auto& [name, figures] : facts.queues) {

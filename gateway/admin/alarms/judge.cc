@@ -22,15 +22,16 @@ bool is_out_of_sight(const Finding& alarm, const Round& round) {
          Kind::kWaysFull,    Kind::kWayOld,     Kind::kMessagesExpired, Kind::kSessionsAbandoned,
          Kind::kRuleFailing, Kind::kParked,     Kind::kParkingFull,     Kind::kJobStopped,
          Kind::kZoneRisk,    Kind::kBusyPrefix, Kind::kBudgetFull,      Kind::kQuotaFull});
-    return round.silent.contains(alarm.node) || (of_leaders && !round.all_sets);
+    return round.silent.contains(alarm.node) || (of_leaders && !round.all_sets) ||
+           (alarm.kind == Kind::kDeviceCertificates && !round.devices_counted);
 }
 
 // These follow what has changed, at most once a minute. The other causes stay as they were.
 bool cause_is_kept_fresh(Kind kind) {
-    return is_one_of(
-        kind, {Kind::kSetLeaderless, Kind::kSetStuck, Kind::kSetWeak, Kind::kCertificate,
-               Kind::kFileRefused, Kind::kLinkBroken, Kind::kZoneRisk, Kind::kSessionsAbandoned,
-               Kind::kClockJumped, Kind::kBacklogRoom, Kind::kMessagesExpired});
+    return is_one_of(kind, {Kind::kSetLeaderless, Kind::kSetStuck, Kind::kSetWeak,
+                            Kind::kCertificate, Kind::kFileRefused, Kind::kLinkBroken,
+                            Kind::kZoneRisk, Kind::kSessionsAbandoned, Kind::kClockJumped,
+                            Kind::kBacklogRoom, Kind::kMessagesExpired, Kind::kDeviceCertificates});
 }
 
 // Critical means that writes are being refused.

@@ -18,6 +18,7 @@ struct Round {
     std::vector<Finding> findings;  // of several with one id, the first of the worst counts
     std::set<std::string> silent;   // members that have not said what they see
     bool all_sets = true;           // the leader of every set has reported
+    bool devices_counted = true;    // The certificates of all devices were examined.
     MonoMs now = 0;
     std::uint64_t wall_ms = 0;
 };

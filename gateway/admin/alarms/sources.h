@@ -5,6 +5,7 @@
 #include <functional>
 #include <limits>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -13,12 +14,34 @@
 
 namespace causeway::alarms {
 
+// The end of a CA of clients, or of its revocation list. Times are in seconds since 1970.
+struct TrustEnd {
+    std::string ca;
+    std::int64_t ends_s = 0;
+    std::int64_t late_from_s = 0;  // Before this, a successor is not due yet.
+    bool locks_out = true;         // Clients are refused after the end.
+};
+
 // A part of the program that runs from files.
 struct FilesState {
     std::string part;
     std::string trouble;                                             // empty: none
     std::int64_t ends_s = std::numeric_limits<std::int64_t>::max();  // its certificate
+    // In the order of their ends. A part that has these has no certificate of its own.
+    std::vector<TrustEnd> authorities{};
+    std::vector<TrustEnd> lists{};
 };
+
+// The certificates of the enabled devices of one product.
+struct DeviceCertificates {
+    std::uint64_t valid = 0;   // and not ending
+    std::uint64_t ending = 0;  // soon
+    std::uint64_t ended = 0;   // lately
+    std::uint64_t lapsed = 0;  // They ended long ago, or their devices log in without them.
+    std::uint64_t urgent = 0;  // those of `ending` whose time is nearly over
+    std::int64_t first_end_s = std::numeric_limits<std::int64_t>::max();  // of `ending`
+};
+using CertificatesByProduct = std::map<std::string, DeviceCertificates>;
 
 struct SinkState {
     std::string sink;
@@ -48,6 +71,7 @@ struct Fullness {
 struct UsageState {
     std::vector<Fullness> budgets{};  // the fullest set of each, and every set of stream_bytes
     std::vector<Fullness> quotas{};
+    std::optional<CertificatesByProduct> certificates{};  // Nothing: they are not counted yet.
 };
 
 struct CampusState {

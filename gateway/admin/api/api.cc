@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "gateway/admin/api/audit/audit_api.h"
+#include "gateway/admin/api/certificates/certificates.h"
+#include "gateway/admin/api/certificates/est.h"
 #include "gateway/admin/api/cluster/backup_api.h"
 #include "gateway/admin/api/cluster/cluster_api.h"
 #include "gateway/admin/api/descriptions.h"
@@ -89,7 +91,12 @@ Api::Api(io::Loop& loop, const ApiOptions& options, const ApiParts& parts, MoreM
                                                 parts.routes)),
       devices_(std::make_unique<DevicesApi>(parts.directory, records_,
                                             offload_to_threads(loop, parts.gateway.shards().size()),
-                                            parts.routes, parts.questions, &guard_)) {
+                                            parts.routes, parts.questions, &guard_)),
+      certificates_(std::make_unique<Certificates>(
+          CertificateParts{loop, parts.node, parts.directory, records_,
+                           offload_to_threads(loop, (parts.gateway.shards().size() + 1) / 2)},
+          parts.routes, parts.log,
+          [warn = parts.warn](std::string_view line) { warn(std::string(line)); })) {
     add_routes(options.version);
 }
 
@@ -178,6 +185,8 @@ Result<std::unique_ptr<Api>> Api::open(io::Loop& loop, const ApiOptions& options
             return tl::unexpected(registration.error());
         }
         api->registration_ = std::move(*registration);
+        add_est_routes(*api->registration_, parts.directory, api->certificates_->issuers,
+                       api->certificates_->enroller);
     }
     api->attach();
     return api;
@@ -273,7 +282,8 @@ void Api::metrics(const io::HttpRequest& request, io::HttpResponder responder) {
         page.body = render_metrics(node, shards) + (old_names ? render_old_names(node) : "") +
                     render_push(pusher_->status()) +
                     render_access(guard_.refused(),
-                                  registration_ ? registration_->counters() : RegisterCounters{}) +
+                                  registration_ ? registration_->counters() : RegisterCounters{},
+                                  certificates_->enroller.counters()) +
                     (more_ ? more_() : std::string{});
         app_loops_->add_latencies(
             loop_, parts_.routes.latencies(),

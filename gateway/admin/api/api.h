@@ -48,6 +48,7 @@ struct ApiOptions {
 // Prometheus text format. Admin loop.
 using MoreMetrics = std::function<std::string()>;
 
+struct Certificates;
 class ClusterApi;
 class Questions;
 class RulesApi;
@@ -105,6 +106,7 @@ public:
     [[nodiscard]] Guard& guard() { return guard_; }
     [[nodiscard]] Submitter& submitter() { return *submitter_; }
     [[nodiscard]] partitions::Client& streams();
+    [[nodiscard]] Certificates& certificates() { return *certificates_; }
     [[nodiscard]] Apps& apps() { return *apps_; }
 
     // SubmitterEvents.
@@ -139,6 +141,7 @@ private:
     RecordClient records_;
     std::unique_ptr<DocumentsApi> documents_;
     std::unique_ptr<DevicesApi> devices_;
+    std::unique_ptr<Certificates> certificates_;
     std::unique_ptr<Submitter> submitter_;
     std::unique_ptr<Apps> apps_;  // for browsers and what they watch, and for pushing
     std::unique_ptr<push::Pusher> pusher_;

@@ -11,8 +11,8 @@
 #include "cluster/campus/tail.h"
 #include "core/base/digits.h"
 #include "core/message/body.h"
-#include "core/message/client_id_record.h"
 #include "core/message/device_facts.h"
+#include "core/message/side_records.h"
 #include "core/message/topic.h"
 #include "core/queue/attributes.h"
 #include "core/queue/sends.h"
@@ -170,8 +170,8 @@ private:
             add_of_stream(stream);
         } else if (command.kind == CommandKind::kRecordPut ||
                    command.kind == CommandKind::kRecordDelete) {
-            if (const std::string_view key = in.string(); !is_client_id_record(key)) {
-                note("the device ", key,
+            if (const std::string_view key = in.string(); !key.starts_with(kClientIdRecordPrefix)) {
+                note(is_side_record(key) ? "the record " : "the device ", key,
                      command.kind == CommandKind::kRecordPut ? " was added or changed"
                                                              : " was deleted");
             }

@@ -4,6 +4,7 @@
 
 #include "core/base/concat.h"
 #include "gateway/admin/registry/ban.h"
+#include "gateway/admin/registry/certificate_documents.h"
 #include "gateway/admin/registry/loop_registry.h"
 
 namespace causeway::registry {
@@ -11,7 +12,8 @@ namespace {
 
 bool is_of_catalogue(const control::Documents::key_type& key) {
     const std::string& kind = key.first;
-    return kind == kProductDocuments || kind == kBanDocuments || kind == auth::kQuotaDocuments;
+    return kind == kProductDocuments || kind == kBanDocuments || kind == auth::kQuotaDocuments ||
+           kind == kIssuerDocuments;
 }
 
 // `known` was made of the documents `before`, and may be null.
@@ -94,7 +96,7 @@ std::vector<std::string> Directory::update(
             std::string why;
             Read read = read_product(document, why);
             if (read.product) {
-                catalogue->products.emplace(name, read.product);
+                catalogue->add(read.product);
             } else if (!why.empty()) {
                 refuse(why);
             }
@@ -113,6 +115,7 @@ std::vector<std::string> Directory::update(
             }
         }
     }
+    catalogue->issuer = issuer_book_of(*documents).current;
     products_ = std::move(products);
     hand_out(std::move(catalogue));
     return problems;

@@ -27,6 +27,7 @@ public:
     // For the alarms. Effect: begins the next read. Returns what the last one has found.
     const alarms::UsageState& look(bool in_charge);
     [[nodiscard]] const std::string& metrics() const { return metrics_; }
+    [[nodiscard]] SetClient& sets() { return *sets_; }
 
 private:
     void on_documents();

@@ -1,2 +1,2 @@
 causeway_library(gateway_dialect
-  DEPS core_base core_message core_shadow PRIVATE_DEPS PkgConfig::json)
+  DEPS core_base core_message core_shadow gateway_auth PRIVATE_DEPS PkgConfig::json)

@@ -9,6 +9,7 @@
 #include "gateway/access/identity/refusal_log.h"
 #include "gateway/devices/server/client_memory.h"
 #include "gateway/devices/server/device_scram.h"
+#include "gateway/devices/server/enrolment_door.h"
 #include "gateway/devices/server/notes.h"
 
 namespace causeway::net {
@@ -172,7 +173,8 @@ void Connection::note_stage() {
                 shared_.history.add(note);
                 shared_.roster.add(*this);
                 listed_ = true;
-                shared_.seen.note(*this);
+                shared_.seen.note(*this, true);
+                shared_.enrolment.look_at(*this);
                 bound_connections_of(*this, shared_);
             }
         }
@@ -410,6 +412,9 @@ transport::Decision::Kind Connection::admit_connect(const mqtt::Connect& connect
     presented.method_data = connect.properties.authentication_data.value_or(std::string_view{});
     transport::Decision decision;
     channel_.step(transport::event::Connect{presented, bytes, decision});
+    if (decision.grant.applicant != nullptr) {
+        shared_.enrolment.add(nonce(), std::move(*decision.grant.applicant));
+    }
     if (decision.grant.access != nullptr || decision.grant.scram != nullptr ||
         decision.grant.name.identity != kAnonymous) {
         session_.admit(

@@ -23,6 +23,7 @@
 namespace causeway::net {
 
 class ClientMemory;
+class EnrolmentDoor;
 
 class Connection final : public transport::Protocol {
 public:
@@ -52,6 +53,7 @@ public:
         ShardStatus& status;
         SeenFeed& seen;
         ClientMemory& memory;
+        EnrolmentDoor& enrolment;
         history::History history{options.history_events_max, options.random};
         Roster roster{};
         Translators translators{loop,

@@ -53,12 +53,14 @@ void arm_timer(Connection& connection, io::LoopTimers& timers, MonoMs now) {
 Connections::Connections(io::Loop& loop, const ShardOptions& options, ShardStatus& status,
                          QueueConsumers& queues, SeenFeed& seen, io::Task released)
     : memory_(std::make_unique<ClientMemory>(*this, loop, options)),
-      shared_{*this, loop, options, status, seen, *memory_},
+      enrolment_(*this, loop, options.auth),
+      shared_{*this, loop, options, status, seen, *memory_, enrolment_},
       queues_(queues),
       released_(std::move(released)),
       timers_(loop, kTimers, [this](std::uint64_t nonce) { on_timer(nonce); }),
       random_(options.random) {
     shared_.effects.marker = trace::Marker(options.recorder, options.random);
+    shared_.effects.enrolment.has_topic = std::bind_front(&EnrolmentDoor::serves, &enrolment_);
 }
 
 void Connections::add(transport::Lobby::Guest guest) {
@@ -88,6 +90,9 @@ void Connections::perform(Connection& connection) {
     connection.note_stage();
     effects.steps.give_to(shared_.options.recorder);
     const bool full = !submit(connection, shared_, *submitter_);
+    if (const auto published = std::move(effects.enrolment.published)) {
+        enrolment_.on_request(connection, std::move(*published));
+    }
     if (connection.open() && !effects.bytes.empty()) {
         connection.send(effects);
     }
@@ -161,6 +166,7 @@ void Connections::release_if_done(Connection& connection) {
     }
     --shared_.status.connections;
     memory_->remove(connection.nonce());
+    enrolment_.remove(connection.nonce());
     shared_.stopwatch.end_login(connection.nonce(), false);
     connection.channel().retire();
     // Its stream's callback may still be on the stack: the memory goes when that has ended.

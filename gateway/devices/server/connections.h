@@ -16,6 +16,7 @@
 #include "gateway/access/transport/slots.h"
 #include "gateway/devices/server/client_memory.h"
 #include "gateway/devices/server/connection.h"
+#include "gateway/devices/server/enrolment_door.h"
 #include "gateway/devices/server/fan_out.h"
 #include "gateway/devices/server/paused_line.h"
 #include "gateway/devices/server/queue_consumers.h"
@@ -89,6 +90,7 @@ private:
     void end_if_done(Connection& connection);
 
     std::unique_ptr<ClientMemory> memory_;
+    EnrolmentDoor enrolment_;
     Connection::Shared shared_;
     Submitter* submitter_ = nullptr;
     QueueConsumers& queues_;

@@ -70,7 +70,7 @@ private:
             return fail(ReasonCode::kBadUserNameOrPassword);
         }
         server_.emplace(std::move(*first), of_.start_.keys, of_.start_.salt,
-                        of_.authenticator_.random_text());
+                        identity::random_text());
         under_way_ = true;
         return Step{Outcome::kContinue, server_->server_first(), ReasonCode::kSuccess};
     }

@@ -69,7 +69,7 @@ Result<std::unique_ptr<Gateway>> Gateway::open(const GatewayOptions& options,
                                                                 options.shard.auth.slow_queue_max);
     ShardOptions shard_options = options.shard;
     shard_options.auth.known_logins =
-        std::make_shared<identity::KnownLogins>(identity::Authenticator::random_text());
+        std::make_shared<identity::KnownLogins>(identity::random_text());
     shard_options.limits.rates = &gateway->rates_;
     shard_options.auth.connections_max = options.shard.connections_max;
     shard_options.auth.admits_tokens = std::ranges::any_of(

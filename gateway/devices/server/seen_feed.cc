@@ -7,6 +7,29 @@
 #include "gateway/devices/server/connection.h"
 
 namespace causeway::net {
+namespace {
+
+// The device that only the client's certificate names, on a listener that takes no logins by
+// certificate. Empty: there is none.
+std::string_view merely_certified_device(transport::Channel& channel) {
+    return channel.certified() == nullptr ||
+                   channel.listener().options.policy.schemes.has(auth::Scheme::kX509)
+               ? std::string_view()
+               : channel.certified()->key();
+}
+
+// Null: the client has shown none, or one that many devices with passwords or tokens may share.
+const certs::ClientCertificate* own_certificate_of(std::string_view device,
+                                                   transport::Channel& channel) {
+    const transport::KeptCertificate* kept = channel.certificate();
+    const identity::Membership* membership = channel.membership();
+    const bool is_own = kept != nullptr &&
+                        (membership == nullptr || membership->proof.scheme == auth::Scheme::kX509 ||
+                         (kept->names_device && kept->name == device));
+    return is_own ? &kept->trust : nullptr;
+}
+
+}  // namespace
 
 SeenFeed::SeenFeed(io::Loop& loop, io::Task finished)
     : loop_(loop),
@@ -18,18 +41,36 @@ SeenFeed::SeenFeed(io::Loop& loop, io::Task finished)
                   }),
       sweep_timer_(loop, [this] { sweep(); }) {}
 
-void SeenFeed::attach(Submitter& submitter, const transport::Slots<Connection>& connections) {
+void SeenFeed::attach(Submitter& submitter, const transport::Slots<Connection>& connections,
+                      identity::Memberships& memberships) {
     reports_.attach(submitter);
+    memberships_ = &memberships;
     connections_ = &connections;
     sweep_timer_.start(kSweepEveryMs, kSweepEveryMs);
 }
 
-void SeenFeed::note(Connection& connection) {
-    const std::string_view key = device_of(connection);
-    if (key.empty() || connection.channel().membership()->proof.unregistered) {
+bool SeenFeed::sets_store_certificates() const {
+    const auto catalogue = memberships_->known_catalogue();
+    return catalogue != nullptr && catalogue->level >= kLevelOfShownCertificates;
+}
+
+void SeenFeed::note(Connection& connection, bool begins) {
+    transport::Channel& channel = connection.channel();
+    const identity::Membership* membership = channel.membership();
+    const std::string_view key =
+        membership != nullptr ? device_of(connection) : merely_certified_device(channel);
+    if (key.empty() || (membership != nullptr && membership->proof.unregistered)) {
         return;
     }
-    reports_.note(key, loop_.now_ms());
+    const MonoMs now = loop_.now_ms();
+    if (const auto* own = own_certificate_of(key, channel);
+        own != nullptr && sets_store_certificates()) {
+        reports_.note(
+            key, {own->fingerprint(), own->end_s(), begins ? std::optional(now) : std::nullopt},
+            now);
+    } else if (membership != nullptr) {
+        reports_.note(key, now);
+    }
     // A timer that runs is due no later than a new note is.
     if (!send_timer_.active()) {
         schedule();

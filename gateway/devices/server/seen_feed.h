@@ -9,6 +9,7 @@
 #include "core/io/loop.h"
 #include "core/io/timer.h"
 #include "core/message/submitter.h"
+#include "gateway/access/identity/memberships.h"
 #include "gateway/access/transport/slots.h"
 #include "gateway/devices/server/seen_reports.h"
 
@@ -22,11 +23,13 @@ public:
     // report has been answered or dropped.
     SeenFeed(io::Loop& loop, io::Task finished);
     // Call once, before the loop runs.
-    void attach(Submitter& submitter, const transport::Slots<Connection>& connections);
+    void attach(Submitter& submitter, const transport::Slots<Connection>& connections,
+                identity::Memberships& memberships);
 
-    // Effect: notes that the connection's device is connected now. Does nothing for a client
-    // without a record.
-    void note(Connection& connection);
+    // Effect: notes that the connection's device is connected now, and with which certificate. Does
+    // nothing for a client without a record. Only a connection that `begins` replaces a stored
+    // certificate, so one that lingers does not undo a renewal.
+    void note(Connection& connection, bool begins = false);
     // For results with SeenReports::kSlot. `code` is nullopt if the result was lost.
     void on_result(const CommandTag& tag, std::optional<ResultCode> code);
     // Effect: reports leave without pauses from now on, because the loop is about to end.
@@ -38,6 +41,7 @@ private:
     // Notes the connections in one of kSweepParts parts of the slots.
     void sweep();
     void schedule();
+    [[nodiscard]] bool sets_store_certificates() const;
 
     static constexpr std::size_t kSweepParts = 720;
     static constexpr std::uint64_t kSweepEveryMs = 3'600'000 / kSweepParts;
@@ -45,6 +49,7 @@ private:
     io::Loop& loop_;
     io::Task finished_;
     const transport::Slots<Connection>* connections_ = nullptr;
+    identity::Memberships* memberships_ = nullptr;
     SeenReports reports_;
     std::size_t sweep_part_ = 0;
     io::Timer send_timer_;

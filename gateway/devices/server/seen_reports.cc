@@ -2,20 +2,32 @@
 
 #include <algorithm>
 
-#include "core/message/seen.h"
-
 namespace causeway::net {
+namespace {
 
-void SeenReports::add(std::string_view key, MonoMs seen_at, MonoMs now) {
+SeenCertificate as_reported(const SeenReports::Certificate& shown, MonoMs now) {
+    return {{reinterpret_cast<const char*>(shown.fingerprint.data()), shown.fingerprint.size()},
+            shown.ends_s,
+            shown.shown_at ? now - *shown.shown_at : SeenCertificate::kLongAgo};
+}
+
+}  // namespace
+
+void SeenReports::add(std::string_view key, Sighting seen, MonoMs now) {
     ForSet& reports = sets_[submitter_->home(key)];
     if (reports.waiting.empty()) {
         reports.due_at = now + kPauseMs;
     }
     const auto place = reports.waiting.lower_bound(key);
     if (place != reports.waiting.end() && place->first == key) {
-        place->second = std::max(place->second, seen_at);
+        Sighting& known = place->second;
+        known.at = std::max(known.at, seen.at);
+        if (seen.certificate &&
+            (!known.certificate || seen.certificate->shown_at >= known.certificate->shown_at)) {
+            known.certificate = std::move(seen.certificate);
+        }
     } else if (waiting_ < kWaitingMax) {
-        reports.waiting.emplace_hint(place, std::string(key), seen_at);
+        reports.waiting.emplace_hint(place, std::string(key), std::move(seen));
         ++waiting_;
     } else {
         ++dropped_;
@@ -45,13 +57,13 @@ void SeenReports::send_to(GroupId set, ForSet& reports, MonoMs now) {
          --left) {
         next = next == reports.waiting.end() ? reports.waiting.begin() : next;
         reports.cursor = next->first;
-        const MonoMs seen_at = next->second;
+        Sighting seen = std::move(next->second);
         next = reports.waiting.erase(next);
         --waiting_;
         if (submitter_->home(reports.cursor) == set) {
-            reports.in_flight.emplace_back(reports.cursor, seen_at);
+            reports.in_flight.emplace_back(reports.cursor, std::move(seen));
         } else {  // A split has moved the device since it was noted.
-            add(reports.cursor, seen_at, now);
+            add(reports.cursor, std::move(seen), now);
         }
     }
     if (reports.in_flight.empty()) {
@@ -59,8 +71,12 @@ void SeenReports::send_to(GroupId set, ForSet& reports, MonoMs now) {
     }
     DevicesSeen command;
     command.devices.reserve(reports.in_flight.size());
-    for (const auto& [key, seen_at] : reports.in_flight) {
-        command.devices.push_back({key, now - seen_at});
+    for (const auto& [key, seen] : reports.in_flight) {
+        if (seen.certificate) {
+            command.certificates.resize(reports.in_flight.size());
+            command.certificates[command.devices.size()] = as_reported(*seen.certificate, now);
+        }
+        command.devices.push_back({key, now - seen.at});
     }
     std::string bytes;
     encode(CommandHeader{}, command, bytes);
@@ -72,14 +88,14 @@ void SeenReports::send_to(GroupId set, ForSet& reports, MonoMs now) {
 void SeenReports::on_result(const CommandTag& tag, std::optional<ResultCode> code, MonoMs now) {
     constexpr MonoMs kPauseInAnswers = 10;
     ForSet& reports = sets_.at(GroupId(static_cast<std::uint32_t>(tag.token)));
-    const auto sent = std::exchange(reports.in_flight, {});
+    auto sent = std::exchange(reports.in_flight, {});
     --commands_in_flight_;
     const bool done = code == ResultCode::kOk;
     if (!done && hurries_ && code != ResultCode::kMoved) {
         dropped_ += sent.size();
     } else if (!done) {
-        for (const auto& [key, seen_at] : sent) {
-            add(key, seen_at, now);
+        for (auto& [key, seen] : sent) {
+            add(key, std::move(seen), now);
         }
     }
     const bool is_behind = done && reports.waiting.size() >= DevicesSeen::kDevicesMax;

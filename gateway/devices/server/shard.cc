@@ -63,7 +63,7 @@ void Shard::attach(const MakeSubmitter& make_submitter) {
     options_.limits.quotas = memberships().rate_quotas();
     connections_.attach(*submitter_, std::bind_front(&QueueFeed::knows_permits, &queues_));
     queues_.attach(*submitter_, connections_);
-    seen_.attach(*submitter_, connections_.slots());
+    seen_.attach(*submitter_, connections_.slots(), authenticator_.memberships());
     hook_ = loop_.at_turn_end([this] { end_turn(); });
     admission_.start(options_.core_wait_ms);
 }

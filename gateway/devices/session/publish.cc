@@ -173,6 +173,10 @@ void Inbound::on_publish(Context& c, const mqtt::Publish& packet, Effects& out) 
         return;
     }
     const bool is_plain = topic.find('$') == std::string_view::npos;  // so none of the hub's own
+    if (!is_plain && is_enrolment_topic(c, topic, out)) {
+        hand_enrolment_to_driver(c, packet, topic, out);
+        return;
+    }
     if (!is_plain && handle_shadow_or_command_request(c, packet, topic, mark, out)) {
         return;
     }
@@ -244,6 +248,34 @@ void Inbound::refuse_topic(Context& c, const mqtt::Publish& packet, ReasonCode c
     }
 }
 
+void Inbound::await_answer(Context& c, const mqtt::Publish& packet) {
+    if (packet.qos == 2) {
+        auto& all = c.ensure_lazy_state().incoming_qos2;
+        const auto at = std::upper_bound(
+            all.begin(), all.end(), packet.packet_id,
+            [](std::uint16_t a, const IncomingQos2Publish& b) { return a < b.packet_id; });
+        all.insert(at, IncomingQos2Publish{packet.packet_id, Qos2Stage::kUnanswered});
+    }
+    ++receive_quota_used_;
+    ++unanswered_publishes_;
+}
+
+// The PUBACK waits for the answer, and so for the record of a certificate. No set gets the publish.
+void Inbound::hand_enrolment_to_driver(Context& c, const mqtt::Publish& packet,
+                                       std::string_view topic, Effects& out) {
+    std::uint64_t token = make_token(Ticket::kRequest, kPacketIdOfQos0Request);
+    if (packet.qos == 0) {
+        ++c.counters->unlogged_passed;
+    } else {
+        await_answer(c, packet);
+        token = make_token(Ticket::kRequest, packet.packet_id | (packet.qos == 2 ? kQos2Bit : 0));
+    }
+    c.count_unanswered_command();
+    c.packet_order.set_awaits_core_result(true);
+    out.enrolment.published = std::make_unique<Effects::EnrolmentPublish>(
+        Effects::EnrolmentPublish{token, std::string(topic), std::string(packet.payload)});
+}
+
 // To the core: in a run, as a command, or at QoS 0 without one. One with a `request`, which is an
 // encoded output, is always a command of its own, and is never retained.
 void Inbound::submit_publish(Context& c, const mqtt::Publish& packet, std::string_view topic,
@@ -296,14 +328,8 @@ void Inbound::submit_publish(Context& c, const mqtt::Publish& packet, std::strin
     }
     if (packet.qos == 2) {
         publish.packet_id = packet.packet_id;
-        auto& all = c.ensure_lazy_state().incoming_qos2;
-        const auto at = std::upper_bound(
-            all.begin(), all.end(), packet.packet_id,
-            [](std::uint16_t a, const IncomingQos2Publish& b) { return a < b.packet_id; });
-        all.insert(at, IncomingQos2Publish{packet.packet_id, Qos2Stage::kUnanswered});
     }
-    ++receive_quota_used_;
-    ++unanswered_publishes_;
+    await_answer(c, packet);
     if (mark) {
         c.ensure_lazy_state().traced_messages.push_back({*mark, 0, packet.packet_id});
     }

@@ -35,6 +35,10 @@ void on_subscribe(Context& c, const mqtt::Subscribe& packet, Effects& out) {
             pending.reason_codes.push_back(ReasonCode::kTopicFilterInvalid);
             continue;
         }
+        if (is_enrolment_topic(c, subscription.filter, out)) {  // Answers come in any case.
+            pending.reason_codes.push_back(static_cast<ReasonCode>(subscription.qos));
+            continue;
+        }
         if (c.access() != nullptr &&
             !c.access()->may_subscribe(subscription.filter, subscription.qos)) {
             ++c.counters->denied.filters;

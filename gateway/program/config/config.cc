@@ -184,6 +184,14 @@ void read_top_level_keys(Section& section, Config& out) {
     section.text("rules_output_dir", out.rules.output_dir,
                  "The only folder to which file sinks may write if the rules were applied "
                  "through the API. Without it, they may write to none.");
+    section.text("issuer_dir", out.registration.issuer_dir,
+                 "The folder with the intermediate CAs by which this node [issues devices' "
+                 "certificates](../devices/certificates.md). Each is a pair `NAME.crt` and "
+                 "`NAME.key`, and changes are read within seconds. Without it, the node issues "
+                 "none.");
+    if (!out.registration.issuer_dir.empty() && !out.api.enabled) {
+        section.fault("issuer_dir", "only a node with the API issues certificates: remove one");
+    }
     std::size_t level = 2;
     const std::vector<std::string> levels = {"trace", "debug", "info", "warn", "warning", "error"};
     section.word("log_level", level, levels,

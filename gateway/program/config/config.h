@@ -63,6 +63,8 @@ struct ListenerConfig {
     std::vector<CertificateConfig> certificates;  // further ones, chosen by the name asked for
     struct {
         std::string crl;  // PEM file of revocation lists
+        std::vector<std::string> crl_urls;  // from which further lists are fetched
+        std::string crl_url_ca;             // of those servers; empty: the system's CAs
         bool crl_required = false;
         bool tls13_only = false;
         bool hand_over = true;      // from OpenSSL to core/tlsrecord, after the handshake
@@ -106,6 +108,9 @@ struct RegistrationConfig {
     Endpoint bind;
     std::string certificate;  // PEM files
     std::string private_key;
+    std::string client_ca;
+    std::string crl;
+    std::string issuer_dir;               // a key of the top level; empty: this node does not sign
     std::uint32_t address_rate_max = 10;  // requests a second of one address; 0: any
 };
 

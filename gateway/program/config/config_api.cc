@@ -98,7 +98,8 @@ std::string read_registration(const Json& json, RegistrationConfig& out) {
     out.enabled = true;
     section.endpoint(
         "bind", out.bind,
-        "The address at which [devices fetch their secrets](device-api.md#register-a-device). "
+        "The address at which devices [enrol by EST](../devices/certificates.md) or [fetch their "
+        "secrets](device-api.md#register-a-device). "
         "Without the section `registration`, they cannot. If the section lacks "
         "this key, the hub takes any free port on 127.0.0.1.");
     section.text("certificate", out.certificate,
@@ -106,6 +107,17 @@ std::string read_registration(const Json& json, RegistrationConfig& out) {
                  "unless that address is loopback.");
     section.text("private_key", out.private_key,
                  "A PEM file with the private key of `registration.certificate`.");
+    section.text("client_ca", out.client_ca,
+                 "A file with the CAs of the certificates that devices may show to EST: the one "
+                 "above the issuer, and those of factory and claim certificates. Without it, "
+                 "devices can enrol there only with a secret, and cannot renew.");
+    section.text("crl", out.crl, "A file with the revocation lists of `registration.client_ca`.");
+    if (!out.client_ca.empty() && out.certificate.empty()) {
+        section.fault("client_ca", "client certificates need TLS: set certificate");
+    }
+    if (!out.crl.empty() && out.client_ca.empty()) {
+        section.fault("crl", "no client certificate is asked for: set client_ca");
+    }
     section.number("address_rate_max", out.address_rate_max, 0, 1'000'000,
                    "How many registration requests one address may make per second. More get "
                    "429. 0 means no limit.");

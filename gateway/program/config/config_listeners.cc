@@ -1,5 +1,8 @@
 // The listeners of the configuration file.
 
+#include <algorithm>
+
+#include "core/curl/url.h"
 #include "gateway/access/auth/product.h"
 #include "gateway/access/tokens/sign_in.h"
 #include "gateway/program/config/config_section.h"
@@ -84,8 +87,35 @@ void read_listener_ciphers(Section& section, ListenerConfig& out) {
                  "files, and must agree on `verify`, `crl_required` and the use of pre-shared "
                  "keys. A ticket [does not bypass a "
                  "revocation](../internals/configuration.md#when-a-tls-ticket-is-void). A node "
-                 "resumes a session under an intermediate CA only if that CA is in `client_ca`, or "
-                 "a client has sent it to this node.");
+                 "resumes a session under an intermediate CA only if that CA is in `client_ca` or "
+                 "is an issuer of the cluster, or a client has sent it to this node.");
+}
+
+void read_list_addresses(Section& section, ListenerConfig& out) {
+    constexpr std::size_t kAddressesMax = 16;
+    const Json* given = section.take(
+        "crl_url", "a string, or an array of up to 16",
+        "The HTTP or HTTPS addresses from which [further revocation lists are "
+        "fetched](../devices/certificates.md#lists-of-other-cas), at the start and at least once "
+        "an hour. An answer has up to 64 MiB of PEM or DER, and a CA in `client_ca` must have "
+        "signed each list. The last good copy is kept in the data directory, and counts like "
+        "`crl`. It needs `verify`.");
+    section.text("crl_url_ca", out.handshake.crl_url_ca,
+                 "A PEM file with the CAs of the HTTPS servers in `crl_url`. By default the "
+                 "system's CAs are trusted.");
+    std::vector<std::string>& urls = out.handshake.crl_urls;
+    if (given != nullptr) {
+        for (const Json& one : given->is_array() ? *given : Json::array({*given})) {
+            urls.push_back(one.is_string() ? one.get<std::string>() : "");
+        }
+    }
+    const auto is_address = [](const std::string& url) { return curl::parse_url(url).has_value(); };
+    if (urls.size() > kAddressesMax || !std::ranges::all_of(urls, is_address)) {
+        section.fault("crl_url", "must be an address such as http://pki.example.com/ca.crl, or an "
+                                 "array of up to 16");
+    } else if (urls.empty() && !out.handshake.crl_url_ca.empty()) {
+        section.fault("crl_url_ca", "is for the servers in crl_url: set that, or leave this out");
+    }
 }
 
 void read_listener_tls(Section& section, ListenerConfig& out) {
@@ -114,11 +144,12 @@ void read_listener_tls(Section& section, ListenerConfig& out) {
         "delta, in PEM or DER. It needs `verify`. What a list revokes is refused [by the "
         "whole node](../operate/security.md#revocation-lists), also after the list has "
         "left the file.");
+    read_list_addresses(section, out);
     section.flag(
         "crl_required", out.handshake.crl_required,
         "If true, a client is accepted only if its CA, and each CA above it in "
-        "`client_ca`, has a current complete list in `crl`. The hub warns if `crl` is then "
-        "not set. If false, a missing or overdue list causes only a warning, and an "
+        "`client_ca`, has a current complete list in `crl` or from `crl_url`. The hub warns if "
+        "neither is then set. If false, a missing or overdue list causes only a warning, and an "
         "overdue list still applies.");
     std::size_t tls_min = 0;
     section.word("tls_min", tls_min, {"1.2", "1.3"},
@@ -169,6 +200,9 @@ void check_listener_tls(Section& section, const ListenerConfig& out) {
     }
     if (out.verify == Verify::kNone && (!out.handshake.crl.empty() || out.handshake.crl_required)) {
         section.fault("crl", "no client certificate is asked for: set verify");
+    }
+    if (out.verify == Verify::kNone && !out.handshake.crl_urls.empty()) {
+        section.fault("crl_url", "no client certificate is asked for: set verify");
     }
 }
 

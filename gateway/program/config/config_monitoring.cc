@@ -66,8 +66,9 @@ std::string read_alarms(const Json& json, alarms::Options& out) {
     section.number("fsync_ms", out.fsync_ms, 0, 600'000,
                    "Raises `fsync_slow` when writing and syncing the log takes this long.");
     section.number("certificate_days", out.certificate_days, 0, 3'650,
-                   "Raises `certificate` this many days before a certificate expires. An "
-                   "expired one raises it even with 0.");
+                   "Raises `certificate` this many days before a certificate expires, and at "
+                   "least 30 for a CA or the issuer. With 0, only what has expired raises it, or "
+                   "`device_certificates`.");
     section.number("refusals_per_minute", out.refusals_per_minute, 0, 1'000'000'000,
                    "Raises `refusals` when a node refuses connections at this rate.");
     section.number("clocks_apart_ms", out.clocks_apart_ms, 0, 86'400'000,

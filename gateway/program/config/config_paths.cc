@@ -25,6 +25,7 @@ void add_listener(ListenerConfig& listener, const std::string& at, std::vector<C
          {std::pair("certificate", &listener.certificate),
           std::pair("private_key", &listener.private_key),
           std::pair("client_ca", &listener.client_ca), std::pair("crl", &listener.handshake.crl),
+          std::pair("crl_url_ca", &listener.handshake.crl_url_ca),
           std::pair("psk_file", &listener.psk_file),
           std::pair("ticket_secret", &listener.handshake.ticket_secret)}) {
         out.push_back({at + key, PathKind::kFile, path});
@@ -156,6 +157,9 @@ std::vector<ConfigPath> paths_of(Config& config) {
         {"api.crl", PathKind::kFile, &config.api.access.crl},
         {"registration.certificate", PathKind::kFile, &config.registration.certificate},
         {"registration.private_key", PathKind::kFile, &config.registration.private_key},
+        {"registration.client_ca", PathKind::kFile, &config.registration.client_ca},
+        {"registration.crl", PathKind::kFile, &config.registration.crl},
+        {"issuer_dir", PathKind::kFolder, &config.registration.issuer_dir},
         {"cluster.certificate", PathKind::kFile, &config.tls.link.certificate},
         {"cluster.private_key", PathKind::kFile, &config.tls.link.private_key},
         {"cluster.ca", PathKind::kFile, &config.tls.link.ca},

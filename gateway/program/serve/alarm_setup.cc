@@ -31,6 +31,15 @@ std::vector<alarms::SinkState> sink_states(const Sinks& own,
     return states;
 }
 
+std::vector<alarms::TrustEnd> ends_for_alarms(const std::vector<certs::TrustEnd>& ends) {
+    std::vector<alarms::TrustEnd> all;
+    all.reserve(ends.size());
+    for (const certs::TrustEnd& one : ends) {
+        all.push_back({one.ca, one.ends_s, one.late_from_s, one.locks_out});
+    }
+    return all;
+}
+
 }  // namespace
 
 std::unique_ptr<alarms::Alarms> open_alarms(const alarms::Parts& parts,
@@ -41,7 +50,8 @@ std::unique_ptr<alarms::Alarms> open_alarms(const alarms::Parts& parts,
         std::vector<alarms::FilesState> states;
         for (const Standing& one : standings()) {
             // The fault has paths, which are not for everybody who may see alarms.
-            states.push_back({one.part, one.fault.empty() ? "" : one.effect, one.ends_s});
+            states.push_back({one.part, one.fault.empty() ? "" : one.effect, one.ends_s,
+                              ends_for_alarms(one.authorities), ends_for_alarms(one.lists)});
         }
         return states;
     };

@@ -248,6 +248,9 @@ Result<> Hub::open() {
     node_->watch_level(admin_, [this](std::uint32_t level) { directory_.set_level(level); });
     const auto take_documents = [this](const node::Node::SharedDocuments& documents) {
         live_->read(*documents);
+        if (follow_cluster_trust(*documents, *kept_.revocations())) {
+            refresh_files(false);  // before the catalogue, with which clients can log in
+        }
         for (const std::string& problem : directory_.update(documents)) {
             spdlog::error("{}; it counts as absent", problem);
         }
@@ -394,6 +397,7 @@ Result<> Hub::open_gateway() {
     if (auto opened = auth_.open(config_.auth, directory_, options.shard.auth, &kept_); !opened) {
         return opened;
     }
+    options.shard.auth.enrol = config_.api.enabled ? way_to_enroller(admin_, api_) : nullptr;
     auth_.follow_issuer(admin_, config_.node.data_dir, options.shard.auth,
                         [this](const auto& settings) { gateway_->set_auth_settings(settings); });
     if (auto opened = tls_.open(config_.listeners, now_s(), kept_); !opened) {

@@ -102,7 +102,17 @@ void Upkeep::keep_quotas(io::Loop& admin, node::Node& node, const registry::Dire
     }
     if (config_.node.core) {
         quotas_.emplace(admin, node, directory, sets);
+        census_.emplace(admin, node, directory, quotas_->sets());
     }
+}
+
+alarms::UsageState Upkeep::look_at_usage(bool in_charge) {
+    if (!quotas_ || !census_) {
+        return {};
+    }
+    alarms::UsageState state = quotas_->look(in_charge);
+    state.certificates = census_->look(in_charge);
+    return state;
 }
 
 void Upkeep::start(node::Node& node) {
@@ -125,6 +135,7 @@ void Upkeep::stop() {
 
 void Upkeep::close() {
     worker_.reset();
+    census_.reset();
     quotas_.reset();
 }
 

@@ -1,5 +1,6 @@
-// The background work of a node: the keeper of quotas, the declared queues, and the thread for the
-// jobs on streams, which is made when some set first has one. Admin loop's thread.
+// The background work of a node: the keeper of quotas, the census of devices' certificates, the
+// declared queues, and the thread for the jobs on streams, which is made when some set first has
+// one. Admin loop's thread.
 #pragma once
 
 #include <memory>
@@ -7,6 +8,7 @@
 
 #include "cluster/node/node.h"
 #include "gateway/admin/api/api.h"
+#include "gateway/admin/usage/certificate_census.h"
 #include "gateway/admin/usage/keeper.h"
 #include "gateway/admin/usage/node_use.h"
 #include "gateway/program/config/config.h"
@@ -27,15 +29,15 @@ public:
     // Effect: adds the backfill routes, and watches for the first job through the API's submitter.
     // Without an API the thread starts at once. A node that holds no sets never has the thread.
     void attach(node::Node& node, api::Api* served, api::Routes& routes);
-    // Effect: adds the routes of quotas and usage. A node that holds sets gets their keeper.
+    // Effect: adds the routes of quotas and usage. A node that holds sets gets their keeper, and
+    // the census.
     void keep_quotas(io::Loop& admin, node::Node& node, const registry::Directory& directory,
                      api::Api* served, api::Routes& routes, usage::NodeUse::Parts of_node);
-    // For the alarms, as usage::Keeper::look().
-    [[nodiscard]] alarms::UsageState look_at_usage(bool in_charge) {
-        return quotas_ ? quotas_->look(in_charge) : alarms::UsageState{};
-    }
+    // For the alarms, as usage::Keeper::look() and usage::CertificateCensus::look().
+    [[nodiscard]] alarms::UsageState look_at_usage(bool in_charge);
     [[nodiscard]] std::string metrics() const {
-        return (quotas_ ? quotas_->metrics() : "") + (node_use_ ? node_use_->metrics() : "");
+        return (quotas_ ? quotas_->metrics() : "") + (node_use_ ? node_use_->metrics() : "") +
+               (census_ ? census_->metrics() : "");
     }
     [[nodiscard]] DeclaredQueues& queues() { return queues_; }
     [[nodiscard]] const DeclaredQueues& queues() const { return queues_; }
@@ -57,6 +59,7 @@ private:
     std::optional<upkeep::JobWatcher> watcher_;
     std::unique_ptr<Worker> worker_;
     std::optional<usage::Keeper> quotas_;
+    std::optional<usage::CertificateCensus> census_;
     std::optional<usage::NodeUse> node_use_;
     bool stopped_ = false;
 };

@@ -27,6 +27,7 @@ protected:
             loop_, std::move(options),
             [this](HttpRequest request, HttpResponder responder, std::string_view peer) {
                 peer_ = peer;
+                certificate_ = request.peer;
                 ++requests_;
                 if (request.path == "/later") {
                     kept_.push_back(std::make_shared<HttpResponder>(std::move(responder)));
@@ -64,6 +65,7 @@ protected:
     int requests_ = 0;
     int gone_ = 0;
     std::string peer_;
+    std::shared_ptr<const TlsPeer> certificate_;
 };
 
 TEST_F(HttpServerTest, AnswersAndKeepsTheConnection) {
@@ -435,6 +437,41 @@ TEST_F(HttpServerTest, ACertificateThatHasEndedIsRefused) {
     ASSERT_TRUE(run_until(loop_, [&] { return client.ends > 0; }));
     EXPECT_EQ(count(client.received, "HTTP/1.1 403 "), 1U);
     EXPECT_EQ(requests_, 1);
+    EXPECT_EQ(certificate_, nullptr);
+}
+
+TEST_F(HttpServerTest, AHandlerThatAsksGetsTheCertificateAndAnEndedOneOnce) {
+    HttpServerOptions options;
+    options.tls = TestCerts::get().server(certs::Verify::kOptional);
+    options.describes_peers = true;
+    std::uint64_t later_ms = 0;
+    options.wall_ms = [&] { return SystemClock().wall_ms() + later_ms; };
+    serve(options);
+    const auto ask = [&](Recorder& client, const std::string& pair) {
+        client.stream = TcpStream::connect(
+            loop_, {"127.0.0.1", server_->port(), TestCerts::get().client(pair), "localhost"},
+            client);
+        client.stream->write("GET /one HTTP/1.1\r\nHost: x\r\n\r\n");
+        return run_until(loop_, [&] { return count(client.received, "GET /one") == 1; });
+    };
+    Recorder nobody;
+    ASSERT_TRUE(ask(nobody, ""));
+    EXPECT_EQ(certificate_, nullptr);
+    Recorder device;
+    ASSERT_TRUE(ask(device, "/devices/plant_dev7") && certificate_ != nullptr);
+    EXPECT_EQ(certificate_->common_name, "plant/dev7");
+    ASSERT_EQ(certificate_->authorities.size(), 1U);
+    EXPECT_EQ(certificate_->authorities[0].size(), 64U);
+    EXPECT_NE(certificate_->authorities[0], certificate_->fingerprint);
+    ASSERT_GT(certificate_->ends_s * 1000, SystemClock().wall_ms());
+
+    later_ms = certificate_->ends_s * 1000 - SystemClock().wall_ms() + 60'000;
+    device.stream->write("GET /two HTTP/1.1\r\nHost: x\r\n\r\n");
+    Recorder late;
+    ASSERT_TRUE(ask(late, "/devices/plant_dev7"));
+    ASSERT_TRUE(run_until(loop_, [&] { return device.ends > 0 && late.ends > 0; }));
+    EXPECT_EQ(count(device.received, "HTTP/1.1 403 "), 1U);
+    EXPECT_EQ(requests_, 3);
 }
 
 TEST_F(HttpServerTest, TheRequestsOfAllConnectionsHaveALimit) {

@@ -25,7 +25,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
                                  [](unsigned char c) { return c > 0x20 && c < 0x7F; }));
         }
     }
-    const auto again = parse_peer(peer->der);
+    const auto again = parse_peer(der);
     CW_CHECK(again && again->common_name == peer->common_name && again->uris == peer->uris);
     return 0;
 }

@@ -128,7 +128,7 @@ TEST_P(Psk, TheHandshakeWaitsForTheKey) {
         EXPECT_EQ(made.asked, std::vector<std::string>{"plant/dev7"});
         EXPECT_EQ(made.server->peer()->psk_identity, "plant/dev7");
         EXPECT_FALSE(made.server->peer()->verified);
-        EXPECT_EQ(made.server->peer()->der, "");
+        EXPECT_EQ(made.server->peer()->fingerprint, "");
         EXPECT_TRUE(made.client->write("up", made.up));
         EXPECT_TRUE(made.server->write("down", made.down));
         made.pump(right_key);
@@ -308,11 +308,9 @@ TEST(TlsPeer, SaysWhatACertificateSays) {
     ASSERT_TRUE(peer);
     EXPECT_EQ(peer->common_name, "plant/dev7");
     EXPECT_EQ(peer->subject, "CN=plant/dev7");
-    EXPECT_EQ(peer->serial, "1234");
     EXPECT_EQ(peer->fingerprint.size(), 64U);
     EXPECT_THAT(peer->dns_names, testing::ElementsAre("dev7.example"));
     EXPECT_THAT(peer->uris, testing::ElementsAre("urn:causeway:device:plant/dev7"));
-    EXPECT_EQ(peer->der, der);
     EXPECT_FALSE(peer->verified);
     EXPECT_FALSE(parse_peer(der + "x"));
     EXPECT_FALSE(parse_peer(der.substr(1)));

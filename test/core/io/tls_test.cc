@@ -172,7 +172,8 @@ TEST(TlsSession, AClientCertificateIsSeenAndVerified) {
         EXPECT_EQ(peer->common_name, "plant/dev7");
         EXPECT_EQ(peer->subject, "CN=plant/dev7");
         EXPECT_TRUE(peer->verified);
-        EXPECT_GT(peer->der.size(), 200U);
+        EXPECT_EQ(peer->fingerprint.size(), 64U);
+        EXPECT_GT(peer->ends_s, 1U);
     }
 }
 

@@ -97,6 +97,60 @@ TEST_P(LastSeen, NeedsItsLevel) {
     EXPECT_EQ(times_in(older), "p/a=1000 ");
 }
 
+// Returns the letter and the end of the certificate that p/a has after the report.
+std::string after_showing(Rig& rig, char letter, std::uint64_t ends_s, std::uint64_t age_ms) {
+    const std::string fingerprint(letter == 0 ? 0 : SeenCertificate::kFingerprintBytes, letter);
+    const DevicesSeen command{{{"p/unknown", 0}, {"p/a", 0}}, {{}, {fingerprint, ends_s, age_ms}}};
+    EXPECT_EQ(rig.run(0, command).code, ResultCode::kOk);
+    const shadow::ExaminedDevice device = examined_in(rig).at(0);
+    return concat(device.certificate_fingerprint.substr(0, 1), device.certificate_ends_s);
+}
+
+TEST_P(LastSeen, HasTheCertificateOfTheLatestLogin) {
+    EXPECT_EQ(after_showing(rig, 'a', 9, SeenCertificate::kLongAgo), "a9");
+    EXPECT_EQ(after_showing(rig, 'b', 5, 300), "b5");
+    EXPECT_EQ(after_showing(rig, 'a', 9, SeenCertificate::kLongAgo), "b5");
+    EXPECT_EQ(after_showing(rig, 'c', 7, 5'000), "b5") << "an earlier login, reported late";
+    rig.pass_ms(60'000);
+    report({{"p/a", 0}});
+    EXPECT_EQ(after_showing(rig, 0, 0, 0), "b5");
+    EXPECT_EQ(after_showing(rig, 'd', 3, 100), "d3");
+    EXPECT_EQ(times_in(rig), "p/a=1060 p/b=0 p/c=0 ");
+    rig.run(0, RecordDelete{"p/a"});
+    rig.run(0, RecordPut{"p/a", kNoRecord, "record"});
+    EXPECT_EQ(after_showing(rig, 0, 0, 0), "0");
+}
+
+TEST_P(LastSeen, HasNoCertificateBelowItsLevel) {
+    Rig older(GetParam());
+    older.limits(StateLimits{.level = 21});
+    older.run(0, RecordPut{"p/a", kNoRecord, "record"});
+    EXPECT_EQ(after_showing(older, 'a', 9, 0), "0");
+    older.rise();
+    EXPECT_EQ(after_showing(older, 'a', 9, 0), "a9");
+}
+
+TEST_P(LastSeen, SideRecordsAreNoDevices) {
+    for (const char* key : {"~client-id:x", "~revoked:1", "~revoked:2", "~unbound:1"}) {
+        EXPECT_EQ(rig.run(0, RecordPut{key, kNoRecord, "side"}).code, ResultCode::kOk);
+    }
+    const auto scanned = [this](const char* prefix, const char* after) {
+        std::string keys;
+        for (const Record& one : rig.machine().read_records({prefix, true, after, 9}).records) {
+            append_all(keys, one.key, " ");
+        }
+        return keys;
+    };
+    EXPECT_EQ(rig.statistics().records, 3U);
+    EXPECT_EQ(scanned("", "p/b"), "p/c ");
+    EXPECT_EQ(scanned("", "~"), "");
+    EXPECT_EQ(scanned("~revoked:", ""), "~revoked:1 ~revoked:2 ");
+    EXPECT_EQ(scanned("~revoked:", "~revoked:1"), "~revoked:2 ");
+    EXPECT_EQ(times_in(rig, {"~", "", 9, {}, {}}), "");
+    rig.run(0, RecordDelete{"~revoked:1"});
+    EXPECT_EQ(rig.statistics().records, 3U);
+}
+
 TEST_P(LastSeen, GoesWithItsRecordInASplit) {
     Sets sets(2, GetParam());
     sets.limits(StateLimits{.level = kLevel});

@@ -94,8 +94,9 @@ const commands = {
     };
     await page.route(url, lose);
   },
-  async download(link, folder) {
-    const [file] = await Promise.all([page.waitForEvent("download"), commands.click(link)]);
+  choose: (label, path) => page.getByLabel(label, { exact: true }).setInputFiles(path),
+  async download(link, folder, row) {
+    const [file] = await Promise.all([page.waitForEvent("download"), commands.click(link, row)]);
     await file.saveAs(`${folder}/${file.suggestedFilename()}`);
   },
   reload: () => page.reload().then(painted),

@@ -13,6 +13,8 @@
  *   small=1                it takes records of at most 4 KiB, and says so (max_fragment_length)
  *   publish=N              it publishes N bytes to its own topic
  *   expect=N               it waits for N messages
+ *   user=U password=P      its login
+ *   request=PEM            it only asks for a certificate, and prints the topic and the answer
  *
  * It prints the suite, whether its session was there, and each message. */
 #include "device.h"
@@ -28,6 +30,7 @@
 enum {
     CONNECT = 0x10,
     CONNACK = 0x20,
+    PUBLISH_AT_MOST_ONCE = 0x30,
     PUBLISH = 0x32,
     PUBACK = 0x40,
     SUBSCRIBE = 0x82,
@@ -114,6 +117,15 @@ static void await(int type) {
     while (take_packet() != type) continue;
 }
 
+static void ask_for_certificate(const char* request) {
+    add_text("$certificate/request");
+    add(request, strlen(request));
+    send_packet(PUBLISH_AT_MOST_ONCE);
+    memset(body, 0, sizeof(body));
+    await(PUBLISH_AT_MOST_ONCE);
+    printf("%.*s %s\n", body[1], body + 2, body + 2 + body[1]);
+}
+
 int main(int count, char** words) {
     arguments = words;
     if (count < 3 || option("id") == NULL) give_up("usage", 0);
@@ -127,11 +139,20 @@ int main(int count, char** words) {
 
     add("\0\4MQTT\4\0\0\0", 10); /* no clean session, no keep alive */
     add_text(option("id"));
+    if (option("user")) {
+        body[7] = 0xC0;
+        add_text(option("user"));
+        add_text(option("password"));
+    }
     send_packet(CONNECT);
     await(CONNACK);
     if (body[1] != 0) give_up("CONNACK", body[1]);
     const int present = body[0];
     printf("session %d\n", present);
+    if (option("request")) {
+        ask_for_certificate(option("request"));
+        return close(connection);
+    }
 
     char topic[128];
     snprintf(topic, sizeof(topic), "devices/%s", option("id"));

@@ -26,7 +26,7 @@ function(simulate group)
   foreach(module ${ARGN})
     get_target_property(sources ${module} causeway_sources)
     list(FILTER sources EXCLUDE REGEX
-         "/(posix_disk|apply_thread|hello|gateway_link|identity|join)\\.cc$")
+         "/(posix_disk|apply_thread|hello|gateway_link|identity|join|enrolment)\\.cc$")
     if(module STREQUAL gateway_queues_client)
       list(FILTER sources INCLUDE REGEX "/(calls|polls)\\.cc$")
     elseif(module STREQUAL gateway_auth)  # what a session may

@@ -7,7 +7,7 @@
 #include "core/base/digits.h"
 #include "core/base/encoding.h"
 #include "core/crypto/crypto.h"
-#include "core/message/client_id_record.h"
+#include "core/message/side_records.h"
 #include "gateway/access/auth/device.h"
 #include "gateway/admin/api/devices/devices_api.h"
 #include "gateway/http/json_body.h"

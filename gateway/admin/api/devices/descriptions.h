@@ -34,6 +34,9 @@ Request:
   and a device that is online counts as seen.
 - `?seen_since`, `?not_seen_since`: Only devices that were connected at or after this time, or only
   the others, including those that were never seen.
+- `?expires_within`: Only devices whose certificate ends within this span, such as `30d` or `12h`,
+  or has ended. It goes by `certificate_ends_s`.
+- `?issuer`: Only devices that use a certificate of the issuer with this id.
 - `?presence`: If true, each device gets `online`, and if it is online up to five `client_ids`, each
   cut at 128 bytes.
 - `?count`: If true, the answer has `counts`, and `devices` stays empty. With `presence=false` the
@@ -100,6 +103,8 @@ Request:
 Answer:
 - `last_seen_ms`: When the device was last connected, or `null` for never. For a connected device it
   may be an hour old, unless you ask for `presence`.
+- `certificate_ends_s`: When the certificate ends that the hub has issued to the device, or else the
+  one that the device has shown last. It is missing if the hub knows of neither.
 
 Statuses:
 - 404: There is no such device.
@@ -127,6 +132,10 @@ Statuses:
 
 # DELETE /v1/devices/{product}/{device}
 Deletes a device, together with its shadows, and frees its `client_id`.
+
+Answer:
+- `revoked`: How many certificates that the hub had issued to it are revoked.
+- `barred`: It cannot enrol or register by itself again until it is allowed or added.
 
 Statuses:
 - 404: There is no such device.
@@ -199,8 +208,8 @@ harm to repeat a page whose answer was lost.
 
 Request:
 - `?product`, `?prefix`, `?search`, `?tag`, `?reported`, `?desired`, `?shadow`, `?enabled`,
-  `?online`, `?seen`, `?seen_since`, `?not_seen_since`: They select devices as in
-  `GET /v1/devices`. Here a parameter that is unknown or empty is refused.
+  `?online`, `?seen`, `?seen_since`, `?not_seen_since`, `?expires_within`, `?issuer`: They select
+  devices as in `GET /v1/devices`. Here a parameter that is unknown or empty is refused.
 - `?all`: It must be true if nothing else selects devices, and then means the whole fleet.
 - `?max`, `?after`: The size of a page, which is 1,000 by default, and the `next` of the previous
   page.
@@ -220,8 +229,8 @@ Enables the devices that a search finds. It works like `POST /v1/devices/disable
 
 Request:
 - `?product`, `?prefix`, `?search`, `?tag`, `?reported`, `?desired`, `?shadow`, `?enabled`,
-  `?online`, `?seen`, `?seen_since`, `?not_seen_since`, `?all`, `?max`, `?after`: As for
-  `POST /v1/devices/disable`.
+  `?online`, `?seen`, `?seen_since`, `?not_seen_since`, `?expires_within`, `?issuer`, `?all`,
+  `?max`, `?after`: As for `POST /v1/devices/disable`.
 
 # POST /v1/devices/tag
 Changes some tags of the devices that a search finds, and keeps their other tags. It works like
@@ -230,8 +239,8 @@ Changes some tags of the devices that a search finds, and keeps their other tags
 Request:
 - `tags`: The tags to set. A tag whose value is `null` is removed.
 - `?product`, `?prefix`, `?search`, `?tag`, `?reported`, `?desired`, `?shadow`, `?enabled`,
-  `?online`, `?seen`, `?seen_since`, `?not_seen_since`, `?all`, `?max`, `?after`: As for
-  `POST /v1/devices/disable`.
+  `?online`, `?seen`, `?seen_since`, `?not_seen_since`, `?expires_within`, `?issuer`, `?all`,
+  `?max`, `?after`: As for `POST /v1/devices/disable`.
 
 # POST /v1/devices/delete
 Deletes the devices that a search finds, together with their shadows, and frees their client ids.
@@ -239,14 +248,14 @@ It works like `POST /v1/devices/disable`.
 
 Request:
 - `?product`, `?prefix`, `?search`, `?tag`, `?reported`, `?desired`, `?shadow`, `?enabled`,
-  `?online`, `?seen`, `?seen_since`, `?not_seen_since`, `?all`, `?max`, `?after`: As for
-  `POST /v1/devices/disable`.
+  `?online`, `?seen`, `?seen_since`, `?not_seen_since`, `?expires_within`, `?issuer`, `?all`,
+  `?max`, `?after`: As for `POST /v1/devices/disable`.
 )md";
 
 inline constexpr std::string_view kRegisterDescriptions = R"md(
 # POST /v1/register
 Gives a device its own secret, once, if it knows the secret of its product. This request is served
-only at `registration.bind`, where nothing else is.
+only at `registration.bind`.
 
     POST /v1/register
     X-TC-Algorithm: HmacSha256
@@ -266,7 +275,7 @@ Request:
 Statuses:
 - 401: The signature is not that of a product with registration, the timestamp is more than 300 s
   off, or this node has seen the request before.
-- 403: The device is disabled.
+- 403: The device is disabled or barred.
 - 404: The device does not exist, and the product does not create devices.
 - 409: The device already has credentials, so a replayed request gets nothing from any node.
 - 429: This address makes too many requests.

@@ -6,9 +6,9 @@
 
 #include "core/io/clock.h"
 #include "core/message/level.h"
-#include "gateway/admin/api/devices/client_ids.h"
 #include "gateway/admin/api/devices/descriptions.h"
 #include "gateway/admin/api/devices/devices_list.h"
+#include "gateway/admin/api/devices/revoked_records.h"
 #include "gateway/admin/api/documents/dead_permissions.h"
 #include "gateway/admin/api/documents/documents_api.h"
 #include "gateway/admin/api/documents/secrets.h"
@@ -131,6 +131,9 @@ tl::expected<auth::PasswordCost, io::HttpResponse> DevicesApi::cost_of(
 }
 
 std::string DevicesApi::fault_of(const auth::Device& device) const {
+    if (device.enrolled != auth::Enrolled() && directory_.level() < kLevelOfEnrolment) {
+        return needs_level("enrolment_secret");
+    }
     return directory_.catalogue()->product(device.product) == nullptr
                ? "there is no product " + device.product
                : std::string();
@@ -165,12 +168,12 @@ DevicesApi::DevicesApi(const registry::Directory& directory, RecordClient& recor
     // clang-format off
     routes.define("Device", 
         "{key product name enabled:bool client_id tags:{...} password revision:int "
-        "last_seen_ms:int? online:bool warning ...}");
+        "last_seen_ms:int? certificate_ends_s:int online:bool warning ...}");
     routes.describe(kDeviceDescriptions);
     routes.add("reference/device-api.md", {
         {"GET /v1/devices?product prefix search tag:[text] reported:[text] desired:[text] shadow "
          "enabled:bool online:bool seen:bool seen_since not_seen_since presence:bool count:bool "
-         "after max:1..1000",
+         "expires_within issuer after max:1..1000",
          kReader, list, "List devices",
          "{devices!:[Device] counts:[{product! all!:int online:int disabled!:int}] next "
          "examined:int conditions:int missing_nodes:[text]}"},
@@ -183,7 +186,7 @@ DevicesApi::DevicesApi(const registry::Directory& directory, RecordClient& recor
         {"PUT /v1/devices/{product}/{device}?revision:int generate cost:full|light|none", kEdit,
          use(&DevicesApi::put), "Put a device", "{key! revision!:int password}", "Device"},
         {"DELETE /v1/devices/{product}/{device}?revision:int", kEdit, use(&DevicesApi::erase),
-         "Delete a device", "{deleted!}"},
+         "Delete a device", "{deleted! revoked:int barred:bool}"},
         {"POST /v1/devices/{product}/{device}/enable?revision:int", kEdit, use(&DevicesApi::act),
          "Enable a device", "{enabled!:bool}", "{}"},
         {"POST /v1/devices/{product}/{device}/disable?revision:int", kEdit, use(&DevicesApi::act),
@@ -293,26 +296,37 @@ void DevicesApi::erase(const std::string& key, const io::HttpRequest& request,
         responder.respond(expected ? unavailable() : error(400, "revision must be a number"));
         return;
     }
-    records_.find(key, [this, key, revision = *expected,
+    erase_as_read(key, *expected, std::move(responder), 1);
+}
+
+// The deletion names the revision that was read, so it misses no certificate that is issued
+// meanwhile.
+void DevicesApi::erase_as_read(const std::string& key, std::uint64_t expected,
+                               io::HttpResponder responder, int attempt) {
+    records_.find(key, [this, key, expected, attempt,
                         asker = std::move(responder)](const RecordsFound* found) mutable {
-        if (found == nullptr) {
+        if (found == nullptr || attempt > kEditTries) {
             asker.respond(unavailable());
             return;
         }
-        const auto device = found->records.empty()
-                                ? std::nullopt
-                                : auth::decode_device(key, found->records.front().value);
-        records_.erase({key, revision}, [this, key, client_id = device ? device->client_id : "",
-                                         to = std::move(asker)](
-                                            const RecordClient::Outcome& outcome) mutable {
-            if (outcome.code != ResultCode::kOk) {
-                to.respond(refusal_of(outcome));
-                return;
-            }
-            release_client_id(records_, {key, client_id}, [key, told = std::move(to)]() mutable {
-                told.respond(ok(Json{{"deleted", key}}));
+        if (found->records.empty() ||
+            (expected != kAnyRevision && expected != found->records.front().revision)) {
+            asker.respond(refusal_of(
+                {found->records.empty() ? ResultCode::kNotFound : ResultCode::kConflict}));
+            return;
+        }
+        delete_device(
+            records_, *directory_.catalogue(), found->records.front(),
+            [this, key, expected, attempt, to = std::move(asker)](const Deletion& done) mutable {
+                if (done.outcome.code == ResultCode::kConflict) {
+                    erase_as_read(key, expected, std::move(to), attempt + 1);
+                } else if (done.outcome.code != ResultCode::kOk) {
+                    to.respond(refusal_of(done.outcome));
+                } else {
+                    to.respond(ok(Json{
+                        {"deleted", key}, {"revoked", done.revoked}, {"barred", done.barred}}));
+                }
             });
-        });
     });
 }
 

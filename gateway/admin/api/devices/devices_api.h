@@ -76,6 +76,8 @@ private:
     void show(const std::string& key, const io::HttpRequest& request, io::HttpResponder responder);
     void put(const std::string& key, const io::HttpRequest& request, io::HttpResponder responder);
     void erase(const std::string& key, const io::HttpRequest& request, io::HttpResponder responder);
+    void erase_as_read(const std::string& key, std::uint64_t expected, io::HttpResponder responder,
+                       int attempt);
     void act(const std::string& key, const io::HttpRequest& request, io::HttpResponder responder);
     void rotate_password(const std::shared_ptr<Edit>& changing, const Rotation& how, bool useful);
     void edit(const std::shared_ptr<Edit>& edit);

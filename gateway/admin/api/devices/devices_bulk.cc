@@ -11,10 +11,10 @@
 
 #include "core/base/concat.h"
 #include "core/base/one_line.h"
-#include "gateway/admin/api/devices/client_ids.h"
 #include "gateway/admin/api/devices/descriptions.h"
 #include "gateway/admin/api/devices/devices_api.h"
 #include "gateway/admin/api/devices/devices_list.h"
+#include "gateway/admin/api/devices/revoked_records.h"
 #include "gateway/admin/api/documents/documents_api.h"
 #include "gateway/http/json_body.h"
 
@@ -61,8 +61,10 @@ std::string fault_of_tag_changes(const Json& tags) {
 
 class BulkChange : public std::enable_shared_from_this<BulkChange> {
 public:
-    BulkChange(RecordClient& records, std::string verb, Json tags, io::HttpResponder responder)
+    BulkChange(RecordClient& records, std::shared_ptr<const auth::Catalogue> catalogue,
+               std::string verb, Json tags, io::HttpResponder responder)
         : records_(records),
+          catalogue_(std::move(catalogue)),
           verb_(std::move(verb)),
           tags_(std::move(tags)),
           responder_(std::move(responder)) {}
@@ -104,19 +106,25 @@ private:
 
     // RecordClient calls back later, never from within put() or erase().
     void submit(const Record& record) {
-        const auto before = auth::decode_device(record.key, record.value);
-        auto done = [self = shared_from_this(), key = record.key,
-                     freed = before && verb_ == "delete" ? before->client_id : std::string()](
-                        const RecordClient::Outcome& outcome) {
-            const bool frees = outcome.code == ResultCode::kOk;
-            release_client_id(self->records_, {key, frees ? freed : ""},
-                              [self, key, outcome] { self->settle(key, outcome); });
-        };
+        auto done = [self = shared_from_this(), key = record.key](
+                        const RecordClient::Outcome& outcome) { self->settle(key, outcome); };
         if (verb_ == "delete") {
             ++under_way_;
-            records_.erase({record.key, record.revision}, std::move(done));
+            delete_device(records_, *catalogue_, record,
+                          [self = shared_from_this(), key = record.key](const Deletion& deletion) {
+                              const bool is_half_done =
+                                  deletion.outcome.code == ResultCode::kOk && deletion.lacks_bar;
+                              if (is_half_done) {
+                                  self->add_failure(
+                                      key, "it is deleted, but its return is not barred: ban it");
+                              }
+                              self->settle(key, is_half_done
+                                                    ? RecordClient::Outcome{ResultCode::kNotFound}
+                                                    : deletion.outcome);
+                          });
             return;
         }
+        const auto before = auth::decode_device(record.key, record.value);
         if (!before) {
             add_failure(record.key, "of a version this program cannot read");
             return;
@@ -173,6 +181,7 @@ private:
     }
 
     RecordClient& records_;
+    std::shared_ptr<const auth::Catalogue> catalogue_;
     std::string verb_;  // the last level of the route
     Json tags_;
     io::HttpResponder responder_;
@@ -186,7 +195,7 @@ private:
 };
 
 void change_found_devices(RecordClient& records, Questions* questions, DeviceFilter filter,
-                          Call& call) {
+                          const std::shared_ptr<const auth::Catalogue>& catalogue, Call& call) {
     const std::string verb(call.route->segments.back());
     const Json body = call.request.body.empty() ? Json::object() : parse_json(call.request.body);
     const Json tags = body.is_object() ? body.value("tags", Json()) : Json();
@@ -204,9 +213,10 @@ void change_found_devices(RecordClient& records, Questions* questions, DeviceFil
     }
     filter.max = call.request.query_value("max") ? filter.max : kDevicePageMax;
     list_devices(records, questions, std::move(filter), call,
-                 [&records, verb, tags](std::vector<Record> found, std::string next,
-                                        io::HttpResponder responder) {
-                     std::make_shared<BulkChange>(records, verb, tags, std::move(responder))
+                 [&records, catalogue, verb, tags](std::vector<Record> found, std::string next,
+                                                   io::HttpResponder responder) {
+                     std::make_shared<BulkChange>(records, catalogue, verb, tags,
+                                                  std::move(responder))
                          ->begin(std::move(found), std::move(next));
                  });
 }
@@ -216,14 +226,16 @@ void change_found_devices(RecordClient& records, Questions* questions, DeviceFil
 void DevicesApi::add_bulk_routes(Routes& routes) {
     const Handler bulk = with_documents(directory_, [this](Call& call) {
         if (auto filter = filter_of(call)) {
-            change_found_devices(records_, questions_, std::move(*filter), call);
+            change_found_devices(records_, questions_, std::move(*filter), directory_.catalogue(),
+                                 call);
         }
     });
     constexpr Right kEdit = changes(Area::kDevices);
     // clang-format off
 #define CAUSEWAY_SELECTION \
     "?product prefix search tag:[text] reported:[text] desired:[text] shadow enabled:bool " \
-    "online:bool seen:bool seen_since not_seen_since all:bool after max:1..1000"
+    "online:bool seen:bool seen_since not_seen_since expires_within issuer all:bool " \
+    "after max:1..1000"
     routes.define("DevicesChanged",
         "{matched!:int changed!:int unchanged!:int failed!:int failures!:[{key! error!}] next}");
     routes.describe(kBulkDescriptions);

@@ -8,9 +8,12 @@
 #include <absl/strings/str_split.h>
 
 #include "core/base/concat.h"
+#include "core/message/level.h"
+#include "core/message/seen.h"
 #include "core/shadow/texts.h"
 #include "core/shadow/topics.h"
 #include "core/shadow/tree.h"
+#include "gateway/admin/api/devices/certificate_end.h"
 #include "gateway/http/fast_json.h"
 #include "gateway/http/json_body.h"
 #include "gateway/json/json_fields.h"
@@ -57,6 +60,15 @@ bool device_has_tags(const auth::Device& device, const std::vector<shadow::Condi
                    device_has_tag(device, other);
         });
     });
+}
+
+bool device_has_certificate(const shadow::ExaminedDevice& examined, const auth::Device& device,
+                            const DeviceFilter& filter) {
+    const auth::IssuedCertificate* issued = device.enrolled.in_use();
+    return (filter.issuer.empty() || (issued != nullptr && issued->issuer == filter.issuer)) &&
+           (filter.certificate_ends_by_s == 0 ||
+            certificate_end_of(examined, device).value_or(UINT64_MAX) <=
+                filter.certificate_ends_by_s);
 }
 
 // Each of the next four functions adds to the filter, and returns what is wrong, or nothing.
@@ -118,7 +130,12 @@ std::string read_device_times(const io::HttpRequest& request, std::uint64_t now_
     JsonFields parameters(query, "", fault);
     filter.seen_since_ms = parameters.time("seen_since", now_ms).at_ms;
     filter.not_seen_since_ms = parameters.time("not_seen_since", now_ms).at_ms;
-    return fault;
+    if (!fault.empty() || !request.query_value("expires_within")) {
+        return fault;
+    }
+    const std::uint64_t within_ms = parameters.time("expires_within", now_ms).ago_ms;
+    filter.certificate_ends_by_s = (now_ms + within_ms) / 1000;
+    return within_ms == 0 ? "expires_within must be a span of time, such as 30d, 12h or 0s" : "";
 }
 
 std::string read_device_query(const io::HttpRequest& request, const std::string& product,
@@ -149,6 +166,10 @@ std::string read_device_query(const io::HttpRequest& request, const std::string&
     filter.online = flag("online");
     filter.count = flag("count").value_or(false);
     filter.seen = flag("seen");
+    filter.issuer = absl::AsciiStrToLower(text("issuer"));
+    if (filter.issuer.find_first_not_of("0123456789abcdef") != std::string::npos) {
+        return "issuer is the id of an issuer, as `causeway issuer list` shows it";
+    }
     if (std::string fault = read_device_times(request, now_ms, filter); !fault.empty()) {
         return fault;
     }
@@ -159,13 +180,14 @@ std::string read_device_query(const io::HttpRequest& request, const std::string&
 
 }  // namespace
 
-bool DeviceFilter::selects(const std::string& key,
+bool DeviceFilter::selects(const shadow::ExaminedDevice& examined,
                            const std::optional<auth::Device>& device) const {
-    if (!words.empty() && !device_has_words(key, device, words)) {
+    if (!words.empty() && !device_has_words(examined.record.key, device, words)) {
         return false;
     }
     return !device ||
-           (enabled.value_or(device->enabled) == device->enabled && device_has_tags(*device, tags));
+           (enabled.value_or(device->enabled) == device->enabled &&
+            device_has_tags(*device, tags) && device_has_certificate(examined, *device, *this));
 }
 
 // The times are compared by their seconds, so a device is not missed in the second of its leaving.
@@ -186,6 +208,9 @@ tl::expected<DeviceFilter, Error> device_filter_of(const io::HttpRequest& reques
     const std::string product = request.query_value("product").value_or("");
     if (std::string fault = read_device_query(request, product, now_ms, filter); !fault.empty()) {
         return tl::unexpected(Error::invalid(std::move(fault)));
+    }
+    if (filter.selects_by_certificate() && catalogue.level < kLevelOfShownCertificates) {
+        return tl::unexpected(Error{409, "conflict", needs_level("a search by certificates")});
     }
     const bool reads_shadows = !filter.state.empty();
     // Only apps have rights to single shadows, and no app may list devices.

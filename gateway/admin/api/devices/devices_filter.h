@@ -33,13 +33,18 @@ struct DeviceFilter {
     // Both are in ms since 1970, and 0 if they were not given.
     std::uint64_t seen_since_ms = 0;
     std::uint64_t not_seen_since_ms = 0;
+    std::uint64_t certificate_ends_by_s = 0;  // since 1970; 0: it was not given
+    std::string issuer;                       // of the certificate in use; empty: any, or none
     bool presence = false;
     bool count = false;
     std::size_t max = 0;
 
     // Whether the answer would be wrong if a device's record could not be decoded.
     [[nodiscard]] bool needs_records() const {
-        return count || enabled.has_value() || !tags.empty();
+        return count || enabled.has_value() || !tags.empty() || selects_by_certificate();
+    }
+    [[nodiscard]] bool selects_by_certificate() const {
+        return certificate_ends_by_s != 0 || !issuer.empty();
     }
     [[nodiscard]] bool selects_by_last_seen() const {
         return seen.has_value() || seen_since_ms != 0 || not_seen_since_ms != 0;
@@ -52,9 +57,9 @@ struct DeviceFilter {
     [[nodiscard]] bool searches() const {
         return needs_records() || selects_by_presence() || !words.empty() || !state.empty();
     }
-    // Whether the device has the words, the tags and `enabled`. Of a record that cannot be decoded,
-    // `device` is nullopt and only the key is searched for the words.
-    [[nodiscard]] bool selects(const std::string& key,
+    // Whether the device has the words, the tags, `enabled` and the certificate. Of a record that
+    // cannot be decoded, `device` is nullopt and only the key is searched for the words.
+    [[nodiscard]] bool selects(const shadow::ExaminedDevice& examined,
                                const std::optional<auth::Device>& device) const;
     // Whether the device meets `online` and the conditions on when it was last seen. `last_seen_s`
     // is the stored time, or 0 for never. A device that is online is seen at any time.
@@ -63,8 +68,8 @@ struct DeviceFilter {
 
 // Errors: 400 for a malformed query, and 403 if `who` searches shadows and may not read them. A
 // count, or a search with conditions, gets 404 for an unknown product, and a search of shadows 409
-// for a product that has none, because an empty result would pass for an answer. `now_ms`
-// is the wall clock, for times such as "7d".
+// for a product that has none, because an empty result would pass for an answer. So does a
+// search by certificates during an upgrade. `now_ms` is the wall clock, for times such as "7d".
 [[nodiscard]] tl::expected<DeviceFilter, Error> device_filter_of(const io::HttpRequest& request,
                                                                  const access::Principal& who,
                                                                  const auth::Catalogue& catalogue,

@@ -17,6 +17,7 @@
 #include "core/base/digits.h"
 #include "core/io/clock.h"
 #include "gateway/access/auth/device.h"
+#include "gateway/admin/api/devices/certificate_end.h"
 #include "gateway/admin/api/devices/devices_api.h"
 #include "gateway/admin/api/nodes/questions.h"
 
@@ -84,6 +85,11 @@ Json examined_device_json(const shadow::ExaminedDevice& device, const DevicePres
         }
     }
     json["last_seen_ms"] = last_seen_s == 0 ? Json() : Json(last_seen_s * 1000);
+    if (const auto decoded = auth::decode_device(device.record.key, device.record.value)) {
+        if (const auto ends_s = certificate_end_of(device, *decoded)) {
+            json["certificate_ends_s"] = *ends_s;
+        }
+    }
     return json;
 }
 
@@ -208,7 +214,7 @@ void DeviceListing::choose() {
                                                  "a newer node, or delete the device")));
             return;
         }
-        if (filter_.selects(record.key, device)) {
+        if (filter_.selects(one, device)) {
             chosen_.push_back({std::move(one), device && !device->enabled});
         }
     }

@@ -4,7 +4,9 @@
 #include <utility>
 
 #include "core/base/concat.h"
+#include "core/base/digits.h"
 #include "gateway/access/auth/authenticate.h"
+#include "gateway/access/auth/issuing.h"
 #include "gateway/admin/api/documents/changes.h"
 #include "gateway/admin/api/devices/client_ids.h"
 #include "gateway/admin/api/devices/device_passwords.h"
@@ -18,7 +20,11 @@ namespace {
 constexpr int kReadingsMax = 4;  // while others change it too
 
 Json shown(const auth::Device& device) {
-    return Json::parse(auth::to_json(device, auth::Secrets::kShown));
+    Json json = Json::parse(auth::to_json(device, auth::Secrets::kShown));
+    if (!device.enrolled.secret.value.empty()) {
+        json["enrolment_secret"] = to_hex(device.enrolled.secret.value);
+    }
+    return json;
 }
 
 bool has_first_of(const std::vector<auth::Credential>& held,
@@ -39,6 +45,14 @@ std::string_view keep_rotations(const auth::Device& held, auth::Device& device) 
     return held.password_rotated && !device.password_rotated && !device.passwords.empty()
                ? "password"
                : "";
+}
+
+// An old list must not bring back a one-time secret that was used, replaced or revoked.
+constexpr std::string_view kImportKeepsSecret =
+    "it has another one-time secret or is barred, and an import changes neither: take "
+    "enrolment_secret out of this line, or use causeway device enrolment-secret";
+bool rearms(const auth::Enrolled& held, const auth::Enrolled& wanted) {
+    return wanted.secret.value != held.secret.value && (held.barred || !held.secret.value.empty());
 }
 
 // What a PUT is refused with, though an import is not: that may be repeated, and takes any name.
@@ -130,6 +144,13 @@ void DevicesApi::replace(const std::shared_ptr<Replacement>& replacement) {
         }
         auth::Device device = replacement->device;
         device.incarnation = before ? before->incarnation : new_device_incarnation();
+        if (before) {
+            auth::keep_enrolled(before->enrolled, device.enrolled);
+        }
+        if (before && replacement->password.bulk && rearms(before->enrolled, device.enrolled)) {
+            replacement->done(*replacement, error(409, kImportKeepsSecret));
+            return;
+        }
         const bool edits = before && replacement->body.is_object();
         if (edits) {
             keep_unnamed(*before, replacement->body, device);

@@ -9,6 +9,7 @@
 #include "gateway/admin/api/documents/changes.h"
 #include "gateway/admin/api/devices/device_passwords.h"
 #include "gateway/admin/api/devices/devices_api.h"
+#include "gateway/admin/api/devices/revoked_records.h"
 #include "gateway/admin/api/documents/secrets.h"
 #include "gateway/http/json_body.h"
 
@@ -16,7 +17,7 @@ namespace causeway::api {
 namespace {
 
 constexpr std::string_view kPath = "/v1/register";
-constexpr std::size_t kBodyBytesMax = 4'096;
+constexpr std::size_t kBodyBytesMax = 16U << 10U;  // A signing request may have that many.
 // Above the first number, idle connections are closed, so a client that leaks them blocks nobody.
 constexpr std::size_t kConnectionsMax = 1'024;
 constexpr std::size_t kSpareRegistrants = 256;
@@ -57,6 +58,7 @@ Result<std::unique_ptr<RegisterApi>> RegisterApi::open(io::Loop& loop,
     http.host = options.host;
     http.port = options.port;
     http.tls = options.tls;
+    http.describes_peers = true;
     http.limits.body_bytes_max = kBodyBytesMax;
     http.connections_max = kConnectionsMax;
     http.connections_spare = kSpareRegistrants;
@@ -76,10 +78,14 @@ Result<std::unique_ptr<RegisterApi>> RegisterApi::open(io::Loop& loop,
     return made;
 }
 
+bool RegisterApi::admit(std::string_view peer) {
+    return rates_.admit(absl::HashOf(counted_for(peer)), loop_.now_ms());
+}
+
 void RegisterApi::handle(Call& call) {
     io::HttpRequest& request = call.request;
     io::HttpResponder& responder = call.responder;
-    if (!rates_.admit(absl::HashOf(counted_for(call.peer)), loop_.now_ms())) {
+    if (!admit(call.peer)) {
         ++counters_.limited;
         responder.respond(error(429, "too many requests from this address"));
         return;
@@ -165,14 +171,29 @@ void RegisterApi::enrol(const auth::Product& product, const std::string& name,
             device = *known;
         }
         // Once: who has them must ask an operator for others.
-        if (!device.secrets.empty() || !device.passwords.empty() || !device.certificates.empty()) {
+        if (device.has_credentials()) {
             responder.respond(error(409, "the device has its credentials"));
             return;
         }
-        const std::string secret = new_secret();
-        device.secrets.push_back({secret, 0});
-        store(device, there ? found->records.front().revision : kNoRecord, secret,
-              std::move(responder));
+        store_unless_barred(std::move(device), there ? found->records.front().revision : kNoRecord,
+                            std::move(responder));
+    });
+}
+
+void RegisterApi::store_unless_barred(auth::Device device, std::uint64_t expected,
+                                      io::HttpResponder responder) {
+    const std::string key = device.key();
+    read_revoked(records_, key, [this, held = std::move(device), expected, to = std::move(responder)](
+                                    std::optional<RevokedOfDevice> side) mutable {
+        if (!side) {
+            to.respond(unavailable());
+        } else if (expected == kNoRecord ? side->barred : held.enrolled.barred) {
+            to.respond(error(403, "the device is barred; causeway device allow lets it register"));
+        } else {
+            const std::string secret = new_secret();
+            held.secrets.push_back({secret, 0});
+            store(held, expected, secret, std::move(to));
+        }
     });
 }
 

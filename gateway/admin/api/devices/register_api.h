@@ -1,5 +1,5 @@
-// Dynamic registration (POST /v1/register), on a listener of its own that devices reach: nothing
-// else of the API is there. Inside this module; the API's loop.
+// Dynamic registration (POST /v1/register), on a listener of its own that devices reach. EST is
+// there too, and nothing else of the API. Inside this module; the API's loop.
 #pragma once
 
 #include <memory>
@@ -41,13 +41,18 @@ public:
     [[nodiscard]] std::uint16_t port() const { return server_->port(); }
     void set_tls(std::shared_ptr<ssl_ctx_st> tls) { server_->set_tls(std::move(tls)); }
     [[nodiscard]] const RegisterCounters& counters() const { return counters_; }
-    [[nodiscard]] const Routes& routes() const { return routes_; }
+    // Others may add routes before the loop runs.
+    [[nodiscard]] Routes& routes() { return routes_; }
+    // Effect: counts a request. False: its address is above its rate.
+    [[nodiscard]] bool admit(std::string_view peer);
 
 private:
     RegisterApi(io::Loop& loop, const RegisterOptions& options,
                 const registry::Directory& directory, RecordClient& records, Guard& guard);
     void handle(Call& call);
     void enrol(const auth::Product& product, const std::string& name, io::HttpResponder responder);
+    void store_unless_barred(auth::Device device, std::uint64_t expected,
+                             io::HttpResponder responder);
     void store(const auth::Device& device, std::uint64_t expected, const std::string& secret,
                io::HttpResponder responder);
 

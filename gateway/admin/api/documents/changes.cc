@@ -37,6 +37,18 @@ void keep_secret_expiries(const Json& held, Json& named) {
     }
 }
 
+void keep_credentials(const Json& held, const char* outer, const char* key, Json& body) {
+    const Json credentials = held.value(outer, Json::object()).value(key, Json::array());
+    if (credentials.empty()) {
+        return;
+    }
+    if (!names_inner_key(body, outer, key)) {
+        body[outer][key] = credentials;
+    } else if (body[outer].contains(key)) {
+        keep_secret_expiries(credentials, body[outer][key]);
+    }
+}
+
 }  // namespace
 
 std::optional<std::uint64_t> expected_of(const io::HttpRequest& request, const Json& body) {
@@ -49,8 +61,8 @@ bool is_based_on(const io::HttpRequest& request, std::uint64_t revision) {
 }
 
 void take_device_body(Json& device) {
-    for (const char* shown :
-         {"key", "revision", "last_seen_ms", "online", "client_ids", "missing_nodes", "warning"}) {
+    for (const char* shown : {"key", "revision", "last_seen_ms", "certificate_ends_s", "online",
+                              "client_ids", "missing_nodes", "warning"}) {
         device.erase(shown);
     }
     for (const char* kind : {"secrets", "passwords", "certificates"}) {
@@ -144,15 +156,8 @@ void keep_unnamed_of_product(const Json& held, Json& body) {
             body["limits"][limit.key()] = limit.value();
         }
     }
-    const Json secrets = held.value("registration", Json::object()).value("secrets", Json::array());
-    if (secrets.empty()) {
-        return;
-    }
-    if (!names_inner_key(body, "registration", "secrets")) {
-        body["registration"]["secrets"] = secrets;
-    } else if (body["registration"].contains("secrets")) {
-        keep_secret_expiries(secrets, body["registration"]["secrets"]);
-    }
+    keep_credentials(held, "registration", "secrets", body);
+    keep_credentials(held, "enrolment", "claims", body);
 }
 
 std::optional<std::uint64_t> revision_to_replace(std::uint64_t expected, std::uint64_t read) {

@@ -33,8 +33,8 @@ void take_product_body(Json& product);
 void keep_unnamed(const auth::Device& held, const Json& body, auth::Device& device);
 // Effect: a credential that `held` has too keeps its expiry, unless `body` names its "until".
 void keep_expiries(const auth::Device& held, const Json& body, auth::Device& device);
-// Effect: `body` gets the restrictions and the registration secrets of the product `held` that it
-// does not name.
+// Effect: `body` gets the restrictions, registration secrets and claims of the product `held`
+// that it does not name.
 void keep_unnamed_of_product(const Json& held, Json& body);
 
 // The revision to name when what is stored keeps a part of what was read at revision `read` (0:

@@ -66,6 +66,22 @@ Json product_json(const control::Document& document) {
     return json;
 }
 
+std::string fault_of_enrolment(const auth::Product& product, const registry::Directory& directory) {
+    if ((product.enrolment != auth::EnrolmentRules() || product.register_on_connect) &&
+        directory.level() < kLevelOfEnrolment) {
+        return needs_level(product.register_on_connect ? "register_on_connect" : "enrolment");
+    }
+    const auto catalogue = directory.catalogue();
+    for (const auth::Credential& claim : product.enrolment.claims) {
+        const auto listed = catalogue->claims.find(claim.value);
+        if (listed != catalogue->claims.end() && listed->second != product.name) {
+            return concat("enrolment.claims: the product ", listed->second, " has the claim ",
+                          claim.value, ", and two products cannot share one: issue another");
+        }
+    }
+    return "";
+}
+
 // Tokens leave a sixth of the room to products, bans and sign-ins.
 std::string why_no_room_for_token(const registry::Directory& directory) {
     constexpr std::size_t kBytesMax = 5U << 20U;
@@ -288,6 +304,10 @@ void DocumentsApi::replace(const std::shared_ptr<Replacement>& replacement) {
     }
     if (product->bind_client_ids && directory_.level() < kLevelOfProvenNames) {
         replacement->responder.respond(error(409, needs_level("bind_client_ids")));
+        return;
+    }
+    if (const std::string fault = fault_of_enrolment(*product, directory_); !fault.empty()) {
+        replacement->responder.respond(error(409, fault));
         return;
     }
     io::HttpResponse answer = ok(shown_product(*product), held == nullptr ? 201 : 200);

@@ -31,7 +31,9 @@ std::string render_process(const io::ProcessStatus& process,
 // The metrics that were released in other units than Prometheus's base units.
 std::string render_old_names(const node::NodeStatus& node);
 // Who was refused at the API's door, and what devices registered.
-std::string render_access(const RefusedCounters& refused, const RegisterCounters& registered);
+struct EnrolmentCounters;
+std::string render_access(const RefusedCounters& refused, const RegisterCounters& registered,
+                          const EnrolmentCounters& enrolled);
 std::string render_push(const push::Status& push);
 std::string render_metrics(const node::NodeStatus& node, const net::ShardStatus& gateway);
 

@@ -1,6 +1,7 @@
 // The metrics of the process and its API. metrics.cc has those of the gateway and the core.
 #include <vector>
 
+#include "gateway/admin/api/certificates/enroller.h"
 #include "gateway/admin/api/metrics/metric_families.h"
 #include "gateway/admin/api/metrics/metrics.h"
 
@@ -69,7 +70,8 @@ std::string render_old_names(const node::NodeStatus& node) {
     return families.text();
 }
 
-std::string render_access(const RefusedCounters& refused, const RegisterCounters& registered) {
+std::string render_access(const RefusedCounters& refused, const RegisterCounters& registered,
+                          const EnrolmentCounters& enrolled) {
     Families families;
     families.add(MetricType::Counter, "causeway_api_refused_total",
                  "Refused requests to the API, where unknown is a 401, forbidden is a 403, and "
@@ -83,6 +85,13 @@ std::string render_access(const RefusedCounters& refused, const RegisterCounters
                  {{"registered", registered.registered},
                   {"refused", registered.refused},
                   {"limited", registered.limited}});
+    families.add(MetricType::Counter, "causeway_enrolments_total",
+                 "Requests of devices for a certificate, by what became of them", "outcome",
+                 {{"issued", enrolled.issued},
+                  {"repeated", enrolled.repeated},
+                  {"refused", enrolled.refused},
+                  {"limited", enrolled.limited},
+                  {"unavailable", enrolled.unavailable}});
     return families.text();
 }
 

@@ -11,6 +11,7 @@
 
 #include "core/io/text_file.h"
 #include "gateway/access/auth/device.h"
+#include "gateway/program/cli/devices/certificate_arguments.h"
 #include "gateway/program/cli/devices/device_import.h"
 #include "gateway/program/cli/devices/device_list.h"
 #include "gateway/program/cli/devices/rotate.h"
@@ -20,6 +21,7 @@
 #include "gateway/program/cli/shared/password.h"
 #include "gateway/program/cli/shared/standard_output.h"
 #include "gateway/program/cli/shared/subcommands.h"
+#include "gateway/program/cli/shared/table.h"
 
 namespace causeway::root {
 namespace {
@@ -47,10 +49,7 @@ struct DeviceArguments {
     DeviceListArguments list;
 
     [[nodiscard]] std::string url(const char* action = "") const {
-        const std::size_t slash = key.find('/');
-        const std::string name = slash == std::string::npos ? "" : key.substr(slash + 1);
-        return api + "/v1/devices/" + escape_url(key.substr(0, slash)) + "/" +
-               (auth::is_name(name) ? name : escape_url(name)) + action;
+        return device_url(api, key) + action;
     }
 };
 
@@ -114,9 +113,10 @@ int add(const DeviceArguments& arguments) {
     if (!device) {
         return 2;
     }
-    const Json answer = ask_api(
-        "POST", arguments.api + "/v1/devices/import?mode=create" + import_options(arguments.import),
-        device->dump() + "\n");
+    ImportArguments import = arguments.import;
+    import.api = arguments.api;
+    HttpClient client;
+    const Json answer = json_or_null(send_import(client, import, device->dump() + "\n"));
     if (answer.is_null()) {
         return 2;
     }
@@ -127,10 +127,14 @@ int add(const DeviceArguments& arguments) {
         std::cerr << answer["failures"][0].value("error", "refused") << "\n";
         return 1;
     }
-    if (arguments.import.generates()) {
-        return end_output(
-            "the device is there, but nobody knows its secret: causeway device rotate " +
-            arguments.key + " makes another");
+    const std::string remedy = import.remedy() + arguments.key;
+    if (import.generate_enrolment_secret && answer.value("kept", 0) != 0) {
+        std::cerr << "it is there already, and got no new secret: " << remedy << " makes one\n";
+        return 1;
+    }
+    if (import.generates()) {
+        return end_output("the device is there, but nobody knows its secret: " + remedy +
+                          " makes another");
     }
     if (!arguments.json) {
         std::cout << arguments.key
@@ -194,6 +198,10 @@ void add_adding(CLI::App* device, const std::shared_ptr<DeviceArguments>& argume
         adding->add_flag("--generate-password", arguments->import.generate_password,
                          "Make its password; it is shown once");
     generating_password->excludes(generating);
+    adding
+        ->add_flag("--generate-enrolment-secret", arguments->import.generate_enrolment_secret,
+                   "Make the one-time secret with which it gets a certificate; it is shown once")
+        ->excludes(generating, generating_password);
     adding->add_option("--secret", arguments->secret, "Its secret (16 to 256 characters)");
     adding
         ->add_option("--password-file", arguments->password_file,
@@ -220,16 +228,22 @@ void add_importing(CLI::App* device, const std::shared_ptr<DeviceArguments>& arg
         ->check(CLI::Range(1, 2'000));
     importing->add_option("--parallel", import.parallel, "Requests at once")
         ->check(CLI::Range(1, 16));
-    importing->add_flag(
+    CLI::Option* replacing = importing->add_flag(
         "--replace", import.replace,
         "Change devices that are there; what a line does not name stays, except tags");
     CLI::Option* generating = importing->add_flag(
         "--generate", import.generate,
         "Make secrets for devices without; each is printed once, a line of JSON");
+    CLI::Option* generating_passwords =
+        importing
+            ->add_flag("--generate-password", import.generate_password,
+                       "Make passwords for devices without; each is printed once")
+            ->excludes(generating);
     importing
-        ->add_flag("--generate-password", import.generate_password,
-                   "Make passwords for devices without; each is printed once")
-        ->excludes(generating);
+        ->add_flag("--generate-enrolment-secret", import.generate_enrolment_secret,
+                   "Make one-time secrets with which new devices get certificates; each is printed "
+                   "once")
+        ->excludes(generating, generating_passwords, replacing);
     importing
         ->add_option("--cost", import.cost,
                      "Of hashing clear passwords: light is 16 times as fast, also for a thief of "
@@ -241,6 +255,14 @@ void add_importing(CLI::App* device, const std::shared_ptr<DeviceArguments>& arg
         arguments->import.json = arguments->json;
         exit_code = import_devices(arguments->import);
     });
+}
+
+// A number alone counts days, as in `causeway cert list`.
+std::string to_span_of_time(std::string& text) {
+    text += text.find_first_not_of("0123456789") == std::string::npos ? "d" : "";
+    const auto seconds = display::seconds_of(text);
+    text = std::to_string(seconds.value_or(0)) + "s";
+    return seconds ? "" : "expected a span of time, such as 30d or 12h";
 }
 
 void add_search_options(CLI::App* of, DeviceListArguments& asked) {
@@ -259,12 +281,18 @@ void add_search_options(CLI::App* of, DeviceListArguments& asked) {
     of->add_flag("--offline", asked.offline, "Only the others")->excludes(online);
     CLI::Option* enabled = of->add_flag("--enabled", asked.enabled, "Only enabled devices");
     of->add_flag("--disabled", asked.disabled, "Only the others")->excludes(enabled);
-    add_time_option(*of, "--seen-since", asked.seen_since_ms,
+    add_time_option(*of, "--seen-since", asked.seen.since_ms,
                     "Only those connected since then: 2h, or 2026-03-01T12:00:00Z");
-    add_time_option(*of, "--not-seen-since", asked.not_seen_since_ms,
+    add_time_option(*of, "--not-seen-since", asked.seen.not_since_ms,
                     "Only those not connected since then, or never");
-    CLI::Option* seen = of->add_flag("--seen", asked.seen, "Only those that ever connected");
-    of->add_flag("--never-seen", asked.never_seen, "Only the others")->excludes(seen);
+    CLI::Option* seen = of->add_flag("--seen", asked.seen.ever, "Only those that ever connected");
+    of->add_flag("--never-seen", asked.seen.never, "Only the others")->excludes(seen);
+    of->add_option("--expires-within", asked.expires_within,
+                   "Only those whose certificate ends within this time, such as 30d, or has ended")
+        ->type_name("DURATION")
+        ->transform(CLI::Validator(to_span_of_time, ""));
+    of->add_option("--issuer", asked.issuer, "Only those that use a certificate of this issuer")
+        ->transform(CLI::Validator(to_plain_hex, ""));
 }
 
 void add_listing(CLI::App* device, const std::shared_ptr<DeviceArguments>& arguments,
@@ -284,6 +312,7 @@ void add_listing(CLI::App* device, const std::shared_ptr<DeviceArguments>& argum
         "Examples:\n"
         "  causeway device list --count\n"
         "  causeway device list --not-seen-since 7d\n"
+        "  causeway device list --expires-within 30d\n"
         "  causeway device list thermo --reported firmware=2.0 --tag site=north\n"
         "  causeway device list thermo --reported 'firmware<2.10' --reported 'net.kind!=lte'\n"
         "A condition is NAME=VALUE, or has !=, <, <=, > or >=. NAME alone asks for any value, and\n"
@@ -297,6 +326,32 @@ void add_listing(CLI::App* device, const std::shared_ptr<DeviceArguments>& argum
     });
 }
 
+// Standard output stays the JSON that scripts read, so a sentence for people goes to stderr.
+int show_device(const DeviceArguments& arguments) {
+    const Json device = ask_api("GET", arguments.url("?presence=true"));
+    const int code = print_answer(device);
+    if (device.contains("certificate_ends_s") && !arguments.json && terminal_columns() != 0) {
+        std::cerr << "Its certificate is valid until "
+                  << display::date_cell(device, "certificate_ends_s") << ".\n";
+    }
+    return code;
+}
+
+int delete_device(const DeviceArguments& arguments) {
+    const Json answer = ask_api("DELETE", arguments.url());
+    const int code = print_answer(answer);
+    if (code != 0 || arguments.json) {
+        return code;
+    }
+    if (const auto revoked = answer.value("revoked", std::uint64_t{0}); revoked != 0) {
+        std::cerr << "This has revoked " << display::counted(revoked, "certificate") << ".\n";
+    }
+    if (answer.value("barred", false)) {
+        std::cerr << barred_sentence(arguments.key) << "\n";
+    }
+    return 0;
+}
+
 int change_one_or_many(DeviceArguments& arguments, const std::string& verb) {
     DeviceListArguments& search = arguments.list;
     const bool many = selects_devices(search) || search.all;
@@ -306,9 +361,8 @@ int change_one_or_many(DeviceArguments& arguments, const std::string& verb) {
             "another condition, or all with --all");
     }
     if (!many) {
-        return print_answer(verb == "delete"
-                                ? ask_api("DELETE", arguments.url())
-                                : ask_api("POST", arguments.url() + "/" + verb, "{}"));
+        return verb == "delete" ? delete_device(arguments)
+                                : print_answer(ask_api("POST", arguments.url() + "/" + verb, "{}"));
     }
     search.api = arguments.api;
     search.json = arguments.json;
@@ -320,7 +374,7 @@ void add_changing(CLI::App* device, const std::shared_ptr<DeviceArguments>& argu
     for (const auto& [name, help] :
          {std::pair("enable", "Let it in again, or all that a search finds"),
           std::pair("disable", "Let it in no more, or all that a search finds"),
-          std::pair("delete", "Forget it, or all that a search finds")}) {
+          std::pair("delete", "Forget it, or all that a search finds, and revoke its certificates")}) {
         const std::string verb = name;
         CLI::App* changing = command(device, name, help, *arguments, false);
         changing->add_option("DEVICE", arguments->key, "PRODUCT/DEVICE");
@@ -402,6 +456,7 @@ void add_device_commands(CLI::App& app, int& exit_code) {
         "  causeway device disable pump/p7\n"
         "  causeway device rotate pump/p7 --grace 3600\n"
         "  causeway device password pump/p7\n"
+        "  causeway device revoke pump/p7 --reason keyCompromise\n"
         "The form of a device: docs/devices/devices.md. Passwords and hashes: "
         "docs/devices/passwords.md.\n"
         "Exit code: 0 done, 1 some devices were refused, 2 the request failed.");
@@ -409,9 +464,7 @@ void add_device_commands(CLI::App& app, int& exit_code) {
     add_importing(device, arguments, exit_code);
     add_listing(device, arguments, exit_code);
     CLI::App* showing = command(device, "show", "One device, without secrets", *arguments, true);
-    showing->callback([arguments, &exit_code] {
-        exit_code = print_answer(ask_api("GET", arguments->url("?presence=true")));
-    });
+    showing->callback([arguments, &exit_code] { exit_code = show_device(*arguments); });
     add_changing(device, arguments, exit_code);
     command(device, "kick", "Close all its connections; it may return", *arguments, true)
         ->callback([arguments, &exit_code] { exit_code = kick_connections(*arguments); });

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "core/base/concat.h"
+#include "gateway/program/cli/devices/enrolment_secrets.h"
 #include "gateway/program/cli/devices/login_estimate.h"
 #include "gateway/program/cli/shared/api_json.h"
 #include "gateway/program/cli/shared/device_table.h"
@@ -103,7 +104,10 @@ bool Import::next(Batch& batch) {
     std::string line;
     const std::uint64_t passwords_end =
         passwords_ + kPasswordsAtOnce * (arguments_.cost == "full" ? 1 : 16) / arguments_.parallel;
-    while (stopped_.empty() && batch.lines < arguments_.batch && batch.text.size() < kBatchBytes &&
+    const std::size_t lines_max = arguments_.generate_enrolment_secret
+                                      ? std::min(arguments_.batch, kEnrolmentSecretsAtOnce)
+                                      : arguments_.batch;
+    while (stopped_.empty() && batch.lines < lines_max && batch.text.size() < kBatchBytes &&
            passwords_ < passwords_end && in_.next(line)) {
         read_bytes_ += line.size() + 1;
         const std::uint64_t number = line_++;
@@ -159,12 +163,9 @@ void Import::work() {
 }
 
 bool Import::send(HttpClient& client, const Batch& batch) {
-    const std::string url =
-        arguments_.api + "/v1/devices/import?mode=" + (arguments_.replace ? "replace" : "create") +
-        import_options(arguments_);
     std::string why;
     for (int attempt = 0; attempt < kTries; ++attempt) {
-        const HttpAnswer answer = client.request("POST", url, batch.text);
+        const HttpAnswer answer = send_import(client, arguments_, batch.text);
         const Json json = Json::parse(answer.body, nullptr, false);
         const bool answered = answer.error.empty() && answer.status == 200 && json.is_object();
         if (answered) {  // To a further attempt, these devices are unchanged.
@@ -285,12 +286,15 @@ int Import::run() {
     }
     if (kept_ != 0) {
         std::cerr << kept_
-                  << " devices had a secret and keep it. It is not told again: if an answer with "
-                     "secrets was lost, causeway device rotate PRODUCT/DEVICE\n";
+                  << (arguments_.generate_enrolment_secret
+                          ? " devices were there already, and got no new secret. To make one: "
+                          : " devices had a secret and keep it. It is not told again: if an answer "
+                            "with secrets was lost, ")
+                  << arguments_.remedy() << "PRODUCT/DEVICE\n";
     }
     if (lost_.from != 0) {
         std::cerr << "Nobody knows the secrets made for lines " << lost_.from << " to " << lost_.to
-                  << ": causeway device rotate PRODUCT/DEVICE makes others\n";
+                  << ": " << arguments_.remedy() << "PRODUCT/DEVICE makes others\n";
     }
     if (!stopped_.empty()) {
         std::cerr << stopped_ << "\nGo on with --from-line " << resume_ << "\n";
@@ -301,11 +305,17 @@ int Import::run() {
 
 }  // namespace
 
-std::string import_options(const ImportArguments& arguments) {
+HttpAnswer send_import(HttpClient& client, const ImportArguments& arguments,
+                       const std::string& lines) {
     const std::string generate = arguments.generate_password ? "&generate=password"
                                  : arguments.generate        ? "&generate"
                                                              : "";
-    return generate + (arguments.cost == "full" ? "" : "&cost=" + arguments.cost);
+    const std::string url =
+        concat(arguments.api, "/v1/devices/import?mode=", arguments.replace ? "replace" : "create",
+               generate, arguments.cost == "full" ? "" : "&cost=" + arguments.cost);
+    return arguments.generate_enrolment_secret
+               ? import_with_enrolment_secrets(client, arguments.api, url, lines)
+               : client.request("POST", url, lines);
 }
 
 int import_devices(const ImportArguments& arguments) {

@@ -5,6 +5,8 @@
 #include <cstdint>
 #include <string>
 
+#include "gateway/program/cli/shared/http_client.h"
+
 namespace causeway::root {
 
 struct ImportArguments {
@@ -16,15 +18,24 @@ struct ImportArguments {
     bool replace = false;
     bool generate = false;  // secrets for devices that have none; printed, a JSON object a line
     bool generate_password = false;  // the same for passwords
+    bool generate_enrolment_secret = false;  // the same for new devices' one-time secrets
     std::string cost = "full";       // of the hashes of clear passwords
     bool json = false;               // a summary in JSON instead of lines for people
     bool quiet = false;              // no progress
 
-    [[nodiscard]] bool generates() const { return generate || generate_password; }
+    [[nodiscard]] bool generates() const {
+        return generate || generate_password || generate_enrolment_secret;
+    }
+    // The command that replaces a generated secret which nobody knows, up to the device's key.
+    [[nodiscard]] const char* remedy() const {
+        return generate_enrolment_secret ? "causeway device enrolment-secret "
+                                         : "causeway device rotate ";
+    }
 };
 
-// What a request for an import adds to its query for these arguments, each part behind an &.
-std::string import_options(const ImportArguments& arguments);
+// Effect: sends the lines, a device each, as one request. The answer has the generated secrets.
+HttpAnswer send_import(HttpClient& client, const ImportArguments& arguments,
+                       const std::string& lines);
 
 // The exit code: 0 all are there, 1 some were refused (stderr says which), 2 it could not go on;
 // then stderr says from which line to.

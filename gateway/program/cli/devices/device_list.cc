@@ -22,11 +22,19 @@ namespace {
 using Json = nlohmann::json;
 
 std::string last_seen_query(const DeviceListArguments& arguments) {
-    std::string query = arguments.seen ? "&seen=true" : arguments.never_seen ? "&seen=false" : "";
-    query += arguments.seen_since_ms.empty() ? "" : "&seen_since=" + arguments.seen_since_ms;
+    std::string query = arguments.seen.ever    ? "&seen=true"
+                        : arguments.seen.never ? "&seen=false"
+                                               : "";
+    query += arguments.seen.since_ms.empty() ? "" : "&seen_since=" + arguments.seen.since_ms;
     query +=
-        arguments.not_seen_since_ms.empty() ? "" : "&not_seen_since=" + arguments.not_seen_since_ms;
+        arguments.seen.not_since_ms.empty() ? "" : "&not_seen_since=" + arguments.seen.not_since_ms;
     return query;
+}
+
+std::string certificate_query(const DeviceListArguments& arguments) {
+    const std::string& span = arguments.expires_within;
+    return (span.empty() ? "" : "&expires_within=" + escape_url(span)) +
+           (arguments.issuer.empty() ? "" : "&issuer=" + escape_url(arguments.issuer));
 }
 
 // Scripts count on the columns in a pipe, so there the column comes only on request.
@@ -50,7 +58,7 @@ std::string device_search_query(const DeviceListArguments& arguments) {
     query += arguments.online ? "&online=true" : arguments.offline ? "&online=false" : "";
     query += arguments.enabled ? "&enabled=true" : arguments.disabled ? "&enabled=false" : "";
     query += arguments.count ? "&count=true" : "";
-    return query + last_seen_query(arguments);
+    return query + last_seen_query(arguments) + certificate_query(arguments);
 }
 
 // The answers to one listing, in order.
@@ -127,7 +135,7 @@ std::string last_seen_cell(const Json& device) {
                                                    : display::cell(device, "last_seen_ms");
 }
 
-TableRow device_row(const Json& device, bool with_last_seen) {
+TableRow device_row(const Json& device, const DeviceListArguments& arguments) {
     std::string proofs;
     for (const char* kind : {"secrets", "passwords", "certificates"}) {
         if (device.contains(kind)) {
@@ -140,8 +148,11 @@ TableRow device_row(const Json& device, bool with_last_seen) {
         tags += (tags.empty() ? "" : ",") + name + "=" + value.get<std::string>();
     }
     TableRow row{device.value("key", ""), device.value("enabled", true) ? "enabled" : "disabled"};
-    if (with_last_seen) {
+    if (shows_last_seen(arguments)) {
         row.push_back(last_seen_cell(device));
+    }
+    if (!certificate_query(arguments).empty()) {
+        row.push_back(display::date_cell(device, "certificate_ends_s"));
     }
     for (const Json& value : device.value("matched", Json::object())) {
         row.push_back(value.is_null() ? "-" : value.dump());
@@ -152,11 +163,16 @@ TableRow device_row(const Json& device, bool with_last_seen) {
 }
 
 // Each value that a condition on the shadow has looked at gets a column.
-void print_device_rows(const Json::array_t& devices, bool with_titles, bool with_last_seen) {
+void print_device_rows(const Json::array_t& devices, bool with_titles,
+                       const DeviceListArguments& arguments) {
     std::vector<TableRow> rows(1, TableRow{"DEVICE", "STATE"});
     std::string line = "%-48 %-9 ";
-    if (with_last_seen) {
+    if (shows_last_seen(arguments)) {
         rows.front().emplace_back("LAST SEEN");
+        line += "%-20 ";
+    }
+    if (!certificate_query(arguments).empty()) {
+        rows.front().emplace_back("CERTIFICATE ENDS");
         line += "%-20 ";
     }
     const Json matched = devices.empty() ? Json() : devices.front().value("matched", Json());
@@ -171,7 +187,7 @@ void print_device_rows(const Json::array_t& devices, bool with_titles, bool with
     rows.front().emplace_back("TAGS");
     line += "%-24 %";
     for (const Json& device : devices) {
-        rows.push_back(device_row(device, with_last_seen));
+        rows.push_back(device_row(device, arguments));
     }
     print_list(rows, {line, with_titles});
 }
@@ -200,7 +216,7 @@ int print_device_list(const DeviceListArguments& arguments) {
                 std::cout << device.dump() << "\n";
             }
         } else {
-            print_device_rows(devices, first, shows_last_seen(arguments));
+            print_device_rows(devices, first, arguments);
         }
         if (pages.after().empty() || std::cout.fail()) {
             return 0;

@@ -8,6 +8,13 @@
 
 namespace causeway::root {
 
+struct LastSeenConditions {
+    std::string since_ms;  // digits, as is the next; empty: not given
+    std::string not_since_ms;
+    bool ever = false;
+    bool never = false;
+};
+
 struct DeviceListArguments {
     std::string api;
     std::string product;
@@ -16,15 +23,14 @@ struct DeviceListArguments {
     std::vector<std::string> reported;
     std::vector<std::string> desired;
     std::string shadow_name;
-    std::string seen_since_ms;  // digits, as is the next; empty: not given
-    std::string not_seen_since_ms;
+    LastSeenConditions seen;
+    std::string expires_within;  // a span such as 30d; empty: not given
+    std::string issuer;
     std::uint32_t max = 100;
     bool online = false;
     bool offline = false;
     bool enabled = false;
     bool disabled = false;
-    bool seen = false;
-    bool never_seen = false;
     bool last_seen = false;
     bool count = false;
     bool all = false;

@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "certs/issue.h"
+#include "certs/issuer.h"
 #include "core/io/text_file.h"
 #include "gateway/program/cli/shared/api_json.h"
 #include "gateway/program/cli/shared/commands.h"
@@ -193,8 +194,8 @@ CLI::App* add_command(CLI::App* cert, const Arguments& arguments, const char* na
     return command;
 }
 
-// Of a subcommand that makes a key and its certificate.
-CLI::App* add_issuing(CLI::App* cert, const Arguments& arguments, const char* name,
+// Of a subcommand that makes a key and its certificate under a new name.
+CLI::App* add_making(CLI::App* cert, const Arguments& arguments, const char* name,
                       const char* what) {
     CLI::App* command = add_command(cert, arguments, name, what);
     command->add_option("--days", arguments->days, "Days the certificate is valid")
@@ -202,6 +203,13 @@ CLI::App* add_issuing(CLI::App* cert, const Arguments& arguments, const char* na
     command
         ->add_option("--key", arguments->key, "Kind of key: ec (P-256), ed25519, rsa (2048) [ec]")
         ->check(CLI::IsMember({"ec", "ed25519", "rsa"}));
+    return command;
+}
+
+// Of one that makes them under a name that may be taken.
+CLI::App* add_issuing(CLI::App* cert, const Arguments& arguments, const char* name,
+                      const char* what) {
+    CLI::App* command = add_making(cert, arguments, name, what);
     command->add_flag("--force", arguments->force, "Replace what is there");
     return command;
 }
@@ -275,6 +283,38 @@ void add_issue(CLI::App* cert, const Arguments& arguments, int& exit_code) {
     person->callback([arguments, &exit_code] {
         exit_code =
             show(certs::issue_operator(arguments->dir, arguments->name, issue_options(*arguments)),
+                 arguments->json);
+    });
+}
+
+void add_for_enrolment(CLI::App* cert, const Arguments& arguments, int& exit_code) {
+    CLI::App* issuer = add_making(cert, arguments, "init-issuer",
+                                  "Make a CA with which the hub signs devices' certificates");
+    issuer->add_option("--out", arguments->out,
+                       "The folder that issuer_dir names [issuers in the folder of the CA]");
+    issuer->footer(
+        "It writes ID.crt and ID.key, and lasts ten years, but no longer than the CA. Copy both files\n"
+        "into the issuer_dir of each node. The hub's first issuer signs at once, and a later one\n"
+        "after `causeway issuer use ID`.\n"
+        "Example:\n  causeway cert init-issuer --dir hub/certs");
+    issuer->callback([arguments, &exit_code] {
+        const std::string folder =
+            arguments->out.empty() ? arguments->dir + "/issuers" : arguments->out;
+        exit_code = show(certs::make_issuer(folder, arguments->dir, ca_options(*arguments)),
+                         arguments->json);
+    });
+
+    CLI::App* claim =
+        add_making(cert, arguments, "issue-claim",
+                   "Make claims/PRODUCT-N.crt and .key, which many devices share to enrol");
+    claim->add_option("PRODUCT", arguments->name, "The product of those devices")->required();
+    claim->footer(
+        "It counts once the product lists it. Example:\n"
+        "  causeway cert issue-claim pump --dir hub/certs\n"
+        "  causeway product enrolment pump --enable --add-claim hub/certs/claims/pump-1.crt");
+    claim->callback([arguments, &exit_code] {
+        exit_code =
+            show(certs::issue_claim(arguments->dir, arguments->name, issue_options(*arguments)),
                  arguments->json);
     });
 }
@@ -374,6 +414,7 @@ void add_cert_commands(CLI::App& app, int& exit_code) {
         "  causeway cert list --dir data/certs --expires-within 30");
     add_authorities(cert, arguments, exit_code);
     add_issue(cert, arguments, exit_code);
+    add_for_enrolment(cert, arguments, exit_code);
     add_sign_and_renew(cert, arguments, exit_code);
     add_revoke(cert, arguments, exit_code);
     add_list(cert, arguments, exit_code);

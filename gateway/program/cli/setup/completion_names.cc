@@ -39,6 +39,8 @@ constexpr std::array kNameSources = {
     NameSource{"node", "/v1/cluster", "nodes", "name"},
     NameSource{"client", "/v1/clients?limit=200&prefix=", "clients", "client_id"},
     NameSource{"sink", "/v1/sinks", "sinks", "id"},
+    NameSource{"issuer", "/v1/issuers", "issuers", "id"},
+    NameSource{"remove fingerprint", "/v1/revocations", "revocations", "fingerprint"},
     NameSource{"rule", "/v1/rules/metrics", "rules", "id"},
 };
 

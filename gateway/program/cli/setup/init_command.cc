@@ -82,6 +82,9 @@ void add_init_command(CLI::App& app, int& exit_code) {
                         "Also take passwords without TLS, usually on 1883");
     command->add_option("--kafka-port", options.kafka_port,
                         "Also take Kafka's clients with TLS and tokens, usually on 9093");
+    CLI::Option* est = command->add_flag(
+        "--est", options.est, "Let devices enrol, also by EST, and log in with what they get");
+    command->add_option("--est-port", options.est_port, "Of EST [8443]")->needs(est);
     command->add_flag("--if-missing", arguments->if_missing,
                       "Do nothing, and succeed, if DIR has a configuration; print credentials only "
                       "to a terminal");
@@ -89,6 +92,7 @@ void add_init_command(CLI::App& app, int& exit_code) {
         "Examples:\n"
         "  causeway init hub\n"
         "  causeway init hub --certificates --host hub.example.com --device pump1,pump2\n"
+        "  causeway init hub --est\n"
         "  causeway init plant --nodes 10.0.0.1,10.0.0.2,10.0.0.3 --zones a,b,c\n"
         "It prints the first credentials and the next commands, and never overwrites a file.\n"
         "What it writes: docs/start/init.md. Exit code: 0 done, 2 refused.");

@@ -13,6 +13,7 @@
 
 #include "certs/files.h"
 #include "certs/issue.h"
+#include "certs/issuer.h"
 #include "core/base/digits.h"
 #include "core/crypto/crypto.h"
 #include "core/io/loopback.h"
@@ -77,15 +78,16 @@ Result<> init_move(const fs::path& from, const fs::path& to) {
     return {};
 }
 
-// Effect: the plan has its secrets, and `fresh` the CA, the clients' certificates and the token.
+// Effect: the plan has its secrets, and `fresh` the CAs, the clients' certificates and the token.
 Result<> init_credentials(InitPlan& plan, const fs::path& fresh) {
     const std::string ca = (fresh / "certs").string();
     certs::CaOptions authority;
     authority.common_name = "Causeway CA " + to_hex(crypto::random_bytes(4));
-    if (const auto made = certs::init_ca(ca, authority).and_then([&ca](const certs::IssuedFiles&) {
-            return certs::write_crl(ca, kInitCrlDays);
-        });
-        !made) {
+    const auto made =
+        certs::init_ca(ca, authority)
+            .and_then([&ca](const auto&) { return certs::write_crl(ca, kInitCrlDays); })
+            .and_then([&ca](const auto&) { return certs::make_issuer(ca + "/issuers", ca, {}); });
+    if (!made) {
         return tl::unexpected(made.error());
     }
     for (InitLogin& login : plan.logins) {
@@ -113,11 +115,16 @@ Result<> init_node_certificates(const InitNode& node, const fs::path& ca, const 
     if (!issued) {
         return tl::unexpected(issued.error());
     }
-    Result<> done = init_make_folder(own);
-    for (const char* name : {"ca.crt", "ca.crl"}) {
-        done = done.and_then([&] { return certs::read_file((ca / name).string(), name); })
+    std::vector<fs::path> copied{"ca.crt", "ca.crl"};
+    for (const std::string& file : certs::issuer_files((ca / "issuers").string())) {
+        copied.push_back("issuers" / fs::path(file).filename());
+    }
+    Result<> done = init_make_folder(own / "issuers");
+    for (const fs::path& name : copied) {
+        const unsigned mode = name.extension() == ".key" ? 0600 : 0644;
+        done = done.and_then([&] { return certs::read_file((ca / name).string(), "file"); })
                    .and_then(
-                       [&](const std::string& pem) { return init_write(own / name, pem, 0644); });
+                       [&](const std::string& pem) { return init_write(own / name, pem, mode); });
     }
     return done.and_then([&] { return init_move(ca / "server.crt", own / "server.crt"); })
         .and_then([&] { return init_move(ca / "server.key", own / "server.key"); })
@@ -196,6 +203,10 @@ Result<> init_fill(InitPlan& plan, const fs::path& dir) {
                         .and_then([&] { return init_write(fresh / "env", env, 0644); });
     for (const InitNode& node : plan.nodes) {
         done = done.and_then([&] { return init_node_files(plan, node, fresh); });
+    }
+    if (plan.nodes.size() >
+        1) {  // The issuer's key stays only with the nodes, like their own keys.
+        fs::remove_all(fresh / "certs" / "issuers", ignored);
     }
     for (const std::string& entry : entries) {
         done = done.and_then([&] { return init_move(fresh / entry, dir / entry); });

@@ -33,10 +33,27 @@ constexpr const char* kInitConfig =
 <listeners>
   ],
   "api": { "bind": "<api>", "auth": "required",
-           "certificate": "certs/server.crt", "private_key": "certs/server.key" },<cluster>
+           "certificate": "certs/server.crt", "private_key": "certs/server.key" },<est><cluster>
+  "issuer_dir": "certs/issuers",
   "rules_dir": "rules",
   "bootstrap_file": "bootstrap.json"
 }
+)";
+
+constexpr const char* kInitEst = R"(
+  "registration": { "bind": "<bind>",
+                    "certificate": "certs/server.crt", "private_key": "certs/server.key",
+                    "client_ca": "certs/ca.crt", "crl": "certs/ca.crl" },)";
+
+constexpr const char* kInitEstSteps = R"(
+Let it enrol by EST with a one-time secret, and publish with the certificate that it gets:
+
+    secret=$(causeway device enrolment-secret <product>/<name>)
+    openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256 -out <name>.key
+    openssl req -new -key <name>.key -subj /CN=<name> -outform DER | base64 > <name>.csr
+    curl -sS --fail-with-body --cacert <ca> -u "<product>/<name>:$secret" -H 'Content-Type: application/pkcs10' --data-binary @<name>.csr -o <name>.p7 <url>
+    tr -d '\r' < <name>.p7 | base64 -d | openssl pkcs7 -inform DER -print_certs -out <name>.crt
+    mosquitto_pub <where> --cert <name>.crt --key <name>.key -q 1 -t <product>/<name>/up -m enrolled
 )";
 
 constexpr const char* kInitCluster = R"(
@@ -54,7 +71,7 @@ constexpr const char* kInitBootstrap =
     R"(// A new hub takes this once. After that, use `causeway product`, `causeway device` and `causeway token`.
 {
   "products": [
-    { "name": "<product>", "auth": [<auth>],
+    { "name": "<product>", "auth": [<auth>],<enrolment>
       "description": "Each device has its own topics, up to the hub and down from it.",
       "permissions": [
         { "effect": "allow", "action": "publish", "topics": ["<product>/${device}/up/#"] },
@@ -188,6 +205,9 @@ Result<> init_check(const InitOptions& options) {
     if (options.plaintext_port && !options.passwords) {
         return fail("--plaintext-port: certificates need TLS; add --passwords, or leave it out");
     }
+    if (options.est && options.product.find(':') != std::string::npos) {
+        return fail("--product: the user name of EST cannot have a colon; choose another name");
+    }
     if (!init_is_address(options.bind)) {
         return fail("--bind: must be an IP address, such as 0.0.0.0; names go into --host");
     }
@@ -201,10 +221,14 @@ Result<> init_check(const InitOptions& options) {
         .and_then([&] { return init_check_names("--app", options.apps); });
 }
 
+bool init_takes_certificates(const InitOptions& options) {
+    return options.certificates || options.est;
+}
+
 const char* init_schemes(const InitOptions& options) {
-    return !options.certificates ? R"("password")"
-           : options.passwords   ? R"("x509", "password")"
-                                 : R"("x509")";
+    return !init_takes_certificates(options) ? R"("password")"
+           : options.passwords               ? R"("x509", "password")"
+                                             : R"("x509")";
 }
 
 std::string init_listener(const InitOptions& options, const char* type, const Endpoint& bind) {
@@ -215,7 +239,7 @@ std::string init_listener(const InitOptions& options, const char* type, const En
                      options.product, "\",\n      ");
     text += tls ? R"("certificate": "certs/server.crt", "private_key": "certs/server.key")"
                 : R"("plaintext": true)";
-    if (tls && options.certificates) {
+    if (tls && init_takes_certificates(options)) {
         absl::StrAppend(&text, ",\n      ",
                         R"("client_ca": "certs/ca.crt", "crl": "certs/ca.crl", "verify": ")",
                         options.passwords ? "optional" : "required", "\"");
@@ -245,11 +269,20 @@ std::string init_cluster(const InitPlan& plan, const InitNode& node) {
                                               {"<nodes>", absl::StrJoin(lines, ",\n")}});
 }
 
+// The options of mosquitto's clients with which they reach and verify the hub.
+std::string init_hub_options(const InitPlan& plan) {
+    return absl::StrCat("-h ", plan.nodes.front().host, " -p ", plan.options.port, " --cafile ",
+                        init_path(plan, "certs/ca.crt"));
+}
+
+std::string init_est_url(const InitPlan& plan) {
+    return absl::StrCat("https://", Endpoint{plan.nodes.front().host, plan.options.est_port}.text(),
+                        "/.well-known/est");
+}
+
 // The options of mosquitto's clients with which `login` gets in.
 std::string init_client_options(const InitPlan& plan, const InitLogin& login) {
-    const std::string where =
-        absl::StrCat("-h ", plan.nodes.front().host, " -p ", plan.options.port, " --cafile ",
-                     init_path(plan, "certs/ca.crt"));
+    const std::string where = init_hub_options(plan);
     return plan.options.passwords
                ? absl::StrCat(where, " -u ", login.user, " -P ", login.password)
                : absl::StrCat(where, " --cert ", init_path(plan, login.certificate + ".crt"),
@@ -290,6 +323,9 @@ std::string init_access_text(const InitPlan& plan) {
         plan.nodes.size() > 1 ? ", under a node's own address or" : ",",
         " under these names: ", absl::StrJoin(names, " "), "\nThe console is at https://",
         Endpoint{node.host, plan.options.api_port}.text(), "/ and takes the token.\n");
+    if (plan.options.est) {
+        absl::StrAppend(&text, "Devices enrol by EST at ", init_est_url(plan), "/.\n");
+    }
     if (plan.options.plaintext_port) {
         absl::StrAppend(&text, "On port ", *plan.options.plaintext_port,
                         ", passwords and messages cross the network unencrypted.\n");
@@ -331,11 +367,14 @@ std::string init_config_text(const InitPlan& plan, const InitNode& node) {
         listeners.push_back(init_listener(options, "tcp", {node.bind, *options.plaintext_port}));
     }
     const std::string zone = node.zone.empty() ? "" : R"( "zone": ")" + node.zone + "\",";
+    const std::string est =
+        absl::StrReplaceAll(kInitEst, {{"<bind>", Endpoint{node.bind, options.est_port}.text()}});
     return absl::StrReplaceAll(kInitConfig,
                                {{"<id>", node.name.empty() ? "node1" : node.name},
                                 {"<zone>", zone},
                                 {"<listeners>", absl::StrJoin(listeners, ",\n")},
                                 {"<api>", Endpoint{node.bind, options.api_port}.text()},
+                                {"<est>", options.est ? est : ""},
                                 {"<cluster>", init_cluster(plan, node)}});
 }
 
@@ -351,6 +390,7 @@ std::string init_bootstrap_text(const InitPlan& plan) {
         kInitBootstrap,
         {{"<product>", plan.options.product},
          {"<auth>", init_schemes(plan.options)},
+         {"<enrolment>", plan.options.est ? R"( "enrolment": { "enabled": true },)" : ""},
          {"<devices>", absl::StrJoin(devices, ",\n")},
          {"<id>", plan.token.substr(plan.token.find('_') + 1, access::kTokenIdBytes)},
          {"<sha256>", access::hash_of(plan.token)}});
@@ -409,15 +449,23 @@ std::string init_next_steps_text(const InitPlan& plan) {
            options.devices.end()) {
         next += "b";
     }
-    std::string text = absl::StrCat(
-        init_start_text(plan),
-        "\nIn another terminal, publish as the device and read as the app:\n\n",
-        "    mosquitto_pub ", init_client_options(plan, device), " -q 1 -t ", options.product, "/",
-        device.name, "/up -m hello -r\n    mosquitto_sub ",
-        init_client_options(plan, plan.logins.back()), " -t '", options.product, "/#' -v -C 1\n",
-        "\nAdd another device:\n\n    . ", init_path(plan, "env"), "\n    causeway device add ",
-        options.product, "/", next, options.passwords ? " --generate-password\n" : "\n");
-    if (options.certificates) {
+    std::string text =
+        absl::StrCat(init_start_text(plan),
+                     "\nIn another terminal, publish as the device and read as the app:\n\n",
+                     "    mosquitto_pub ", init_client_options(plan, device), " -q 1 -t ",
+                     options.product, "/", device.name, "/up -m hello -r\n    mosquitto_sub ",
+                     init_client_options(plan, plan.logins.back()), " -t '", options.product,
+                     "/#' -v -C 1\n", "\nAdd another device:\n\n    . ", init_path(plan, "env"),
+                     "\n    causeway device add ", options.product, "/", next,
+                     options.passwords && !options.est ? " --generate-password\n" : "\n");
+    if (options.est) {
+        text += absl::StrReplaceAll(
+            kInitEstSteps, {{"<product>", options.product},
+                            {"<name>", next},
+                            {"<ca>", init_path(plan, "certs/ca.crt")},
+                            {"<url>", init_shell_word(init_est_url(plan) + "/simpleenroll")},
+                            {"<where>", init_hub_options(plan)}});
+    } else if (options.certificates) {
         absl::StrAppend(&text, "    causeway cert issue-device --dir ", init_path(plan, "certs"),
                         " --id ", next, "\n");
     }

@@ -16,6 +16,7 @@ struct InitOptions {
     std::string dir = ".";
     bool passwords = false;  // also if `certificates` is false
     bool certificates = false;
+    bool est = false;                // Devices may enrol, also by EST on `est_port`.
     std::vector<std::string> hosts;  // further names of the server's certificate
     std::vector<std::string> nodes;  // HOST or HOST:PORT; none: one hub alone
     std::vector<std::string> zones;  // none, or one for each of `nodes`
@@ -27,6 +28,7 @@ struct InitOptions {
     std::string bind = "0.0.0.0";
     std::uint16_t port = 8883;
     std::uint16_t api_port = 8080;
+    std::uint16_t est_port = 8443;
     std::optional<std::uint16_t> plaintext_port;
     std::optional<std::uint16_t> websocket_port;
     std::optional<std::uint16_t> kafka_port;

@@ -4,6 +4,7 @@
 
 #include <CLI/CLI.hpp>
 
+#include "gateway/access/auth/device.h"
 #include "gateway/program/cli/shared/api_url.h"
 
 namespace causeway::root {
@@ -26,6 +27,13 @@ int print_answer(const nlohmann::json& answer) {
 int print_error(const std::string& line) {
     std::cerr << line << "\n";
     return 2;
+}
+
+std::string device_url(const std::string& api, const std::string& key) {
+    const std::size_t slash = key.find('/');
+    const std::string name = slash == std::string::npos ? "" : key.substr(slash + 1);
+    return api + "/v1/devices/" + escape_url(key.substr(0, slash)) + "/" +
+           (auth::is_name(name) ? name : escape_url(name));
 }
 
 void add_api(CLI::App* command, std::string& api, bool& json) {

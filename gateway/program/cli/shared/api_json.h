@@ -38,5 +38,7 @@ void add_api(CLI::App* command, std::string& api, bool& json);
 
 // For a path or a query.
 std::string escape_url(const std::string& text);
+// The address of the device PRODUCT/DEVICE in the API at `api`.
+std::string device_url(const std::string& api, const std::string& key);
 
 }  // namespace causeway::root

@@ -35,6 +35,10 @@ void add_product_commands(CLI::App& app, int& exit_code);
 void add_device_commands(CLI::App& app, int& exit_code);
 // Shadows, commands and jobs. After those, because it adds to `causeway device`.
 void add_fleet_commands(CLI::App& app, int& exit_code);
+// Adds to `causeway product` and `causeway device`, and so comes after those.
+void add_enrolment_commands(CLI::App& app, int& exit_code);
+// Issuers and revocations.
+void add_issuer_commands(CLI::App& app, int& exit_code);
 // Tokens and bans.
 void add_token_commands(CLI::App& app, int& exit_code);
 void add_audit_commands(CLI::App& app, int& exit_code);

@@ -28,11 +28,12 @@ constexpr std::size_t kTitleBytesMax = 256;  // a longer one means nothing to us
 constexpr std::size_t kTitlesNamedMax = 20;
 constexpr std::string_view kTagPrefix = "tags.";
 constexpr std::string_view kKnownColumns =
-    "product, name, secret, password, password_hash, enabled, client_id, subject, tags and "
-    "tags.NAME";
-constexpr std::array<std::string_view, 9> kColumnKeys = {"product",   "name",          "secret",
-                                                         "password",  "password_hash", "enabled",
-                                                         "client_id", "subject",       "tags"};
+    "product, name, secret, password, password_hash, enrolment_secret, enabled, client_id, "
+    "subject, "
+    "tags and tags.NAME";
+constexpr std::array<std::string_view, 10> kColumnKeys = {
+    "product",          "name",    "secret",    "password", "password_hash",
+    "enrolment_secret", "enabled", "client_id", "subject",  "tags"};
 // Without these a device might get in, or do more than the table says, so they are not passed over.
 constexpr std::array<std::string_view, 13> kKeysOnlyOfJson = {
     "secrets", "passwords", "certificate", "certificates", "fingerprint", "permissions", "limits",
@@ -108,6 +109,8 @@ std::string column_key(const std::string& title) {
         {"devicesecret", "secret"},
         {"clientid", "client_id"},
         {"passwordhash", "password_hash"},
+        {"enrolmentsecret", "enrolment_secret"},
+        {"enrollmentsecret", "enrolment_secret"},
         {"active", "enabled"},
         {"isactive", "enabled"},
         {"isenabled", "enabled"}};

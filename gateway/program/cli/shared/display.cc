@@ -131,6 +131,12 @@ std::string cell(const Json& object, const std::string& name) {
     return text.empty() ? "-" : text;
 }
 
+std::string date_cell(const Json& object, const std::string& name) {
+    const Json seconds = object.value(name, Json());
+    return seconds.is_number() && seconds > 0 ? api::time_text(seconds.get<std::uint64_t>() * 1000)
+                                              : "-";
+}
+
 std::string harmless_lines(std::string_view text, std::string_view indent) {
     std::string shown;
     for (auto end = text.find('\n'); end != std::string_view::npos; end = text.find('\n')) {

@@ -31,6 +31,8 @@ std::string to_past_ms(std::string& text);
 // Formats a member for people, as "-" if it is absent or empty. The end of its name tells whether
 // it is a duration (_s) or a time (_ms).
 [[nodiscard]] std::string cell(const Json& object, const std::string& name);
+// Formats a member that is a time in seconds since 1970, as "-" if it is absent or 0.
+[[nodiscard]] std::string date_cell(const Json& object, const std::string& name);
 // Escapes each line of `text` for the terminal, and begins all but the first with `indent`.
 [[nodiscard]] std::string harmless_lines(std::string_view text, std::string_view indent);
 

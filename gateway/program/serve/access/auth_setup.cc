@@ -11,6 +11,7 @@
 #include "core/io/text_file.h"
 #include "gateway/access/auth/repeated_key.h"
 #include "gateway/access/callout/http_callout.h"
+#include "gateway/admin/registry/certificate_documents.h"
 
 namespace causeway::root {
 
@@ -246,6 +247,12 @@ std::vector<std::string> without_permissions(const std::vector<ListenerConfig>& 
         }
     }
     return lines;
+}
+
+bool follow_cluster_trust(const control::Documents& documents, certs::Revocations& revocations) {
+    const std::uint64_t before = revocations.version();
+    revocations.set_cluster_trust(registry::cluster_trust_of(documents));
+    return revocations.version() != before;
 }
 
 }  // namespace causeway::root

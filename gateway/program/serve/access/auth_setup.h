@@ -61,4 +61,8 @@ private:
 [[nodiscard]] std::vector<std::string> without_permissions(
     const std::vector<ListenerConfig>& listeners);
 
+// Effect: TLS goes by the issuers and revocations that the documents have, once its contexts are
+// refreshed. Returns whether those are others than before.
+bool follow_cluster_trust(const control::Documents& documents, certs::Revocations& revocations);
+
 }  // namespace causeway::root

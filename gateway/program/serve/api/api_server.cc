@@ -8,6 +8,7 @@
 
 #include "core/crypto/crypto.h"
 #include "gateway/access/tokens/token.h"
+#include "gateway/admin/api/certificates/certificates.h"
 #include "gateway/admin/api/rules/rule_notes.h"
 #include "gateway/http/system.h"
 #include "gateway/program/serve/process/data_folder.h"
@@ -64,6 +65,7 @@ tl::expected<std::unique_ptr<ApiServer>, audit::OpenError> ApiServer::open(
     server->api_ = std::move(*api);
     server->port_ = server->api_->port();
     server->write_socket_inode();
+    server->refresh_issuers(true);
     if (!config.api.access.required && !io::has_sock_diag()) {
         spdlog::warn("requests without a token are slow, because sock_diag does not answer: add "
                      "AF_NETLINK to the unit's RestrictAddressFamilies, or set api.auth to required");
@@ -149,7 +151,49 @@ std::string ApiServer::public_url() const {
            Endpoint{any ? config_.node.host : config_.api.bind.host, port()}.text();
 }
 
+std::vector<Standing> ApiServer::standings() const {
+    std::vector<Standing> all;
+    if (provider_) {
+        all.push_back(provider_->standing());
+    }
+    api::Issuers& issuers = api_->certificates().issuers;
+    Standing issuer{"issuer", issuer_files_.fault()};
+    if (issuer.fault.empty()) {
+        issuer.effect = issuer.fault = issuers.fault();
+    }
+    const registry::IssuerBook::Entry* current = issuers.book().find(issuers.book().current.id);
+    issuer.ends_s = current == nullptr ? Standing::kNoEnd : current->facts.ends_s;
+    if (!config_.registration.issuer_dir.empty()) {
+        all.push_back(std::move(issuer));
+    }
+    return all;
+}
+
+void ApiServer::refresh_issuers(bool always) {
+    if (auto issuers = issuer_files_.refresh(always)) {
+        api_->certificates().issuers.set_own(std::move(*issuers));
+    }
+}
+
+decltype(net::AuthOptions::enrol) way_to_enroller(io::Loop& admin,
+                                                  const std::unique_ptr<ApiServer>& server) {
+    return [&admin, &server](io::Loop& loop, auth::EnrolmentRequest request,
+                             auth::TakeEnrolment take) {
+        auto back = [&loop, told = std::move(take)](auth::EnrolmentOutcome outcome) mutable {
+            loop.post([tell = std::move(told), result = std::move(outcome)]() mutable {
+                tell(std::move(result));
+            });
+        };
+        admin.post([&server, asked = std::move(request), answer = std::move(back)]() mutable {
+            if (server) {
+                server->served().certificates().enroller.submit(std::move(asked), std::move(answer));
+            }
+        });
+    };
+}
+
 void ApiServer::refresh_tls(bool always) {
+    refresh_issuers(always);
     ApiTls::Fresh fresh = tls_.refresh(static_cast<std::int64_t>(api::now_s()), always);
     if (fresh.api || fresh.registration) {
         api_->set_tls(std::move(fresh.api), std::move(fresh.registration));

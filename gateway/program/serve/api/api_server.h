@@ -15,6 +15,7 @@
 #include "gateway/admin/streamwatch/watch.h"
 #include "gateway/program/config/config.h"
 #include "gateway/program/serve/tls/api_tls.h"
+#include "gateway/program/serve/tls/issuer_files.h"
 #include "gateway/program/serve/api/bootstrap.h"
 #include "gateway/program/serve/access/issuer_setup.h"
 
@@ -36,9 +37,7 @@ public:
     // 0: there is no listener for devices that register.
     [[nodiscard]] std::uint16_t registration_port() const { return api_->registration_port(); }
     [[nodiscard]] audit::Log* audit_log() const { return log_.get(); }
-    [[nodiscard]] std::vector<Standing> standings() const {
-        return provider_ ? std::vector{provider_->standing()} : std::vector<Standing>();
-    }
+    [[nodiscard]] std::vector<Standing> standings() const;
     // Effect: the audit log tells what the files of rules_dir have changed, if anything.
     void record_own_rules(std::span<const rules::SourceFile> before,
                           std::span<const rules::SourceFile> after);
@@ -48,12 +47,13 @@ public:
     }
     [[nodiscard]] bool awaits_bootstrap() const { return bootstrap_ && !bootstrap_->done(); }
     [[nodiscard]] bool awaits_control_group() const { return api_->awaits_control_group(); }
-    // Effect: certificates, CAs and revocation lists that changed, or all, are read again. An error
+    // Effect: certificates, issuers and revocation lists that changed, or all, are read again. An error
     // leaves those in force and is logged.
     void refresh_tls(bool always);
 
 private:
-    ApiServer(const Config& config, ApiTls& tls) : config_(config), tls_(tls) {}
+    ApiServer(const Config& config, ApiTls& tls) : config_(config), tls_(tls), issuer_files_(config) {}
+    void refresh_issuers(bool always);
     tl::expected<void, audit::OpenError> open_log();
     Result<> write_token(api::AccessOptions& access) const;
     void write_socket_inode() const;
@@ -61,6 +61,7 @@ private:
 
     const Config& config_;
     ApiTls& tls_;
+    IssuerFiles issuer_files_;
     const std::optional<std::uint32_t> own_user_ = io::distinct_own_user();
     std::uint16_t port_ = 0;  // written before the loops run
     std::unique_ptr<audit::Log> log_;
@@ -69,5 +70,10 @@ private:
     std::unique_ptr<streamwatch::Watch> stream_watch_;
     std::unique_ptr<Bootstrap> bootstrap_;  // null: there is no such file
 };
+
+// The way from a gateway loop to the enroller of `server`, which is made later and lives on `admin`.
+// Both must outlive the gateway's loops.
+[[nodiscard]] decltype(net::AuthOptions::enrol) way_to_enroller(
+    io::Loop& admin, const std::unique_ptr<ApiServer>& server);
 
 }  // namespace causeway::root

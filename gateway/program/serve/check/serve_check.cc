@@ -21,6 +21,7 @@
 #include "gateway/program/serve/files/kept_files.h"
 #include "gateway/program/serve/rules/sinks.h"
 #include "gateway/program/serve/tls/api_tls.h"
+#include "gateway/program/serve/tls/issuer_files.h"
 #include "gateway/program/serve/tls/link_tls.h"
 #include "gateway/program/serve/tls/listeners_tls.h"
 #include "rules/runner/runner.h"
@@ -94,6 +95,7 @@ private:
         if (!config_.api.access.oidc.issuer.empty()) {
             take(read_oidc_files(config_.api.access), "api.oidc");
         }
+        take(read_own_issuers(config_), "issuer_dir");
         ApiTls tls;
         if (take(tls.open(config_, now_s_, none_), "api")) {
             warn("api", tls.warnings(now_s_));

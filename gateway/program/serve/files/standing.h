@@ -7,6 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "certs/trust_ends.h"
+
 namespace causeway::root {
 
 struct Standing {
@@ -14,8 +16,10 @@ struct Standing {
     std::string fault;  // one line with paths, for the log; empty: the files are good
     // What a fault means, for everybody: without paths.
     std::string effect = "the files are refused, what was good before is used; the log says why";
-    std::int64_t ends_s = kNoEnd;  // of the certificate in use, in seconds since 1970
-    bool only_ends = false;        // another part stands for its files
+    std::int64_t ends_s = kNoEnd;                // of the certificate in use, in seconds since 1970
+    bool only_ends = false;                      // another part stands for its files
+    std::vector<certs::TrustEnd> authorities{};  // of its clients
+    std::vector<certs::TrustEnd> lists{};        // of those CAs
 
     static constexpr std::int64_t kNoEnd = std::numeric_limits<std::int64_t>::max();
 };

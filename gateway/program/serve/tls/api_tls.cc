@@ -66,10 +66,14 @@ Result<> ApiTls::open(const Config& config, std::int64_t now_s, KeptFiles& kept)
         tls.crls.push_back(api.crl);
     }
     const auto opened = open_one(tls, now_s, kept, api_);
-    return opened ? open_one(tls_config(config.registration.certificate,
-                                        config.registration.private_key, ""),
-                             now_s, kept, registration_)
-                  : opened;
+    const RegistrationConfig& devices = config.registration;
+    tls = tls_config(devices.certificate, devices.private_key, devices.client_ca);
+    if (!devices.crl.empty()) {
+        tls.crls.push_back(devices.crl);
+    }
+    tls.for_devices = tls.admits_ended_enrolled = !devices.client_ca.empty();
+    tls.tickets = devices.client_ca.empty();  // Enrolment needs the chain, which no ticket holds.
+    return opened ? open_one(tls, now_s, kept, registration_) : opened;
 }
 
 std::shared_ptr<certs::SslContext> ApiTls::api() const { return api_ ? api_->context() : nullptr; }

@@ -1,5 +1,7 @@
 #include "gateway/program/serve/tls/listeners_tls.h"
 
+#include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include <spdlog/spdlog.h>
@@ -34,6 +36,8 @@ certs::ServerTlsConfig tls_config(const ListenerConfig& config) {
     tls.ciphersuites = config.handshake.ciphersuites;
     tls.psk = config.takes_psk();
     tls.ticket_secret = config.handshake.ticket_secret;
+    tls.for_devices = !config.kafka;  // Kafka holds no certificate against a record.
+    tls.admits_ended_enrolled = !config.kafka && config.policy.schemes.has(auth::Scheme::kX509);
     return tls;
 }
 
@@ -89,12 +93,23 @@ Result<> ListenersTls::open_psks(Listener& listener) {
 Result<> ListenersTls::open(const std::vector<ListenerConfig>& listeners, std::int64_t now_s,
                             KeptFiles& kept) {
     kept_ = &kept;
+    const std::string& folder = kept.revocations()->folder();
+    std::vector<std::vector<std::string>> fetched;
+    fetched.reserve(listeners.size());
+    for (const ListenerConfig& config : listeners) {
+        fetched.push_back(fetcher_.add(fetched.size(), config, folder));
+    }
+    if (!folder.empty()) {  // A check of the configuration has none, and fetches nothing.
+        fetcher_.start(now_s);
+    }
     for (const ListenerConfig& config : listeners) {
         Listener& listener = listeners_.emplace_back();
         if (!config.tls) {
             continue;
         }
-        auto tls = ServedTls::open(tls_config(config), preparation(config), now_s, kept);
+        certs::ServerTlsConfig files = tls_config(config);
+        std::ranges::move(fetched[listeners_.size() - 1], std::back_inserter(files.crls));
+        auto tls = ServedTls::open(files, preparation(config), now_s, kept);
         if (!tls) {
             return tl::unexpected(tls.error());
         }
@@ -154,6 +169,7 @@ void ListenersTls::tell(Listener& listener, std::size_t at) {
 }
 
 void ListenersTls::refresh(net::Gateway& gateway, std::int64_t now_s, bool always) {
+    fetcher_.poll(now_s, always);
     for (std::size_t at = 0; at < listeners_.size(); ++at) {
         if (listeners_[at].tls) {
             refresh_one(gateway, at, now_s, always);
@@ -172,6 +188,7 @@ std::vector<Standing> ListenersTls::standings() const {
         if (listeners_[at].tls) {
             listeners_[at].tls->append_standings("listener " + std::to_string(at),
                                                  listeners_[at].fault(), all);
+            fetcher_.append_standing(at, all);
         }
     }
     return all;

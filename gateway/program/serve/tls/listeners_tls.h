@@ -14,6 +14,7 @@
 #include "gateway/devices/server/gateway.h"
 #include "gateway/program/config/config.h"
 #include "gateway/program/serve/files/kept_files.h"
+#include "gateway/program/serve/tls/list_fetcher.h"
 #include "gateway/program/serve/tls/served_tls.h"
 #include "gateway/program/serve/files/standing.h"
 
@@ -61,6 +62,7 @@ private:
 
     KeptFiles* kept_ = nullptr;
     std::vector<Listener> listeners_;
+    ListFetcher fetcher_;
 };
 
 // The configuration's listeners as the gateway takes them.

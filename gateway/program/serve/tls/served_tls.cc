@@ -49,6 +49,7 @@ void for_each_authority(const Config& config, Take take) {
         add(listener.client_ca, listener.handshake.crl);
     }
     add(config.api.access.client_ca, config.api.access.crl);
+    add(config.registration.client_ca, config.registration.crl);
     add(config.tls.link.ca, config.tls.link.crl);
     add(config.tls.campus.ca, config.tls.campus.crl);
 }
@@ -99,11 +100,11 @@ Result<ServedTls> ServedTls::open(const certs::ServerTlsConfig& config,
         return tl::unexpected(tls.error());
     }
     if (!old) {
-        ServedTls served(std::move(*tls), config, kept);
+        ServedTls served(std::move(*tls), config, prepare, kept);
         served.keep();
         return served;
     }
-    ServedTls served(std::move(*old), config, kept);
+    ServedTls served(std::move(*old), config, prepare, kept);
     served.ends_s_ = certs::first_end_s(certificates_of(before));
     // Of the files what is good counts all the same: above all who was revoked since.
     served.refresh(now_s, false);
@@ -118,6 +119,24 @@ void ServedTls::keep() {
     warn_unless_kept(kept_->keep_named(files_of(config_)));
 }
 
+bool ServedTls::reopen_despite_fault(std::int64_t now_s) {
+    std::vector<certs::ServerTlsConfig> choices{config_};
+    if (certs::ServerTlsConfig copies = config_; kept_->take_copies(files_of(copies))) {
+        choices.push_back(copies);
+        choices.back().client_ca = config_.client_ca;
+        choices.push_back(copies);
+    }
+    for (certs::ServerTlsConfig& files : choices) {
+        files.ticket_secret.clear();  // It may be the bad one.
+        if (auto made = certs::ServerTls::open_copies(files, config_, prepare_, now_s,
+                                                      kept_->revocations())) {
+            tls_ = std::move(*made);
+            return true;
+        }
+    }
+    return false;
+}
+
 ServedTls::Change ServedTls::refresh(std::int64_t now_s, bool always) {
     if (tls_.is_reading()) {
         return Change::kNone;
@@ -125,7 +144,8 @@ ServedTls::Change ServedTls::refresh(std::int64_t now_s, bool always) {
     const auto change = tls_.refresh(now_s, always);
     if (!change) {
         fault_ = change.error().message;
-        return Change::kNone;
+        // A bad file must not hold up the cluster's revocations, nor hide its issuers.
+        return tls_.has_new_lists() && reopen_despite_fault(now_s) ? Change::kTrust : Change::kNone;
     }
     if (*change != Change::kNone && tls_.fault().empty()) {
         keep();
@@ -144,11 +164,23 @@ void ServedTls::append_standings(const std::string& part, const std::string& fau
                                  std::vector<Standing>& out) const {
     out.push_back({.part = part, .fault = fault, .ends_s = ends_s_});
     const std::int64_t now_s = std::time(nullptr);
-    for (const auto& [key, ends_s] : {std::pair(" client_ca", tls_.authorities_end_s(now_s)),
-                                      std::pair(" crl", tls_.required_lists_end_s(now_s))}) {
-        if (ends_s != Standing::kNoEnd) {
-            out.push_back({.part = part + key, .fault = "", .ends_s = ends_s, .only_ends = true});
-        }
+    if (auto ends = certs::ends_of_authorities(context().get(), now_s); !ends.empty()) {
+        const std::int64_t first_s = ends.front().ends_s;
+        out.push_back({.part = part + " client_ca",
+                       .fault = "",
+                       .ends_s = first_s,
+                       .only_ends = true,
+                       .authorities = std::move(ends)});
+    }
+    if (auto ends = certs::ends_of_lists(context().get(), now_s); !ends.empty()) {
+        const auto late = std::ranges::find_if(
+            ends, [now_s](const certs::TrustEnd& one) { return now_s >= one.late_from_s; });
+        const std::int64_t first_s = late == ends.end() ? Standing::kNoEnd : late->ends_s;
+        out.push_back({.part = part + " crl",
+                       .fault = "",
+                       .ends_s = first_s,
+                       .only_ends = true,
+                       .lists = std::move(ends)});
     }
 }
 

@@ -54,12 +54,17 @@ public:
     }
 
 private:
-    ServedTls(certs::ServerTls tls, const certs::ServerTlsConfig& config, KeptFiles& kept)
-        : tls_(std::move(tls)), config_(config), kept_(&kept) {}
+    ServedTls(certs::ServerTls tls, const certs::ServerTlsConfig& config,
+              certs::ServerTls::Prepare prepare, KeptFiles& kept)
+        : tls_(std::move(tls)), config_(config), prepare_(prepare), kept_(&kept) {}
+    // Effect: a new context of the files that are good, and of the copies of the others. False:
+    // none can be made.
+    bool reopen_despite_fault(std::int64_t now_s);
     void keep();
 
     certs::ServerTls tls_;
     certs::ServerTlsConfig config_;
+    certs::ServerTls::Prepare prepare_;
     KeptFiles* kept_;
     std::int64_t ends_s_ = 0;
     std::string fault_;

@@ -11,8 +11,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     using namespace causeway::auth;
     const std::string_view bytes(reinterpret_cast<const char*>(data), size);
     if (const auto device = parse_device(bytes)) {
-        const auto again = parse_device(to_json(*device, Secrets::kShown));
-        CW_CHECK(again.has_value() && *again == *device);
+        auto again = parse_device(to_json(*device, Secrets::kShown));
+        CW_CHECK(again.has_value());
+        again->enrolled = device->enrolled;  // A one-time secret is never shown.
+        CW_CHECK(*again == *device);
         const auto stored = decode_device(device->key(), encode(*device));
         CW_CHECK(stored.has_value() && *stored == *device);
     } else {

@@ -204,6 +204,44 @@ TEST_F(Conditions, CertificatesAndFiles) {
     EXPECT_EQ(found(), "file_refused/n1/rules");
 }
 
+TEST_F(Conditions, WhatAFleetDependsOnIsAnnouncedAMonthAhead) {
+    const auto in_days = [this](std::int64_t days) { return facts.wall_s + days * 86'400; };
+    facts.files = {{"issuer", "", in_days(30)}, {"client_ca", "", 0, {{"CN=A", in_days(30)}}}};
+    EXPECT_EQ(found(), "");
+    facts.files[1].authorities.push_back({"CN=B", in_days(30)});
+    ++facts.wall_s;
+    EXPECT_EQ(found(), "certificate/n1/issuer certificate/n1/client_ca");
+    EXPECT_EQ(cause(1), "The CA CN=A in client_ca on n1 ends within 30 days, the first of 2.");
+    EXPECT_EQ(with(options.certificate_days, 0), "");
+}
+
+TEST_F(Conditions, AListIsAnnouncedWhenItIsLate) {
+    facts.files = {{"crl", "", 0, {}, {{"CN=A", facts.wall_s + 600, facts.wall_s + 1}}}};
+    EXPECT_EQ(found(), "");
+    ++facts.wall_s;
+    EXPECT_EQ(found(), "certificate/n1/crl!");
+    facts.files[0].lists[0].locks_out = false;
+    facts.wall_s += 600;
+    EXPECT_EQ(found(), "certificate/n1/crl");
+    EXPECT_EQ(cause(),
+              "The revocation list of CN=A in crl on n1 has ended. Its clients still get in.");
+}
+
+TEST_F(Conditions, TheCertificatesOfDevices) {
+    DeviceCertificates& cars = facts.usage.certificates.emplace()["car"];
+    cars = {.valid = 97, .lapsed = 500, .first_end_s = facts.wall_s + 100'000};
+    EXPECT_EQ(found(), "");
+    EXPECT_EQ(with(cars.ending, 12), "device_certificates/car");
+    EXPECT_EQ(with(cars.ended, 1), "device_certificates/car");
+    EXPECT_EQ(cause(),
+              "Of the certificates of the product car, 1 has ended and 12 are near the end. The "
+              "next ends within 2 days.");
+    EXPECT_EQ(with(cars.urgent, 9), "device_certificates/car");
+    EXPECT_EQ(with(cars.urgent, 10), "device_certificates/car!");
+    cars = {.valid = 97, .ended = 2};
+    EXPECT_EQ(found(), "device_certificates/car");
+}
+
 TEST_F(Conditions, RefusalsAndSuspendedRules) {
     EXPECT_EQ(with(facts.refusals_per_minute, 600), "refusals/n1");
     EXPECT_EQ(with(facts.refusals_per_minute, 450), "refusals/n1?");

@@ -49,6 +49,14 @@ TEST_F(Judging, AChangeMustLastWithoutABreak) {
     EXPECT_EQ(told[1].topic, "$SYS/alarms/disk/n2");
 }
 
+TEST_F(Judging, TheAlarmOfDevicesStaysUntilANewLeaderHasCountedThem) {
+    EXPECT_EQ(see({{Kind::kDeviceCertificates, "", "car", Severity::kWarning, "ends"}}, 30), 1U);
+    round.devices_counted = false;
+    EXPECT_EQ(see({}, 600), 1U);
+    round.devices_counted = true;
+    EXPECT_EQ(see({}, 60), 0U);
+}
+
 TEST_F(Judging, WhatIsGoneIsToldInThePast) {
     const auto listed = [this](const char* text) {
         return listing_of(book, "", judge.clearing()).find(text) != std::string::npos;

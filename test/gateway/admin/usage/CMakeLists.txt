@@ -1,1 +1,1 @@
-causeway_test(gateway_usage_test SOURCES usage_test.cc DEPS gateway_usage)
+causeway_test(gateway_usage_test SOURCES certificate_census_test.cc usage_test.cc DEPS gateway_usage)

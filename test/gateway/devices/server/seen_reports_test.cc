@@ -38,6 +38,11 @@ public:
         for (const SeenDevice& device : seen.devices) {
             sent.ages.emplace(device.key, device.age_ms);
         }
+        certificates.clear();
+        for (const SeenCertificate& one : seen.certificates) {
+            append_all(certificates, one.fingerprint.substr(0, 1), one.ends_s, "@",
+                       one.age_ms == SeenCertificate::kLongAgo ? "old" : concat(one.age_ms), " ");
+        }
         return true;
     }
     bool withdraw(std::string_view /*key*/, const CommandTag& /*tag*/) override { return false; }
@@ -52,6 +57,7 @@ public:
     void flush() override {}
 
     std::map<std::uint32_t, Sent> in_flight;
+    std::string certificates;  // of the last command: letter, end and age of each
     std::string second_from = "x";
     GroupId full;
     GroupId leaderless;
@@ -89,6 +95,24 @@ protected:
     SeenReports reports_;
     MonoMs now_ = 10'000;
 };
+
+TEST_F(SeenReportsTest, TheCertificateOfTheLatestLoginIsReported) {
+    reports_.note("p/1", now_);
+    reports_.note("p/2", {{'a'}, 9, now_}, now_);
+    reports_.note("p/3", {{'c'}, 7}, now_);
+    pass(SeenReports::kPauseMs);
+    EXPECT_EQ(sets_.certificates, "0@0 a9@1000 c7@old ");
+    reports_.note("p/2", {{'b'}, 5, now_}, now_);
+    reports_.note("p/2", {{'a'}, 9}, now_);
+    reports_.note("p/2", now_);
+    answer(1, std::nullopt);
+    pass(SeenReports::kPauseMs);
+    EXPECT_EQ(sets_.certificates, "0@0 b5@1000 c7@old ");
+    answer(1);
+    reports_.note("p/2", now_);
+    pass(SeenReports::kPauseMs);
+    EXPECT_EQ(sets_.certificates, "") << "the last release reads this command";
+}
 
 TEST_F(SeenReportsTest, ADeviceThatKeepsConnectingIsReportedOnceWithItsLatestTime) {
     EXPECT_EQ(reports_.deadline(), 0U);

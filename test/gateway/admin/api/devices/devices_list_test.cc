@@ -63,6 +63,7 @@ public:
     std::size_t splits_at = 0;  // a third set appears before this answer
     GroupId silent;
     std::map<std::string, std::uint64_t> last_seen_s;
+    std::map<std::string, std::uint64_t> shown_ends_s;
 
 private:
     struct Waiting {
@@ -96,6 +97,10 @@ private:
         shadow::SearchSlice slice{{}, devices.more};
         for (const Record& record : devices.records) {
             slice.devices.push_back({record, true, {R"("2.0")"}, seen_s(record.key)});
+            if (shown_ends_s.contains(record.key)) {
+                slice.devices.back().certificate_ends_s = shown_ends_s.at(record.key);
+                slice.devices.back().certificate_fingerprint = std::string(32, 'f');
+            }
         }
         RecordsFound found;
         encode(slice, found.records.emplace_back().value);
@@ -222,6 +227,30 @@ TEST_F(DeviceSearches, NoAnswerLacksASet) {
     for (const char* query : {"reported=a", "count=true"}) {
         EXPECT_EQ(ask(query).at("error"), "set 1 does not answer: try again");
     }
+}
+
+TEST_F(DeviceSearches, ByCertificate) {
+    const std::uint64_t now_s = kSearchedAtS;
+    const std::string issuer(16, 'a');
+    sets_.shown_ends_s = {{"p/1000", now_s + 60}, {"p/2000", now_s - 60}, {"q/1", now_s + 60}};
+    auth::Device enrolled;
+    enrolled.enrolled.certificates = {{std::string(32, '1'), std::string(64, 'f'), issuer, now_s,
+                                       now_s + 864'000, auth::IssuedCertificate::State::kCurrent}};
+    sets_.held.back().value = auth::encode(enrolled);
+    EXPECT_EQ(count("expires_within=0s"), 1);
+    EXPECT_EQ(count("expires_within=9d"), 2);
+    EXPECT_EQ(count("expires_within=11d"), 3);
+    EXPECT_EQ(count("expires_within=9d&issuer=" + issuer), 0);
+    EXPECT_EQ(count("issuer=" + std::string(16, 'b')), 0);
+    const Json devices = ask("issuer=" + issuer).at("devices");
+    ASSERT_EQ(devices.size(), 1U);
+    EXPECT_EQ(devices[0].at("certificate_ends_s"), now_s + 864'000);
+    for (const char* wrong : {"expires_within=30", "expires_within=", "issuer=main",
+                              "expires_within=2030-01-01T00:00:00Z"}) {
+        EXPECT_EQ(ask(wrong).at("status"), 400) << wrong;
+    }
+    catalogue_.level = 21;
+    EXPECT_EQ(ask("expires_within=30d").at("status"), 409);
 }
 
 TEST_F(DeviceSearches, ByLastSeen) {

@@ -1,4 +1,5 @@
 // The views that are not part of the page. They are one bundle, which is fetched when the first of them is opened.
+export { Certificates } from "../views/certificates/certificates";
 export { Connect } from "../views/connect/connect";
 export { Devices } from "../views/devices/devices";
 export { Jobs } from "../views/devices/jobs";

@@ -35,6 +35,7 @@ const GROUPS: Record<string, Entry[]> = {
     { label: "Connect", roots: ["connect"], Component: fetched("Connect") },
     { label: "Clients", roots: ["clients", "refusals", "denials", "bans"], Component: Clients },
     { label: "Devices", roots: ["devices", "products"], Component: fetched("Devices") },
+    { label: "Certificates", roots: ["certificates"], Component: fetched("Certificates") },
     { label: "Jobs", roots: ["jobs"], Component: fetched("Jobs") },
   ],
   Messages: [

@@ -185,14 +185,16 @@ interface Repeated {
   noun: string;
   hint?: string;
   /** What a new item begins as. */
-  fresh: object;
+  fresh: object | string;
+  /** The order means nothing, so items cannot be moved. */
+  unordered?: boolean;
   /** Whether the last item must stay the last, so that a new one goes before it. */
   closes?(item: unknown): boolean;
   children(at: Path): ComponentChildren;
 }
 
 /** The items of a list, which can be added, removed and moved. */
-export function Repeat({ at, label, noun, hint, fresh, closes, children }: Repeated) {
+export function Repeat({ at, label, noun, hint, fresh, unordered, closes, children }: Repeated) {
   const { get, reshape } = useDocument();
   const list = get(at);
   const items = Array.isArray(list) ? list : [];
@@ -225,7 +227,9 @@ export function Repeat({ at, label, noun, hint, fresh, closes, children }: Repea
         <div class="fields item" role="group" aria-label={`${noun} ${index + 1}`}>
           {children([...at, index])}
           <div class="actions end">
-            {index > 0 && button("Move up", `Move up ${noun} ${index + 1}`, (text) => swapped(text, at, index))}
+            {index > 0 &&
+              !unordered &&
+              button("Move up", `Move up ${noun} ${index + 1}`, (text) => swapped(text, at, index))}
             {button("Remove", `Remove ${noun} ${index + 1}`, (text) => withText(text, [...at, index]))}
           </div>
         </div>

@@ -12,7 +12,7 @@ const SECRET_MEMBER = /(secret|passw|token|psk|key|header|credential|authorizati
 // The user, the path and the query of a webhook's URL are often its secret.
 const SECRET_URL = /:\/\/(?![\w.-]*(:\d*)?\/?("|$))/;
 
-const maybeSecret = (text: string) => SECRET_MEMBER.test(text) || SECRET_URL.test(text);
+const maybeSecret = (text: string) => SECRET_MEMBER.test(text) || SECRET_URL.test(text) || text.includes("PRIVATE KEY");
 
 export class Edits {
   private readonly key: string;

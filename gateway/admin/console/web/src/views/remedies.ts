@@ -43,6 +43,12 @@ const PLACES: Record<string, (subject: string) => Place> = {
     view("Streams", "#/streams", "Let the groups catch up, or Truncate a stream, or shorten its retention."),
   job_stopped: (name) =>
     view("the job", `#/jobs/${encode(name)}`, "The job lists the devices that have failed. Resume or Cancel it there."),
+  device_certificates: (product) =>
+    view(
+      "the devices",
+      withQuery("#/devices", { product, expires_within: "30d" }),
+      "Have them renew. Give a New one-time secret to one that cannot, and Disable those that are out of service.",
+    ),
   refusals: () => view("Refused", "#/refusals", "See who was refused and why. Fix the cause, or ban the source."),
   inbox_full: (prefix) =>
     view("the client", withQuery("#/clients", { prefix }), "Bring it back, or choose Clear inbox or End session."),

@@ -19,13 +19,15 @@ import {
   Table,
   View,
 } from "../../ui";
+import { useIssuers } from "../certificates/model";
+import { End } from "../certificates/parts";
 import { bansOf, useBans } from "../clients/bans";
 import { deviceLink } from "../clients/model";
 import { Enabled, Entry, Online, credentialsOf, lastSeenOf } from "./entry";
 import { addDevice, addProduct } from "./forms";
 import { WithAllFound } from "./found";
-import type { Listed, Product } from "./model";
-import { isSearch, searchOf, useDevices } from "./search";
+import { type Listed, type Product, deviceUrl } from "./model";
+import { isByCertificate, isSearch, searchOf, useDevices } from "./search";
 import { tagsOf } from "./tags";
 
 const STATUS: Field = {
@@ -52,8 +54,14 @@ const SEEN: Field = {
   ],
 };
 
+/** A choice that also offers the value of a link, so that the next search keeps it. */
+function choice(name: string, label: string, values: string[], linked = "", textOf = (value: string) => value): Field {
+  const all = [...new Set(["", ...values, linked])];
+  return { name, label, options: all.map((value) => [value, value ? textOf(value) : "Any"]) };
+}
+
 /** A count reads every device, so it goes beyond its first request only if the person asks for that. */
-function useCounts(search: Query) {
+export function useCounts(search: Query) {
   const key = JSON.stringify(search);
   const [wholly, countWholly] = useState("");
   const { data, error, searching } = useDevices({ ...search, count: "true" }, wholly !== key);
@@ -93,6 +101,7 @@ function DeviceList({ products }: { products: Product[] }) {
   const list = useDevices({ ...search, after: query.after });
   const counts = useCounts(search);
   const bans = useBans();
+  const issuers = useIssuers().data?.issuers.map(({ id }) => id) ?? [];
   function statusOf({ key, product, enabled, online }: Listed) {
     if (bansOf(bans, product, key).length) return <Badge tone="bad">banned</Badge>;
     if (enabled === false) return <Badge tone="warn">disabled</Badge>;
@@ -117,6 +126,14 @@ function DeviceList({ products }: { products: Product[] }) {
     (may("devices") || !!query.reported) && { name: "reported", label: "Reported state", example: "firmware=2.0" },
     STATUS,
     SEEN,
+    choice(
+      "expires_within",
+      "Certificate ends",
+      ["7d", "30d", "90d", "365d"],
+      query.expires_within,
+      (span) => `Within ${span.replace(/^(\d+)d$/, (_, days) => count(Number(days), "day"))}`,
+    ),
+    (issuers.length > 0 || !!query.issuer) && choice("issuer", "Issuer", issuers, query.issuer),
     { name: "disabled", label: "Disabled", type: "checkbox" },
   ];
   const isUnused = !products.length && !isSearch(search) && !list.data?.devices.length;
@@ -146,6 +163,7 @@ function DeviceList({ products }: { products: Product[] }) {
                 ["Device", ({ key }) => deviceLink(key), "wide"],
                 ["Status", statusOf],
                 devices.some((device) => "last_seen_ms" in device) && ["Last seen", lastSeenOf],
+                isByCertificate(search) && ["Certificate ends", (one) => <End seconds={one.certificate_ends_s} />],
                 ...matchedColumns(devices),
                 ["Credentials", credentialsOf],
                 ["Tags", tagsOf, "wide"],
@@ -153,6 +171,9 @@ function DeviceList({ products }: { products: Product[] }) {
             />
           )}
         </Loaded>
+        {list.data?.devices.length === 0 && query.search?.includes("/") && (
+          <a href={deviceUrl(query.search.trim())}>See whether a device of this name is deleted and barred</a>
+        )}
         {!list.searching && <Pager next={list.data?.next} />}
       </Card>
     </>

@@ -11,6 +11,7 @@ import { type Why, clientLink } from "../clients/model";
 import { Commands } from "./commands";
 import { renewDevice, renewProduct } from "./credentials";
 import { addDevice, edit } from "./forms";
+import { type Issued, BarNotice, IssuedCard } from "./issued";
 import { type Device, type DevicePage, type Listed, type Product, type Registered, pathOf } from "./model";
 import { Shadow } from "./shadow";
 import { tagsOf } from "./tags";
@@ -54,9 +55,18 @@ const toggle = (path: string, title: string, { enabled, revision }: Registered):
   },
 });
 
-const remove = (path: string, title: string, list: string, { revision }: Registered): Question => ({
+/** `product` is that of a device. */
+const remove = (path: string, title: string, list: string, { revision }: Registered, product?: Product): Question => ({
   title: `Delete ${title}?`,
-  body: "Its secrets and permissions are deleted with it. This cannot be undone.",
+  body: [
+    "Its secrets and permissions are deleted with it.",
+    product && "The certificates that the hub has issued to it are revoked.",
+    "This cannot be undone.",
+    (product?.enrolment?.enabled || product?.register_on_connect) &&
+      "It cannot come back by itself until you allow that on its page.",
+  ]
+    .filter(Boolean)
+    .join(" "),
   async run() {
     await change("DELETE", withQuery(path, { revision }));
     goOn(list);
@@ -104,6 +114,8 @@ function factsOf(record: Device | Product, listed?: Listed, why?: Why) {
     Description: record.description,
     Logins: record.auth?.join(", "),
     Registration: record.registration?.enabled ? "Devices may fetch their own secret" : "off",
+    Enrolment: record.enrolment?.enabled && "Devices may fetch their own certificate",
+    "On connect": record.register_on_connect && "A device with a good certificate gets a record",
     Shadows: record.shadows ? "on" : "off",
     Commands: record.commands ? "on" : "off",
     Dialect: record.dialect,
@@ -125,6 +137,10 @@ export function Entry({ area, names }: { area: "devices" | "products"; names: st
   const deciding = Number(useRoute().query.permission);
   const product = useWatch<Product>(area === "devices" && `/v1/products/${pathOf(names.slice(0, 1))}`).data;
   const why = useWatch<Why>(listed?.online === false && `/v1/clients/${encode(title)}/why`).data;
+  const issued = useWatch<Issued>(area === "devices" && `${path}/certificates`).data;
+  const certificates = issued && (
+    <IssuedCard path={path} issued={issued} product={product} endsS={listed?.certificate_ends_s} />
+  );
   const bans = bansOf(useBans(), names[0] ?? "", title);
   return (
     <View
@@ -153,7 +169,7 @@ export function Entry({ area, names }: { area: "devices" | "products"; names: st
                   look={known.enabled ? "danger" : "primary"}
                   ask={() => toggle(path, title, known)}
                 />
-                <Action label="Delete" look="danger" ask={() => remove(path, title, `#/${area}`, known)} />
+                <Action label="Delete" look="danger" ask={() => remove(path, title, `#/${area}`, known, product)} />
               </>
             )}
             {"key" in known && may("bans") && !bans.some(({ kind }) => kind === "device") && (
@@ -163,53 +179,61 @@ export function Entry({ area, names }: { area: "devices" | "products"; names: st
         )
       }
     >
-      <Loaded from={answer}>
-        {(record) => (
-          <>
-            <Notice tone="bad">{record.problem}</Notice>
-            <Obstacles bans={bans} product={product} />
-            <Card>
-              <Facts
-                of={{
-                  State: bans.length && record.enabled ? <Badge tone="bad">banned</Badge> : <Enabled {...record} />,
-                  ...factsOf(record, listed, why),
-                  ...Object.fromEntries(
-                    Object.entries(record.limits ?? {}).map(([key, limit]) => [words(key), limit || null]),
-                  ),
-                }}
-              />
-            </Card>
-            {may("devices") && product?.shadows && <Shadow device={path} />}
-            {may("devices") && product?.commands && <Commands device={path} />}
-            <Card title="Permissions">
-              <Notice tone="warn">{record.warning && `P${record.warning.slice(1)}.`}</Notice>
-              <Notice>
-                {deciding > 0 && `The denial named permission ${deciding}. The list may have changed since.`}
-              </Notice>
-              <Table
-                rows={(record.permissions ?? []).map((one, at) => ({ ...one, number: at + 1 }))}
-                empty={area === "devices" ? "It has only those of its product." : "The product gives its devices none."}
-                columns={[
-                  ["Number", ({ number }) => (number === deciding ? <mark class="deciding">{number}</mark> : number)],
-                  ["Effect", (one) => <Badge tone={one.effect === "allow" ? "good" : "bad"}>{one.effect}</Badge>],
-                  ["Action", (one) => one.action],
-                  [
-                    "Topics",
-                    (one) =>
-                      one.topics?.map((topic) => (
-                        <div>
-                          <Name of={topic} />
-                        </div>
-                      )),
-                    "wide",
-                  ],
-                  ["QoS", (one) => one.qos?.join(", ") ?? "any"],
-                ]}
-              />
-            </Card>
-          </>
-        )}
-      </Loaded>
+      {issued && <BarNotice path={path} issued={issued} />}
+      {issued?.deleted ? (
+        certificates
+      ) : (
+        <Loaded from={answer}>
+          {(record) => (
+            <>
+              <Notice tone="bad">{record.problem}</Notice>
+              <Obstacles bans={bans} product={product} />
+              <Card>
+                <Facts
+                  of={{
+                    State: bans.length && record.enabled ? <Badge tone="bad">banned</Badge> : <Enabled {...record} />,
+                    ...factsOf(record, listed, why),
+                    ...Object.fromEntries(
+                      Object.entries(record.limits ?? {}).map(([key, limit]) => [words(key), limit || null]),
+                    ),
+                  }}
+                />
+              </Card>
+              {certificates}
+              {may("devices") && product?.shadows && <Shadow device={path} />}
+              {may("devices") && product?.commands && <Commands device={path} />}
+              <Card title="Permissions">
+                <Notice tone="warn">{record.warning && `P${record.warning.slice(1)}.`}</Notice>
+                <Notice>
+                  {deciding > 0 && `The denial named permission ${deciding}. The list may have changed since.`}
+                </Notice>
+                <Table
+                  rows={(record.permissions ?? []).map((one, at) => ({ ...one, number: at + 1 }))}
+                  empty={
+                    area === "devices" ? "It has only those of its product." : "The product gives its devices none."
+                  }
+                  columns={[
+                    ["Number", ({ number }) => (number === deciding ? <mark class="deciding">{number}</mark> : number)],
+                    ["Effect", (one) => <Badge tone={one.effect === "allow" ? "good" : "bad"}>{one.effect}</Badge>],
+                    ["Action", (one) => one.action],
+                    [
+                      "Topics",
+                      (one) =>
+                        one.topics?.map((topic) => (
+                          <div>
+                            <Name of={topic} />
+                          </div>
+                        )),
+                      "wide",
+                    ],
+                    ["QoS", (one) => one.qos?.join(", ") ?? "any"],
+                  ]}
+                />
+              </Card>
+            </>
+          )}
+        </Loaded>
+      )}
     </View>
   );
 }

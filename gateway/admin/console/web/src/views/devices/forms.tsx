@@ -5,6 +5,7 @@ import { goOn, withQuery } from "../../route";
 import { isObject, pretty } from "../../text/json";
 import { type Question, Bound, Choices, Document, Input, More, Repeat, objectOf, useDocument } from "../../ui";
 import { type Told, CredentialFields, reveal, waysOf } from "./credentials";
+import { EnrolmentFields } from "./enrolment";
 import { type Device, type Product, SCHEMES, pathOf } from "./model";
 import { type Tags, TAGS, tagsIn, tagsOf } from "./tags";
 
@@ -78,6 +79,7 @@ function ProductFields() {
       <Bound at={["description"]} label="Description" />
       <Choices at={["auth"]} label="Its devices log in with" options={SCHEMES} />
       <Permissions hint="The first that applies decides, and without one the answer is no." />
+      <EnrolmentFields />
       <More label="Logins without a record" keys={["outside_logins", "permissions_claim", "tags_claim"]}>
         <Bound at={["outside_logins"]} kind="flag" label="Admit whoever a JWT or the login service names" />
         <Bound at={["permissions_claim"]} label="The claim with a client's permissions" example="none" />
@@ -231,6 +233,9 @@ function namingRemovals(before: Record<string, unknown>, after: Record<string, u
   if (before.limits && isObject(named.limits)) {
     named.limits = { ...Object.fromEntries(Object.keys(before.limits).map((key) => [key, null])), ...named.limits };
   }
+  if (isObject(before.enrolment) && before.enrolment.claims) {
+    named.enrolment = { claims: [], ...(named.enrolment as object) };
+  }
   return named;
 }
 
@@ -240,7 +245,7 @@ export const edit = (path: string, title: string, { revision, ...record }: Devic
   wide: true,
   body: "key" in record && <small>Secrets stay as they are while the JSON has their count in their place.</small>,
   parts: (
-    <Document text={pretty({ ...record, last_seen_ms: undefined, warning: undefined })}>
+    <Document text={pretty({ ...record, last_seen_ms: undefined, certificate_ends_s: undefined, warning: undefined })}>
       {"key" in record ? <DeviceFields /> : <ProductFields />}
     </Document>
   ),

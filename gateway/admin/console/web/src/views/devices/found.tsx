@@ -6,14 +6,15 @@ import { type Question, Action, listOf } from "../../ui";
 import { type Verb, Bulk } from "./bulk";
 import { startJob } from "./jobs";
 import type { DevicePage, Listed } from "./model";
-import { countOf, pagesOf } from "./search";
+import { countOf, isByCertificate, pagesOf } from "./search";
 import { TAGS, tagsIn, tagsOf } from "./tags";
 
 const EFFECTS = {
   enable: "Their connections are accepted again.",
   disable: "Their connections are closed, and new ones are refused.",
   tag: "Their other tags stay as they are.",
-  delete: "Their secrets, shadows and commands are deleted with them. This cannot be undone.",
+  delete:
+    "Their secrets, shadows and commands are deleted with them, and the certificates that the hub has issued to them are revoked. This cannot be undone.",
 };
 
 async function changeAll(verb: Verb, label: string, search: Query): Promise<Question> {
@@ -49,7 +50,8 @@ async function changeAll(verb: Verb, label: string, search: Query): Promise<Ques
 /** A spreadsheet would run a cell that begins like a formula, and devices choose what they report. */
 const cell = (text: string) => `"${text.replace(/^(?=[=+@\t\r]|-(?![\d.]+$))/, "'").replaceAll('"', '""')}"`;
 
-function tableOf(devices: Listed[]): string[] {
+function tableOf(devices: Listed[], withEnds: boolean): string[] {
+  const dateOf = (ms?: number | null) => (ms ? new Date(ms).toJSON() : "");
   const paths = Object.keys(devices[0]?.matched ?? {});
   const rowOf = (one: Listed) => [
     one.product,
@@ -57,11 +59,13 @@ function tableOf(devices: Listed[]): string[] {
     one.enabled,
     tagsOf(one),
     one.online,
-    one.last_seen_ms ? new Date(one.last_seen_ms).toJSON() : "",
+    dateOf(one.last_seen_ms),
+    ...(withEnds ? [dateOf((one.certificate_ends_s ?? 0) * 1000)] : []),
     ...paths.map((path) => one.matched?.[path]),
   ];
   const textOf = (value: unknown) => (typeof value === "string" ? value : value == null ? "" : JSON.stringify(value));
-  return [["product", "name", "enabled", "tags", "online", "last_seen", ...paths], ...devices.map(rowOf)].map(
+  const more = withEnds ? ["certificate_ends", ...paths] : paths;
+  return [["product", "name", "enabled", "tags", "online", "last_seen", ...more], ...devices.map(rowOf)].map(
     (row) => `${row.map((value) => cell(textOf(value))).join()}\r\n`,
   );
 }
@@ -87,7 +91,10 @@ const exportAll = (search: Query): Question => ({
       devices.push(...page.devices);
       whole &&= !page.missing_nodes?.length;
     }
-    const lines = format === "csv" ? ["\ufeff", ...tableOf(devices)] : devices.map((one) => `${JSON.stringify(one)}\n`);
+    const lines =
+      format === "csv"
+        ? ["\ufeff", ...tableOf(devices, isByCertificate(search))]
+        : devices.map((one) => `${JSON.stringify(one)}\n`);
     const href = URL.createObjectURL(new Blob(lines));
     Object.assign(document.createElement("a"), { href, download: `devices.${format}` }).click();
     setTimeout(() => URL.revokeObjectURL(href), 60_000);

@@ -16,6 +16,8 @@ export interface Product extends Registered {
   description?: string;
   auth?: string[];
   registration?: { enabled: boolean };
+  register_on_connect?: boolean;
+  enrolment?: { enabled?: boolean };
   shadows?: boolean;
   commands?: boolean;
   dialect?: string;
@@ -28,6 +30,7 @@ export interface Device extends Registered {
   secrets?: number;
   passwords?: number;
   certificates?: unknown[];
+  certificate_ends_s?: number;
   tags?: Record<string, string>;
   /** Null: never. */
   last_seen_ms?: number | null;

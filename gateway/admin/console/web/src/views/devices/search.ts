@@ -10,6 +10,7 @@ import { conditionsIn } from "./tags";
 const PAGE = 50;
 /** The stream would repeat a longer search every two seconds. */
 const WATCHED_MAX = 2000;
+const CERTIFICATE_KEYS = ["expires_within", "issuer"];
 const SEARCH_KEYS = ["search", "online", "tag", "reported", "enabled", "seen", "seen_since", "not_seen_since", "count"];
 
 type Devices = DevicePage & Page;
@@ -24,6 +25,8 @@ export function searchOf({
   tag,
   reported,
   seen = "",
+  expires_within,
+  issuer,
 }: Record<string, string>): Query {
   const when =
     seen === "never"
@@ -32,12 +35,15 @@ export function searchOf({
         ? { not_seen_since: seen.slice(4) }
         : { seen_since: seen };
   const enabled = disabled && "false";
-  return { product, search, online, enabled, tag: conditionsIn(tag), reported: conditionsIn(reported), ...when };
+  const conditions = { tag: conditionsIn(tag), reported: conditionsIn(reported) };
+  return { product, search, online, enabled, expires_within, issuer, ...conditions, ...when };
 }
 
 const hasAny = (query: Query, keys: string[]) => keys.some((key) => [query[key]].flat().some(Boolean));
 
-export const isSearch = (query: Query) => hasAny(query, SEARCH_KEYS);
+export const isByCertificate = (query: Query) => hasAny(query, CERTIFICATE_KEYS);
+
+export const isSearch = (query: Query) => hasAny(query, SEARCH_KEYS) || isByCertificate(query);
 
 const pathFor = (query: Query) => withQuery("/v1/devices", { presence: "true", max: PAGE, ...query });
 

@@ -1,0 +1,23 @@
+// Which certificate of a device counts for lists and alarms. Pure; any thread.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "core/shadow/search.h"
+#include "gateway/access/auth/device.h"
+
+namespace causeway::api {
+
+// Returns the end, in seconds since 1970, of the issued certificate that the device uses, or else
+// of the one that it has shown last. Nothing: the hub knows of neither.
+[[nodiscard]] inline std::optional<std::uint64_t> certificate_end_of(
+    const shadow::ExaminedDevice& examined, const auth::Device& device) {
+    if (const auth::IssuedCertificate* issued = device.enrolled.in_use()) {
+        return issued->ends_s;
+    }
+    return examined.certificate_fingerprint.empty() ? std::nullopt
+                                                    : std::optional(examined.certificate_ends_s);
+}
+
+}  // namespace causeway::api

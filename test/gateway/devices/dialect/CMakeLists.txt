@@ -1,0 +1,1 @@
+causeway_fuzz(enrolment_topics SOURCE enrolment_fuzz.cc DEPS gateway_dialect)
