@@ -1,13 +1,15 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 # Clang builds a release sooner than GCC (docs/decisions/0038). Without it, or with CXX set, another compiler does.
 if(NOT CMAKE_CXX_COMPILER AND NOT DEFINED ENV{CXX})
-  find_program(CMAKE_CXX_COMPILER NAMES clang++-19 c++)
+  find_program(CMAKE_CXX_COMPILER NAMES clang++-22 c++)
 endif()
 project(causeway VERSION 1.23.6 LANGUAGES CXX)
 
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+# There are no C++ modules, and a file that is scanned for them cannot join a unit.
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_VERIFY_INTERFACE_HEADER_SETS ON)
 
@@ -40,15 +42,11 @@ add_compile_options(-ffp-contract=off)
 if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
   add_compile_options(-fsigned-char)
 endif()
-# GCC 12's uninitialized analyses misfire on absl::InlinedVector when an empty one is moved; clang's, and
-# the sanitizers, are not affected.
-add_compile_options($<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>
-                    $<$<CXX_COMPILER_ID:GNU>:-Wno-uninitialized>)
-# Clang 19 warns of what libstdc++ 12 itself calls in std::stable_sort, of `[id = id]`, which clang 14 needs to capture
-# a structured binding, and of designated initializers that leave a field at its default.
-if(CMAKE_CXX_COMPILER_ID STREQUAL Clang AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 19)
-  add_compile_options(-Wno-deprecated-declarations -Wno-shadow -Wno-missing-designated-field-initializers)
-endif()
+# GCC's analyses of uninitialized values misfire on absl::InlinedVector when an empty one is moved.
+add_compile_options("$<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized;-Wno-uninitialized>")
+# A designated initializer may leave a field at its default.
+add_compile_options($<$<CXX_COMPILER_ID:Clang>:-Wno-missing-designated-field-initializers>)
+include(scripts/cmake/compiler.cmake)
 if(CAUSEWAY_SANITIZE)
   add_compile_options(-fsanitize=${CAUSEWAY_SANITIZE} -fno-sanitize-recover=all)
   add_link_options(-fsanitize=${CAUSEWAY_SANITIZE})

@@ -9,7 +9,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[1]
 PROJECT = {
     "CMakeLists.txt": """
-        cmake_minimum_required(VERSION 3.25)
+        cmake_minimum_required(VERSION 4.4)
         project(small CXX)
         set(CMAKE_CXX_COMPILER_LAUNCHER bash ${PROJECT_SOURCE_DIR}/scripts/cmake/cached)
         add_compile_options(-g1 "SHELL:-Xclang -fno-pch-timestamp")
@@ -40,7 +40,7 @@ class Cached(unittest.TestCase):
         for path, text in (PROJECT | {"scripts/cmake/cached": (ROOT / "scripts/cmake/cached").read_text()}).items():
             (root / path).parent.mkdir(parents=True, exist_ok=True)
             (root / path).write_text(text)
-        self.output("cmake", "-G", "Ninja", "-S", root, "-B", root / "build", "-DCMAKE_CXX_COMPILER=clang++")
+        self.output("cmake", "-G", "Ninja", "-S", root, "-B", root / "build", "-DCMAKE_CXX_COMPILER=clang++-22")
         return root
 
     def build(self, root):

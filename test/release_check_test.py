@@ -12,7 +12,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[1]
 COPIED = ["scripts/release-check", "scripts/test", "scripts/cmake/tests.cmake", "test/e2e/runner.py",
           *(f"scripts/checks/{name}" for name in ("__init__.py", "areas.py", "outcomes.py", "can_fail"))]
-CMAKE = f"""cmake_minimum_required(VERSION 3.25)
+CMAKE = f"""cmake_minimum_required(VERSION 4.4)
 project(small VERSION 1 LANGUAGES NONE)
 enable_testing()
 include(scripts/cmake/tests.cmake)

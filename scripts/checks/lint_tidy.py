@@ -32,7 +32,7 @@ def flags_of(build: Path) -> list[str]:
         for word in shlex.split(entry["command"].replace("-isystem ", "-isystem")):
             if word.startswith(("-D", "-I", "-isystem")):
                 found.setdefault(word.partition("=")[0], word)
-    return ["-std=c++20", "-Wall", "-Wextra", "-Wreserved-identifier", "-ferror-limit=0", f"-I{Path.cwd()}",
+    return ["-std=c++23", "-Wall", "-Wextra", "-Wreserved-identifier", "-ferror-limit=0", f"-I{Path.cwd()}",
             *sorted(found.values()), *ANALYZER]
 
 
@@ -71,7 +71,7 @@ def run_joined(files: list[Path], flags: list[str], checks: str) -> str:
         unit = Path(folder) / "joined.cc"
         unit.write_text("\n".join(lines), encoding="utf-8")
         shown = json.dumps([{"name": f"/{name}"} for name in (unit.name, *files)])
-        done = subprocess.run(["clang-tidy", "--quiet", "--config-file=.clang-tidy", "--header-filter=.*",
+        done = subprocess.run(["clang-tidy-22", "--quiet", "--config-file=.clang-tidy", "--header-filter=.*",
                                f"--line-filter={shown}", checks, str(unit), "--", *flags],
                               capture_output=True, text=True, errors="replace")
     if done.returncode == 0:
@@ -99,7 +99,7 @@ def findings(files: list[Path], flags: list[str]) -> Iterator[tuple[list[Path], 
 def check(files: list[Path], build: Path, cache: Path) -> bool:
     """Prints the findings. True if there are none."""
     flags = flags_of(build)
-    version = subprocess.run(["clang-tidy", "--version"], capture_output=True, text=True, check=True).stdout
+    version = subprocess.run(["clang-tidy-22", "--version"], capture_output=True, text=True, check=True).stdout
     portable = sorted(flag.replace(str(build), "").replace(str(Path.cwd()), "") for flag in flags)
     setting = "\0".join([version, text_of(Path(".clang-tidy")), text_of(Path(__file__)), *portable])
     cache.mkdir(parents=True, exist_ok=True)

@@ -1,10 +1,5 @@
 # How tests are declared. docs/internals/testing.md, "The three runs", says what an area is.
 
-# Without this, CMake 3.31 warns of each keyword below that is given an empty value.
-if(POLICY CMP0174)
-  cmake_policy(SET CMP0174 NEW)
-endif()
-
 cmake_host_system_information(RESULT causeway_cores QUERY NUMBER_OF_LOGICAL_CORES)
 
 # causeway_add_test(<name> [LONG area] [SECONDS n] [QUARTERS n | BACKGROUND] [LABELS ...] COMMAND ...): one test of ctest.

@@ -1,6 +1,6 @@
 # The Debian packages of a program that is already built; scripts/package runs this. It is a project of its own so
 # that packaging never starts a compiler.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 execute_process(COMMAND ${CAUSEWAY_RUNNABLE} --version OUTPUT_VARIABLE said COMMAND_ERROR_IS_FATAL ANY)
 if(NOT said MATCHES "^causeway ([0-9.]+)")
   message(FATAL_ERROR "${CAUSEWAY_PROGRAM} is not causeway: its --version says ${said}")
