@@ -10,9 +10,7 @@ namespace causeway::node {
 
 // Describes the fields of any record that names its members in each().
 template <typename Record>
-requires requires(Record& record) {
-    Record::each(record, [](auto&&...) {});
-}
+    requires requires(Record& record) { Record::each(record, [](auto&&...) {}); }
 void fields(auto& a, Record& record) {
     Record::each(record, [&a]<typename T>(std::uint64_t tag, const char* name, T& member) {
         if constexpr (requires { member.front(); } && !std::is_convertible_v<T, std::string>) {

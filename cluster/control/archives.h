@@ -17,9 +17,8 @@
 namespace causeway::control {
 
 template <typename T>
-inline constexpr bool kIsNumber = std::is_integral_v<T> || std::is_enum_v<T> || requires {
-    typename T::rep;
-};
+inline constexpr bool kIsNumber =
+    std::is_integral_v<T> || std::is_enum_v<T> || requires { typename T::rep; };
 
 // Writes to a flat::Append, or counts with a flat::Count. It counts a nested record first.
 template <typename Sink>

@@ -7,9 +7,8 @@ namespace causeway::control {
 namespace {
 
 template <typename Kind>
-concept GrowthCommand = requires(const Kind& command, Model& model) {
-    apply_growth(command, model);
-};
+concept GrowthCommand =
+    requires(const Kind& command, Model& model) { apply_growth(command, model); };
 
 void give_up(GiveUp why, Splitting& split) {
     if (split.child && !split.divided && split.giving_up == GiveUp::kNone) {

@@ -51,7 +51,7 @@ void fields(auto& a, flat::Is<Members> auto& v) {
 
 // Describes an entry of Model::groups.
 template <typename Group>
-requires flat::Is<typename Group::second_type, Members>
+    requires flat::Is<typename Group::second_type, Members>
 void fields(auto& a, Group& v) {
     a.field(1, "id", v.first);
     a.field(2, "members", v.second);
@@ -106,7 +106,7 @@ void fields(auto& a, flat::Is<Growth> auto& v) {
 
 // Describes an entry of Weights.
 template <typename Weight>
-requires flat::Is<typename Weight::second_type, std::uint32_t>
+    requires flat::Is<typename Weight::second_type, std::uint32_t>
 void fields(auto& a, Weight& v) {
     a.field(1, "set", v.first);
     a.field(2, "weight (1 to 32)", v.second);

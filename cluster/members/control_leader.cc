@@ -184,14 +184,14 @@ void ControlLeader::request_node_reports(bool gateways_too) {
         if (id == control_.options_.self || !(gateways_too || node.roles.core)) {
             continue;
         }
-        control_.calls_.call(
-            id, "report", "", kControlCallTimeoutMs,
-            [this, id = id](bool ok, std::string_view body) {
-                auto report = ok ? decode_report_of(id, body) : std::nullopt;
-                if (report) {
-                    reports_by_node_[id] = ReceivedNodeReport{std::move(*report), control_.now()};
-                }
-            });
+        control_.calls_.call(id, "report", "", kControlCallTimeoutMs,
+                             [this, id = id](bool ok, std::string_view body) {
+                                 auto report = ok ? decode_report_of(id, body) : std::nullopt;
+                                 if (report) {
+                                     reports_by_node_[id] =
+                                         ReceivedNodeReport{std::move(*report), control_.now()};
+                                 }
+                             });
     }
 }
 

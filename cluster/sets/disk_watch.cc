@@ -35,8 +35,8 @@ std::optional<std::string> DiskWatch::update_free_space(std::optional<std::uint6
     }
     last_log_line_at_ = now;
     const std::string why =
-        little ? "store.disk_reserve_bytes keeps " + mib(reserve_bytes_) +
-                     " and ends this at twice as much"
+        little     ? "store.disk_reserve_bytes keeps " + mib(reserve_bytes_) +
+                         " and ends this at twice as much"
         : log_ends ? "the write-ahead log gets no new segment (" + log.log.prepare_error + ")"
                    : "the store cannot write its files, as when a quota is used up";
     return "publishes and queue sends are refused for lack of disk space: " + mib(free_bytes_) +

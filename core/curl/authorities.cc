@@ -22,7 +22,7 @@ constexpr auto kFileClockTick = std::chrono::milliseconds(10);
 constexpr auto kReadAgainAfter = std::chrono::seconds(1);
 
 std::string stamp_of(const std::string& path) {
-    struct stat status {};
+    struct stat status{};
     if (::stat(path.c_str(), &status) != 0) {
         return "none";
     }

@@ -179,7 +179,7 @@ void fields(auto& a, flat::Is<Job> auto& v) {
 
 struct CountField {
     const char* name;
-    std::uint64_t Counts::*member;
+    std::uint64_t Counts::* member;
 };
 inline constexpr CountField kCountFields[] = {
     {"messages", &Counts::messages},

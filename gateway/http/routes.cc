@@ -104,7 +104,7 @@ Row::Row(std::string_view method_and_path, Right needed, Handler handles,
       body(body_shape) {}
 
 void Routes::add(std::string_view page, std::initializer_list<Row> rows,
-                 LatencyCounts ApiLatencies::*timed) {
+                 LatencyCounts ApiLatencies::* timed) {
     for (const Row& row : rows) {
         Route route{row, page, timed};
         route.method = row.request.substr(0, row.request.find(' '));

@@ -94,7 +94,7 @@ struct ApiLatencies {
 struct Route {
     Row row;
     std::string_view page;  // the page below docs/ that lists it
-    LatencyCounts ApiLatencies::*timed;
+    LatencyCounts ApiLatencies::* timed;
     std::string_view method{};
     std::string_view path{};
     std::string_view query{};
@@ -113,7 +113,7 @@ struct Shape {
 class Routes {
 public:
     void add(std::string_view page, std::initializer_list<Row> rows,
-             LatencyCounts ApiLatencies::*timed = &ApiLatencies::other);
+             LatencyCounts ApiLatencies::* timed = &ApiLatencies::other);
     // Effect: the OpenAPI file has the descriptions in this literal. openapi.h explains its form.
     void describe(std::string_view descriptions) { descriptions_.push_back(descriptions); }
     // Effect: other shapes may name this one.

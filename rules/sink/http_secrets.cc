@@ -16,9 +16,8 @@ bool tells_of_secret(std::string_view name) {
                                            "password", "cookie", "credential"};
     return std::any_of(std::begin(kWords), std::end(kWords), [name](std::string_view word) {
         const auto at =
-            std::search(name.begin(), name.end(), word.begin(), word.end(), [](char a, char b) {
-                return io::equals_ignoring_case({&a, 1}, {&b, 1});
-            });
+            std::search(name.begin(), name.end(), word.begin(), word.end(),
+                        [](char a, char b) { return io::equals_ignoring_case({&a, 1}, {&b, 1}); });
         return at != name.end();
     });
 }

@@ -16,7 +16,7 @@ int sync_slowly(long call, int descriptor) {
     // NOLINTNEXTLINE(concurrency-mt-unsafe): nothing sets a variable while the hub runs.
     const char* path = std::getenv("CAUSEWAY_SLOW_SYNC");
     const Clock::time_point began = Clock::now();
-    struct stat file {};
+    struct stat file{};
     while (path != nullptr && ::stat(path, &file) == 0 &&
            Clock::now() - began < std::chrono::milliseconds(file.st_size)) {
         std::this_thread::sleep_for(std::chrono::milliseconds(10));

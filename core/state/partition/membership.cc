@@ -44,8 +44,7 @@ std::string metadata_for(const ConsumerMember& member, const std::string& protoc
 std::string member_id_for(const cg::Join& join, std::uint64_t serial) {
     std::string id =
         (join.who.instance.empty() ? join.profile.client_id : join.who.instance).substr(0, 128);
-    std::replace_if(
-        id.begin(), id.end(), [](unsigned char c) { return c < ' ' || c > '~'; }, '_');
+    std::replace_if(id.begin(), id.end(), [](unsigned char c) { return c < ' ' || c > '~'; }, '_');
     return id.append("-").append(std::to_string(serial));
 }
 

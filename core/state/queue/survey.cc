@@ -20,7 +20,7 @@ struct SurveySlice {
     AlarmSurvey& survey;
     std::int64_t budget = kSurveyBudget;
 
-    void note(const QueuePart& part, std::uint64_t QueueAlarmFigures::*figure,
+    void note(const QueuePart& part, std::uint64_t QueueAlarmFigures::* figure,
               std::uint64_t value) {
         auto known = survey.figures_by_reported_queue.find(part.name);
         if (known == survey.figures_by_reported_queue.end()) {

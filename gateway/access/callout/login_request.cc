@@ -15,7 +15,7 @@ namespace {
 struct Placeholder {
     std::string_view name;      // EMQX's
     std::string_view own_name;  // also in the default body
-    std::string auth::CalloutQuestion::*value;
+    std::string auth::CalloutQuestion::* value;
 };
 constexpr std::array<Placeholder, 5> kPlaceholders = {{
     {"clientid", "client_id", &auth::CalloutQuestion::client_id},

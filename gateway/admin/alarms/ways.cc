@@ -35,7 +35,7 @@ std::string way_metrics(const state::AlarmFiguresBySet& sets) {
     using state::PeerChannelFigures;
     std::string text;
     const auto gauge = [&](const char* name, const char* help,
-                           std::uint64_t PeerChannelFigures::*figure, std::uint64_t unit) {
+                           std::uint64_t PeerChannelFigures::* figure, std::uint64_t unit) {
         absl::StrAppend(&text, "# HELP ", name, " ", help, "\n# TYPE ", name, " gauge\n");
         for (const auto& [from, set] : sets) {
             for (const auto& [to, way] : set.peer_channels) {

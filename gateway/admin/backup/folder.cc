@@ -32,7 +32,7 @@ bool has_end_mark(const std::string& path) {
 Stored look_at(const std::string& path) {
     Stored stored;
     stored.path = path;
-    struct stat status {};
+    struct stat status{};
     const bool is_file =
         path != "-" && ::stat(path.c_str(), &status) == 0 && S_ISREG(status.st_mode);
     stored.bytes = static_cast<std::uint64_t>(status.st_size);

@@ -305,9 +305,7 @@ private:
         const control::Machine machine = new_control(*identity);
         const node::ControlImage image{true, machine.model().applied, "", machine.snapshot()};
         return node::store_control(files, node::encode(image))
-            .and_then([&] {
-                return node::store_membership(files, {own_id_, true});
-            })
+            .and_then([&] { return node::store_membership(files, {own_id_, true}); })
             .and_then([this] { return open_folder(folder_ + "/wal"); })
             .and_then([&](const auto& disk) { return write_log(*disk, *identity, image.applied); });
     }

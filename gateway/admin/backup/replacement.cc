@@ -29,7 +29,7 @@ bool Replacement::is_committed() const { return is_there(data_ / node::kUnfinish
 // A mount point cannot be renamed, and in the place of a link the data would change its disk.
 Result<> Replacement::check_movable(std::string_view name) const {
     const fs::path path = data_ / name;
-    struct statx status {};
+    struct statx status{};
     if (::statx(AT_FDCWD, path.c_str(), AT_SYMLINK_NOFOLLOW, STATX_TYPE, &status) == 0 &&
         (S_ISLNK(status.stx_mode) || (status.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0)) {
         return fail(path.string() +

@@ -21,9 +21,7 @@ Meter::Meter(io::Loop& loop, node::Node& node, net::Gateway& gateway)
                         sample_due_ = true;
                         ask();
                     }),
-      patience_(loop, [this] {
-          tell({{"stalled", true}});
-      }) {
+      patience_(loop, [this] { tell({{"stalled", true}}); }) {
     plan_sample();
 }
 

@@ -44,7 +44,7 @@ std::optional<session_admin::Query> Page::next_round(std::size_t sets) const {
 
 template <typename Row>
 void Page::merge(std::vector<session_admin::View>& parts,
-                 std::vector<Row> session_admin::View::*list) {
+                 std::vector<Row> session_admin::View::* list) {
     std::vector<Row*> rows;
     for (session_admin::View& part : parts) {
         for (Row& row : part.*list) {

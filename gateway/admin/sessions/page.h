@@ -24,7 +24,7 @@ public:
 private:
     template <typename Row>
     void merge(std::vector<session_admin::View>& parts,
-               std::vector<Row> session_admin::View::*list);
+               std::vector<Row> session_admin::View::* list);
     [[nodiscard]] bool full() const;
 
     session_admin::Query query_;

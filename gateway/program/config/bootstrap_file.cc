@@ -144,7 +144,7 @@ Result<BootstrapFile> read_bootstrap_file(const std::string& path) {
     if (!file) {
         return fail(path + ": " + file.error().message);
     }
-    struct stat status {};
+    struct stat status{};
     if (reader.has_secret() && ::stat(path.c_str(), &status) == 0) {
         if (const std::string fault = secret_file_fault(path, status.st_mode, status.st_uid);
             !fault.empty()) {

@@ -183,11 +183,9 @@ void read_stream(const StreamRequestPtr& request) {
         go_on(*request, std::move(*after), *page);
         return;
     }
-    request->locate(
-        indexes, place,
-        [page, id = request->stream->id, all, first = indexes.front()](const auto& offsets) {
-            page->begin({id, all, first, offsets});
-        });
+    request->locate(indexes, place,
+                    [page, id = request->stream->id, all, first = indexes.front()](
+                        const auto& offsets) { page->begin({id, all, first, offsets}); });
 }
 
 }  // namespace

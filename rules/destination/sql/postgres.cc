@@ -167,8 +167,7 @@ private:
         }
         connection_.reset(PQconnectStart(connection_string(options_, addresses).c_str()));
         PGconn* connection = connection_.get();
-        PQsetNoticeProcessor(
-            connection, [](void*, const char*) {}, nullptr);
+        PQsetNoticeProcessor(connection, [](void*, const char*) {}, nullptr);
         PQsetErrorVerbosity(connection, PQERRORS_VERBOSE);  // the only way to a refusal's SQLSTATE
         ConnStatusType reached = CONNECTION_BAD;
         for (auto next = PGRES_POLLING_WRITING; PQstatus(connection) != CONNECTION_BAD;
@@ -293,7 +292,7 @@ private:
                 message.empty() ? first_line(PQresultErrorMessage(result)) : message));
         }
         SqlAnswer answer(static_cast<std::size_t>(PQntuples(result)));
-        for (int row = 0; std::vector<std::string> & values : answer) {
+        for (int row = 0; std::vector<std::string>& values : answer) {
             for (int column = 0; column < PQnfields(result); ++column) {
                 values.emplace_back(PQgetvalue(result, row, column));
             }

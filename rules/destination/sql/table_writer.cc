@@ -107,7 +107,7 @@ public:
                 }
             }
             std::vector<DeliveryOutcome> again = attempt(left, deadline);
-            for (auto next = again.begin(); DeliveryOutcome & outcome : outcomes) {
+            for (auto next = again.begin(); DeliveryOutcome& outcome : outcomes) {
                 outcome = done(outcome) ? delivered() : std::move(*next++);
             }
         }

@@ -63,8 +63,8 @@ TEST_F(BatchReads, AChangedRecordDoesNotOutdateTheAnswer) {
     EXPECT_EQ(next(), "ab|c");
     RecordReads reads;
     bool answered = false;
-    const auto question = reads.add(
-        kSet, Slot(), {}, [&](const RecordsFound*) { answered = true; }, 0);
+    const auto question =
+        reads.add(kSet, Slot(), {}, [&](const RecordsFound*) { answered = true; }, 0);
     reads.take(wire::RecordsChanged{kSet, Index(6), {}});
     EXPECT_FALSE(reads.take(wire::RecordsRead{kSet, 0, 1, question, found_}));
     EXPECT_TRUE(answered);

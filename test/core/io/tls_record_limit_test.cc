@@ -86,8 +86,7 @@ protected:
         std::string up;
         std::string got;
         EXPECT_TRUE(server->write(data, down)) << server->error();
-        client->feed(
-            down, [&](std::string_view bytes) { return !got.append(bytes).empty(); }, up);
+        client->feed(down, [&](std::string_view bytes) { return !got.append(bytes).empty(); }, up);
         EXPECT_TRUE(got == data) << client->error();
         EXPECT_EQ(server->handed_over(), std::get<1>(GetParam()));
         return longest(down);

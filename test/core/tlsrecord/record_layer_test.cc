@@ -28,8 +28,7 @@ protected:
         out.clear();
     }
     void feed(std::string_view bytes) {
-        layer->feed(
-            bytes, [&](std::string_view data) { return !got.append(data).empty(); }, out);
+        layer->feed(bytes, [&](std::string_view data) { return !got.append(data).empty(); }, out);
     }
     void send(int type, const std::string& bytes) { feed(peer.up.seal(type, bytes)); }
     Plains answers() { return peer.read(std::exchange(out, {})); }
@@ -179,8 +178,7 @@ TEST_P(Records, NothingIsSentBehindCloseNotify) {
 TEST_P(Records, TheSinkMayStopTheFeed) {
     std::string wire = peer.up.seal(kDataType, "one");
     wire += peer.up.seal(kDataType, "two");
-    layer->feed(
-        wire, [&](std::string_view data) { return got.append(data).empty(); }, out);
+    layer->feed(wire, [&](std::string_view data) { return got.append(data).empty(); }, out);
     EXPECT_EQ(got, "one");
     EXPECT_TRUE(layer->write("bye", out));
 }

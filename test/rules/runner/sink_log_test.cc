@@ -16,8 +16,7 @@ EndDelivery refused(std::string reason, std::string dead_letter = {}) {
 
 struct SinkLogTest : testing::Test {
     SinkLog make(std::uint64_t every_ms) {
-        return SinkLog(
-            loop, [this](std::string_view line) { lines.emplace_back(line); }, every_ms);
+        return SinkLog(loop, [this](std::string_view line) { lines.emplace_back(line); }, every_ms);
     }
     io::Loop loop;
     std::vector<std::string> lines;

@@ -61,7 +61,7 @@ void SimNode::note(const std::string& line) {
 }
 
 void SimNode::open_group(GroupId group, bool to_vote) {
-    const auto open_reader = [ this, group ]() -> auto& {
+    const auto open_reader = [this, group]() -> auto& {
         return *(process_->readers[group] = std::make_unique<replica::WalReader>(
                      *process_->log, group, replica::WalReader::New{}));
     };

@@ -72,8 +72,7 @@ private:
     void change_rules();
     void transfer();
     // `done` is called if the answer is yes.
-    void propose(
-        const control::Command& command, Action done = [] {});
+    void propose(const control::Command& command, Action done = [] {});
     [[nodiscard]] SimNode& any_node() { return *nodes_[world_.random.below(nodes_.size())]; }
     [[nodiscard]] const control::Model& truth() const { return around_.control_check.truth(); }
 

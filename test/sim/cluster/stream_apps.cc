@@ -41,8 +41,9 @@ private:
 };
 
 StreamApps::StreamApps(World& world, Fleet& fleet, ClusterChecker& logs, bool short_of_room)
-    : requests_(world, fleet), world_(world), names_{"journal", "keyed",  "scratch",
-                                                     "brief",   "ledger", "table"} {
+    : requests_(world, fleet),
+      world_(world),
+      names_{"journal", "keyed", "scratch", "brief", "ledger", "table"} {
     Random& random = world.random;
     const std::string suffix = std::to_string(random.below(100));  // A name decides its home.
     for (std::size_t role = 0; role < kRoles; ++role) {

@@ -92,15 +92,19 @@ void check_receives(Ledger& ledger, const Op& first, const Op& second) {
     }
     const bool passes = second.runs && second.n < first.n;  // the rest of its run
     if (!passes && second.at_ms < free_ms(ledger, first, second) &&
-        !any(ledger.trail_of(first).offers,
-             [&](const Op& offer) { return ledger.may_be_removed(first.queue, offer, first); })) {
+        !any(
+            ledger.trail_of(first).offers,
+            [&](const Op& offer) { return ledger.may_be_removed(first.queue, offer, first); })) {
         ledger.fail("order", second, "came while its key was held by " + text_of(first));
     }
     // It may come again if it was in the same run, or by a rewind.
-    if (second.n < first.n && !any(ledger.trail_of(second).receives, [&](const Op& op) {
-            return op.request == first.request ||
-                   (precedes(op, first) && any(ledger.receipts_of(op), acknowledges));
-        })) {
+    if (second.n < first.n && !any(
+                                  ledger.trail_of(second).receives,
+                                  [&](const Op& op) {
+                                      return op.request == first.request ||
+                                             (precedes(op, first) &&
+                                              any(ledger.receipts_of(op), acknowledges));
+                                  })) {
         ledger.fail("order", second, "was overtaken by " + text_of(first));
     }
 }

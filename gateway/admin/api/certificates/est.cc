@@ -150,9 +150,8 @@ void add_est_routes(RegisterApi& listener, const registry::Directory& directory,
     const Handler enrol = admitted([&directory, &enroller](Call& call) {
         enrol_by_est(call, *directory.catalogue(), enroller);
     });
-    const Handler no_attributes = admitted([](Call& call) {
-        call.responder.respond({204, {}, {}, {}, false, {}});
-    });
+    const Handler no_attributes =
+        admitted([](Call& call) { call.responder.respond({204, {}, {}, {}, false, {}}); });
     const Handler list = admitted([&issuers](Call& call) {
         const std::string& file = call.names[0];
         issuers.answer_list(file.substr(0, file.rfind(".crl")), kPublicListAgeMs,

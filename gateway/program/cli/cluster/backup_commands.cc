@@ -171,7 +171,7 @@ void print_backup(std::ostream& out, const backup::Stored& one, bool as_json,
 // Empty: none is needed. nullopt: stderr says why there is none.
 std::optional<std::string> passphrase_of(const BackupArguments& arguments) {
     const std::string& path = arguments.passphrase_file;
-    struct stat status {};
+    struct stat status{};
     if (path != "-" && ::stat(path.c_str(), &status) == 0 && S_ISREG(status.st_mode)) {
         if (const auto fault = secret_file_fault(path, status.st_mode, status.st_uid);
             !fault.empty()) {

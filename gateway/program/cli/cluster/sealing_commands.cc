@@ -36,7 +36,7 @@ Result<> put_key_in_front(const std::string& name, const std::string& line) {
     std::error_code ignored;
     const std::filesystem::path file =
         std::filesystem::weakly_canonical(std::filesystem::absolute(name, ignored), ignored);
-    struct stat before {};
+    struct stat before{};
     const bool there = ::stat(file.c_str(), &before) == 0;
     const auto old = there ? io::read_text(file, kFileBytesMax) : std::string();
     if (!old) {

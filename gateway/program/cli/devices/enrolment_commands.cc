@@ -160,8 +160,7 @@ void add_product_verb(CLI::App& product, int& exit_code) {
     command->add_option("NAME", given->product, "The product")->required();
     const auto add_flag = [command](const char* flag, std::optional<bool>& key, bool value,
                                     const char* help) {
-        return command->add_flag_callback(
-            flag, [&key, value] { key = value; }, help);
+        return command->add_flag_callback(flag, [&key, value] { key = value; }, help);
     };
     CLI::Option* enabling =
         add_flag("--enable", given->enabled, true, "Let its devices enrol; adds x509 to its auth");

@@ -264,7 +264,7 @@ void close_secrets_to_group(const std::string& dir) {
         }
     }
     for (const fs::path& path : secrets) {
-        struct stat file {};
+        struct stat file{};
         if (::lstat(path.c_str(), &file) == 0 && S_ISREG(file.st_mode) &&
             file.st_uid == ::geteuid() && file.st_uid != 0) {
             // If this fails, the file is refused with its remedy when it is read.

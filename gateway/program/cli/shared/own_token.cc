@@ -34,7 +34,7 @@ Result<OwnedLine> read_owned_line(const std::string& path) {
         return fail(one_line(path) + " cannot be read: " + std::generic_category().message(why) +
                     (why == EACCES ? "; run the command as root or as the hub's user" : ""));
     }
-    struct stat file {};
+    struct stat file{};
     std::array<char, 256> bytes{};
     const bool regular = ::fstat(fd, &file) == 0 && S_ISREG(file.st_mode);
     const ssize_t size = regular ? ::read(fd, bytes.data(), bytes.size()) : 0;

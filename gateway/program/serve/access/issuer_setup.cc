@@ -69,7 +69,7 @@ Result<> check_ca_file(const callout::IssuerOptions& options) {
 Result<std::string> read_secret_file(const std::string& path) {
     constexpr std::size_t kSecretBytesMax = 8'192;
     auto text = io::read_text(path, kSecretBytesMax);
-    struct stat file {};
+    struct stat file{};
     if (!text || ::stat(path.c_str(), &file) != 0) {
         return text;
     }

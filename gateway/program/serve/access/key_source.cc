@@ -38,7 +38,7 @@ bool key_lies_in(const std::string& file, const std::string& folder) {
 
 Result<std::string> text_of_key_file(const Config& config) {
     const std::string& file = config.sealing.key_file;
-    struct stat status {};
+    struct stat status{};
     if (::stat(file.c_str(), &status) != 0) {
         return fail("cannot read " + file + ": " + std::generic_category().message(errno) +
                     "; put the hub's keys there, or make the first one with `causeway sealing "

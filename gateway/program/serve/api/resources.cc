@@ -60,9 +60,9 @@ api::Handler answers_of_all_nodes(api::Questions& questions, const char* questio
 
 Resources::Resources(io::Loop& loop, api::Routes& routes, api::Questions& questions,
                      std::string data_dir)
-    : data_dir_(std::move(data_dir)), samples_{sample(), sample()}, timer_(loop, [this] {
-          samples_ = {samples_[1], sample()};
-      }) {
+    : data_dir_(std::move(data_dir)),
+      samples_{sample(), sample()},
+      timer_(loop, [this] { samples_ = {samples_[1], sample()}; }) {
     timer_.start(kProcessorSampleMs, kProcessorSampleMs);
     questions.add(kResourcesQuestion,
                   [this](std::string_view, api::Questions::Reply reply) { reply(own_figures()); });

@@ -27,7 +27,7 @@ int why_closed(const fs::path& path, int use) {
 
 std::string remedy(const fs::path& closed, const fs::path& folder) {
     const std::string user = std::to_string(::geteuid());
-    struct stat status {};
+    struct stat status{};
     if (::stat(folder.c_str(), &status) != 0 && errno == ENOENT) {
         return "; make the folder: install -d -m 700 -o " + user + " " + folder.string();
     }

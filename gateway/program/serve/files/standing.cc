@@ -6,7 +6,7 @@ namespace causeway::root {
 namespace {
 
 void append_trust_ends(std::string_view metric, std::string_view help,
-                       std::vector<certs::TrustEnd> Standing::*ends,
+                       std::vector<certs::TrustEnd> Standing::* ends,
                        const std::vector<Standing>& standings, std::string& text) {
     append_all(text, "# HELP ", metric, " ", help, " Labels: part, ca\n# TYPE ", metric,
                " gauge\n");

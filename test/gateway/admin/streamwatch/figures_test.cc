@@ -38,8 +38,7 @@ TEST(Figures, OnlyTheLargestGetSeries) {
         group.name = "\"\n\xff" + std::to_string(id);
         group.positions = {{{id, 0}, 0}, {{9'999, 0}, 0}};
     }
-    const Figures figures = figures_of(
-        census, [](Slot) { return GroupId(3); }, 7);
+    const Figures figures = figures_of(census, [](Slot) { return GroupId(3); }, 7);
     const auto has = [&](const char* text) {
         return figures.metrics.find(text) != std::string::npos;
     };

@@ -194,7 +194,7 @@ TEST_F(LastGood, IsForItsOwnerAndOnlyWhatIsUsed) {
     ASSERT_TRUE(files.keep({folder_.write("a", "1"), folder_.write("b", "2")}));
     ASSERT_TRUE(files.keep({folder_ / "a"}));
     EXPECT_EQ(names().size(), 3U);
-    struct stat status {};
+    struct stat status{};
     for (const std::string& name : names()) {
         ASSERT_EQ(::stat((folder_ / ("data/last-good/" + name)).c_str(), &status), 0);
         EXPECT_EQ(status.st_mode & 0777, 0600U);
