@@ -1,22 +1,22 @@
-# Debian's python3, which has python3-paho-mqtt.
-find_program(DEBIAN_PYTHON python3 PATHS /usr/bin NO_DEFAULT_PATH REQUIRED)
+# `scripts/deps test` makes this environment.
+set(TEST_PYTHON ${PROJECT_SOURCE_DIR}/build/python/bin/python3)
 set(checks ${PROJECT_SOURCE_DIR}/scripts/checks)
 
 # Each numbered statement of MQTT 3.1.1 and 5.0 has its line of code and its test.
 causeway_add_test(spec_coverage COMMAND ${checks}/spec_coverage --missing)
 causeway_add_test(layers COMMAND ${checks}/layers ${PROJECT_SOURCE_DIR})
 causeway_add_test(docs COMMAND ${checks}/docs)
-causeway_add_test(docs_test COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/docs_test.py)
+causeway_add_test(docs_test COMMAND ${TEST_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/docs_test.py)
 causeway_add_test(reference_current SECONDS 10
                   COMMAND ${PROJECT_SOURCE_DIR}/scripts/reference --check $<TARGET_FILE:causeway>)
 causeway_add_test(sizes COMMAND ${checks}/sizes ${PROJECT_SOURCE_DIR})
-causeway_add_test(sizes_test COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/sizes_test.py)
-causeway_add_test(runs_test COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/runs_test.py ${PROJECT_BINARY_DIR})
+causeway_add_test(sizes_test COMMAND ${TEST_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/sizes_test.py)
+causeway_add_test(runs_test COMMAND ${TEST_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/runs_test.py ${PROJECT_BINARY_DIR})
 causeway_add_test(release_check_test SECONDS 20
-                  COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/release_check_test.py)
-causeway_add_test(cached_test SECONDS 8 COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/cached_test.py)
+                  COMMAND ${TEST_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/release_check_test.py)
+causeway_add_test(cached_test SECONDS 8 COMMAND ${TEST_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/cached_test.py)
 causeway_add_test(lint_test LONG tools SECONDS 10 LABELS lint
-                  COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/lint_test.py)
+                  COMMAND ${TEST_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/lint_test.py)
 # GCC must be able to build the program too. It has no precompiled header, so it also finds a missing include.
 causeway_add_test(built_by_gcc LONG tools SECONDS 240 QUARTERS 8
   COMMAND ${CMAKE_CTEST_COMMAND} --build-and-test ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR}/gcc --build-generator Ninja

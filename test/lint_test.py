@@ -15,6 +15,7 @@ class Lint(unittest.TestCase):
         tools = ["scripts/lint", "scripts/checks/areas.py", "scripts/checks/lint_tidy.py"]
         self.write("scripts/checks/lint_exempt.txt", "\n".join([*tools, "core/old.h", "old.py\n"]))
         self.write("build/dev/compile_commands.json", "[]")
+        (self.tree / "build/python").symlink_to(ROOT / "build/python")
         for name in (".clang-format", ".clang-tidy", *tools):
             shutil.copy(ROOT / name, self.tree / name)
 

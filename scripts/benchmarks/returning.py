@@ -1,6 +1,6 @@
 """The hub's processor time for one returning device, from the accept to the DISCONNECT, for one build or two in turns.
 
-  scripts/bench returning --program build/release/causeway --against /usr/bin/causeway
+  build/python/bin/python3 scripts/bench returning --program build/release/causeway --against /usr/bin/causeway
 
 Each device connects to its persistent session, subscribes and leaves, and 64 do so at once. The --loads are:
 
@@ -53,7 +53,8 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
 
 
 def make_certificates(options: argparse.Namespace, folder: Path) -> None:
-    require(importlib.util.find_spec("cryptography"), "certificates cannot be made: install python3-cryptography")
+    require(importlib.util.find_spec("cryptography"),
+            "certificates cannot be made: run `scripts/deps test`, and start this with build/python/bin/python3")
     from benchmarks import device_certificates as made  # Other modes must run without that package.
     root = made.issue("root", None, is_ca=True)
     intermediate = made.issue("intermediate", root, is_ca=True)

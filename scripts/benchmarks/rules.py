@@ -79,7 +79,7 @@ def throughput(options: argparse.Namespace, against: str | None, folder: Path) -
     sides = [(build, way) for way in WAYS if way == "none" or way in options.ways
              for build in ("AB" if against and way in COMPARED else "A")]
     with contextlib.ExitStack() as stack:
-        hubs = {(build, way): stack.enter_context(Hub(options.program if build == "A" else against,
+        hubs = {(build, way): stack.enter_context(Hub(against if against and build == "B" else options.program,
                                                       folder / f"{build}-{way}", rules(way), {"log_level": "warn"}))
                 for build, way in sides}
 

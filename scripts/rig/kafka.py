@@ -60,7 +60,7 @@ def install(name: str, files: Sequence[Path], *command: str) -> Path:
         try:
             done = subprocess.run(command, cwd=folder, env=environment, capture_output=True, text=True, timeout=900)
         except (OSError, subprocess.TimeoutExpired) as problem:
-            raise NotInstalled(f"{problem}; run scripts/deps streams, and see whether the registry is reachable")
+            raise NotInstalled(f"{problem}; see whether Java and Maven are installed, and the registry is reachable")
         if done.returncode != 0:
             raise NotInstalled(f"{' '.join(command)} in {folder}: {(done.stdout + done.stderr)[:2000]}")
         stamp.write_bytes(wanted)

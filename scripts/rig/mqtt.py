@@ -46,7 +46,7 @@ def connect_packet(client_id: str, user: str | None = None, password: str | None
     return packet(0x10, head + if_known(expiry + properties) + payload)
 
 
-def span(data: bytes, at: int) -> tuple[int, int] | None:
+def span(data: bytes | bytearray, at: int) -> tuple[int, int] | None:
     """Where the bytes begin and end whose length stands at `at`. None: they are not all here."""
     size = 0
     for index, byte in enumerate(data[at:at + 4]):

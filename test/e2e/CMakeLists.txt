@@ -18,7 +18,7 @@ function(causeway_e2e name area seconds quarters)
     set(program causeway_with_faults)
   endif()
   causeway_add_test(e2e_${name} LONG "${area}" SECONDS ${seconds} QUARTERS ${quarters} LABELS ${labels}
-    COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/${A_SCRIPT}_test.py $<TARGET_FILE:${program}>
+    COMMAND ${TEST_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/${A_SCRIPT}_test.py $<TARGET_FILE:${program}>
             ${A_UNPARSED_ARGUMENTS})
 endfunction()
 
@@ -127,8 +127,8 @@ causeway_e2e(init_first quick 10 3 SCRIPT init test_the_printed_commands_work te
              test_the_first_token_works_once_the_hub_is_ready test_the_package_has_what_init_writes)
 causeway_e2e(console_first quick 20 4 SCRIPT console ${downloads}/browser-first signing_in publish_and_subscribe)
 causeway_add_test(console_bundle SECONDS 10
-                  COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/console_bundle_test.py ${downloads}/web)
-causeway_add_test(direct_http COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/direct_http_test.py)
+                  COMMAND ${TEST_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/console_bundle_test.py ${downloads}/web)
+causeway_add_test(direct_http COMMAND ${TEST_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/direct_http_test.py)
 causeway_e2e(crash_first quick 10 4 SCRIPT crash --disk write-behind --kills 6)
 
 causeway_e2e(crash_write-behind faults 30 4 SCRIPT crash --disk write-behind --kills 20)
@@ -286,7 +286,7 @@ causeway_e2e(budgets_waiting_clients load 30 8 SCRIPT budgets_waits test_clients
 causeway_e2e(budgets_stalls load 40 4)
 causeway_e2e(budgets_cleared load 60 4 SCRIPT budgets_replays cleared)
 causeway_e2e(budgets_refusals load 80 4 SCRIPT budgets_replays refusals)
-causeway_add_test(budgets_list COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/budgets_list_test.py)
+causeway_add_test(budgets_list COMMAND ${TEST_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/budgets_list_test.py)
 causeway_e2e(quotas operating 50 4)
 causeway_e2e(observe operating 25 3)
 causeway_e2e(sessions operating 30 3 THREADS)
@@ -374,16 +374,16 @@ causeway_e2e(bench_script tools 110 6)
 causeway_e2e(chart packaging 180 4)
 
 # These need root for network namespaces and mounts; they say so and are skipped where they may not.
-set(nemesis ${DEBIAN_PYTHON} ${PROJECT_SOURCE_DIR}/scripts/nemesis --program $<TARGET_FILE:causeway>
+set(nemesis ${TEST_PYTHON} ${PROJECT_SOURCE_DIR}/scripts/nemesis --program $<TARGET_FILE:causeway>
             --checker $<TARGET_FILE:history_check> --seed 1)
 causeway_add_test(e2e_nemesis LONG cluster SECONDS 140 QUARTERS 8 LABELS e2e COMMAND ${nemesis} --duration 90)
-causeway_add_test(shadow_judge LONG cluster COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/shadow_judge_test.py)
+causeway_add_test(shadow_judge LONG cluster COMMAND ${TEST_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/shadow_judge_test.py)
 causeway_e2e(returning_node heavy 270 8)
 causeway_e2e(million_retained heavy 240 4 SCRIPT many_retained 1000000 20)
 causeway_add_test(heavy_one_set LONG heavy SECONDS 310 QUARTERS 8
                   COMMAND ${nemesis} --heavy --nodes 3 --sets 1 --duration 180 --records 100000)
 causeway_add_test(heavy_enrolment LONG heavy SECONDS 300 QUARTERS 8
-                  COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/enrolment_fleet_test.py $<TARGET_FILE:causeway> 5000)
+                  COMMAND ${TEST_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/enrolment_fleet_test.py $<TARGET_FILE:causeway> 5000)
 causeway_add_test(heavy_four_sets LONG heavy SECONDS 170 QUARTERS 8
                   COMMAND ${nemesis} --heavy --nodes 5 --sets 4 --duration 90 --records 50000 --seed 2)
 causeway_add_test(heavy_splits LONG heavy SECONDS 200 QUARTERS 8
@@ -391,11 +391,11 @@ causeway_add_test(heavy_splits LONG heavy SECONDS 200 QUARTERS 8
                           --faults short_outage kill_all full_disk)
 causeway_add_test(heavy_spread LONG heavy SECONDS 130 QUARTERS 8
                   COMMAND ${nemesis} --heavy --nodes 3 --sets 4 --duration 60 --spread --faults short_outage kill_all)
-causeway_add_test(spread_judge COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/spread_judge_test.py)
-causeway_add_test(workers_judge COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/workers_judge_test.py)
+causeway_add_test(spread_judge COMMAND ${TEST_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/spread_judge_test.py)
+causeway_add_test(workers_judge COMMAND ${TEST_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/workers_judge_test.py)
 causeway_add_test(heavy_soak LONG heavy SECONDS 140 QUARTERS 8
                   COMMAND ${nemesis} --soak --duration 60 --splits 1 --faults short_outage kill_all full_disk)
-causeway_add_test(soak_judge LONG heavy COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/soak_judge_test.py)
+causeway_add_test(soak_judge LONG heavy COMMAND ${TEST_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/soak_judge_test.py)
 # They first measure what the machine takes.
 set_tests_properties(heavy_one_set heavy_four_sets heavy_splits heavy_spread heavy_soak PROPERTIES RUN_SERIAL ON)
 

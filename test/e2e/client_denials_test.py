@@ -185,7 +185,7 @@ def test_http_coap_and_websocket():
             device.recv(2048)
 
     def by_websocket():
-        client = paho.Client("browser", transport="websockets")
+        client = paho.Client(client_id="browser", transport="websockets")
         client.username_pw_set("thermo/ws", PASSWORD)
         client.on_connect = lambda *_: client.publish("test", "x", qos=1)
         client.connect(host, WEBSOCKET)

@@ -29,7 +29,7 @@ def install(folder, source=HERE):
     if stamp.exists() and stamp.read_bytes() == lock:
         return folder
     if not (shutil.which("node") and shutil.which("npm")):
-        raise NotInstalled("node or npm is missing: run scripts/deps")
+        raise NotInstalled("node or npm is missing: install Node.js 26")
     for name in ("package.json", "package-lock.json"):
         shutil.copy(source / name, folder / name)
     try:

@@ -6,4 +6,4 @@ add_custom_command(TARGET hot_paths POST_BUILD COMMAND ${CMAKE_OBJCOPY} --strip-
 causeway_built_for(load hot_paths)
 
 causeway_add_test(instructions LONG load SECONDS 15 COMMAND ${checks}/instructions)
-causeway_add_test(instructions_test COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/instructions_test.py)
+causeway_add_test(instructions_test COMMAND ${TEST_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/instructions_test.py)

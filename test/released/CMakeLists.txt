@@ -3,7 +3,7 @@ causeway_test(released_replay_test OPTIMIZED SECONDS 5 SOURCES replay_test.cc DE
 
 function(causeway_released name seconds quarters script)
   causeway_add_test(released_${name} LONG released SECONDS ${seconds} QUARTERS ${quarters} LABELS e2e
-                    COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/${script}_test.py ${ARGN})
+                    COMMAND ${TEST_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/${script}_test.py ${ARGN})
   set_tests_properties(released_${name} PROPERTIES
                        ENVIRONMENT PYTHONPATH=${PROJECT_SOURCE_DIR}/scripts:${PROJECT_SOURCE_DIR}/test/e2e)
 endfunction()

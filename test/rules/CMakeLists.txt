@@ -12,11 +12,11 @@ causeway_test(rules_memory_test SOURCES engine/births_test.cc engine/memory_mode
   DEPS rules_engine absl::strings)
 # The tables of cases in engine/cases; --rewrite writes what the code gives now into them.
 causeway_test(rules_cases_test SOURCES engine/cases_test.cc DEPS rules_engine)
-set(oracle ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/engine/python_oracle_test.py $<TARGET_FILE:causeway>)
+set(oracle ${TEST_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/engine/python_oracle_test.py $<TARGET_FILE:causeway>)
 causeway_add_test(rules_python_oracle_first COMMAND ${oracle} Numbers.test_prices_stay_as_they_are Numbers.test_rounding)
 causeway_add_test(rules_python_oracle LONG rules SECONDS 10 COMMAND ${oracle})
 causeway_add_test(rules_schema_oracle SECONDS 5
-  COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/engine/schema_oracle_test.py $<TARGET_FILE:causeway>)
+  COMMAND ${TEST_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/engine/schema_oracle_test.py $<TARGET_FILE:causeway>)
 # It replaces operator new, which the sanitizers have replaced already.
 if(NOT CAUSEWAY_SANITIZE)
   causeway_test(rules_allocation_test LONG load SOURCES engine/allocation_test.cc DEPS rules_engine)

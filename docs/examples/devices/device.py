@@ -13,7 +13,7 @@ import threading
 import time
 from typing import Any
 
-import paho.mqtt.client as mqtt  # type: ignore[import]
+import paho.mqtt.client as mqtt
 
 parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
 parser.add_argument("--host", default="localhost", help="a name that is in the hub's certificate")
@@ -31,7 +31,7 @@ if "MQTT_PASSWORD" not in os.environ:
 key = f"{options.product}/{options.name}"
 acknowledged = threading.Semaphore(0)
 state = {"fan": "off"}
-not_readings = set()  # by their packet ids
+not_readings: set[int] = set()  # by their packet ids
 
 
 def tell(topic: str, value: Any) -> None:
@@ -77,8 +77,9 @@ def on_publish(_client: Any, _data: Any, packet_id: int, *_: Any) -> None:
 
 
 # Without a clean session, the hub keeps the commands that come while the device is away.
-version = [mqtt.CallbackAPIVersion.VERSION2] if hasattr(mqtt, "CallbackAPIVersion") else []
-device = mqtt.Client(*version, client_id=key, clean_session=False)
+callbacks = getattr(mqtt, "CallbackAPIVersion", None)  # Paho 1 has none.
+version = {"callback_api_version": callbacks.VERSION2} if callbacks else {}
+device = mqtt.Client(client_id=key, clean_session=False, **version)
 device.on_connect, device.on_message, device.on_publish = on_connect, on_message, on_publish
 device.message_callback_add(f"{key}/$shadow/update/delta", on_delta)
 device.message_callback_add(f"{key}/$commands/+/request", on_request)

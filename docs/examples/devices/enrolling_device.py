@@ -16,7 +16,7 @@ import time
 from pathlib import Path
 from typing import Any
 
-import paho.mqtt.client as mqtt  # type: ignore[import]
+import paho.mqtt.client as mqtt
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
@@ -41,11 +41,12 @@ class Connection:
 
     def __init__(self, identity: Path | None) -> None:
         self.received: dict[str, Any] = {}  # the last of each kind
-        version = [mqtt.CallbackAPIVersion.VERSION2] if hasattr(mqtt, "CallbackAPIVersion") else []
-        self.client = mqtt.Client(*version, client_id=DEVICE)
+        callbacks = getattr(mqtt, "CallbackAPIVersion", None)  # Paho 1 has none.
+        version = {"callback_api_version": callbacks.VERSION2} if callbacks else {}
+        self.client = mqtt.Client(client_id=DEVICE, **version)
         self.client.on_connect = lambda _client, _data, _flags, reason, *_: self.received.update(connack=reason)
         self.client.on_message = lambda _client, _data, one: self.received.update({one.topic: one.payload})
-        self.client.tls_set(options.ca, certfile=identity and str(identity))
+        self.client.tls_set(options.ca, certfile=str(identity) if identity else None)
         if not identity:
             self.client.username_pw_set(f"$enrol/{DEVICE}", os.environ["ENROLMENT_SECRET"])
         self.client.connect(options.host, options.port)

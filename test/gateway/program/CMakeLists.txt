@@ -1,8 +1,8 @@
 causeway_add_test(service_unit
-  COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/service_unit_test.py ${PROJECT_SOURCE_DIR})
+  COMMAND ${TEST_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/service_unit_test.py ${PROJECT_SOURCE_DIR})
 
 causeway_add_test(rules_cli_test
-  COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/cli/rules/rules_cli_test.py $<TARGET_FILE:causeway> ${PROJECT_SOURCE_DIR})
+  COMMAND ${TEST_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/cli/rules/rules_cli_test.py $<TARGET_FILE:causeway> ${PROJECT_SOURCE_DIR})
 causeway_test(causeway_root_test
   SOURCES cli/shared/api_url_test.cc serve/access/auth_setup_test.cc config/config_paths_test.cc config/config_test.cc serve/files/config_watch_test.cc serve/process/data_folder_test.cc
           serve/files/kept_files_test.cc serve/check/missing_rights_test.cc serve/process/program_log_test.cc config/rules_directory_test.cc

@@ -9,5 +9,5 @@ causeway_compile_as(causeway_bench_alone cold_test)
 target_link_libraries(causeway_bench_alone PRIVATE gateway_bench)
 foreach(test mosquitto_test faulty_broker_test)
   causeway_add_test(gateway_bench_${test} LONG tools SECONDS 30
-    COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/${test}.py $<TARGET_FILE:causeway_bench_alone>)
+    COMMAND ${TEST_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/${test}.py $<TARGET_FILE:causeway_bench_alone>)
 endforeach()
