@@ -279,6 +279,18 @@ async def test_a_claim_takes_only_a_blank_device():
 
 
 @synchronous
+async def test_a_claim_cannot_take_a_device_that_has_just_connected():
+    hub, doors, claim = with_product("fresh", dialect="aws")
+    for door in doors.est, doors.mqtt, doors.aws:
+        online, left = (add_device(hub, f"fresh/{door.__name__}-{name}") for name in ("online", "left"))
+        with await doors.connect(hub.authorities.root.sign(online), online):
+            await refuses(door, claim, online, (400, 403, 409))
+        assert await doors.works(hub.authorities.root.sign(left), left)
+        await refuses(door, claim, left, (400, 403, 409))
+        assert not states_of(hub, online) and not states_of(hub, left)
+
+
+@synchronous
 async def test_a_claim_has_a_rate_and_can_be_withdrawn():
     hub, doors, claim = with_product("paced")
     other = hub.authorities.other_factory.sign("second batch")

@@ -94,7 +94,8 @@ Api::Api(io::Loop& loop, const ApiOptions& options, const ApiParts& parts, MoreM
                                             parts.routes, parts.questions, &guard_)),
       certificates_(std::make_unique<Certificates>(
           CertificateParts{loop, parts.node, parts.directory, records_,
-                           offload_to_threads(loop, (parts.gateway.shards().size() + 1) / 2)},
+                           offload_to_threads(loop, (parts.gateway.shards().size() + 1) / 2),
+                           parts.questions},
           parts.routes, parts.log,
           [warn = parts.warn](std::string_view line) { warn(std::string(line)); })) {
     add_routes(options.version);

@@ -190,6 +190,17 @@ LoopSays loop_finds_devices(net::Connections& all, const ClientQuestion& asked) 
     return says;
 }
 
+// The devices that have connected, though their sets may not have stored that yet.
+LoopSays loop_has_just_seen(net::Shard& shard, const ClientQuestion& asked) {
+    LoopSays says;
+    for (const std::string& key : asked.ids) {
+        if (shard.seen_reports().holds(key)) {
+            says.devices.emplace_back(key, "");
+        }
+    }
+    return says;
+}
+
 LoopSays loop_lists(net::Connections& all, const ClientQuestion& asked) {
     LoopSays says;
     if (!asked.node.empty() && asked.node != asked.own_node) {
@@ -309,7 +320,8 @@ Events events_of_sets(const router::Qos0Refusals& refusals, LoopAnswerer answere
                                                             : Events{};
 }
 
-void ask_loops(io::Loop& loop, net::Gateway& gateway, LoopAnswerer answerer, ClientQuestion asked,
+// `answerer` is called with each shard, on its loop.
+void ask_loops(io::Loop& loop, net::Gateway& gateway, auto answerer, ClientQuestion asked,
                api::Questions::Reply reply) {
     const auto question = std::make_shared<const ClientQuestion>(std::move(asked));
     const auto all = gather<std::vector<LoopSays>>(
@@ -319,7 +331,7 @@ void ask_loops(io::Loop& loop, net::Gateway& gateway, LoopAnswerer answerer, Cli
         });
     for (const auto& shard : gateway.shards()) {
         shard->loop().post([&loop, &shard, answerer, question, held = all]() mutable {
-            LoopSays says = answerer(shard->connections(), *question);
+            LoopSays says = answerer(*shard, *question);
             // Moved, so that the reply ends on its own thread.
             loop.post([answers = std::move(held), one = std::move(says)]() mutable {
                 answers->whole.push_back(std::move(one));
@@ -342,7 +354,10 @@ void answer_about_clients(io::Loop& loop, api::Questions& questions, net::Gatewa
             ClientQuestion asked = blank;
             if (read_client_question(details, asked)) {
                 asked.of_sets = events_of_sets(qos0_refusals, answerer, asked);
-                ask_loops(loop, gateway, answerer, std::move(asked), std::move(reply));
+                const auto of_shard = [answerer](net::Shard& shard, const ClientQuestion& one) {
+                    return answerer(shard.connections(), one);
+                };
+                ask_loops(loop, gateway, of_shard, std::move(asked), std::move(reply));
             } else {
                 reply("{}");
             }
@@ -356,6 +371,14 @@ void answer_about_clients(io::Loop& loop, api::Questions& questions, net::Gatewa
     add("client-history", loop_remembers);
     add("client-refusals", loop_refused);
     add("client-denials", loop_denied);
+    questions.add("device-just-seen", [&loop, &gateway, blank](std::string_view details,
+                                                               api::Questions::Reply reply) {
+        if (ClientQuestion asked = blank; read_client_question(details, asked)) {
+            ask_loops(loop, gateway, loop_has_just_seen, std::move(asked), std::move(reply));
+        } else {
+            reply("{}");
+        }
+    });
 }
 
 }  // namespace causeway::sessions

@@ -104,6 +104,15 @@ void SeenReports::on_result(const CommandTag& tag, std::optional<ResultCode> cod
     reports.due_at = now + (is_behind ? short_pause : kPauseMs);
 }
 
+// After a split the note may still be with the former set.
+bool SeenReports::holds(std::string_view key) const {
+    return std::ranges::any_of(sets_, [key](const auto& set) {
+        return set.second.waiting.contains(key) ||
+               std::ranges::any_of(set.second.in_flight,
+                                   [key](const auto& sent) { return sent.first == key; });
+    });
+}
+
 MonoMs SeenReports::deadline() const {
     MonoMs first = 0;
     for (const auto& [set, reports] : sets_) {

@@ -63,6 +63,8 @@ public:
 
     // When send() is wanted, which may be in the past; 0: not before the next note or result.
     [[nodiscard]] MonoMs deadline() const;
+    // Whether a note of this device waits or is in flight.
+    [[nodiscard]] bool holds(std::string_view key) const;
     // Whether nothing waits and nothing is in flight.
     [[nodiscard]] bool idle() const { return waiting_ == 0 && commands_in_flight_ == 0; }
     [[nodiscard]] bool hurries() const { return hurries_; }

@@ -14,6 +14,11 @@ std::uint64_t with_socket(std::uint64_t connections, const Submitter& submitter)
     return connections - std::min<std::uint64_t>(connections, submitter.pacing().closes);
 }
 
+// Of all protocols.
+std::uint64_t all_connections(const ShardStatus& status, const Guest& guest) {
+    return status.connections + (guest.driver != nullptr ? guest.driver->connection_count() : 0);
+}
+
 }  // namespace
 
 Shard::Shard(const ShardOptions& options, identity::SlowWorkers& workers,
@@ -81,7 +86,7 @@ void Shard::end_turn() {
             if (guest_.driver != nullptr) {
                 guest_.driver->shut_down([this] { on_released(); });
             }
-            const bool is_over = connection_count() == 0 && seen_.reports().idle();
+            const bool is_over = all_connections(status_, guest_) == 0 && seen_.reports().idle();
             shut_down_.grace.start(is_over ? 0 : shut_down_.grace_ms);
         }
     }
@@ -89,7 +94,7 @@ void Shard::end_turn() {
     queues_.end_turn();
     submitter_->flush();
     trimmer_.end_turn();
-    memberships().count_open(with_socket(connection_count(), *submitter_));
+    memberships().count_open(with_socket(all_connections(status_, guest_), *submitter_));
 }
 
 void Shard::recheck(TrustChange change) {
@@ -117,7 +122,7 @@ void Shard::accept(io::AnyStreamPtr stream, const transport::Listener& listener,
 }
 
 void Shard::let_in(transport::Lobby::Guest guest) {
-    if (memberships().count_open(with_socket(connection_count(), *submitter_) + 1) >
+    if (memberships().count_open(with_socket(all_connections(status_, guest_), *submitter_) + 1) >
         options_.connections_max) {
         refuse(guest, history::Cause::kNodeFull);
         return;
@@ -128,10 +133,6 @@ void Shard::let_in(transport::Lobby::Guest guest) {
     }
     ++status_.accepted;
     connections_.add(std::move(guest));
-}
-
-std::uint64_t Shard::connection_count() const {
-    return status_.connections + (guest_.driver != nullptr ? guest_.driver->connection_count() : 0);
 }
 
 void Shard::refuse(const transport::Lobby::Guest& guest, history::Cause cause) {
@@ -170,8 +171,8 @@ void Shard::on_attempt(std::uint64_t nonce) {
 
 void Shard::on_released() {
     trimmer_.count();
-    memberships().count_open(with_socket(connection_count(), *submitter_));
-    if (!connections_.reads() && connection_count() == 0 && seen_.reports().idle()) {
+    memberships().count_open(with_socket(all_connections(status_, guest_), *submitter_));
+    if (!connections_.reads() && all_connections(status_, guest_) == 0 && seen_.reports().idle()) {
         shut_down_.grace.start(0);
     }
 }

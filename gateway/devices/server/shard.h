@@ -71,6 +71,7 @@ public:
 
     [[nodiscard]] io::Loop& loop() { return loop_; }
     [[nodiscard]] Connections& connections() { return connections_; }
+    [[nodiscard]] const SeenReports& seen_reports() const { return seen_.reports(); }
     [[nodiscard]] identity::Memberships& memberships() { return authenticator_.memberships(); }
     // Before the loop runs.
     [[nodiscard]] Guest& guest() { return guest_; }
@@ -115,8 +116,6 @@ private:
     void refuse(const transport::Lobby::Guest& guest, history::Cause cause);
     // Null: it is not open any more.
     [[nodiscard]] transport::Channel* channel(std::uint64_t nonce) const;
-    // Of all protocols.
-    [[nodiscard]] std::uint64_t connection_count() const;
     void on_released();
     void end_turn();
 

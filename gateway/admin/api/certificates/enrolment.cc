@@ -1,10 +1,14 @@
 #include "gateway/admin/api/certificates/enrolment.h"
 
+#include <algorithm>
 #include <utility>
+#include <vector>
 
 #include "certs/cluster_trust.h"
+#include "core/base/digits.h"
 #include "gateway/admin/api/certificates/record_jobs.h"
 #include "gateway/admin/api/devices/revoked_records.h"
+#include "gateway/admin/api/nodes/questions.h"
 #include "gateway/http/system.h"
 
 namespace causeway::api {
@@ -132,9 +136,28 @@ void Enrolment::name_device(std::string_view asked) {
     } else if (auto refusal = auth::check_applicant(applicant, *parts_.directory.catalogue(),
                                                     request_.host, now_s())) {
         refuse(std::move(*refusal));
+    } else if (applicant.kind == auth::Applicant::Kind::kClaim && parts_.questions != nullptr) {
+        ask_gateways();
     } else {
         read_device();
     }
+}
+
+// A gateway holds its note of a login until the set has stored it. So a login that no gateway
+// reports here is in the record that is read afterwards. A node that is down stops no claim.
+void Enrolment::ask_gateways() {
+    const std::string key = request_.applicant.key();
+    const auto has_seen = [key](const NodeSays& says) {
+        const Json json = parse_json(says.text.value_or("{}"));
+        return json.contains("devices") && json.at("devices").contains(key);
+    };
+    const Json asked{{"ids", Json::array_t(1, to_base64(key))}};
+    parts_.questions->ask_all(
+        "device-just-seen", asked.dump(),
+        [has_seen, self = shared_from_this()](const std::vector<NodeSays>& all) {
+            self->is_just_seen_ = std::ranges::any_of(all, has_seen);
+            self->read_device();
+        });
 }
 
 // A deletion writes its bar first, so whoever finds no device finds the bar.
@@ -170,7 +193,7 @@ void Enrolment::read_device() {
         }
         self->device_ = std::move(*device);
         self->device_revision_ = found.record.revision;
-        self->decide({&self->device_, found.last_seen_s != 0, false});
+        self->decide({&self->device_, self->is_just_seen_ || found.last_seen_s != 0, false});
     });
 }
 

@@ -33,6 +33,7 @@ private:
     void read_unbound();
     // Effect: a claim gets the name of its device, and the device is read.
     void name_device(std::string_view asked);
+    void ask_gateways();
     void read_device();
     void decide(const auth::DeviceStanding& standing);
     // Effect: certificate_ is a new one, and `then` is called.
@@ -57,6 +58,7 @@ private:
     auth::Device device_;  // as it was read, or a new one
     std::uint64_t device_revision_ = 0;
     int readings_ = 0;
+    bool is_just_seen_ = false;  // by a gateway that has not told the device's set yet
 };
 
 }  // namespace causeway::api

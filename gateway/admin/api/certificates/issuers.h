@@ -20,6 +20,8 @@
 
 namespace causeway::api {
 
+class Questions;
+
 // What the parts of this module work on. All must outlive them.
 struct CertificateParts {
     io::Loop& loop;
@@ -27,6 +29,7 @@ struct CertificateParts {
     const registry::Directory& directory;
     RecordClient& records;
     Offload offload;  // for signing
+    Questions* questions;  // null: there is no gateway to ask
 };
 
 class Issuers {

@@ -201,6 +201,19 @@ TEST_F(SeenReportsTest, ALoopThatEndsWaitsOnlyForSetsThatAnswer) {
     EXPECT_EQ(reports_.dropped(), DevicesSeen::kDevicesMax + 1);
 }
 
+TEST_F(SeenReportsTest, ANoteIsHeldUntilItsSetHasStoredIt) {
+    reports_.note("a/1", now_);
+    EXPECT_TRUE(reports_.holds("a/1"));
+    EXPECT_FALSE(reports_.holds("a/2"));
+    pass(1'000);
+    EXPECT_TRUE(reports_.holds("a/1"));
+    answer(1, std::nullopt);
+    EXPECT_TRUE(reports_.holds("a/1"));
+    pass(1'000);
+    answer(1);
+    EXPECT_FALSE(reports_.holds("a/1"));
+}
+
 TEST_F(SeenReportsTest, WhatWaitsIsBounded) {
     note_fleet(SeenReports::kWaitingMax + 2);
     note_fleet(1);
