@@ -415,6 +415,29 @@ async def test_an_old_list_arms_no_secret_again():
 
 
 @synchronous
+async def test_an_old_list_brings_no_deleted_device_back():
+    hub, doors, claim = with_product("scrapped")
+    file = hub.folder / "scrapped.csv"
+    file.write_text("product,name\n" + "".join(f"scrapped,d{number}\n" for number in range(100)))
+
+    def import_list(*flags):
+        return subprocess.run([PROGRAM, "device", "import", file, *flags, *api_of(hub)], capture_output=True)
+    assert import_list().returncode == 0
+    for name in "d1", "d2":
+        ask(hub, "DELETE", f"/v1/devices/scrapped/{name}")
+    for flags in [], ["--replace"]:
+        again = import_list(*flags)
+        assert again.returncode != 0 and b"causeway device allow" in again.stdout + again.stderr, again
+        assert hub.get("/v1/devices/scrapped/d1")[0] == 404
+        await refuses(doors.est, claim, "scrapped/d1")
+    ask(hub, "POST", "/v1/devices/scrapped/d1/allow", {})
+    add_device(hub, "scrapped/d2")
+    assert import_list().returncode == import_list("--replace").returncode == 0
+    for name in "d1", "d2", "d99":
+        await enrol(doors.est, claim, f"scrapped/{name}")
+
+
+@synchronous
 async def test_a_broken_file_holds_up_no_revocation_and_hides_no_issuer():
     with IssuingHub() as hub:
         hub.add_product("p")

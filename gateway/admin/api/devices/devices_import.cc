@@ -1,13 +1,17 @@
 // Many devices in one request, a JSON object a line. Each is one command; the request is answered
 // when the last of them is applied.
 #include <algorithm>
+#include <functional>
 #include <map>
+#include <memory>
+#include <optional>
 #include <utility>
 
 #include "core/base/concat.h"
 #include "gateway/access/auth/repeated_key.h"
 #include "gateway/admin/api/devices/device_passwords.h"
 #include "gateway/admin/api/devices/devices_api.h"
+#include "gateway/admin/api/devices/revoked_records.h"
 #include "gateway/admin/api/documents/secrets.h"
 #include "gateway/http/json_body.h"
 
@@ -19,6 +23,38 @@ constexpr std::size_t kFailuresMax = 100;  // listed of a request; all are count
 // what may be asked at once (Records::kRecordReadsMax).
 constexpr std::size_t kReadsMax = 32;
 constexpr std::string_view kIsThereAlready = "is there already, with other content";
+
+// Whether a deletion bars the device. Only then an import pays for reading the side record.
+bool may_be_barred(const registry::Directory& directory, const auth::Device& device) {
+    const auto product = directory.catalogue()->product(device.product);
+    return product != nullptr &&
+           (product->enrolment != auth::EnrolmentRules() || product->register_on_connect);
+}
+
+// A list that is imported again must not bring back a device that was deleted since. `take` gets
+// the refusal, if there is one. The bar counts only while the device has no record.
+void check_import_bar(RecordClient& records, const std::string& key,
+                      absl::AnyInvocable<void(std::optional<io::HttpResponse>)> take) {
+    read_revoked(
+        records, key,
+        [&records, key, told = std::move(take)](std::optional<RevokedOfDevice> side) mutable {
+            if (!side || !side->barred) {
+                told(side ? std::nullopt : std::optional(unavailable()));
+                return;
+            }
+            records.find(key, [done = std::move(told)](const RecordsFound* found) mutable {
+                if (found == nullptr) {
+                    done(unavailable());
+                } else if (found->records.empty()) {
+                    done(error(403,
+                               "it was deleted, and an import does not let it return: take this "
+                               "line out, or use causeway device allow"));
+                } else {
+                    done(std::nullopt);
+                }
+            });
+        });
+}
 
 }  // namespace
 
@@ -52,7 +88,9 @@ private:
     std::map<std::string, std::size_t> by_client_id_;
 };
 
-struct DevicesApi::Import {
+struct DevicesApi::Import : std::enable_shared_from_this<Import> {
+    using Compare = std::function<void(auth::Device wanted, std::string clear_password)>;
+
     Import(io::HttpResponder to, std::string lines)
         : responder(std::move(to)), body(std::move(lines)) {}
     io::HttpResponder responder;
@@ -74,6 +112,8 @@ struct DevicesApi::Import {
     Json secrets = Json::array();
     FirstLines first_lines;
 
+    // Effect: stores the device without reading first. If one is there, `compare` takes over.
+    void create(DevicesApi& api, auth::Device device, std::size_t number, Compare compare);
     // Effect: notes the device. If an earlier line has its key or its client id, it is a failure.
     bool repeats(const auth::Device& device, std::size_t number) {
         const std::string repeated = first_lines.note(device, number);
@@ -99,6 +139,10 @@ struct DevicesApi::Import {
         if (!secret.empty()) {
             secrets.push_back(Json{{"key", key}, {password ? "password" : "secret", secret}});
         }
+    }
+    void add_refusal(std::size_t number, std::string_view key, const io::HttpResponse& answer) {
+        again += answer.status == 503 ? 1 : 0;
+        add_failure(number, key, text_under(parse_json(answer.body), "error"));
     }
     [[nodiscard]] bool over() const { return at >= body.size() && under_way == 0; }
 };
@@ -193,6 +237,45 @@ void DevicesApi::go_on(const std::shared_ptr<Import>& import) {
     import->responder.respond(std::move(response));
 }
 
+void DevicesApi::Import::create(DevicesApi& api, auth::Device device, std::size_t number,
+                                Compare compare) {
+    const std::string key = device.key();
+    device.incarnation = new_device_incarnation();
+    std::string secret;
+    if (generate == Generate::kSecret && device.secrets.empty()) {
+        secret = new_secret();
+        device.secrets.push_back({secret, 0});
+    }
+    const std::string value = auth::encode(device);
+    if (value.size() > kLargeRecordValueBytesMax) {
+        add_failure(number, key, "too large: a device is at most 64 KiB as it is stored");
+        return;
+    }
+    ++under_way;
+    auto stored = [&api, import = shared_from_this(), number, key, compare = std::move(compare),
+                   secret = std::move(secret),
+                   wanted = std::move(device)](const RecordClient::Outcome& outcome) {
+        --import->under_way;
+        if (outcome.may_be_done()) {
+            import->add_secret(key, secret, false);
+        }
+        if (outcome.code == ResultCode::kOk) {
+            import->add_done(key, Replacement::Effect::kCreated);
+        } else if (outcome.code == ResultCode::kConflict && secret.empty()) {
+            compare(wanted, {});
+            return;
+        } else if (outcome.code == ResultCode::kConflict) {
+            import->add_failure(number, key, kIsThereAlready);
+        } else {
+            import->again += outcome.code ? 0 : 1;
+            import->add_failure(number, key,
+                                text_under(parse_json(refusal_of(outcome).body), "error"));
+        }
+        api.settle(import);
+    };
+    api.records_.put({key, kNoRecord, value}, std::move(stored));
+}
+
 void DevicesApi::submit(const std::shared_ptr<Import>& import, std::string_view line,
                         std::size_t number) {
     std::string password;
@@ -223,39 +306,25 @@ void DevicesApi::submit(const std::shared_ptr<Import>& import, std::string_view 
         compare(std::move(*device), std::move(password));
         return;
     }
-    device->incarnation = new_device_incarnation();
-    std::string secret;
-    if (generate == Generate::kSecret && device->secrets.empty()) {
-        secret = new_secret();
-        device->secrets.push_back({secret, 0});
-    }
-    const std::string value = auth::encode(*device);
-    if (value.size() > kLargeRecordValueBytesMax) {
-        import->add_failure(number, key, "too large: a device is at most 64 KiB as it is stored");
+    if (!may_be_barred(directory_, *device)) {
+        import->create(*this, std::move(*device), number, compare);
         return;
     }
+    // Only the read takes one of the kReadsMax places, so the puts still go in large batches.
     ++import->under_way;
-    records_.put({key, kNoRecord, value}, [this, import, number, key, compare,
-                                           secret = std::move(secret), wanted = std::move(*device)](
-                                              const RecordClient::Outcome& outcome) {
-        --import->under_way;
-        if (outcome.may_be_done()) {
-            import->add_secret(key, secret, false);
-        }
-        if (outcome.code == ResultCode::kOk) {
-            import->add_done(key, Replacement::Effect::kCreated);
-        } else if (outcome.code == ResultCode::kConflict && secret.empty()) {
-            compare(wanted, {});
-            return;
-        } else if (outcome.code == ResultCode::kConflict) {
-            import->add_failure(number, key, kIsThereAlready);
-        } else {
-            import->again += outcome.code ? 0 : 1;
-            import->add_failure(number, key,
-                                text_under(parse_json(refusal_of(outcome).body), "error"));
-        }
-        settle(import);
-    });
+    ++import->replacements;
+    check_import_bar(
+        records_, key,
+        [this, import, number, compare, wanted = std::move(*device)](auto refusal) mutable {
+            --import->under_way;
+            --import->replacements;
+            if (refusal) {
+                import->add_refusal(number, wanted.key(), *refusal);
+            } else {
+                import->create(*this, std::move(wanted), number, compare);
+            }
+            settle(import);
+        });
 }
 
 void DevicesApi::submit_over(const std::shared_ptr<Import>& import, std::string_view line,
@@ -308,14 +377,19 @@ void DevicesApi::submit_replacement(const std::shared_ptr<Import>& import,
         } else if (answer.status == 409 && !import->replace && !self.client_id_refused) {
             import->add_failure(number, key, kIsThereAlready);
         } else {
-            import->again += answer.status == 503 ? 1 : 0;
-            import->add_failure(number, key, text_under(parse_json(answer.body), "error"));
+            import->add_refusal(number, key, answer);
         }
         settle(import);
     };
     ++import->under_way;
     ++import->replacements;
-    replace(replacement);
+    if (!may_be_barred(directory_, replacement->device)) {
+        replace(replacement);
+        return;
+    }
+    check_import_bar(records_, replacement->device.key(), [this, replacement](auto refusal) {
+        refusal ? replacement->done(*replacement, std::move(*refusal)) : replace(replacement);
+    });
 }
 
 // One line is done: reads more if that was what it waited for, and answers behind the last.
