@@ -590,6 +590,25 @@ async def test_renewal_is_announced_and_may_be_late():
 
 
 @synchronous
+async def test_a_clock_that_is_ahead_takes_nothing_off_the_list_for_good():
+    with IssuingHub().with_clock() as hub:
+        hub.add_product("p", enrolment={"days": 10})
+        stolen, file = await hub.enrolled("p/d"), hub.folder / "issuer.crl"
+
+        def listed():
+            file.unlink(missing_ok=True)
+            output_of(PROGRAM, "issuer", "crl", "-o", file, *api_of(hub))
+            return [one.serial_number for one in x509.load_der_x509_crl(file.read_bytes())]
+        ask(hub, "POST", "/v1/devices/p/d/revoke", {})
+        assert listed() == [stolen.serial]
+        hub.clock.set(20 * DAY_S)
+        ask(hub, "POST", "/v1/devices/p/d/revoke", {})  # This writes the device's entries again.
+        assert not listed()
+        hub.clock.set(0)
+        assert listed() == [stolen.serial]
+
+
+@synchronous
 async def test_a_backup_has_the_certificates_and_no_key():
     with IssuingHub() as old:
         _, _, claim = with_product("saved", old)

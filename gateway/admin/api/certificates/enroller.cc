@@ -5,7 +5,6 @@
 #include "core/base/hash.h"
 #include "gateway/admin/api/certificates/enrolment.h"
 #include "gateway/admin/api/certificates/record_jobs.h"
-#include "gateway/admin/api/devices/revoked_records.h"
 #include "gateway/http/system.h"
 
 namespace causeway::api {
@@ -162,24 +161,15 @@ void Enroller::sweep() {
     }
     auto erasing = std::make_shared<std::size_t>(0);
     const auto erase_if_ended = [this, erasing, now = now_s()](const Record& record) {
-        bool has_ended = false;
-        if (record.key.starts_with(kUnboundRecordPrefix)) {
-            const auto unbound = decode_unbound(record.value);
-            has_ended = unbound && unbound->made_s + kOwnershipTokenS < now;
-        } else {
-            RevokedOfDevice revoked = decode_revoked(record.value);
-            revoked.add({}, {}, now);
-            has_ended = revoked.empty();
-        }
+        const auto unbound = decode_unbound(record.value);
+        const bool has_ended = unbound && unbound->made_s + kOwnershipTokenS < now;
         if (has_ended && *erasing < kSweptAtOnceMax) {
             ++*erasing;
             parts_.records.erase({record.key, record.revision},
                                  [erasing](const RecordClient::Outcome&) { --*erasing; });
         }
     };
-    for (const std::string_view prefix : {kUnboundRecordPrefix, kRevokedRecordPrefix}) {
-        scan_all_sets(parts_.records, std::string(prefix), erase_if_ended, [](bool) {});
-    }
+    scan_all_sets(parts_.records, std::string(kUnboundRecordPrefix), erase_if_ended, [](bool) {});
 }
 
 }  // namespace causeway::api

@@ -18,6 +18,8 @@ namespace {
 
 using registry::IssuerBook;
 
+// A list names a certificate for a while after its end («RFC 5280» §3.3).
+constexpr std::uint64_t kListedAfterEndS = std::uint64_t{7} * 86'400;
 constexpr std::size_t kIssuersMax = 16;
 constexpr std::uint64_t kAnnounceEveryMs = 100;
 constexpr std::uint64_t kAnnounceAgainMs = 2'000;
@@ -272,9 +274,9 @@ void Issuers::make_list(const certs::Issuer& issuer,
         Result<std::string> der{};
     };
     auto job = std::make_shared<Making>(Making{{}, std::move(take)});
-    const auto collect = [job, id = issuer.facts().id](const Record& record) {
+    const auto collect = [job, id = issuer.facts().id, now = now_s()](const Record& record) {
         for (const RevokedOfDevice::Entry& one : decode_revoked(record.value).entries) {
-            if (one.certificate.issuer == id) {
+            if (one.certificate.issuer == id && now <= one.certificate.ends_s + kListedAfterEndS) {
                 job->entries.push_back(
                     {one.certificate.serial, static_cast<std::int64_t>(one.revoked_s), one.reason});
             }

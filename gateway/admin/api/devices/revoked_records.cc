@@ -16,8 +16,6 @@ namespace {
 
 constexpr std::size_t kRevokedOfDeviceMax = 256;
 constexpr int kRevokedTries = 4;
-// A list names a certificate for a while after its end («RFC 5280» §3.3).
-constexpr std::uint64_t kListedAfterEndS = 7 * auth::kSecondsOfDay;
 
 // A device's key may be too long, and its slash would make the record that of an owner.
 std::string revoked_key(const std::string& device_key) {
@@ -171,9 +169,7 @@ void RevokedOfDevice::add(std::span<const auth::IssuedCertificate> certificates,
             entries.push_back({certificate, now_s, std::string(reason)});
         }
     }
-    std::erase_if(entries, [now_s](const Entry& one) {
-        return one.certificate.ends_s + kListedAfterEndS < now_s;
-    });
+    // None goes because of its date, since this node's clock may be ahead.
     while (entries.size() > kRevokedOfDeviceMax) {
         entries.erase(entries.begin());
     }

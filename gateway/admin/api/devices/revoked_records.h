@@ -30,7 +30,7 @@ struct RevokedOfDevice {
     bool barred = false;  // It counts only while the device has no record.
     std::vector<Entry> entries;
 
-    // Effect: has those of the certificates that it lacks, and forgets what has ended.
+    // Effect: has those of the certificates that it lacks, and forgets the oldest of too many.
     void add(std::span<const auth::IssuedCertificate> certificates, std::string_view reason,
              std::uint64_t now_s);
     [[nodiscard]] bool empty() const { return !barred && entries.empty(); }
