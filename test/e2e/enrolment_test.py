@@ -357,6 +357,24 @@ async def test_a_deleted_or_revoked_device_stays_out_until_it_is_allowed():
 
 
 @synchronous
+async def test_a_second_revocation_says_that_it_is_one():
+    hub, doors, _ = with_product("twice")
+    await hub.enrolled("twice/own")
+    foreign = hub.authorities.other_factory.sign(add_device(hub, "twice/foreign"))
+    assert await doors.works(foreign, "twice/foreign")
+    wait_until("it is seen", lambda: "certificate_ends_s" in hub.read("/v1/devices/twice/foreign"), PATIENCE_S)
+    first, second = (ask(hub, "POST", "/v1/devices/twice/own/revoke", {}) for _ in range(2))
+    assert len(first["revoked"]) == 1 and not first["revoked_before"], first
+    assert not second["revoked"] and second["revoked_before"] == first["revoked"], second
+    assert ask(hub, "POST", "/v1/devices/twice/foreign/revoke", {})["other"] == foreign.fingerprint
+    await shut_out(doors, foreign, "twice/foreign")
+    for device, name in ("twice/own", first["revoked"][0]), ("twice/foreign", foreign.fingerprint):
+        said = output_of(PROGRAM, "device", "revoke", device, "--yes", *api_of(hub))
+        line, = (one for one in said.splitlines() if name in one)
+        assert line.startswith("already revoked: "), said
+
+
+@synchronous
 async def test_a_record_for_each_device_that_connects():
     hub, doors, _ = with_product("listed", enrolment={"enabled": False})
     own, nameless = hub.authorities.other_factory.sign("listed/d"), hub.authorities.other_factory.sign("nobody")

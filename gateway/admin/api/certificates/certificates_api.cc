@@ -135,7 +135,8 @@ CertificatesApi::CertificatesApi(CertificateParts parts, Routes& routes)
          "{key! secret! until_s!:int warning}", "{days:1..3650}"},
         {"POST /v1/devices/{product}/{device}/revoke", kEdit,
          of_device(&CertificatesApi::revoke_of_device), "Revoke a device's certificates",
-         "{key! revoked!:[text] other barred!:bool}", "{serial reason}"},
+         "{key! revoked!:[text] revoked_before!:[text] other other_before barred!:bool}",
+         "{serial reason}"},
         {"POST /v1/devices/{product}/{device}/allow", kEdit, of_device(&CertificatesApi::allow),
          "Allow a device to enrol again", "{key! was_barred!:bool}", "{}"},
         {"GET /v1/revocations?limit", kReader,
@@ -258,7 +259,11 @@ void CertificatesApi::revoke(Revocation revocation, io::HttpResponder responder)
             revoke_in_records(std::move(asked), std::move(device), std::move(to));
             return;
         }
-        asked.answer["other"] = other.fingerprint;
+        // It is stored again all the same, since this node may not have heard of a removal yet.
+        const control::Documents::key_type document{registry::kRevocationDocuments,
+                                                    other.fingerprint};
+        const bool was_revoked = parts_.directory.documents()->contains(document);
+        asked.answer[was_revoked ? "other_before" : "other"] = other.fingerprint;
         revoke_single(other, asked.reason,
                       [this, asked, device, told = std::move(to)](auto refusal) mutable {
                           refusal ? told.respond(std::move(*refusal))
@@ -284,11 +289,15 @@ void CertificatesApi::revoke_in_records(Revocation revocation, auth::Device devi
         to.respond(outcome.code == ResultCode::kOk ? answer : refusal_of(outcome));
     };
     const auto change = [revoked, asked](auth::Device& held) {
+        const auth::Enrolled before = held.enrolled;
         *revoked = auth::revoke_issued(held.enrolled, asked->serial);
-        asked->answer.update(
-            {{"key", asked->key}, {"revoked", Json::array()}, {"barred", held.enrolled.barred}});
+        asked->answer.update({{"key", asked->key},
+                              {"revoked", Json::array()},
+                              {"revoked_before", Json::array()},
+                              {"barred", held.enrolled.barred}});
         for (const auth::IssuedCertificate& one : *revoked) {
-            asked->answer["revoked"].push_back(one.serial);
+            const bool is_old = std::ranges::contains(before.certificates, one);
+            asked->answer[is_old ? "revoked_before" : "revoked"].push_back(one.serial);
         }
     };
     change_device(

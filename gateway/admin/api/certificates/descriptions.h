@@ -38,8 +38,10 @@ Request:
 - `reason`: A reason of RFC 5280, such as `keyCompromise`. The default is `unspecified`.
 
 Answer:
-- `revoked`: The serial numbers, also of those that were revoked before.
+- `revoked`: The serial numbers of those that this request has revoked.
+- `revoked_before`: The serial numbers of those that were revoked already.
 - `other`: The fingerprint of the other CA's certificate.
+- `other_before`: It replaces `other` if that certificate was revoked already.
 
 Statuses:
 - 404: There is no such device or certificate.

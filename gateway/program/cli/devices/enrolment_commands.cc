@@ -89,7 +89,9 @@ int revoke_certificates(const Call& call) {
     if (answer.is_null()) {
         return 2;
     }
-    const int code = answer.at("revoked").empty() && !answer.contains("other") ? 1 : 0;
+    const Json before = answer.value("revoked_before", Json::array());
+    const bool has_other = answer.contains("other") || answer.contains("other_before");
+    const int code = answer.at("revoked").empty() && before.empty() && !has_other ? 1 : 0;
     if (call.json) {
         print_answer(answer);
         return code;
@@ -98,6 +100,11 @@ int revoke_certificates(const Call& call) {
     if (answer.contains("other")) {
         std::cout << "revoked the certificate of another CA with the fingerprint "
                   << cell(answer, "other") << "\n";
+    }
+    display::print_lines(before, "already revoked: ");
+    if (answer.contains("other_before")) {
+        std::cout << "already revoked: the certificate of another CA with the fingerprint "
+                  << cell(answer, "other_before") << "\n";
     }
     if (code != 0) {
         std::cout << "Nothing was revoked: the hub knows of no such certificate.\n";
