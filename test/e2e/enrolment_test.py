@@ -517,6 +517,18 @@ async def test_bad_requests_get_clear_refusals():
 
 
 @synchronous
+async def test_an_oversized_est_request_is_refused_in_plain_text():
+    hub, doors, _ = with_product("bulky")
+    secret = hub.new_device("bulky/d")
+    for proof, operation, size in (secret, "simpleenroll", (16 << 10) + 1), (None, "label/simplereenroll", 64 << 10):
+        status, headers, body = await doors.http("POST", f"/.well-known/est/{operation}", proof, b"A" * size)
+        assert status == 413 and headers["content-type"].startswith("text/plain") and b"16 KiB" in body, (headers, body)
+    status, _, body = await doors.http("POST", "/v1/register", None, b"A" * 20_000)
+    assert status == 413 and json.loads(body)["code"] == "too_large", body
+    await enrol(doors.est, secret, "bulky/d")
+
+
+@synchronous
 async def test_a_request_gets_no_other_name_and_no_rights():
     hub, doors, claim = with_product("greedy", dialect="aws")
     victim = await hub.enrolled("greedy/victim")

@@ -95,6 +95,13 @@ void enrol_by_est(Call& call, const auth::Catalogue& catalogue, Enroller& enroll
     auth::EnrolmentRequest request{
         auth::EnrolmentRequest::Kind::kSign, applicant.value_or(auth::Applicant()),
         io::normal_address(host).value_or(host), std::move(call.request.body)};
+    if (request.signing_request.size() > certs::kSigningRequestBytesMax) {
+        const EnrolmentRefusal refusal{413, "too_large",
+                                       "the request is too large: it may have 16 KiB"};
+        enroller.note_refusal(request, refusal);
+        call.responder.respond(est_refusal(refusal));
+        return;
+    }
     if (!applicant) {
         const EnrolmentRefusal refusal{
             401, "no_credentials",

@@ -17,7 +17,9 @@ namespace causeway::api {
 namespace {
 
 constexpr std::string_view kPath = "/v1/register";
-constexpr std::size_t kBodyBytesMax = 16U << 10U;  // A signing request may have that many.
+constexpr std::size_t kBodyBytesMax = 16U << 10U;
+// The server reads more than any route takes, so that EST can refuse it in its own form.
+constexpr std::size_t kBodyBytesReadMax = 64U << 10U;
 // Above the first number, idle connections are closed, so a client that leaks them blocks nobody.
 constexpr std::size_t kConnectionsMax = 1'024;
 constexpr std::size_t kSpareRegistrants = 256;
@@ -59,7 +61,7 @@ Result<std::unique_ptr<RegisterApi>> RegisterApi::open(io::Loop& loop,
     http.port = options.port;
     http.tls = options.tls;
     http.describes_peers = true;
-    http.limits.body_bytes_max = kBodyBytesMax;
+    http.limits.body_bytes_max = kBodyBytesReadMax;
     http.connections_max = kConnectionsMax;
     http.connections_spare = kSpareRegistrants;
     http.request_timeout_ms = kTimeoutMs;
@@ -88,6 +90,10 @@ void RegisterApi::handle(Call& call) {
     if (!admit(call.peer)) {
         ++counters_.limited;
         responder.respond(error(429, "too many requests from this address"));
+        return;
+    }
+    if (request.body.size() > kBodyBytesMax) {
+        responder.respond(error(413, "the body is too large: it may have 16 KiB"));
         return;
     }
     const Json json = parse_json(request.body);
