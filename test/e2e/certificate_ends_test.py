@@ -20,7 +20,7 @@ from openssl_pki import DAY_S, Certificate, der, openssl, put
 from ports import reserved_port
 from raw_client import connect_packet
 from released.shadows import HASH, PASSWORD
-from revocation_test import Site, admitted
+from revocation_test import Site, admitted, certify
 from runner import chosen_tests, run_tests
 from shadows_last_test import ask
 
@@ -238,6 +238,20 @@ def test_each_ca_and_each_list_is_announced():
         eventually("only the CAs end", lambda: list(causes()) == ["listener 1 client_ca"])
         assert "Inc in listener 1 client_ca" in causes()["listener 1 client_ca"], causes()
         assert "the first of 2" in causes()["listener 1 client_ca"], causes()
+
+
+def test_the_list_of_the_links_between_nodes_is_announced():
+    cluster = LocalCluster.fresh(PROGRAM, sets=1, overrides={"alarms": ALARMS})
+    root, first = Certificate(cluster.folder, "Root"), cluster.node(1)
+    for node in cluster.nodes:
+        certify([node], "cluster", f"n{node.number}", root)
+    put(first.folder / "lists", root.crl(number=2, made_s=-25 * DAY_S, due_s=5 * DAY_S))
+    with cluster:
+        alarm = eventually("the alarm", lambda: alarms(first, "certificate").get("links crl"))
+        assert "The revocation list of CN=Root in links crl on n1" in alarm["cause"], alarm
+        assert 'causeway_revocation_list_end_timestamp_seconds{part="links crl",ca="CN=Root"}' in first.metrics()
+        put(first.folder / "lists", root.crl(number=3))
+        eventually("a new list ends it", lambda: "links crl" not in alarms(first, "certificate"))
 
 
 def test_a_required_list_from_a_clock_that_is_ahead_locks_nobody_out():

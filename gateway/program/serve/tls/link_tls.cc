@@ -112,7 +112,9 @@ std::vector<Standing> LinkTls::standings() const {
     }
     Standing one{to_ == To::kNodes ? "links" : "campus", fault_};
     one.ends_s = ends_s_;
-    return {std::move(one)};
+    std::vector<Standing> all{one};
+    append_list_standing(one.part, tls_->contexts().server.get(), all);
+    return all;
 }
 
 void LinkTls::warn(std::int64_t now_s) const {

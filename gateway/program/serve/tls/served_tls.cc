@@ -81,6 +81,21 @@ void allow_trust_checks(certs::SslContext* context) {
     });
 }
 
+void append_list_standing(const std::string& part, certs::SslContext* context,
+                          std::vector<Standing>& out) {
+    const std::int64_t now_s = std::time(nullptr);
+    if (auto ends = certs::ends_of_lists(context, now_s); !ends.empty()) {
+        const auto late = std::ranges::find_if(
+            ends, [now_s](const certs::TrustEnd& one) { return now_s >= one.late_from_s; });
+        const std::int64_t first_s = late == ends.end() ? Standing::kNoEnd : late->ends_s;
+        out.push_back({.part = part + " crl",
+                       .fault = "",
+                       .ends_s = first_s,
+                       .only_ends = true,
+                       .lists = std::move(ends)});
+    }
+}
+
 Result<ServedTls> ServedTls::open(const certs::ServerTlsConfig& config,
                                   certs::ServerTls::Prepare prepare, std::int64_t now_s,
                                   KeptFiles& kept) {
@@ -172,16 +187,7 @@ void ServedTls::append_standings(const std::string& part, const std::string& fau
                        .only_ends = true,
                        .authorities = std::move(ends)});
     }
-    if (auto ends = certs::ends_of_lists(context().get(), now_s); !ends.empty()) {
-        const auto late = std::ranges::find_if(
-            ends, [now_s](const certs::TrustEnd& one) { return now_s >= one.late_from_s; });
-        const std::int64_t first_s = late == ends.end() ? Standing::kNoEnd : late->ends_s;
-        out.push_back({.part = part + " crl",
-                       .fault = "",
-                       .ends_s = first_s,
-                       .only_ends = true,
-                       .lists = std::move(ends)});
-    }
+    append_list_standing(part, context().get(), out);
 }
 
 }  // namespace causeway::root

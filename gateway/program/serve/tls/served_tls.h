@@ -27,6 +27,10 @@ void load_all_lists(const Config& config, certs::Revocations& revocations);
 // Effect: io::trust_check_of() works for the sessions of this context.
 void allow_trust_checks(certs::SslContext* context);
 
+// Effect: appends when the revocation lists of `part` end, if its context has any.
+void append_list_standing(const std::string& part, certs::SslContext* context,
+                          std::vector<Standing>& out);
+
 class ServedTls {
 public:
     using Change = certs::ServerTls::Change;
