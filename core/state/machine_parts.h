@@ -54,7 +54,7 @@ struct Machine::Parts {
           keyed_state(context, queues, peer_channels),
           publisher(context,
                     {queues, peer_channels, publisher_fences, retained, sessions.table,
-                     sessions.incoming_qos2_ids, sessions.shared_subscriptions, sessions.fanout,
+                     sessions.incoming_qos2_ids, sessions.fanout,
                      keyed_state, stream_service, handoff_holder, shadows, shortages}),
           peer_item_receiver(
               context, {peer_channels, work_list, publisher, sessions, queue_service, keyed_state,

@@ -34,7 +34,6 @@ public:
         Retained& retained;
         SessionTable& table;
         IncomingQos2Ids& incoming;
-        SharedSubscriptions& sharing;
         Fanout& fanout;
         KeyedState& keys;
         StreamService& streams;
@@ -50,7 +49,6 @@ public:
           retained_(uses.retained),
           table_(uses.table),
           incoming_(uses.incoming),
-          sharing_(uses.sharing),
           fanout_(uses.fanout),
           keys_(uses.keys),
           streams_(uses.streams),
@@ -134,7 +132,6 @@ private:
     Retained& retained_;
     SessionTable& table_;
     IncomingQos2Ids& incoming_;
-    SharedSubscriptions& sharing_;
     Fanout& fanout_;
     KeyedState& keys_;
     StreamService& streams_;
