@@ -12,7 +12,7 @@ from rig.process import output_of
 
 def build(folder: Path) -> str:
     program = str(folder / "floor")
-    output_of("cc", "-std=gnu2x", "-O2", "-o", program, Path(__file__).with_name("floor.c"))
+    output_of("cc", "-std=gnu23", "-O2", "-o", program, Path(__file__).with_name("floor.c"))
     return program
 
 

@@ -13,7 +13,7 @@ QOS0_QUEUED = 16  # messages that each publisher keeps waiting for Paho's thread
 def build(folder: Path) -> str:
     require(os.path.exists("/usr/include/MQTTAsync.h"), "the load generator cannot be built: install libpaho-mqtt-dev")
     program = str(folder / "paho_load")
-    output_of("cc", "-std=gnu2x", "-O2", "-o", program, Path(__file__).with_name("paho_load.c"), "-lpaho-mqtt3a")
+    output_of("cc", "-std=gnu23", "-O2", "-o", program, Path(__file__).with_name("paho_load.c"), "-lpaho-mqtt3a")
     return program
 
 

@@ -91,7 +91,7 @@ def run(options: argparse.Namespace, folder: Path) -> None:
     if options.duration <= 0:
         raise arguments.WrongUsage("--duration must be above 0")
     generator = folder / "device_load"
-    output_of("cc", "-std=gnu2x", "-O2", "-o", generator, Path(__file__).with_name("device_load.c"))
+    output_of("cc", "-std=gnu23", "-O2", "-o", generator, Path(__file__).with_name("device_load.c"))
     facts = machine.surroundings(folder) | {"clients": options.clients, "payload_bytes": len(meters.PAYLOAD)}
     machine.show(facts)
     rounds = [dict(zip(WAYS, one)) for one in in_turns(list(WAYS), options.rounds, turn)]

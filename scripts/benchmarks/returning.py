@@ -96,7 +96,7 @@ def run(options: argparse.Namespace, folder: Path) -> None:
     machine.show(facts)
     make_certificates(options, folder)
     generator = folder / "returning_load"
-    output_of("cc", "-std=gnu2x", "-O2", "-pthread", "-o", generator, Path(__file__).with_name("returning_load.c"),
+    output_of("cc", "-std=gnu23", "-O2", "-pthread", "-o", generator, Path(__file__).with_name("returning_load.c"),
               "-lssl", "-lcrypto")
     results: dict[str, list[list[float]]] = {name: [] for name in options.loads}
     with contextlib.ExitStack() as stack:

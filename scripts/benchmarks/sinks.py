@@ -74,7 +74,7 @@ def take_turns(options: argparse.Namespace, kind: str, measure: Callable[[str], 
 
 def of_postgres(options: argparse.Namespace, folder: Path) -> list[list[Json]]:
     plain = folder / "plain_rows"
-    output_of("cc", "-O2", "-o", plain, Path(__file__).with_name("plain_rows.c"),
+    output_of("cc", "-std=gnu23", "-O2", "-o", plain, Path(__file__).with_name("plain_rows.c"),
               *output_of("pkg-config", "--cflags", "--libs", "libpq").split())
     with Postgres() as server:
         def measure(side: str) -> Json:

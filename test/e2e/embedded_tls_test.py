@@ -46,8 +46,8 @@ def run(*words):
 @functools.cache
 def built(library):
     sources = ROOT / "test/e2e/embedded"
-    run("cc", "-Wall", "-Wextra", "-Werror", "-o", FOLDER / library, sources / "device.c", sources / f"{library}.c",
-        *LIBRARIES[library])
+    run("cc", "-std=gnu23", "-Wall", "-Wextra", "-Werror", "-o", FOLDER / library, sources / "device.c",
+        sources / f"{library}.c", *LIBRARIES[library])
     return FOLDER / library
 
 

@@ -77,7 +77,7 @@ def test_a_device_on_mbed_tls():
     hub = shared_hub()
     hub.add_product("small", permissions=EVERYTHING)
     maker = hub.folder / "mbedtls_request"
-    run("cc", "-Wall", "-Wextra", "-Werror", "-o", maker, ROOT / "test/e2e/embedded/mbedtls_request.c",
+    run("cc", "-std=gnu23", "-Wall", "-Wextra", "-Werror", "-o", maker, ROOT / "test/e2e/embedded/mbedtls_request.c",
         *embedded_tls_test.LIBRARIES["mbedtls"])
     always = {"id": "small/d", "ca": hub.authorities.ca, "name": "localhost"}
     proof = {"user": "$enrol/small/d", "password": hub.new_device("small/d").text}
