@@ -22,7 +22,6 @@ SHORT_JAVA = ("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx512m")
 SERVER_JAVA = ("-Xms1G", "-Xmx1G", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20", "-XX:InitiatingHeapOccupancyPercent=35")
 PLAIN_LOGIN = "org.apache.kafka.common.security.plain.PlainLoginModule required"
 SCRAM_LOGIN = "org.apache.kafka.common.security.scram.ScramLoginModule required;"
-FILE_CONNECTOR_VERSION = "4.3.1"  # that of connect-file in kafka-pom.xml, which runs only with its own release
 USER = "token"
 PORT = 9092
 ALL_RIGHTS: Json = {"read_streams": ["*"], "write_streams": ["*"], "groups": ["*"]}
@@ -67,20 +66,19 @@ def install(name: str, files: Sequence[Path], *command: str) -> Path:
     return folder
 
 
-def class_path(version: str = "") -> str:
-    """By default of the version in kafka-pom.xml."""
+def class_path() -> str:
     pom = Path(__file__).with_name("kafka-pom.xml")
-    folder = install(f"kafka-jars{version}", [pom], "mvn", "--batch-mode", "--quiet", "--file", pom.name,
-                     *([f"-Dkafka.version={version}"] if version else []), "dependency:copy-dependencies")
+    folder = install("kafka-jars", [pom], "mvn", "--batch-mode", "--quiet", "--file", pom.name, "validate",
+                     "dependency:copy-dependencies")
     return f"{folder}/target/dependency/*"
 
 
 def java(main: str | Path, *words: object, jvm: Sequence[str] = SHORT_JAVA, log: str = "warn",
-         classes: Path | None = None, version: str = "") -> list[str]:
+         classes: Path | None = None) -> list[str]:
     """The command for one of TOOLS, a class or a source file. It logs to standard error."""
     # Before a login, Kafka looks up the name of the broker's address, and would wait for a name server.
     return ["java", *jvm, "-Djdk.net.hosts.file=/etc/hosts", f"-Dorg.slf4j.simpleLogger.defaultLogLevel={log}",
-            "-cp", class_path(version) + (f":{classes}" if classes else ""),
+            "-cp", class_path() + (f":{classes}" if classes else ""),
             TOOLS.get(str(main), str(main)), *map(str, words)]
 
 

@@ -21,7 +21,8 @@ ADMIN = "admin"
 
 def installed() -> Path:
     pom = Path(__file__).with_name("keycloak-pom.xml")
-    folder = install("keycloak", [pom], "mvn", "--batch-mode", "--quiet", "--file", pom.name, "dependency:unpack")
+    folder = install("keycloak", [pom], "mvn", "--batch-mode", "--quiet", "--file", pom.name, "validate",
+                     "dependency:unpack")
     return next(folder.glob("target/dependency/keycloak-*"))
 
 

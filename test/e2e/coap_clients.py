@@ -38,7 +38,7 @@ def relay_of(name):
                                       "go", "build", "-buildvcs=false", "-o", "relay") / "relay"]
             if name == "californium":
                 jars = kafka.install("coap-java", [SOURCES / "pom.xml"], "mvn", "--batch-mode", "--quiet",
-                                     "dependency:copy-dependencies")
+                                     "validate", "dependency:copy-dependencies")
                 return ["java", *kafka.SHORT_JAVA, "-Djdk.net.hosts.file=/etc/hosts",
                         "-cp", f"{jars}/target/dependency/*", SOURCES / "Relay.java"]
             if name == "node-coap":

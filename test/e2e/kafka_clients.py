@@ -8,11 +8,11 @@ kafka-go only consumes. Sarama also takes KAFKA_VERSION from its environment, an
 writes `group NAME TYPE` for each.
 """
 import contextlib
+import functools
 import json
 import os
 import pathlib
 import subprocess
-import sys
 import tempfile
 
 import node_clients
@@ -36,13 +36,27 @@ def java(main):
     return kafka.java(main, classes=classes)
 
 
+@functools.cache
+def python():
+    """That of kafka/.python-version: lz4, orjson, rocksdict and Quix's confluent-kafka have no wheels for 3.15."""
+    name = "python" + (SOURCES / ".python-version").read_text().strip()
+    try:  # A version manager chooses by the folder.
+        return subprocess.check_output([name, "-c", "import sys; print(end=sys.executable)"], cwd=SOURCES, text=True)
+    except (OSError, subprocess.CalledProcessError) as problem:
+        raise kafka.NotInstalled(f"the clients for Python need {name} on PATH: {problem}")
+
+
+def python_script(name, requirements, script):
+    folder = install(name, f".python-version {requirements} {script}", python(), *PIP[1:])
+    return [python(), folder / pathlib.Path(script).name]
+
+
 def quix():
-    return [sys.executable, install(f"kafka-quix3.{sys.version_info.minor}", "quix/requirements.txt quix/count.py",
-                                    *PIP) / "count.py"]
+    return python_script("kafka-quix", "quix/requirements.txt", "quix/count.py")
 
 
 def spark():
-    jars = install("kafka-spark-jars", "spark/pom.xml", "mvn", "--batch-mode", "--quiet",
+    jars = install("kafka-spark-jars", "spark/pom.xml", "mvn", "--batch-mode", "--quiet", "validate",
                    "dependency:copy-dependencies") / "target/dependency/*"
     classes = install("kafka-spark", "spark/pom.xml spark/Query.java", "javac", "-J" + kafka.SHORT_JAVA[0],
                       "-proc:none", "-cp", str(jars), "Query.java")
@@ -58,8 +72,7 @@ def relay_of(client):
         return [install("kafka-go-older", "older/go.mod older/go.sum relay.go older/segmentio.go", *GO_BUILD)
                 / "relay", client.removesuffix("-1.45")]
     if client in ("confluent-kafka", "kafka-python"):
-        return [sys.executable, install(f"kafka-python3.{sys.version_info.minor}", "requirements.txt relay.py", *PIP)
-                / "relay.py", client]
+        return [*python_script("kafka-python", "requirements.txt", "relay.py"), client]
     if client == "kafkajs":
         return ["node", install("kafka-node", "package.json package-lock.json relay.mjs", "npm", "ci",
                                 "--ignore-scripts", "--no-audit", "--no-fund") / "relay.mjs"]

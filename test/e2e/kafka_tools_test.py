@@ -64,8 +64,7 @@ def connect(cluster):
     def worker(node):
         file = kafka.write_properties(node.folder / "worker.properties",
                                       settings | {"listeners": f"http://{node.host}:8083"})
-        return Running(cluster.folder, kafka.java("org.apache.kafka.connect.cli.ConnectDistributed", file,
-                                                  version=kafka.FILE_CONNECTOR_VERSION))
+        return Running(cluster.folder, kafka.java("org.apache.kafka.connect.cli.ConnectDistributed", file))
 
     def rest_of(node):
         rest = Api()
@@ -133,7 +132,7 @@ def word_count(cluster):
 
 
 def main(program, part):
-    install_or_skip(kafka.class_path, kafka.FILE_CONNECTOR_VERSION if part == "connect" else "")
+    install_or_skip(lambda _: kafka.class_path(), None)
     with three_nodes(program) as cluster:
         {"console": console, "connect": connect, "word_count": word_count}[part](cluster)
 

@@ -50,7 +50,7 @@ def install(folder):
 def install_other_languages(folder):
     with concurrent.futures.ThreadPoolExecutor() as pool:
         for job in [pool.submit(install_pinned, folder / "java", "pom.xml", "mvn", "--batch-mode", "--quiet",
-                                "dependency:copy-dependencies"),
+                                "validate", "dependency:copy-dependencies"),
                     pool.submit(node_clients.install, folder / "node", EXAMPLES)]:
             job.result()
     shutil.copy(EXAMPLES / "orders.mjs", folder / "node")

@@ -1,4 +1,4 @@
-<!-- `mvn dependency:copy-dependencies` puts what Orders.java needs into target/dependency. -->
+<!-- `mvn validate dependency:copy-dependencies` puts what Orders.java needs into target/dependency. -->
 <project>
   <modelVersion>4.0.0</modelVersion>
   <groupId>causeway</groupId>
@@ -8,7 +8,7 @@
     <dependency>
       <groupId>software.amazon.awssdk</groupId>
       <artifactId>sqs</artifactId>
-      <version>2.35.10</version>
+      <version>2.61.10</version>
       <exclusions>
         <!-- Only the asynchronous client needs it. -->
         <exclusion>
@@ -21,8 +21,23 @@
   <build>
     <plugins>
       <plugin>
+        <artifactId>maven-enforcer-plugin</artifactId>
+        <version>3.8.0</version>
+        <executions>
+          <execution>
+            <goals><goal>enforce</goal></goals>
+          </execution>
+        </executions>
+        <configuration>
+          <rules>
+            <requireJavaVersion><version>25</version></requireJavaVersion>
+            <requireMavenVersion><version>3.10</version></requireMavenVersion>
+          </rules>
+        </configuration>
+      </plugin>
+      <plugin>
         <artifactId>maven-dependency-plugin</artifactId>
-        <version>3.8.1</version>
+        <version>3.11.0</version>
       </plugin>
     </plugins>
   </build>

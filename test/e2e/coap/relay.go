@@ -12,7 +12,8 @@ import (
 	"os"
 	"strings"
 
-	pion "github.com/pion/dtls/v3"
+	pion "github.com/pion/dtls/v4"
+	"github.com/pion/dtls/v4/pkg/crypto/ciphersuite"
 	"github.com/plgd-dev/go-coap/v3/dtls"
 	"github.com/plgd-dev/go-coap/v3/message"
 	"github.com/plgd-dev/go-coap/v3/message/codes"
@@ -33,16 +34,16 @@ func dial(base *url.URL) (*client.Conn, error) {
 		return udp.Dial(base.Host)
 	}
 	if key := os.Getenv("KEY"); key != "" {
-		return dtls.Dial(base.Host, dtls.NewDTLSClientOptions(
-			pion.WithPSK(func([]byte) ([]byte, error) { return []byte(key), nil }),
-			pion.WithPSKIdentityHint([]byte(os.Getenv("IDENTITY"))),
-			pion.WithCipherSuites(pion.TLS_PSK_WITH_AES_128_CCM_8)))
+		offer := []pion.PSK{{Identity: []byte(os.Getenv("IDENTITY")), Key: []byte(key)}}
+		return dtls.Dial(base.Host, dtls.NewDTLSv4ClientOptions(
+			pion.WithPSK(func() ([]pion.PSK, error) { return offer, nil }, nil),
+			pion.WithCipherSuites(ciphersuite.TLS_PSK_WITH_AES_128_CCM_8)))
 	}
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(must(os.ReadFile(os.Getenv("CA"))))
-	return dtls.Dial(base.Host, dtls.NewDTLSClientOptions(
+	return dtls.Dial(base.Host, dtls.NewDTLSv4ClientOptions(
 		pion.WithCertificates(must(tls.LoadX509KeyPair(os.Getenv("CERTIFICATE"), os.Getenv("PRIVATE_KEY")))),
-		pion.WithRootCAs(roots), pion.WithServerName("localhost")))
+		pion.WithRootCAs(roots)).WithServerName("localhost"))
 }
 
 func main() {
