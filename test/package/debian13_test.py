@@ -1,5 +1,6 @@
 """The README's commands in a fresh Debian 13, and what they build beside the build of Debian 12.
 
+The fresh system borrows CMake, Python and Node.js from this machine, because those of Debian are too old.
 Only the files of ccache are kept for the next run, in ~/.cache/causeway/debian.
 Usage: debian13_test.py PATH_OF_CAUSEWAY
 """
@@ -19,6 +20,23 @@ from runner import run_tests, skip
 
 PROGRAM = sys.argv[1]
 CLONE = "/root/causeway"
+BUNDLE = "/etc/ssl/certs/ca-certificates.crt"
+
+# The commands of each tool. The first one lies in the folder `bin` of the tool's installation.
+TOOLS = (("cmake", "ctest", "cpack"), ("python3", "python{}.{}".format(*sys.version_info)), ("node", "npm", "npx"))
+
+
+def lend_tools(debian):
+    """Puts them on its PATH. Returns the folders to mount there."""
+    binds = []
+    for commands in TOOLS:
+        first = f"{sys.base_prefix}/bin/python3" if commands[0] == "python3" else shutil.which(commands[0])
+        prefix = pathlib.Path(first).resolve().parents[1]
+        place = f"/lent{prefix}" if prefix.is_relative_to("/usr") else str(prefix)
+        binds.append((prefix, place))
+        for command in commands:
+            debian.path(f"/usr/local/bin/{command}").symlink_to(f"{place}/bin/{command}")
+    return binds
 
 
 class Clone:
@@ -33,12 +51,12 @@ class Clone:
             self.debian.write(name, pathlib.Path(name).read_text())
         shutil.copytree("/usr/local/share/ca-certificates", self.debian.path("/usr/local/share/ca-certificates"))
         (CACHE / "ccache-trixie").mkdir(exist_ok=True)
+        self.binds = [(CACHE / "ccache-trixie", "/root/.cache/ccache"), *lend_tools(self.debian)]
 
     def sh(self, line, status=0, namespaces=()):
-        command = self.debian.chroot("bash", "-ec", f"cd {CLONE}; {line}", namespaces=namespaces,
-                                     binds=[(CACHE / "ccache-trixie", "/root/.cache/ccache")])
+        command = self.debian.chroot("bash", "-ec", f"cd {CLONE}; {line}", namespaces=namespaces, binds=self.binds)
         said = run(*command, status=status, timeout=7200,
-                   env=ENVIRONMENT | {"NODE_EXTRA_CA_CERTS": "/etc/ssl/certs/ca-certificates.crt"})
+                   env=ENVIRONMENT | {"NODE_EXTRA_CA_CERTS": BUNDLE, "PIP_CERT": BUNDLE})
         building = said.partition("Test project")[0]
         assert ": warning: " not in building and "CMake Warning" not in building, said
         return said
@@ -46,7 +64,7 @@ class Clone:
     @functools.cached_property
     def program(self):
         """One that runs outside."""
-        self.sh("./scripts/package --tarball")
+        self.sh("./scripts/package --tarball --from build/release")
         return unpacked(*self.path.glob("build/package/*.tar.gz"), self.folder / "tarball") / "bin/causeway"
 
 

@@ -29,6 +29,7 @@ from hub import Hook, open_url, wait_until  # noqa: E402
 from own_network import enter_own_network  # noqa: E402
 from runner import run_tests, skip  # noqa: E402
 
+ARCHITECTURE = run("dpkg", "--print-architecture").strip()
 BYTES_MAX = 100_000_000
 PAGE = (ROOT / "docs/operate/image.md").read_text()
 
@@ -127,6 +128,12 @@ def it_is_small_and_has_one_volume(image):
     assert [path for path in files if path.stat().st_uid != 0] == [image.root / "var/lib/causeway"]
     assert not [path for path in files if path.stat().st_mode & 0o6022]
     assert (image.root / "etc/ssl/certs/ca-certificates.crt").read_text().count("BEGIN CERTIFICATE") > 100
+    # A newer GCC on this machine has libraries of the same names.
+    if (image.root / "etc/debian_version").read_text() == pathlib.Path("/etc/debian_version").read_text():
+        for name, package in (("libstdc++.so.6", "libstdc++6"), ("libgcc_s.so.1", "libgcc-s1")):
+            (library,) = image.root.rglob(name)
+            sums = run("dpkg-query", "--control-show", f"{package}:{ARCHITECTURE}", "md5sums")
+            assert hashlib.md5(library.read_bytes()).hexdigest() in sums, library
     (for_docker,) = json.loads((image.layout / "manifest.json").read_text())
     assert for_docker["RepoTags"] == [f"causeway:{image.version}"]
     for blob in (for_docker["Config"], *for_docker["Layers"]):

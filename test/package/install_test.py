@@ -18,7 +18,8 @@ FOLDER = tempfile.TemporaryDirectory(prefix="causeway-install-")
 STAGE = pathlib.Path(FOLDER.name, "stage")
 PREFIX = STAGE / "home/some one/.local"
 ENVIRONMENT = {**os.environ, "HOME": FOLDER.name, "LC_ALL": "C.UTF-8", "MANWIDTH": "200", "PREFIX_DIR": str(PREFIX),
-               "PATH": f"{PREFIX}/bin:/usr/bin:/bin", "XDG_DATA_DIRS": f"{PREFIX}/share", "DESTDIR": str(STAGE)}
+               "PATH": f"{PREFIX}/bin:{os.environ['PATH']}", "XDG_DATA_DIRS": f"{PREFIX}/share",
+               "DESTDIR": str(STAGE)}
 # Each prints what its shell offers for the last word of $LINE.
 COMPLETE = {
     "bash": '. "$PREFIX_DIR/share/bash-completion/completions/causeway"; COMP_WORDS=($LINE);'
