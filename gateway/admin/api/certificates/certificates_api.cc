@@ -296,7 +296,7 @@ void CertificatesApi::revoke_in_records(Revocation revocation, auth::Device devi
                               {"revoked_before", Json::array()},
                               {"barred", held.enrolled.barred}});
         for (const auth::IssuedCertificate& one : *revoked) {
-            const bool is_old = std::ranges::contains(before.certificates, one);
+            const bool is_old = std::ranges::count(before.certificates, one) != 0;
             asked->answer[is_old ? "revoked_before" : "revoked"].push_back(one.serial);
         }
     };
