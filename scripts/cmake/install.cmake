@@ -12,9 +12,9 @@ install(FILES ${causeway_root}/scripts/packaging/causeway.sysusers DESTINATION l
 install(PROGRAMS ${causeway_root}/scripts/packaging/setup DESTINATION share/causeway)
 install(FILES ${causeway_root}/scripts/packaging/causeway.json ${causeway_root}/scripts/packaging/bootstrap.json
         DESTINATION share/causeway)
-install(DIRECTORY ${causeway_root}/docs/examples DESTINATION share/causeway)
+install(DIRECTORY ${causeway_root}/docs/examples DESTINATION share/causeway PATTERN __pycache__ EXCLUDE)
 install(PROGRAMS ${causeway_root}/scripts/show_hooks DESTINATION share/causeway/examples)
-install(DIRECTORY ${causeway_root}/docs DESTINATION share/doc/causeway)
+install(DIRECTORY ${causeway_root}/docs DESTINATION share/doc/causeway PATTERN __pycache__ EXCLUDE)
 install(FILES ${causeway_root}/README.md ${causeway_root}/ARCHITECTURE.md ${causeway_root}/CHANGELOG.md
         DESTINATION share/doc/causeway)
 

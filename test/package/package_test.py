@@ -246,7 +246,8 @@ def make_package(folder):
     (package,), (symbols,) = folder.glob("causeway_*.deb"), folder.glob("causeway-dbgsym_*.deb")
     assert "/usr/lib/debug/.build-id/" in run("dpkg-deb", "--contents", symbols)
     assert not re.search(r"\.(key|crt|pem)$", run("dpkg-deb", "--contents", package), re.MULTILINE)
-    run("lintian", "--fail-on", "error", "--suppress-tags", "uses-no-compression-for-data-tarball", package, symbols)
+    run("lintian", "--fail-on", "error", "--suppress-tags",
+        "uses-no-compression-for-data-tarball,uses-no-compression-for-control-tarball", package, symbols)
     return package
 
 
