@@ -35,6 +35,7 @@ std::vector<TrustEnd> ends_of_authorities(SslContext* context, std::int64_t now_
         return {};
     }
     std::vector<TrustEnd> ends;
+    ends.reserve(extra->trusted.size());
     for (const Trusted& one : extra->trusted) {
         ends.push_back({name_text(X509_get_subject_name(one.certificate.get())),
                         seconds_of(X509_get0_notAfter(one.certificate.get()))});

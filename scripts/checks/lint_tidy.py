@@ -32,8 +32,8 @@ def flags_of(build: Path) -> list[str]:
         for word in shlex.split(entry["command"].replace("-isystem ", "-isystem")):
             if word.startswith(("-D", "-I", "-isystem")):
                 found.setdefault(word.partition("=")[0], word)
-    return ["-std=c++23", "-Wall", "-Wextra", "-Wreserved-identifier", "-ferror-limit=0", f"-I{Path.cwd()}",
-            *sorted(found.values()), *ANALYZER]
+    return ["-std=c++23", "-Wall", "-Wextra", "-Wreserved-identifier", "-Wno-cpp", "-ferror-limit=0",
+            "-Wno-missing-designated-field-initializers", f"-I{Path.cwd()}", *sorted(found.values()), *ANALYZER]
 
 
 @functools.cache

@@ -268,7 +268,7 @@ TEST_F(IssuerFolder, AnIssuerSignsOnlyForClientsAndEndsWithItsParent) {
 }
 
 TEST_F(IssuerFolder, IssuersAreReadOldestFirst) {
-    const std::string first = made_issuer().facts().id;
+    made_issuer();
     ASSERT_TRUE(make_issuer(issuers_, folder_.path(), {}));
     bring(on_curve().get(), {{NID_basic_constraints, "CA:TRUE"}}, kDay);
     spill(issuers_ + "/.hidden.crt", "");

@@ -35,7 +35,7 @@ constexpr CommandHeader kHeader{{}, 7, 70'000, 3};
 
 // write(value, out) and read(bytes, value) are the codec.
 template <typename T>
-void add(Samples& all, const char* name, T value, auto write, auto read) {
+void add(Samples& all, const char* name, T value, const auto& write, const auto& read) {
     const auto kept = std::make_shared<T>(std::move(value));
     all.push_back({name, [=](std::string& out) { write(*kept, out); },
                    [=](const SharedBytes& bytes, std::string* again) {

@@ -396,7 +396,7 @@ void CertificatesApi::add_revocation(Call& call, JsonFields& body) {
     // A certificate of the hub may renew after its end, so its revocation must outlast that.
     certificate.ends_s = auth::is_enrolled(shown) ? 0 : certificate.ends_s;
     revoke_single(certificate, reason,
-                  [answer, to = std::move(call.responder)](auto refusal) mutable {
+                  [answer, to = std::move(call.responder)](const auto& refusal) mutable {
                       io::HttpResponse done = ok(answer);
                       done.notes.emplace_back("revoked", compact_json(answer));
                       to.respond(refusal.value_or(done));

@@ -112,6 +112,7 @@ std::string render_push(const push::Status& push) {
     families.gauge("causeway_push_in_flight",
                    "Pushes and check-backs in flight to the endpoints of queues", push.in_flight);
     std::vector<Sample> failing;
+    failing.reserve(push.failing.size());
     for (const std::string& queue : push.failing) {
         failing.push_back({queue, 1});
     }

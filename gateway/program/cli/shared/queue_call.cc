@@ -105,7 +105,7 @@ int Call::confirm(const std::string& what, bool is_final) const {
 
 tl::expected<HttpAnswer, int> send_confirming(const std::string& method, const std::string& url,
                                               const std::string& body, bool yes) {
-    const HttpAnswer answer = send_request(method, url, body);
+    HttpAnswer answer = send_request(method, url, body);
     const Json told = Json::parse(answer.body, nullptr, false);
     if (!told.is_object() || told.value("code", "") != "would_delete") {
         return answer;
