@@ -47,8 +47,8 @@ def test_the_file_is_valid():
 def test_a_generated_client_makes_things_and_gets_typed_answers():
     with Hub(PROGRAM) as hub:
         (hub.folder / "openapi.json").write_text(json.dumps(hub.read("/v1/openapi.json")))
-        (hub.folder / "generator.json").write_text(json.dumps(
-            {"post_hooks": [], "content_type_overrides": {"application/x-ndjson": "application/octet-stream"}}))
+        as_bytes = dict.fromkeys(["application/x-ndjson", "application/pkix-crl"], "application/octet-stream")
+        (hub.folder / "generator.json").write_text(json.dumps({"post_hooks": [], "content_type_overrides": as_bytes}))
         python(hub, "-m", "openapi_python_client", "generate", "--path", "openapi.json", "--meta", "none",
                "--output-path", "hub_client", "--config", "generator.json", "--fail-on-warning")
         python(hub, "-c", (OWN / "use_client.py").read_text(), hub.api,
