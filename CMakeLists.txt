@@ -44,8 +44,11 @@ if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
 endif()
 # GCC's analyses of uninitialized values misfire on absl::InlinedVector when an empty one is moved.
 add_compile_options("$<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized;-Wno-uninitialized>")
+# GCC takes the reference that a look-up returns for one to its temporary key.
+add_compile_options($<$<CXX_COMPILER_ID:GNU>:-Wno-dangling-reference>)
 # A designated initializer may leave a field at its default.
-add_compile_options($<$<CXX_COMPILER_ID:Clang>:-Wno-missing-designated-field-initializers>)
+add_compile_options($<$<CXX_COMPILER_ID:Clang>:-Wno-missing-designated-field-initializers>
+                    $<$<CXX_COMPILER_ID:GNU>:-Wno-missing-field-initializers>)
 include(scripts/cmake/compiler.cmake)
 if(CAUSEWAY_SANITIZE)
   add_compile_options(-fsanitize=${CAUSEWAY_SANITIZE} -fno-sanitize-recover=all)

@@ -8,11 +8,11 @@ kafka-go only consumes. Sarama also takes KAFKA_VERSION from its environment, an
 writes `group NAME TYPE` for each.
 """
 import contextlib
-import functools
 import json
 import os
 import pathlib
 import subprocess
+import sys
 import tempfile
 
 import node_clients
@@ -36,19 +36,9 @@ def java(main):
     return kafka.java(main, classes=classes)
 
 
-@functools.cache
-def python():
-    """That of kafka/.python-version: lz4, orjson, rocksdict and Quix's confluent-kafka have no wheels for 3.15."""
-    name = "python" + (SOURCES / ".python-version").read_text().strip()
-    try:  # A version manager chooses by the folder.
-        return subprocess.check_output([name, "-c", "import sys; print(end=sys.executable)"], cwd=SOURCES, text=True)
-    except (OSError, subprocess.CalledProcessError) as problem:
-        raise kafka.NotInstalled(f"the clients for Python need {name} on PATH: {problem}")
-
-
 def python_script(name, requirements, script):
-    folder = install(name, f".python-version {requirements} {script}", python(), *PIP[1:])
-    return [python(), folder / pathlib.Path(script).name]
+    folder = install(f"{name}3.{sys.version_info.minor}", f"{requirements} {script}", *PIP)
+    return [sys.executable, folder / pathlib.Path(script).name]
 
 
 def quix():
