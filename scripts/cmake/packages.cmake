@@ -6,6 +6,10 @@ find_package(CURL 7.87 REQUIRED)  # scripts/packaging/CMakeLists.txt asks for th
 find_package(ZLIB REQUIRED)
 find_package(absl REQUIRED)
 find_package(spdlog REQUIRED)
+if(fmt_VERSION_MAJOR EQUAL 10)
+  # Clang refuses how Debian 13's fmt checks format strings while compiling.
+  target_compile_definitions(spdlog::spdlog INTERFACE FMT_CONSTEVAL=)
+endif()
 find_package(simdjson REQUIRED)
 find_package(prometheus-cpp REQUIRED)
 find_package(RocksDB REQUIRED)
