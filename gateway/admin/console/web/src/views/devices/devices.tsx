@@ -102,9 +102,10 @@ function DeviceList({ products }: { products: Product[] }) {
   const counts = useCounts(search);
   const bans = useBans();
   const issuers = useIssuers().data?.issuers.map(({ id }) => id) ?? [];
-  function statusOf({ key, product, enabled, online }: Listed) {
+  function statusOf({ key, product, enabled, barred, online }: Listed) {
     if (bansOf(bans, product, key).length) return <Badge tone="bad">banned</Badge>;
     if (enabled === false) return <Badge tone="warn">disabled</Badge>;
+    if (barred) return <Badge tone="bad">barred</Badge>;
     const isShut = products.some((one) => one.name === product && !one.enabled);
     return isShut ? <Badge tone="warn">product disabled</Badge> : <Online online={online} />;
   }

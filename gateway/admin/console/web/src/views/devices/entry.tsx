@@ -16,16 +16,18 @@ import { type Device, type DevicePage, type Listed, type Product, type Registere
 import { Shadow } from "./shadow";
 import { tagsOf } from "./tags";
 
-export const credentialsOf = ({ secrets, passwords, certificates }: Device) =>
+export const credentialsOf = ({ secrets, passwords, certificates, issued_certificates }: Device) =>
   [
     secrets && count(secrets, "secret"),
     passwords && count(passwords, "password"),
     certificates && count(certificates.length, "certificate"),
+    issued_certificates && `${count(issued_certificates, "certificate")} of the hub`,
   ]
     .filter(Boolean)
     .join(", ") || "none stored";
 
-export function Enabled({ enabled }: Registered) {
+export function Enabled({ enabled, barred }: Registered & { barred?: boolean }) {
+  if (enabled && barred) return <Badge tone="bad">barred</Badge>;
   return enabled ? <Badge tone="good">enabled</Badge> : <Badge tone="warn">disabled</Badge>;
 }
 

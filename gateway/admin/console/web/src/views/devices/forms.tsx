@@ -245,7 +245,16 @@ export const edit = (path: string, title: string, { revision, ...record }: Devic
   wide: true,
   body: "key" in record && <small>Secrets stay as they are while the JSON has their count in their place.</small>,
   parts: (
-    <Document text={pretty({ ...record, last_seen_ms: undefined, certificate_ends_s: undefined, warning: undefined })}>
+    <Document
+      text={pretty({
+        ...record,
+        last_seen_ms: undefined,
+        certificate_ends_s: undefined,
+        issued_certificates: undefined,
+        barred: undefined,
+        warning: undefined,
+      })}
+    >
       {"key" in record ? <DeviceFields /> : <ProductFields />}
     </Document>
   ),

@@ -31,6 +31,9 @@ export interface Device extends Registered {
   passwords?: number;
   certificates?: unknown[];
   certificate_ends_s?: number;
+  /** How many certificates of the hub it can log in with. */
+  issued_certificates?: number;
+  barred?: boolean;
   tags?: Record<string, string>;
   /** Null: never. */
   last_seen_ms?: number | null;
