@@ -93,6 +93,32 @@ def test_from_init_to_a_revocation():
         fleet.await_login("dev2", False)
 
 
+def test_a_revoked_device_shows_as_barred():
+    with Fleet() as fleet:
+        fleet.serve().add_enrolled("lost")
+        assert fleet.json("device show devices/lost")["issued_certificates"] == 1
+        assert "devices/lost" in fleet.admin("device list --expires-within 400d")
+        assert "one-time secret" not in fleet.admin("device revoke devices/lost --yes")
+        assert re.search("devices/lost +barred", fleet.admin("device list"))
+        assert "causeway device allow devices/lost" in fleet.admin("device show devices/lost")
+        shown = fleet.json("device show devices/lost")
+        assert shown["barred"] and not {"issued_certificates", "certificate_ends_s"} & set(shown), shown
+        assert "devices/lost" not in fleet.admin("device list --expires-within 400d")
+        assert "deleted" not in fleet.admin("device allow devices/lost")
+        assert re.search("devices/lost +enabled", fleet.admin("device list"))
+        assert "no such device" in fleet.admin("device allow devices/never", 2)
+        fleet.admin("device add devices/boxed --generate-enrolment-secret")
+        assert "one-time secret has ended" in fleet.admin("device revoke devices/boxed --yes", 1)
+
+
+def test_the_commands_say_where_a_ca_belongs():
+    with Fleet() as fleet:
+        fleet.serve()
+        assert "with --dir" in fleet.sh("causeway cert issue-claim devices", 2)
+        assert "registration.client_ca" in fleet.admin("product enrolment devices --add-factory-ca hub/certs/ca.crt")
+        assert "still log in" in fleet.admin("product enrolment devices --remove-factory-ca hub/certs/ca.crt")
+
+
 def test_without_est_there_is_an_issuer_and_no_further_port():
     with Fleet() as fleet:
         fleet.init().start().await_issuer()
@@ -241,7 +267,8 @@ def test_revoked_and_deleted_devices_are_in_the_list():
         said = fleet.admin("device delete devices/sold")
         assert "revoked 1 certificate." in said and "causeway device allow devices/sold" in said, said
         assert "The device is deleted." in fleet.admin("device certificates devices/sold")
-        assert "may enrol or register again" in fleet.admin("device allow devices/sold")
+        said = fleet.admin("device allow devices/sold")
+        assert "may enrol or register again" in said and "add or import it again" in said, said
         assert "was not barred" in fleet.admin("device allow devices/sold")
         assert " of devices/shown" in fleet.admin("revocation add shown.crt --yes")
 

@@ -357,6 +357,63 @@ async def test_a_deleted_or_revoked_device_stays_out_until_it_is_allowed():
 
 
 @synchronous
+async def test_a_revoked_key_gets_no_certificate_again():
+    hub, doors, claim = with_product("stolen", enrolment={"create": True})
+
+    async def wants_new_key(some_doors, proof, device, key):
+        for door in some_doors:
+            answer = await attempt(door, proof, device, key)
+            assert answer.status == 403 and "make a new key" in answer.error, (door.__name__, device, answer)
+    for name, bodies in (("said", [{"reason": "keyCompromise"}]), ("unsaid", [{}]),
+                         ("later", [{"reason": "superseded"}, {"reason": "keyCompromise"}])):
+        device = f"stolen/{name}"
+        key = (await hub.enrolled(device)).key
+        for body in bodies:
+            ask(hub, "POST", f"/v1/devices/{device}/revoke", body)
+        ask(hub, "POST", f"/v1/devices/{device}/allow", {})
+        await wants_new_key([doors.est], hub.authorities.factory.sign(device), device, key)
+        secret = secret_for(hub, device)
+        await wants_new_key([doors.est, doors.mqtt], secret, device, key)
+        new = await enrol(doors.est, secret, device)
+        await wants_new_key([doors.est], new, device, key)
+        ask(hub, "DELETE", f"/v1/devices/{device}")
+        ask(hub, "POST", f"/v1/devices/{device}/allow", {})
+        await wants_new_key([doors.est, doors.mqtt], claim, device, key)
+        await enrol(doors.est, claim, device, new.key)
+    key = (await hub.enrolled("stolen/spared")).key
+    ask(hub, "POST", "/v1/devices/stolen/spared/revoke", {"reason": "superseded"})
+    await enrol(doors.est, secret_for(hub, "stolen/spared"), "stolen/spared", key)
+
+    hub.add_product("stolen-aws", [claim := hub.authorities.claim("stolen-aws")], enrolment={"create": True},
+                    dialect="aws")
+    key = (await enrol(doors.aws, claim, "stolen-aws/d")).key
+    ask(hub, "POST", "/v1/devices/stolen-aws/d/revoke", {})
+    ask(hub, "DELETE", "/v1/devices/stolen-aws/d")
+    ask(hub, "POST", "/v1/devices/stolen-aws/d/allow", {})
+    await wants_new_key([doors.aws], claim, "stolen-aws/d", key)
+
+
+@synchronous
+async def test_the_log_says_why_an_issued_certificate_is_refused():
+    hub, doors, _ = with_product("told")
+
+    async def expect(identity, words):
+        async def is_logged():
+            return not await doors.works(identity, "told/d") and words in (hub.folder / "log").read_text()
+        await eventually(f"the log has '{words}'", is_logged)
+    old = await hub.enrolled("told/d")
+    new = await enrol(doors.est, old, "told/d")
+    assert await doors.works(new, "told/d")
+    await expect(old, "its certificate was replaced")
+    ask(hub, "POST", "/v1/devices/told/d/revoke", {})
+    await expect(new, "its device is revoked")
+    ask(hub, "POST", "/v1/devices/told/d/allow", {})
+    await expect(new, "its certificate was revoked")
+    ask(hub, "DELETE", "/v1/devices/told/d")
+    await expect(new, "its device is deleted")
+
+
+@synchronous
 async def test_a_second_revocation_says_that_it_is_one():
     hub, doors, _ = with_product("twice")
     await hub.enrolled("twice/own")
@@ -372,6 +429,8 @@ async def test_a_second_revocation_says_that_it_is_one():
         said = output_of(PROGRAM, "device", "revoke", device, "--yes", *api_of(hub))
         line, = (one for one in said.splitlines() if name in one)
         assert line.startswith("already revoked: "), said
+    wait_until("allow names what stays revoked", lambda: f"causeway revocation remove {foreign.fingerprint}"
+               in output_of(PROGRAM, "device", "allow", "twice/foreign", *api_of(hub)), PATIENCE_S)
 
 
 @synchronous

@@ -96,7 +96,8 @@ MaybeRefusal check_unclaimed(const DeviceStanding& standing,
     const bool repeats = key_hash && holds_pending_key(bare, key_hash);
     if (repeats) {
         std::erase_if(bare.enrolled.certificates, [&](const IssuedCertificate& one) {
-            return !one.is_live() || one.key_hash == *key_hash;
+            return !one.is_live() ||
+                   (one.state == IssuedCertificate::State::kPending && one.key_hash == *key_hash);
         });
     }
     if (!standing.has_connected && !bare.has_credentials() && bare.subject.empty()) {

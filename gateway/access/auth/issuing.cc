@@ -13,9 +13,9 @@ using IssuedState = IssuedCertificate::State;
 // The `until_s` of a secret that has ended. Its hash stays, so that an import cannot arm it again.
 constexpr std::uint64_t kLongAgoS = 1;
 
+// The hash of its key stays, so that the key can be refused after a revocation.
 void leave_pending(IssuedCertificate& certificate, IssuedState state) {
     certificate.state = state;
-    certificate.key_hash.clear();
     certificate.der.clear();
 }
 

@@ -48,6 +48,33 @@ void forget_what_changed(Attempt& attempt, std::uint64_t now_s) {
     }
 }
 
+// Empty: enrolment has nothing to do with the refusal. `device` is null if it has no record.
+std::string_view explain_enrolled(Denial denial, const auth::Certificate& shown,
+                                  const auth::Device* device) {
+    const bool is_issued = auth::is_enrolled(shown);
+    if (denial == Denial::kUnknownDevice && is_issued) {
+        return "the hub has issued its certificate, but its device is deleted; it must enrol "
+               "again, after causeway device add or causeway device allow";
+    }
+    if (denial != Denial::kBadCredentials || device == nullptr) {
+        return {};
+    }
+    if (device->enrolled.barred) {
+        return "its device is revoked; it must enrol again with a new key, after causeway device "
+               "allow or causeway device enrolment-secret";
+    }
+    if (!is_issued) {
+        return device->enrolled.supersedes_other_cas()
+                   ? "its device has enrolled, and must show the certificate of the hub"
+                   : "";
+    }
+    const auth::IssuedCertificate* issued = device->enrolled.find(shown.fingerprint);
+    return issued != nullptr && issued->state == auth::IssuedCertificate::State::kReplaced
+               ? "its certificate was replaced by a later one; it must show that, or enrol again"
+               : "its certificate was revoked, or is not in its device's record; it must show "
+                 "another, or enrol again (causeway device certificates)";
+}
+
 }  // namespace
 
 Authenticator::Authenticator(io::Loop& loop, const AuthOptions& options, SlowWorkers& workers,
@@ -450,6 +477,10 @@ Verdict Authenticator::decide(std::uint64_t nonce, const std::shared_ptr<Attempt
     if (product == nullptr && (claim.scheme == Scheme::kJwt || claim.scheme == Scheme::kHttp)) {
         return deny(denial, presented, key, 0, auth::kWhyNoSuchProduct,
                     "it is \"" + first_words(key, auth::kDeviceNameBytesMax) + '"');
+    }
+    if (claim.scheme == Scheme::kX509 && presented.certificate != nullptr) {
+        return deny(denial, presented, key, 0,
+                    explain_enrolled(denial, *presented.certificate, device));
     }
     return deny(denial, presented, key, 0,
                 claim.scheme == Scheme::kPassword

@@ -24,18 +24,12 @@ constexpr MonoMs kCensusRestPerDeviceMs = 5;
 constexpr MonoMs kCensusRestMaxMs = 3'600'000;
 constexpr std::int64_t kCensusClockJumpMs = 60'000;
 
-bool has_only_revoked_certificate(const shadow::ExaminedDevice& examined,
-                                  const auth::Enrolled& enrolled) {
-    return enrolled.in_use() == nullptr &&
-           (enrolled.barred || enrolled.find(to_hex(examined.certificate_fingerprint)) != nullptr);
-}
-
 }  // namespace
 
 void count_certificate(const shadow::ExaminedDevice& examined, const auth::Catalogue& catalogue,
                        std::uint64_t now_s, alarms::CertificatesByProduct& counts) {
     const auto device = auth::decode_device(examined.record.key, examined.record.value);
-    if (!device || !device->enabled || has_only_revoked_certificate(examined, device->enrolled)) {
+    if (!device || !device->enabled) {
         return;
     }
     const auto ends_s = api::certificate_end_of(examined, *device);

@@ -35,6 +35,9 @@ std::string plain_hex(std::string_view text) {
     return digits;
 }
 
+// What stands for the subject of a certificate that was revoked with its device.
+std::string subject_shown_by(const std::string& key) { return "last shown by " + key; }
+
 std::string read_reason(JsonFields& body) {
     std::string reason(body.names("reason") ? body.text("reason") : "unspecified");
     if (!certs::is_revocation_reason(reason)) {
@@ -55,6 +58,10 @@ Json issued_json(const auth::IssuedCertificate& certificate, const auth::Current
         json["renew_at_s"] = auth::renewal_due_s(certificate, issuer);
     }
     return json;
+}
+
+bool is_armed(const auth::Enrolled& enrolled) {
+    return !enrolled.secret.value.empty() && !enrolled.secret_used && enrolled.secret.live(now_s());
 }
 
 Json enrolled_json(const auth::Enrolled& enrolled, const auth::CurrentIssuer& issuer) {
@@ -135,10 +142,12 @@ CertificatesApi::CertificatesApi(CertificateParts parts, Routes& routes)
          "{key! secret! until_s!:int warning}", "{days:1..3650}"},
         {"POST /v1/devices/{product}/{device}/revoke", kEdit,
          of_device(&CertificatesApi::revoke_of_device), "Revoke a device's certificates",
-         "{key! revoked!:[text] revoked_before!:[text] other other_before barred!:bool}",
+         "{key! revoked!:[text] revoked_before!:[text] other other_before barred!:bool "
+         "secret_ended:bool}",
          "{serial reason}"},
         {"POST /v1/devices/{product}/{device}/allow", kEdit, of_device(&CertificatesApi::allow),
-         "Allow a device to enrol again", "{key! was_barred!:bool}", "{}"},
+         "Allow a device to enrol again",
+         "{key! was_barred!:bool deleted:bool still_revoked:[text]}", "{}"},
         {"GET /v1/revocations?limit", kReader,
          at_level(by(this, &CertificatesApi::list_revocations)), "List revoked certificates",
          "{revocations!:[{fingerprint! subject serial ends_s:int revoked_s!:int reason!}]}"},
@@ -207,23 +216,38 @@ void CertificatesApi::allow(const std::string& key, Call& call) {
         return;
     }
     // The bar of the device's record counts while it has one, and else that of its side record.
-    auto was_barred = std::make_shared<bool>(false);
-    auto respond = [key, was_barred,
+    auto answer = std::make_shared<Json>(Json{{"key", key}});
+    for_each_revocation(parts_.directory, [&](const control::Document&, const Json& json) {
+        if (json.value("subject", "") == subject_shown_by(key)) {
+            (*answer)["still_revoked"].push_back(json.value("fingerprint", ""));
+        }
+    });
+    auto respond = [answer,
                     to = std::move(call.responder)](const RecordClient::Outcome& outcome) mutable {
-        to.respond(outcome.code == ResultCode::kOk ? ok({{"key", key}, {"was_barred", *was_barred}})
-                                                   : refusal_of(outcome));
+        if (outcome.code != ResultCode::kOk) {
+            to.respond(refusal_of(outcome));
+        } else {
+            to.respond(answer->contains("was_barred") ? ok(*answer) : error(404, "no such device"));
+        }
     };
-    const auto lift = [was_barred](bool& barred) { *was_barred = std::exchange(barred, false); };
+    const auto lift = [answer](bool& barred) {
+        (*answer)["was_barred"] = std::exchange(barred, false);
+    };
+    const auto lift_of_deleted = [answer, lift](RevokedOfDevice& side) {
+        if (!side.empty()) {
+            (*answer)["deleted"] = true;
+            lift(side.barred);
+        }
+    };
     change_device(
         parts_.records, key, [lift](auth::Device& device) { lift(device.enrolled.barred); },
-        [this, key, lift, done = std::move(respond)](const RecordClient::Outcome& outcome) mutable {
+        [this, key, lift_of_deleted,
+         done = std::move(respond)](const RecordClient::Outcome& outcome) mutable {
             if (outcome.code != ResultCode::kNotFound) {
                 done(outcome);
                 return;
             }
-            change_revoked(
-                parts_.records, key, [lift](RevokedOfDevice& side) { lift(side.barred); },
-                std::move(done));
+            change_revoked(parts_.records, key, lift_of_deleted, std::move(done));
         });
 }
 
@@ -252,7 +276,7 @@ void CertificatesApi::revoke(Revocation revocation, io::HttpResponder responder)
             auth::decode_device(asked.key, found.record.value).value_or(auth::Device());
         certs::CertificateFacts other;
         other.fingerprint = to_hex(found.certificate_fingerprint);
-        other.subject = "last shown by " + asked.key;
+        other.subject = subject_shown_by(asked.key);
         other.ends_s = static_cast<std::int64_t>(found.certificate_ends_s);
         if (!asked.serial.empty() || other.fingerprint.empty() ||
             device.enrolled.find(other.fingerprint) != nullptr) {
@@ -295,6 +319,9 @@ void CertificatesApi::revoke_in_records(Revocation revocation, auth::Device devi
                               {"revoked", Json::array()},
                               {"revoked_before", Json::array()},
                               {"barred", held.enrolled.barred}});
+        if (is_armed(before) && !is_armed(held.enrolled)) {
+            asked->answer["secret_ended"] = true;
+        }
         for (const auth::IssuedCertificate& one : *revoked) {
             const bool is_old = std::ranges::count(before.certificates, one) != 0;
             asked->answer[is_old ? "revoked_before" : "revoked"].push_back(one.serial);

@@ -35,19 +35,28 @@ issuer's list. A device that is left without one is barred from enrolling.
 Request:
 - `serial`: The one to revoke. Without it, all are revoked, and also the certificate of another CA
   that the device showed last.
-- `reason`: A reason of RFC 5280, such as `keyCompromise`. The default is `unspecified`.
+- `reason`: A reason of RFC 5280, such as `keyCompromise`. The default is `unspecified`. The
+  device needs a new key, unless it is `superseded` or `cessationOfOperation`.
 
 Answer:
 - `revoked`: The serial numbers of those that this request has revoked.
 - `revoked_before`: The serial numbers of those that were revoked already.
 - `other`: The fingerprint of the other CA's certificate.
 - `other_before`: It replaces `other` if that certificate was revoked already.
+- `secret_ended`: The device had an unused one-time secret, which this request has ended.
 
 Statuses:
 - 404: There is no such device or certificate.
 
 # POST /v1/devices/{product}/{device}/allow
 Lets a deleted or barred device enrol or register again. Its certificates stay revoked.
+
+Answer:
+- `deleted`: The device has no record. Unless its product creates one, add or import it again.
+- `still_revoked`: The fingerprints of other CAs' certificates that were revoked with the device.
+
+Statuses:
+- 404: There is no such device, and nothing is left of a deleted one.
 
 # GET /v1/revocations
 Lists the single certificates of other CAs that are revoked in this cluster.

@@ -33,6 +33,24 @@ EnrolmentRefusal wrong_token() {
             "was used for another device; ask for a new certificate"};
 }
 
+// Only a reason that says nothing against the key spares it. A deletion gives the second of them.
+bool is_revoked_key(std::string_view key_hash, const auth::Enrolled& enrolled,
+                    const RevokedOfDevice& side) {
+    const auto condemns = [&](const RevokedOfDevice::Entry& one) {
+        return one.certificate.key_hash == key_hash && one.reason != "superseded" &&
+               one.reason != "cessationOfOperation";
+    };
+    // The side record is written second, so the reason may not be known.
+    const auto lacks_reason = [&](const auth::IssuedCertificate& one) {
+        return one.state == auth::IssuedCertificate::State::kRevoked && one.key_hash == key_hash &&
+               std::ranges::none_of(side.entries, [&](const RevokedOfDevice::Entry& listed) {
+                   return listed.certificate.serial == one.serial;
+               });
+    };
+    return !key_hash.empty() && (std::ranges::any_of(side.entries, condemns) ||
+                                 std::ranges::any_of(enrolled.certificates, lacks_reason));
+}
+
 }  // namespace
 
 Enrolment::Enrolment(const CertificateParts& parts, Issuers& issuers,
@@ -167,37 +185,46 @@ void Enrolment::read_device() {
         return;
     }
     const std::string key = request_.applicant.key();
-    parts_.records.examine(key, [self = shared_from_this(),
-                                 key](Called<shadow::SearchSlice> slice) {
-        if (!slice) {
-            self->refuse(ask_again("the device's set does not answer"));
-            return;
-        }
-        if (slice->devices.empty()) {
-            self->device_ = {};
-            self->device_revision_ = kNoRecord;
-            read_revoked(self->parts_.records, key, [self](std::optional<RevokedOfDevice> side) {
-                if (side) {
-                    self->decide({nullptr, false, side->barred});
-                } else {
-                    self->refuse(ask_again("a set does not answer"));
-                }
-            });
-            return;
-        }
-        const shadow::ExaminedDevice& found = slice->devices.front();
-        auto device = auth::decode_device(key, found.record.value);
-        if (!device) {
-            self->refuse(ask_again("this node cannot read the device's record"));
-            return;
-        }
-        self->device_ = std::move(*device);
-        self->device_revision_ = found.record.revision;
-        self->decide({&self->device_, self->is_just_seen_ || found.last_seen_s != 0, false});
-    });
+    parts_.records.examine(
+        key, [self = shared_from_this(), key](Called<shadow::SearchSlice> slice) {
+            if (!slice) {
+                self->refuse(ask_again("the device's set does not answer"));
+                return;
+            }
+            if (slice->devices.empty()) {
+                self->device_ = {};
+                self->device_revision_ = kNoRecord;
+                self->read_side_record({nullptr, false, false});
+                return;
+            }
+            const shadow::ExaminedDevice& found = slice->devices.front();
+            auto device = auth::decode_device(key, found.record.value);
+            if (!device) {
+                self->refuse(ask_again("this node cannot read the device's record"));
+                return;
+            }
+            self->device_ = std::move(*device);
+            self->device_revision_ = found.record.revision;
+            self->read_side_record(
+                {&self->device_, self->is_just_seen_ || found.last_seen_s != 0, false});
+        });
 }
 
-void Enrolment::decide(const auth::DeviceStanding& standing) {
+void Enrolment::read_side_record(const auth::DeviceStanding& standing) {
+    read_revoked(parts_.records, request_.applicant.key(),
+                 [standing, self = shared_from_this()](std::optional<RevokedOfDevice> side) {
+                     if (!side) {
+                         self->refuse(ask_again("a set does not answer"));
+                         return;
+                     }
+                     const bool deleted = standing.device == nullptr && side->barred;
+                     self->decide({standing.device, standing.has_connected, deleted},
+                                  is_revoked_key(self->key_.request.key_hash,
+                                                 self->device_.enrolled, *side));
+                 });
+}
+
+void Enrolment::decide(const auth::DeviceStanding& standing, bool has_revoked_key) {
     const auth::Applicant& applicant = request_.applicant;
     if (request_.kind == EnrolmentKind::kRegister) {
         if (standing.deleted) {
@@ -221,6 +248,11 @@ void Enrolment::decide(const auth::DeviceStanding& standing) {
     }
     if (auto refusal = auth::check_standing(applicant, *product_, standing, key_hash, now_s())) {
         refuse(std::move(*refusal));
+        return;
+    }
+    if (has_revoked_key) {
+        refuse({403, "revoked_key",
+                "a certificate for this key was revoked; make a new key, and a request for it"});
         return;
     }
     if (applicant.enrolled) {

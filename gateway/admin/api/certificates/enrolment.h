@@ -35,7 +35,8 @@ private:
     void name_device(std::string_view asked);
     void ask_gateways();
     void read_device();
-    void decide(const auth::DeviceStanding& standing);
+    void read_side_record(const auth::DeviceStanding& standing);
+    void decide(const auth::DeviceStanding& standing, bool has_revoked_key);
     // Effect: certificate_ is a new one, and `then` is called.
     void sign(void (Enrolment::*then)());
     void store_unbound();

@@ -104,7 +104,10 @@ Answer:
 - `last_seen_ms`: When the device was last connected, or `null` for never. For a connected device it
   may be an hour old, unless you ask for `presence`.
 - `certificate_ends_s`: When the certificate ends that the hub has issued to the device, or else the
-  one that the device has shown last. It is missing if the hub knows of neither.
+  one that the device has shown last. It is missing if the hub knows of neither, or the device is
+  revoked.
+- `issued_certificates`: How many certificates of the hub are pending or current, if any.
+- `barred`: It is there if the device was revoked, and cannot enrol until it is allowed.
 
 Statuses:
 - 404: There is no such device.

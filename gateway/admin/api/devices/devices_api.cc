@@ -82,6 +82,13 @@ Json device_json(const Record& record) {
                        : Json{{"problem", "of a version this program cannot read"}};
     if (device) {
         warn_of_dead_permission(device->permissions, json);
+        if (device->enrolled.barred) {
+            json["barred"] = true;
+        }
+        if (const auto live = std::ranges::count_if(device->enrolled.certificates,
+                                                    &auth::IssuedCertificate::is_live)) {
+            json["issued_certificates"] = live;
+        }
     }
     json["key"] = record.key;
     json["revision"] = record.revision;
@@ -168,7 +175,8 @@ DevicesApi::DevicesApi(const registry::Directory& directory, RecordClient& recor
     // clang-format off
     routes.define("Device", 
         "{key product name enabled:bool client_id tags:{...} password revision:int "
-        "last_seen_ms:int? certificate_ends_s:int online:bool warning ...}");
+        "last_seen_ms:int? certificate_ends_s:int issued_certificates:int barred:bool online:bool "
+        "warning ...}");
     routes.describe(kDeviceDescriptions);
     routes.add("reference/device-api.md", {
         {"GET /v1/devices?product prefix search tag:[text] reported:[text] desired:[text] shadow "

@@ -165,8 +165,10 @@ void RevokedOfDevice::add(std::span<const auth::IssuedCertificate> certificates,
         const auto is_it = [&](const Entry& one) {
             return one.certificate.serial == certificate.serial;
         };
-        if (std::ranges::none_of(entries, is_it)) {
+        if (const auto known = std::ranges::find_if(entries, is_it); known == entries.end()) {
             entries.push_back({certificate, now_s, std::string(reason)});
+        } else if (reason == "keyCompromise") {
+            known->reason = reason;  // The earlier reason may have spared the key.
         }
     }
     // None goes because of its date, since this node's clock may be ahead.

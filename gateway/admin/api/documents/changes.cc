@@ -62,7 +62,8 @@ bool is_based_on(const io::HttpRequest& request, std::uint64_t revision) {
 
 void take_device_body(Json& device) {
     for (const char* shown : {"key", "revision", "last_seen_ms", "certificate_ends_s", "online",
-                              "client_ids", "missing_nodes", "warning"}) {
+                              "client_ids", "missing_nodes", "warning", "barred",
+                              "issued_certificates"}) {
         device.erase(shown);
     }
     for (const char* kind : {"secrets", "passwords", "certificates"}) {

@@ -334,6 +334,9 @@ int show_device(const DeviceArguments& arguments) {
         std::cerr << "Its certificate is valid until "
                   << display::date_cell(device, "certificate_ends_s") << ".\n";
     }
+    if (device.contains("barred") && !arguments.json) {
+        std::cerr << barred_sentence(arguments.key) << "\n";
+    }
     return code;
 }
 

@@ -147,7 +147,8 @@ TableRow device_row(const Json& device, const DeviceListArguments& arguments) {
     for (const auto& [name, value] : all.items()) {
         tags += (tags.empty() ? "" : ",") + name + "=" + value.get<std::string>();
     }
-    TableRow row{device.value("key", ""), device.value("enabled", true) ? "enabled" : "disabled"};
+    const char* state = device.value("barred", false) ? "barred" : "enabled";
+    TableRow row{device.value("key", ""), device.value("enabled", true) ? state : "disabled"};
     if (shows_last_seen(arguments)) {
         row.push_back(last_seen_cell(device));
     }

@@ -73,9 +73,21 @@ int make_enrolment_secret(const Call& call) {
 
 int allow_device(const Call& call) {
     const Json answer = post_for_device(call);
-    const bool was_barred = answer.is_object() && answer.value("was_barred", false);
-    return call.report(
-        answer, call.name + (was_barred ? " may enrol or register again" : " was not barred"));
+    if (answer.is_null()) {
+        return 2;
+    }
+    std::string said =
+        call.name +
+        (answer.value("was_barred", false) ? " may enrol or register again" : " was not barred");
+    if (answer.value("deleted", false)) {
+        said += "\nIt is deleted: add or import it again, unless its product creates devices.";
+    }
+    for (const Json& fingerprint : answer.value("still_revoked", Json::array())) {
+        said +=
+            "\nIts certificate of another CA stays revoked, until: causeway revocation remove " +
+            fingerprint.get<std::string>();
+    }
+    return call.report(answer, said);
 }
 
 int revoke_certificates(const Call& call) {
@@ -108,6 +120,9 @@ int revoke_certificates(const Call& call) {
     }
     if (code != 0) {
         std::cout << "Nothing was revoked: the hub knows of no such certificate.\n";
+    }
+    if (answer.value("secret_ended", false)) {
+        std::cout << "Its one-time secret has ended.\n";
     }
     if (answer.value("barred", false)) {
         std::cout << barred_sentence(call.name) << "\n";

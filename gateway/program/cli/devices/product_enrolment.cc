@@ -169,8 +169,13 @@ void note_enrolment_change(const ProductEnrolmentArguments& arguments, const Jso
                      "certificates. Their listener needs x509 and client_ca, too.\n";
     }
     if (!arguments.added_factory_cas.empty() || !arguments.added_claims.empty()) {
-        std::cerr << "The CA of a factory or claim certificate must be in the client_ca of the "
-                     "listener at which devices enrol.\n";
+        std::cerr << "The CA of a factory or claim certificate must be in registration.client_ca "
+                     "for EST, and in a listener's client_ca to enrol over MQTT. There, a factory "
+                     "certificate is a full login until its device has enrolled.\n";
+    }
+    if (!arguments.removed_factory_cas.empty()) {
+        std::cerr << "While that CA is in a listener's client_ca, its certificates still log in "
+                     "devices that have not enrolled.\n";
     }
     if (stored.contains("warning")) {
         std::cerr << "But " << stored.value("warning", "") << ".\n";

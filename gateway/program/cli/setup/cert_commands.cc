@@ -313,9 +313,13 @@ void add_for_enrolment(CLI::App* cert, const Arguments& arguments, int& exit_cod
         "  causeway cert issue-claim pump --dir hub/certs\n"
         "  causeway product enrolment pump --enable --add-claim hub/certs/claims/pump-1.crt");
     claim->callback([arguments, &exit_code] {
-        exit_code =
-            show(certs::issue_claim(arguments->dir, arguments->name, issue_options(*arguments)),
-                 arguments->json);
+        auto issued =
+            certs::issue_claim(arguments->dir, arguments->name, issue_options(*arguments));
+        if (!issued && issued.error().message.starts_with("no CA in ")) {
+            issued = fail("no CA in " + arguments->dir +
+                          "; name the folder of the hub's CA with --dir, such as --dir hub/certs");
+        }
+        exit_code = show(issued, arguments->json);
     });
 }
 
