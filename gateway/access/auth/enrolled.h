@@ -51,7 +51,8 @@ struct IssuedCertificate {
     std::uint64_t begins_s = 0;
     std::uint64_t ends_s = 0;
     State state = State::kPending;
-    // These two are kept only while it is pending, so that a repeated request gets it again.
+    // The hash lets a revoked key be refused. `der` is kept only while it is pending, so that a
+    // repeated request gets it again.
     std::string key_hash{};
     std::string der{};
 
