@@ -822,6 +822,31 @@ async def test_revocations_and_links_in_a_cluster():
         assert not link_accepts(first, authorities, issuer.sign("node:n3"))
 
 
+@synchronous
+async def test_a_node_that_starts_knows_the_issuer_from_its_first_handshake():
+    cluster = LocalCluster.fresh(PROGRAM, 1, 1)
+    node = cluster.node(1)
+    doors, = Authorities(cluster.folder, [node.host]).equip_cluster(cluster)
+    with cluster:
+        issuer_in(node, "current")
+        put_product(node, "p")
+        identity = await enrol(doors.est, secret_for(node, add_device(node, "p/d")), "p/d")
+        alerts = []
+
+        async def knock():
+            while True:
+                try:
+                    with await doors.connect(identity, "p/d"):
+                        return
+                except OSError as error:
+                    alerts.extend([error] if "ALERT" in str(error) else [])
+                await asyncio.sleep(0.002)
+        for _ in range(3):
+            node.kill()
+            await asyncio.gather(asyncio.wait_for(knock(), PATIENCE_S), asyncio.to_thread(cluster.heal, PATIENCE_S))
+        assert not alerts, alerts
+
+
 if __name__ == "__main__":
     with RUNNING:
         run_tests(chosen_tests(sys.modules[__name__]))

@@ -236,6 +236,7 @@ Result<> Hub::open() {
     }
     router_.activate(*loaded);
     load_all_lists(config_, *kept_.revocations());
+    recall_cluster_trust(kept_);
     if (auto opened = open_node(origin->backup_id); !opened) {
         return opened;
     }
@@ -248,7 +249,7 @@ Result<> Hub::open() {
     node_->watch_level(admin_, [this](std::uint32_t level) { directory_.set_level(level); });
     const auto take_documents = [this](const node::Node::SharedDocuments& documents) {
         live_->read(*documents);
-        if (follow_cluster_trust(*documents, *kept_.revocations())) {
+        if (follow_cluster_trust(*documents, kept_)) {
             refresh_files(false);  // before the catalogue, with which clients can log in
         }
         for (const std::string& problem : directory_.update(documents)) {
@@ -281,10 +282,8 @@ Result<> Hub::open() {
         {admin_, *node_, *gateway_, routes_, *questions_}, config_.alarms,
         {router_, sinks_, std::bind_front(&Hub::standings, this), api_, *campus_, upkeep_});
     open_sealing();
-    if (config_.api.enabled) {
-        if (auto opened = open_api(); !opened) {
-            return opened;
-        }
+    if (auto opened = config_.api.enabled ? open_api() : Result<>(); !opened) {
+        return opened;
     }
     upkeep_.attach(*node_, api_ ? &api_->served() : nullptr, routes_);
     upkeep_.keep_quotas(admin_, *node_, directory_, api_ ? &api_->served() : nullptr, routes_,

@@ -2,6 +2,7 @@
 
 #include <sys/stat.h>
 
+#include <sstream>
 #include <utility>
 
 #include <spdlog/spdlog.h>
@@ -249,10 +250,30 @@ std::vector<std::string> without_permissions(const std::vector<ListenerConfig>& 
     return lines;
 }
 
-bool follow_cluster_trust(const control::Documents& documents, certs::Revocations& revocations) {
-    const std::uint64_t before = revocations.version();
-    revocations.set_cluster_trust(registry::cluster_trust_of(documents));
-    return revocations.version() != before;
+// The name of a copy with the chains of the issuers that are not retired, each ended by a NUL.
+constexpr const char* kKeptIssuers = "issuers of the cluster";
+
+bool follow_cluster_trust(const control::Documents& documents, KeptFiles& kept) {
+    certs::ClusterTrust trust = registry::cluster_trust_of(documents);
+    if (trust == kept.revocations()->cluster_trust()) {
+        return false;
+    }
+    std::string chains;
+    for (const certs::ClusterTrust::Issuer& one : trust.issuers) {
+        chains += one.retired ? "" : one.chain_pem + '\0';
+    }
+    warn_unless_kept(kept.keep_as(kKeptIssuers, chains));
+    kept.revocations()->set_cluster_trust(std::move(trust));
+    return true;
+}
+
+void recall_cluster_trust(KeptFiles& kept) {
+    certs::ClusterTrust trust;
+    std::istringstream chains(kept.kept_as(kKeptIssuers));
+    for (std::string chain; std::getline(chains, chain, '\0');) {
+        trust.issuers.push_back({chain, false});
+    }
+    kept.revocations()->set_cluster_trust(std::move(trust));
 }
 
 }  // namespace causeway::root

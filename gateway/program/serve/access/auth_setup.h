@@ -63,6 +63,9 @@ private:
 
 // Effect: TLS goes by the issuers and revocations that the documents have, once its contexts are
 // refreshed. Returns whether those are others than before.
-bool follow_cluster_trust(const control::Documents& documents, certs::Revocations& revocations);
+bool follow_cluster_trust(const control::Documents& documents, KeptFiles& kept);
+// Effect: TLS goes by the issuers that were last followed. Listeners accept before the documents
+// are read, and would otherwise tell a device that its CA is unknown.
+void recall_cluster_trust(KeptFiles& kept);
 
 }  // namespace causeway::root
