@@ -52,10 +52,9 @@ struct Machine::Parts {
                                      sessions.inbox_store, sessions.inboxes}),
           device_records(context),
           keyed_state(context, queues, peer_channels),
-          publisher(context,
-                    {queues, peer_channels, publisher_fences, retained, sessions.table,
-                     sessions.incoming_qos2_ids, sessions.fanout,
-                     keyed_state, stream_service, handoff_holder, shadows, shortages}),
+          publisher(context, {queues, peer_channels, publisher_fences, retained, sessions.table,
+                              sessions.incoming_qos2_ids, sessions.fanout, keyed_state,
+                              stream_service, handoff_holder, shadows, shortages}),
           peer_item_receiver(
               context, {peer_channels, work_list, publisher, sessions, queue_service, keyed_state,
                         retained_replays, stream_service, queues, splitting, split_observer,

@@ -28,7 +28,7 @@ struct CertificateParts {
     node::Node& node;
     const registry::Directory& directory;
     RecordClient& records;
-    Offload offload;  // for signing
+    Offload offload;       // for signing
     Questions* questions;  // null: there is no gateway to ask
 };
 
