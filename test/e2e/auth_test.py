@@ -578,6 +578,8 @@ def test_hostile(program, attempts=3000, threads=4):
     hub.config["api"]["auth"] = "required"
     # In a build with AddressSanitizer: what is freed stays for a while.
     hub.environment["ASAN_OPTIONS"] = os.environ.get("ASAN_OPTIONS", "") + ":quarantine_size_mb=8"
+    # With ThreadSanitizer: its own record of accesses grows until it is flushed.
+    hub.environment["TSAN_OPTIONS"] = os.environ.get("TSAN_OPTIONS", "") + ":flush_memory_ms=1000"
     first_token = hub.data / "api-token"
     hub.token = lambda: first_token.read_text().strip() if first_token.exists() else None
     with hub:

@@ -295,7 +295,6 @@ def test_who_waits_for_an_outcome_hears_of_a_stop():
 def test_a_device_that_does_not_wait_is_answered_in_order():
     with fleet() as hub:
         device = asking(hub)
-        device.mqtt.max_inflight_messages_set(0)
         for n in range(2000):
             update = b"no" if n % 10 == 9 else json.dumps(reported(n=n))
             device.mqtt.publish("thermo/d1/$shadow/update", update, 0)
