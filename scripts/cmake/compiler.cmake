@@ -15,7 +15,9 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL Clang AND NOT CAUSEWAY_SANITIZE AND NOT CMAKE_
 endif()
 
 # Clang warns of what libstdc++ 12 itself calls in std::stable_sort, and libstdc++ 16 of Abseil's <ciso646>.
-if(CMAKE_CXX_COMPILER_ID STREQUAL Clang AND NOT CAUSEWAY_SANITIZE)
+include(CheckSourceCompiles)
+check_source_compiles(CXX "#include <version>\nint main() { static_assert(_GLIBCXX_RELEASE >= 16); }" finds_libstdcxx_16)
+if(debians_gcc OR NOT finds_libstdcxx_16)
   add_compile_options(-Wno-deprecated-declarations)
 endif()
 add_compile_options(-Wno-cpp)

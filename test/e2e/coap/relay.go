@@ -18,6 +18,7 @@ import (
 	"github.com/plgd-dev/go-coap/v3/message"
 	"github.com/plgd-dev/go-coap/v3/message/codes"
 	"github.com/plgd-dev/go-coap/v3/message/pool"
+	"github.com/plgd-dev/go-coap/v3/options"
 	"github.com/plgd-dev/go-coap/v3/udp"
 	"github.com/plgd-dev/go-coap/v3/udp/client"
 )
@@ -37,7 +38,8 @@ func dial(base *url.URL) (*client.Conn, error) {
 		offer := []pion.PSK{{Identity: []byte(os.Getenv("IDENTITY")), Key: []byte(key)}}
 		return dtls.Dial(base.Host, dtls.NewDTLSv4ClientOptions(
 			pion.WithPSK(func() ([]pion.PSK, error) { return offer, nil }, nil),
-			pion.WithCipherSuites(ciphersuite.TLS_PSK_WITH_AES_128_CCM_8)))
+			pion.WithCipherSuites(ciphersuite.TLS_PSK_WITH_AES_128_CCM_8)),
+			options.WithHandshakeTimeout(0)) // On a slow line the handshake outlasts the default.
 	}
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(must(os.ReadFile(os.Getenv("CA"))))
