@@ -2,7 +2,7 @@
 name: causeway
 
 x-container: &container
-  image: ${CAUSEWAY_IMAGE:-causeway:1.23.6}
+  image: ${CAUSEWAY_IMAGE:-causeway:1.23.7}
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
