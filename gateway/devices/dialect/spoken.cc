@@ -1,120 +1,24 @@
 #include "gateway/devices/dialect/spoken.h"
 
-#include <nlohmann/json.hpp>
-
-#include "core/base/concat.h"
-#include "core/message/topic.h"
+#include "gateway/devices/dialect/aws.h"
+#include "gateway/devices/dialect/tencent.h"
 
 namespace causeway::dialect {
-namespace {
 
-using Json = nlohmann::ordered_json;
 using shadow::Dialect;
 
-constexpr int kOtherVersion = 5005;  // Tencent's result
-
-// What follows "FRONT/PRODUCT/NAME" in a topic of Tencent: nothing, or a slash and more.
-struct Parted {
-    std::string_view device;
-    std::string_view rest;
-};
-std::optional<Parted> behind(std::string_view front, const Speaker& speaker,
-                             std::string_view topic) {
-    if (speaker.features.dialect != Dialect::kTencent || !topic.starts_with(front)) {
-        return std::nullopt;
-    }
-    topic.remove_prefix(front.size());
-    const std::string_view device = device_key(topic);
-    return topic_level_count(device) == 2 && topic_level(device, 1) == speaker.product
-               ? std::optional(Parted{device, topic.substr(device.size())})
-               : std::nullopt;
-}
-
-std::optional<std::string> from_aws(const Speaker& speaker, std::string_view topic) {
-    constexpr std::string_view kThings = "$aws/things/";
-    if (speaker.features.dialect != Dialect::kAws || !speaker.features.shadows ||
-        !topic.starts_with(kThings) || topic_level(topic, 4) != "shadow") {
-        return std::nullopt;
-    }
-    const std::string_view thing = topic_level(topic, 3).value_or("");
-    return concat(speaker.product, "/", thing, "/$",
-                  topic.substr(kThings.size() + thing.size() + 1));
-}
-
-// Its SDK takes 2 KiB a message, and reads no metadata. Every shadow exists there, if only empty.
-Json tencent_result(std::string_view rest, const Json& own) {
-    const int code = own.value("code", 0);
-    const bool is_empty = code == 404 && rest == "get/rejected";
-    const std::uint64_t time_ms = own.value("timestamp", std::uint64_t{0}) * 1000;
-    Json result{{"type", rest == "update/delta" ? "delta" : rest.substr(0, rest.find('/'))}};
-    if (rest != "update/delta") {
-        result["result"] = is_empty ? 0 : code == 409 ? kOtherVersion : code;
-        result["clientToken"] = own.value("clientToken", "");
-    }
-    result["timestamp"] = time_ms;
-    if (own.contains("state")) {
-        result["payload"] = {{"state", own.at("state")},
-                             {"version", own.value("version", std::uint64_t{0})},
-                             {"timestamp", time_ms}};
-    } else {
-        result["message"] = own.value("message", "");
-    }
-    return result;
-}
-
-std::optional<Spoken> to_tencent(const shadow::Address& address, std::string_view payload) {
-    const std::string_view rest = address.rest;
-    const bool of_shadow = address.area == shadow::Area::kShadow;
-    if (topic_level_count(rest) != 2 || (!of_shadow && !rest.ends_with("/request"))) {
-        return std::nullopt;
-    }
-    // An earlier publisher may have left anything there.
-    constexpr int kLevelsMax = 40;
-    const auto is_shallow = [](int level, Json::parse_event_t, Json&) {
-        return level < kLevelsMax;
-    };
-    const Json own = Json::parse(payload, is_shallow, false);
-    try {
-        if (!of_shadow) {
-            const Json& said = own.contains("payload") ? own.at("payload") : own.at("name");
-            return Spoken{concat("$rrpc/rxd/", address.device, "/", rest.substr(0, rest.find('/'))),
-                          said.is_string() ? said.get<std::string>() : said.dump()};
-        }
-        if (rest == "update/documents" || rest.starts_with("delete/") ||
-            (rest == "update/accepted" && !own.contains("clientToken"))) {
-            return Spoken{};
-        }
-        return Spoken{concat("$shadow/operation/result/", address.device),
-                      tencent_result(rest, own).dump()};
-    } catch (const Json::exception&) {
-        return Spoken{};
-    }
-}
-
-}  // namespace
-
 std::optional<std::string> own_topic(const Speaker& speaker, std::string_view topic) {
-    if (const auto at = behind("$shadow/operation/", speaker, topic);
-        at && at->rest.empty() && speaker.features.shadows) {
-        return concat(at->device, "/$shadow/operation");
-    }
-    if (const auto at = behind("$rrpc/txd/", speaker, topic);
-        at && topic_level_count(at->rest) == 2 && speaker.features.commands) {
-        return concat(at->device, "/$commands", at->rest, "/succeeded");
-    }
-    return from_aws(speaker, topic);
+    const Dialect dialect = speaker.features.dialect;
+    return dialect == Dialect::kAws       ? aws::own_topic(speaker, topic)
+           : dialect == Dialect::kTencent ? tencent::own_topic(speaker, topic)
+                                          : std::nullopt;
 }
 
 std::optional<std::string> own_filter(const Speaker& speaker, std::string_view filter) {
-    if (const auto at = behind("$shadow/operation/result/", speaker, filter);
-        at && at->rest.empty() && speaker.features.shadows) {
-        return concat(at->device, "/$shadow/+/+");
-    }
-    if (const auto at = behind("$rrpc/rxd/", speaker, filter);
-        at && topic_level_count(at->rest) == 2 && speaker.features.commands) {
-        return concat(at->device, "/$commands", at->rest == "/#" ? "/+" : at->rest, "/request");
-    }
-    return from_aws(speaker, filter);
+    const Dialect dialect = speaker.features.dialect;
+    return dialect == Dialect::kAws       ? aws::own_filter(speaker, filter)
+           : dialect == Dialect::kTencent ? tencent::own_filter(speaker, filter)
+                                          : std::nullopt;
 }
 
 std::optional<Spoken> spoken(const Speaker& speaker, const shadow::Address& address,
@@ -122,15 +26,10 @@ std::optional<Spoken> spoken(const Speaker& speaker, const shadow::Address& addr
     if (address.product != speaker.product || !speaker.features.has(address.area)) {
         return std::nullopt;
     }
-    if (speaker.features.dialect == Dialect::kTencent) {
-        return to_tencent(address, payload);
-    }
-    if (speaker.features.dialect != Dialect::kAws || address.area != shadow::Area::kShadow) {
-        return std::nullopt;
-    }
-    return Spoken{concat("$aws/things/", address.device.substr(address.product.size() + 1),
-                         "/shadow/", address.rest),
-                  std::string(payload)};
+    const Dialect dialect = speaker.features.dialect;
+    return dialect == Dialect::kAws       ? aws::spoken(address, payload)
+           : dialect == Dialect::kTencent ? tencent::spoken(address, payload)
+                                          : std::nullopt;
 }
 
 }  // namespace causeway::dialect

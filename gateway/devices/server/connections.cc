@@ -60,7 +60,8 @@ Connections::Connections(io::Loop& loop, const ShardOptions& options, ShardStatu
       timers_(loop, kTimers, [this](std::uint64_t nonce) { on_timer(nonce); }),
       random_(options.random) {
     shared_.effects.marker = trace::Marker(options.recorder, options.random);
-    shared_.effects.enrolment.has_topic = std::bind_front(&EnrolmentDoor::serves, &enrolment_);
+    shared_.effects.local.has_topic = std::bind_front(&Responders::serves, &responders_);
+    responders_.add(enrolment_);
 }
 
 void Connections::add(transport::Lobby::Guest guest) {
@@ -90,8 +91,9 @@ void Connections::perform(Connection& connection) {
     connection.note_stage();
     effects.steps.give_to(shared_.options.recorder);
     const bool full = !submit(connection, shared_, *submitter_);
-    if (const auto published = std::move(effects.enrolment.published)) {
-        enrolment_.on_request(connection, std::move(*published));
+    if (const auto request = std::move(effects.local.request)) {
+        responders_.on_request({connection.nonce(), request->token, std::move(request->topic),
+                                std::move(request->payload)});
     }
     if (connection.open() && !effects.bytes.empty()) {
         connection.send(effects);
@@ -166,7 +168,7 @@ void Connections::release_if_done(Connection& connection) {
     }
     --shared_.status.connections;
     memory_->remove(connection.nonce());
-    enrolment_.remove(connection.nonce());
+    responders_.remove(connection.nonce());
     shared_.stopwatch.end_login(connection.nonce(), false);
     connection.channel().retire();
     // Its stream's callback may still be on the stack: the memory goes when that has ended.

@@ -20,6 +20,7 @@
 #include "gateway/devices/server/fan_out.h"
 #include "gateway/devices/server/paused_line.h"
 #include "gateway/devices/server/queue_consumers.h"
+#include "gateway/devices/server/responders.h"
 
 namespace causeway::net {
 
@@ -53,6 +54,8 @@ public:
         perform(connection);
         release_if_done(connection);
     }
+    [[nodiscard]] io::Loop& loop() const { return shared_.loop; }
+    [[nodiscard]] Responders& responders() { return responders_; }
     [[nodiscard]] const Roster& roster() const { return shared_.roster; }
     [[nodiscard]] history::History& past() { return shared_.history; }
     [[nodiscard]] ClientMemory& memory() const { return *memory_; }
@@ -90,6 +93,7 @@ private:
     void end_if_done(Connection& connection);
 
     std::unique_ptr<ClientMemory> memory_;
+    Responders responders_{*this};
     EnrolmentDoor enrolment_;
     Connection::Shared shared_;
     Submitter* submitter_ = nullptr;

@@ -5,7 +5,6 @@
 
 #include "gateway/access/auth/issuing.h"
 #include "gateway/devices/dialect/enrolment.h"
-#include "gateway/devices/mqtt/encode.h"
 #include "gateway/devices/server/connections.h"
 
 namespace causeway::net {
@@ -13,23 +12,6 @@ namespace {
 
 identity::Memberships& memberships_of(Connection& connection) {
     return connection.channel().listener().services.authenticator.memberships();
-}
-
-// Nothing is sent to a client that has left, or that takes no packet of this size.
-void send_to_one(Connections& connections, std::uint64_t nonce, const dialect::Spoken& message) {
-    Connection* connection = connections.find_open(nonce);
-    if (connection == nullptr || !connection->session().online()) {
-        return;
-    }
-    connections.step(*connection, [&message](session::Session& session, session::Effects& out) {
-        const auto& terms = session.terms();
-        std::string bytes;
-        const mqtt::Publish packet{.topic = message.topic, .payload = message.payload};
-        if (mqtt::encode(packet, terms.version, bytes) &&
-            (terms.packet_bytes_max == 0 || bytes.size() <= terms.packet_bytes_max)) {
-            out.bytes += bytes;
-        }
-    });
 }
 
 }  // namespace
@@ -54,9 +36,8 @@ std::shared_ptr<const auth::Product> EnrolmentDoor::product_of(Connection& conne
                : memberships_of(connection).known_catalogue()->product(applicant->second.product);
 }
 
-bool EnrolmentDoor::serves(std::uint64_t nonce, std::string_view topic) const {
-    Connection* connection = connections_.find_open(nonce);
-    const auto product = connection == nullptr ? nullptr : product_of(*connection);
+bool EnrolmentDoor::serves(Connection& connection, std::string_view topic) const {
+    const auto product = topic.starts_with('$') ? product_of(connection) : nullptr;
     return product != nullptr && dialect::is_enrolment_topic(*product, topic);
 }
 
@@ -90,9 +71,8 @@ tl::expected<auth::Applicant, auth::EnrolmentRefusal> EnrolmentDoor::applicant_o
                            proof.enrolled};
 }
 
-void EnrolmentDoor::on_request(Connection& connection,
-                               session::Effects::EnrolmentPublish published) {
-    const auto product = product_of(connection);  // serves() has found it in this step.
+void EnrolmentDoor::on_request(Connection& connection, Request published) {
+    const auto product = product_of(connection);  // serves() has just found it.
     auto request = applicant_of(connection).and_then([&](auth::Applicant applicant) {
         auto read = dialect::read_enrolment(product->enrolment, published.topic, published.payload);
         if (read) {
@@ -101,17 +81,16 @@ void EnrolmentDoor::on_request(Connection& connection,
         }
         return read;
     });
-    auto answer = [this, product, nonce = connection.nonce(), token = published.token,
-                   topic = std::move(published.topic)](const auth::EnrolmentOutcome& outcome) {
-        send_to_one(connections_, nonce,
-                    dialect::enrolment_answer(product->enrolment, topic, outcome));
-        connections_.on_result({transport::slot_of(nonce), transport::generation_of(nonce), token},
-                               ResultCode::kOk, {});
+    auto answer = [this, product,
+                   asked = std::move(published)](const auth::EnrolmentOutcome& outcome) {
+        const auto message = dialect::enrolment_answer(product->enrolment, asked.topic, outcome);
+        send_to_one(connections_, asked.nonce, message.topic, message.payload);
+        acknowledge(connections_, asked);
     };
     if (request) {
         options_.enrol(loop_, std::move(*request), std::move(answer));
     } else {
-        loop_.post([answer, refusal = request.error()] { answer(tl::unexpected(refusal)); });
+        answer(tl::unexpected(request.error()));
     }
 }
 
@@ -163,7 +142,8 @@ void EnrolmentDoor::tell_if_due(std::uint64_t nonce, const auth::IssuedCertifica
     const std::uint64_t due_s =
         auth::renewal_due_s(certificate, memberships.known_catalogue()->issuer);
     if (due_s <= memberships.now_s()) {
-        send_to_one(connections_, nonce, dialect::renewal_notice(certificate, due_s));
+        const dialect::Spoken notice = dialect::renewal_notice(certificate, due_s);
+        send_to_one(connections_, nonce, notice.topic, notice.payload);
     }
 }
 

@@ -14,25 +14,22 @@
 #include "core/io/timer.h"
 #include "gateway/access/auth/enrolment_request.h"
 #include "gateway/devices/server/options.h"
+#include "gateway/devices/server/responders.h"
 
 namespace causeway::net {
 
-class Connection;
-class Connections;
-
-class EnrolmentDoor {
+class EnrolmentDoor final : public Responder {
 public:
     // All arguments must outlive this object.
     EnrolmentDoor(Connections& connections, io::Loop& loop, const AuthOptions& options);
 
     // Effect: until remove(), the connection's requests are this applicant's.
     void add(std::uint64_t nonce, auth::Applicant applicant);
-    void remove(std::uint64_t nonce) { applicants_.erase(nonce); }
+    void remove(std::uint64_t nonce) override { applicants_.erase(nonce); }
 
-    // Whether the topic or filter is one of enrolment for this connection.
-    [[nodiscard]] bool serves(std::uint64_t nonce, std::string_view topic) const;
-    // Effect: later the connection is sent the answer, and its session gets the token's result.
-    void on_request(Connection& connection, session::Effects::EnrolmentPublish published);
+    [[nodiscard]] bool serves(Connection& connection, std::string_view topic) const override;
+    // The publish is acknowledged after the answer, and so after the record of a certificate.
+    void on_request(Connection& connection, Request published) override;
     // Effect: looks at the record of a device that is online with a certificate of the hub. It is
     // called after CONNACK, and once an hour.
     void look_at(Connection& connection);

@@ -64,8 +64,8 @@ private:
     bool handle_shadow_or_command_request(Context& c, const mqtt::Publish& packet,
                                           std::string_view topic,
                                           const std::optional<trace::Mark>& mark, Effects& out);
-    void hand_enrolment_to_driver(Context& c, const mqtt::Publish& packet, std::string_view topic,
-                                  Effects& out);
+    void hand_request_to_driver(Context& c, const mqtt::Publish& packet, std::string_view topic,
+                                Effects& out);
     // Effect: counts a publish at QoS 1 or 2 as unanswered.
     void await_answer(Context& c, const mqtt::Publish& packet);
     // Adds a QoS 1 publish, whose body is in `out`, to a run. Returns false if its set takes none.

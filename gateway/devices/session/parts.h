@@ -41,10 +41,10 @@ bool begin_authentication(Context& c, std::string_view method);
 void continue_authentication(Context& c, std::string_view data, Effects& out);
 
 // subscribe.cc: SUBSCRIBE and UNSUBSCRIBE.
-[[nodiscard]] inline bool is_enrolment_topic(const Context& c, std::string_view topic,
-                                             const Effects& out) {
-    return topic.starts_with('$') && out.enrolment.has_topic && !c.peer.is_translated_to_mqtt &&
-           out.enrolment.has_topic(c.connection_nonce, topic);
+[[nodiscard]] inline bool is_served_by_driver(const Context& c, std::string_view topic,
+                                              const Effects& out) {
+    return topic.contains('$') && out.local.has_topic && !c.peer.is_translated_to_mqtt &&
+           out.local.has_topic(c.connection_nonce, topic);
 }
 void on_subscribe(Context& c, const mqtt::Subscribe& packet, Effects& out);
 void on_unsubscribe(Context& c, const mqtt::Unsubscribe& packet, Effects& out);

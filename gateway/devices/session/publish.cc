@@ -173,8 +173,8 @@ void Inbound::on_publish(Context& c, const mqtt::Publish& packet, Effects& out) 
         return;
     }
     const bool is_plain = topic.find('$') == std::string_view::npos;  // so none of the hub's own
-    if (!is_plain && is_enrolment_topic(c, topic, out)) {
-        hand_enrolment_to_driver(c, packet, topic, out);
+    if (!is_plain && is_served_by_driver(c, topic, out)) {
+        hand_request_to_driver(c, packet, topic, out);
         return;
     }
     if (!is_plain && handle_shadow_or_command_request(c, packet, topic, mark, out)) {
@@ -260,9 +260,9 @@ void Inbound::await_answer(Context& c, const mqtt::Publish& packet) {
     ++unanswered_publishes_;
 }
 
-// The PUBACK waits for the answer, and so for the record of a certificate. No set gets the publish.
-void Inbound::hand_enrolment_to_driver(Context& c, const mqtt::Publish& packet,
-                                       std::string_view topic, Effects& out) {
+// The PUBACK and the client's next packet wait for the driver's answer. No set gets the publish.
+void Inbound::hand_request_to_driver(Context& c, const mqtt::Publish& packet,
+                                     std::string_view topic, Effects& out) {
     std::uint64_t token = make_token(Ticket::kRequest, kPacketIdOfQos0Request);
     if (packet.qos == 0) {
         ++c.counters->unlogged_passed;
@@ -272,8 +272,8 @@ void Inbound::hand_enrolment_to_driver(Context& c, const mqtt::Publish& packet,
     }
     c.count_unanswered_command();
     c.packet_order.set_awaits_core_result(true);
-    out.enrolment.published = std::make_unique<Effects::EnrolmentPublish>(
-        Effects::EnrolmentPublish{token, std::string(topic), std::string(packet.payload)});
+    out.local.request = std::make_unique<Effects::LocalRequest>(
+        Effects::LocalRequest{token, std::string(topic), std::string(packet.payload)});
 }
 
 // To the core: in a run, as a command, or at QoS 0 without one. One with a `request`, which is an

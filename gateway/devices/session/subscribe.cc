@@ -35,7 +35,7 @@ void on_subscribe(Context& c, const mqtt::Subscribe& packet, Effects& out) {
             pending.reason_codes.push_back(ReasonCode::kTopicFilterInvalid);
             continue;
         }
-        if (is_enrolment_topic(c, subscription.filter, out)) {  // Answers come in any case.
+        if (is_served_by_driver(c, subscription.filter, out)) {  // Answers come in any case.
             pending.reason_codes.push_back(static_cast<ReasonCode>(subscription.qos));
             continue;
         }

@@ -211,19 +211,19 @@ struct Effects {
     std::forward_list<std::string> own_names;  // of the last packet in a dialect
     // The token of an OPEN that is not wanted any more: Submitter::withdraw(), then on_withdrawn().
     std::optional<std::uint64_t> withdraw;
-    // A publish to a topic of enrolment, which the driver answers.
-    struct EnrolmentPublish {
+    // A publish that the driver answers itself, such as a request for a certificate.
+    struct LocalRequest {
         std::uint64_t token = 0;
         std::string topic;
         std::string payload;
     };
     struct {
-        // Whether a topic or filter that begins with '$' is one for this connection. It lasts as
-        // long as the loop; null: none is.
+        // Whether the driver serves this topic or filter, which has a '$', for this connection. It
+        // lasts as long as the loop; null: it serves none.
         std::function<bool(std::uint64_t nonce, std::string_view topic)> has_topic{};
         // The driver takes it out, and owes its token a result.
-        std::unique_ptr<EnrolmentPublish> published{};
-    } enrolment{};
+        std::unique_ptr<LocalRequest> request{};
+    } local{};
     End end = End::kNone;
     std::string_view why;  // for the log, when `end` is set; static
     // For the client's history.

@@ -1,0 +1,32 @@
+#include "gateway/devices/dialect/aws.h"
+
+#include "core/base/concat.h"
+#include "core/message/topic.h"
+
+namespace causeway::dialect::aws {
+
+std::optional<std::string> own_topic(const Speaker& speaker, std::string_view topic) {
+    constexpr std::string_view kThings = "$aws/things/";
+    if (!speaker.features.shadows || !topic.starts_with(kThings) ||
+        topic_level(topic, 4) != "shadow") {
+        return std::nullopt;
+    }
+    const std::string_view thing = topic_level(topic, 3).value_or("");
+    return concat(speaker.product, "/", thing, "/$",
+                  topic.substr(kThings.size() + thing.size() + 1));
+}
+
+std::optional<std::string> own_filter(const Speaker& speaker, std::string_view filter) {
+    return aws::own_topic(speaker, filter);
+}
+
+std::optional<Spoken> spoken(const shadow::Address& address, std::string_view payload) {
+    if (address.area != shadow::Area::kShadow) {
+        return std::nullopt;
+    }
+    return Spoken{concat("$aws/things/", address.device.substr(address.product.size() + 1),
+                         "/shadow/", address.rest),
+                  std::string(payload)};
+}
+
+}  // namespace causeway::dialect::aws

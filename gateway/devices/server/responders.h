@@ -1,0 +1,71 @@
+// The services that answer a device's publish at its gateway, and to that connection alone. No set
+// sees such a publish or a subscription to its answers, so nobody can read or forge an answer by a
+// topic. Loop thread.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace causeway::net {
+
+class Connection;
+class Connections;
+
+class Responder {
+public:
+    struct Request {
+        std::uint64_t nonce = 0;  // of the connection
+        std::uint64_t token = 0;
+        std::string topic;
+        std::string payload;
+    };
+
+    Responder() = default;
+    Responder(const Responder&) = delete;
+    Responder& operator=(const Responder&) = delete;
+    Responder(Responder&&) = delete;
+    Responder& operator=(Responder&&) = delete;
+    virtual ~Responder() = default;
+
+    // Whether a topic or filter is this service's for the connection, whatever its permissions say.
+    // A subscription to such a filter is granted and not stored, since answers are sent in any
+    // case.
+    [[nodiscard]] virtual bool serves(Connection& connection, std::string_view topic) const = 0;
+    // Takes a publish to a topic that it serves. It must call acknowledge() exactly once, during
+    // this call or later. The connection is not read until then.
+    virtual void on_request(Connection& connection, Request request) = 0;
+    // Forgets a connection that is gone.
+    virtual void remove(std::uint64_t /*nonce*/) {}
+};
+
+// The responders of one loop. The first that serves a topic gets its requests.
+class Responders {
+public:
+    explicit Responders(Connections& connections) : connections_(connections) {}
+
+    // `responder` must outlive all connections of the loop.
+    void add(Responder& responder) { all_.push_back(&responder); }
+
+    [[nodiscard]] bool serves(std::uint64_t nonce, std::string_view topic) const;
+    // Passes the request on in a later task of the loop, so that a responder may answer at once.
+    void on_request(Responder::Request request);
+    void remove(std::uint64_t nonce);
+
+private:
+    [[nodiscard]] Responder* find(std::uint64_t nonce, std::string_view topic) const;
+
+    Connections& connections_;
+    std::vector<Responder*> all_;
+};
+
+// Writes a message at QoS 0 to one connection. Returns false, and sends nothing, if the client has
+// left or takes no packet of this size.
+bool send_to_one(Connections& connections, std::uint64_t nonce, std::string_view topic,
+                 std::string_view payload);
+
+// Answers the publish of a request, and reads its connection again.
+void acknowledge(Connections& connections, const Responder::Request& request);
+
+}  // namespace causeway::net
