@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 #include <vector>
 
 #include "gateway/access/identity/options.h"
@@ -16,6 +17,14 @@ using RefusalLog = identity::RefusalLog;
 using AdmissionOptions = transport::AdmissionOptions;
 using ListenerOptions = transport::ListenerOptions;
 using ListenerTls = transport::ListenerTls;
+
+// The limits are those of the whole node.
+struct DownloadOptions {
+    std::string url;  // at which devices reach the hub; empty: it is derived from the listeners
+    std::uint64_t bytes_rate_max = 50'000'000;  // a second; 0: any
+    std::uint64_t cache_bytes_max = 64U << 20U;
+    std::uint32_t connections_max = 2'048;  // that get a file by HTTP at once
+};
 
 struct ShardOptions {
     session::Limits limits;
@@ -37,6 +46,7 @@ struct GatewayOptions {
     std::uint32_t loops = 1;
     // half_open_max and accept_rate_max are of the whole gateway.
     ShardOptions shard;
+    DownloadOptions downloads{};
     std::vector<ListenerOptions> listeners;
     std::uint32_t listen_backlog = 4096;  // of the listeners in the configuration
 };

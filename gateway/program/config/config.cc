@@ -221,6 +221,8 @@ std::string read_config(const Json& json, Config& out) {
           [&](const Json& value) { return read_registration(value, out.registration); });
     inner("audit", [&](const Json& value) { return read_audit(value, out.audit); });
     inner("sealing", [&](const Json& value) { return read_sealing(value, out.sealing); });
+    inner("downloads",
+          [&](const Json& value) { return read_downloads(value, out.gateway.downloads); });
     inner("sys", [&](const Json& value) { return read_sys(value, out); });
     inner("cluster",
           [&](const Json& value) { return read_cluster(value, out.node, out.tls.link); });

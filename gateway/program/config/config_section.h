@@ -224,6 +224,7 @@ std::string read_registration(const Json& json, RegistrationConfig& out);
 std::string read_audit(const Json& json, audit::LogOptions& out);
 std::string read_alarms(const Json& json, alarms::Options& out);
 std::string read_trace(const Json& json, tracing::Options& out);
+std::string read_downloads(const Json& json, net::DownloadOptions& out);
 std::string read_sys(const Json& json, Config& out);
 std::string read_cluster(const Json& json, node::NodeOptions& out, certs::PeerTlsConfig& tls);
 std::string read_campus(const Json& json, node::CampusOptions& out, certs::PeerTlsConfig& tls);

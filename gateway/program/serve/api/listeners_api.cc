@@ -2,11 +2,13 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <filesystem>
 #include <string>
 
 #include "certs/server_name.h"
+#include "core/base/concat.h"
 #include "gateway/http/json_body.h"
 #include "gateway/program/serve/api/descriptions.h"
 #include "gateway/program/serve/api/resources.h"
@@ -73,7 +75,47 @@ std::string authorities_text(const std::vector<ListenerConfig>& listeners) {
     return api::compact_json(api::Json{{"authorities", all}});
 }
 
+// Higher is better, and 0 means that the listener cannot serve a client of HTTP.
+int fitness_for_downloads(const ListenerConfig& listener) {
+    if (listener.kafka || listener.websocket || listener.datagrams ||
+        (listener.tls && listener.certificate.empty())) {
+        return 0;
+    }
+    return 1 + (listener.bind.is_loopback() ? 0 : 8) + (listener.tls ? 4 : 0) +
+           (listener.verify == Verify::kRequired ? 0 : 2) + (listener.translated == "http" ? 1 : 0);
+}
+
 }  // namespace
+
+DownloadAddress download_address(const Config& config, const std::vector<std::uint16_t>& ports) {
+    if (!config.gateway.downloads.url.empty()) {
+        return {config.gateway.downloads.url, ""};
+    }
+    const auto best = std::ranges::max_element(config.listeners, {}, fitness_for_downloads);
+    if (best == config.listeners.end() || fitness_for_downloads(*best) == 0) {
+        return {"",
+                "no listener of this node can serve files by HTTP: add one with \"protocol\": "
+                "\"http\", or set downloads.url to the address of a node that has one"};
+    }
+    const std::uint16_t port = ports.at(static_cast<std::size_t>(best - config.listeners.begin()));
+    const Endpoint endpoint = advertised_endpoint(config, *best, port);
+    const std::string url = (best->tls ? "https://" : "http://") + endpoint.text();
+    const bool is_clustered = !config.tls.link.certificate.empty();
+    const std::string_view flaw =
+        best->proxy_protocol ? "which bypasses the load balancer"
+        : is_clustered       ? "which fails while this node is down"
+        : endpoint.is_loopback() && !best->bind.is_loopback() ? "which only this machine reaches"
+                                                              : "";
+    if (!flaw.empty()) {
+        return {url, concat("devices are told to download from ", url, ", ", flaw,
+                            ": set downloads.url to the address at which they reach the hub")};
+    }
+    if (best->verify == Verify::kRequired) {
+        return {url, concat("devices must show their certificate to download from ", url,
+                            ": if they cannot, add a listener with \"protocol\": \"http\"")};
+    }
+    return {url, ""};
+}
 
 Endpoint advertised_endpoint(const Config& config, const ListenerConfig& listener,
                              std::uint16_t port) {

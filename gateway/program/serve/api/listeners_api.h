@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 #include <vector>
 
 #include "gateway/admin/api/nodes/questions.h"
@@ -14,6 +15,15 @@ namespace causeway::root {
 // listener's certificate. docs/reference/configuration.md has the rules under "Kafka listeners".
 [[nodiscard]] Endpoint advertised_endpoint(const Config& config, const ListenerConfig& listener,
                                            std::uint16_t port);
+
+// Where devices download files by HTTP.
+struct DownloadAddress {
+    std::string url;     // without a slash at its end; empty: no listener can serve files
+    std::string caveat;  // why it is empty or may not work, and the remedy; empty: none is known
+};
+// Returns `downloads.url`, or else the address of the listener that suits downloads best.
+[[nodiscard]] DownloadAddress download_address(const Config& config,
+                                               const std::vector<std::uint16_t>& ports);
 
 // Adds the routes, and answers the other nodes. `ports` has the bound port of each listener.
 void add_listeners_route(const Config& config, const std::vector<std::uint16_t>& ports,
