@@ -57,12 +57,30 @@ void fields(auto& a, flat::Is<Order> auto& v) {
     a.varint("expiry in s", v.expiry_s);
 }
 
+void fields(auto& a, flat::Is<JobFile> auto& v) {
+    a.varint("id of the file", v.id);
+    a.string("its name", v.name);
+    a.string("its key", v.key);
+    a.string("its base URL", v.base_url);
+}
+
+void fields(auto& a, flat::Is<Traits> auto& v) {
+    a.packed(flat::bits<0x01>("fills placeholders", v.fills),
+             flat::bits<0x02>("notifies", v.notifies),
+             flat::bits<0x04>("stays open", v.stays_open));
+}
+
 void fields(auto& a, flat::Is<DeviceCommand> auto& v) {
     fields(a, v.order);
     a.string("job", v.job);
-    a.trailing("a job watches for silence, from level 15", v.silence_s != 0, [&] {
+    const bool has_more = v.traits != Traits{} || v.file.id != 0;
+    a.trailing("a job watches for silence, from level 15", v.silence_s != 0 || has_more, [&] {
         a.varint("silence in s", v.silence_s);
         a.boolean("it only announces", v.announces);
+        a.trailing("any of it is set, from level 22", has_more, [&] {
+            fields(a, v.traits);
+            fields(a, v.file);
+        });
     });
 }
 
@@ -77,6 +95,33 @@ void fields(auto& a, flat::Is<Offer> auto& v) {
     a.string("id", v.id);
     a.string("request", v.request);
     a.varint("expires at", v.expires_at);
+}
+
+void fields(auto& a, flat::Is<Execution> auto& v) {
+    using Verb = Execution::Verb;
+    a.fixed(
+        "verb (1 list, 2 start next, 3 describe, 4 update, 5 refuse, 6 notify, 7 notify next, "
+        "8 appear)",
+        v.verb);
+    a.check("one of these", v.verb >= Verb::kList && v.verb <= Verb::kAppear);
+    a.string("end of the topic", v.topic);
+    a.fixed("state", v.state);
+    a.check("2 to 4", v.state >= State::kRunning && v.state <= State::kFailed);
+    a.packed(flat::bits<0x01>("rejects", v.rejects),
+             flat::bits<0x02>("with the document", v.with_document),
+             flat::bits<0x04>("with the state", v.with_state));
+    a.string("details", v.details);
+    version_field(a, v.version);
+    a.varint("timeout of the step in s", v.step_timeout_s);
+    a.string("error code", v.error_code);
+    a.string("why", v.why);
+}
+
+void fields(auto& a, flat::Is<FirmwareReport> auto& v) {
+    a.string("version", v.version);
+    a.fixed("state", v.state);
+    a.check("1 to 4", v.state >= State::kPending && v.state <= State::kFailed);
+    a.string("result", v.result);
 }
 
 void fields(auto& a, flat::Is<Reply> auto& v) {
@@ -107,7 +152,22 @@ void fields(auto& a, flat::Is<Plan> auto& v) {
     a.varint("answers min", v.answers_min);
 }
 
-void fields(auto& a, flat::Is<DefineJob> auto& v) { fields(a, v.plan); }
+// A plan stands in the middle of a job's row, so its later fields are described apart.
+inline bool has_later_fields(const Plan& plan) {
+    return !plan.search.empty() || plan.traits != Traits{} || plan.file.id != 0;
+}
+void later_fields(auto& a, flat::Is<Plan> auto& v) {
+    a.string("search", v.search);
+    fields(a, v.traits);
+    fields(a, v.file);
+}
+
+void fields(auto& a, flat::Is<DefineJob> auto& v) {
+    fields(a, v.plan);
+    a.trailing("any of it is set, from level 22", has_later_fields(v.plan),
+               [&] { later_fields(a, v.plan); });
+}
+
 void fields(auto& a, flat::Is<Enroll> auto& v) { a.list("devices", v.devices, kPageMax); }
 
 void fields(auto& a, flat::Is<Outcome> auto& v) {
@@ -120,17 +180,19 @@ void fields(auto& a, flat::Is<Outcome> auto& v) {
 void fields(auto& a, flat::Is<Report> auto& v) {
     using Kind = Report::Kind;
     a.string("device", v.device);
-    a.fixed("kind (1 present, 2 absent, 3 removed, 4 no room, 5 reached, 6 silent, 7 stopped)",
-            v.kind);
-    a.check("one of these", v.kind >= Kind::kPresent && v.kind <= Kind::kStopped);
+    a.fixed(
+        "kind (1 present, 2 absent, 3 removed, 4 no room, 5 reached, 6 silent, 7 stopped, "
+        "8 unseen)",
+        v.kind);
+    a.check("one of these", v.kind >= Kind::kPresent && v.kind <= Kind::kUnseen);
     a.varint("number of the stop", v.stop);
     a.string("why", v.why);
 }
 
 void fields(auto& a, flat::Is<SteerJob> auto& v) {
     using Action = SteerJob::Action;
-    a.fixed("action (1 start, 2 pause, 3 resume, 4 cancel, 5 delete)", v.action);
-    a.check("one of these", v.action >= Action::kStart && v.action <= Action::kDelete);
+    a.fixed("action (1 start, 2 pause, 3 resume, 4 cancel, 5 delete, 6 close)", v.action);
+    a.check("one of these", v.action >= Action::kStart && v.action <= Action::kClose);
 }
 
 inline constexpr flat::Kinds kRequestKinds{
@@ -148,6 +210,8 @@ inline constexpr flat::Kinds kRequestKinds{
     flat::Kind<SteerJob>(12, "steer job"),
     flat::Kind<Take>(13, "take"),
     flat::Kind<Report>(14, "report"),
+    flat::Kind<Execution>(15, "execution"),
+    flat::Kind<FirmwareReport>(16, "firmware report"),
 };
 
 void fields(auto& a, flat::Is<Request> auto& v) {
@@ -167,12 +231,19 @@ void fields(auto& a, flat::Is<Answer> auto& v) {
 
 void fields(auto& a, flat::Is<Query> auto& v) {
     using Kind = Query::Kind;
-    a.fixed("kind (1 shadows, 2 command, 3 commands, 4 job, 5 jobs, 6 devices of a job)", v.kind);
+    a.fixed(
+        "kind (1 shadows, 2 command, 3 commands, 4 job, 5 jobs, 6 devices of a job, "
+        "7 command with a file, 8 open jobs, 9 devices that a job lacks)",
+        v.kind);
     a.check("one of these", v.kind >= Kind::kShadows && v.kind <= Query::kLastKind);
     a.string("subject", v.subject);
     a.string("name", v.name);
     a.varint("max", v.max);
     a.string("name of a state, or nothing", v.state);
+    a.trailing("any of it is set, from level 22", v.file != 0 || !v.devices.empty(), [&] {
+        a.varint("id of a file", v.file);
+        a.list("devices", v.devices, kPageMax);
+    });
 }
 
 void fields(auto& a, flat::Is<Condition> auto& v) {
@@ -228,10 +299,20 @@ void fields(auto& a, flat::Is<CommandRow> auto& v) {
     a.varint("made at", v.made_at);
     a.varint("ended at", v.ended_at);
     a.varint("number of its timer", v.timer);
-    a.trailing("a job watches for silence, from level 15", v.silence_s != 0, [&] {
+    const bool has_more = v.traits != Traits{} || v.file != 0 || v.progress != Progress{};
+    a.trailing("a job watches for silence, from level 15", v.silence_s != 0 || has_more, [&] {
         a.varint("silence in s", v.silence_s);
         a.varint("last heard at", v.heard_at);
         a.boolean("is silent", v.silent);
+        a.trailing("any of it is set, from level 22", has_more, [&] {
+            fields(a, v.traits);
+            a.varint("id of the file", v.file);
+            a.varint("updates", v.progress.updates);
+            a.varint("started at", v.progress.started_at);
+            a.varint("updated at", v.progress.updated_at);
+            a.varint("the step ends at", v.progress.step_ends_at);
+            a.boolean("was rejected", v.progress.rejected);
+        });
     });
 }
 
@@ -254,7 +335,8 @@ void fields(auto& a, flat::Is<JobRow> auto& v) {
     a.varint("excused answers", v.excused_answers);
     a.varint("excused failures", v.excused_failures);
     a.boolean("the stage is excused", v.stage_is_excused);
-    a.trailing("any of it is set, from level 15", v.rollout != Rollout{}, [&] {
+    const bool has_more = has_later_fields(v.plan);
+    a.trailing("any of it is set, from level 15", v.rollout != Rollout{} || has_more, [&] {
         a.string("last device of the pass", v.rollout.cursor);
         a.varint("next pass at", v.rollout.again_at);
         a.varint("last admission at", v.rollout.admitted_at);
@@ -263,6 +345,11 @@ void fields(auto& a, flat::Is<JobRow> auto& v) {
         a.varint("silent devices", v.rollout.silent);
         a.varint("stops", v.rollout.stops);
         a.varint("unconfirmed devices", v.rollout.unconfirmed);
+        a.trailing("its plan has any of it, from level 22", has_more, [&] {
+            later_fields(a, v.plan);
+            a.boolean("is closed", v.is_closed);
+            a.list("newcomers", v.newcomers, kNewcomersMax);
+        });
     });
 }
 

@@ -28,6 +28,7 @@ inline constexpr std::size_t kJobsMax = 256;
 inline constexpr std::size_t kEndedJobsMax = 1'024;
 inline constexpr std::size_t kStagesMax = 16;
 inline constexpr std::uint32_t kPageMax = 1'000;
+inline constexpr std::size_t kNewcomersMax = 256;  // per job; see JobRow::newcomers
 
 // The state of a command, or of a job's device. Stored: never renumber.
 enum class State : std::uint8_t {
@@ -50,6 +51,8 @@ inline constexpr std::array<std::string_view, 8> kStateNames = {
 
 // What a job's report calls a pending device that got the request and has said nothing for long.
 inline constexpr std::string_view kSilentName = "silent";
+// What a list of a job's devices calls all states that are no outcome. From level 22 on.
+inline constexpr std::string_view kWaitingName = "waiting";
 
 // A number for each state.
 struct Counts {
@@ -85,12 +88,33 @@ struct Order {
 
     friend bool operator==(const Order&, const Order&) = default;
 };
+// The file that a job rolls out.
+struct JobFile {
+    std::uint64_t id = 0;  // 0: the job has no file
+    std::string name{};
+    std::string key{};       // signs the file's URLs (file_url.h), and is never shown
+    std::string base_url{};  // such as https://hub.example:8883; empty: the file has no URL
+
+    friend bool operator==(const JobFile&, const JobFile&) = default;
+};
+// How a command differs from a plain one. From level 22 on.
+struct Traits {
+    bool fills = false;     // The device's set fills in the payload's placeholders (document.h).
+    bool notifies = false;  // The device is notified of it as of an Execution.
+    // The job stays open for devices that match later. A command that expires before the device got
+    // it has no outcome, and is withdrawn, so that the job can choose the device again.
+    bool stays_open = false;
+
+    friend bool operator==(const Traits&, const Traits&) = default;
+};
 struct DeviceCommand {
     Order order;
     std::string_view job;  // the job that is told the outcome; empty: none
     // `silence_s` and `announces` are only for jobs.
     std::uint32_t silence_s = 0;  // the job is told of a device that is silent this long; 0: never
     bool announces = false;       // The command is queued, and the job hears when the device asks.
+    Traits traits{};
+    JobFile file{};
 };
 struct Reply {
     State state{};            // running, succeeded or failed
@@ -121,6 +145,43 @@ struct Offer {
     std::string_view request;
     SetMs expires_at = 0;
 };
+// A request of a device that knows its commands as the job executions of AWS IoT. Request::name is
+// the job's name, or the id of a command that has no job, or empty for the next execution. The
+// answer is 200 with an Offer whose `id` is the end of the answer's topic, or 204. From level 22
+// on.
+struct Execution {
+    enum class Verb : std::uint8_t {
+        kList = 1,
+        kStartNext,
+        kDescribe,
+        kUpdate,
+        kRefuse,  // The gateway has refused the request, with `error_code` and `why`.
+        // The device's connection asks for the notification that it may write now. `version` is
+        // the number of the last such Offer that it got.
+        kNotify,
+        kNotifyNext,
+        kAppear,  // The device's connection has got a wake-up.
+    };
+    static constexpr std::uint32_t kNoStepTimeout = UINT32_MAX;
+    Verb verb{};
+    std::string_view topic{};  // the end of the request's topic, such as "fw-2/update"
+    State state = State::kRunning;
+    bool rejects = false;  // with kFailed: the device has refused the job
+    bool with_document = false;
+    bool with_state = false;
+    std::string_view details{};              // a JSON object; empty: they stay as they are
+    std::optional<std::uint64_t> version{};  // the version that the execution must have
+    std::uint32_t step_timeout_s = 0;        // 0: the step's timer stays as it is
+    std::string_view error_code{};
+    std::string_view why{};
+};
+// What a device says of its firmware. It names no command, and concerns the open ones of the name
+// `firmware`. From level 22 on.
+struct FirmwareReport {
+    std::string_view version;  // as it stands between the quotes in JSON
+    State state{};             // pending: the device runs this version; otherwise as in a Reply
+    std::string_view result;   // JSON; empty: it has none
+};
 
 // --- what is asked of a job's set ---------------------------------------------------------------
 
@@ -133,6 +194,10 @@ struct Plan {
     std::uint32_t stage_wait_s = 0;         // for a stage's last answers
     std::uint8_t failures_percent_max = 0;  // of the answers
     std::uint32_t answers_min = 0;          // before the failure limit counts within a stage
+    // From level 22 on.
+    std::string search{};  // a JSON object with conditions as for a list of devices; empty: none
+    Traits traits{};
+    JobFile file{};
 
     friend bool operator==(const Plan&, const Plan&) = default;
 };
@@ -160,6 +225,7 @@ struct Report {
         kReached,      // The device got the request, or has spoken again.
         kSilent,
         kStopped,  // The stop with the number `stop` is in force for this device.
+        kUnseen,   // See Traits::stays_open.
     };
     std::string_view device;
     Kind kind{};
@@ -167,7 +233,7 @@ struct Report {
     std::string_view why{};
 };
 struct SteerJob {
-    enum class Action : std::uint8_t { kStart = 1, kPause, kResume, kCancel, kDelete };
+    enum class Action : std::uint8_t { kStart = 1, kPause, kResume, kCancel, kDelete, kClose };
     Action action{};
 };
 
@@ -184,9 +250,9 @@ enum class Sender : std::uint8_t {
 }
 
 struct Request {
-    using Action =
-        std::variant<GetShadow, UpdateShadow, DeleteShadow, Malformed, DeviceCommand, Reply,
-                     SteerCommand, ListWaiting, DefineJob, Enroll, Outcome, SteerJob, Take, Report>;
+    using Action = std::variant<GetShadow, UpdateShadow, DeleteShadow, Malformed, DeviceCommand,
+                                Reply, SteerCommand, ListWaiting, DefineJob, Enroll, Outcome,
+                                SteerJob, Take, Report, Execution, FirmwareReport>;
     Sender sender{};
     std::string_view subject;  // a device's key, or subject_of() a job; it decides on the set
     std::string_view name;     // of the shadow, or the id of a command
@@ -206,13 +272,31 @@ struct Answer {
 
 // A read that travels through the Records port, and finds one record with an Answer.
 struct Query {
-    enum class Kind : std::uint8_t { kShadows = 1, kCommand, kCommands, kJob, kJobs, kJobDevices };
-    static constexpr Kind kLastKind = Kind::kJobDevices;
+    enum class Kind : std::uint8_t {
+        kShadows = 1,
+        kCommand,
+        kCommands,
+        kJob,
+        kJobs,
+        kJobDevices,
+        // From level 22 on.
+        // Asks for the file of the device's command whose id, or else whose job, is `name`. If that
+        // is open, the answer is 200 with the file's id in decimal digits. Otherwise it is a
+        // rejection: 403 while the command is queued, 410 after its outcome, and else 404.
+        kFileCommand,
+        // As kJobs, but lists only jobs that have not ended or are still stopping. If `file` is
+        // given, it lists only those that have this file.
+        kOpenJobs,
+        kNotEnrolled,  // The answer is a JSON array with those of `devices` that the job lacks.
+    };
+    static constexpr Kind kLastKind = Kind::kNotEnrolled;
     Kind kind{};
     std::string subject{};  // empty: each set answers for itself
     std::string name{};     // the command's id; for a list, the key that it begins after
     std::uint32_t max = kPageMax;
-    std::string state{};  // a list has only entries in the state of this name; empty: any
+    std::string state{};     // a list has only entries in the state of this name; empty: any
+    std::uint64_t file = 0;  // a JobFile::id
+    std::vector<std::string> devices{};
 
     [[nodiscard]] bool wants(State one) const {
         return state.empty() || state == shadow::name(one);
@@ -225,6 +309,17 @@ struct ShadowRow {
     std::uint64_t version = 0;
     bool exists = false;  // a deleted shadow keeps its version
     std::string_view state;
+};
+
+// What a command's device has done with it as an Execution.
+struct Progress {
+    std::uint64_t updates = 0;
+    SetMs started_at = 0;
+    SetMs updated_at = 0;
+    SetMs step_ends_at = 0;  // The command times out then, and is not silent before. 0: never.
+    bool rejected = false;
+
+    friend bool operator==(const Progress&, const Progress&) = default;
 };
 
 struct CommandRow {
@@ -240,11 +335,18 @@ struct CommandRow {
     std::uint32_t silence_s = 0;
     SetMs heard_at = 0;  // when the device got the request or last spoke; 0: it has done neither
     bool silent = false;
+    // From level 22 on.
+    Traits traits{};
+    std::uint64_t file = 0;  // a JobFile::id
+    Progress progress{};
 
     [[nodiscard]] SetMs expires_at() const { return made_at + SetMs{order.expiry_s} * 1000; }
     [[nodiscard]] SetMs due_at() const {
         if (is_outcome(state)) {
             return ended_at + kEndedCommandKeptMs;
+        }
+        if (progress.step_ends_at != 0) {
+            return std::min(expires_at(), progress.step_ends_at);
         }
         return heard_at == 0 || silent ? expires_at()
                                        : std::min(expires_at(), heard_at + SetMs{silence_s} * 1000);
@@ -292,7 +394,14 @@ struct JobRow {
     std::uint64_t excused_failures = 0;
     bool stage_is_excused = false;
     Rollout rollout;
+    // From level 22 on, for a job whose plan stays open.
+    bool is_closed = false;
+    // Queued devices that were enrolled behind the cursor. They spare the job a further pass.
+    std::vector<std::string> newcomers{};
 
+    [[nodiscard]] bool takes_newcomers() const {
+        return plan.traits.stays_open && !is_closed && phase < Phase::kCancelled;
+    }
     // Whether some of its devices' sets may not know yet that the job has stopped.
     [[nodiscard]] bool is_stopping() const {
         return (phase == Phase::kStopped && (sweeps || rollout.unconfirmed != 0)) ||

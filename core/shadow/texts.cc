@@ -132,6 +132,7 @@ std::string command_json(std::string_view device, std::string_view id, const Com
     add_text("device", device, out);
     add_text("state", name(command.state), out);
     add_json("result", command.result, out);
+    add_json("rejected", command.progress.rejected ? "true" : "", out);
     append_all(out, R"(,"created_ms":)", calendar.date(command.made_at));
     if (is_outcome(command.state)) {
         append_all(out, R"(,"ended_ms":)", calendar.date(command.ended_at));
@@ -154,6 +155,11 @@ std::string job_json(std::string_view name, const JobRow& job, const JobForm& fo
     add_text("reason", job.reason, out);
     add_text("product", plan.product, out);
     add_json("tags", plan.tags, out);
+    add_json("search", plan.search, out);
+    if (plan.traits.stays_open) {
+        add_json("stay_open", job.takes_newcomers() ? "true" : "false", out);
+    }
+    add_text("file", plan.file.name, out);
     add_text("command", plan.order.name, out);
     add_json("payload", form.with_payload ? plan.order.payload : "", out);
     add_text("command_id", job.id, out);

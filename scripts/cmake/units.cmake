@@ -16,8 +16,8 @@ function(causeway_unit name heat)
 endfunction()
 
 # From the bottom up: a unit needs none that stands below it here, so a test links only what it is near to.
-causeway_unit(unit_core hot core_base core_message core_queue core_trace core_keyed core_shadow core_kafka core_wal)
-causeway_unit(unit_io hot core_crypto core_tlsrecord core_io core_curl)
+causeway_unit(unit_core hot core_base core_crypto core_message core_queue core_trace core_keyed core_shadow core_kafka core_wal)
+causeway_unit(unit_io hot core_tlsrecord core_io core_curl)
 causeway_unit(unit_control cold cluster_control cluster_placement)
 causeway_unit(unit_sets hot core_store core_replica cluster_wire cluster_link cluster_client cluster_sets)
 causeway_unit(unit_members cold cluster_members cluster_backup cluster_campus)

@@ -5,6 +5,9 @@
 
 #include "core/base/concat.h"
 #include "core/base/seeded_bug.h"
+#include "core/shadow/document.h"
+#include "core/shadow/executions.h"
+#include "core/shadow/file_url.h"
 #include "core/shadow/topics.h"
 #include "core/state/session/request_copies.h"
 #include "core/state/table/rows.h"
@@ -24,6 +27,27 @@ const std::string& command_timers_prefix() {
     return prefix;
 }
 
+shadow::CommandRow new_command_row(const shadow::Request& request,
+                                   const shadow::DeviceCommand& call, const Context& context) {
+    shadow::CommandRow row{.order = call.order,
+                           .job = std::string(call.job),
+                           .state = call.announces ? State::kQueued : State::kPending,
+                           .result = {},
+                           .made_at = context.now(),
+                           .silence_s = call.silence_s,
+                           .traits = call.traits,
+                           .file = call.file.id};
+    if (!call.announces && (call.traits.fills || row.file != 0)) {
+        const std::uint64_t ends_s = (context.calendar().date(row.expires_at()) + 999) / 1000;
+        row.order.payload = shadow::filled_document(
+            call.order.payload, request.subject,
+            call.file.base_url.empty()
+                ? std::string()
+                : make_file_url(call.file, request.subject, request.name, ends_s));
+    }
+    return row;
+}
+
 }  // namespace
 
 bool is_topic_of_unfinished_command(Kv& kv, std::string_view topic) {
@@ -36,49 +60,13 @@ bool is_topic_of_unfinished_command(Kv& kv, std::string_view topic) {
            decode(bytes, row) && !is_outcome(row.state);
 }
 
-std::string DeviceCommands::LoadedCommand::topic(std::string_view last) const {
-    return shadow::command_topic(device(), id(), last);
-}
-
-DeviceCommands::LoadedCommand DeviceCommands::load_command(std::string key) const {
-    LoadedCommand command{{std::move(key)}};
-    command.exists = uses_.table.load_row(command.stored_row, command.row);
-    return command;
-}
-
-DeviceCommands::LoadedCommand DeviceCommands::load_command(std::string_view device,
-                                                           std::string_view id) const {
-    return load_command(ShadowTable::row_key(ShadowTable::Kind::kCommand, device, id));
-}
-
-// This scans the retained messages, since the device's command rows cover a whole day.
-std::vector<DeviceCommands::RetainedCommand> DeviceCommands::retained_commands(
-    std::string_view device) const {
-    std::vector<RetainedCommand> all;
-    std::size_t looked_at = 0;
-    const std::string filter = shadow::command_topic(device, "+", kRequestLevel);
-    uses_.retained.scan(filter, {}, [&](std::string_view topic, std::string_view bytes) {
-        const std::string_view id = id_of_request(shadow::address_of(topic));
-        if (RetainedRow row; !id.empty() && decode(bytes, row) && row.expires_at != 0 &&
-                             !context_.has_expired(row.expires_at)) {
-            all.push_back({std::string(id), std::string(parse_body(row.body).payload)});
-        }
-        return ++looked_at < 4 * shadow::kWaitingCommandsMax;
-    });
-    return all;
-}
-
-std::vector<DeviceCommands::LoadedCommand> DeviceCommands::commands_offered_to(
-    std::string_view device) {
+std::vector<LoadedCommand> DeviceCommands::offered_to(std::string_view device, bool all_running) {
     std::vector<LoadedCommand> offered;
-    for (const RetainedCommand& one : retained_commands(device)) {
-        LoadedCommand command = load_command(device, one.command_id);
-        if (!command.exists || is_outcome(command.row.state)) {
-            continue;
-        }
+    for (LoadedCommand& command : uses_.stored.open_for(device)) {
         if (command.awaits_job_stage()) {
             send_device_progress_to_job(command.row.job, command, {{}, Reported::kPresent});
-        } else if (!command.row.held || CAUSEWAY_BUG(kHeldRequestOffered)) {
+        } else if (!command.row.held || (all_running && is_pending_execution(command.row)) ||
+                   CAUSEWAY_BUG(kHeldRequestOffered)) {
             offered.push_back(std::move(command));
         }
     }
@@ -97,7 +85,7 @@ shadow::Answer DeviceCommands::check_new_command(const shadow::Request& request,
         return {404, "there is no such device"};
     }
     if (!command.exists &&
-        retained_commands(request.subject).size() >= shadow::kWaitingCommandsMax) {
+        uses_.stored.retained_for(request.subject).size() >= shadow::kWaitingCommandsMax) {
         return {429, "64 commands wait for the device: cancel some, or let them expire"};
     }
     const std::uint64_t bytes =
@@ -112,18 +100,13 @@ shadow::Answer DeviceCommands::check_new_command(const shadow::Request& request,
 
 shadow::Answer DeviceCommands::apply(const shadow::Request& request,
                                      const shadow::DeviceCommand& call) {
-    LoadedCommand command = load_command(request.subject, request.name);
+    LoadedCommand command = uses_.stored.load(request.subject, request.name);
     const LoadedCommand before = command;
     const bool makes =
         !command.exists || (command.awaits_job_stage() && command.row.job == call.job);
     shadow::Answer answer;
     if (makes) {
-        command.row = {.order = call.order,
-                       .job = std::string(call.job),
-                       .state = call.announces ? State::kQueued : State::kPending,
-                       .result = {},
-                       .made_at = context_.now(),
-                       .silence_s = call.silence_s};
+        command.row = new_command_row(request, call, context_);
         answer = check_new_command(request, command);
     } else if (command.row.job != call.job ||
                (call.silence_s == 0 && command.row.order != call.order)) {
@@ -150,6 +133,8 @@ shadow::Answer DeviceCommands::apply(const shadow::Request& request,
         uses_.table.put_row(command.stored_row, command.row);
         uses_.table.mutable_totals().commands[State::kPending] += call.announces ? 0 : 1;
         store_retained_request(command);
+        notify_of_execution(command,
+                            {.order = {}, .job = {}, .state = State::kQueued, .result = {}});
     } else if (is_outcome(command.row.state)) {
         send_outcome_to_job(call.job, command, command.row.state, command.row.result);
     }
@@ -158,7 +143,7 @@ shadow::Answer DeviceCommands::apply(const shadow::Request& request,
 }
 
 shadow::Answer DeviceCommands::apply(const shadow::Request& request, const shadow::Reply& reply) {
-    LoadedCommand command = load_command(request.subject, request.name);
+    LoadedCommand command = uses_.stored.load(request.subject, request.name);
     shadow::CommandRow& row = command.row;
     if (!command.exists || command.awaits_job_stage()) {
         return error_answer(404, "the device has no command with this id");
@@ -172,20 +157,70 @@ shadow::Answer DeviceCommands::apply(const shadow::Request& request, const shado
                    ? shadow::Answer{200, "{}"}
                    : error_answer(409, concat("the command has ended as ", name(row.state)));
     }
+    record_reply(command, reply, row.progress);
+    return {200, "{}"};
+}
+
+void DeviceCommands::record_reply(LoadedCommand& command, const shadow::Reply& reply,
+                                  const shadow::Progress& progress) {
+    shadow::CommandRow& row = command.row;
+    if (progress != row.progress) {
+        stop_deadline_timer(command);
+        row.progress = progress;
+        start_deadline_timer(command, false);
+    }
     if (is_outcome(reply.state)) {
         end_command(command, reply.state, reply.result);
-    } else {
-        row.state = reply.state;
-        row.result = reply.result;
+        return;
+    }
+    const shadow::CommandRow before = row;
+    row.state = reply.state;
+    row.result = reply.result;
+    record_device_contact(command);
+    notify_of_execution(command, before);
+}
+
+void DeviceCommands::record_receipt(LoadedCommand& command) {
+    if (command.row.silence_s != 0 && command.row.heard_at == 0) {
         record_device_contact(command);
     }
-    return {200, "{}"};
+}
+
+void DeviceCommands::notify_of_execution(const LoadedCommand& command,
+                                         const shadow::CommandRow& before) {
+    const shadow::CommandRow& row = command.row;
+    if (!row.traits.notifies) {
+        return;
+    }
+    const auto publish = [&](std::string_view level, std::string_view payload) {
+        uses_.notifier.publish(
+            shadow::command_topic(command.device(), shadow::kExecutionsLevel, level),
+            [payload] { return std::string(payload); });
+    };
+    if (command.awaits_job_stage()) {
+        publish(shadow::kNotifyLevel, shadow::kWakeUp);
+        publish(shadow::kNotifyNextLevel, shadow::kWakeUp);
+        return;
+    }
+    if (is_pending_execution(before) != is_pending_execution(row)) {
+        publish(shadow::kNotifyLevel, shadow::kExecutionsChanged);
+    }
+    const std::vector<LoadedCommand> open = uses_.stored.open_for(command.device());
+    const auto is_next = [&](const shadow::CommandRow& one) {
+        return is_pending_execution(one) && std::ranges::none_of(open, [&](const auto& other) {
+                   return other.id() != command.id() && is_pending_execution(other.row) &&
+                          execution_rank(other.row) < execution_rank(one);
+               });
+    };
+    if (is_next(before) != is_next(row)) {
+        publish(shadow::kNotifyNextLevel, shadow::kExecutionsChanged);
+    }
 }
 
 shadow::Answer DeviceCommands::apply(const shadow::Request& request,
                                      const shadow::SteerCommand& admin) {
     using Action = shadow::SteerCommand::Action;
-    LoadedCommand command = load_command(request.subject, request.name);
+    LoadedCommand command = uses_.stored.load(request.subject, request.name);
     shadow::CommandRow& row = command.row;
     const bool confirms = !context_.below_level_21() || admin.stop != 0;
     if (admin.stop != 0) {
@@ -194,8 +229,7 @@ shadow::Answer DeviceCommands::apply(const shadow::Request& request,
     if (command.exists && command.awaits_job_stage() && request.sender != shadow::Sender::kApp) {
         if (admin.action == Action::kCancel) {
             // If the fleet job asks for no outcome, it has already recorded one for the device.
-            remove_unadmitted_command(command,
-                                      admin.job.empty() ? Reported::kAbsent : Reported::kRemoved);
+            withdraw_command(command, admin.job.empty() ? Reported::kAbsent : Reported::kRemoved);
         }
         return {};
     }
@@ -230,6 +264,8 @@ shadow::Answer DeviceCommands::apply(const shadow::Request& request,
 void DeviceCommands::apply_job_pause_or_resume(LoadedCommand& command, bool confirms) {
     const shadow::CommandRow& row = command.row;
     const bool holds = row.held;
+    shadow::CommandRow before = row;
+    before.held = !holds;
     // A connection may have skipped the held command's number, so the command gets a new one.
     if (confirms && !holds && row.state == State::kPending) {
         stop_deadline_timer(command);
@@ -241,6 +277,7 @@ void DeviceCommands::apply_job_pause_or_resume(LoadedCommand& command, bool conf
     } else {
         store_retained_request(command, !holds && (!confirms || row.state == State::kPending));
     }
+    notify_of_execution(command, before);
 }
 
 shadow::Answer DeviceCommands::apply(const shadow::Request& request,
@@ -256,14 +293,13 @@ shadow::Answer DeviceCommands::apply(const shadow::Request& request,
             return fits;
         };
         if (context_.below_level_21()) {
-            std::ranges::for_each(retained_commands(request.subject), add,
-                                  &RetainedCommand::payload);
+            std::ranges::for_each(uses_.stored.retained_for(request.subject), add,
+                                  &StoredCommands::RetainedCommand::payload);
             return json + "]}";
         }
-        for (LoadedCommand& one : commands_offered_to(request.subject)) {
-            if (add(request_json(one.id(), one.row, context_.calendar())) &&
-                one.row.silence_s != 0 && one.row.heard_at == 0) {
-                record_device_contact(one);
+        for (LoadedCommand& one : offered_to(request.subject)) {
+            if (add(request_json(one.id(), one.row, context_.calendar()))) {
+                record_receipt(one);
             }
         }
         return json + "]}";
@@ -279,7 +315,7 @@ shadow::Answer DeviceCommands::apply(const shadow::Request& request,
 }
 
 shadow::Answer DeviceCommands::apply(const shadow::Request& request, const shadow::Take& take) {
-    std::vector<LoadedCommand> offered = commands_offered_to(request.subject);
+    std::vector<LoadedCommand> offered = offered_to(request.subject);
     std::erase_if(offered, [&](const LoadedCommand& one) {
         return request.name.empty() ? one.row.timer <= take.after ||
                                           (one.row.state == State::kRunning && !take.running_too)
@@ -289,9 +325,7 @@ shadow::Answer DeviceCommands::apply(const shadow::Request& request, const shado
         return {204, {}};
     }
     LoadedCommand& first = offered.front();
-    if (first.row.silence_s != 0 && first.row.heard_at == 0) {
-        record_device_contact(first);
-    }
+    record_receipt(first);
     if (offered.size() > 1 && take.wants_wake_up) {
         uses_.notifier.publish(CommandWakeUp(request.subject).message());
     }
@@ -337,11 +371,13 @@ void DeviceCommands::record_device_contact(LoadedCommand& command) {
     uses_.table.put_row(command.stored_row, row);
 }
 
-void DeviceCommands::remove_unadmitted_command(const LoadedCommand& command,
-                                               shadow::Report::Kind why) {
+void DeviceCommands::withdraw_command(const LoadedCommand& command, shadow::Report::Kind why) {
     uses_.retained.erase(command.topic(kRequestLevel));
     erase_row(command.stored_row.key);
     send_device_progress_to_job(command.row.job, command, {{}, why});
+    LoadedCommand gone = command;
+    gone.row.state = State::kCancelled;
+    notify_of_execution(gone, command.row);
 }
 
 void DeviceCommands::erase_retained_request(const LoadedCommand& command) {
@@ -383,6 +419,7 @@ void DeviceCommands::withdraw_from_inbox_below_level_21(const LoadedCommand& com
 
 void DeviceCommands::end_command(LoadedCommand& command, State outcome, std::string_view result) {
     shadow::CommandRow& row = command.row;
+    const shadow::CommandRow before = row;
     stop_deadline_timer(command);
     row.result = std::string(result);
     row.state = outcome;
@@ -402,17 +439,22 @@ void DeviceCommands::end_command(LoadedCommand& command, State outcome, std::str
         context_.out->ready_queues.push_back(shadow::news_of(command.device(), command.id()));
     }
     send_outcome_to_job(row.job, command, outcome, row.result);
+    notify_of_execution(command, before);
 }
 
 void DeviceCommands::send_outcome_to_job(std::string_view job, const LoadedCommand& command,
                                          State outcome, std::string_view result) {
     constexpr std::size_t kResultBytesMax = 256;
-    if (!job.empty()) {
-        const bool sends_result = outcome != State::kSucceeded && result.size() <= kResultBytesMax;
-        uses_.notifier.send_request(
-            {shadow::Sender::kSet, shadow::subject_of(job), command.id(),
-             shadow::Outcome{command.device(), outcome, sends_result ? result : ""}});
+    if (job.empty()) {
+        return;
     }
+    std::string sent(outcome != State::kSucceeded && result.size() <= kResultBytesMax ? result
+                                                                                      : "");
+    if (command.row.progress.rejected) {
+        sent = concat(R"({"rejected":)", sent.empty() ? "{}" : sent, "}");
+    }
+    uses_.notifier.send_request({shadow::Sender::kSet, shadow::subject_of(job), command.id(),
+                                 shadow::Outcome{command.device(), outcome, sent}});
 }
 
 void DeviceCommands::send_device_progress_to_job(std::string_view job, const LoadedCommand& command,
@@ -437,7 +479,7 @@ void DeviceCommands::stop_deadline_timer(const LoadedCommand& command) {
 }
 
 void DeviceCommands::erase_row(std::string_view key) {
-    if (const LoadedCommand command = load_command(std::string(key)); command.exists) {
+    if (const LoadedCommand command = uses_.stored.load(std::string(key)); command.exists) {
         stop_deadline_timer(command);
         const bool is_open = !is_outcome(command.row.state) && !command.awaits_job_stage();
         uses_.table.mutable_totals().commands[State::kPending] -= is_open ? 1 : 0;
@@ -446,10 +488,10 @@ void DeviceCommands::erase_row(std::string_view key) {
 }
 
 void DeviceCommands::erase_device_rows(std::string_view device) {
-    for (const RetainedCommand& one : retained_commands(device)) {
-        if (LoadedCommand command = load_command(device, one.command_id);
+    for (const StoredCommands::RetainedCommand& one : uses_.stored.retained_for(device)) {
+        if (LoadedCommand command = uses_.stored.load(device, one.command_id);
             command.exists && command.awaits_job_stage()) {
-            remove_unadmitted_command(command, Reported::kRemoved);
+            withdraw_command(command, Reported::kRemoved);
         } else if (command.exists && !is_outcome(command.row.state)) {
             end_command(command, State::kCancelled, R"("the device was deleted")");
         }
@@ -479,7 +521,7 @@ void DeviceCommands::run_due_timers() {
             return;
         }
         LoadedCommand command =
-            load_command(timers_.take_value(context_.kv, command_timers_prefix(), timer));
+            uses_.stored.load(timers_.take_value(context_.kv, command_timers_prefix(), timer));
         next_timer_is_stale_ = true;
         shadow::CommandRow& row = command.row;
         const SetMs due =
@@ -491,8 +533,10 @@ void DeviceCommands::run_due_timers() {
                    context_.is_ghost(command.device())) {
             erase_row(command.stored_row.key);
         } else if (command.awaits_job_stage()) {
-            remove_unadmitted_command(command, Reported::kAbsent);
-        } else if (row.due_at() < row.expires_at()) {
+            withdraw_command(command, Reported::kAbsent);
+        } else if (row.traits.stays_open && row.heard_at == 0) {
+            withdraw_command(command, Reported::kUnseen);
+        } else if (row.due_at() < row.expires_at() && row.progress.step_ends_at == 0) {
             row.silent = true;
             start_deadline_timer(command, false);
             uses_.table.put_row(command.stored_row, row);
@@ -508,22 +552,6 @@ void DeviceCommands::refresh_next_timer() {
     if (std::exchange(next_timer_is_stale_, false)) {
         next_timer_ = timers_.earliest_row(context_.kv, command_timers_prefix()).at;
     }
-}
-
-shadow::Answer DeviceCommands::show_command(const shadow::Query& query) const {
-    const LoadedCommand command = load_command(query.subject, query.name);
-    return command.exists ? shadow::Answer{200, command.json(context_.calendar())}
-                          : error_answer(404, "the device has no command with this id");
-}
-
-shadow::Answer DeviceCommands::list_commands(const shadow::Query& query) const {
-    return uses_.table.json_page(
-        ShadowTable::Kind::kCommand, query, "commands", [&](auto id, std::string_view bytes) {
-            shadow::CommandRow row;
-            return decode(bytes, row) && query.wants(row.state)
-                       ? command_json(query.subject, id, row, context_.calendar())
-                       : std::string();
-        });
 }
 
 }  // namespace causeway::state

@@ -12,6 +12,7 @@
 #include "core/state/session/retained.h"
 #include "core/state/session/session_parts.h"
 #include "core/state/shadow/notifier.h"
+#include "core/state/shadow/stored_commands.h"
 #include "core/state/shadow/table.h"
 #include "core/state/table/due.h"
 
@@ -25,6 +26,7 @@ public:
         Retained& retained;
         SessionParts& sessions;
         Items& items;
+        const StoredCommands& stored;
     };
     DeviceCommands(Context& context, const Uses& uses) : context_(context), uses_(uses) {}
 
@@ -33,6 +35,16 @@ public:
     shadow::Answer apply(const shadow::Request& request, const shadow::SteerCommand& admin);
     shadow::Answer apply(const shadow::Request& request, const shadow::ListWaiting& list);
     shadow::Answer apply(const shadow::Request& request, const shadow::Take& take);
+
+    // Returns the commands that the device may get, in the order in which they were offered. With
+    // `all_running`, that includes running ones that are held. Effect: jobs that wait for the
+    // device are told that it is present.
+    std::vector<LoadedCommand> offered_to(std::string_view device, bool all_running = false);
+    // Records that the device gets the open command now, unless it has got it before.
+    void record_receipt(LoadedCommand& command);
+    // Records what the device says of an open command.
+    void record_reply(LoadedCommand& command, const shadow::Reply& reply,
+                      const shadow::Progress& progress);
 
     // Cancels the commands that wait for the device, and erases all of its commands.
     void erase_device_rows(std::string_view device);
@@ -43,38 +55,7 @@ public:
     void refresh_next_timer();
     [[nodiscard]] SetMs next_timer() const { return next_timer_; }
 
-    [[nodiscard]] shadow::Answer show_command(const shadow::Query& query) const;
-    [[nodiscard]] shadow::Answer list_commands(const shadow::Query& query) const;
-
 private:
-    struct LoadedCommand {
-        ShadowTable::StoredRow stored_row;
-        shadow::CommandRow row{};
-        bool exists = false;
-
-        [[nodiscard]] std::string_view device() const {
-            return ShadowTable::subject_of_key(stored_row.key);
-        }
-        [[nodiscard]] std::string_view id() const {
-            return ShadowTable::name_of_key(stored_row.key);
-        }
-        [[nodiscard]] std::string topic(std::string_view last) const;
-        [[nodiscard]] std::string json(const Calendar& calendar) const {
-            return command_json(device(), id(), row, calendar);
-        }
-        [[nodiscard]] bool awaits_job_stage() const { return row.state == shadow::State::kQueued; }
-    };
-    struct RetainedCommand {
-        std::string command_id;
-        std::string payload;
-    };
-
-    [[nodiscard]] LoadedCommand load_command(std::string key) const;
-    [[nodiscard]] LoadedCommand load_command(std::string_view device, std::string_view id) const;
-    [[nodiscard]] std::vector<RetainedCommand> retained_commands(std::string_view device) const;
-    // Returns the commands that the device may get, in the order in which they were offered.
-    // Effect: jobs that wait for the device are told that it is present.
-    std::vector<LoadedCommand> commands_offered_to(std::string_view device);
     [[nodiscard]] shadow::Answer error_answer(std::uint16_t status, std::string_view why) const;
     [[nodiscard]] shadow::Answer check_new_command(const shadow::Request& request,
                                                    const LoadedCommand& command) const;
@@ -82,11 +63,15 @@ private:
     void store_retained_request(const LoadedCommand& command, bool publishes = true);
     // With `confirms`, connections ask the set before they write a request to their device.
     void apply_job_pause_or_resume(LoadedCommand& command, bool confirms);
+    // Notifies the device if the change from `before` has changed its list of pending executions,
+    // or the first of them.
+    void notify_of_execution(const LoadedCommand& command, const shadow::CommandRow& before);
     void erase_retained_request(const LoadedCommand& command);
     void withdraw_from_inbox_below_level_21(const LoadedCommand& command, std::string_view topic);
     // Stores the command, and reports to its job that a silent or new device has been reached.
     void record_device_contact(LoadedCommand& command);
-    void remove_unadmitted_command(const LoadedCommand& command, shadow::Report::Kind why);
+    // Erases a command that the device has not got, which so never has an outcome.
+    void withdraw_command(const LoadedCommand& command, shadow::Report::Kind why);
     void end_command(LoadedCommand& command, shadow::State outcome, std::string_view result);
     void send_outcome_to_job(std::string_view job, const LoadedCommand& command,
                              shadow::State outcome, std::string_view result);

@@ -26,6 +26,27 @@ std::string_view name_of_job(std::string_view subject) {
     return subject.substr(0, subject.size() - 1);
 }
 
+// Devices that appeared while their stage was full have to be asked again once it has room, which
+// it gains when the job's devices change. Precondition: the stage was full.
+void announce_again_if_stage_has_room(shadow::JobRow& job, SetMs now) {
+    if (!stages::is_last_stage(job) && stages::devices_left_to_admit_in_stage(job) != 0) {
+        job.rollout.again_at = earlier(job.rollout.again_at, now + kFullPauseMs);
+    }
+}
+
+bool is_stage_full(const shadow::JobRow& job) {
+    return job.counts[State::kQueued] != 0 && stages::devices_left_to_admit_in_stage(job) == 0;
+}
+
+// A pass over a large job takes thousands of entries, so it is only the last resort.
+void remember_newcomer(shadow::JobRow& job, std::string_view device, SetMs now) {
+    if (job.newcomers.size() < shadow::kNewcomersMax) {
+        job.newcomers.emplace_back(device);
+    } else {
+        job.rollout.again_at = earlier(job.rollout.again_at, now + kFullPauseMs);
+    }
+}
+
 }  // namespace
 
 bool FleetJobs::load() {
@@ -147,21 +168,51 @@ shadow::Answer FleetJobs::apply(const shadow::Request& request, const shadow::De
 
 shadow::Answer FleetJobs::apply(const shadow::Request& request, const shadow::Enroll& enroll) {
     Job* job = find_and_mark_changed(request);
-    if (job == nullptr || job->second.phase != JobPhase::kChoosing) {
+    if (job == nullptr ||
+        (job->second.phase != JobPhase::kChoosing && !job->second.takes_newcomers())) {
         return error_answer(409, "the job chooses no devices any more");
     }
+    shadow::JobRow& row = job->second;
+    const bool runs = row.phase == JobPhase::kRunning;
+    const bool was_full = is_stage_full(row);
+    shadow::Answer answer{200, "{}"};
     for (const std::string_view device : enroll.devices) {
         ShadowTable::StoredRow stored_row{
             ShadowTable::row_key(ShadowTable::Kind::kJobDevice, job->first, device)};
         if (!table_.has_capacity(stored_row.key.size())) {
-            return error_answer(507, "the set has no room for the job's devices");
+            answer = error_answer(507, "the set has no room for the job's devices");
+            break;
         }
-        if (shadow::JobDeviceRow row; !device.empty() && !table_.load_row(stored_row, row)) {
-            table_.put_row(stored_row, row);
-            ++job->second.counts[State::kQueued];
+        if (shadow::JobDeviceRow added; !device.empty() && !table_.load_row(stored_row, added)) {
+            table_.put_row(stored_row, added);
+            ++row.counts[State::kQueued];
+            if (runs && device <= row.rollout.cursor) {
+                remember_newcomer(row, device, context_.now());
+            }
         }
     }
-    return {200, "{}"};
+    if (runs && was_full) {
+        announce_again_if_stage_has_room(row, context_.now());
+    }
+    if (runs) {
+        row.reason = answer.status == 200 ? row.reason : "its set has no room for further devices";
+        row.due_at = context_.now();
+    }
+    return answer;
+}
+
+bool FleetJobs::release_device(Job& job, std::string_view device, State from) {
+    shadow::JobRow& row = job.second;
+    const bool was_full = is_stage_full(row);
+    if (!set_device_state(job, device, from, {State::kExpired, {}})) {
+        return false;
+    }
+    erase_row(ShadowTable::row_key(ShadowTable::Kind::kJobDevice, job.first, device));
+    --row.counts[State::kExpired];
+    if (was_full) {
+        announce_again_if_stage_has_room(row, context_.now());
+    }
+    return true;
 }
 
 shadow::Answer FleetJobs::apply(const shadow::Request& request, const shadow::Outcome& outcome) {
@@ -206,9 +257,15 @@ shadow::Answer FleetJobs::apply(const shadow::Request& request, const shadow::Re
         skip(State::kCancelled);
         // An app may have cancelled the device's queued command while the job was withdrawing it.
         set_device_state(*job, report.device, State::kExpired, {State::kCancelled, {}});
+    } else if (report.kind == Kind::kUnseen && row.takes_newcomers()) {
+        release_device(*job, report.device, State::kPending);
+    } else if (report.kind == Kind::kUnseen) {
+        set_device_state(*job, report.device, State::kPending, {State::kExpired, {}});
     } else if (report.kind == Kind::kAbsent) {
         // A device counts as absent only while its stage has a free place for it.
-        if (admits && report.device <= rollout.cursor && skip(State::kExpired)) {
+        if (admits && report.device <= rollout.cursor &&
+            (row.takes_newcomers() ? release_device(*job, report.device, State::kQueued)
+                                   : skip(State::kExpired))) {
             // The job may have announced the command to the device again while this report was on
             // its way.
             notifier_.send_request(
@@ -230,7 +287,8 @@ void FleetJobs::stop_job_or_schedule_stage_check(Job& job) {
         return;
     }
     if (std::string why = stages::failure_stop_reason(row, row.plan.answers_min);
-        !why.empty() && row.counts[State::kQueued] + row.counts[State::kPending] != 0) {
+        !why.empty() &&
+        (row.counts[State::kQueued] + row.counts[State::kPending] != 0 || row.takes_newcomers())) {
         enter_phase(job, JobPhase::kStopped, std::move(why));
     } else if (row.due_at == 0 || row.counts[State::kPending] == row.rollout.silent ||
                (row.rollout.again_at != 0 && row.rollout.again_at < row.due_at)) {
@@ -261,6 +319,12 @@ shadow::Answer FleetJobs::apply(const shadow::Request& request, const shadow::St
         enter_phase(*job, JobPhase::kRunning, {});
     } else if (admin.action == Action::kCancel && phase != JobPhase::kFinished) {
         enter_phase(*job, JobPhase::kCancelled, phase == JobPhase::kCancelled ? row.reason : "");
+    } else if (admin.action == Action::kClose) {
+        if (!row.plan.traits.stays_open) {
+            return error_answer(409, "the job was not started to stay open, so it is closed");
+        }
+        row.is_closed = true;
+        row.due_at = phase == JobPhase::kRunning ? context_.now() : row.due_at;
     } else if (admin.action == Action::kDelete) {
         if (phase < JobPhase::kCancelled || row.counts[State::kPending] != 0) {
             return error_answer(409, "the job has not ended: cancel it, and wait for its commands");
@@ -326,6 +390,18 @@ std::vector<FleetJobs::TargetDevice> FleetJobs::devices_after(const Job& job,
     return devices;
 }
 
+std::vector<FleetJobs::TargetDevice> FleetJobs::newcomers_of(const Job& job) const {
+    std::vector<TargetDevice> devices;
+    for (const std::string& key : job.second.newcomers) {
+        ShadowTable::StoredRow stored_row{
+            ShadowTable::row_key(ShadowTable::Kind::kJobDevice, job.first, key)};
+        shadow::JobDeviceRow row;
+        const bool is_enrolled = table_.load_row(stored_row, row);
+        devices.push_back({key, is_enrolled ? row.state : State::kExpired, row.mark});
+    }
+    return devices;
+}
+
 void FleetJobs::send_phase_to_next_devices(Job& job) {
     using Action = shadow::SteerCommand::Action;
     shadow::JobRow& row = job.second;
@@ -374,7 +450,9 @@ void FleetJobs::send_command(const Job& job, std::string_view device, bool annou
         {plan.order.name, announces ? "" : plan.order.payload, plan.order.expiry_s},
         name_of_job(job.first),
         context_.below_level_21() ? 0 : stages::silence_timeout_s(plan),
-        announces};
+        announces,
+        plan.traits,
+        plan.file};
     notifier_.send_request(
         {shadow::Sender::kSet, device, job.second.id, std::move(call), {}, true});
 }
@@ -391,7 +469,16 @@ bool FleetJobs::send_to_next_devices(Job& job) {
     std::uint64_t left = std::min(
         announces ? kJobSlice : std::min(stages::devices_left_to_admit_in_stage(row), kJobSlice),
         (now_us - std::min(now_us, paid_us)) / each_us);
-    const std::vector<TargetDevice> devices = devices_after(job, cursor, kJobSlice);
+    const bool serves_newcomers = !row.newcomers.empty();
+    const std::vector<TargetDevice> devices =
+        serves_newcomers ? newcomers_of(job) : devices_after(job, cursor, kJobSlice);
+    const auto pass = [&](const TargetDevice& device) {
+        if (serves_newcomers) {
+            row.newcomers.erase(row.newcomers.begin());
+        } else {
+            cursor = device.key;
+        }
+    };
     if (devices.empty() && in_passes) {
         return false;
     }
@@ -399,7 +486,7 @@ bool FleetJobs::send_to_next_devices(Job& job) {
     row.due_at = context_.now() + kBusyPauseMs;
     for (const TargetDevice& device : devices) {
         if (in_passes && device.state != State::kQueued) {
-            cursor = device.key;
+            pass(device);
             continue;
         }
         if (left-- == 0) {
@@ -409,7 +496,7 @@ bool FleetJobs::send_to_next_devices(Job& job) {
         if (crowded && (announces || !CAUSEWAY_BUG(kCursorBeforeCommands))) {
             return true;
         }
-        cursor = device.key;
+        pass(device);
         row.sent = std::max(row.sent, device.key);
         row.sent_at_us += each_us;
         const auto to = announces ? shadow::JobDeviceRow{State::kQueued, {}, DeviceMark::kAnnounced}
@@ -480,41 +567,6 @@ void FleetJobs::collect_auto_stopped_jobs(std::map<std::string, std::string>& st
             stopped.emplace(name_of_job(subject), job.reason);
         }
     }
-}
-
-shadow::Answer FleetJobs::show_job(const shadow::Query& query) const {
-    const auto found = jobs_.find(query.subject);
-    return found == jobs_.end() || found->second.phase == JobPhase::kDeleted
-               ? error_answer(404, "there is no such job")
-               : shadow::Answer{200, json_of(*found, true)};
-}
-
-shadow::Answer FleetJobs::list_jobs() const {
-    std::string json = "[";
-    const char* comma = "";
-    for (const Job& job : jobs_) {
-        if (job.second.phase != JobPhase::kDeleted && !context_.is_ghost(job.first)) {
-            append_all(json, std::exchange(comma, ","), json_of(job, false));
-        }
-    }
-    return {200, json + "]"};
-}
-
-shadow::Answer FleetJobs::list_devices(const shadow::Query& query) const {
-    if (shadow::Answer job = show_job(query); job.status != 200) {
-        return job;
-    }
-    return table_.json_page(
-        ShadowTable::Kind::kJobDevice, query, "devices", [&](auto device, std::string_view bytes) {
-            shadow::JobDeviceRow row;
-            const bool ok = decode(bytes, row);
-            const auto state =
-                row.mark == DeviceMark::kSilent ? shadow::kSilentName : name(row.state);
-            return ok && (query.state.empty() || query.state == state)
-                       ? concat(R"({"device":")", shadow::escaped(device), R"(","state":")", state,
-                                row.result.empty() ? "\"" : R"(","result":)", row.result, "}")
-                       : std::string();
-        });
 }
 
 }  // namespace causeway::state

@@ -40,7 +40,8 @@ public:
 
     void collect_auto_stopped_jobs(std::map<std::string, std::string>& stopped) const;
     [[nodiscard]] shadow::Answer show_job(const shadow::Query& query) const;
-    [[nodiscard]] shadow::Answer list_jobs() const;
+    [[nodiscard]] shadow::Answer list_jobs(const shadow::Query& query) const;
+    [[nodiscard]] shadow::Answer list_lacking_devices(const shadow::Query& query) const;
     [[nodiscard]] shadow::Answer list_devices(const shadow::Query& query) const;
 
 private:
@@ -60,6 +61,9 @@ private:
     bool make_capacity_for_new_job();
     [[nodiscard]] std::vector<TargetDevice> devices_after(const Job& job, std::string_view after,
                                                           std::uint64_t max) const;
+    [[nodiscard]] std::vector<TargetDevice> newcomers_of(const Job& job) const;
+    // Returns the device to those that the job may choose. False: its state is not `from`.
+    bool release_device(Job& job, std::string_view device, shadow::State from);
     // Changes the device's state and the job's counts. Returns false if the state is not `from`.
     bool set_device_state(Job& job, std::string_view device, shadow::State from,
                           const shadow::JobDeviceRow& to);

@@ -61,6 +61,10 @@ shadow::Answer ShadowService::apply_request(const shadow::Request& request) {
             return commands_.apply(request, action);
         } else if constexpr (requires { jobs_.apply(request, action); }) {
             return jobs_.apply(request, action);
+        } else if constexpr (requires { executions_.apply(request, action); }) {
+            return executions_.apply(request, action);
+        } else if constexpr (requires { action.version; }) {
+            return shadow::rejection(501, "the set takes no reports of firmware", stamp);
         } else {
             return shadow::rejection(action.status, action.why, stamp);
         }
@@ -190,17 +194,22 @@ shadow::Answer ShadowService::answer_query(const shadow::Query& query) const {
         case Kind::kShadows:
             return shadows_.list_shadows(query.subject);
         case Kind::kCommand:
-            return commands_.show_command(query);
+            return stored_commands_.show_command(query);
         case Kind::kCommands:
-            return commands_.list_commands(query);
+            return stored_commands_.list_commands(query);
+        case Kind::kFileCommand:
+            return stored_commands_.show_file(query);
         case Kind::kJob:
             return jobs_.show_job(query);
         case Kind::kJobDevices:
             return jobs_.list_devices(query);
+        case Kind::kNotEnrolled:
+            return jobs_.list_lacking_devices(query);
         case Kind::kJobs:
+        case Kind::kOpenJobs:
             break;
     }
-    return jobs_.list_jobs();
+    return jobs_.list_jobs(query);
 }
 
 }  // namespace causeway::state

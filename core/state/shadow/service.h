@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "core/state/shadow/calls.h"
+#include "core/state/shadow/executions.h"
 #include "core/state/shadow/jobs.h"
 #include "core/state/shadow/shadows.h"
 
@@ -28,7 +29,10 @@ public:
           table_(context),
           notifier_(context, uses.sessions.fanout, uses.queues, uses.peers),
           shadows_(context, table_, notifier_),
-          commands_(context, {table_, notifier_, uses.retained, uses.sessions, uses.items}),
+          stored_commands_(context, table_, uses.retained),
+          commands_(context, {table_, notifier_, uses.retained, uses.sessions, uses.items,
+                              stored_commands_}),
+          executions_(context, stored_commands_, commands_),
           jobs_(context, table_, notifier_) {}
     // Returns false if a row is damaged.
     bool load();
@@ -78,7 +82,9 @@ private:
     ShadowTable table_;
     ShadowNotifier notifier_;
     Shadows shadows_;
+    StoredCommands stored_commands_;
     DeviceCommands commands_;
+    JobExecutions executions_;
     FleetJobs jobs_;
     std::string answer_for_waiting_device_;
 };

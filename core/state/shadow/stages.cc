@@ -51,6 +51,9 @@ std::string wait_reason(const shadow::JobRow& job) {
         return concat("its stage has room for ", devices_left_to_admit_in_stage(job),
                       " more, and waits for devices to appear");
     }
+    if (job.takes_newcomers() && job.counts[State::kPending] == 0) {
+        return "it stays open for devices that match later";
+    }
     return job.rollout.silent != 0 && job.counts[State::kPending] == job.rollout.silent
                ? "it waits for its silent devices until their commands expire"
                : "";
@@ -72,7 +75,7 @@ NextStep decide_next_step(const shadow::JobRow& job, SetMs now) {
         return {Kind::kWait, !all_admitted && waited_at > now ? waited_at : 0};
     }
     if (all_admitted && job.counts[State::kPending] == 0) {
-        return {Kind::kFinish};
+        return {job.takes_newcomers() ? Kind::kWait : Kind::kFinish};
     }
     if (std::string why = failure_stop_reason(job, 1); !why.empty()) {
         return {Kind::kStop, 0, std::move(why)};
