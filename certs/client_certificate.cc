@@ -102,7 +102,7 @@ ClientCertificate::ClientCertificate(x509_st* leaf, const stack_st_X509* chain, 
     CW_CHECK(serial_ != nullptr);
 }
 
-bool ClientCertificate::trusted_by(SslContext* context) const {
+bool ClientCertificate::trusted_by(SslContext* context, bool needs_ca) const {
     const ContextExtra* extra = extra_of(context);
     CW_CHECK(extra != nullptr);
     if (lineage_->context_id == extra->id || SSL_CTX_get_verify_mode(context) == SSL_VERIFY_NONE) {
@@ -111,6 +111,9 @@ bool ClientCertificate::trusted_by(SslContext* context) const {
     const ClusterRules& cluster = extra->cluster;
     if (cluster.is_revoked(short_hash_of(fingerprint_)) || cluster.is_revoked(twin_hash_)) {
         return false;
+    }
+    if (!needs_ca) {
+        return true;
     }
     const Issuers& above = lineage_->above;
     for (std::size_t i = 0; i < above.size(); ++i) {

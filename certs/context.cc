@@ -138,9 +138,10 @@ Result<> verify_clients(SSL_CTX* context, const ServerTlsConfig& config,
     if (config.client_ca.empty()) {
         return fail("to verify client certificates, name the CA file that signed them");
     }
+    // Many clients show no certificate whose CA the server has not announced.
     if (auto trusted = trust(context, {config.client_ca, revocations.in_force(config.crls),
-                                       config.crl_required, true, std::move(cluster),
-                                       config.admits_ended_enrolled});
+                                       config.crl_required, !config.admits_unknown_cas, std::move(cluster),
+                                       config.admits_ended_enrolled, config.admits_unknown_cas});
         !trusted) {
         return trusted;
     }

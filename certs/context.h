@@ -66,6 +66,9 @@ struct ServerTlsConfig {
     // With `for_devices`: a client's own certificate may have ended, if it has kEnrolledUri and is
     // of an issuer that is not retired. The caller must then look at its end.
     bool admits_ended_enrolled = false;
+    // A client's certificate may be of a CA that nobody here knows. Its session then counts as not
+    // verified, and the caller must hold its fingerprint against a record.
+    bool admits_unknown_cas = false;
     bool tickets = true;  // False: no session is resumed.
 };
 

@@ -126,6 +126,7 @@ Result<> trust(SSL_CTX* context, TrustRules rules) {
     extra->crl_required = rules.crl_required;
     extra->cluster = std::move(rules.cluster);
     extra->admits_ended_enrolled = rules.admits_ended_enrolled;
+    extra->admits_unknown_cas = rules.admits_unknown_cas;
     for (ListInForce& one : extra->lists) {
         one.verified = std::ranges::any_of(*all, [&](const CertificatePtr& authority) {
             return one.list->is_signed_by(authority.get());

@@ -96,6 +96,7 @@ struct ContextExtra {
     bool crl_required = false;
     ClusterRules cluster;
     bool admits_ended_enrolled = false;
+    bool admits_unknown_cas = false;
     // The chains that were verified: those of the cluster's issuers, and those that clients have
     // sent. Their signatures are not checked again, and sessions that are resumed need them: a
     // ticket holds only the client's own certificate.
@@ -135,6 +136,7 @@ struct TrustRules {
     bool announce = false;      // a server names its CAs when it asks for a certificate
     ClusterRules cluster{};
     bool admits_ended_enrolled = false;  // see ServerTlsConfig
+    bool admits_unknown_cas = false;     // likewise
 };
 // Effect: the context trusts every certificate of the CA file, but those that the lists revoke and
 // those that only such a one has signed. Once for a context, with verify_peers().

@@ -176,6 +176,16 @@ bool has_good_chain(X509_STORE_CTX* verified, const ContextExtra& extra, SSL* ss
     return good;
 }
 
+// Whether the chain has failed only because it leads to no CA that is trusted.
+bool lacks_only_a_ca(const X509_STORE_CTX* verified, const X509* leaf) {
+    const int error = X509_STORE_CTX_get_error(verified);
+    return (error == X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY ||
+            error == X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT ||
+            error == X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN) &&
+           X509_cmp_current_time(X509_get0_notBefore(leaf)) < 0 &&
+           X509_cmp_current_time(X509_get0_notAfter(leaf)) > 0;
+}
+
 int verify_chain(X509_STORE_CTX* verified, void* argument) {
     auto& extra = *static_cast<ContextExtra*>(argument);
     auto* ssl = static_cast<SSL*>(
@@ -190,6 +200,15 @@ int verify_chain(X509_STORE_CTX* verified, void* argument) {
                 remember_sent(extra, std::move(issuers));
             }
             return 1;
+        }
+        X509_STORE_CTX_set_error(verified, objection.error);
+        seen = std::move(objection.seen);
+    } else if (extra.admits_unknown_cas && lacks_only_a_ca(verified, leaf)) {
+        Objection objection = extra.cluster.judge(leaf, {});
+        if (objection.error == X509_V_OK) {
+            SSL_set_num_tickets(ssl, 0);  // Only a session with a known CA is resumed.
+            ERR_clear_error();
+            return 1;  // The error stays in the session, which so counts as not verified.
         }
         X509_STORE_CTX_set_error(verified, objection.error);
         seen = std::move(objection.seen);

@@ -22,6 +22,8 @@ struct ListenerPolicy {
     std::shared_ptr<const std::vector<Permission>> permissions;
     // In their place for a session that is no device's. Null: there are none.
     std::shared_ptr<const std::vector<Permission>> anonymous_permissions{};
+    // A certificate of an unknown CA counts, as far as a record holds its fingerprint.
+    bool pinned_certificates = false;
     bool filter_deliveries = false;            // as a product's, for sessions that are no device's
     std::string product{};                     // whose devices log in here as users; empty: none
     std::vector<std::string> user_products{};  // those that any listener of the node names

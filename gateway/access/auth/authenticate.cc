@@ -10,10 +10,15 @@
 namespace causeway::auth {
 namespace {
 
+// All certificates whose keys AWS IoT has made have this name, so it names nobody.
+constexpr std::string_view kAmazonCommonName = "AWS IoT Certificate";
+
 // Without a device of its own, a certificate belongs to whom the client says, if the record agrees.
-std::string claimed_device(const Presented& presented) {
+std::string claimed_device(const Presented& presented, const Naming& naming) {
     const std::string by_user = device_key_of(presented.user_name.value_or(std::string_view{}));
-    return by_user.empty() ? device_key_of(presented.client_id) : by_user;
+    return !by_user.empty()          ? by_user
+           : naming.product.empty() ? device_key_of(presented.client_id)
+                                    : naming.key_of(presented.client_id);
 }
 
 tl::expected<Claim, Denial> scram_claim(const Presented& presented, const Naming& naming) {
@@ -128,12 +133,13 @@ tl::expected<Claim, Denial> claim_by_certificate(const Presented& presented, con
                    : tl::unexpected(Denial::kUnknownDevice);
     }
     const std::string& common_name = presented.certificate->common_name;
-    if (!naming.product.empty() && (claim.device_key.empty() || claim.device_key == common_name)) {
+    if (!naming.product.empty() && common_name != kAmazonCommonName &&
+        (claim.device_key.empty() || claim.device_key == common_name)) {
         claim.device_key = naming.key_of(common_name);
     }
     claim.certificate_names = !claim.device_key.empty();
     if (claim.device_key.empty()) {
-        claim.device_key = claimed_device(presented);
+        claim.device_key = claimed_device(presented, naming);
     }
     if (claim.device_key.empty()) {
         return tl::unexpected(Denial::kUnknownDevice);

@@ -48,7 +48,8 @@ std::unique_ptr<const KeptCertificate> keep_certificate(io::TlsSession& tls,
     auto kept = std::make_unique<const KeptCertificate>(
         KeptCertificate{{shown.certificate, shown.chain, shown.context},
                         device.empty() ? peer.common_name : device,
-                        peer.verified && !device.empty()});
+                        peer.verified && !device.empty(),
+                        peer.verified});
     tls.drop_certificate();
     return kept;
 }
@@ -242,7 +243,8 @@ bool Channel::still_trusted() const {
             return false;
         }
     }
-    return certificate_ == nullptr || certificate_->trust.trusted_by(options.tls.get());
+    return certificate_ == nullptr ||
+           certificate_->trust.trusted_by(options.tls.get(), certificate_->has_known_ca);
 }
 
 void Channel::check_trust() {

@@ -25,6 +25,7 @@ struct KeptCertificate {
     certs::ClientCertificate trust;
     std::string name;           // the device that it names, else its common name
     bool names_device = false;  // and was verified
+    bool has_known_ca = false;
 };
 // Effect: `tls` frees its parsed certificate. Null: `peer`, the peer of `tls`, showed none.
 std::unique_ptr<const KeptCertificate> keep_certificate(io::TlsSession& tls,

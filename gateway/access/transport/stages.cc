@@ -146,7 +146,7 @@ public:
         std::unique_ptr<TlsIdentity> who;
         if (proven) {
             who = at.named != nullptr ? std::move(at.named) : std::make_unique<TlsIdentity>();
-            who->verified = peer->verified;
+            who->has_certificate = peer->verified;
             who->psk_identity = peer->psk_identity;
             who->certificate = {
                 std::move(peer->common_name),
@@ -157,6 +157,12 @@ public:
                 certificate == nullptr ? nullptr : certificate->trust.authorities()};
             who->certificate.twin_hash =
                 certificate == nullptr ? 0 : certificate->trust.twin_hash();
+        } else if (certificate != nullptr && options_.policy.pinned_certificates) {
+            // No CA vouches for what the certificate says, so only its fingerprint is passed on.
+            who = std::make_unique<TlsIdentity>();
+            who->has_certificate = true;
+            who->certificate.fingerprint = std::move(peer->fingerprint);
+            who->certificate.ends_s = peer->ends_s;
         }
         if (!peer || peer->psk_identity.empty()) {
             channel_.psk_file_key_ = 0;  // named, but not used
@@ -224,7 +230,7 @@ private:
         auth::Presented presented = connect.presented;
         presented.host = protocol_.host();
         if (tls != nullptr) {
-            presented.certificate = tls->verified ? &tls->certificate : nullptr;
+            presented.certificate = tls->has_certificate ? &tls->certificate : nullptr;
             presented.psk_identity = tls->psk_identity;
             presented.psk_secret = tls->psk_secret;
             if (channel_.psk_file_key_ != 0) {

@@ -23,7 +23,7 @@ struct TlsIdentity {
     auth::Certificate certificate;
     std::string psk_identity;
     std::string psk_secret;  // empty: its key is of the listener's file
-    bool verified = false;   // the certificate
+    bool has_certificate = false;
 };
 
 // Every connection has space for the largest stage, so no stage holds more than three words.

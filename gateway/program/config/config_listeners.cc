@@ -168,6 +168,11 @@ void read_listener_tls(Section& section, ListenerConfig& out) {
                  "without a valid one fails the handshake, and every other client is accepted "
                  "unless `auth` is set. On a Kafka listener, a certificate grants no rights.");
     out.verify = static_cast<Verify>(verify);
+    section.flag("pinned_certificates", out.policy.pinned_certificates,
+                 "If true, a certificate whose CA is unknown logs in as the device whose record "
+                 "holds its fingerprint, and as nobody else. This is for [certificates that Amazon "
+                 "has issued](../start/from-aws.md). No `crl` applies to them. It needs `x509` in "
+                 "`auth`, and excludes `anonymous`.");
 }
 
 // With the schemes of the listener known.
@@ -179,6 +184,10 @@ void check_listener_tls(Section& section, const ListenerConfig& out) {
     }
     if (out.policy.schemes.has(auth::Scheme::kX509) && out.verify == Verify::kNone) {
         section.fault("verify", "x509 needs optional or required");
+    }
+    if (out.policy.pinned_certificates &&
+        (!out.policy.schemes.has(auth::Scheme::kX509) || out.policy.anonymous)) {
+        section.fault("pinned_certificates", "needs x509 in auth, and no anonymous clients");
     }
     const bool shown = !out.certificate.empty() && !out.private_key.empty();
     const bool half = out.certificate.empty() != out.private_key.empty();

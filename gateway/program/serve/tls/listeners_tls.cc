@@ -38,6 +38,7 @@ certs::ServerTlsConfig tls_config(const ListenerConfig& config) {
     tls.ticket_secret = config.handshake.ticket_secret;
     tls.for_devices = !config.kafka;  // Kafka holds no certificate against a record.
     tls.admits_ended_enrolled = !config.kafka && config.policy.schemes.has(auth::Scheme::kX509);
+    tls.admits_unknown_cas = config.policy.pinned_certificates;
     return tls;
 }
 
