@@ -12,7 +12,7 @@ namespace causeway::node {
 bool AnswerOrder::try_queue_behind_late_answer(const CommandTag& tag, ResultCode code,
                                                std::string_view detail) {
     if (code != ResultCode::kOk && code != ResultCode::kNoSubscribers &&
-        code != ResultCode::kRejected) {
+        code != ResultCode::kRejected && code != ResultCode::kUnserved) {
         return false;
     }
     const auto answers = answers_by_connection_.find(SplitOrderGuard::connection_of(tag));

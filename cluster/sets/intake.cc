@@ -352,6 +352,10 @@ void CommandAdmission::add_publish_to_entry(std::string_view command, ByteReader
     std::uint64_t rule_version = 0;
     if (sound && is_for_rules(router_with_captures(), publish)) {
         rule_version = router_with_captures().route(publish, date_of(set_replica_), rule_outputs_buffer_);
+        // Apply takes a version to mean that a rule reads the topic.
+        if (is_marked(publish.body) && !router_with_captures().interested(publish.topic)) {
+            rule_version = 0;
+        }
         config_proposer_.propose_declared_streams();
     }
     std::string& entry = qos0_order_.open_entry(Qos0CommandOrder::key_of(publish.client_id), arrived);

@@ -78,8 +78,14 @@ std::uint64_t send_unlogged(NodeView& view, GroupId from, Term term,
     return dropped;
 }
 
-void note_refused_qos0(NodeView& view, const std::vector<std::string>& client_ids) {
-    for (const std::string& client_id : client_ids) {
+// Apply does not know whether a rule has read a message that came without the log or from afar.
+void note_refusals(NodeView& view, const Router& readers, const auto& exchange) {
+    for (const state::UnservedPublish& one : exchange.unserved) {
+        if (!readers.interested(one.topic)) {
+            view.router.note_unserved(one.client_id, one.topic, view.clock.mono_ms());
+        }
+    }
+    for (const std::string& client_id : exchange.refused_qos0) {
         view.router.note_refused_qos0(client_id, {}, view.clock.mono_ms());
     }
 }
@@ -458,7 +464,7 @@ void SetReplica::on_applied(replica::Applied& applied) {
     lead.peer_channels.on_applied(applied);
     lead.admission.update_spread_pause(applied.exchange.spread_turn);
     note_changed(view_, id(), replica_.applied(), applied.changed_records);
-    note_refused_qos0(view_, applied.exchange.refused_qos0);
+    note_refusals(view_, capturing_.publish_router(), applied.exchange);
     lead.next_step_at = applied.next_timer;
     if (!applied.work.any) {
         lead.long_work_pending_since = 0;

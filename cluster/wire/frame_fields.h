@@ -83,7 +83,7 @@ namespace causeway {
 void fields(auto& a, flat::Is<CommandResult> auto& v) {
     a.varint("seq", v.seq);
     a.fixed("result", v.code);
-    a.check("a known one", v.code <= ResultCode::kRejected);
+    a.check("a known one", v.code <= ResultCode::kUnserved);
     a.string("detail", v.detail);
 }
 

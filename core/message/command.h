@@ -96,6 +96,7 @@ enum class ResultCode : std::uint8_t {
     kConflict,       // a record has another revision, or a session another user: nothing was done
     kMoved,          // a split has given it away, or its cover is over: nothing was done
     kRejected,       // a rule has rejected the publish; run.h has the detail. From level 22 on
+    kUnserved,       // nothing takes the publish to a platform's topic. From level 22 on
 };
 
 struct CommandHeader {

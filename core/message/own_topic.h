@@ -19,4 +19,15 @@ inline constexpr std::array<std::string_view, 4> kOwnTopics = {"$SYS", "$share",
            std::find(kOwnTopics.begin(), kOwnTopics.end(), first) != kOwnTopics.end();
 }
 
+// The first levels under which other platforms offer services: EMQX, mosquitto, AWS, Azure and
+// Tencent. A client that publishes there expects the broker to act.
+inline constexpr std::array<std::string_view, 15> kPlatformTopics = {
+    "$delayed", "$file", "$CONTROL", "$aws",     "$iothub", "$dps",       "$thing", "$shadow",
+    "$rrpc",    "$ota",  "$sys",     "$gateway", "$config", "$broadcast", "$log"};
+
+[[nodiscard]] constexpr bool is_platform_topic(std::string_view topic) {
+    return topic.starts_with('$') &&
+           std::ranges::count(kPlatformTopics, topic.substr(0, topic.find('/'))) != 0;
+}
+
 }  // namespace causeway

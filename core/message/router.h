@@ -43,6 +43,9 @@ public:
     // `outputs` are a rejection, and else there was no room for what had to be stored.
     virtual void note_refused_qos0(std::string_view /*client_id*/, std::string_view /*outputs*/,
                                    MonoMs /*now*/) {}
+    // Nothing has taken this client's publish to a topic of another platform.
+    virtual void note_unserved(std::string_view /*client_id*/, std::string_view /*topic*/,
+                               MonoMs /*now*/) {}
 
     // Effect: outputs hold nothing of a level above this one, which is in force in the cluster.
     virtual void keep_to_level(std::uint32_t /*level*/) {}

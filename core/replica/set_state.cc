@@ -133,6 +133,9 @@ void SetState::hand_out_outputs(Index index, std::string_view entry) {
     if (!outputs_.refused_qos0.empty()) {
         move_to_end(outputs_.refused_qos0, news_.exchange.refused_qos0);
     }
+    if (!outputs_.unserved.empty()) {
+        move_to_end(outputs_.unserved, news_.exchange.unserved);
+    }
     if (!outputs_.losses.empty()) {
         news_.losses.add(std::exchange(outputs_.losses, {}));
     }
@@ -321,6 +324,10 @@ void SetState::hand_out_unlogged() {
     }
     outputs_.streams.clear();
     news_.exchange.unlogged_dropped += std::exchange(outputs_.unlogged_dropped, 0);
+    if (!outputs_.unserved.empty()) {
+        move_to_end(outputs_.unserved, news_.exchange.unserved);
+        touched_ = true;
+    }
     if (!outputs_.unlogged_peers.empty()) {
         move_to_end(outputs_.unlogged_peers, news_.exchange.unlogged_peers);
         touched_ = true;

@@ -76,6 +76,7 @@ struct Applied {
         std::uint64_t unlogged_dropped =
             0;                            // QoS 0 without room for other sets, or late for a split
         std::vector<std::string> refused_qos0;  // the ids of clients whose publish had no room
+        std::vector<state::UnservedPublish> unserved;
         std::size_t from_peers_done = 0;  // bytes of UnloggedFromPeer, handed out or dropped
         std::vector<PeerRead> peer_reads;
         // Once when it begins to lead: how far it has applied the stream of each other set.

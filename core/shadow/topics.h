@@ -20,6 +20,7 @@ struct Features {
     bool commands = false;
     bool devices_set_desired = false;
     Dialect dialect = Dialect::kNone;
+    bool presence_events = false;  // in the form of AWS
 
     [[nodiscard]] bool has(Area area) const { return area == Area::kShadow ? shadows : commands; }
     friend bool operator==(const Features&, const Features&) = default;

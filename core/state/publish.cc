@@ -232,8 +232,9 @@ void Publisher::peer_publish(const Outgoing& message, bool retain_only) {
     if (message.retain) {
         keep(message, !retain_only);
     }
-    if (!retain_only) {
-        fanout_.deliver(message);
+    // A message with a publisher's epoch is a client's own, and neither a rule's nor a will.
+    if (!retain_only && fanout_.deliver(message) == 0 && message.publisher_epoch != 0) {
+        fanout_.note_if_unserved(message);
     }
 }
 
@@ -369,7 +370,13 @@ ResultCode Publisher::publish_logged(const Publish& command, StreamId stream, Kn
         return ResultCode::kOk;
     }
     tell_unwanted(message);
-    return ResultCode::kNoSubscribers;
+    if (command.rule_version != 0 || !fanout_.note_if_unserved(message) || context_.below_level_22()) {
+        return ResultCode::kNoSubscribers;
+    }
+    if (command.qos == 2 && session != nullptr) {  // No PUBREL follows a refusal.
+        incoming_.apply_pubrel({command.epoch, command.packet_id}, stream);
+    }
+    return ResultCode::kUnserved;
 }
 
 ResultCode Publisher::reject(Publish command, const Origin& origin) {

@@ -25,6 +25,9 @@ io::HttpResponse refusal_of(ResultCode code, std::string_view detail) {
             return error(422, std::string("a rule has rejected the message")
                                   .append(detail.empty() ? "" : ": ")
                                   .append(reason_in(detail)));
+        case ResultCode::kUnserved:
+            return error(422, "the hub does not serve this topic of another platform, and no rule, "
+                              "capture or subscriber takes it");
         case ResultCode::kQuotaExceeded:
             return error(507, std::string("quota exceeded: either the queue or the disk is full, or a limit of the set, or a share or quota is reached").append(kSeeUsage));
         default:

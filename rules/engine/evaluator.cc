@@ -9,6 +9,7 @@
 #include "core/base/check.h"
 #include "core/base/hash.h"
 #include "rules/engine/bridges.h"
+#include "rules/engine/basic_ingest.h"
 #include "rules/engine/codecs/births.h"
 #include "rules/engine/definitions.h"
 #include "rules/engine/machine.h"
@@ -56,7 +57,8 @@ struct Evaluator::Impl {
     void begin(const RuleSet& rules, const MessageView& message, const EvalContext& given,
                std::span<RuleCounters> counts, Evaluation& evaluation);
     void follow_republishes(const MessageView& first, std::uint64_t at_ms);
-    void message(const MessageView& message);
+    // `named`: the one rule that gets a message with `names_its_rule`.
+    void message(const MessageView& message, std::uint32_t named = 0);
     // Effect: the rules of `matches` that can reject the message run, and leave that list.
     void screen(const MessageView& message);
     // Effect: evaluates one rule alone, and then what it republishes.
@@ -113,7 +115,16 @@ void Evaluator::evaluate(const RuleSet& rules, const MessageView& message,
                          const EvalContext& context, std::span<RuleCounters> counters,
                          Evaluation& out) {
     impl_->begin(rules, message, context, counters, out);
-    impl_->message(message);
+    if (const auto ingest = message.event == nullptr && context.level >= kLevelOfBasicIngest
+                                ? basic_ingest_of(rules.impl(), message.topic)
+                                : std::nullopt) {
+        MessageView view = message;
+        view.topic = ingest->topic;
+        view.names_its_rule = true;
+        impl_->message(view, ingest->rule);
+    } else {
+        impl_->message(message);
+    }
     impl_->follow_republishes(message, message.timestamp_ms);
 }
 
@@ -165,6 +176,7 @@ void Evaluator::Impl::follow_republishes(const MessageView& first, std::uint64_t
         parker.follow(next.ordinal);
         MessageView view = first;
         view.event = nullptr;
+        view.names_its_rule = false;
         view.topic = next.topic;
         view.payload = next.payload;
         view.qos = next.qos;
@@ -187,12 +199,14 @@ void Evaluator::Impl::follow_republishes(const MessageView& first, std::uint64_t
     }
 }
 
-void Evaluator::Impl::message(const MessageView& message) {
+void Evaluator::Impl::message(const MessageView& message, std::uint32_t named) {
     ++out->messages;
     machine.begin_message(message, *context);
     matches.clear();
     if (message.event != nullptr) {
         matches = set->of_event[static_cast<std::size_t>(message.event->kind)];
+    } else if (message.names_its_rule) {
+        matches.push_back(named);
     } else {
         set->trie.match(message.topic, [this](std::uint32_t index) { matches.push_back(index); });
     }

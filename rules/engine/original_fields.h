@@ -23,7 +23,10 @@ void fields(auto& a, flat::Is<Original> auto& v) {
     a.string("kept message", v.message.encoded_for_rules);
     a.boolean("that has the payload", v.has_payload);
     a.string("recall without its message", v.recall);
-    a.trailing("it was rejected", v.rejected, [&] { a.boolean("rejected", v.rejected); });
+    a.trailing("it was rejected or came by Basic Ingest", v.rejected || v.names_its_rule, [&] {
+        a.boolean("rejected", v.rejected);
+        a.boolean("it came by Basic Ingest", v.names_its_rule);
+    });
 }
 
 }  // namespace causeway::rules

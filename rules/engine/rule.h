@@ -101,6 +101,7 @@ struct RuleSetImpl {
     std::vector<Diagnostic> warnings;
     std::map<std::uint32_t, Diagnostic> novelties;  // the first thing that needs each level
     absl::flat_hash_map<std::string, std::uint32_t> with_memory;  // enabled rules, by id
+    absl::flat_hash_map<std::string, std::uint32_t> of_messages;  // enabled and with a topic, by id
     // The enabled rules that may ask for a Sparkplug birth, by the hash of their id.
     absl::flat_hash_map<std::uint64_t, std::uint32_t> with_births;
     std::shared_ptr<const Definitions> definitions;  // may be null

@@ -1,3 +1,4 @@
+#include "rules/engine/basic_ingest.h"
 #include "rules/engine/rule_set.h"
 
 #include <algorithm>
@@ -375,6 +376,7 @@ private:
     void add_source(const std::string& filter, std::uint32_t rule) {
         if (!is_event_source(filter)) {
             set_->trie.insert(filter, rule);
+            set_->of_messages.emplace(set_->rules[rule].id, rule);
             set_->reads_messages = true;
             return;
         }
@@ -570,7 +572,7 @@ const StreamConfig* RuleSet::find_stream(std::string_view name) const {
 bool RuleSet::interested(std::string_view topic) const {
     bool any = false;
     impl_->trie.match(topic, [&any](std::uint32_t) { any = true; });
-    return any;
+    return any || basic_ingest_of(*impl_, topic);
 }
 
 EventMask RuleSet::events() const { return impl_->events; }

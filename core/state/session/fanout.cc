@@ -1,4 +1,5 @@
 #include "core/state/session/fanout.h"
+#include "core/message/own_topic.h"
 
 #include <algorithm>
 #include <utility>
@@ -251,6 +252,15 @@ std::size_t Fanout::deliver_locally(const Outgoing& message) {
     return recipients_.size();
 }
 
+bool Fanout::note_if_unserved(const Outgoing& message) {
+    const bool is_unserved = is_platform_topic(message.topic) && !message.retain;
+    if (is_unserved && !message.client_id.empty()) {
+        context_.out->unserved.push_back(
+            {std::string(message.client_id), std::string(message.topic)});
+    }
+    return is_unserved;
+}
+
 Fanout::InterestedRemoteSets Fanout::deliver_unlogged(const Outgoing& message, bool at_home) {
     collect_recipients(message, SharedSubscriptionDelivery::kUnlogged, at_home);
     if (at_home && subscription_index_.highest_plain_qos(message.topic)) {
@@ -259,6 +269,7 @@ Fanout::InterestedRemoteSets Fanout::deliver_unlogged(const Outgoing& message, b
     if (recipients_.empty() && interested_sets_.empty() && chosen_shared_subscribers_.empty() &&
         !message.groups_served) {
         steps::trace_no_subscribers(context_, message.body);
+        note_if_unserved(message);
     }
     deliver_to_recipients(message, true);
     InterestedRemoteSets elsewhere;

@@ -47,6 +47,9 @@ public:
     void forward_to_topic_owner(const Outgoing& message, bool retain_only);
     std::size_t deliver_locally(const Outgoing& message);
     // Lists the other sets that want an unlogged publish, which goes only to connections at QoS 0.
+    // For a message without subscribers. Returns whether it went to a topic of another platform,
+    // and then tells the leader.
+    bool note_if_unserved(const Outgoing& message);
     struct InterestedRemoteSets {
         std::vector<GroupId> sets;
         // This has each set's shared subscriptions, encoded as in Publish::groups.

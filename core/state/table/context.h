@@ -148,6 +148,12 @@ struct UnloggedPeers {
 };
 
 // What applying a batch of entries gave.
+// A client's publish to a platform's topic that had no subscriber.
+struct UnservedPublish {
+    std::string client_id;
+    std::string topic;
+};
+
 struct Outputs {
     std::vector<StreamOutputs> streams;  // few: one per gateway loop; in order of first use
     std::vector<CommandResult> leader;   // results of commands of stream 0, by their seq
@@ -159,6 +165,7 @@ struct Outputs {
     std::uint64_t unlogged_dropped = 0;        // for other sets, and had no room
     std::vector<std::string> changed_records;  // keys
     std::vector<std::string> refused_qos0;     // the ids of clients whose publish had no room
+    std::vector<UnservedPublish> unserved;
     Losses losses;                             // for the program's log
     std::uint64_t late_messages = 0;
     std::string slow_readers;  // as StreamOutputs has them; each entry with commands writes it anew

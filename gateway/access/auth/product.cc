@@ -71,6 +71,8 @@ void read_features(JsonFields& fields, bool enrols, shadow::Features& out) {
     }
     out.devices_set_desired = out.dialect == shadow::Dialect::kAws;
     read_flag(fields, "devices_set_desired", out.devices_set_desired);
+    out.presence_events = out.dialect == shadow::Dialect::kAws;
+    read_flag(fields, "presence_events", out.presence_events);
 }
 
 void read_certificate_keys(JsonFields& fields, Product& out) {
@@ -113,6 +115,9 @@ void write_features(const shadow::Features& features, Json& json) {
     }
     if (features.devices_set_desired != (features.dialect == shadow::Dialect::kAws)) {
         json["devices_set_desired"] = features.devices_set_desired;
+    }
+    if (features.presence_events != (features.dialect == shadow::Dialect::kAws)) {
+        json["presence_events"] = features.presence_events;
     }
 }
 
@@ -164,6 +169,7 @@ Result<Product> parse_product(std::string_view text) {
     fields.only({"name", "description", "enabled", "auth", "any_client_id", "bind_client_ids",
                  "any_certificate", "outside_logins", "permissions_claim", "tags_claim",
                  "filter_deliveries", "standby", "shadows", "commands", "dialect",
+                 "presence_events",
                  "devices_set_desired", "permissions", "limits", "registration", "enrolment",
                  "register_on_connect"});
     if (fields.failed()) {

@@ -65,12 +65,18 @@ struct Catalogue {
     absl::btree_map<std::string, std::string, std::less<>> claims;
     absl::btree_multimap<std::string, std::string, std::less<>> factory_cas;
     CurrentIssuer issuer;
+    std::vector<std::string> aws_products;  // those with that dialect and with shadows
+    bool has_presence_events = false;       // Some product has.
     std::uint32_t level = kLevel;  // the format level of the cluster
     // The node has just started, and may have missed changes. Bans hold, but nobody can log in.
     bool is_provisional = false;
 
     void add(const std::shared_ptr<const Product>& added) {
         products.emplace(added->name, added);
+        if (added->features.dialect == shadow::Dialect::kAws && added->features.shadows) {
+            aws_products.push_back(added->name);
+        }
+        has_presence_events = has_presence_events || added->features.presence_events;
         for (const Credential& claim : added->enrolment.claims) {
             claims.emplace(claim.value, added->name);
         }

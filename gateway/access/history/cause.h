@@ -78,6 +78,7 @@ enum class Cause : std::uint8_t {
     kGroupsFull,
     kSubscribeTimeout,
     kRejected,
+    kUnservedTopic,
     kQueueAtQos0,
     kQueueName,
     kPublishDenied,

@@ -24,9 +24,12 @@ std::optional<Spoken> spoken(const shadow::Address& address, std::string_view pa
     if (address.area != shadow::Area::kShadow) {
         return std::nullopt;
     }
-    return Spoken{concat("$aws/things/", address.device.substr(address.product.size() + 1),
-                         "/shadow/", address.rest),
-                  std::string(payload)};
+    return Spoken{shadow_topic(address), std::string(payload)};
+}
+
+std::string shadow_topic(const shadow::Address& address) {
+    return concat("$aws/things/", address.device.substr(address.product.size() + 1), "/shadow/",
+                  address.rest);
 }
 
 }  // namespace causeway::dialect::aws

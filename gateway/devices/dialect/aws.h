@@ -16,4 +16,7 @@ namespace causeway::dialect::aws {
 [[nodiscard]] std::optional<Spoken> spoken(const shadow::Address& address,
                                            std::string_view payload);
 
+// The topic that AWS IoT has for an address under a shadow.
+[[nodiscard]] std::string shadow_topic(const shadow::Address& address);
+
 }  // namespace causeway::dialect::aws

@@ -46,7 +46,9 @@ std::string encoded(const Asked& asked, std::string_view name, shadow::Request::
                     std::string_view token = {}) {
     const auto sender = asked.waits ? shadow::Sender::kWaitingDevice : shadow::Sender::kDevice;
     std::string body(asked.mark);
-    encode(shadow::Request{sender, asked.address.device, name, std::move(action), token}, body);
+    encode(
+        shadow::Request{sender, asked.address.device, name, std::move(action), token, asked.by_app},
+        body);
     std::string output;
     append_route_output({RouteKind::kShadow, asked.address.device, {}, body, 0, 0, false, {}},
                         output);
@@ -115,7 +117,7 @@ bool is_request(const shadow::Address& address, shadow::Dialect dialect) {
 std::string output_of(const Asked& asked, const shadow::Features& features) {
     const Verb verb = verb_of(asked.address, features.dialect).value_or(Verb{});
     return asked.address.area == Area::kShadow
-               ? shadow_request(asked, verb, features.devices_set_desired)
+               ? shadow_request(asked, verb, asked.by_app || features.devices_set_desired)
                : command_request(asked, verb);
 }
 

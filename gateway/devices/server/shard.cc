@@ -50,6 +50,12 @@ Shard::Shard(const ShardOptions& options, identity::SlowWorkers& workers,
         const auto catalogue = authenticator_.memberships().known_catalogue();
         return catalogue == nullptr ? shadow::Features() : catalogue->features_of(product);
     };
+    options_.limits.product_of_things = [this] {
+        const auto catalogue = authenticator_.memberships().known_catalogue();
+        return catalogue != nullptr && catalogue->aws_products.size() == 1
+                   ? std::string_view(catalogue->aws_products[0])
+                   : std::string_view();
+    };
     options_.limits.allows_qos0 = std::bind_front(&QueuePermits::allows, &queues_.permits());
     options_.limits.memory.bodies = &connections_.memory().bodies();
     options_.limits.memory.may_reread = [this] {

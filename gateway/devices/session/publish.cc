@@ -351,14 +351,18 @@ void Inbound::on_publish_result(Context& c, std::uint64_t token_payload, ResultC
     --unanswered_publishes_;
     const bool ok = code == ResultCode::kOk || code == ResultCode::kNoSubscribers;
     ++(ok ? c.counters->publishes_ok : c.counters->publishes_refused);
-    // 3.1.1 cannot be told of a rejection, and would send the message again for ever.
-    const bool taken = ok || (code == ResultCode::kRejected && c.terms.version != Version::k5);
+    // 3.1.1 cannot be told of these refusals, and would send the message again for ever.
+    const bool is_final = code == ResultCode::kRejected || code == ResultCode::kUnserved;
+    const bool taken = ok || (is_final && c.terms.version != Version::k5);
     trace_publish_answer(c, packet_id, qos2, taken, out);
     ReasonCode reason = ReasonCode::kSuccess;
     if (code == ResultCode::kNoSubscribers) {
         reason = ReasonCode::kNoMatchingSubscribers;
     } else if (code == ResultCode::kRejected) {
         reason = ReasonCode::kPayloadFormatInvalid;
+    } else if (code == ResultCode::kUnserved) {
+        reason = ReasonCode::kTopicNameInvalid;
+        why = "the hub does not serve this topic of another platform, and nobody reads it";
     } else if (!ok) {
         if (code == ResultCode::kQuotaExceeded) {
             ++c.message_counts.refused_publishes;

@@ -5,6 +5,7 @@
 #include "core/message/body.h"
 #include "core/shadow/model.h"
 #include "gateway/devices/dialect/spoken.h"
+#include "gateway/devices/session/aws_apps.h"
 #include "gateway/devices/session/parts.h"
 
 namespace causeway::session {
@@ -20,14 +21,22 @@ std::optional<dialect::Speaker> dialect_of_device(const auth::Access* access,
     }
     const std::string_view key = access->device_key();
     const std::string_view product = key.substr(0, key.find('/'));
-    return dialect::Speaker{product, limits.features_of(product)};
+    const dialect::Speaker own{product, limits.features_of(product)};
+    const bool is_of_apps = own.features.dialect == shadow::Dialect::kAws &&
+                            !own.features.shadows && !own.features.commands;
+    return is_of_apps ? speaker_for_things(limits).value_or(own) : own;
 }
 
 }  // namespace
 
 void translate_topics_from_dialect(const Context& c, mqtt::Packet& packet, Effects& out) {
-    const auto speaker =
+    auto speaker =
         c.peer.is_translated_to_mqtt ? std::nullopt : dialect_of_device(c.access(), *c.limits);
+    if (const auto* publish = std::get_if<mqtt::Publish>(&packet);
+        speaker && speaker->features.dialect == shadow::Dialect::kNone && publish != nullptr &&
+        publish->topic.starts_with("$aws/things/")) {
+        speaker = speaker_for_things(*c.limits);
+    }
     if (!speaker || speaker->features.dialect == shadow::Dialect::kNone) {
         return;
     }
@@ -87,11 +96,12 @@ bool Inbound::handle_shadow_or_command_request(Context& c, const mqtt::Publish& 
         return only_reads;
     }
     const bool is_request = dialect::is_request(*address, features.dialect);
+    const bool is_own = c.access() != nullptr && c.access()->device_key() == address->device;
     if (!is_request && CAUSEWAY_BUG(kForgedAnswerDelivered)) {
         submit_publish(c, packet, topic, mark, out);
-    } else if (!is_request || c.access() == nullptr ||
-               c.access()->device_key() != address->device ||
-               !c.access()->may_publish(topic, packet.qos, false)) {
+    } else if (!is_request ||
+               !(is_own ? c.access()->may_publish(topic, packet.qos, false)
+                        : may_use_shadow_of_thing(c, *address, features, packet.qos))) {
         trace_denial(c, mark, topic, packet.qos, out);
         deny_publish(c, packet, topic, out);
     } else {
@@ -99,10 +109,10 @@ bool Inbound::handle_shadow_or_command_request(Context& c, const mqtt::Publish& 
         if (mark) {
             trace::append_mark(*mark, marked);
         }
-        submit_publish(
-            c, packet, topic, mark, out,
-            dialect::output_of({*address, packet.payload, marked, c.peer.is_translated_to_mqtt},
-                               features));
+        submit_publish(c, packet, topic, mark, out,
+                       dialect::output_of({*address, packet.payload, marked,
+                                           c.peer.is_translated_to_mqtt, !is_own},
+                                          features));
         c.packet_order.set_awaits_core_result(c.commands.unanswered_count >= kRequestsInFlightMax);
     }
     return true;

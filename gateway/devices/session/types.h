@@ -61,6 +61,9 @@ struct Limits {
     bool close_denied = true;
     const AuthMethods* authentication = nullptr;  // null: no method is known
     shadow::FeaturesOf features_of{};             // null: no product has any
+    // The only product with shadows in the dialect of AWS; empty: there is none, or there are
+    // several. The name lives during one step of a session.
+    std::function<std::string_view()> product_of_things{};
     // Whether a client may consume the queue at QoS 0; null: none may.
     std::function<bool(std::string_view queue)> allows_qos0{};
     struct {

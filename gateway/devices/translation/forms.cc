@@ -92,7 +92,8 @@ std::optional<Refusal> refusal_of(const Fate& fate, bool only_reads) {
                                     .append(fate.reason.empty() ? "" : ": ")
                                     .append(fate.reason)};
         case ReasonCode::kTopicNameInvalid:
-            return Refusal{400, "the topic is too long or has too many levels"};
+            return Refusal{400, fate.reason.empty() ? "the topic is too long or has too many levels"
+                                                    : std::string(fate.reason)};
         case ReasonCode::kImplementationSpecificError:
             return Refusal{404, "the product has not turned shadows or commands on"};
         case ReasonCode::kQuotaExceeded:

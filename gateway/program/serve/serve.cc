@@ -353,6 +353,7 @@ Result<> Hub::open_node(const std::string& restored_from) {
     router_.set_recorder(&ring_);
     router_.qos0_refusals().start(config_.gateway.shard.history_events_max, seed_);
     router_.set_features(std::bind_front(&registry::Directory::features_of, &directory_));
+    router_.set_presence([this] { return directory_.shared_catalogue()->has_presence_events; });
     options.version = program_version();
     options.level = program_level();
     options.disk_plan = disk_plan_of(config_);

@@ -99,9 +99,9 @@ void Intake::on_result(std::uint64_t token, std::optional<ResultCode> code, Mono
     }
     Held& held = held_[token - first_];
     --submitted_;
-    // What a rule has rejected is parked, and would only be rejected again.
+    // What a rule has rejected is parked. That and an unserved topic would only be refused again.
     const bool taken = code == ResultCode::kOk || code == ResultCode::kNoSubscribers ||
-                       code == ResultCode::kRejected;
+                       code == ResultCode::kRejected || code == ResultCode::kUnserved;
     held.state = taken ? State::kDone : State::kFailed;
     held.no_room = code == ResultCode::kQuotaExceeded;
     if (!taken) {

@@ -15,6 +15,7 @@
 #include "core/shadow/reading.h"
 #include "core/streaming/command.h"
 #include "gateway/devices/mqtt/property.h"
+#include "gateway/routing/router/aws_presence.h"
 #include "rules/engine/codecs/births.h"
 #include "rules/sink/http_request.h"
 
@@ -230,8 +231,9 @@ std::vector<std::string> LaneRouter::declarations() const {
 }
 
 EventMask LaneRouter::events() const {
+    const bool has_presence = parts_.has_presence_events && parts_.has_presence_events();
     const std::lock_guard lock(mutex_);
-    return (wanted_.active ? wanted_.active->events() : 0) |
+    return (has_presence ? kPresenceEvents : 0) | (wanted_.active ? wanted_.active->events() : 0) |
            (wanted_.canary ? wanted_.canary->events() : 0);
 }
 
@@ -339,6 +341,10 @@ rules::EventView view_of(const Event& event) {
 
 std::uint64_t LaneRouter::route_event(const Event& event, SetMs now, std::string& outputs) {
     adopt();
+    if (parts_.features_of && (mask_of(event.kind) & kPresenceEvents) != 0 &&
+        parts_.features_of(owner_in(event.device)).presence_events) {
+        append_aws_presence(event, outputs);
+    }
     const auto wants = [&](const InUse& one) {
         return one.set && (one.set->events() & mask_of(event.kind)) != 0;
     };

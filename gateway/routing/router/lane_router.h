@@ -41,6 +41,7 @@ struct CanaryCounts {
 struct NodeParts {
     shadow::FeaturesOf features_of{};
     Qos0Refusals* refusals = nullptr;  // outlives the routers; null: none are remembered
+    std::function<bool()> has_presence_events{};  // whether any product has; null: none has
 };
 
 class LaneRouter final : public Router {
@@ -86,6 +87,11 @@ public:
                            MonoMs now) override {
         if (parts_.refusals != nullptr) {
             parts_.refusals->add(client_id, outputs, now);
+        }
+    }
+    void note_unserved(std::string_view client_id, std::string_view topic, MonoMs now) override {
+        if (parts_.refusals != nullptr) {
+            parts_.refusals->add_unserved(client_id, topic, now);
         }
     }
     void keep_to_level(std::uint32_t level) override { level_ = level; }

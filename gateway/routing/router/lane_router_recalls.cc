@@ -105,6 +105,7 @@ std::uint64_t LaneRouter::route_again(std::string_view bytes, std::string_view b
     if (!original.has_payload) {
         message.view.payload = parse_body(body).payload;
     }
+    message.view.names_its_rule = original.names_its_rule;
     InUse& rules = in_charge_of(message.view);
     if (original.rejected && rules.set) {
         const rules::MessageView& view = message.view;

@@ -19,8 +19,21 @@ void Qos0Refusals::add(std::string_view client_id, std::string_view outputs, Mon
         note.cause = history::Cause::kRejected;
         note.detail = first.key;
     }
+    add(note);
+}
+
+void Qos0Refusals::add_unserved(std::string_view client_id, std::string_view topic, MonoMs now) {
+    history::Note note{.kind = history::Kind::kDenied,
+                       .cause = history::Cause::kUnservedTopic,
+                       .client_id = client_id,
+                       .time_ms = now};
+    note.detail = topic;
+    add(note);
+}
+
+void Qos0Refusals::add(const history::Note& note) {
     const std::lock_guard lock(mutex_);
-    if (events_ && !client_id.empty()) {
+    if (events_ && !note.client_id.empty()) {
         events_->add(note);
     }
 }

@@ -1,5 +1,6 @@
 // The QoS 0 publishes that the sets led by this node have refused, for `causeway client why`. Such
-// a publish gets no answer, so the client's own gateway cannot know. Any thread.
+// a publish gets no answer, so the client's own gateway cannot know. Publishes to unserved topics
+// are here at every QoS, since only the topic's set knows of them. Any thread.
 #pragma once
 
 #include <cstddef>
@@ -20,6 +21,7 @@ public:
     void start(std::size_t events_max, std::uint64_t seed);
     // The arguments are those of Router::note_refused_qos0.
     void add(std::string_view client_id, std::string_view outputs, MonoMs now);
+    void add_unserved(std::string_view client_id, std::string_view topic, MonoMs now);
 
     // These two answer like their namesakes in History.
     [[nodiscard]] std::vector<history::Event> of(std::string_view client_id) const;
@@ -27,6 +29,8 @@ public:
                                                       std::size_t limit) const;
 
 private:
+    void add(const history::Note& note);
+
     mutable std::mutex mutex_;
     std::optional<history::History> events_;
 };

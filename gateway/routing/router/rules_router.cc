@@ -47,8 +47,9 @@ void add_counts(std::vector<rules::RuleStatistics>& sum, std::vector<rules::Rule
 
 Router& RulesRouter::add_lane() {
     const std::lock_guard lock(mutex_);
-    LaneRouter& lane = lanes_.emplace_back(node_id_, seeds_.next(), limits_,
-                                           NodeParts{features_of_, &qos0_refusals_});
+    LaneRouter& lane =
+        lanes_.emplace_back(node_id_, seeds_.next(), limits_,
+                            NodeParts{features_of_, &qos0_refusals_, has_presence_events_});
     lane.set_recorder(recorder_);
     lane.on_failure(tell_);
     lane.activate(active_);

@@ -26,6 +26,9 @@ public:
     void set_recorder(trace::Recorder* recorder) { recorder_ = recorder; }
     void on_failure(std::function<void(FailedRule)> tell) { tell_ = std::move(tell); }
     void set_features(shadow::FeaturesOf features_of) { features_of_ = std::move(features_of); }
+    void set_presence(std::function<bool()> has_events) {
+        has_presence_events_ = std::move(has_events);
+    }
     [[nodiscard]] const shadow::FeaturesOf& features_of() const { return features_of_; }
     [[nodiscard]] Qos0Refusals& qos0_refusals() { return qos0_refusals_; }
     // Returns the router of one more lane, with the active rule set. Call it before any canary.
@@ -50,6 +53,7 @@ private:
     trace::Recorder* recorder_ = nullptr;
     std::function<void(FailedRule)> tell_;
     shadow::FeaturesOf features_of_;
+    std::function<bool()> has_presence_events_;
     Qos0Refusals qos0_refusals_;
     mutable std::mutex mutex_;  // Guards the rest, so that sums are of one rule set.
     Random seeds_;

@@ -71,6 +71,10 @@ std::string fault_of_enrolment(const auth::Product& product, const registry::Dir
         directory.level() < kLevelOfEnrolment) {
         return needs_level(product.register_on_connect ? "register_on_connect" : "enrolment");
     }
+    if (product.features.presence_events != (product.features.dialect == shadow::Dialect::kAws) &&
+        directory.level() < kLevel) {
+        return needs_level("presence_events");
+    }
     const auto catalogue = directory.catalogue();
     for (const auth::Credential& claim : product.enrolment.claims) {
         const auto listed = catalogue->claims.find(claim.value);

@@ -93,7 +93,7 @@ function ProductFields() {
           at={["dialect"]}
           label="Dialect"
           options={DIALECTS}
-          hint="With AWS they may set desired, unless the JSON says false."
+          hint="With AWS they may set desired and have presence events, unless the JSON says false."
         />
       </More>
       <More
