@@ -8,6 +8,7 @@
 #include <absl/strings/str_split.h>
 #include <re2/re2.h>
 
+#include "rules/convert/aws_shadows.h"
 #include "rules/convert/jq.h"
 #include "rules/convert/rewriter.h"
 #include "rules/convert/samples.h"
@@ -225,6 +226,11 @@ std::optional<Sql> Rewriter::aws_call(const sql::Expr& expr, const std::string& 
         }
     } else if (function == "topic" && args.size() <= 1 && reads_events()) {
         return Sql{aws_event_topic(args.empty() ? "" : args[0].text), StaticType::kText};
+    } else if (function == "topic" && args.size() <= 1 &&
+               aws_shadow_source(query_.sources[0].filter)) {
+        const std::string whole(kAwsShadowTopic);
+        return Sql{args.empty() ? whole : "nth(" + args[0].text + ", split(" + whole + ", '/'))",
+                   StaticType::kText};
     }
     return aws_collection_call(function, args);
 }

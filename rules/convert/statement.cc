@@ -1,4 +1,5 @@
 #include "rules/convert/statement.h"
+#include "rules/convert/aws_shadows.h"
 
 #include <algorithm>
 #include <utility>
@@ -63,6 +64,18 @@ std::string source_for(const std::string& filter, Notes& notes) {
         report_event(*event, notes);
         return std::string(name(*event));
     }
+    if (const auto shadow = aws_shadow_source(filter)) {
+        if (shadow->source.empty()) {
+            notes.refuse(
+                "of a shadow, rules get only requests and update/documents: read that in "
+                "the place of " +
+                filter + ", where the state is current.state");
+        } else {
+            notes.changed(filter + " is " + shadow->source +
+                          ", which has the things of all products");
+        }
+        return shadow->source;
+    }
     if (filter == "message.publish") {
         return "#";
     }
@@ -74,8 +87,9 @@ std::string source_for(const std::string& filter, Notes& notes) {
     } else if (filter.starts_with("$SYS/")) {
         notes.differs("nothing is published to " + filter +
                       "; docs/rules/rules.md lists the hub's events");
-    } else if (filter.starts_with("$aws/") || filter.starts_with("/as/") ||
-               filter.starts_with("$state/") || filter.starts_with("$shadow/")) {
+    } else if ((filter.starts_with("$aws/") && !filter.starts_with("$aws/rules")) ||
+               filter.starts_with("/as/") || filter.starts_with("$state/") ||
+               filter.starts_with("$shadow/")) {
         notes.check("the hub itself publishes nothing to " + filter + ", so a client must");
     }
     return filter;
@@ -125,6 +139,12 @@ Statement::Statement(Dialect dialect, std::string_view text, Notes& notes, std::
         rewriter.substitute(query_.loop->name, rewriter.array(query_.loop->over));
     }
     std::string where = only_named_drops(query_.sources);
+    if (const auto shadow = aws_shadow_source(query_.sources[0].filter)) {
+        where = shadow->condition;
+        if (query_.sources.size() > 1) {
+            notes.refuse("a shadow's topic must be the only source");
+        }
+    }
     if (query_.where) {
         where.append(where.empty() ? "" : " AND ").append(rewriter.condition(*query_.where).text);
     }

@@ -18,10 +18,13 @@ void Parser::query() {
     } else {
         unexpected("SELECT or FOREACH");
     }
-    if (!at_word("FROM")) {
+    if (at_word("FROM")) {
+        sources();
+    } else if (grammar_ == Grammar::kAws && (at_word("WHERE") || current_.kind == TokenKind::kEnd)) {
+        query_.sources.push_back(Source{"$aws/rules", current_.offset});  // It is for Basic Ingest.
+    } else {
         unexpected("FROM");
     }
-    sources();
     if (take_word("WHERE")) {
         query_.where = expression();
     }

@@ -258,6 +258,34 @@ TEST(Convert, EventsKeepTheirWords) {
               R"({"a":"$aws/events/presence/disconnected/test-client","b":"presence"})");
 }
 
+TEST(Convert, ARuleOnTheDocumentsOfShadowsReadsTheirEvent) {
+    const auto change = [](const std::string& topic, const std::string& member) {
+        return R"({"event": "$events/shadow/updated", "topic": ")" + topic + R"(", "payload": {")" +
+               member + R"(": {"state": {"reported": {"t": 31}}}}})";
+    };
+    const Converted rule(kAws,
+                         "SELECT topic(3) AS thing, current.state.reported.t AS t "
+                         "FROM '$aws/things/+/shadow/update/documents'");
+    EXPECT_TRUE(rule.made.complete()) << rule.notes;
+    EXPECT_EQ(rule.run(change("p/d1/$shadow/update/documents", "current")),
+              R"({"thing":"d1","t":31})");
+    EXPECT_EQ(rule.run(change("p/d1/$shadow/update/documents", "previous")), "");
+    EXPECT_EQ(rule.run(change("p/d1/$shadow/name/n/update/documents", "current")), "");
+    EXPECT_EQ(
+        Converted(kAws, "SELECT topic() AS a FROM '$aws/things/d1/shadow/name/+/update/documents'")
+            .run(change("p/d1/$shadow/name/n/update/documents", "current")),
+        R"({"a":"$aws/things/d1/shadow/name/n/update/documents"})");
+    expect_reported(
+        {{kAws, "SELECT * FROM '$aws/things/+/shadow/update/accepted'", "update/documents"}});
+}
+
+TEST(Convert, ARuleOfAwsWithoutASourceTakesBasicIngest) {
+    const Converted rule(kAws, "SELECT topic() AS a, t WHERE t > 1");
+    EXPECT_EQ(rule.run(R"({"topic": "$aws/rules/r/plant/7", "payload": {"t": 2}})"),
+              R"({"a":"plant/7","t":2})");
+    EXPECT_EQ(rule.run(R"({"topic": "$aws/rules/other/plant/7", "payload": {"t": 2}})"), "");
+}
+
 TEST(Convert, EventsHaveOnlyTheFieldsAndOccasionsOfTheirs) {
     const std::string come = R"({"event": "$events/client/connected"})";
     const std::string gone = R"({"event": "$events/client/disconnected", "reason": "normal"})";
