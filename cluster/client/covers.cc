@@ -41,6 +41,7 @@ bool outlasts_outage(std::string_view command, const CommandTag& tag) {
         case CommandKind::kReceived:
         case CommandKind::kNextPage:
         case CommandKind::kReadable:
+        case CommandKind::kSubDevices:
         case CommandKind::kRefused:
             return true;
         case CommandKind::kBarrier:

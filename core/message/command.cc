@@ -158,6 +158,11 @@ void encode(const CommandHeader& header, const SetQuota& command, std::string& o
 }
 bool decode(ByteReader& in, SetQuota& out) { return read_command(in, out); }
 
+void encode(const CommandHeader& header, const SubDeviceChanges& command, std::string& out) {
+    write_command(header, command, out);
+}
+bool decode(ByteReader& in, SubDeviceChanges& out) { return read_command(in, out); }
+
 void encode(const CommandHeader& header, const DevicesSeen& command, std::string& out) {
     write_command(header, command, out);
 }

@@ -79,6 +79,7 @@ enum class CommandKind : std::uint8_t {
     kSeen,    // when devices were last connected (seen.h)
     kReread,  // a gateway reads deliveries that it did not keep (reread.h); from level 22 on
     kClock,   // the date was corrected, or the set has not run (clock.h); from level 22 on
+    kSubDevices,  // sub-devices go online or offline (sub_devices.h); from level 22 on
 };
 
 // What apply decided. The gateway maps it to an MQTT reason code, the API to an HTTP status.

@@ -17,6 +17,7 @@
 #include "core/message/seen.h"
 #include "core/message/split.h"
 #include "core/message/spread.h"
+#include "core/message/sub_devices.h"
 #include "core/message/usage_fields.h"
 
 namespace causeway {
@@ -155,6 +156,16 @@ void fields(auto& a, flat::Is<Open> auto& v) {
 void fields(auto& a, flat::Is<Readable> auto& v) {
     a.varint("epoch", v.epoch);
     a.string("read filter", v.filter);
+}
+
+void fields(auto& a, flat::Is<SubDeviceChanges> auto& v) {
+    a.varint("epoch", v.epoch);
+    a.string("key of the gateway", v.gateway);
+    a.list("changes", v.changes, SubDeviceChanges::kChangesMax, [&](auto& change) {
+        a.string("key of the device", change.device);
+        a.check("not empty", !change.device.empty());
+        a.string("why it is offline (empty: it is online)", change.offline_reason);
+    });
 }
 
 void fields(auto& a, flat::Is<Close> auto& v) {
@@ -554,6 +565,7 @@ inline constexpr flat::Kinds kCommandKinds{
     flat::Kind<DevicesSeen>(CommandKind::kSeen, "seen"),
     flat::Kind<Reread>(CommandKind::kReread, "reread"),
     flat::Kind<SetClock>(CommandKind::kClock, "clock"),
+    flat::Kind<SubDeviceChanges>(CommandKind::kSubDevices, "sub-devices"),
 };
 
 }  // namespace causeway

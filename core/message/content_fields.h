@@ -61,11 +61,14 @@ void fields(auto& a, flat::Is<SessionQueues> auto& v) {
         a.varint("first inbox number whose packet id may be in use", v.first);
         a.varint("last such number", v.last);
     });
-    a.trailing("an OPEN has resumed any, from level 22", !v.shared.empty(), [&] {
+    const bool has_more = !v.shared.empty() || v.is_gateway;
+    a.trailing("an OPEN has resumed any, or more follows, from level 22", has_more, [&] {
         a.list("shared subscriptions", v.shared, kSharedSubscriptionsMax, [&](auto& one) {
             a.string("filter", one.filter);
             a.fixed("QoS", one.qos);
         });
+        a.trailing("it is true", v.is_gateway,
+                   [&] { a.boolean("the session has had sub-devices", v.is_gateway); });
     });
 }
 

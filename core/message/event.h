@@ -78,7 +78,8 @@ struct Event {
     // Of a message; of subscribed and unsubscribed: the filter, and the QoS granted.
     std::string_view topic;
     std::string_view body;
-    std::string_view from_client_id;  // delivered, acked, dropped: the publisher
+    // Delivered, acked, dropped: the publisher. A sub-device's connected, disconnected: its gateway.
+    std::string_view from_client_id;
     std::uint8_t qos = 0;
     bool retain = false;
     // Dead letters: where it was, where it is now, its key.

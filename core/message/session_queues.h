@@ -33,6 +33,7 @@ struct SessionQueues {
         std::uint8_t qos = 0;
     };
     std::vector<Shared> shared{};
+    bool is_gateway = false;  // Only in the answer to an OPEN. The session has had sub-devices.
 };
 
 void encode(const SessionQueues& queues, std::string& out);

@@ -135,6 +135,9 @@ struct ListWaiting {};
 // in the Request it asks for that command, and without one for the oldest. The answer is 200 with
 // an Offer in the place of its JSON, or 204.
 struct Take {
+    // As `after`, it asks for no offer, and for a wake-up if any request waits. From level 22 on.
+    static constexpr std::uint64_t kNone = UINT64_MAX;
+
     std::uint64_t after = 0;     // the number of the last Offer that the connection got
     bool running_too = false;    // also a command on which the device has begun
     bool wants_wake_up = false;  // asks for a wake-up if a further request waits

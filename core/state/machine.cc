@@ -13,6 +13,28 @@
 #include "core/state/table/tables.h"
 
 namespace causeway::state {
+namespace {
+
+// A gateway that has kept its subscriptions is woken for the commands that wait for a sub-device.
+ResultCode change_sub_devices(const Context& context, SessionParts& sessions, ShadowService& shadows,
+                              const SubDeviceChanges& command, StreamId stream) {
+    if (context.below_level_22()) {
+        return ResultCode::kInvalid;
+    }
+    Session* session = sessions.table.find_by_connection(command.epoch, stream);
+    if (session == nullptr) {
+        return ResultCode::kStale;
+    }
+    for (const std::string_view device : sessions.lifecycle.sub_devices().apply(*session, command)) {
+        std::string request;
+        encode(shadow::Request{shadow::Sender::kSet, device, {}, shadow::Take{shadow::Take::kNone}},
+               request);
+        shadows.apply_or_forward_request(device, request);
+    }
+    return ResultCode::kOk;
+}
+
+}  // namespace
 
 Machine::Machine(Kv& kv)
     : parts_(std::make_unique<Parts>(kv)), standby_(std::make_unique<CampusFollower>(kv, parts_)) {}
@@ -319,6 +341,10 @@ ResultCode Machine::Parts::apply_session_command(const CommandHeader& header, By
         case CommandKind::kReadable:
             return decode_and_apply<Readable>(
                 in, [&](const Readable& c) { return sessions.lifecycle.set_readable(c, stream); });
+        case CommandKind::kSubDevices:
+            return decode_and_apply<SubDeviceChanges>(in, [&](const SubDeviceChanges& c) {
+                return change_sub_devices(context, sessions, shadows, c, stream);
+            });
         case CommandKind::kReceived:
             return decode_and_apply<Received>(
                 in, [&](const Received& c) { return sessions.inboxes.apply_pubrec(c, stream); });

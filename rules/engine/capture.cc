@@ -8,6 +8,7 @@
 
 #include "core/base/digits.h"
 #include "core/base/encoding.h"
+#include "core/message/device_facts.h"
 #include "core/message/topic.h"
 #include "rules/engine/rule_reader.h"
 #include "rules/engine/signatures.h"
@@ -95,7 +96,9 @@ void read_publisher(const FileReader& file, const JsonNode& node, CapturedMessag
     }
     message.device.product = file.string(node, "product", "");
     const JsonNode* tags = node.find("device_tags");
-    message.device.name = file.string(node, "device", tags == nullptr ? "" : "test-device");
+    append_gateway(file.string(node, "gateway", ""), message.device.tags);
+    const bool is_device = tags != nullptr || !message.device.tags.empty();
+    message.device.name = file.string(node, "device", is_device ? "test-device" : "");
     if (tags != nullptr && file.want(*tags, JsonNode::Kind::kObject, "'device_tags'")) {
         ByteWriter out(message.device.tags);
         for (const JsonMember& tag : tags->members) {

@@ -3,6 +3,7 @@
 
 #include "core/base/encoding.h"
 #include "core/base/text.h"
+#include "core/message/device_facts.h"
 #include "core/message/topic.h"
 #include "rules/engine/codecs/codec.h"
 #include "rules/engine/definitions.h"
@@ -92,14 +93,18 @@ Value registry(Machine& machine, Field field, std::span<const sql::Segment> path
     if (path[0].name == "name") {
         return walk(scalar_field(machine, field), path.subspan(1));
     }
+    std::string_view tags = machine.message().registry.tags;
+    const std::string_view gateway = take_gateway(tags);
+    if (path[0].name == "gateway" && !gateway.empty()) {
+        return walk(Value::string(gateway), path.subspan(1));
+    }
     if (field != Field::kDevice || path[0].name != "tags" || !machine.message().registry.device ||
         is_client_event(machine.message())) {
         return {};
     }
     constexpr std::size_t kTagsMax = 50;
     std::size_t count = 0;
-    for (ByteReader in(machine.message().registry.tags); !in.at_end() && count < kTagsMax;
-         ++count) {
+    for (ByteReader in(tags); !in.at_end() && count < kTagsMax; ++count) {
         static_cast<void>(in.string());
         static_cast<void>(in.string());
     }
@@ -107,7 +112,7 @@ Value registry(Machine& machine, Field field, std::span<const sql::Segment> path
     if (members == nullptr) {
         return out_of_memory(machine);
     }
-    ByteReader in(machine.message().registry.tags);
+    ByteReader in(tags);
     for (Member& member : std::span(members, count)) {
         member.key = in.string();
         member.value = Value::string(in.string());

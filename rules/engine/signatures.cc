@@ -121,6 +121,7 @@ TextUse text_use(std::string_view function, std::size_t argument) {
 bool is_path_of(Field field, std::span<const sql::Segment> path) {
     return (field != Field::kDevice && field != Field::kProduct) ||
            (path[0].name == "name" && path.size() == 1) ||
+           (field == Field::kDevice && path[0].name == "gateway" && path.size() == 1) ||
            (field == Field::kDevice && path[0].name == "tags" && path.size() <= 2);
 }
 

@@ -40,7 +40,7 @@ enum class TextUse : std::uint8_t {
 // False for a path that `device` or `product` does not have. Precondition: `path` is not empty.
 [[nodiscard]] bool is_path_of(Field field, std::span<const sql::Segment> path);
 inline constexpr std::string_view kRegistryPaths =
-    "there are device.name, device.tags.NAME and product.name";
+    "there are device.name, device.gateway, device.tags.NAME and product.name";
 
 [[nodiscard]] bool event_has(EventKind kind, Field field);
 // The values of the event's field `reason`; empty: it has no such field, or that may be any text.

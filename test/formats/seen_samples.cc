@@ -1,8 +1,10 @@
-// What sets log, store and answer about when devices were last seen.
+// What sets log, store and answer about when devices were last seen, and about sub-devices.
 #include <string>
 #include <vector>
 
 #include "core/message/seen.h"
+#include "core/message/session_queues.h"
+#include "core/message/sub_devices.h"
 #include "core/shadow/search.h"
 #include "core/state/table/row_fields.h"
 #include "test/formats/samples.h"
@@ -25,6 +27,13 @@ void add_seen_samples(std::vector<Sample>& all) {
         state::DeviceLastSeenRow{1'800'000'000, fingerprint, 1'900'000'000, 1'800'000'000'000}));
     slice.devices.push_back({{"red/d2", 3, "v"}, true, {}, 1, 1'900'000'000, fingerprint});
     all.push_back(record_sample("seen/certificate_slice", slice));
+
+    all.push_back(
+        command_sample("sub_devices/command",
+                       SubDeviceChanges{7, "gw/g1", {{"red/d1", ""}, {"red/d2", "normal"}}}));
+    SessionQueues resumed;
+    resumed.is_gateway = true;
+    all.push_back(record_sample("sub_devices/resumed", resumed));
 }
 
 }  // namespace causeway::formats

@@ -109,6 +109,17 @@ void RuleEvents::emit_disconnected_event(const Session& session, std::string_vie
     emit_with_login(event, session);
 }
 
+void RuleEvents::emit_sub_device_event(const Session& session, std::string_view gateway,
+                                       const SubDeviceChanges::Change& change) {
+    Event event = event_of(change.offline_reason.empty() ? EventKind::kClientConnected
+                                                         : EventKind::kClientDisconnected,
+                           session);
+    event.client_id = event.device = change.device;
+    event.from_client_id = gateway;
+    event.reason = change.offline_reason;
+    queues_.emit(event, change.device);
+}
+
 void RuleEvents::emit_subscription_event(EventKind kind, const Session& session,
                                          std::string_view filter, std::uint8_t qos) {
     Event event = event_of(kind, session);

@@ -13,6 +13,7 @@
 #include <cstdint>
 #include <string_view>
 
+#include "core/message/sub_devices.h"
 #include "core/state/table/context.h"
 #include "core/state/table/item.h"
 #include "core/state/table/queues.h"
@@ -33,6 +34,8 @@ public:
     void emit_connected_event(const Session& session, const Open& command);
     void emit_connect_refused_event(const Open& command, std::string_view why);
     void emit_disconnected_event(const Session& session, std::string_view why);
+    void emit_sub_device_event(const Session& session, std::string_view gateway,
+                               const SubDeviceChanges::Change& change);
     void emit_subscription_event(EventKind kind, const Session& session, std::string_view filter,
                                  std::uint8_t qos);
     // Makes an event that says what became of `item`, this session's copy of the message.

@@ -4,6 +4,7 @@
 
 #include "core/base/concat.h"
 #include "core/message/body.h"
+#include "core/state/session/sub_devices.h"
 #include "core/state/table/tables.h"
 
 namespace causeway::state {
@@ -26,6 +27,9 @@ std::string_view own_device_addressed_by(const Context& context, const SessionUs
     const auto address = shadow::address_of(topic);
     if (context.below_level_21() || !address || id_of_request(address).empty()) {
         return {};
+    }
+    if (is_online_through(context, session, address->device)) {
+        return address->device;
     }
     const auto owner = session.rows.has_user ? std::nullopt : users.device_row_of(session);
     const bool may_be_own = session.rows.has_user ? users.user_of(session) == address->device
@@ -60,12 +64,24 @@ std::optional<Recipient> recipient_of_command_wake_up(Session& session, std::str
     const std::string topic =
         shadow::command_topic(device, shadow::kWakeUpId, shadow::kRequestLevel);
     Recipient to;
-    for (const Subscription& held : session.subscriptions) {
+    const auto consider = [&](const Subscription& held) {
         if (topic_matches(held.filter, topic)) {
             to.session = &session;
             to.qos = std::max(to.qos, std::min<std::uint8_t>(held.qos, 1));
             if (held.identifier != 0) {
                 to.subscription_ids.push_back(held.identifier);
+            }
+        }
+    };
+    if (!session.login.is_gateway) {
+        std::ranges::for_each(session.subscriptions, consider);
+    } else {  // It has subscriptions for thousands of other devices.
+        const std::string_view product = device.substr(0, device.find('/'));
+        for (const std::string& front : {std::string("#"), std::string("+"), concat(product, "/#"),
+                                         concat(product, "/+"), concat(device, "/")}) {
+            for (auto at = session.subscriptions.lower_bound(front);
+                 at != session.subscriptions.end() && at->filter.starts_with(front); ++at) {
+                consider(*at);
             }
         }
     }

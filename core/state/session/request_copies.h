@@ -32,7 +32,8 @@ private:
     return message.client_id.empty() && message.topic.ends_with("/request");
 }
 [[nodiscard]] bool is_wake_up_for_all_commands(std::string_view topic, std::string_view body);
-// Returns the device of a request or wake-up if the session may be that device's, or else "".
+// Returns the device of a request or wake-up if the session may be that device's, or is its
+// gateway's while it is online. Otherwise returns "".
 [[nodiscard]] std::string_view own_device_addressed_by(const Context& context,
                                                        const SessionUsers& users,
                                                        const Session& session,

@@ -85,6 +85,7 @@ struct SessionParts {
         subscriptions.audiences().index_loaded_audiences();
         subscription_index.load_interests();
         routing_hints.load();
+        lifecycle.sub_devices().load(table);
         paced_disconnects.load();
         for (const auto& [id, session] : table.all()) {
             quota_owners.assign_loaded_session(*session, users.user_of(*session));

@@ -182,6 +182,7 @@ void Sessions::detach(Session& session, CloseReason reason, SetMs at, std::strin
         reason = CloseReason::kNormal;
         why = "normal";
     }
+    sub_devices().on_detached(session, why);
     events_.emit_disconnected_event(session, why);
     store_.write_rows_in_flight(session);
     table_.detach(session);
@@ -292,6 +293,7 @@ void Sessions::end(Session& session) {
     store_.schedule_inbox_purge(session);
     former_owners_.stop_awaiting_close(session.id);
     events_.forget_login(session);
+    sub_devices().remove_session(session);
     users_.remove_session(session);
     tenants_.remove_session(session);
     table_.erase(session);

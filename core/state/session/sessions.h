@@ -27,6 +27,7 @@
 #include "core/state/session/inbox_store.h"
 #include "core/state/session/session_table.h"
 #include "core/state/session/share.h"
+#include "core/state/session/sub_devices.h"
 #include "core/state/session/subscribe.h"
 #include "core/state/session/users.h"
 #include "core/state/session/wills.h"
@@ -70,6 +71,8 @@ public:
           tenants_(uses.tenants),
           groups_(uses.groups),
           offline_sessions_(uses.offline_sessions) {}
+
+    [[nodiscard]] OnlineSubDevices sub_devices() { return {context_, events_}; }
 
     // Effect: sets the timer of a session that will expire; also for one that was loaded.
     void arm(const Session& session);

@@ -74,6 +74,7 @@ void Subscriptions::append_resumed_subscriptions(Session& session, std::string& 
          ++at) {
         all.shared.push_back({at->filter, at->qos});
     }
+    all.is_gateway = session.login.is_gateway;
     encode(all, answer);
 }
 
@@ -149,7 +150,8 @@ char Subscriptions::subscribe_to_filter(Session& session, const SubscriptionRequ
     const bool is_new = same == held.end() || same->filter != request.filter;
     const bool queue = is_queue_subscription(request.filter);
     const bool full =
-        is_new && (held.size() >= context_.meta.limits.subscriptions_per_session_max ||
+        is_new && (held.size() >= context_.meta.limits.subscriptions_per_session_max +
+                                      (session.login.is_gateway ? kSubDeviceSubscriptionsMax : 0) ||
                    (queue && queues_of(session).queues.size() >= kSessionQueuesMax));
     const bool across =
         !queue && context_.layout.shared() && !context_.reached(request.filter).empty();

@@ -316,6 +316,9 @@ shadow::Answer DeviceCommands::apply(const shadow::Request& request,
 
 shadow::Answer DeviceCommands::apply(const shadow::Request& request, const shadow::Take& take) {
     std::vector<LoadedCommand> offered = offered_to(request.subject);
+    if (take.after == shadow::Take::kNone && !offered.empty()) {
+        uses_.notifier.publish(CommandWakeUp(request.subject).message());
+    }
     std::erase_if(offered, [&](const LoadedCommand& one) {
         return request.name.empty() ? one.row.timer <= take.after ||
                                           (one.row.state == State::kRunning && !take.running_too)

@@ -9,6 +9,7 @@
 //                  in_backlog, in_dropped
 //   Sessions       expiry_s, expires_at, receive_maximum, present, refuses_when_full
 //   SessionUsers   identity, of_device, by_own_name, has_user, filtered
+//   OnlineSubDevices is_gateway
 //   SessionQuotaOwners holder, has_holder
 //   Wills          will, will_at
 //   Subscriptions  subscriptions; lowered, which Inboxes clears
@@ -126,6 +127,7 @@ struct Session {
         bool of_device = false;  // a registered device that is no user has opened it
         // The client id is its owner's by the registry, or is the name that the owner has proven.
         bool by_own_name = false;
+        bool is_gateway = false;  // it has a row in Table::kSubDevice
     } login{};
     std::uint64_t identity = 0;  // as Opener has it; 0: it was last opened below level 22
     std::uint64_t nonce = 0;

@@ -100,6 +100,7 @@ enum class Table : char {
     kBirthsHeld = ']',   // key of a device: how many births it has, and their bytes
     kLastSeen = '@',     // key of a record: when its device was last connected
     // All others are from level 22 on.
+    kSubDevice = '^',       // session id: its gateway; with a key: a sub-device that is online
     kAudience = '<',        // audience id (session/audience_logs.h)
     kAudienceMember = '=',  // session id: its audience, and its place in that log
     kAudienceLog = '>',     // audience id, position

@@ -83,7 +83,11 @@ Json sender_json(const Publish& publish) {
     if (const DeviceFacts device = decode_device_facts(publish.device); !device.name.empty()) {
         json["product"] = device.product;
         json["device"] = device.name;
-        for (ByteReader in(device.tags); !in.at_end() && !in.failed();) {
+        std::string_view tags = device.tags;
+        if (const std::string_view gateway = take_gateway(tags); !gateway.empty()) {
+            json["gateway"] = gateway;
+        }
+        for (ByteReader in(tags); !in.at_end() && !in.failed();) {
             const std::string name(in.string());
             json["tags"][name] = in.string();
         }

@@ -286,6 +286,10 @@ std::uint64_t LaneRouter::route(const Publish& publish, SetMs now, std::string& 
         message.registry.product = device.product;
         message.registry.device = device.name;
         message.registry.tags = device.tags;
+        if (std::string_view tags = device.tags; !take_gateway(tags).empty()) {
+            scratch_.sub_device.assign(device.product).append("/").append(device.name);
+            message.clientid = scratch_.sub_device;
+        }
     }
     if (publish.expiry_s != 0) {
         message.properties.message_expiry_s = publish.expiry_s;
@@ -300,11 +304,15 @@ std::optional<std::string_view> given(std::string_view text) {
     return text.empty() ? std::nullopt : std::optional(text);
 }
 
+std::string_view gateway_of(const Event& event) {
+    return event.kind <= EventKind::kClientDisconnected ? event.from_client_id : std::string_view();
+}
+
 rules::EventView view_of(const Event& event) {
     rules::EventView view;
     view.kind = event.kind;
     view.reason = given(event.reason);
-    view.from_clientid = given(event.from_client_id);
+    view.from_clientid = gateway_of(event).empty() ? given(event.from_client_id) : std::nullopt;
     view.key = given(event.key);
     switch (event.kind) {
         case EventKind::kClientConnected:
@@ -360,6 +368,9 @@ std::uint64_t LaneRouter::route_event(const Event& event, SetMs now, std::string
     if (!event.device.empty()) {
         message.registry.product = owner_in(event.device);
         message.registry.device = member_in(event.device);
+        scratch_.sub_device.clear();
+        append_gateway(gateway_of(event), scratch_.sub_device);
+        message.registry.tags = scratch_.sub_device;
     }
     message.topic = event.topic;
     message.qos = event.qos;

@@ -142,6 +142,7 @@ private:
         std::string body;
         std::string properties;
         std::string tags;
+        std::string sub_device;  // its key, or its gateway as in DeviceFacts::tags
     } scratch_{};
     RuleSteps steps_;
     std::atomic<std::uint64_t> untaken_{0};
