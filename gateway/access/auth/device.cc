@@ -152,6 +152,10 @@ Result<Device> parse_device(std::string_view text, std::string* clear_password) 
     read_enrolment_secret(fields, device.enrolled.secret);
     read_line(fields, "subject", kSubjectBytesMax, device.subject);
     read_line(fields, "client_id", kClientIdBytesMax, device.client_id);
+    read_line(fields, "gateway", kNameBytesMax + 1 + kDeviceNameBytesMax, device.gateway);
+    if (!device.gateway.empty() && !parse_device_key(device.gateway)) {
+        fields.refuse("gateway", "must be a device's key, PRODUCT/DEVICE");
+    }
     read_permissions(fields, device.permissions);
     JsonFields limits = fields.inner("limits");
     read_device_limits(limits, device.limits);
@@ -160,7 +164,7 @@ Result<Device> parse_device(std::string_view text, std::string* clear_password) 
     // The last key is only for a caller that takes a clear password.
     constexpr auto kKeys = std::to_array<std::string_view>(
         {"product", "name", "enabled", "secrets", "passwords", "certificates", "subject",
-         "client_id", "permissions", "limits", "tags", "enrolment_secret", "password"});
+         "client_id", "gateway", "permissions", "limits", "tags", "enrolment_secret", "password"});
     fields.only_of({kKeys.data(), kKeys.size() - (clear_password == nullptr ? 1 : 0)});
     if (fields.failed()) {
         return fail(fields.problem());
@@ -188,6 +192,9 @@ std::string to_json(const Device& device, Secrets secrets) {
     }
     if (!device.client_id.empty()) {
         json["client_id"] = device.client_id;
+    }
+    if (!device.gateway.empty()) {
+        json["gateway"] = device.gateway;
     }
     if (!device.permissions.empty()) {
         json["permissions"] = json_of(device.permissions);
@@ -220,7 +227,7 @@ std::string encode(const Device& device) {
         writer.string(key);
         writer.string(value);
     }
-    const bool enrolled = device.enrolled != Enrolled();
+    const bool enrolled = device.enrolled != Enrolled() || !device.gateway.empty();
     const bool has_marks = device.secret_rotated || device.password_rotated || enrolled;
     if (device.incarnation != 0 || has_marks) {
         writer.varint(device.incarnation);
@@ -231,6 +238,9 @@ std::string encode(const Device& device) {
     }
     if (enrolled) {
         write_enrolled(writer, device.enrolled);
+    }
+    if (!device.gateway.empty()) {
+        writer.string(device.gateway);
     }
     return out;
 }
@@ -268,6 +278,9 @@ std::optional<Device> decode_device(std::string_view key, std::string_view value
     }
     if (!reader.at_end()) {
         device.enrolled = read_enrolled(reader);
+    }
+    if (!reader.at_end()) {
+        device.gateway = reader.string();
     }
     return reader.done() ? std::optional(std::move(device)) : std::nullopt;
 }

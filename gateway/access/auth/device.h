@@ -78,6 +78,7 @@ struct Device {
     bool password_rotated = false;
     // From level 22 on. The JSON can only set its secret.
     Enrolled enrolled;
+    std::string gateway;  // the key of the device that may speak for it; from level 22 on
 
     // What the registry has it under.
     [[nodiscard]] std::string key() const { return product + "/" + name; }

@@ -196,6 +196,32 @@ Denial Memberships::admit_as(Attempt& attempt, const auth::Presented& presented,
     return Denial::kNone;
 }
 
+tl::expected<std::unique_ptr<auth::Access>, Denial> Memberships::admit_sub_device(
+    const Membership& gateway, const auth::Device& device) {
+    const auto catalogue = registry_->catalogue();
+    Membership own;
+    own.product = catalogue->product(device.product);
+    if (own.product == nullptr || !own.product->enabled || !device.enabled) {
+        return tl::unexpected(Denial::kDisabled);
+    }
+    auth::Subject subject;
+    subject.device_key = device.key();
+    subject.client_id = !device.client_id.empty()         ? device.client_id
+                        : own.product->binds_bare_names() ? device.name
+                                                          : subject.device_key;
+    if (auth::find_ban(*catalogue, gateway.host, subject.client_id, subject.device_key, now_s()) !=
+        nullptr) {
+        return tl::unexpected(Denial::kBanned);
+    }
+    own.own = device.permissions.empty() ? nullptr : std::make_shared<const auth::Device>(device);
+    own.listener = gateway.listener;
+    auto access = auth::Access::bind(given_policy(own), std::move(subject));
+    if (access == nullptr) {
+        return tl::unexpected(Denial::kNotBound);
+    }
+    return access;
+}
+
 Denial Memberships::enter(const Entrant& entrant, Places& places) {
     const std::string product = entrant.device_key.substr(0, entrant.device_key.find('/'));
     const bool named = quota_of(product) != 0 && !entrant.client_id.empty();
@@ -377,6 +403,11 @@ bool Memberships::is_device_client_id(std::string_view client_id) const {
 
 void Memberships::look_up(std::string_view device_key, auth::Registry::Found found) {
     registry_->find(device_key, loop_.now_ms() + options_.lookup_timeout_ms, std::move(found));
+}
+
+void Memberships::look_up_fresh(std::string_view device_key, auth::Registry::Found found) {
+    registry_->find_fresh(device_key, loop_.now_ms() + options_.lookup_timeout_ms,
+                          std::move(found));
 }
 
 Memberships::Rights Memberships::recheck(const auth::CertifiedDevice& certified) {

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include <absl/container/btree_map.h>
+#include <tl/expected.hpp>
 
 #include "core/io/loop.h"
 #include "gateway/access/auth/admit.h"
@@ -45,6 +46,10 @@ public:
     // The same for a client that is no device. `verdict` has what its certificate names, if any.
     auth::Denial admit_nobody(const auth::Presented& presented,
                               const auth::ListenerPolicy& listener, Verdict& verdict);
+    // Returns the permissions with which the gateway speaks for a device that is bound to it, or
+    // why that device could not log in itself.
+    tl::expected<std::unique_ptr<auth::Access>, auth::Denial> admit_sub_device(
+        const Membership& gateway, const auth::Device& device);
     // Effect: counts the connection against its product and device, or returns which one is full.
     auth::Denial enter(const Entrant& entrant, Places& places);
     // The same for a product or a token alone. `most` is a limit beside its quota; 0: none. Only
@@ -88,6 +93,7 @@ public:
         return registry_ == nullptr ? nullptr : registry_->catalogue();
     }
     void look_up(std::string_view device_key, auth::Registry::Found found);
+    void look_up_fresh(std::string_view device_key, auth::Registry::Found found);
     // The time by which credentials and bans end, in seconds since 1970.
     [[nodiscard]] std::uint64_t now_s() const;
 

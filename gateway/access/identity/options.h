@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <string>
 
 #include <absl/functional/any_invocable.h>
 
@@ -25,6 +26,14 @@ namespace causeway::identity {
 
 class KnownLogins;
 class RefusalLog;
+
+// A gateway binds a device that has no gateway, or unbinds one of its own.
+struct Rebinding {
+    std::string device;
+    std::string gateway;
+    std::string host;  // the gateway's address, for the audit log
+    bool binds = false;
+};
 
 struct AuthOptions {
     std::shared_ptr<const auth::Settings> settings = std::make_shared<auth::Settings>();
@@ -48,6 +57,9 @@ struct AuthOptions {
     std::function<void(io::Loop&, absl::AnyInvocable<void(bool answered)> done)> await_keys;
     // Effect: `take` is called once, later, on the loop. Null: this node serves no enrolment.
     std::function<void(io::Loop&, auth::EnrolmentRequest, auth::TakeEnrolment take)> enrol;
+    // Effect: tries to change the device's record, and then calls `done` on the loop. Null: this
+    // node has no API.
+    std::function<void(io::Loop&, Rebinding, std::function<void()> done)> rebind;
     std::function<std::uint64_t()> wall_s;  // null: the system's clock; seconds since 1970
     std::shared_ptr<RefusalLog> refusals;   // null: nothing is logged
 };

@@ -11,6 +11,7 @@
 #include "gateway/admin/sessions/connected_page.h"
 #include "gateway/admin/sessions/events.h"
 #include "gateway/devices/server/gateway.h"
+#include "gateway/devices/server/sub_device_door.h"
 #include "gateway/http/json_body.h"
 #include "gateway/routing/router/qos0_refusals.h"
 
@@ -179,10 +180,22 @@ LoopSays loop_finds(net::Connections& all, const ClientQuestion& asked) {
     return says;
 }
 
+// The device's own connections, and then those of its gateway through which it is online.
+std::vector<net::Connection*> connections_speaking_for(net::Connections& all,
+                                                       const std::string& key, std::size_t limit) {
+    std::vector<net::Connection*> found = all.roster().of_device(key, limit);
+    for (net::Connection* gateway : all.responders().sub_devices().gateways_of(key)) {
+        if (found.size() < limit) {
+            found.push_back(gateway);
+        }
+    }
+    return found;
+}
+
 LoopSays loop_finds_devices(net::Connections& all, const ClientQuestion& asked) {
     LoopSays says;
     for (const std::string& key : asked.ids) {
-        for (net::Connection* one : all.roster().of_device(key, kIdsOfADeviceMax)) {
+        for (net::Connection* one : connections_speaking_for(all, key, kIdsOfADeviceMax)) {
             says.devices.emplace_back(key,
                                       one->session().client_id().substr(0, kIdOfADeviceBytesMax));
         }
@@ -239,6 +252,7 @@ LoopSays loop_kicks_devices(net::Connections& all, const ClientQuestion& asked) 
             of_device.ids.emplace_back(one->session().client_id());
         }
         loop_kicks(all, of_device);
+        all.responders().sub_devices().kick(key);
     }
     return says;
 }
@@ -249,7 +263,7 @@ LoopSays loop_remembers(net::Connections& all, const ClientQuestion& asked) {
         says.events = all.past().of(asked.ids.front());
         says.forgotten_ms = all.past().forgotten_ms(asked.ids.front());
         for (net::Connection* one :
-             all.roster().of_device(asked.ids.front(), kDeviceConnectionsMax)) {
+             connections_speaking_for(all, asked.ids.front(), kDeviceConnectionsMax)) {
             says.of_device.push_back(live_facts(*one));
         }
     }

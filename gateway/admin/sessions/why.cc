@@ -96,6 +96,13 @@ public:
         if (auto barred = kept_out()) {
             return *barred;
         }
+        if (const auto& record = known_.device.device;
+            record != nullptr && !record->gateway.empty() && last_ == nullptr) {
+            return say("gateway",
+                       "is bound to the gateway " + record->gateway +
+                           ", which is not connected or has not declared it online",
+                       "run `causeway client why " + key_for_shell(record->gateway) + "`");
+        }
         if (known_.session.connected && !known_.missing_nodes.empty()) {
             return say("unknown",
                        "is connected as far as its session knows, but to no node that answers",
@@ -163,7 +170,7 @@ private:
         std::string text = "has been connected to node " + live.node;
         const std::string& who = live.device.empty() ? known_.session.user : live.device;
         if (!who.empty() && who != known_.client_id) {
-            text += " as " + who;
+            text += (known_.live || live.device.empty() ? " as " : " through its gateway ") + who;
         }
         if (!known_.live) {
             text += " under the client id " + first_words(live.client_id, kNameInSentenceMax);

@@ -5,6 +5,7 @@
 
 #include "gateway/devices/mqtt/encode.h"
 #include "gateway/devices/server/connections.h"
+#include "gateway/devices/server/sub_device_door.h"
 
 namespace causeway::net {
 namespace {
@@ -15,6 +16,14 @@ CommandTag tag_of(const Responder::Request& request) {
 }
 
 }  // namespace
+
+Responders::Responders(Connections& connections) : connections_(connections) {}
+Responders::~Responders() = default;
+
+void Responders::add(std::unique_ptr<SubDeviceDoor> door) {
+    sub_devices_ = std::move(door);
+    add(*sub_devices_);
+}
 
 Responder* Responders::find(std::uint64_t nonce, std::string_view topic) const {
     Connection* connection = connections_.find_open(nonce);

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -12,6 +13,7 @@ namespace causeway::net {
 
 class Connection;
 class Connections;
+class SubDeviceDoor;
 
 class Responder {
 public:
@@ -43,10 +45,18 @@ public:
 // The responders of one loop. The first that serves a topic gets its requests.
 class Responders {
 public:
-    explicit Responders(Connections& connections) : connections_(connections) {}
+    explicit Responders(Connections& connections);
+    Responders(const Responders&) = delete;
+    Responders& operator=(const Responders&) = delete;
+    Responders(Responders&&) = delete;
+    Responders& operator=(Responders&&) = delete;
+    ~Responders();
 
     // `responder` must outlive all connections of the loop.
     void add(Responder& responder) { all_.push_back(&responder); }
+    // Call once, before the loop runs.
+    void add(std::unique_ptr<SubDeviceDoor> door);
+    [[nodiscard]] SubDeviceDoor& sub_devices() { return *sub_devices_; }
 
     [[nodiscard]] bool serves(std::uint64_t nonce, std::string_view topic) const;
     // Passes the request on in a later task of the loop, so that a responder may answer at once.
@@ -58,6 +68,7 @@ private:
 
     Connections& connections_;
     std::vector<Responder*> all_;
+    std::unique_ptr<SubDeviceDoor> sub_devices_;
 };
 
 // Writes a message at QoS 0 to one connection. Returns false, and sends nothing, if the client has

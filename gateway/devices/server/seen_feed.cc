@@ -77,6 +77,13 @@ void SeenFeed::note(Connection& connection, bool begins) {
     }
 }
 
+void SeenFeed::note(std::string_view device_key) {
+    reports_.note(device_key, loop_.now_ms());
+    if (!send_timer_.active()) {
+        schedule();
+    }
+}
+
 void SeenFeed::on_result(const CommandTag& tag, std::optional<ResultCode> code) {
     reports_.on_result(tag, code, loop_.now_ms());
     schedule();

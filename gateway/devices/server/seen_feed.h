@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <string_view>
 
 #include "core/io/loop.h"
 #include "core/io/timer.h"
@@ -30,6 +31,8 @@ public:
     // nothing for a client without a record. Only a connection that `begins` replaces a stored
     // certificate, so one that lingers does not undo a renewal.
     void note(Connection& connection, bool begins = false);
+    // The same for a sub-device.
+    void note(std::string_view device_key);
     // For results with SeenReports::kSlot. `code` is nullopt if the result was lost.
     void on_result(const CommandTag& tag, std::optional<ResultCode> code);
     // Effect: reports leave without pauses from now on, because the loop is about to end.

@@ -114,7 +114,7 @@ void SessionChecks::apply_rights(Connection& connection,
         session.set_rates(rights.limits.publish_rate_max, rights.limits.publish_bytes_rate_max,
                           out);
         if (!facts.empty()) {
-            session.set_device(std::move(facts));
+            session.devices().set_own_facts(std::move(facts));
         }
         session.set_expiry(rights.expires_at, out);
         session.on_policy(std::move(rights.policy), out);

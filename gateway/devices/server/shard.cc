@@ -5,6 +5,7 @@
 #include "core/io/clock.h"
 #include "core/message/body.h"
 #include "core/message/reread.h"
+#include "gateway/devices/server/sub_device_door.h"
 
 namespace causeway::net {
 namespace {
@@ -70,6 +71,8 @@ Shard::~Shard() { authenticator_.detach(); }
 void Shard::attach(const MakeSubmitter& make_submitter) {
     submitter_ = make_submitter(loop_, *this);
     guest_.submitter = submitter_.get();
+    connections_.responders().add(std::make_unique<SubDeviceDoor>(
+        SubDeviceDoor::Uses{connections_, *submitter_, memberships(), seen_, options_.auth}));
     authenticator_.attach(*submitter_);
     options_.limits.quotas = memberships().rate_quotas();
     connections_.attach(*submitter_, std::bind_front(&QueueFeed::knows_permits, &queues_));
@@ -173,6 +176,13 @@ void Shard::on_attempt(std::uint64_t nonce) {
     if (transport::Channel* waiting = channel(nonce)) {
         waiting->step(transport::event::Answered{});
     }
+}
+
+void Shard::on_recheck(const std::vector<std::string>& devices, bool all_devices, bool catalogue) {
+    options_.limits.quotas = memberships().rate_quotas();
+    recheck_.on_registry_changed(devices, all_devices, catalogue);
+    SubDeviceDoor& sub_devices = connections_.responders().sub_devices();
+    all_devices || catalogue ? sub_devices.on_all_changed() : sub_devices.on_records_changed(devices);
 }
 
 void Shard::on_released() {

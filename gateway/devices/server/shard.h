@@ -141,10 +141,7 @@ private:
     // Authenticator::Host.
     void on_attempt(std::uint64_t nonce) override;
     void on_recheck(const std::vector<std::string>& devices, bool all_devices,
-                    bool catalogue) override {
-        options_.limits.quotas = memberships().rate_quotas();
-        recheck_.on_registry_changed(devices, all_devices, catalogue);
-    }
+                    bool catalogue) override;
 
     ShardOptions options_;
     ShardStatus status_;

@@ -248,7 +248,7 @@ void on_open_result(Context& c, ResultCode code, std::string_view detail, Effect
     ++c.counters->connects_ok;
     c.inbound.charge_rate_limits(c, 0, 0, out);
     send_read_permissions(c, out);
-    check_resumed_shared_filters(c, detail, out);
+    resume_session(c, detail, out);
     resume_queue_subscriptions(c, c.terms.requested_session_expiry_s != 0 || answer.session_present,
                                detail, out);
     if (c.lazy_state) {

@@ -15,7 +15,7 @@ bool LazyState::is_empty() const {
            pending_unsubscribes.empty() && consumer == nullptr && shared_filters.empty() &&
            incoming_qos2.empty() && assigned_client_id.empty() && auth_method.empty() &&
            auth_exchange == nullptr && rate_limit_state.latest_ns() == 0 &&
-           traced_messages.empty() && dropped_will == nullptr;
+           traced_messages.empty() && dropped_will == nullptr && sub_devices == nullptr;
 }
 
 LazyState& Context::ensure_lazy_state() {

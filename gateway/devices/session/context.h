@@ -22,6 +22,7 @@
 #include "gateway/devices/session/outbound.h"
 #include "gateway/devices/session/packet_order.h"
 #include "gateway/devices/session/queue_in_flight.h"
+#include "gateway/devices/session/sub_devices.h"
 #include "gateway/devices/session/timers.h"
 
 namespace causeway::session {
@@ -81,6 +82,8 @@ struct CoreCommandFlowState {
     bool closes_after_refusal : 1 = false;      // A 3.1.1 client is closed once all results are in.
     bool session_is_detached : 1 = false;       // The core then needs no CLOSE command.
     bool read_permissions_changed : 1 = false;  // The core has not been sent them yet.
+    bool awaits_driver : 1 = false;             // The driver has not answered a local request yet.
+    bool awaits_sub_devices : 1 = false;  // A resumed gateway holds its deliveries until they load.
 };
 
 struct PendingSubscriptionChange {
@@ -132,6 +135,7 @@ struct LazyState {
     std::unique_ptr<AuthExchange> auth_exchange;
     std::vector<TracedMessage> traced_messages;
     std::unique_ptr<Denied> dropped_will;  // It is kept until CONNACK is sent.
+    SubDevices* sub_devices = nullptr;     // It is null unless the client acts as a gateway.
     std::uint8_t auth_step_count = 0;
     auth::RateTimes rate_limit_state;  // It is for a client that is not in the RateBook.
 
@@ -147,7 +151,7 @@ struct Context {
         return awaits_connect_or_auth() ||
                (online() && inbound.throttled_until() == 0 && !commands.too_many_unanswered &&
                 !commands.open_waits_for_previous_will && !commands.closes_after_refusal &&
-                !packet_order.is_next_packet_blocked());
+                !commands.awaits_driver && !packet_order.is_next_packet_blocked());
     }
     [[nodiscard]] std::string_view client_id_for(std::string_view connect_client_id) const {
         return login_grant && !login_grant->client_id.empty() ? login_grant->client_id
@@ -156,6 +160,12 @@ struct Context {
     // Returns null if the client may do everything.
     [[nodiscard]] const auth::Access* access() const {
         return login_grant ? login_grant->access.get() : nullptr;
+    }
+    // Returns the permissions of the client's own device, or of a sub-device that is online through
+    // it. Returns null for any other key.
+    [[nodiscard]] const auth::Access* access_of(std::string_view device_key) const;
+    [[nodiscard]] SubDevices* sub_devices() const {
+        return lazy_state ? lazy_state->sub_devices : nullptr;
     }
     [[nodiscard]] QueueConsumer* consumer() const {
         return lazy_state ? lazy_state->consumer.get() : nullptr;

@@ -61,6 +61,11 @@ void send_pubrel(Context& c, std::uint16_t packet_id, mqtt::ReasonCode code, Eff
     c.send(mqtt::Pubrel{packet_id, code, {}}, out);
 }
 
+bool is_delivery_denied(const Context& c, std::string_view topic, std::uint8_t qos) {
+    return c.access() != nullptr && !c.access()->may_receive(topic, qos) &&
+           !sub_device_may_receive(c, topic, qos);
+}
+
 bool is_for_keeping(const Context& c, const SharedBytes& body) {
     return body.size() > SharedBodies::kCopiedBodyBytesMax && c.limits->memory.bodies != nullptr;
 }
@@ -92,8 +97,12 @@ void Outbound::on_delivery(Context& c, const Delivery& delivery, const Message& 
     if (delivery.ends_page) {
         c.packet_order.on_retained_page_end();
     }
+    if (c.commands.awaits_sub_devices) {
+        hold_until_sub_devices_are_known(c, delivery, message, arrival, out);
+        return;
+    }
     // A subscription outlives the connection that made it, and the permission it was made under.
-    if (c.access() != nullptr && !c.access()->may_receive(message.topic.view(), delivery.qos)) {
+    if (is_delivery_denied(c, message.topic.view(), delivery.qos)) {
         ++c.counters->denied.deliveries;
         trace_loss(c, message.body.view(), kMayNotReceive, out);
         if (delivery.n != 0) {
@@ -351,7 +360,7 @@ void Outbound::complete_delivery(Context& c, InFlightDelivery& item, Effects& ou
 
 void Outbound::send_held_deliveries(Context& c, MonoMs now, Effects& out) {
     // By extras_ each time: a delivery may end the session, and extras_ with it.
-    while (c.lazy_state && c.lazy_state->held_deliveries) {
+    while (c.lazy_state && c.lazy_state->held_deliveries && !c.commands.awaits_sub_devices) {
         HeldDeliveries& held = *c.lazy_state->held_deliveries;
         const HeldDelivery& front = held.deliveries.front();
         const bool numbered = !front.queue_lease && front.delivery.qos != 0;
@@ -372,10 +381,10 @@ void Outbound::send_held_deliveries(Context& c, MonoMs now, Effects& out) {
         }
         if (front.kind == HeldDelivery::Kind::kPlaceholder) {
             held.waits_for_byte_window = false;
-            if (const auto question = c.login_grant->device_command_fetcher.make_fetch_request(front.message, now)) {
-                c.submit(make_token(Ticket::kOffer, 0), *question, c.access()->device_key(), out);
+            if (fetch_first_request(c, now, out)) {
+                return;
             }
-            return;
+            held.deliveries.front().kind = HeldDelivery::Kind::kDroppedPlaceholder;
         }
         HeldDelivery next = std::move(held.deliveries.front());
         held.deliveries.pop_front();
@@ -397,8 +406,7 @@ void Outbound::send_held_deliveries(Context& c, MonoMs now, Effects& out) {
 void Outbound::send_held_delivery(Context& c, const HeldDelivery& one, MonoMs now, Effects& out) {
     const SetMs set_now = one.set_time_at_arrival + (now - std::min(one.held_since, now));
     // The permission may have gone while it waited.
-    const bool denied = c.access() != nullptr &&
-                        !c.access()->may_receive(one.message.topic.view(), one.delivery.qos);
+    const bool denied = is_delivery_denied(c, one.message.topic.view(), one.delivery.qos);
     // [MQTT-3.3.2-5], but what was sent once is completed.
     const bool expired =
         !one.delivery.dup && one.message.expires_at != 0 && one.message.expires_at <= set_now;

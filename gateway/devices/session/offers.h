@@ -31,7 +31,18 @@ public:
     // With `replays`, the requests that the connection already got are then offered again.
     void on_subscribe(std::string_view filter, std::string_view device, bool replays);
     void mark_subscribed_to_all() { subscribed_to_all_commands_ = true; }
+    // Effect: all requests that wait are offered again, as they are to a new connection.
+    void restart() {
+        last_fetched_command_number_ = 0;
+        subscribed_to_all_commands_ = true;
+        subscribed_during_fetch_ = fetch_in_flight_;
+    }
     void add_placeholder(const Message& placeholder);
+    // Forgets the first placeholder. Returns false, and does nothing, while its query is in flight.
+    bool try_drop_placeholder() {
+        held_placeholder_count_ -= fetch_in_flight_ ? 0 : 1;
+        return !fetch_in_flight_;
+    }
     // Returns the query for the first placeholder, with views into it; nullopt if one is in flight.
     [[nodiscard]] std::optional<shadow::Request> make_fetch_request(const Message& placeholder,
                                                                     MonoMs now);

@@ -77,8 +77,8 @@ void send_read_permissions(Context& c, Effects& out);
 // Remembers a shared subscription. Returns false if the client has too many.
 bool record_shared_filter(Context& c, const mqtt::Subscription& subscription);
 // Ends the session's resumed shared subscriptions that are now denied, and remembers the others.
-// `detail` is the answer to its OPEN.
-void check_resumed_shared_filters(Context& c, std::string_view detail, Effects& out);
+// For a gateway it asks for the sub-devices. `detail` is the answer to its OPEN.
+void resume_session(Context& c, std::string_view detail, Effects& out);
 // Removes the session from these shared subscriptions, without telling the client.
 void leave_shared_subscriptions(Context& c, const causeway::Unsubscribe& groups, Effects& out);
 
@@ -116,6 +116,30 @@ void translate_topics_from_dialect(const Context& c, mqtt::Packet& packet, Effec
 // Returns the message in the device's dialect, or nullopt if unchanged. The caller drops a result
 // that has no topic.
 [[nodiscard]] std::optional<Message> translate_to_dialect(const Context& c, const Message& message);
+
+// Returns whether the delivery is a message, a placeholder for a request (offers.h), or neither. A
+// placeholder is counted, so the caller must hold it.
+[[nodiscard]] HeldDelivery::Kind classify_delivery(Context& c, const Message& message);
+// Asks the device's set about the first held delivery, which is a placeholder. Returns false if it
+// is to be dropped instead, because its sub-device has gone offline.
+bool fetch_first_request(Context& c, MonoMs now, Effects& out);
+// Hands a request to the driver. The client's next packet waits for the result.
+void ask_driver(Context& c, std::uint64_t token_payload, std::string_view topic,
+                std::string_view payload, Effects& out);
+
+// sub_devices.cc: a gateway's sub-devices. For other clients all of these find none.
+[[nodiscard]] SubDevice* find_sub_device(const Context& c, std::string_view key);
+// Returns the online sub-device in whose name the publish is made; null: it is the client's own.
+[[nodiscard]] const SubDevice* sub_device_publishing(const Context& c, std::string_view topic,
+                                                     std::uint8_t qos, bool retain);
+[[nodiscard]] bool sub_device_may_subscribe(const Context& c, std::string_view filter,
+                                            std::uint8_t qos);
+[[nodiscard]] bool sub_device_may_receive(const Context& c, std::string_view topic,
+                                          std::uint8_t qos);
+// Has the driver attach the table of sub-devices, unless the session has it.
+void ask_driver_for_sub_devices(Context& c, Effects& out);
+void hold_until_sub_devices_are_known(Context& c, const Delivery& delivery, const Message& message,
+                                      const Arrival& arrival, Effects& out);
 
 // steps.cc: tracing. All but start_trace_of_publish() do nothing for a message that is not traced.
 std::optional<trace::Mark> start_trace_of_publish(Context& c, const mqtt::Publish& packet,

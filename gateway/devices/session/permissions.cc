@@ -7,6 +7,7 @@
 #include "core/message/session_queues.h"
 #include "core/message/topic.h"
 #include "gateway/access/history/history.h"
+#include "gateway/devices/dialect/sub_devices.h"
 #include "gateway/devices/session/bridge.h"
 #include "gateway/devices/session/parts.h"
 
@@ -20,8 +21,11 @@ namespace {
 constexpr std::size_t kDeniedTopicBytesMax = history::kIdBytesMax + 1;
 
 // Effect: the session's set chooses it for no message of a group that it may not read. False: the
-// filter is too large for that.
+// filter is too large for that, or would keep the messages of its sub-devices from a gateway.
 bool send_read_filter(Context& c, Effects& out) {
+    if (c.commands.awaits_sub_devices || c.sub_devices() != nullptr) {
+        return false;
+    }
     c.login_grant->access->want_read_filter();
     c.commands.read_permissions_changed = true;
     send_read_permissions(c, out);
@@ -49,7 +53,9 @@ Denied explain_denial(const Context& c, Cause cause, std::string_view topic, std
     if (is_own_topic(topic) && bridge_client_id_of(topic) != c.client_id) {
         return denied;
     }
-    const auth::Access* access = c.access();
+    // The permissions of a sub-device explain why its gateway may not use its topic.
+    const auth::Access* of_topic = c.access_of(device_key(topic));
+    const auth::Access* access = of_topic != nullptr ? of_topic : c.access();
     const auto address = shadow::is_reserved(topic, c.limits->features_of)
                              ? shadow::address_of(topic)
                              : std::nullopt;
@@ -139,10 +145,14 @@ bool record_shared_filter(Context& c, const mqtt::Subscription& subscription) {
 
 // The set has already pushed the session's backlog. The read filter makes it give each message
 // that is dropped here to another member, also at QoS 2, so the connection can stay.
-void check_resumed_shared_filters(Context& c, std::string_view detail, Effects& out) {
+void resume_session(Context& c, std::string_view detail, Effects& out) {
     const auto kept = c.access() == nullptr ? std::nullopt : queues_of_open(detail);
     if (!kept) {
         return;
+    }
+    if (kept->is_gateway && is_served_by_driver(c, dialect::kWatchSubDevicesTopic, out)) {
+        c.commands.awaits_sub_devices = true;
+        ask_driver_for_sub_devices(c, out);
     }
     causeway::Unsubscribe denied;
     for (const auto& [filter, qos] : kept->shared) {

@@ -180,9 +180,10 @@ void Inbound::on_publish(Context& c, const mqtt::Publish& packet, Effects& out) 
     if (!is_plain && handle_shadow_or_command_request(c, packet, topic, mark, out)) {
         return;
     }
-    if (is_plain
-            ? c.access() != nullptr && !c.access()->may_publish(topic, packet.qos, packet.retain)
-            : !may_publish(c, topic, packet.qos, packet.retain)) {
+    if ((is_plain
+             ? c.access() != nullptr && !c.access()->may_publish(topic, packet.qos, packet.retain)
+             : !may_publish(c, topic, packet.qos, packet.retain)) &&
+        sub_device_publishing(c, topic, packet.qos, packet.retain) == nullptr) {
         trace_denial(c, mark, topic, packet.qos, out);
         deny_publish(c, packet, topic, out);
         return;
@@ -263,17 +264,14 @@ void Inbound::await_answer(Context& c, const mqtt::Publish& packet) {
 // The PUBACK and the client's next packet wait for the driver's answer. No set gets the publish.
 void Inbound::hand_request_to_driver(Context& c, const mqtt::Publish& packet,
                                      std::string_view topic, Effects& out) {
-    std::uint64_t token = make_token(Ticket::kRequest, kPacketIdOfQos0Request);
     if (packet.qos == 0) {
         ++c.counters->unlogged_passed;
+        ask_driver(c, kPacketIdOfQos0Request, topic, packet.payload, out);
     } else {
         await_answer(c, packet);
-        token = make_token(Ticket::kRequest, packet.packet_id | (packet.qos == 2 ? kQos2Bit : 0));
+        ask_driver(c, packet.packet_id | (packet.qos == 2 ? kQos2Bit : 0), topic, packet.payload,
+                   out);
     }
-    c.count_unanswered_command();
-    c.packet_order.set_awaits_core_result(true);
-    out.local.request = std::make_unique<Effects::LocalRequest>(
-        Effects::LocalRequest{token, std::string(topic), std::string(packet.payload)});
 }
 
 // To the core: in a run, as a command, or at QoS 0 without one. One with a `request`, which is an
@@ -294,7 +292,13 @@ void Inbound::submit_publish(Context& c, const mqtt::Publish& packet, std::strin
         CW_CHECK(mqtt::append_forward_properties(packet.properties.forward, encoded));
         append_body(encoded, packet.payload, out.body);
     }
-    if (packet.qos == 1 && !mark && request.empty() && add_publish_to_run(c, packet, topic, out)) {
+    // A run has one publisher, so the publish of a sub-device joins none.
+    const SubDevice* sub_device =
+        c.sub_devices() == nullptr
+            ? nullptr
+            : sub_device_publishing(c, topic, packet.qos, packet.retain && request.empty());
+    if (packet.qos == 1 && !mark && request.empty() && sub_device == nullptr &&
+        add_publish_to_run(c, packet, topic, out)) {
         return;
     }
     causeway::Publish publish;
@@ -311,7 +315,8 @@ void Inbound::submit_publish(Context& c, const mqtt::Publish& packet, std::strin
     publish.username = c.username;
     publish.peer_host = c.peer.host;
     if (c.login_grant) {
-        publish.device = c.login_grant->encoded_device_for_rules;
+        publish.device = sub_device != nullptr ? sub_device->encoded_for_rules
+                                               : c.login_grant->encoded_device_for_rules;
     }
     if (packet.qos == 0) {
         ++c.counters->unlogged_passed;

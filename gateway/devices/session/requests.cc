@@ -3,6 +3,7 @@
 #include "gateway/devices/dialect/requests.h"
 #include "core/base/seeded_bug.h"
 #include "core/message/body.h"
+#include "core/message/topic.h"
 #include "core/shadow/model.h"
 #include "gateway/devices/dialect/spoken.h"
 #include "gateway/devices/session/aws_apps.h"
@@ -27,7 +28,38 @@ std::optional<dialect::Speaker> dialect_of_device(const auth::Access* access,
     return is_of_apps ? speaker_for_things(limits).value_or(own) : own;
 }
 
+using ToOwnName = std::optional<std::string> (*)(const dialect::Speaker&, std::string_view);
+
+// The topic of a sub-device is in the dialect of that device's product, and any other in
+// `speaker`'s.
+std::optional<std::string> own_name(const Context& c, const dialect::Speaker& speaker,
+                                    ToOwnName translate, std::string_view name) {
+    std::optional<std::string> own;
+    const auto is_its = [&](const SubDevice& one) {
+        const auto its = dialect_of_device(one.access.get(), *c.limits);
+        own = its ? translate(*its, name) : std::nullopt;
+        return own && device_key(*own) == one.access->device_key();
+    };
+    const bool names_sub_device =
+        c.sub_devices() != nullptr && c.sub_devices()->named_in(name, is_its) != nullptr;
+    return names_sub_device ? own : translate(speaker, name);
+}
+
+// Precondition: the placeholder is that of the client's own device, or of one of its sub-devices.
+DeviceCommandFetcher& fetcher_for(Context& c, const Message& placeholder) {
+    SubDevice* device = find_sub_device(c, device_key(placeholder.topic.view()));
+    return device != nullptr ? device->command_fetcher : c.login_grant->device_command_fetcher;
+}
+
 }  // namespace
+
+void ask_driver(Context& c, std::uint64_t token_payload, std::string_view topic,
+                std::string_view payload, Effects& out) {
+    c.count_unanswered_command();
+    c.commands.awaits_driver = true;
+    out.local.request = std::make_unique<Effects::LocalRequest>(Effects::LocalRequest{
+        make_token(Ticket::kLocal, token_payload), std::string(topic), std::string(payload)});
+}
 
 void translate_topics_from_dialect(const Context& c, mqtt::Packet& packet, Effects& out) {
     auto speaker =
@@ -37,32 +69,36 @@ void translate_topics_from_dialect(const Context& c, mqtt::Packet& packet, Effec
         publish->topic.starts_with("$aws/things/")) {
         speaker = speaker_for_things(*c.limits);
     }
-    if (!speaker || speaker->features.dialect == shadow::Dialect::kNone) {
+    if (!speaker ||
+        (speaker->features.dialect == shadow::Dialect::kNone && c.sub_devices() == nullptr)) {
         return;
     }
     out.own_names.clear();
-    const auto replace = [&out](std::string_view& name, std::optional<std::string> own) {
-        if (own) {
+    const auto replace = [&](std::string_view& name, ToOwnName translate) {
+        if (auto own = own_name(c, *speaker, translate, name)) {
             name = out.own_names.emplace_front(std::move(*own));
         }
     };
     if (auto* publish = std::get_if<mqtt::Publish>(&packet)) {
-        replace(publish->topic, dialect::own_topic(*speaker, publish->topic));
+        replace(publish->topic, dialect::own_topic);
     } else if (auto* subscribe = std::get_if<mqtt::Subscribe>(&packet)) {
         for (mqtt::Subscription& one : subscribe->subscriptions) {
-            replace(one.filter, dialect::own_filter(*speaker, one.filter));
+            replace(one.filter, dialect::own_filter);
         }
     } else if (auto* unsubscribe = std::get_if<mqtt::Unsubscribe>(&packet)) {
         for (std::string_view& filter : unsubscribe->filters) {
-            replace(filter, dialect::own_filter(*speaker, filter));
+            replace(filter, dialect::own_filter);
         }
     }
 }
 
 std::optional<Message> translate_to_dialect(const Context& c, const Message& message) {
     const auto address = shadow::address_of(message.topic.view());
+    const SubDevice* sub_device = address ? find_sub_device(c, address->device) : nullptr;
+    const auth::Access* access =
+        sub_device != nullptr && sub_device->access ? sub_device->access.get() : c.access();
     const auto speaker = address && !c.peer.is_translated_to_mqtt
-                             ? dialect_of_device(c.access(), *c.limits)
+                             ? dialect_of_device(access, *c.limits)
                              : std::nullopt;
     if (!address || !speaker) {
         return std::nullopt;
@@ -96,12 +132,12 @@ bool Inbound::handle_shadow_or_command_request(Context& c, const mqtt::Publish& 
         return only_reads;
     }
     const bool is_request = dialect::is_request(*address, features.dialect);
-    const bool is_own = c.access() != nullptr && c.access()->device_key() == address->device;
+    const auth::Access* own = c.access_of(address->device);
     if (!is_request && CAUSEWAY_BUG(kForgedAnswerDelivered)) {
         submit_publish(c, packet, topic, mark, out);
     } else if (!is_request ||
-               !(is_own ? c.access()->may_publish(topic, packet.qos, false)
-                        : may_use_shadow_of_thing(c, *address, features, packet.qos))) {
+               !(own != nullptr ? own->may_publish(topic, packet.qos, false)
+                                : may_use_shadow_of_thing(c, *address, features, packet.qos))) {
         trace_denial(c, mark, topic, packet.qos, out);
         deny_publish(c, packet, topic, out);
     } else {
@@ -118,26 +154,55 @@ bool Inbound::handle_shadow_or_command_request(Context& c, const mqtt::Publish& 
     return true;
 }
 
+HeldDelivery::Kind classify_delivery(Context& c, const Message& message) {
+    using Action = DeviceCommandFetcher::DeliveryAction;
+    const std::string_view device = device_key(message.topic.view());
+    const SubDevice* sub_device = find_sub_device(c, device);
+    const bool is_spoken_for =
+        c.access_of(device) != nullptr || (sub_device != nullptr && sub_device->access != nullptr);
+    switch (DeviceCommandFetcher::action_for(message, is_spoken_for ? device : std::string_view(),
+                                             c.limits->features_of)) {
+        case Action::kMessage:
+            return HeldDelivery::Kind::kMessage;
+        case Action::kPlaceholder:
+            fetcher_for(c, message).add_placeholder(message);
+            return HeldDelivery::Kind::kPlaceholder;
+        case Action::kMarkSubscribedToAll:
+            fetcher_for(c, message).mark_subscribed_to_all();
+            break;
+        case Action::kIgnore:
+            break;
+    }
+    return HeldDelivery::Kind::kDroppedPlaceholder;
+}
+
+// The request of a sub-device that is offline stays retained, and its return brings a wake-up.
+bool fetch_first_request(Context& c, MonoMs now, Effects& out) {
+    const Message& placeholder = c.lazy_state->held_deliveries->deliveries.front().message;
+    DeviceCommandFetcher& fetcher = fetcher_for(c, placeholder);
+    const auth::Access* access = c.access_of(device_key(placeholder.topic.view()));
+    if (access == nullptr) {
+        return !fetcher.try_drop_placeholder();
+    }
+    if (const auto question = fetcher.make_fetch_request(placeholder, now)) {
+        c.submit(make_token(Ticket::kOffer, 0), *question, access->device_key(), out);
+    }
+    return true;
+}
+
 bool Outbound::hold_device_command_fetch(Context& c, const Delivery& delivery,
                                          const Message& message, const Arrival& arrival,
                                          Effects& out) {
-    using Action = DeviceCommandFetcher::DeliveryAction;
-    const Action use = DeviceCommandFetcher::action_for(
-        message, c.access() == nullptr ? std::string_view() : c.access()->device_key(),
-        c.limits->features_of);
-    if (use != Action::kMessage && use != Action::kPlaceholder && delivery.n != 0) {
-        acknowledge_to_inbox(c, delivery.n, out);
-    }
-    if (use == Action::kMarkSubscribedToAll) {
-        c.login_grant->device_command_fetcher.mark_subscribed_to_all();
-    } else if (use == Action::kPlaceholder) {
-        c.login_grant->device_command_fetcher.add_placeholder(message);
-        hold_delivery(c, HeldDelivery{delivery, message, arrival.set_now, arrival.now, nullptr,
-                                      HeldDelivery::Kind::kPlaceholder});
+    const HeldDelivery::Kind kind = classify_delivery(c, message);
+    if (kind == HeldDelivery::Kind::kPlaceholder) {
+        hold_delivery(c,
+                      HeldDelivery{delivery, message, arrival.set_now, arrival.now, nullptr, kind});
         c.lazy_state->held_deliveries->qos0_count += delivery.qos == 0 ? 1 : 0;
         send_held_deliveries(c, arrival.now, out);
+    } else if (kind != HeldDelivery::Kind::kMessage && delivery.n != 0) {
+        acknowledge_to_inbox(c, delivery.n, out);
     }
-    return use != Action::kMessage;
+    return kind != HeldDelivery::Kind::kMessage;
 }
 
 void Outbound::on_device_command_fetched(Context& c, std::string_view detail, MonoMs now,
@@ -146,7 +211,7 @@ void Outbound::on_device_command_fetched(Context& c, std::string_view detail, Mo
     HeldDelivery& place = held.deliveries.front();
     const bool can_send = place.delivery.qos == 0 || may_send(c, place.delivery);
     DeviceCommandFetcher::FetchResult answer =
-        c.login_grant->device_command_fetcher.on_fetch_reply(place.message, detail, now, can_send);
+        fetcher_for(c, place.message).on_fetch_reply(place.message, detail, now, can_send);
     if (!answer.must_fetch_again) {
         held.subtract_from_byte_counts(place);
         place.kind = answer.request ? HeldDelivery::Kind::kFetchedCommand

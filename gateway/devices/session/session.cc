@@ -158,6 +158,8 @@ void Session::on_result(std::uint64_t token, ResultCode code, std::string_view d
     context_.commands.unanswered_count -= static_cast<std::uint32_t>(
         std::min<std::size_t>(context_.commands.unanswered_count, answers));
     context_.packet_order.set_awaits_core_result(false);
+    context_.commands.awaits_driver =
+        context_.commands.awaits_driver && ticket_of(token) != Ticket::kLocal;
     context_.commands.too_many_unanswered =
         context_.commands.too_many_unanswered &&
         context_.commands.unanswered_count > context_.unanswered_commands_max() / 2;
@@ -204,6 +206,7 @@ void Session::on_result(std::uint64_t token, ResultCode code, std::string_view d
             }
             break;
         case Ticket::kRequest:
+        case Ticket::kLocal:
             context_.inbound.on_shadow_or_command_result(context_, what_of(token), code, detail, out);
             break;
         case Ticket::kOffer:
@@ -228,6 +231,7 @@ void Session::on_result(std::uint64_t token, ResultCode code, std::string_view d
         case Ticket::kBarrier:
         case Ticket::kNextPage:
         case Ticket::kReadable:
+        case Ticket::kSubDevices:
         case Ticket::kReread:
             break;
     }

@@ -39,12 +39,7 @@ public:
     void admit(LoginGrant login_grant) {
         context_.login_grant = std::make_unique<LoginGrant>(std::move(login_grant));
     }
-    // Effect: rules see this of the device in its next publishes.
-    void set_device(std::string device) {
-        if (context_.login_grant) {
-            context_.login_grant->encoded_device_for_rules = std::move(device);
-        }
-    }
+    [[nodiscard]] DevicesView devices() { return DevicesView(context_); }
     // Under which client id a CONNECT with this one opens its session.
     [[nodiscard]] std::string_view client_id_for(std::string_view connect_client_id) const {
         return context_.client_id_for(connect_client_id);

@@ -6,6 +6,7 @@
 #include "core/base/check.h"
 #include "core/message/topic.h"
 #include "core/queue/name.h"
+#include "gateway/devices/dialect/sub_devices.h"
 #include "gateway/devices/session/parts.h"
 
 namespace causeway::session {
@@ -18,6 +19,15 @@ namespace {
 constexpr std::string_view kQueueNeedsQos1 =
     "consume the queue at QoS 1, or give it the setting allow_qos0";
 constexpr std::size_t kSubackHeadMax = 14;  // without reason text and codes
+
+void note_filter_of_requests(Context& c, const mqtt::Subscription& subscription) {
+    const std::string_view filter = subscription.filter;
+    const bool replays = static_cast<std::uint8_t>(subscription.retain_handling) == 0;
+    c.login_grant->device_command_fetcher.on_subscribe(filter, c.access()->device_key(), replays);
+    if (SubDevice* device = find_sub_device(c, device_key(filter))) {
+        device->command_fetcher.on_subscribe(filter, device_key(filter), replays);
+    }
+}
 
 }  // namespace
 
@@ -36,11 +46,15 @@ void on_subscribe(Context& c, const mqtt::Subscribe& packet, Effects& out) {
             continue;
         }
         if (is_served_by_driver(c, subscription.filter, out)) {  // Answers come in any case.
+            if (dialect::is_filter_of_sub_device_notices(subscription.filter)) {
+                ask_driver_for_sub_devices(c, out);
+            }
             pending.reason_codes.push_back(static_cast<ReasonCode>(subscription.qos));
             continue;
         }
         if (c.access() != nullptr &&
-            !c.access()->may_subscribe(subscription.filter, subscription.qos)) {
+            !c.access()->may_subscribe(subscription.filter, subscription.qos) &&
+            !sub_device_may_subscribe(c, subscription.filter, subscription.qos)) {
             ++c.counters->denied.filters;
             report_denied_filter(c, subscription.filter, subscription.qos, out);
             pending.reason_codes.push_back(ReasonCode::kNotAuthorized);
@@ -64,9 +78,7 @@ void on_subscribe(Context& c, const mqtt::Subscribe& packet, Effects& out) {
         }
         pending.reason_codes.push_back(std::nullopt);
         if (c.access() != nullptr) {
-            c.login_grant->device_command_fetcher.on_subscribe(
-                subscription.filter, c.access()->device_key(),
-                static_cast<std::uint8_t>(subscription.retain_handling) == 0);
+            note_filter_of_requests(c, subscription);
         }
         SubscriptionRequest request;
         request.filter = subscription.filter;

@@ -87,6 +87,8 @@ enum class Ticket : std::uint8_t {
     kRequest,  // a publish for a shadow or about a command, below QoS 2
     kOffer,    // the question of offers.h
     kReread,   // the question of waiting.h
+    kLocal,    // a request that the driver answers itself
+    kSubDevices,
 };
 
 // How many commands a result is for: a range of a run has one for each packet id in its detail.

@@ -398,6 +398,7 @@ Result<> Hub::open_gateway() {
         return opened;
     }
     options.shard.auth.enrol = config_.api.enabled ? way_to_enroller(admin_, api_) : nullptr;
+    options.shard.auth.rebind = config_.api.enabled ? way_to_rebind(admin_, api_) : nullptr;
     auth_.follow_issuer(admin_, config_.node.data_dir, options.shard.auth,
                         [this](const auto& settings) { gateway_->set_auth_settings(settings); });
     if (auto opened = tls_.open(config_.listeners, now_s(), kept_); !opened) {

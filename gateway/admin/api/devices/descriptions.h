@@ -37,6 +37,7 @@ Request:
 - `?expires_within`: Only devices whose certificate ends within this span, such as `30d` or `12h`,
   or has ended. It goes by `certificate_ends_s`.
 - `?issuer`: Only devices that use a certificate of the issuer with this id.
+- `?gateway`: Only the devices that are bound to the gateway with this key.
 - `?presence`: If true, each device gets `online`, and if it is online up to five `client_ids`, each
   cut at 128 bytes.
 - `?count`: If true, the answer has `counts`, and `devices` stays empty. With `presence=false` the
@@ -156,8 +157,28 @@ Shuts a device out. The rest of its record stays as it is.
 Statuses:
 - 409: The device is enabled, and has another revision.
 
+# POST /v1/devices/{product}/{device}/bind
+Lets a gateway speak for a device. See docs/devices/sub-devices.md.
+
+Request:
+- `gateway`: The key of the gateway, which must exist.
+- `move`: If false, a device that is bound to another gateway is refused. By default it moves.
+
+Statuses:
+- 409: The gateway does not exist, the device cannot be a sub-device, or it may not move.
+
+# POST /v1/devices/{product}/{device}/unbind
+Takes a device from its gateway, and offline. It does nothing to a device that has no gateway.
+
+Request:
+- `gateway`: If it is given, a device that is bound to another gateway is refused.
+
+Statuses:
+- 409: The device is bound to another gateway.
+
 # POST /v1/devices/{product}/{device}/kick
-Closes all connections of a device, whatever their client ids. It may connect again.
+Closes all connections of a device, whatever their client ids. It may connect again. A sub-device is
+taken offline, and its gateway stays connected.
 
 Answer:
 - `kicked`: Whether there was a connection.
@@ -211,8 +232,8 @@ harm to repeat a page whose answer was lost.
 
 Request:
 - `?product`, `?prefix`, `?search`, `?tag`, `?reported`, `?desired`, `?shadow`, `?enabled`,
-  `?online`, `?seen`, `?seen_since`, `?not_seen_since`, `?expires_within`, `?issuer`: They select
-  devices as in `GET /v1/devices`. Here a parameter that is unknown or empty is refused.
+  `?online`, `?seen`, `?seen_since`, `?not_seen_since`, `?expires_within`, `?issuer`, `?gateway`:
+  They select devices as in `GET /v1/devices`. Here a parameter that is unknown or empty is refused.
 - `?all`: It must be true if nothing else selects devices, and then means the whole fleet.
 - `?max`, `?after`: The size of a page, which is 1,000 by default, and the `next` of the previous
   page.
@@ -233,7 +254,7 @@ Enables the devices that a search finds. It works like `POST /v1/devices/disable
 Request:
 - `?product`, `?prefix`, `?search`, `?tag`, `?reported`, `?desired`, `?shadow`, `?enabled`,
   `?online`, `?seen`, `?seen_since`, `?not_seen_since`, `?expires_within`, `?issuer`, `?all`,
-  `?max`, `?after`: As for `POST /v1/devices/disable`.
+  `?gateway`, `?max`, `?after`: As for `POST /v1/devices/disable`.
 
 # POST /v1/devices/tag
 Changes some tags of the devices that a search finds, and keeps their other tags. It works like
@@ -243,7 +264,27 @@ Request:
 - `tags`: The tags to set. A tag whose value is `null` is removed.
 - `?product`, `?prefix`, `?search`, `?tag`, `?reported`, `?desired`, `?shadow`, `?enabled`,
   `?online`, `?seen`, `?seen_since`, `?not_seen_since`, `?expires_within`, `?issuer`, `?all`,
-  `?max`, `?after`: As for `POST /v1/devices/disable`.
+  `?gateway`, `?max`, `?after`: As for `POST /v1/devices/disable`.
+
+# POST /v1/devices/bind
+Binds the devices that a search finds to a gateway. It works like `POST /v1/devices/disable`.
+
+Request:
+- `gateway`: The key of the gateway to bind them to.
+- `?product`, `?prefix`, `?search`, `?tag`, `?reported`, `?desired`, `?shadow`, `?enabled`,
+  `?online`, `?seen`, `?seen_since`, `?not_seen_since`, `?expires_within`, `?issuer`, `?all`,
+  `?gateway`, `?max`, `?after`: As for `POST /v1/devices/disable`.
+
+Statuses:
+- 409: The gateway does not exist.
+
+# POST /v1/devices/unbind
+Unbinds the devices that a search finds. It works like `POST /v1/devices/disable`.
+
+Request:
+- `?product`, `?prefix`, `?search`, `?tag`, `?reported`, `?desired`, `?shadow`, `?enabled`,
+  `?online`, `?seen`, `?seen_since`, `?not_seen_since`, `?expires_within`, `?issuer`, `?all`,
+  `?gateway`, `?max`, `?after`: As for `POST /v1/devices/disable`.
 
 # POST /v1/devices/delete
 Deletes the devices that a search finds, together with their shadows, and frees their client ids.
@@ -252,7 +293,7 @@ It works like `POST /v1/devices/disable`.
 Request:
 - `?product`, `?prefix`, `?search`, `?tag`, `?reported`, `?desired`, `?shadow`, `?enabled`,
   `?online`, `?seen`, `?seen_since`, `?not_seen_since`, `?expires_within`, `?issuer`, `?all`,
-  `?max`, `?after`: As for `POST /v1/devices/disable`.
+  `?gateway`, `?max`, `?after`: As for `POST /v1/devices/disable`.
 )md";
 
 inline constexpr std::string_view kRegisterDescriptions = R"md(

@@ -4,8 +4,10 @@
 
 #include <absl/strings/str_join.h>
 
+#include "core/base/concat.h"
 #include "core/io/clock.h"
 #include "core/message/level.h"
+#include "gateway/admin/api/devices/bindings.h"
 #include "gateway/admin/api/devices/descriptions.h"
 #include "gateway/admin/api/devices/devices_list.h"
 #include "gateway/admin/api/devices/revoked_records.h"
@@ -74,6 +76,7 @@ struct DevicesApi::Edit {
     io::HttpResponse answer;
     std::uint64_t expected = kAnyRevision;
     int tries = 0;
+    bool is_binding = false;
 };
 
 Json device_json(const Record& record) {
@@ -143,7 +146,7 @@ std::string DevicesApi::fault_of(const auth::Device& device) const {
     }
     return directory_.catalogue()->product(device.product) == nullptr
                ? "there is no product " + device.product
-               : std::string();
+               : fault_of_binding(device, *directory_.catalogue());
 }
 
 DevicesApi::DevicesApi(const registry::Directory& directory, RecordClient& records, Offload offload,
@@ -174,14 +177,14 @@ DevicesApi::DevicesApi(const registry::Directory& directory, RecordClient& recor
     constexpr Right kEdit = changes(Area::kDevices);
     // clang-format off
     routes.define("Device", 
-        "{key product name enabled:bool client_id tags:{...} password revision:int "
+        "{key product name enabled:bool client_id gateway tags:{...} password revision:int "
         "last_seen_ms:int? certificate_ends_s:int issued_certificates:int barred:bool online:bool "
         "warning ...}");
     routes.describe(kDeviceDescriptions);
     routes.add("reference/device-api.md", {
         {"GET /v1/devices?product prefix search tag:[text] reported:[text] desired:[text] shadow "
          "enabled:bool online:bool seen:bool seen_since not_seen_since presence:bool count:bool "
-         "expires_within issuer after max:1..1000",
+         "expires_within issuer gateway after max:1..1000",
          kReader, list, "List devices",
          "{devices!:[Device] counts:[{product! all!:int online:int disabled!:int}] next "
          "examined:int conditions:int missing_nodes:[text]}"},
@@ -202,6 +205,10 @@ DevicesApi::DevicesApi(const registry::Directory& directory, RecordClient& recor
         {"POST /v1/devices/{product}/{device}/rotate?revision:int", kEdit, use(&DevicesApi::act),
          "Rotate a device's secret", "{secret password again!:int warning}",
          "{grace_s:0..2592000 again:int password clear_password generate:password}"},
+        {"POST /v1/devices/{product}/{device}/bind", kEdit, use(&DevicesApi::bind),
+         "Bind a device to a gateway", "{key! gateway!}", "{gateway! move:bool}"},
+        {"POST /v1/devices/{product}/{device}/unbind", kEdit, use(&DevicesApi::bind),
+         "Unbind a device from its gateway", "{key!}", "{gateway}"},
         {"POST /v1/devices/{product}/{device}/kick", kEdit, use(&DevicesApi::kick),
          "Disconnect a device", "{kicked!:bool missing_nodes:[text]}", "{}"},
         // For clients that encode the key's slash too, or end it with one.
@@ -370,6 +377,40 @@ void DevicesApi::act(const std::string& key, const io::HttpRequest& request,
     edit(changing);
 }
 
+void DevicesApi::bind(const std::string& key, const io::HttpRequest& request,
+                      io::HttpResponder responder) {
+    const bool binds = request.path.ends_with("/bind");
+    const Json body = request.body.empty() ? Json::object() : parse_json(request.body);
+    const std::string named = text_under(body, "gateway");
+    const bool names_move = binds && body.contains("move") && body["move"].is_boolean();
+    if (!body.is_object() || body.size() != (named.empty() ? 0U : 1U) + (names_move ? 1U : 0U) ||
+        ((binds || !named.empty()) && !auth::parse_device_key(named))) {
+        responder.respond(error(400, R"(the body must be like {"gateway": "PRODUCT/DEVICE"})"));
+        return;
+    }
+    const bool takes_from_other = binds ? body.value("move", true) : named.empty();
+    const std::string gateway = binds ? named : "";
+    auto change = [this, named, gateway, takes_from_other](auth::Device& device, std::uint64_t) {
+        if (!takes_from_other && !device.gateway.empty() && device.gateway != named) {
+            return error(409, concat("the device is bound to ", device.gateway));
+        }
+        device.gateway = gateway;
+        const std::string fault = fault_of_binding(device, *directory_.catalogue());
+        Json told{{"key", device.key()}};
+        if (!gateway.empty()) {
+            told["gateway"] = gateway;
+        }
+        io::HttpResponse answer = fault.empty() ? ok(told) : error(409, fault);
+        answer.notes.emplace_back("gateway", gateway);
+        return answer;
+    };
+    auto changing = std::make_shared<Edit>(Edit{key, std::move(responder), std::move(change), {}});
+    changing->is_binding = true;
+    check_gateway(records_, gateway, [this, changing](std::optional<io::HttpResponse> refusal) {
+        refusal ? changing->responder.respond(std::move(*refusal)) : edit(changing);
+    });
+}
+
 void DevicesApi::rotate_password(const std::shared_ptr<Edit>& changing, const Rotation& how,
                                  bool useful) {
     ClearPassword clear = how.generate_password ? generate_password() : ClearPassword();
@@ -431,14 +472,20 @@ void DevicesApi::edit(const std::shared_ptr<Edit>& edit) {
             return;
         }
         const std::string value = auth::encode(*device);
+        // Other edits must not fail for a binding record after they have stored a new secret.
+        const BindingChange binding =
+            edit->is_binding ? BindingChange{edit->key, before.gateway, device->gateway}
+                             : BindingChange();
         records_.put({edit->key, record.revision, value},
-                     [this, edit](const RecordClient::Outcome& outcome) {
+                     [this, edit, binding](const RecordClient::Outcome& outcome) {
                          if (outcome.code == ResultCode::kConflict) {
                              this->edit(edit);
+                         } else if (outcome.code != ResultCode::kOk) {
+                             edit->responder.respond(refusal_of(outcome));
                          } else {
-                             edit->responder.respond(outcome.code == ResultCode::kOk
-                                                         ? std::move(edit->answer)
-                                                         : refusal_of(outcome));
+                             record_binding(records_, binding, [edit](auto refusal) {
+                                 edit->responder.respond(refusal.value_or(edit->answer));
+                             });
                          }
                      });
     });

@@ -63,6 +63,7 @@ private:
         enum class Effect : std::uint8_t { kCreated, kChanged, kUnchanged };
         Effect effect = Effect::kCreated;  // if the answer is 200
         bool client_id_refused = false;
+        std::string former_gateway;
     };
 
     // What ?cost= says; else the answer to give.
@@ -79,6 +80,7 @@ private:
     void erase_as_read(const std::string& key, std::uint64_t expected, io::HttpResponder responder,
                        int attempt);
     void act(const std::string& key, const io::HttpRequest& request, io::HttpResponder responder);
+    void bind(const std::string& key, const io::HttpRequest& request, io::HttpResponder responder);
     void rotate_password(const std::shared_ptr<Edit>& changing, const Rotation& how, bool useful);
     void edit(const std::shared_ptr<Edit>& edit);
     void replace(const std::shared_ptr<Replacement>& replacement);

@@ -1,6 +1,7 @@
-// Enables, disables, tags or deletes the devices that a search finds, one page in each request.
-// Each device is one command, which names the revision that the search has read. So a device that
-// somebody changes in between, and that may no longer match, is left alone and reported.
+// Enables, disables, tags, binds or deletes the devices that a search finds, a page in each
+// request. Each device is one command, which names the revision that the search has read. So a
+// device that somebody changes in between, and that may no longer match, is left alone and
+// reported.
 #include <algorithm>
 #include <memory>
 #include <string>
@@ -11,6 +12,7 @@
 
 #include "core/base/concat.h"
 #include "core/base/one_line.h"
+#include "gateway/admin/api/devices/bindings.h"
 #include "gateway/admin/api/devices/descriptions.h"
 #include "gateway/admin/api/devices/devices_api.h"
 #include "gateway/admin/api/devices/devices_list.h"
@@ -62,11 +64,11 @@ std::string fault_of_tag_changes(const Json& tags) {
 class BulkChange : public std::enable_shared_from_this<BulkChange> {
 public:
     BulkChange(RecordClient& records, std::shared_ptr<const auth::Catalogue> catalogue,
-               std::string verb, Json tags, io::HttpResponder responder)
+               std::string verb, Json argument, io::HttpResponder responder)
         : records_(records),
           catalogue_(std::move(catalogue)),
           verb_(std::move(verb)),
-          tags_(std::move(tags)),
+          argument_(std::move(argument)),
           responder_(std::move(responder)) {}
 
     void begin(std::vector<Record> found, std::string next) {
@@ -91,11 +93,15 @@ private:
     }
 
     void change(auth::Device& device) const {
+        if (verb_.ends_with("bind")) {
+            device.gateway = verb_ == "bind" ? argument_.get<std::string>() : "";
+            return;
+        }
         if (verb_ != "tag") {
             device.enabled = verb_ == "enable";
             return;
         }
-        for (const auto& tag : tags_.items()) {
+        for (const auto& tag : argument_.items()) {
             std::erase_if(device.tags, [&tag](const auto& one) { return one.first == tag.key(); });
             if (!tag.value().is_null()) {
                 device.tags.emplace_back(tag.key(), tag.value().get<std::string>());
@@ -133,10 +139,42 @@ private:
         change(device);
         if (device.tags.size() > auth::kTagsMax) {
             add_failure(record.key, "it would have more than 50 tags: remove some first");
+        } else if (verb_.ends_with("bind")) {
+            submit_binding(record, before->gateway, device);
         } else if (device != *before) {
             ++under_way_;
             const std::string value = auth::encode(device);
             records_.put({record.key, record.revision, value}, std::move(done));
+        }
+    }
+
+    // An unchanged record is put too, which changes nothing, so that a repeated request completes a
+    // broken one.
+    void submit_binding(const Record& record, const std::string& former_gateway,
+                        const auth::Device& device) {
+        if (const std::string fault = fault_of_binding(device, *catalogue_); !fault.empty()) {
+            add_failure(record.key, fault);
+            return;
+        }
+        const BindingChange binding{record.key, former_gateway, device.gateway};
+        auto finish = [self = shared_from_this(), binding](const RecordClient::Outcome& outcome) {
+            if (outcome.code != ResultCode::kOk) {
+                self->settle(binding.device, outcome);
+                return;
+            }
+            record_binding(self->records_, binding, [self, binding](const auto& refusal) {
+                if (refusal) {
+                    self->add_failure(binding.device,
+                                      text_under(parse_json(refusal->body), "error"));
+                }
+                const bool counts = !refusal && binding.gateway != binding.former_gateway;
+                self->settle(binding.device, {counts ? ResultCode::kOk : ResultCode::kNotFound});
+            });
+        };
+        if (!former_gateway.empty() || !device.gateway.empty()) {
+            ++under_way_;
+            const std::string value = auth::encode(device);
+            records_.put({record.key, record.revision, value}, std::move(finish));
         }
     }
 
@@ -174,8 +212,10 @@ private:
             response.notes.emplace_back("first", found_.front().key);
             response.notes.emplace_back("last", found_.back().key);
         }
-        if (verb_ == "tag") {
-            response.notes.emplace_back("tags", changes_of(Json::object(), tags_));
+        if (verb_ == "bind") {
+            response.notes.emplace_back("gateway", argument_.get<std::string>());
+        } else if (verb_ == "tag") {
+            response.notes.emplace_back("tags", changes_of(Json::object(), argument_));
         }
         responder_.respond(std::move(response));
     }
@@ -183,7 +223,7 @@ private:
     RecordClient& records_;
     std::shared_ptr<const auth::Catalogue> catalogue_;
     std::string verb_;  // the last level of the route
-    Json tags_;
+    Json argument_;     // the tags, or the gateway
     io::HttpResponder responder_;
     std::vector<Record> found_;
     std::string next_;
@@ -198,27 +238,39 @@ void change_found_devices(RecordClient& records, Questions* questions, DeviceFil
                           const std::shared_ptr<const auth::Catalogue>& catalogue, Call& call) {
     const std::string verb(call.route->segments.back());
     const Json body = call.request.body.empty() ? Json::object() : parse_json(call.request.body);
-    const Json tags = body.is_object() ? body.value("tags", Json()) : Json();
+    const std::string key = verb == "tag" ? "tags" : verb == "bind" ? "gateway" : "";
+    const Json argument = body.is_object() ? body.value(key, Json()) : Json();
+    const std::string gateway = verb == "bind" ? text_under(body, "gateway") : "";
     std::string fault = fault_of_selection(call, filter);
-    if (fault.empty() && (!body.is_object() || body.size() != (verb == "tag" ? 1U : 0U))) {
-        fault = verb == "tag" ? R"(the body must be {"tags": {…}})"
-                              : "the body must be empty or {}: the query selects the devices";
+    if (fault.empty() && (!body.is_object() || body.size() != (key.empty() ? 0U : 1U) ||
+                          (verb == "bind" && !auth::parse_device_key(gateway)))) {
+        fault = verb == "tag"    ? R"(the body must be {"tags": {…}})"
+                : verb == "bind" ? R"(the body must be {"gateway": "PRODUCT/DEVICE"})"
+                                 : "the body must be empty or {}: the query selects the devices";
     }
     if (fault.empty() && verb == "tag") {
-        fault = fault_of_tag_changes(tags);
+        fault = fault_of_tag_changes(argument);
     }
     if (!fault.empty()) {
         call.responder.respond(error(400, fault));
         return;
     }
     filter.max = call.request.query_value("max") ? filter.max : kDevicePageMax;
-    list_devices(records, questions, std::move(filter), call,
-                 [&records, catalogue, verb, tags](std::vector<Record> found, std::string next,
-                                                   io::HttpResponder responder) {
-                     std::make_shared<BulkChange>(records, catalogue, verb, tags,
-                                                  std::move(responder))
-                         ->begin(std::move(found), std::move(next));
-                 });
+    auto change = [&records, catalogue, verb, argument, gateway](
+                      std::vector<Record> found, std::string next, io::HttpResponder responder) {
+        check_gateway(records, gateway,
+                      [&records, catalogue, verb, argument, page = std::move(found),
+                       next = std::move(next), to = std::move(responder)](auto refusal) mutable {
+                          if (refusal) {
+                              to.respond(std::move(*refusal));
+                              return;
+                          }
+                          std::make_shared<BulkChange>(records, catalogue, verb, argument,
+                                                       std::move(to))
+                              ->begin(std::move(page), std::move(next));
+                      });
+    };
+    list_devices(records, questions, std::move(filter), call, std::move(change));
 }
 
 }  // namespace
@@ -234,7 +286,7 @@ void DevicesApi::add_bulk_routes(Routes& routes) {
     // clang-format off
 #define CAUSEWAY_SELECTION \
     "?product prefix search tag:[text] reported:[text] desired:[text] shadow enabled:bool " \
-    "online:bool seen:bool seen_since not_seen_since expires_within issuer all:bool " \
+    "online:bool seen:bool seen_since not_seen_since expires_within issuer gateway all:bool " \
     "after max:1..1000"
     routes.define("DevicesChanged",
         "{matched!:int changed!:int unchanged!:int failed!:int failures!:[{key! error!}] next}");
@@ -246,6 +298,10 @@ void DevicesApi::add_bulk_routes(Routes& routes) {
          "DevicesChanged", "{}"},
         {"POST /v1/devices/tag" CAUSEWAY_SELECTION, kEdit, bulk, "Tag many devices",
          "DevicesChanged", "{tags!:{...}}"},
+        {"POST /v1/devices/bind" CAUSEWAY_SELECTION, kEdit, bulk, "Bind many devices to a gateway",
+         "DevicesChanged", "{gateway!}"},
+        {"POST /v1/devices/unbind" CAUSEWAY_SELECTION, kEdit, bulk, "Unbind many devices",
+         "DevicesChanged", "{}"},
         {"POST /v1/devices/delete" CAUSEWAY_SELECTION, kEdit, bulk, "Delete many devices",
          "DevicesChanged", "{}"},
     });

@@ -170,6 +170,10 @@ std::string read_device_query(const io::HttpRequest& request, const std::string&
     if (filter.issuer.find_first_not_of("0123456789abcdef") != std::string::npos) {
         return "issuer is the id of an issuer, as `causeway issuer list` shows it";
     }
+    filter.gateway = text("gateway");
+    if (!filter.gateway.empty() && !auth::parse_device_key(filter.gateway)) {
+        return "gateway is a device's key, PRODUCT/DEVICE";
+    }
     if (std::string fault = read_device_times(request, now_ms, filter); !fault.empty()) {
         return fault;
     }
@@ -187,7 +191,8 @@ bool DeviceFilter::selects(const shadow::ExaminedDevice& examined,
     }
     return !device ||
            (enabled.value_or(device->enabled) == device->enabled &&
-            device_has_tags(*device, tags) && device_has_certificate(examined, *device, *this));
+            (gateway.empty() || gateway == device->gateway) && device_has_tags(*device, tags) &&
+            device_has_certificate(examined, *device, *this));
 }
 
 // The times are compared by their seconds, so a device is not missed in the second of its leaving.

@@ -35,13 +35,15 @@ struct DeviceFilter {
     std::uint64_t not_seen_since_ms = 0;
     std::uint64_t certificate_ends_by_s = 0;  // since 1970; 0: it was not given
     std::string issuer;                       // of the certificate in use; empty: any, or none
+    std::string gateway;                      // to which the device is bound; empty: any, or none
     bool presence = false;
     bool count = false;
     std::size_t max = 0;
 
     // Whether the answer would be wrong if a device's record could not be decoded.
     [[nodiscard]] bool needs_records() const {
-        return count || enabled.has_value() || !tags.empty() || selects_by_certificate();
+        return count || enabled.has_value() || !tags.empty() || !gateway.empty() ||
+               selects_by_certificate();
     }
     [[nodiscard]] bool selects_by_certificate() const {
         return certificate_ends_by_s != 0 || !issuer.empty();

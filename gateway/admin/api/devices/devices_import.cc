@@ -302,7 +302,8 @@ void DevicesApi::submit(const std::shared_ptr<Import>& import, std::string_view 
         submit_replacement(import, replacement, number);
     };
     const Generate generate = import->generate;
-    if (generate == Generate::kPassword || !password.empty() || !device->client_id.empty()) {
+    if (generate == Generate::kPassword || !password.empty() || !device->client_id.empty() ||
+        !device->gateway.empty()) {
         compare(std::move(*device), std::move(password));
         return;
     }

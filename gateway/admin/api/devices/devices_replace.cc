@@ -8,6 +8,7 @@
 #include "gateway/access/auth/authenticate.h"
 #include "gateway/access/auth/issuing.h"
 #include "gateway/admin/api/documents/changes.h"
+#include "gateway/admin/api/devices/bindings.h"
 #include "gateway/admin/api/devices/client_ids.h"
 #include "gateway/admin/api/devices/device_passwords.h"
 #include "gateway/admin/api/devices/devices_api.h"
@@ -176,6 +177,7 @@ void DevicesApi::replace(const std::shared_ptr<Replacement>& replacement) {
                               : device == *before ? Effect::kUnchanged
                                                   : Effect::kChanged;
         replacement->changes = changes_of(before ? shown(*before) : Json(), shown(device));
+        replacement->former_gateway = before ? before->gateway : "";
         reserve_and_store(replacement, std::move(device), before ? before->client_id : "",
                           *replaces);
     });
@@ -219,6 +221,7 @@ void DevicesApi::store(const std::shared_ptr<Replacement>& replacement, const au
     const std::string key = device.key();
     const std::string value = auth::encode(device);
     records_.put({key, replaces, value}, [this, replacement, key, client_id = device.client_id,
+                                          gateway = device.gateway,
                                           former_client_id](const RecordClient::Outcome& outcome) {
         if (outcome.code == ResultCode::kConflict && replacement->expected == kAnyRevision) {
             replace(replacement);
@@ -232,10 +235,16 @@ void DevicesApi::store(const std::shared_ptr<Replacement>& replacement, const au
         if (client_id != former_client_id && (stored || !outcome.may_be_done())) {
             unused = stored ? former_client_id : client_id;
         }
-        release_client_id(records_, {key, unused}, [replacement, key, outcome, stored] {
-            replacement->done(*replacement,
-                              stored ? ok(Json{{"key", key}, {"revision", outcome.revision}})
-                                     : refusal_of(outcome));
+        release_client_id(records_, {key, unused}, [this, replacement, key, gateway, outcome] {
+            if (outcome.code != ResultCode::kOk) {
+                replacement->done(*replacement, refusal_of(outcome));
+                return;
+            }
+            record_binding(records_, {key, replacement->former_gateway, gateway},
+                           [replacement, key, outcome](std::optional<io::HttpResponse> refusal) {
+                               const Json told{{"key", key}, {"revision", outcome.revision}};
+                               replacement->done(*replacement, refusal.value_or(ok(told)));
+                           });
         });
     });
 }

@@ -8,6 +8,7 @@
 #include "core/base/digits.h"
 #include "core/crypto/crypto.h"
 #include "gateway/access/auth/issuing.h"
+#include "gateway/admin/api/devices/bindings.h"
 #include "gateway/admin/api/devices/client_ids.h"
 #include "gateway/http/system.h"
 
@@ -144,6 +145,7 @@ private:
 
     void finish() {
         const bool is_gone = result_.outcome.code == ResultCode::kOk;
+        record_binding(records_, {key_, is_gone ? device_.gateway : "", {}}, [](const auto&) {});
         release_client_id(records_, {key_, is_gone ? device_.client_id : ""},
                           [self = shared_from_this()] { self->done_(self->result_); });
     }

@@ -15,7 +15,7 @@ constexpr std::array kRestrictingProductKeys = {"enabled", "permissions", "permi
 // Not "enabled", since a null from a script's mistake would let the device in.
 constexpr std::array kNullableKeys = {"permissions", "permissions_claim", "bind_client_ids",
                                       "limits",      "subject",           "client_id",
-                                      "certificates", "devices_set_desired"};
+                                      "certificates", "devices_set_desired", "gateway"};
 
 // An outer value that is no object, such as null, names all of its keys.
 bool names_inner_key(const Json& body, const char* outer, const std::string& key) {
@@ -112,6 +112,7 @@ void keep_unnamed(const auth::Device& held, const Json& body, auth::Device& devi
     keep("certificates", &auth::Device::certificates);
     keep("subject", &auth::Device::subject);
     keep("client_id", &auth::Device::client_id);
+    keep("gateway", &auth::Device::gateway);
     keep("permissions", &auth::Device::permissions);
     if (!names_inner_key(body, "limits", "publish_rate_max")) {
         device.limits.publish_rate_max = held.limits.publish_rate_max;

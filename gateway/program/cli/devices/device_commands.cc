@@ -38,6 +38,7 @@ struct DeviceArguments {
     std::string subject;
     std::string password_file;
     std::string client_id;
+    std::string gateway;
     std::vector<std::string> tags;
     std::uint32_t grace_s = 86'400;
     std::uint32_t password_grace_s = 0;
@@ -92,6 +93,9 @@ std::optional<Json> device_of(const DeviceArguments& arguments) {
     }
     if (!arguments.client_id.empty()) {
         device["client_id"] = arguments.client_id;
+    }
+    if (!arguments.gateway.empty()) {
+        device["gateway"] = arguments.gateway;
     }
     if (arguments.disabled) {
         device["enabled"] = false;
@@ -211,6 +215,8 @@ void add_adding(CLI::App* device, const std::shared_ptr<DeviceArguments>& argume
                        "SHA-256 of its certificate, in hexadecimal digits");
     adding->add_option("--subject", arguments->subject, "Subject of its certificate (RFC 2253)");
     adding->add_option("--client-id", arguments->client_id, "A client id it may use");
+    adding->add_option("--gateway", arguments->gateway,
+                       "PRODUCT/DEVICE of the gateway that may speak for it");
     adding->add_option("--tag", arguments->tags, "NAME=VALUE; may be repeated");
     adding->add_flag("--disabled", arguments->disabled, "Do not let it in yet");
     adding->callback([arguments, &exit_code] { exit_code = add(*arguments); });
@@ -291,6 +297,10 @@ void add_search_options(CLI::App* of, DeviceListArguments& asked) {
                    "Only those whose certificate ends within this time, such as 30d, or has ended")
         ->type_name("DURATION")
         ->transform(CLI::Validator(to_span_of_time, ""));
+    of->add_option("--gateway", asked.gateway, "Only those bound to this PRODUCT/DEVICE")
+        ->check([](const std::string& key) -> std::string {
+            return auth::parse_device_key(key) ? "" : "must be PRODUCT/DEVICE";
+        });
     of->add_option("--issuer", asked.issuer, "Only those that use a certificate of this issuer")
         ->transform(CLI::Validator(to_plain_hex, ""));
 }
@@ -363,13 +373,15 @@ int change_one_or_many(DeviceArguments& arguments, const std::string& verb) {
             "name one device as PRODUCT/DEVICE, or select many with --product, --tag or "
             "another condition, or all with --all");
     }
+    const std::string body =
+        verb == "bind" ? Json{{"gateway", arguments.gateway}}.dump(-1, ' ', false, Json::error_handler_t::replace) : "{}";
     if (!many) {
         return verb == "delete" ? delete_device(arguments)
-                                : print_answer(ask_api("POST", arguments.url() + "/" + verb, "{}"));
+                                : print_answer(ask_api("POST", arguments.url() + "/" + verb, body));
     }
     search.api = arguments.api;
     search.json = arguments.json;
-    return change_devices(search, verb, arguments.yes);
+    return change_devices(search, verb, arguments.yes, body);
 }
 
 void add_changing(CLI::App* device, const std::shared_ptr<DeviceArguments>& arguments,
@@ -377,10 +389,17 @@ void add_changing(CLI::App* device, const std::shared_ptr<DeviceArguments>& argu
     for (const auto& [name, help] :
          {std::pair("enable", "Let it in again, or all that a search finds"),
           std::pair("disable", "Let it in no more, or all that a search finds"),
+          std::pair("bind", "Let a gateway speak for it, or for all that a search finds"),
+          std::pair("unbind", "Take it from its gateway, or all that a search finds"),
           std::pair("delete", "Forget it, or all that a search finds, and revoke its certificates")}) {
         const std::string verb = name;
         CLI::App* changing = command(device, name, help, *arguments, false);
         changing->add_option("DEVICE", arguments->key, "PRODUCT/DEVICE");
+        const std::string example = verb == "bind" ? "bind --to gw/g1" : verb;
+        if (verb == "bind") {
+            changing->add_option("--to", arguments->gateway, "PRODUCT/DEVICE of the gateway")
+                ->required();
+        }
         changing->add_option("--product", arguments->list.product, "The devices of this product")
             ->check([](const std::string& product) -> std::string {
                 return auth::is_name(product) ? "" : "must be the name of a product";
@@ -388,8 +407,8 @@ void add_changing(CLI::App* device, const std::shared_ptr<DeviceArguments>& argu
         add_search_options(changing, arguments->list);
         changing->add_flag("--all", arguments->list.all, "All devices, if no condition is given");
         changing->add_flag("-y,--yes", arguments->yes, "Do not count them and ask first");
-        changing->footer("Examples:\n  causeway device " + verb + " pump/p7\n  causeway device " +
-                         verb +
+        changing->footer("Examples:\n  causeway device " + example +
+                         " pump/p7\n  causeway device " + example +
                          " --product pump --tag site=north\n"
                          "The conditions are those of `causeway device list`.\n"
                          "Exit code: 0 done, 1 some devices were not changed, 2 a request failed.");

@@ -55,6 +55,7 @@ std::string device_search_query(const DeviceListArguments& arguments) {
     add("reported", arguments.reported);
     add("desired", arguments.desired);
     query += arguments.shadow_name.empty() ? "" : "&shadow=" + escape_url(arguments.shadow_name);
+    query += arguments.gateway.empty() ? "" : "&gateway=" + escape_url(arguments.gateway);
     query += arguments.online ? "&online=true" : arguments.offline ? "&online=false" : "";
     query += arguments.enabled ? "&enabled=true" : arguments.disabled ? "&enabled=false" : "";
     query += arguments.count ? "&count=true" : "";
@@ -70,11 +71,12 @@ public:
           search_(device_search_query(arguments)),
           after_(arguments.after) {}
     // The answers to a change of the devices that the listing would have.
-    DevicePages(const DeviceListArguments& arguments, const std::string& verb)
+    DevicePages(const DeviceListArguments& arguments, const std::string& verb, std::string body)
         : url_(arguments.api + "/v1/devices/" + verb +
                (arguments.product.empty() ? "?all=true"
                                           : "?product=" + escape_url(arguments.product))),
           search_(device_search_query(arguments)),
+          body_(std::move(body)),
           changes_(true) {}
 
     // Returns nullopt if the request failed, and stderr then says why.
@@ -105,7 +107,7 @@ private:
     HttpAnswer ask(const std::string& url) {
         constexpr int kSearchTriesMax = 5;
         const auto send = [this, &url] {
-            return changes_ ? client_.request("POST", url, "{}") : client_.request("GET", url);
+            return changes_ ? client_.request("POST", url, body_) : client_.request("GET", url);
         };
         HttpAnswer answer = send();
         for (int tries = 1;
@@ -121,6 +123,7 @@ private:
     std::string url_;
     std::string search_;
     std::string after_;
+    std::string body_;
     std::set<std::string> missing_nodes_;
     bool changes_ = false;
     bool was_refused_ = false;
@@ -317,12 +320,15 @@ bool selects_devices(const DeviceListArguments& arguments) {
     return !arguments.product.empty() || !device_search_query(arguments).empty();
 }
 
-int change_devices(const DeviceListArguments& arguments, const std::string& verb, bool yes) {
+int change_devices(const DeviceListArguments& arguments, const std::string& verb, bool yes,
+                   const std::string& body) {
     constexpr std::size_t kPageMax = 1'000;
     if (const int no = yes ? 0 : confirm_device_change(arguments, verb)) {
         return no;
     }
-    DevicePages pages(arguments, verb);
+    const std::string done =
+        verb.ends_with("bind") ? verb.substr(0, verb.size() - 4) + "bound" : verb + "d";
+    DevicePages pages(arguments, verb, body);
     std::map<std::string, std::uint64_t> sums{
         {"matched", 0}, {"changed", 0}, {"unchanged", 0}, {"failed", 0}};
     bool whole = true;
@@ -345,12 +351,12 @@ int change_devices(const DeviceListArguments& arguments, const std::string& verb
     if (arguments.json) {
         print_answer(Json(sums));
     } else {
-        std::cout << display::counted(sums["changed"], "device") << " " << verb << "d, "
-                  << sums["unchanged"] << " already " << verb << "d, " << sums["failed"]
+        std::cout << display::counted(sums["changed"], "device") << " " << done << ", "
+                  << sums["unchanged"] << " already " << done << ", " << sums["failed"]
                   << " failed\n";
     }
     if (!whole) {
-        std::cerr << "It has not finished, and may have " << verb << "d more: run it again.\n";
+        std::cerr << "It has not finished, and may have " << done << " more: run it again.\n";
         return 2;
     }
     return sums["failed"] == 0 ? 0 : 1;

@@ -26,6 +26,7 @@ struct DeviceListArguments {
     LastSeenConditions seen;
     std::string expires_within;  // a span such as 30d; empty: not given
     std::string issuer;
+    std::string gateway;
     std::uint32_t max = 100;
     bool online = false;
     bool offline = false;
@@ -43,9 +44,10 @@ int print_devices(const DeviceListArguments& arguments);
 // Whether the arguments narrow the fleet.
 [[nodiscard]] bool selects_devices(const DeviceListArguments& arguments);
 
-// Effect: enables, disables or deletes the devices that the arguments select, as `verb` says.
+// Effect: changes the devices that the arguments select, by a request with this `verb` and `body`.
 // Without `yes` it first counts them and asks. Returns the exit status: 0, 1 if some devices were
 // not changed, or 2 if a request failed.
-int change_devices(const DeviceListArguments& arguments, const std::string& verb, bool yes);
+int change_devices(const DeviceListArguments& arguments, const std::string& verb, bool yes,
+                   const std::string& body = "{}");
 
 }  // namespace causeway::root

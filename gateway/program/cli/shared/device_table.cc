@@ -29,11 +29,11 @@ constexpr std::size_t kTitlesNamedMax = 20;
 constexpr std::string_view kTagPrefix = "tags.";
 constexpr std::string_view kKnownColumns =
     "product, name, secret, password, password_hash, enrolment_secret, enabled, client_id, "
-    "subject, "
+    "subject, gateway, "
     "tags and tags.NAME";
-constexpr std::array<std::string_view, 10> kColumnKeys = {
-    "product",          "name",    "secret",    "password", "password_hash",
-    "enrolment_secret", "enabled", "client_id", "subject",  "tags"};
+constexpr std::array<std::string_view, 11> kColumnKeys = {
+    "product", "name",      "secret",  "password", "password_hash", "enrolment_secret",
+    "enabled", "client_id", "subject", "tags",     "gateway"};
 // Without these a device might get in, or do more than the table says, so they are not passed over.
 constexpr std::array<std::string_view, 13> kKeysOnlyOfJson = {
     "secrets", "passwords", "certificate", "certificates", "fingerprint", "permissions", "limits",

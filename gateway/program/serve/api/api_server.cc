@@ -6,6 +6,9 @@
 
 #include <spdlog/spdlog.h>
 
+#include "core/base/concat.h"
+#include "core/base/digits.h"
+#include "core/message/usage.h"
 #include "core/crypto/crypto.h"
 #include "gateway/access/tokens/token.h"
 #include "gateway/admin/api/certificates/certificates.h"
@@ -188,6 +191,36 @@ decltype(net::AuthOptions::enrol) way_to_enroller(io::Loop& admin,
             if (server) {
                 server->served().certificates().enroller.submit(std::move(asked), std::move(answer));
             }
+        });
+    };
+}
+
+decltype(net::AuthOptions::rebind) way_to_rebind(io::Loop& admin,
+                                                 const std::unique_ptr<ApiServer>& server) {
+    return [&admin, &server](io::Loop& loop, auto rebinding, std::function<void()> done) {
+        admin.post([&admin, &server, &loop, asked = std::move(rebinding), done = std::move(done)] {
+            if (!server) {
+                loop.post(done);
+                return;
+            }
+            io::HttpRequest request;
+            request.method = "POST";
+            request.path = concat("/v1/devices/", owner_in(asked.device), "/");
+            append_percent_encoded(member_in(asked.device), request.path);
+            request.path += asked.binds ? "/bind" : "/unbind";
+            request.body = api::compact_json(
+                asked.binds ? api::Json{{"gateway", asked.gateway}, {"move", false}}
+                            : api::Json{{"gateway", asked.gateway}});
+            api::Api& served = server->served();
+            served.guard().change(
+                {admin,
+                 std::move(request),
+                 io::HttpResponder::local([&loop, done](const io::HttpResponse&) { loop.post(done); }),
+                 asked.host,
+                 {"device:" + asked.gateway, access::Role::kOperator, {}, {}}},
+                [&served](api::Call& call) {
+                    served.handle(std::move(call.request), std::move(call.responder), call.who);
+                });
         });
     };
 }

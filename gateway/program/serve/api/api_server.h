@@ -75,5 +75,8 @@ private:
 // Both must outlive the gateway's loops.
 [[nodiscard]] decltype(net::AuthOptions::enrol) way_to_enroller(
     io::Loop& admin, const std::unique_ptr<ApiServer>& server);
+// The same for a gateway that binds or unbinds a device. The audit log names it as the actor.
+[[nodiscard]] decltype(net::AuthOptions::rebind) way_to_rebind(
+    io::Loop& admin, const std::unique_ptr<ApiServer>& server);
 
 }  // namespace causeway::root
