@@ -135,6 +135,7 @@ function DeviceList({ products }: { products: Product[] }) {
       (span) => `Within ${span.replace(/^(\d+)d$/, (_, days) => count(Number(days), "day"))}`,
     ),
     (issuers.length > 0 || !!query.issuer) && choice("issuer", "Issuer", issuers, query.issuer),
+    !!query.gateway && { name: "gateway", label: "Gateway" },
     { name: "disabled", label: "Disabled", type: "checkbox" },
   ];
   const isUnused = !products.length && !isSearch(search) && !list.data?.devices.length;
@@ -166,6 +167,7 @@ function DeviceList({ products }: { products: Product[] }) {
                 devices.some((device) => "last_seen_ms" in device) && ["Last seen", lastSeenOf],
                 isByCertificate(search) && ["Certificate ends", (one) => <End seconds={one.certificate_ends_s} />],
                 ...matchedColumns(devices),
+                devices.some((device) => device.gateway) && ["Gateway", (one) => deviceLink(one.gateway), "wide"],
                 ["Credentials", credentialsOf],
                 ["Tags", tagsOf, "wide"],
               ]}

@@ -7,7 +7,7 @@ import { count, words } from "../../text/format";
 import { type Question, Action, Badge, Card, Facts, Loaded, Name, Notice, Table, Time, View } from "../../ui";
 import { disconnect } from "../clients/actions";
 import { type Ban, BanNotice, ban, bansOf, useBans } from "../clients/bans";
-import { type Why, clientLink } from "../clients/model";
+import { type Why, clientLink, deviceLink } from "../clients/model";
 import { Commands } from "./commands";
 import { renewDevice, renewProduct } from "./credentials";
 import { addDevice, edit } from "./forms";
@@ -107,6 +107,10 @@ function factsOf(record: Device | Product, listed?: Listed, why?: Why) {
       // Without the remedy, which is for the command line.
       "Why it is offline": why?.connected === false && why.why.replace(/; .*/, "."),
       History: <a href={`#/clients/${encode(record.key)}`}>Connections, refusals and denials</a>,
+      Gateway: deviceLink(record.gateway),
+      "Sub-devices": !record.gateway && (
+        <a href={withQuery("#/devices", { gateway: record.key })}>Those that are bound to it</a>
+      ),
       Credentials: credentialsOf(record),
       Tags: tagsOf(record),
     };

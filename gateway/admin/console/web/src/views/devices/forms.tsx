@@ -25,6 +25,7 @@ const RESTRICTIONS = [
   "limits",
   "subject",
   "client_id",
+  "gateway",
 ];
 
 const EFFECTS: [string, string][] = [
@@ -132,6 +133,9 @@ function DeviceFields() {
   return (
     <>
       <TagsField />
+      <More label="Its gateway" keys={["gateway"]}>
+        <Bound at={["gateway"]} label="The device that may speak for it, as PRODUCT/DEVICE" />
+      </More>
       <More label="Its own client id, limits and permissions" keys={["client_id", "limits", "permissions"]}>
         <Bound at={["client_id"]} label="A further client id" />
         <Limit name="publish_rate_max" label="Messages a second" unset="as its product" />

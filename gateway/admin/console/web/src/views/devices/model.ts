@@ -27,6 +27,8 @@ export interface Device extends Registered {
   key: string;
   product: string;
   client_id?: string;
+  /** The key of the device that may speak for it. */
+  gateway?: string;
   secrets?: number;
   passwords?: number;
   certificates?: unknown[];

@@ -11,7 +11,7 @@ const PAGE = 50;
 /** The stream would repeat a longer search every two seconds. */
 const WATCHED_MAX = 2000;
 const CERTIFICATE_KEYS = ["expires_within", "issuer"];
-const SEARCH_KEYS = ["search", "online", "tag", "reported", "enabled", "seen", "seen_since", "not_seen_since", "count"];
+const SEARCH_KEYS = ["search", "online", "tag", "reported", "enabled", "seen", "seen_since", "not_seen_since", "gateway", "count"];
 
 type Devices = DevicePage & Page;
 export type Found = Answer<Devices> & { searching?: boolean };
@@ -27,6 +27,7 @@ export function searchOf({
   seen = "",
   expires_within,
   issuer,
+  gateway,
 }: Record<string, string>): Query {
   const when =
     seen === "never"
@@ -36,7 +37,7 @@ export function searchOf({
         : { seen_since: seen };
   const enabled = disabled && "false";
   const conditions = { tag: conditionsIn(tag), reported: conditionsIn(reported) };
-  return { product, search, online, enabled, expires_within, issuer, ...conditions, ...when };
+  return { product, search, online, enabled, expires_within, issuer, gateway, ...conditions, ...when };
 }
 
 const hasAny = (query: Query, keys: string[]) => keys.some((key) => [query[key]].flat().some(Boolean));
