@@ -93,6 +93,8 @@ def test_every_role_and_request():
                "DELETE /v1/retained/a", "POST /v1/sinks/a/retry", "POST /v1/rules/test/../activate",
                "POST /v1/sinks/a/pause", "POST /v1/sinks/a/resume", "DELETE /v1/losses",
                "POST /v1/devices/disable", "POST /v1/devices/enable", "POST /v1/devices/tag", "POST /v1/devices/delete",
+               "POST /v1/devices/bind", "POST /v1/devices/unbind", "POST /v1/devices/p/d/bind",
+               "POST /v1/devices/p/d/unbind",
                "POST /v1/devices/p/d/kick", "POST /v1/jobs/j/preview",
                "POST /v1/devices/p/d/revoke", "POST /v1/devices/p/d/allow", "POST /v1/devices/p/d/enrolment-secret",
                "POST /v1/issuers/0a/use", "POST /v1/issuers/0a/retire", "POST /v1/revocations",
