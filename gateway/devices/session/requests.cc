@@ -147,7 +147,7 @@ bool Inbound::handle_shadow_or_command_request(Context& c, const mqtt::Publish& 
         }
         submit_publish(c, packet, topic, mark, out,
                        dialect::output_of({*address, packet.payload, marked,
-                                           c.peer.is_translated_to_mqtt, !is_own},
+                                           c.peer.is_translated_to_mqtt, own == nullptr},
                                           features));
         c.packet_order.set_awaits_core_result(c.commands.unanswered_count >= kRequestsInFlightMax);
     }
