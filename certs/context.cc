@@ -83,14 +83,21 @@ Result<Context> new_context(const SSL_METHOD* method, TlsVersion min_version,
 constexpr char kPskCiphers[] =
     "ECDHE-PSK-CHACHA20-POLY1305:PSK-AES128-GCM-SHA256:PSK-AES256-GCM-SHA384:"
     "PSK-CHACHA20-POLY1305:PSK-AES128-CCM8:PSK-AES128-CCM";
+constexpr char kTencentPskCiphers[] = "PSK-AES128-CBC-SHA:PSK-AES256-CBC-SHA";
 // wolfSSL 5.5 offers X25519, and fails with it under ECDHE_PSK.
 constexpr char kPskGroups[] = "P-256:X25519:P-384:P-521";
 
 Result<> choose_ciphers(SSL_CTX* context, const ServerTlsConfig& config) {
     std::string ciphers = config.ciphers;
     if (ciphers.empty()) {
-        // Most clients with a key offer the suites with certificates too, and cannot use them.
-        ciphers = (config.psk ? std::string(kPskCiphers) + ":" : "") + kTls12Ciphers;
+        ciphers = kTls12Ciphers;
+        if (config.psk && config.for_tencent) {
+            // With a key its SDK offers nothing else. Without one, it offers PSK suites too.
+            ciphers += std::string(":") + kPskCiphers + ":" + kTencentPskCiphers;
+        } else if (config.psk) {
+            // Most clients with a key offer the suites with certificates too, and cannot use them.
+            ciphers = std::string(kPskCiphers) + ":" + ciphers;
+        }
         if (config.min_version == TlsVersion::kDtls12) {
             ciphers += ":ECDHE-ECDSA-AES128-CCM8";  // «RFC 7252» §9.1.3.3
         }

@@ -57,6 +57,8 @@ struct ServerTlsConfig {
     std::string ciphers{};       // TLS 1.2, in OpenSSL's words; empty: see above.
     std::string ciphersuites{};  // TLS 1.3.
     bool psk = false;            // Cipher suites for pre-shared keys, too; see io::accept_psk().
+    // With `psk` and without `ciphers`: also the CBC suites that Tencent's C SDK needs for a key.
+    bool for_tencent = false;
     // File, mode 0600. Every ServerTls with the same secret, CAs, lists and rules for clients takes
     // the others' session tickets. Empty: the keys are of this one alone.
     std::string ticket_secret{};

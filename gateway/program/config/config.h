@@ -67,6 +67,7 @@ struct ListenerConfig {
         std::string crl_url_ca;             // of those servers; empty: the system's CAs
         bool crl_required = false;
         bool tls13_only = false;
+        bool for_tencent = false;   // with the suites of that dialect's SDKs
         bool hand_over = true;      // from OpenSSL to core/tlsrecord, after the handshake
         std::string ciphers;        // TLS 1.2; empty: ours
         std::string ciphersuites;   // TLS 1.3
@@ -110,6 +111,7 @@ struct RegistrationConfig {
     std::string private_key;
     std::string client_ca;
     std::string crl;
+    bool plaintext = false;               // Only answers that are themselves encrypted are given.
     std::string issuer_dir;               // a key of the top level; empty: this node does not sign
     std::uint32_t address_rate_max = 10;  // requests a second of one address; 0: any
 };

@@ -64,6 +64,14 @@ void read_listener_ciphers(Section& section, ListenerConfig& out) {
                  "or allow, or whose key type the listener lacks. It also warns if the suites "
                  "exclude a certificate or the pre-shared keys, or prefer a certificate to "
                  "those keys.");
+    std::size_t dialect = 0;
+    section.word("dialect", dialect, {"none", "tencent"},
+                 "With `tencent`, a listener that takes pre-shared keys also has the suites of "
+                 "[Tencent's C SDK](../start/from-tencent.md), `PSK-AES128-CBC-SHA` and "
+                 "`PSK-AES256-CBC-SHA`. Under TLS 1.2 it then prefers its certificate to a key, "
+                 "if a client offers suites for both. A value of `ciphers` replaces this too. "
+                 "Topics depend only on the product's `dialect`.");
+    out.handshake.for_tencent = dialect == 1;
     section.under("pre-shared keys");
     section.text("psk_file", out.psk_file,
                  "A file with the pre-shared keys (PSK) of clients that are not in the "
@@ -195,6 +203,9 @@ void check_listener_tls(Section& section, const ListenerConfig& out) {
         section.fault("certificate",
                       "a TLS listener needs certificate and private_key (PEM files; "
                       "causeway cert issue-server makes them)");
+    }
+    if (out.handshake.for_tencent && out.handshake.tls13_only) {
+        section.fault("tls_min", "Tencent's C SDK has only TLS 1.2: leave this or dialect out");
     }
     if (out.tls && !shown && out.verify != Verify::kNone) {
         section.fault("verify", "who shows no certificate cannot ask for one");

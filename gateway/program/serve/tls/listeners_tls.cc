@@ -35,6 +35,7 @@ certs::ServerTlsConfig tls_config(const ListenerConfig& config) {
     tls.ciphers = config.handshake.ciphers;
     tls.ciphersuites = config.handshake.ciphersuites;
     tls.psk = config.takes_psk();
+    tls.for_tencent = config.handshake.for_tencent;
     tls.ticket_secret = config.handshake.ticket_secret;
     tls.for_devices = !config.kafka;  // Kafka holds no certificate against a record.
     tls.admits_ended_enrolled = !config.kafka && config.policy.schemes.has(auth::Scheme::kX509);
