@@ -104,7 +104,11 @@ std::string read_registration(const Json& json, RegistrationConfig& out) {
         "this key, the hub takes any free port on 127.0.0.1.");
     section.text("certificate", out.certificate,
                  "A PEM file with the certificate for `registration.bind`. It is required "
-                 "unless that address is loopback.");
+                 "unless that address is loopback, or `registration.plaintext` is set.");
+    section.flag("plaintext", out.plaintext,
+                 "If true, this address has no TLS, and serves only [Tencent's "
+                 "registration](../start/from-tencent.md#registration), whose answers are "
+                 "encrypted with the product's secret.");
     section.text("private_key", out.private_key,
                  "A PEM file with the private key of `registration.certificate`.");
     section.text("client_ca", out.client_ca,
@@ -124,7 +128,10 @@ std::string read_registration(const Json& json, RegistrationConfig& out) {
     if (out.certificate.empty() != out.private_key.empty()) {
         section.fault("private_key", "certificate and private_key: both or neither");
     }
-    if (out.certificate.empty() && !out.bind.is_loopback()) {
+    if (out.plaintext && !out.certificate.empty()) {
+        section.fault("plaintext", "means that there is no TLS: leave this or certificate out");
+    }
+    if (out.certificate.empty() && !out.bind.is_loopback() && !out.plaintext) {
         section.fault("certificate", "devices are told their secrets here: needs a certificate");
     }
     return section.done();

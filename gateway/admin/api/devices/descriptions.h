@@ -299,7 +299,8 @@ Request:
 inline constexpr std::string_view kRegisterDescriptions = R"md(
 # POST /v1/register
 Gives a device its own secret, once, if it knows the secret of its product. This request is served
-only at `registration.bind`.
+only at `registration.bind`, which also takes
+[the requests of Tencent's SDKs](../start/from-tencent.md#registration).
 
     POST /v1/register
     X-TC-Algorithm: HmacSha256

@@ -1,5 +1,5 @@
-// Dynamic registration (POST /v1/register), on a listener of its own that devices reach. EST is
-// there too, and nothing else of the API. Inside this module; the API's loop.
+// Dynamic registration, in the hub's form and in Tencent's, on a listener of its own that devices
+// reach. EST is there too, and nothing else of the API. Inside this module; the API's loop.
 #pragma once
 
 #include <memory>
@@ -8,6 +8,7 @@
 
 #include "core/io/http_server.h"
 #include "gateway/access/tokens/registration.h"
+#include "gateway/access/tokens/tencent_registration.h"
 #include "gateway/access/transport/rate_table.h"
 #include "gateway/admin/api/guard/guard.h"
 #include "gateway/admin/api/documents/record_client.h"
@@ -21,7 +22,8 @@ namespace causeway::api {
 struct RegisterOptions {
     std::string host;
     std::uint16_t port = 0;
-    std::shared_ptr<ssl_ctx_st> tls;      // null: only on loopback
+    std::shared_ptr<ssl_ctx_st> tls;      // null: only on loopback, or with `plaintext`
+    bool plaintext = false;               // Only Tencent's forms are served.
     std::uint32_t address_rate_max = 10;  // requests a second of one address; 0: any
 };
 
@@ -49,9 +51,19 @@ public:
 private:
     RegisterApi(io::Loop& loop, const RegisterOptions& options,
                 const registry::Directory& directory, RecordClient& records, Guard& guard);
+    // Null: the request is in the hub's own form.
+    using Tencent = std::shared_ptr<const access::TencentRegistration>;
+
+    // Returns false, and has answered, if the request is beyond a limit or the node is starting.
+    [[nodiscard]] bool take_up(Call& call);
     void handle(Call& call);
-    void enrol(const auth::Product& product, const std::string& name, io::HttpResponder responder);
-    void store_unless_barred(auth::Device device, std::uint64_t expected,
+    void handle_tencent(Call& call);
+    // Goes on with a request whose signature is good.
+    void record_and_enrol(Call& call, std::shared_ptr<const auth::Product> product,
+                          const std::string& name, Tencent tencent);
+    void enrol(const auth::Product& product, const std::string& name, const Tencent& tencent,
+               io::HttpResponder responder);
+    void store_unless_barred(auth::Device device, std::uint64_t expected, std::string secret,
                              io::HttpResponder responder);
     void store(const auth::Device& device, std::uint64_t expected, const std::string& secret,
                io::HttpResponder responder);

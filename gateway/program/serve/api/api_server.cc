@@ -57,6 +57,7 @@ tl::expected<std::unique_ptr<ApiServer>, audit::OpenError> ApiServer::open(
         registration.port = config.registration.bind.port;
         registration.address_rate_max = config.registration.address_rate_max;
         registration.tls = tls.registration();
+        registration.plaintext = config.registration.plaintext;
         options.registration = std::move(registration);
     }
     parts.log = server->log_.get();
