@@ -261,6 +261,14 @@ shadow::Answer DeviceCommands::apply(const shadow::Request& request,
     return {200, command.json(context_.calendar())};
 }
 
+void DeviceCommands::offer_again(LoadedCommand& command) {
+    command.row.state = State::kPending;
+    stop_deadline_timer(command);
+    start_deadline_timer(command);
+    uses_.table.put_row(command.stored_row, command.row);
+    store_retained_request(command, !command.row.held);
+}
+
 void DeviceCommands::apply_job_pause_or_resume(LoadedCommand& command, bool confirms) {
     const shadow::CommandRow& row = command.row;
     const bool holds = row.held;

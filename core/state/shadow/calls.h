@@ -45,6 +45,8 @@ public:
     // Records what the device says of an open command.
     void record_reply(LoadedCommand& command, const shadow::Reply& reply,
                       const shadow::Progress& progress);
+    // Makes an open command pending again, so that the device gets it once more unless it is held.
+    void offer_again(LoadedCommand& command);
 
     // Cancels the commands that wait for the device, and erases all of its commands.
     void erase_device_rows(std::string_view device);

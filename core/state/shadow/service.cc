@@ -1,5 +1,6 @@
 #include "core/state/shadow/service.h"
 
+#include "core/shadow/firmware.h"
 #include "core/shadow/topics.h"
 #include "core/state/table/orphaned_rows.h"
 
@@ -18,6 +19,9 @@ bool has_action(const shadow::Request& request) {
 std::string topic_of_rejection(const shadow::Request& request) {
     if (const auto* malformed = std::get_if<shadow::Malformed>(&request.action)) {
         return std::string(malformed->topic);
+    }
+    if (has_action<shadow::FirmwareReport>(request)) {
+        return shadow::command_topic(request.subject, shadow::kFirmware, shadow::kFirmwareRejected);
     }
     if (has_action<shadow::Reply, shadow::ListWaiting>(request)) {
         return shadow::command_topic(request.subject, request.name, "rejected");
@@ -63,8 +67,8 @@ shadow::Answer ShadowService::apply_request(const shadow::Request& request) {
             return jobs_.apply(request, action);
         } else if constexpr (requires { executions_.apply(request, action); }) {
             return executions_.apply(request, action);
-        } else if constexpr (requires { action.version; }) {
-            return shadow::rejection(501, "the set takes no reports of firmware", stamp);
+        } else if constexpr (requires { firmware_.apply(request, action); }) {
+            return firmware_.apply(request, action);
         } else {
             return shadow::rejection(action.status, action.why, stamp);
         }

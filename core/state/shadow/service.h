@@ -10,6 +10,7 @@
 
 #include "core/state/shadow/calls.h"
 #include "core/state/shadow/executions.h"
+#include "core/state/shadow/firmware.h"
 #include "core/state/shadow/jobs.h"
 #include "core/state/shadow/shadows.h"
 
@@ -33,6 +34,7 @@ public:
           commands_(context, {table_, notifier_, uses.retained, uses.sessions, uses.items,
                               stored_commands_}),
           executions_(context, stored_commands_, commands_),
+          firmware_(table_, notifier_, shadows_, stored_commands_, commands_),
           jobs_(context, table_, notifier_) {}
     // Returns false if a row is damaged.
     bool load();
@@ -85,6 +87,7 @@ private:
     StoredCommands stored_commands_;
     DeviceCommands commands_;
     JobExecutions executions_;
+    FirmwareReports firmware_;
     FleetJobs jobs_;
     std::string answer_for_waiting_device_;
 };

@@ -29,6 +29,12 @@ std::vector<auth::Permission> own_topics(const shadow::Features& features) {
     if (features.commands) {
         own.topics.emplace_back("${product}/${device}/$commands/#");
     }
+    if (features.dialect == shadow::Dialect::kTencent) {
+        auth::Permission broadcasts;
+        broadcasts.subscribe = true;
+        broadcasts.topics.emplace_back("${product}/$broadcast");
+        return {own, broadcasts};
+    }
     return {own};
 }
 

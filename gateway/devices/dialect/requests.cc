@@ -4,9 +4,11 @@
 #include <utility>
 
 #include "core/base/concat.h"
+#include "core/shadow/firmware.h"
 #include "core/shadow/model.h"
 #include "core/shadow/reading.h"
 #include "core/shadow/tree.h"
+#include "gateway/devices/dialect/tencent_ota.h"
 
 namespace causeway::dialect {
 namespace {
@@ -23,8 +25,8 @@ std::optional<Verb> verb_of(const shadow::Address& address, shadow::Dialect dial
     constexpr std::string_view kNamed = "name/";
     std::string_view rest = address.rest;
     const bool of_shadow = address.area == Area::kShadow;
-    if (rest == "get" ||
-        (of_shadow && rest == "operation" && dialect == shadow::Dialect::kTencent)) {
+    if (rest == "get" || (dialect == shadow::Dialect::kTencent &&
+                          rest == (of_shadow ? "operation" : shadow::kFirmware))) {
         return Verb{rest, {}};
     }
     Verb verb{rest, {}};
@@ -90,6 +92,24 @@ std::string shadow_request(const Asked& asked, Verb verb, bool may_set_desired) 
     return encoded(asked, verb.name, std::move(action), document.token);
 }
 
+std::string firmware_report(const Asked& asked, const shadow::Features& features) {
+    const std::string rejected =
+        shadow::command_topic(asked.address.device, shadow::kFirmware, shadow::kFirmwareRejected);
+    const auto report = tencent::read_ota_report(asked.payload);
+    shadow::Request::Action action =
+        shadow::Malformed{rejected, 400,
+                          "type must be report_version or report_progress, with a "
+                          "version, and in at most 2 KiB"};
+    if (!asked.takes_firmware_reports) {
+        action = shadow::Malformed{rejected, 503, "the hub's upgrade is not finished"};
+    } else if (!features.shadows) {
+        action = shadow::Malformed{rejected, 409, "the product has no shadows for the version"};
+    } else if (report) {
+        action = shadow::FirmwareReport{report->version, report->state, report->result};
+    }
+    return encoded(asked, {}, std::move(action));
+}
+
 std::string command_request(const Asked& asked, const Verb& verb) {
     if (verb.word == "get") {
         return encoded(asked, verb.word, shadow::ListWaiting{});
@@ -116,6 +136,9 @@ bool is_request(const shadow::Address& address, shadow::Dialect dialect) {
 
 std::string output_of(const Asked& asked, const shadow::Features& features) {
     const Verb verb = verb_of(asked.address, features.dialect).value_or(Verb{});
+    if (verb.word == shadow::kFirmware) {
+        return firmware_report(asked, features);
+    }
     return asked.address.area == Area::kShadow
                ? shadow_request(asked, verb, asked.by_app || features.devices_set_desired)
                : command_request(asked, verb);

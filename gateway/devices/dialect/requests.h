@@ -18,6 +18,7 @@ struct Asked {
     std::string_view mark{};  // of a traced message
     bool waits = false;       // the device awaits the answer in the result of its publish
     bool by_app = false;      // It may set `desired`, and the device must be registered.
+    bool takes_firmware_reports = false;  // The cluster's format level has them.
 };
 // An encoded RouteOutput. What cannot be read, or is not the device's to ask, becomes a request
 // that is rejected. Precondition: is_request().

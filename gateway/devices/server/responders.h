@@ -7,6 +7,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 namespace causeway::net {
@@ -54,6 +55,9 @@ public:
 
     // `responder` must outlive all connections of the loop.
     void add(Responder& responder) { all_.push_back(&responder); }
+    void add_owned(std::unique_ptr<Responder> responder) {
+        add(*owned_.emplace_back(std::move(responder)));
+    }
     // Call once, before the loop runs.
     void add(std::unique_ptr<SubDeviceDoor> door);
     [[nodiscard]] SubDeviceDoor& sub_devices() { return *sub_devices_; }
@@ -69,6 +73,7 @@ private:
     Connections& connections_;
     std::vector<Responder*> all_;
     std::unique_ptr<SubDeviceDoor> sub_devices_;
+    std::vector<std::unique_ptr<Responder>> owned_;
 };
 
 // Writes a message at QoS 0 to one connection. Returns false, and sends nothing, if the client has

@@ -6,6 +6,7 @@
 #include "core/message/body.h"
 #include "core/message/reread.h"
 #include "gateway/devices/server/sub_device_door.h"
+#include "gateway/devices/server/tencent_clock.h"
 
 namespace causeway::net {
 namespace {
@@ -51,18 +52,23 @@ Shard::Shard(const ShardOptions& options, identity::SlowWorkers& workers,
         const auto catalogue = authenticator_.memberships().known_catalogue();
         return catalogue == nullptr ? shadow::Features() : catalogue->features_of(product);
     };
-    options_.limits.product_of_things = [this] {
+    options_.limits.cluster.product_of_things = [this] {
         const auto catalogue = authenticator_.memberships().known_catalogue();
         return catalogue != nullptr && catalogue->aws_products.size() == 1
                    ? std::string_view(catalogue->aws_products[0])
                    : std::string_view();
     };
-    options_.limits.allows_qos0 = std::bind_front(&QueuePermits::allows, &queues_.permits());
+    options_.limits.cluster.format_level = [this]() -> std::uint32_t {
+        const auto catalogue = authenticator_.memberships().known_catalogue();
+        return catalogue == nullptr ? 0 : catalogue->level;
+    };
+    options_.limits.cluster.allows_qos0 = std::bind_front(&QueuePermits::allows, &queues_.permits());
     options_.limits.memory.bodies = &connections_.memory().bodies();
     options_.limits.memory.may_reread = [this] {
         const auto catalogue = authenticator_.memberships().known_catalogue();
         return catalogue != nullptr && catalogue->level >= kLevelOfRereads;
     };
+    connections_.responders().add_owned(std::make_unique<TencentClock>(connections_));
     loop_.set_handshakes_per_turn(options.tls_handshakes_per_turn);
 }
 

@@ -13,7 +13,7 @@ namespace causeway::session {
 
 // The product whose devices a client means by things, if its own product has none.
 [[nodiscard]] inline std::optional<dialect::Speaker> speaker_for_things(const Limits& limits) {
-    const std::string_view product = limits.product_of_things ? limits.product_of_things() : "";
+    const std::string_view product = limits.cluster.product_of_things ? limits.cluster.product_of_things() : "";
     return product.empty() ? std::nullopt
                            : std::optional(dialect::Speaker{product, limits.features_of(product)});
 }

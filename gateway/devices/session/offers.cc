@@ -37,13 +37,16 @@ DeviceCommandFetcher::DeliveryAction DeviceCommandFetcher::action_for(
 }
 
 void DeviceCommandFetcher::on_subscribe(std::string_view filter, std::string_view device,
-                                        bool replays) {
+                                        bool replays, const shadow::FeaturesOf& features_of) {
     if (topic_matches(filter,
                       shadow::command_topic(device, shadow::kWakeUpId, shadow::kRequestLevel))) {
         subscribed_to_all_commands_ = true;
-        if (replays) {
+        const bool is_tencent =
+            features_of &&
+            features_of(device.substr(0, device.find('/'))).dialect == shadow::Dialect::kTencent;
+        if (replays && !(is_tencent && filter.ends_with("/request/#"))) {
             last_fetched_command_number_ = 0;
-            refetches_running_commands_ = true;
+            refetches_running_commands_ = !is_tencent;
             subscribed_during_fetch_ = fetch_in_flight_;
         }
     }

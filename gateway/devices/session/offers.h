@@ -29,7 +29,9 @@ public:
 
     // If the filter matches all of the device's requests, a placeholder stands for any of them.
     // With `replays`, the requests that the connection already got are then offered again.
-    void on_subscribe(std::string_view filter, std::string_view device, bool replays);
+    // The dialect tencent has fewer replays (docs/decisions/0101-tencents-ota.md).
+    void on_subscribe(std::string_view filter, std::string_view device, bool replays,
+                      const shadow::FeaturesOf& features_of);
     void mark_subscribed_to_all() { subscribed_to_all_commands_ = true; }
     // Effect: all requests that wait are offered again, as they are to a new connection.
     void restart() {

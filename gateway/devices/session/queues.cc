@@ -168,7 +168,7 @@ std::optional<ReasonCode> subscribe_queue(Context& c, const mqtt::Subscription& 
         add_refusal_to_history(Cause::kQueueName, subscription.filter, out);
         return ReasonCode::kTopicFilterInvalid;
     }
-    if (qos == 0 && !(c.limits->allows_qos0 && c.limits->allows_qos0(name))) {
+    if (qos == 0 && !(c.limits->cluster.allows_qos0 && c.limits->cluster.allows_qos0(name))) {
         if (out.report.denials.size() < history::kDenialsOfClientMax) {
             out.report.denials.push_back(
                 {.cause = Cause::kQueueAtQos0, .topic = std::string(name)});

@@ -4,8 +4,10 @@
 #include "core/base/seeded_bug.h"
 #include "core/message/body.h"
 #include "core/message/topic.h"
+#include "core/shadow/firmware.h"
 #include "core/shadow/model.h"
 #include "gateway/devices/dialect/spoken.h"
+#include "gateway/devices/dialect/tencent.h"
 #include "gateway/devices/session/aws_apps.h"
 #include "gateway/devices/session/parts.h"
 
@@ -49,6 +51,25 @@ std::optional<std::string> own_name(const Context& c, const dialect::Speaker& sp
 DeviceCommandFetcher& fetcher_for(Context& c, const Message& placeholder) {
     SubDevice* device = find_sub_device(c, device_key(placeholder.topic.view()));
     return device != nullptr ? device->command_fetcher : c.login_grant->device_command_fetcher;
+}
+
+Message respoken(const Message& message, dialect::Spoken spoken) {
+    const std::string_view whole = message.body.view();
+    std::string bytes(whole.substr(0, whole.size() - unmarked(whole).size()));
+    append_body(parse_body(whole).properties, spoken.payload, bytes);
+    return {SharedBytes::take(std::move(spoken.topic)), SharedBytes::take(std::move(bytes)),
+            message.expires_at};
+}
+
+// A broadcast's topic names no device, so it is translated for the connection's own.
+std::optional<Message> translate_broadcast(const Context& c, const Message& message) {
+    const auto speaker =
+        c.peer.is_translated_to_mqtt ? std::nullopt : dialect_of_device(c.access(), *c.limits);
+    auto spoken = speaker && speaker->features.dialect == shadow::Dialect::kTencent
+                      ? dialect::tencent::broadcast(c.access()->device_key(), message.topic.view(),
+                                                    parse_body(message.body.view()).payload)
+                      : std::nullopt;
+    return spoken ? std::optional(respoken(message, std::move(*spoken))) : std::nullopt;
 }
 
 }  // namespace
@@ -101,18 +122,12 @@ std::optional<Message> translate_to_dialect(const Context& c, const Message& mes
                              ? dialect_of_device(access, *c.limits)
                              : std::nullopt;
     if (!address || !speaker) {
-        return std::nullopt;
+        return message.topic.view().ends_with(dialect::tencent::kBroadcastEnd)
+                   ? translate_broadcast(c, message)
+                   : std::nullopt;
     }
-    const std::string_view whole = message.body.view();
-    const BodyView body = parse_body(whole);
-    auto spoken = dialect::spoken(*speaker, *address, body.payload);
-    if (!spoken) {
-        return std::nullopt;
-    }
-    std::string bytes(whole.substr(0, whole.size() - unmarked(whole).size()));
-    append_body(body.properties, spoken->payload, bytes);
-    return Message{SharedBytes::take(std::move(spoken->topic)), SharedBytes::take(std::move(bytes)),
-                   message.expires_at};
+    auto spoken = dialect::spoken(*speaker, *address, parse_body(message.body.view()).payload);
+    return spoken ? std::optional(respoken(message, std::move(*spoken))) : std::nullopt;
 }
 
 bool Inbound::handle_shadow_or_command_request(Context& c, const mqtt::Publish& packet,
@@ -145,10 +160,12 @@ bool Inbound::handle_shadow_or_command_request(Context& c, const mqtt::Publish& 
         if (mark) {
             trace::append_mark(*mark, marked);
         }
+        const auto& level = c.limits->cluster.format_level;
         submit_publish(c, packet, topic, mark, out,
-                       dialect::output_of({*address, packet.payload, marked,
-                                           c.peer.is_translated_to_mqtt, own == nullptr},
-                                          features));
+                       dialect::output_of(
+                           {*address, packet.payload, marked, c.peer.is_translated_to_mqtt,
+                            own == nullptr, !level || level() >= shadow::kLevelOfFirmwareReports},
+                           features));
         c.packet_order.set_awaits_core_result(c.commands.unanswered_count >= kRequestsInFlightMax);
     }
     return true;

@@ -23,9 +23,11 @@ constexpr std::size_t kSubackHeadMax = 14;  // without reason text and codes
 void note_filter_of_requests(Context& c, const mqtt::Subscription& subscription) {
     const std::string_view filter = subscription.filter;
     const bool replays = static_cast<std::uint8_t>(subscription.retain_handling) == 0;
-    c.login_grant->device_command_fetcher.on_subscribe(filter, c.access()->device_key(), replays);
+    c.login_grant->device_command_fetcher.on_subscribe(filter, c.access()->device_key(), replays,
+                                                       c.limits->features_of);
     if (SubDevice* device = find_sub_device(c, device_key(filter))) {
-        device->command_fetcher.on_subscribe(filter, device_key(filter), replays);
+        device->command_fetcher.on_subscribe(filter, device_key(filter), replays,
+                                             c.limits->features_of);
     }
 }
 

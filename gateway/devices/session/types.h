@@ -61,11 +61,14 @@ struct Limits {
     bool close_denied = true;
     const AuthMethods* authentication = nullptr;  // null: no method is known
     shadow::FeaturesOf features_of{};             // null: no product has any
-    // The only product with shadows in the dialect of AWS; empty: there is none, or there are
-    // several. The name lives during one step of a session.
-    std::function<std::string_view()> product_of_things{};
-    // Whether a client may consume the queue at QoS 0; null: none may.
-    std::function<bool(std::string_view queue)> allows_qos0{};
+    struct {
+        std::function<std::uint32_t()> format_level{};  // null: that of this program
+        // Whether a client may consume the queue at QoS 0; null: none may.
+        std::function<bool(std::string_view queue)> allows_qos0{};
+        // The only product with shadows in the dialect of AWS; empty: there is none, or there are
+        // several. The name lives during one step of a session.
+        std::function<std::string_view()> product_of_things{};
+    } cluster{};
     struct {
         SharedBodies* bodies = nullptr;        // null: a body stays where it came in
         std::function<bool()> may_reread{};  // The core answers Reread; null: it does not.

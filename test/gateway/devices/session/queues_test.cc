@@ -105,7 +105,7 @@ TEST_P(QueuesEachVersion, AtQoS0WhatIsSentIsDone) {
     device.packet(subscribe({"$queue/jobs"}, 0));
     EXPECT_THAT(codes(), ElementsAre(refused(ReasonCode::kImplementationSpecificError)));
     EXPECT_THAT(device.session.queues(), IsEmpty());
-    device.limits.allows_qos0 = [](std::string_view queue) { return queue == "jobs"; };
+    device.limits.cluster.allows_qos0 = [](std::string_view queue) { return queue == "jobs"; };
     device.packet(subscribe({"$queue/jobs"}, 0));
     EXPECT_THAT(codes(), ElementsAre(ReasonCode::kSuccess));
     give(41, "x");
@@ -224,7 +224,7 @@ class QueuesByQos : public testing::TestWithParam<int> {};
 
 TEST_P(QueuesByQos, AMessageTooLargeForTheClientReturnsToItsQueue) {
     Device device;
-    device.limits.allows_qos0 = [](std::string_view) { return true; };
+    device.limits.cluster.allows_qos0 = [](std::string_view) { return true; };
     mqtt::ConnectProperties properties;
     properties.maximum_packet_size = 100;
     device.online(Version::k5, properties);
