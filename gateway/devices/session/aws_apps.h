@@ -13,7 +13,8 @@ namespace causeway::session {
 
 // The product whose devices a client means by things, if its own product has none.
 [[nodiscard]] inline std::optional<dialect::Speaker> speaker_for_things(const Limits& limits) {
-    const std::string_view product = limits.cluster.product_of_things ? limits.cluster.product_of_things() : "";
+    const std::string_view product =
+        limits.cluster.product_of_things ? limits.cluster.product_of_things() : "";
     return product.empty() ? std::nullopt
                            : std::optional(dialect::Speaker{product, limits.features_of(product)});
 }
@@ -29,8 +30,9 @@ namespace causeway::session {
     }
     // The topic of AWS names no product, so it must not reach a namesake in another one.
     const std::string_view key = c.access()->device_key();
-    const bool is_meant = key.substr(0, key.find('/')) == address.product ||
-                          (c.limits->product_of_things && !c.limits->product_of_things().empty());
+    const bool is_meant =
+        key.substr(0, key.find('/')) == address.product ||
+        (c.limits->cluster.product_of_things && !c.limits->cluster.product_of_things().empty());
     return is_meant && c.access()->may_publish(dialect::aws::shadow_topic(address), qos, false);
 }
 

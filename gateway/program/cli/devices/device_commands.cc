@@ -228,6 +228,7 @@ void add_importing(CLI::App* device, const std::shared_ptr<DeviceArguments>& arg
         device, "import", "Add many: from JSON Lines, a JSON array or CSV", *arguments, false);
     ImportArguments& import = arguments->import;
     importing->add_option("FILE", import.file, "The list, or - for standard input")->required();
+    importing->add_option("--product", import.product, "For a table that has no such column");
     importing->add_option("--from-line", import.from_line, "Go on behind those before it")
         ->check(CLI::PositiveNumber);
     importing->add_option("--batch", import.batch, "Lines of a request")

@@ -319,7 +319,7 @@ HttpAnswer send_import(HttpClient& client, const ImportArguments& arguments,
 }
 
 int import_devices(const ImportArguments& arguments) {
-    auto in = open_devices(arguments.file);
+    auto in = open_devices(arguments.file, arguments.product);
     if (!in) {
         return print_error(in.error());
     }

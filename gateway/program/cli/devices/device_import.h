@@ -12,6 +12,7 @@ namespace causeway::root {
 struct ImportArguments {
     std::string api;
     std::string file;  // "-": standard input
+    std::string product;  // of a table's rows that name none
     std::uint64_t from_line = 1;
     std::size_t batch = 500;  // lines of a request
     unsigned parallel = 4;    // requests at once

@@ -1,15 +1,18 @@
 // `causeway init`.
 #include <unistd.h>
 
+#include <algorithm>
 #include <iostream>
 #include <memory>
 
+#include <absl/strings/ascii.h>
 #include <CLI/CLI.hpp>
 
 #include "core/base/one_line.h"
 #include "core/io/processors.h"
 #include "gateway/program/cli/setup/init_folder.h"
 #include "gateway/program/cli/shared/commands.h"
+#include "gateway/program/cli/shared/saved_lists.h"
 #include "gateway/program/cli/shared/standard_output.h"
 
 namespace causeway::root {
@@ -18,7 +21,27 @@ namespace {
 struct InitArguments {
     InitOptions options;
     bool if_missing = false;
+    std::string product_secret_file;
 };
+
+Result<InitOptions> init_options_of(const InitArguments& arguments) {
+    InitOptions options = arguments.options;
+    if (arguments.product_secret_file.empty()) {
+        return options;
+    }
+    constexpr std::size_t kFileBytesMax = 4'096;
+    auto secret = read_input(arguments.product_secret_file, kFileBytesMax);
+    if (!secret) {
+        return tl::unexpected(secret.error());
+    }
+    absl::StripAsciiWhitespace(&*secret);
+    if (secret->size() < 16 || secret->size() > 256 ||
+        !std::ranges::all_of(*secret, absl::ascii_isgraph)) {
+        return fail("--product-secret-file: the secret has 16 to 256 printable characters");
+    }
+    options.from.product_secret = std::move(*secret);
+    return options;
+}
 
 int run_init(const InitArguments& arguments) {
     const std::string& dir = arguments.options.dir;
@@ -26,7 +49,7 @@ int run_init(const InitArguments& arguments) {
         std::cout << dir << " has a configuration already, and stays as it is.\n";
         return 0;
     }
-    const auto plan = initialize_folder(arguments.options);
+    const auto plan = init_options_of(arguments).and_then(initialize_folder);
     if (!plan) {
         std::cerr << "causeway init: " << one_line(plan.error().message) << "\n";
         return 2;
@@ -39,6 +62,17 @@ int run_init(const InitArguments& arguments) {
     std::cout << init_credentials_text(*plan) << "\n" << init_next_steps_text(*plan);
     return end_output(
         "the files are there, but nobody knows the passwords: delete them, and repeat");
+}
+
+void add_platform_options(CLI::App& command, InitArguments& arguments) {
+    CLI::Option* from = command.add_option("--from", arguments.options.from.name,
+                                           "Serve devices that were made for this platform");
+    from->check(CLI::IsMember({"aws", "tencent"}))->excludes("--certificates", "--est", "--device");
+    CLI::Option* secret =
+        command.add_option("--product-secret-file", arguments.product_secret_file,
+                           "Let Tencent's devices register with the secret in this file, or in -");
+    command.add_option("--registration-port", arguments.options.est_port, "Of that [8443]")
+        ->needs(secret);
 }
 
 }  // namespace
@@ -85,6 +119,7 @@ void add_init_command(CLI::App& app, int& exit_code) {
     CLI::Option* est = command->add_flag(
         "--est", options.est, "Let devices enrol, also by EST, and log in with what they get");
     command->add_option("--est-port", options.est_port, "Of EST [8443]")->needs(est);
+    add_platform_options(*command, *arguments);
     command->add_flag("--if-missing", arguments->if_missing,
                       "Do nothing, and succeed, if DIR has a configuration; print credentials only "
                       "to a terminal");
@@ -93,10 +128,16 @@ void add_init_command(CLI::App& app, int& exit_code) {
         "  causeway init hub\n"
         "  causeway init hub --certificates --host hub.example.com --device pump1,pump2\n"
         "  causeway init hub --est\n"
+        "  causeway init hub --from tencent --product ABCDE12345\n"
         "  causeway init plant --nodes 10.0.0.1,10.0.0.2,10.0.0.3 --zones a,b,c\n"
         "It prints the first credentials and the next commands, and never overwrites a file.\n"
         "What it writes: docs/start/init.md. Exit code: 0 done, 2 refused.");
-    command->callback([arguments, &exit_code] { exit_code = run_init(*arguments); });
+    command->callback([command, arguments, &exit_code] {
+        if (arguments->options.from.name == "aws" && command->count("--product") == 0) {
+            arguments->options.product = "things";
+        }
+        exit_code = run_init(*arguments);
+    });
 }
 
 }  // namespace causeway::root

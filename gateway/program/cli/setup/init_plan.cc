@@ -10,10 +10,13 @@
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_join.h>
 #include <absl/strings/str_replace.h>
+#include <nlohmann/json.hpp>
 
 #include "core/io/loopback.h"
 #include "gateway/access/auth/device.h"
+#include "gateway/access/auth/hmac_login.h"
 #include "gateway/access/tokens/token.h"
+#include "gateway/program/cli/setup/init_platforms.h"
 
 namespace causeway::root {
 namespace {
@@ -45,6 +48,10 @@ constexpr const char* kInitEst = R"(
                     "certificate": "certs/server.crt", "private_key": "certs/server.key",
                     "client_ca": "certs/ca.crt", "crl": "certs/ca.crl" },)";
 
+constexpr const char* kInitRegistration = R"(
+  "registration": { "bind": "<bind>",
+                    "certificate": "certs/server.crt", "private_key": "certs/server.key" },)";
+
 constexpr const char* kInitEstSteps = R"(
 Let it enrol by EST with a one-time secret, and publish with the certificate that it gets:
 
@@ -66,21 +73,23 @@ constexpr const char* kInitCluster = R"(
     "certificate": "certs/node.crt", "private_key": "certs/node.key"
   },)";
 
+constexpr const char* kInitProduct = R"("auth": [<auth>],<enrolment>
+      "description": "Each device has its own topics, up to the hub and down from it.",
+      "permissions": [
+        { "effect": "allow", "action": "publish", "topics": ["<product>/${device}/up/#"] },
+        { "effect": "allow", "action": "subscribe", "topics": ["<product>/${device}/down/#"] },)";
+
 // Each list ends with a denial, so that no permission that a listener gets later widens it.
 constexpr const char* kInitBootstrap =
     R"(// A new hub takes this once. After that, use `causeway product`, `causeway device` and `causeway token`.
 {
   "products": [
-    { "name": "<product>", "auth": [<auth>],<enrolment>
-      "description": "Each device has its own topics, up to the hub and down from it.",
-      "permissions": [
-        { "effect": "allow", "action": "publish", "topics": ["<product>/${device}/up/#"] },
-        { "effect": "allow", "action": "subscribe", "topics": ["<product>/${device}/down/#"] },
+    { "name": "<product>", <keys>
         { "effect": "deny", "action": "both", "topics": ["#"] } ] },
     { "name": "apps", "auth": [<auth>], "any_client_id": true,
       "description": "Apps read all topics and queues, and send commands down to devices.",
       "permissions": [
-        { "effect": "allow", "action": "publish", "topics": ["<product>/+/down/#"] },
+        { "effect": "allow", "action": "publish", "topics": [<app topics>] },
         { "effect": "allow", "action": "subscribe", "topics": ["#", "$queue/#"] },
         { "effect": "deny", "action": "both", "topics": ["#"] } ] }
   ],
@@ -195,6 +204,20 @@ Result<> init_check_names(const char* option, const std::vector<std::string>& na
     return names.empty() ? fail(absl::StrCat(option, ": needs a name")) : Result<>();
 }
 
+Result<> init_check_platform(const InitOptions& options) {
+    const bool is_tencent = options.from.name == "tencent";
+    if (is_tencent && options.product.size() != auth::kTencentProductBytes) {
+        return fail("--from tencent: give --product the product's id, which has 10 characters");
+    }
+    if (!is_tencent && !options.from.product_secret.empty()) {
+        return fail("--product-secret-file: only --from tencent has such a secret");
+    }
+    if (options.from.name == "aws" && options.plaintext_port) {
+        return fail("--plaintext-port: the devices of AWS need TLS; leave it out");
+    }
+    return {};
+}
+
 Result<> init_check(const InitOptions& options) {
     if (options.dir.empty()) {
         return fail("DIR is empty; name a folder, or . for this one");
@@ -217,7 +240,10 @@ Result<> init_check(const InitOptions& options) {
         }
     }
     return init_check_names("--product", {options.product})
-        .and_then([&] { return init_check_names("--device", options.devices); })
+        .and_then([&] {
+            return options.from.name.empty() ? init_check_names("--device", options.devices)
+                                             : init_check_platform(options);
+        })
         .and_then([&] { return init_check_names("--app", options.apps); });
 }
 
@@ -234,9 +260,18 @@ const char* init_schemes(const InitOptions& options) {
 std::string init_listener(const InitOptions& options, const char* type, const Endpoint& bind) {
     const bool tls = std::string_view(type) != "tcp";
     std::string text =
-        absl::StrCat(R"(    { "type": ")", type, R"(", "bind": ")", bind.text(), R"(", "auth": [)",
-                     tls ? init_schemes(options) : R"("password")", R"(], "product": ")",
-                     options.product, "\",\n      ");
+        absl::StrCat(R"(    { "type": ")", type, R"(", "bind": ")", bind.text(), R"(", "auth": [)");
+    if (const InitPlatform* platform = init_platform(options.from.name)) {
+        absl::StrAppend(&text, tls ? platform->schemes : R"("hmac")", ", \"password\"],\n      ");
+        if (tls) {
+            absl::StrAppend(
+                &text, absl::StrReplaceAll(platform->listener, {{"<product>", options.product}}),
+                ",\n      ");
+        }
+    } else {
+        absl::StrAppend(&text, tls ? init_schemes(options) : R"("password")", R"(], "product": ")",
+                        options.product, "\",\n      ");
+    }
     text += tls ? R"("certificate": "certs/server.crt", "private_key": "certs/server.key")"
                 : R"("plaintext": true)";
     if (tls && init_takes_certificates(options)) {
@@ -316,15 +351,24 @@ std::string init_access_text(const InitPlan& plan) {
             return std::ranges::count(other.certified, name) == 0;
         });
     }
+    const InitPlatform* platform = init_platform(plan.options.from.name);
+    const char* const access =
+        platform != nullptr
+            ? platform->access
+            : "A device may publish to <product>/NAME/up/# and subscribe to <product>/NAME/down/#."
+              "\nAn app may read everything, and publish to <product>/+/down/#.\n";
     std::string text = absl::StrCat(
-        "A device may publish to ", product, "/NAME/up/# and subscribe to ", product,
-        "/NAME/down/#.\nAn app may read everything, and publish to ", product,
-        "/+/down/#.\nClients verify the hub with ", init_path(plan, "certs/ca.crt"),
+        absl::StrReplaceAll(access, {{"<product>", product}}), "Clients verify the hub with ",
+        init_path(plan, "certs/ca.crt"),
         plan.nodes.size() > 1 ? ", under a node's own address or" : ",",
         " under these names: ", absl::StrJoin(names, " "), "\nThe console is at https://",
         Endpoint{node.host, plan.options.api_port}.text(), "/ and takes the token.\n");
     if (plan.options.est) {
         absl::StrAppend(&text, "Devices enrol by EST at ", init_est_url(plan), "/.\n");
+    }
+    if (!plan.options.from.product_secret.empty()) {
+        absl::StrAppend(&text, "Imported devices without a secret register on port ",
+                        plan.options.est_port, ".\n");
     }
     if (plan.options.plaintext_port) {
         absl::StrAppend(&text, "On port ", *plan.options.plaintext_port,
@@ -337,6 +381,9 @@ std::string init_access_text(const InitPlan& plan) {
 
 Result<InitPlan> plan_init(InitOptions options) {
     options.passwords = options.passwords || !options.certificates;
+    if (!options.from.name.empty()) {
+        options.devices.clear();  // They are imported.
+    }
     auto nodes = init_check(options).and_then([&] { return init_nodes(options); });
     if (!nodes) {
         return tl::unexpected(nodes.error());
@@ -367,14 +414,16 @@ std::string init_config_text(const InitPlan& plan, const InitNode& node) {
         listeners.push_back(init_listener(options, "tcp", {node.bind, *options.plaintext_port}));
     }
     const std::string zone = node.zone.empty() ? "" : R"( "zone": ")" + node.zone + "\",";
+    const bool registers = options.est || !options.from.product_secret.empty();
     const std::string est =
-        absl::StrReplaceAll(kInitEst, {{"<bind>", Endpoint{node.bind, options.est_port}.text()}});
+        absl::StrReplaceAll(options.est ? kInitEst : kInitRegistration,
+                            {{"<bind>", Endpoint{node.bind, options.est_port}.text()}});
     return absl::StrReplaceAll(kInitConfig,
                                {{"<id>", node.name.empty() ? "node1" : node.name},
                                 {"<zone>", zone},
                                 {"<listeners>", absl::StrJoin(listeners, ",\n")},
                                 {"<api>", Endpoint{node.bind, options.api_port}.text()},
-                                {"<est>", options.est ? est : ""},
+                                {"<est>", registers ? est : ""},
                                 {"<cluster>", init_cluster(plan, node)}});
 }
 
@@ -386,14 +435,22 @@ std::string init_bootstrap_text(const InitPlan& plan) {
             R"(    { "product": ")", login.product, R"(", "name": ")", login.name,
             login.hash.empty() ? "\" }" : R"(", "passwords": [")" + login.hash + "\"] }"));
     }
-    return absl::StrReplaceAll(
+    const InitPlatform* platform = init_platform(plan.options.from.name);
+    const std::string text = absl::StrReplaceAll(
         kInitBootstrap,
-        {{"<product>", plan.options.product},
-         {"<auth>", init_schemes(plan.options)},
-         {"<enrolment>", plan.options.est ? R"( "enrolment": { "enabled": true },)" : ""},
-         {"<devices>", absl::StrJoin(devices, ",\n")},
-         {"<id>", plan.token.substr(plan.token.find('_') + 1, access::kTokenIdBytes)},
-         {"<sha256>", access::hash_of(plan.token)}});
+        {{"<keys>", platform != nullptr ? platform->product : kInitProduct},
+         {"<app topics>", platform != nullptr ? platform->app_topics : R"("<product>/+/down/#")"}});
+    const std::string registration =
+        absl::StrCat("\n      ", R"("registration": { "enabled": true, "secrets": [)",
+                     nlohmann::json(plan.options.from.product_secret).dump(), "] },");
+    return absl::StrReplaceAll(
+        text, {{"<product>", plan.options.product},
+               {"<registration>", plan.options.from.product_secret.empty() ? "" : registration},
+               {"<auth>", init_schemes(plan.options)},
+               {"<enrolment>", plan.options.est ? R"( "enrolment": { "enabled": true },)" : ""},
+               {"<devices>", absl::StrJoin(devices, ",\n")},
+               {"<id>", plan.token.substr(plan.token.find('_') + 1, access::kTokenIdBytes)},
+               {"<sha256>", access::hash_of(plan.token)}});
 }
 
 std::string init_env_text(const InitPlan& plan, const std::string& full_dir) {
@@ -443,6 +500,16 @@ std::string init_credential_commands_text(const InitPlan& plan) {
 
 std::string init_next_steps_text(const InitPlan& plan) {
     const InitOptions& options = plan.options;
+    constexpr const char* kStatus =
+        "\nIn that terminal, `causeway status` says whether all is well.\n";
+    if (const InitPlatform* platform = init_platform(options.from.name)) {
+        return absl::StrCat(
+            init_start_text(plan),
+            absl::StrReplaceAll(platform->import_steps, {{"<product>", options.product},
+                                                         {"<env>", init_path(plan, "env")}}),
+            " Then read as the app:\n\n    mosquitto_sub ",
+            init_client_options(plan, plan.logins.back()), " -t '#' -v -C 1\n", kStatus);
+    }
     const InitLogin& device = plan.logins.front();
     std::string next = "dev2";
     while (std::find(options.devices.begin(), options.devices.end(), next) !=
@@ -469,7 +536,7 @@ std::string init_next_steps_text(const InitPlan& plan) {
         absl::StrAppend(&text, "    causeway cert issue-device --dir ", init_path(plan, "certs"),
                         " --id ", next, "\n");
     }
-    return text + "\nIn that terminal, `causeway status` says whether all is well.\n";
+    return text + kStatus;
 }
 
 }  // namespace causeway::root

@@ -14,6 +14,10 @@ namespace causeway::root {
 
 struct InitOptions {
     std::string dir = ".";
+    struct {
+        std::string name;            // empty: the devices were made for no other platform
+        std::string product_secret;  // Tencent's devices register by it on `est_port`.
+    } from;
     bool passwords = false;  // also if `certificates` is false
     bool certificates = false;
     bool est = false;                // Devices may enrol, also by EST on `est_port`.
@@ -55,7 +59,7 @@ struct InitLogin {
 struct InitPlan {
     InitOptions options;
     std::vector<InitNode> nodes;    // at least one
-    std::vector<InitLogin> logins;  // at least one device, then at least one app
+    std::vector<InitLogin> logins;  // the devices, which only `from` lacks, then at least one app
     std::string token{};            // of the first admin
 };
 
@@ -63,7 +67,7 @@ struct InitPlan {
 [[nodiscard]] Result<InitPlan> plan_init(InitOptions options);
 
 [[nodiscard]] std::string init_config_text(const InitPlan& plan, const InitNode& node);
-// The bootstrap file holds only hashes of the plan's secrets.
+// The bootstrap file holds only hashes of the plan's secrets, except for the product's.
 [[nodiscard]] std::string init_bootstrap_text(const InitPlan& plan);
 // Environment variables for a shell. `full_dir`: the folder's full path.
 [[nodiscard]] std::string init_env_text(const InitPlan& plan, const std::string& full_dir);

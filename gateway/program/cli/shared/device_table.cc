@@ -12,8 +12,10 @@
 #include <nlohmann/json.hpp>
 
 #include "core/base/csv.h"
+#include "core/base/digits.h"
 #include "core/base/json_string.h"
 #include "core/base/one_line.h"
+#include "core/crypto/crypto.h"
 #include "core/message/topic.h"
 #include "gateway/access/auth/device.h"
 #include "gateway/program/config/written_json.h"
@@ -29,19 +31,19 @@ constexpr std::size_t kTitlesNamedMax = 20;
 constexpr std::string_view kTagPrefix = "tags.";
 constexpr std::string_view kKnownColumns =
     "product, name, secret, password, password_hash, enrolment_secret, enabled, client_id, "
-    "subject, gateway, "
+    "subject, gateway, device_cert, "
     "tags and tags.NAME";
-constexpr std::array<std::string_view, 11> kColumnKeys = {
+constexpr std::array<std::string_view, 12> kColumnKeys = {
     "product", "name",      "secret",  "password", "password_hash", "enrolment_secret",
-    "enabled", "client_id", "subject", "tags",     "gateway"};
+    "enabled", "client_id", "subject", "tags",     "gateway",       "device_cert"};
 // Without these a device might get in, or do more than the table says, so they are not passed over.
 constexpr std::array<std::string_view, 13> kKeysOnlyOfJson = {
     "secrets", "passwords", "certificate", "certificates", "fingerprint", "permissions", "limits",
     "expires", "expiresat", "expiry",      "expirydate",   "validuntil",  "notafter"};
 // The same holds for these, as a column or in one that is called status or state.
-constexpr std::array<std::string_view, 12> kWordsOfExclusion = {
-    "disabled", "inactive",  "deactivated", "blocked", "banned",  "locked",
-    "revoked",  "suspended", "expired",     "retired", "deleted", "decommissioned"};
+constexpr std::array<std::string_view, 14> kWordsOfExclusion = {
+    "disabled",  "inactive", "deactivated", "blocked", "banned",         "locked", "revoked",
+    "suspended", "expired",  "retired",     "deleted", "decommissioned", "禁用",   "已禁用"};
 // Of Excel in English and German, Google Sheets and LibreOffice.
 constexpr std::array<std::string_view, 15> kFormulaErrors = {
     "#NAME?", "#VALUE!", "#REF!",  "#DIV/0!", "#N/A",    "#NUM!",   "#NULL!", "#SPILL!",
@@ -107,6 +109,18 @@ std::string column_key(const std::string& title) {
         {"device", "name"},
         {"devicename", "name"},
         {"devicesecret", "secret"},
+        // Tencent's console and API have these.
+        {"devicepsk", "secret"},
+        {"psk", "secret"},
+        {"devicecert", "device_cert"},
+        {"enablestate", "enabled"},
+        {"产品id", "product"},
+        {"设备名称", "name"},
+        {"设备名", "name"},
+        {"设备密钥", "secret"},
+        {"设备证书", "device_cert"},
+        {"状态", "status"},
+        {"是否禁用", "disabled"},
         {"clientid", "client_id"},
         {"passwordhash", "password_hash"},
         {"enrolmentsecret", "enrolment_secret"},
@@ -165,6 +179,19 @@ std::string_view damage_of(const std::string& key, std::string_view cell) {
                : "";
 }
 
+// Of the first certificate in the text, whose line ends may be written as \n.
+std::optional<std::string> fingerprint_of_pem(const std::string& cell) {
+    constexpr std::string_view kBegin = "-----BEGIN CERTIFICATE-----";
+    const std::string text = absl::StrReplaceAll(cell, {{"\\n", "\n"}, {"\\r", ""}});
+    const std::size_t end = text.find("-----END CERTIFICATE-----");
+    std::string der;
+    if (!text.starts_with(kBegin) || end == std::string::npos ||
+        !decode_base64(text.substr(kBegin.size(), end - kBegin.size()), der) || der.empty()) {
+        return std::nullopt;
+    }
+    return to_hex(crypto::sha256(der));
+}
+
 // Errors: what is wrong with the cell.
 Result<> take_cell(const std::string& key, const std::string& cell, nlohmann::json& device) {
     if (key.starts_with(kTagPrefix)) {
@@ -184,6 +211,12 @@ Result<> take_cell(const std::string& key, const std::string& cell, nlohmann::js
         device[key] = yes;
     } else if (key == "secret") {
         device["secrets"] = nlohmann::json::array({{{"value", cell}}});
+    } else if (key == "device_cert") {
+        const auto fingerprint = fingerprint_of_pem(cell);
+        if (!fingerprint) {
+            return fail("the device's certificate must be in PEM, from BEGIN CERTIFICATE on");
+        }
+        device["certificates"] = nlohmann::json::array({*fingerprint});
     } else if (key == "password_hash") {
         device["passwords"] = nlohmann::json::array({cell});
     } else {
@@ -226,10 +259,11 @@ std::size_t lines_taken(std::string_view before, std::string_view rest) {
 
 }  // namespace
 
-std::optional<DeviceTable> DeviceTable::find(std::string_view text) {
+std::optional<DeviceTable> DeviceTable::find(std::string_view text, std::string_view product) {
     for (const char separator : {',', ';', '\t', '|'}) {
         DeviceTable table;
         table.separator_ = separator;
+        table.product_ = product;
         table.rest_ = text;
         for (std::size_t row = 0; row <= kTitleRowsMax && !table.rest_.empty(); ++row) {
             const std::string_view before = table.rest_;
@@ -239,7 +273,8 @@ std::optional<DeviceTable> DeviceTable::find(std::string_view text) {
             table.rest_line_ += lines_taken(before, table.rest_);
             table.keys_.resize(table.titles_.size());
             std::ranges::transform(table.titles_, table.keys_.begin(), column_key);
-            if (std::ranges::count(table.keys_, "product") != 0 &&
+            const bool names_product = std::ranges::count(table.keys_, "product") != 0;
+            if ((names_product || !product.empty()) &&
                 std::ranges::count(table.keys_, "name") != 0) {
                 return table;
             }
@@ -283,6 +318,9 @@ Result<std::string> DeviceTable::device_of(const std::vector<std::string>& cells
         if (const auto taken = take_cell(keys_[i], cells[i], device); !taken) {
             return tl::unexpected(taken.error());
         }
+    }
+    if (!device.empty() && !product_.empty()) {
+        device.emplace("product", product_);
     }
     return device.empty() ? "" : device.dump();
 }

@@ -18,8 +18,10 @@ inline constexpr std::size_t kDeviceBytesMax = std::size_t{1} << 20;
 
 class DeviceTable {
 public:
-    // nullopt: none of the first rows is a header. `text` outlives the table.
-    [[nodiscard]] static std::optional<DeviceTable> find(std::string_view text);
+    // nullopt: none of the first rows is a header. `text` outlives the table. A row that names no
+    // product is of `product`, and unless that is empty the header needs no such column.
+    [[nodiscard]] static std::optional<DeviceTable> find(std::string_view text,
+                                                         std::string_view product = {});
 
     // Effect: `line` is the device that begins on the next line of the text, in JSON; empty if none
     // does. False: the text has ended. Errors: the line, and what is wrong with it.
@@ -32,6 +34,7 @@ private:
     [[nodiscard]] Result<std::string> device_of(const std::vector<std::string>& cells) const;
 
     char separator_ = ',';
+    std::string product_;
     std::vector<std::string> titles_;
     std::vector<std::string> keys_;  // what each title means
     std::string_view rest_;

@@ -227,7 +227,7 @@ Result<Lines> lines_of_table(const std::string& path, std::unique_ptr<std::strin
                  bytes);
 }
 
-Result<Lines> open_list(const std::string& path, bool of_devices) {
+Result<Lines> open_list(const std::string& path, bool of_devices, const std::string& product) {
     ListFile file(path, of_devices ? kDeviceBytesMax : kCapturedBytesMax);
     if (const auto opened = file.open(); !opened) {
         return tl::unexpected(opened.error());
@@ -240,14 +240,14 @@ Result<Lines> open_list(const std::string& path, bool of_devices) {
         return tl::unexpected(whole.error());
     }
     auto text = std::make_unique<std::string>(std::move(*whole));
-    if (auto table = of_devices ? DeviceTable::find(*text) : std::nullopt) {
+    if (auto table = of_devices ? DeviceTable::find(*text, product) : std::nullopt) {
         return lines_of_table(path, std::move(text), std::move(*table));
     }
     auto lines = as_json_lines(*text);
     if (!lines && of_devices && !has_line_of_json(*text)) {
         return fail(path +
                     ": line 1: this is neither JSON nor a table with a header; a table needs the "
-                    "columns product and name");
+                    "columns product and name, or name and the option --product");
     }
     file.replace(std::move(lines ? *lines : *text));
     return std::move(file).lines();
@@ -268,8 +268,10 @@ bool Lines::next(std::string& line) {
     return more.value_or(false);
 }
 
-Result<Lines> open_capture(const std::string& path) { return open_list(path, false); }
+Result<Lines> open_capture(const std::string& path) { return open_list(path, false, {}); }
 
-Result<Lines> open_devices(const std::string& path) { return open_list(path, true); }
+Result<Lines> open_devices(const std::string& path, const std::string& product) {
+    return open_list(path, true, product);
+}
 
 }  // namespace causeway::root

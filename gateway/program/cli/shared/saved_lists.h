@@ -46,7 +46,8 @@ private:
 [[nodiscard]] Result<Lines> open_capture(const std::string& path);
 
 // Like open_capture(), for devices of up to 1 MiB each, which may also be a table (device_table.h).
-// One wrong row refuses the whole table, and oddities of its header go to stderr.
-[[nodiscard]] Result<Lines> open_devices(const std::string& path);
+// One wrong row refuses the whole table, and oddities of its header go to stderr. `product` is for
+// a table that names none.
+[[nodiscard]] Result<Lines> open_devices(const std::string& path, const std::string& product = {});
 
 }  // namespace causeway::root
