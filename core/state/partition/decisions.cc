@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/streaming/file_stream.h"
 #include "core/streaming/settings.h"
 
 namespace causeway::state {
@@ -39,8 +40,10 @@ streaming::Answer StreamLifecycle::define_stream(const streaming::Define& comman
     streaming::Settings settings = with_defaults(context_, command.settings, known);
     settings.holder =
         known == nullptr ? context_.holder_of(command.settings.holder) : known->settings.holder;
-    if (!context_.layout.owns(command.name) || !streaming::is_stream_name(command.name) ||
-        !problem_of(settings).empty()) {
+    const bool has_valid_name =
+        streaming::is_stream_name(command.name) ||
+        (streaming::is_file_stream(command.name) && !context_.below_level_22());
+    if (!context_.layout.owns(command.name) || !has_valid_name || !problem_of(settings).empty()) {
         return {Fault::kInvalid};
     }
     if (known == nullptr && command.expected != 0) {
@@ -74,10 +77,14 @@ streaming::Answer StreamLifecycle::erase_stream(std::string_view name) {
     if (!can_send_to_other_sets(context_, peers_)) {
         return {Fault::kFull};
     }
+    return {Fault::kNone, broadcast_deletion(name)};
+}
+
+std::uint64_t StreamLifecycle::broadcast_deletion(std::string_view name) {
     const streaming::Erased erased{name, context_.meta.next_id++};
     apply_home_set_decision(erased);
     record_intake_.send_to_other_sets(erased);
-    return {Fault::kNone, erased.revision};
+    return erased.revision;
 }
 
 streaming::Answer StreamLifecycle::apply_rule_declaration(const streaming::Declare& command) {

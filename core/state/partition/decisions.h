@@ -24,6 +24,8 @@ public:
     // Creates or changes a stream. A `declared` one is never retried, so full channels are ignored.
     streaming::Answer define_stream(const streaming::Define& command, bool declared = false);
     streaming::Answer erase_stream(std::string_view name);
+    // Deletes a stream of this home, even if channels are full. Returns the deletion's revision.
+    std::uint64_t broadcast_deletion(std::string_view name);
     streaming::Answer apply_rule_declaration(const streaming::Declare& command);
     // Creates the stream with defaults, here or in its home set. No limit refuses that, since
     // acknowledged records wait for it.

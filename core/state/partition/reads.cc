@@ -2,7 +2,9 @@
 
 #include <algorithm>
 
+#include "core/base/digits.h"
 #include "core/state/partition/retention.h"
+#include "core/streaming/file_stream.h"
 
 namespace causeway::state {
 namespace {
@@ -19,7 +21,11 @@ public:
     }
 
     void operator()(const streaming::FindStream& query) {
-        if (const streaming::Definition* stream = definitions_.find(query.name)) {
+        const std::string_view name = query.name;
+        const auto id = name.starts_with(streaming::kStreamIdPrefix)
+                            ? whole_number(name.substr(streaming::kStreamIdPrefix.size()))
+                            : std::nullopt;
+        if (const auto* stream = id ? definitions_.find(*id) : definitions_.find(name)) {
             view_.definitions.push_back(*stream);
         } else {
             view_.fault = streaming::Fault::kNotFound;
@@ -27,12 +33,17 @@ public:
     }
 
     void operator()(const streaming::ListStreams& query) {
-        auto at = definitions_.by_name().upper_bound(query.after);
-        for (; at != definitions_.by_name().end() && view_.definitions.size() < kStreamsInPage;
-             ++at) {
-            view_.definitions.push_back(at->second);
+        const auto& all = definitions_.by_name();
+        const auto first_other = all.lower_bound(after_prefix(std::string(streaming::kFileStreamPrefix)));
+        const bool wants_files = streaming::is_file_stream(query.after);
+        const auto end = wants_files ? first_other : all.end();
+        auto at = query.after.empty() ? first_other : all.upper_bound(query.after);
+        for (; at != end && view_.definitions.size() < kStreamsInPage; ++at) {
+            if (!wants_files || context_.layout.owns(at->first)) {
+                view_.definitions.push_back(at->second);
+            }
         }
-        view_.more = at != definitions_.by_name().end();
+        view_.more = at != end;
     }
 
     void operator()(const streaming::ListPartitions& query) {

@@ -4,8 +4,10 @@
 
 #include "core/state/partition/consumer_groups.h"
 #include "core/state/partition/decisions.h"
+#include "core/state/partition/file_streams.h"
 #include "core/state/partition/reads.h"
 #include "core/state/table/steps.h"
+#include "core/streaming/file_stream.h"
 
 namespace causeway::state {
 
@@ -42,6 +44,7 @@ struct StreamService::Components {
     RecordIntake intake{context, peers, definitions, partitions, disk_usage, totals};
     StreamJobs stream_jobs{context, peers, definitions, unread_tracker};
     StreamLifecycle lifecycle{context, peers, definitions, partitions, intake, stream_jobs};
+    FileStreams files{context, {definitions, partitions, disk_usage, totals, lifecycle}};
     ConsumerGroups groups{context, unread_tracker,
                           [this](streaming::Id id) { return definitions.find(id) != nullptr; }};
 
@@ -60,7 +63,11 @@ struct StreamService::Components {
         return context.half.for_both && !context.layout.owns(name);
     }
 
-    Answer apply(const streaming::Define& command) { return lifecycle.define_stream(command); }
+    Answer apply(const streaming::Define& command) {
+        return streaming::is_file_stream(command.name) && !context.below_level_22()
+                   ? files.define(command)
+                   : lifecycle.define_stream(command);
+    }
     Answer apply(const streaming::Delete& command) { return lifecycle.erase_stream(command.name); }
     Answer apply(const streaming::Declare& command) {
         return lifecycle.apply_rule_declaration(command);
@@ -94,6 +101,11 @@ struct StreamService::Components {
             head->count - 1 != head->last_delta) {
             return {Fault::kInvalid};
         }
+        const streaming::Definition& stream = *definitions.find(partition.id.stream);
+        const bool is_block = streaming::is_file_stream(stream.name);
+        if (is_block && (!streaming::is_upload(stream) || head->base != partition.end)) {
+            return {Fault::kOutOfSequence};
+        }
         const Producers::SequenceCheck verdict =
             producers.check_sequence(partition, *head, command.is_first);
         if (verdict.duplicate_base_offset) {
@@ -102,8 +114,7 @@ struct StreamService::Components {
         if (head->size > settings.batch_bytes_max) {
             return {Fault::kTooLarge};
         }
-        if (intake.is_set_full_for_stream(context.layout.self(),
-                                          *definitions.find(partition.id.stream))) {
+        if (intake.is_set_full_for_stream(context.layout.self(), stream)) {
             return {Fault::kFull};
         }
         if (exceeds_offset_rate(partition, context.now())) {
@@ -111,6 +122,9 @@ struct StreamService::Components {
         }
         if (verdict.fault != Fault::kNone) {
             return {verdict.fault};
+        }
+        if (is_block) {  // A block's offset is its index in the file, also after a restore.
+            partition.leaps.clear();
         }
         const streaming::Offset base =
             partitions.append_batch(partition, *head, command.batch, true);
@@ -181,8 +195,11 @@ bool StreamService::load() {
     if (std::string row; p.context.kv.get(key_of(Table::kStreamTotals), row)) {
         p.stored_totals = row;
     }
-    return read_row(p.stored_totals, p.totals) && p.definitions.load() && p.producers.load() &&
-           p.unread_tracker.load() && p.partitions.load() && p.intake.load() && p.groups.load();
+    const bool ok = read_row(p.stored_totals, p.totals) && p.definitions.load() &&
+                    p.producers.load() && p.unread_tracker.load() && p.partitions.load() &&
+                    p.intake.load() && p.groups.load();
+    p.files.load();
+    return ok;
 }
 
 void StreamService::flush() {
@@ -227,13 +244,15 @@ void StreamService::on_limits_changed(bool was_below_level_22) {
 
 void StreamService::run_due_work() {
     components_->unread_tracker.send_due_reader_progress();
+    components_->files.erase_silent_uploads();
     components_->partitions.run_retention();
     components_->groups.run_due_timers();
 }
 
 SetMs StreamService::next_timer() const {
     return earlier(earlier(components_->partitions.next_timer(), components_->groups.next_timer()),
-                   components_->unread_tracker.next_timer());
+                   earlier(components_->unread_tracker.next_timer(),
+                           components_->files.next_timer()));
 }
 
 ResultCode StreamService::apply(CommandKind kind, ByteReader& in, RecordPublisher publish,

@@ -21,6 +21,7 @@
 #include "core/shadow/tree.h"
 #include "core/streaming/batch.h"
 #include "core/streaming/command.h"
+#include "core/streaming/file_stream.h"
 #include "gateway/devices/mqtt/property.h"
 #include "gateway/http/time_text.h"
 
@@ -234,7 +235,11 @@ private:
     }
 
     void add_of_stream(const streaming::Command& command) {
-        if (const auto* define = std::get_if<streaming::Define>(&command)) {
+        const auto* define = std::get_if<streaming::Define>(&command);
+        if (define != nullptr && streaming::is_file_stream(define->name)) {
+            note("the file ", define->name.substr(streaming::kFileStreamPrefix.size()),
+                 " was uploaded, used or deleted");
+        } else if (define != nullptr) {
             note("the stream ", define->name, " was defined");
         } else if (const auto* erased = std::get_if<streaming::Delete>(&command)) {
             note("the stream ", erased->name, " was deleted");
@@ -247,6 +252,9 @@ private:
                                               &TailPage::AppendedStream::id);
         if (stream == page_.appended_streams.end() || stream->name.empty()) {
             return;  // It was deleted since, and its records with it.
+        }
+        if (streaming::is_file_stream(stream->name)) {
+            return;  // The note names the file, which has to be uploaded again.
         }
         // It has passed check_batch() before it was logged.
         (void)streaming::read_records(append->batch, [&](const streaming::BatchRecord& record) {

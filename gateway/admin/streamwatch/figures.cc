@@ -98,10 +98,13 @@ struct Tally {
             if (found != by_id.end() && partition.id.index < found->second->slots.size()) {
                 state.bytes_of_sets[owner(found->second->slots[partition.id.index]).value()] +=
                     partition.counts.bytes;
+            } else if (found == by_id.end()) {  // A file's stream is not listed, and is at its home.
+                const Slot home(static_cast<std::uint16_t>(partition.id.stream % kSlots));
+                state.bytes_of_sets[owner(home).value()] += partition.counts.bytes;
             }
         }
-        MetricFamily bytes =
-            gauges("causeway_set_streams_bytes", "Bytes of the streams in a set. Labels: set");
+        MetricFamily bytes = gauges("causeway_set_streams_bytes",
+                                    "Bytes of the streams and files in a set. Labels: set");
         MetricFamily limit = gauges("causeway_set_streams_limit_bytes",
                                     "limits.streams_bytes_max, or by default the most that one set "
                                     "can get of the disk");
