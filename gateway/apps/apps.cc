@@ -12,7 +12,8 @@ Apps::Apps(io::Loop& loop, Submitter& submitter, const AppParts& parts, Routes& 
       queues_{loop, client_, submitter, parts.authorizer, parts.active_rules, marking_},
       streams_api_{streams_, parts.authorizer, parts.active_rules,
                    [this] { return fleet_.catalogue()->level; }},
-      fleet_{sets_, streams_.news, parts.authorizer, parts.keys, parts.catalogue},
+      fleet_{sets_, streams_.news, parts.authorizer, parts.keys, parts.catalogue, parts.downloads},
+      files_{sets_, parts.authorizer, streams_api_.level},
       messages_(
           submitter, marking_, parts.authorizer, routes,
           [this](std::string_view product) { return fleet_.catalogue()->features_of(product); }),
@@ -25,6 +26,7 @@ Apps::Apps(io::Loop& loop, Submitter& submitter, const AppParts& parts, Routes& 
     add_sqs_routes(queues_, routes);
     add_stream_routes(streams_api_, routes);
     add_fleet_routes(fleet_, routes);
+    add_file_routes(files_, routes);
     parts.watch_queues(
         loop, client_.polls.waiters(),
         [this](const std::vector<std::string>& names) { client_.polls.wake(names); });

@@ -12,6 +12,7 @@
 
 #include "core/io/timer.h"
 #include "gateway/apps/messages_api.h"
+#include "gateway/files/api/files_api.h"
 #include "gateway/queues/api/queues_api.h"
 #include "gateway/shadows/fleet_api.h"
 #include "gateway/streams/api/streams_api.h"
@@ -30,6 +31,7 @@ struct AppParts {
                        absl::AnyInvocable<void(const std::vector<std::string>&)>)>
         watch_queues;
     CatalogueNow catalogue;
+    DownloadAddress downloads;
     std::shared_ptr<queues::ChangeCounts> changes = std::make_shared<queues::ChangeCounts>();
 };
 
@@ -62,6 +64,7 @@ private:
     QueuesApi queues_;
     StreamsApi streams_api_;
     FleetApi fleet_;
+    FilesApi files_;
     MessagesApi messages_;
     io::Timer timer_;
     MonoMs timer_at_ = 0;

@@ -21,8 +21,10 @@ Request:
 - `product`, `tags`: Which devices take part. A device needs all the tags. If a tag has a list,
   as in `{"site": ["south", "east"]}`, it needs one of those values.
 - `command`, `payload`: What the devices are to do. Give either a command or `firmware`.
-- `firmware`: The payload of the command `firmware`. It needs `url`, `sha256` and `signature`, and
-  may have `version` and `size`.
+- `firmware`: The payload of the command `firmware`. Without `file` it needs `url`, `sha256` and
+  `signature`, and may have `version` and `size`.
+- `file`: The name of a stored file (docs/devices/files.md). The hub adds `file`, `size`, `sha256`,
+  `md5` and `url` to the payload, which must be an object. The command is `firmware` by default.
 - `expiry_s`: How long each device's command stays open. The default is 7 days.
 - `rate`: How many devices the job turns to in a second. The default is 100.
 - `stages`: Up to 16 rising percentages of the devices. The default is `[100]`.
@@ -33,8 +35,11 @@ Request:
 - `answers_min`: Within a stage, that share counts only from so many answers on. The default is 10.
   At the end of a stage it always counts.
 
+Answer:
+- `warning`: Why devices may not reach the URL of the file, and the remedy.
+
 Statuses:
-- 404: There is no such product, or no enabled device has these tags (`no_devices`).
+- 404: There is no such product or file, or no enabled device has these tags (`no_devices`).
 - 409: Another job or a cancelled one has this name, or the product has no commands (`turned_off`).
 - 503: The devices of a set could not be read. Send the request again.
 
@@ -43,7 +48,7 @@ Checks the body of a job and counts the devices that it would take now, without 
 
 Request:
 - `product`, `tags`, `command`, `payload`, `firmware`, `expiry_s`, `rate`, `stages`, `stage_wait_s`,
-  `failures_percent_max`, `answers_min`: As for `PUT /v1/jobs/{job}`.
+  `failures_percent_max`, `answers_min`, `file`: As for `PUT /v1/jobs/{job}`.
 
 Answer:
 - `devices`: How many devices the job would take.

@@ -10,6 +10,7 @@
 #include "gateway/calls/notifications.h"
 #include "gateway/calls/set_client.h"
 #include "gateway/http/authorizer.h"
+#include "gateway/http/download_address.h"
 
 namespace causeway::api {
 
@@ -23,6 +24,7 @@ struct FleetApi {
     Authorizer& authorizer;
     const keyring::Keyring& keys;
     CatalogueNow catalogue;
+    DownloadAddress downloads;
     bool stopping = false;  // nobody waits for an outcome any more
 };
 

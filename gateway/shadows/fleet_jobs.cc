@@ -7,6 +7,7 @@
 #include "gateway/access/auth/device.h"
 #include "gateway/http/json_body.h"
 #include "gateway/shadows/fleet_request.h"
+#include "gateway/shadows/job_file.h"
 
 namespace causeway::api::fleet_operations {
 namespace {
@@ -84,7 +85,9 @@ shadow::Plan plan_in(FleetRequest& request) {
     body.require("product");
     plan.product = FleetRequest::name_in(body, "product");
     plan.order = request.order_in(body, "command", 7 * 86'400);
-    if (body.find("firmware") == nullptr) {
+    if (body.find("file") != nullptr) {
+        check_job_with_file(body, plan.order);
+    } else if (body.find("firmware") == nullptr) {
         body.require("command");
     } else if (body.names("command") || body.names("payload")) {
         body.refuse("firmware", "stands in the place of command and payload");
@@ -251,6 +254,23 @@ bool is_cancelled(const Json& job) {
     return state == "cancelled" || (state == "stopping" && !job.contains("reason"));
 }
 
+void define_job(const FleetRequestPtr& request, shadow::Plan plan) {
+    auto go_on = [request, file_id = plan.file.id](shadow::Answer made) {
+        if (const Json job = Json::parse(made.json); job["state"] == "choosing") {
+            pin_file_for_job(request, file_id, job.value("command_id", ""), [request, job, made] {
+                std::make_shared<DeviceChoice>(request, job, made.status)->go_on();
+            });
+        } else if (is_cancelled(job)) {
+            request->refuse({409, "conflict",
+                             "the job of this name was cancelled, and does not "
+                             "start again: choose another name, or delete it"});
+        } else {
+            request->answer(std::move(made));
+        }
+    };
+    request->perform(new_command_id(), shadow::DefineJob{std::move(plan)}, std::move(go_on));
+}
+
 }  // namespace
 
 void list_jobs(const FleetRequestPtr& request) {
@@ -277,18 +297,7 @@ void start_job(const FleetRequestPtr& request) {
         request->refuse_product(plan.product, shadow::Area::kCommands)) {
         return;
     }
-    request->perform(new_command_id(), shadow::DefineJob{std::move(plan)},
-                     [request](shadow::Answer made) {
-                         if (const Json job = Json::parse(made.json); job["state"] == "choosing") {
-                             std::make_shared<DeviceChoice>(request, job, made.status)->go_on();
-                         } else if (is_cancelled(job)) {
-                             request->refuse({409, "conflict",
-                                              "the job of this name was cancelled, and does not "
-                                              "start again: choose another name, or delete it"});
-                         } else {
-                             request->answer(std::move(made));
-                         }
-                     });
+    add_file_to_plan(request, std::move(plan), std::bind_front(define_job, request));
 }
 
 void preview_job(const FleetRequestPtr& request) {

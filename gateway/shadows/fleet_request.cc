@@ -120,6 +120,11 @@ bool FleetRequest::take(Called<shadow::Answer> given, Then& then) {
 }
 
 void FleetRequest::answer(shadow::Answer given) {
+    if (given.status < 400 && !warning.empty()) {
+        Json warned = parse_json(given.json);
+        warned["warning"] = warning;
+        given.json = compact_json(warned);
+    }
     if (given.status < 400) {
         io::HttpResponse response = json_answer(std::move(given.json), given.status);
         response.notes = notes;

@@ -42,6 +42,7 @@ public:
     FleetApi& api;
     std::string subject;                                     // as in shadow::Request
     std::vector<std::pair<std::string, std::string>> notes;  // of a success, for the audit log
+    std::string warning;                                     // for the JSON of a success
     bool takes_conflict = false;  // An answer with 409 goes to `then`, too.
 
 private:

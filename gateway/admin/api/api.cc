@@ -141,7 +141,8 @@ void Api::attach() {
         parts_.recorder,
         evaluated_.active,
         std::bind_front(&node::Node::watch_queues, &node),
-        std::bind_front(&registry::Directory::shared_catalogue, &parts_.directory)};
+        std::bind_front(&registry::Directory::shared_catalogue, &parts_.directory),
+        parts_.downloads};
     apps_ = std::make_unique<Apps>(loop_, *submitter_, shared, parts_.routes);
     records_.attach(&apps_->client().sets, &node.keys());
     add_spread_routes(parts_.routes, apps_->client().sets);

@@ -22,6 +22,7 @@
 #include "gateway/admin/api/documents/record_client.h"
 #include "gateway/admin/api/devices/register_api.h"
 #include "gateway/devices/server/gateway.h"
+#include "gateway/http/download_address.h"
 #include "gateway/http/routes.h"
 
 namespace causeway::partitions {
@@ -71,6 +72,7 @@ struct ApiParts {
     std::function<void(const std::string&)> warn = [](const std::string&) {};
     trace::Recorder* recorder = nullptr;  // null: nothing is traced
     Questions* questions = nullptr;       // null: no device is listed as online
+    DownloadAddress downloads{};
 };
 
 class Api final : public SubmitterEvents {

@@ -23,10 +23,10 @@ constexpr std::string_view kTokenOwners = "@token:";
 constexpr std::uint64_t kOwnersShownDefault = 1'000;
 constexpr std::uint64_t kOwnersShownMax = 100'000;
 constexpr const char* kOwnerForms =
-    "an owner is a product, token:ID, oidc:NAME, cert:NAME, local or loopback";
+    "an owner is a product, token:ID, oidc:NAME, cert:NAME, local, loopback or files";
 
 bool names_a_caller(std::string_view text) {
-    return text == "local" || text == "loopback" ||
+    return text == "local" || text == "loopback" || text == "files" ||
            (!text.ends_with(':') &&
             (text.starts_with("token:") || text.starts_with("oidc:") || text.starts_with("cert:")));
 }

@@ -69,6 +69,7 @@ int run_command_line(int argc, char** argv) {
     add_product_commands(app, exit_code);
     add_device_commands(app, exit_code);
     add_fleet_commands(app, exit_code);
+    add_file_commands(app, exit_code);
     add_enrolment_commands(app, exit_code);
     add_issuer_commands(app, exit_code);
     add_token_commands(app, exit_code);

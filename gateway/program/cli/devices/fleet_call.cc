@@ -6,6 +6,7 @@
 #include <map>
 #include <thread>
 
+#include "gateway/program/cli/devices/file_transfer.h"
 #include "gateway/program/cli/shared/table.h"
 
 namespace causeway::root::fleet_cli {
@@ -76,7 +77,7 @@ int print_job(const Call& call, const Json& job) {
     if (job.is_null() || call.json) {
         return call.report(job, "");
     }
-    display::Rows rows = display::rows_of(job, {"name", "state", "reason", "product", "command"});
+    display::Rows rows = display::rows_of(job, {"name", "state", "reason", "product", "command", "file"});
     rows.push_back({"stage", cell(job, "stage") + " of " + job.at("stages").dump() + " %"});
     for (const char* state : {"all", "queued", "pending", "silent", "succeeded", "failed",
                               "expired", "timed_out", "cancelled"}) {
@@ -270,11 +271,15 @@ int list_jobs(const Call& call) {
 
 int start_job(const Call& call) {
     Json plan = call.with_settings();
-    if (plan.is_null()) {
+    if (plan.is_null() || !file_cli::upload_for_job(call, plan)) {
         return 2;
     }
     if (plan.erase("dry_run") == 0) {
-        return follow_job(call, call.ask("PUT", "", plan));
+        const Json job = call.ask("PUT", "", plan);
+        if (job.contains("warning")) {
+            std::cerr << "warning: " << cell(job, "warning") << "\n";
+        }
+        return follow_job(call, job);
     }
     const Json seen = call.ask("POST", "/preview", plan);
     const std::uint64_t devices = seen.is_null() ? 0 : seen.value("devices", std::uint64_t{0});

@@ -145,7 +145,7 @@ void add_call_verbs(const Family& device) {
 void add_job_verbs(const Family& job) {
     job.app->require_subcommand(1)->footer(
         "Examples:\n"
-        "  causeway job start fw-2.1 --product thermo --firmware @fw.json --stages 1,10,100\n"
+        "  causeway job start fw-2.1 --product thermo --file fw-2.1.bin --stages 1,10,100\n"
         "  causeway job devices fw-2.1 --state failed\n"
         "More: docs/devices/commands.md.\n"
         "Exit code: 0 done; 1 a job that was followed did not finish, or no device succeeded;\n"
@@ -155,7 +155,10 @@ void add_job_verbs(const Family& job) {
     starting.option("--tag", "tags", kTags, "Only devices that have it, or one of its values");
     starting.option("--command", "command", kWord, "What they are to do");
     starting.option("--payload", "payload", kJson, "Its JSON, or @FILE");
-    starting.option("--firmware", "firmware", kJson, "In their place: url, sha256 and signature");
+    starting.option("--firmware", "firmware", kJson, "In their place: version, signature, url, sha256");
+    starting.option("--file", "file_path", kWord, "Upload it, and fill in its size, hashes and URL")
+        ->type_name("PATH");
+    starting.option("--file-name", "file", kWord, "Its name in the hub; alone, a stored file");
     starting.option("--expiry", "expiry_s", kSeconds, "How long each command waits [7d]");
     starting.option("--rate", "rate", kNumber, "Commands a second [100]");
     starting.option("--stages", "stages", kStages, "Percent of the devices [100]");

@@ -35,6 +35,7 @@ void add_product_commands(CLI::App& app, int& exit_code);
 void add_device_commands(CLI::App& app, int& exit_code);
 // Shadows, commands and jobs. After those, because it adds to `causeway device`.
 void add_fleet_commands(CLI::App& app, int& exit_code);
+void add_file_commands(CLI::App& app, int& exit_code);
 // Adds to `causeway product` and `causeway device`, and so comes after those.
 void add_enrolment_commands(CLI::App& app, int& exit_code);
 // Issuers and revocations.

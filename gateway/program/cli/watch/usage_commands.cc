@@ -20,7 +20,8 @@ using Json = nlohmann::json;
 constexpr std::uint32_t kUsageOwnersShown = 10;
 constexpr std::size_t kUsageHoldingsShown = 3;  // of each owner, unless one was asked for
 constexpr std::size_t kUsageNameBytesMax = 64;
-constexpr const char* kOwnerHelp = "A product, token:ID, oidc:NAME, cert:NAME, local or loopback";
+constexpr const char* kOwnerHelp =
+    "A product, token:ID, oidc:NAME, cert:NAME, local, loopback or files";
 
 struct UsageArguments {
     std::string api = kDefaultApi;

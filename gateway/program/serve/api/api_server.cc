@@ -13,7 +13,9 @@
 #include "gateway/access/tokens/token.h"
 #include "gateway/admin/api/certificates/certificates.h"
 #include "gateway/admin/api/rules/rule_notes.h"
+#include "gateway/files/store/reader.h"
 #include "gateway/http/system.h"
+#include "gateway/program/serve/api/listeners_api.h"
 #include "gateway/program/serve/process/data_folder.h"
 #include "gateway/program/serve/process/program.h"
 
@@ -31,10 +33,11 @@ tl::expected<std::unique_ptr<ApiServer>, audit::OpenError> ApiServer::open(
     options.host = config.api.bind.host;
     options.port = config.api.bind.port;
     options.connections_max = config.api.connections_max;
-    // A payload as large as a packet, in base64, and the JSON around it.
+    // A payload as large as a packet, in base64, and the JSON around it, or a part of a file.
     constexpr std::size_t kAround = 64U << 10;
-    options.body_bytes_max =
-        std::size_t{config.gateway.shard.limits.packet_bytes_max} / 3 * 4 + kAround;
+    options.body_bytes_max = std::max<std::size_t>(
+        std::size_t{config.gateway.shard.limits.packet_bytes_max} / 3 * 4 + kAround,
+        files::kBlockBytes);
     options.access.required = config.api.access.required;
     options.access.is_own_user = std::bind_front(&ApiServer::is_own_user, server.get());
     std::error_code unknown;
@@ -61,6 +64,7 @@ tl::expected<std::unique_ptr<ApiServer>, audit::OpenError> ApiServer::open(
         options.registration = std::move(registration);
     }
     parts.log = server->log_.get();
+    parts.downloads = download_address(config, parts.gateway.ports());
     parts.warn = [](const std::string& line) { spdlog::warn("{}", line); };
     auto api = api::Api::open(loop, options, parts, std::move(more), std::move(rules));
     if (!api) {

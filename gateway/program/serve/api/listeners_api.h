@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "gateway/admin/api/nodes/questions.h"
+#include "gateway/http/download_address.h"
 #include "gateway/http/routes.h"
 #include "gateway/program/config/config.h"
 
@@ -16,11 +17,7 @@ namespace causeway::root {
 [[nodiscard]] Endpoint advertised_endpoint(const Config& config, const ListenerConfig& listener,
                                            std::uint16_t port);
 
-// Where devices download files by HTTP.
-struct DownloadAddress {
-    std::string url;     // without a slash at its end; empty: no listener can serve files
-    std::string caveat;  // why it is empty or may not work, and the remedy; empty: none is known
-};
+using api::DownloadAddress;
 // Returns `downloads.url`, or else the address of the listener that suits downloads best.
 [[nodiscard]] DownloadAddress download_address(const Config& config,
                                                const std::vector<std::uint16_t>& ports);
