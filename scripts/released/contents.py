@@ -1,9 +1,9 @@
 """All that a hub is given to store. A part's `fill` returns what its checks are later given as expected."""
 from typing import Callable, Sequence
 
-from released import (access, ages, completed, covers, device_time, exchanges, identities, insight, last_seen, load,
-                      lowered, owners, pages, parking, queue_service, queues, registry, retained, rule_state, rules,
-                      runs, sessions, shadows, sinks, splits, spreading, streams, sub_devices, users)
+from released import (access, ages, completed, covers, device_time, exchanges, files, identities, insight, last_seen,
+                      load, lowered, owners, pages, parking, queue_service, queues, registry, retained, rule_state,
+                      rules, runs, sessions, shadows, sinks, splits, spreading, streams, sub_devices, users)
 from released.deployment import Deployment
 from released.mqtt import DAY_S
 from released.report import Json, Report
@@ -20,6 +20,7 @@ FILLS = {"spreading": (21, spreading.fill), "rules": (0, rules.fill), "users": (
          "exchanges": (0, exchanges.fill), "retained": (0, retained.fill), "queues": (0, queues.fill),
          "queue_service": (5, queue_service.fill), "insight": (5, insight.fill), "rule_state": (5, rule_state.fill),
          "device_time": (12, device_time.fill), "runs": (12, runs.fill), "pages": (12, pages.fill),
+         "files": (22, files.fill),
          "streams": (12, streams.fill), "sinks": (12, sinks.fill), "parking": (21, parking.fill),
          "splits": (12, splits.fill), "completed": (0, completed.fill), "access": (0, access.fill)}
 CHECKS: dict[str, Check] = {
@@ -29,6 +30,7 @@ CHECKS: dict[str, Check] = {
     "rule_state": rule_state.check, "device_time": device_time.check, "runs": runs.check,
     "last_seen": last_seen.check, "lowered": lowered.check, "identities": identities.check, "ages": ages.check,
     "sub_devices": sub_devices.check,
+    "files": files.check,
     "users": users.check, "pages": pages.check, "streams": streams.check, "splits": splits.check,
     "shadows": shadows.check, "sinks": sinks.check, "parking": parking.check, "owners": owners.check,
     "completed": completed.check, "spreading": spreading.check, "covers": covers.check}

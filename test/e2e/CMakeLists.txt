@@ -194,6 +194,8 @@ causeway_e2e(coap_cluster clients 40 4 SCRIPT coap test_nothing_acknowledged_is_
 causeway_e2e(shadows_first quick 8 2 SCRIPT shadows test_a_device_follows_what_is_desired
              test_a_command_has_one_outcome)
 causeway_e2e(shadows clients 60 3 THREADS)
+causeway_e2e(files_first quick 5 2 THREADS SCRIPT files test_a_file_is_stored_once_and_kept_for_its_job)
+causeway_e2e(files clients 120 3)
 causeway_e2e(requests_first quick 6 2 THREADS SCRIPT requests test_a_stage_admits_devices_as_they_appear
              test_a_device_that_is_added_again_begins_anew)
 causeway_e2e(requests clients 120 3)

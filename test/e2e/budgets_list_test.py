@@ -114,6 +114,7 @@ HARMLESS = {
         "devices, by MQTT | the API's publishes | Kafka's Produce",
     "Only operators, their rules or the nodes use it.":
         "revoked certificates of other CAs | the factory CAs | issuers | an answer from crl_url | "
+        "a stored file; unfinished | "
         "backfills that run | backfills that a set | spread prefixes | a page of clients | what is shown of one | "
         "long names that | a device's record | the tags of a device | a version of rules | the versions of rules | "
         "the configuration file | a row or line | devices in one import | import requests | devices that an import | "
