@@ -28,6 +28,8 @@ public:
     // Applies an admin command, whose answer goes to `detail`. Returns kInvalid below level 5.
     ResultCode apply(const session_admin::Command& command, std::string& detail);
     [[nodiscard]] session_admin::View read(session_admin::Query query) const;
+    // Returns the body of the message that is retained under the topic; empty: there is none.
+    [[nodiscard]] std::string retained_body(std::string_view topic) const;
 
 private:
     ResultCode apply_to_session(Session& session, const session_admin::Command& command,

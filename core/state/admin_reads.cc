@@ -74,7 +74,27 @@ std::size_t add_matching_subscriptions(const Session& session, std::string_view 
     return bytes;
 }
 
+// Decodes a retained message. Returns false if readers are not to see it.
+bool decode_if_readable(const Context& context, std::string_view topic, std::string_view record,
+                        RetainedRow& row) {
+    return !context.is_ghost(topic) && decode(record, row) &&
+           !context.has_expired(row.expires_at) &&
+           !is_topic_of_unfinished_command(context.kv, topic);
+}
+
 }  // namespace
+
+std::string AdminCommands::retained_body(std::string_view topic) const {
+    std::string body;
+    if (valid_topic_name(topic)) {
+        retained_messages_.scan(topic, {}, [&](std::string_view, std::string_view record) {
+            RetainedRow row;
+            body = decode_if_readable(context_, topic, record, row) ? row.body : "";
+            return false;
+        });
+    }
+    return body;
+}
 
 session_admin::View AdminCommands::read(session_admin::Query query) const {
     using Kind = session_admin::Query::Kind;
@@ -260,9 +280,8 @@ session_admin::View AdminCommands::list_retained(const session_admin::Query& que
         last = topic;
         budget.count_scanned_row(topic.size() + record.size());
         RetainedRow row;
-        if ((query.text.empty() || topic_matches(query.text, topic)) && !context_.is_ghost(topic) &&
-            decode(record, row) && !context_.has_expired(row.expires_at) &&
-            !is_topic_of_unfinished_command(context_.kv, topic)) {
+        if ((query.text.empty() || topic_matches(query.text, topic)) &&
+            decode_if_readable(context_, topic, record, row)) {
             view.retained.push_back(message_view_of(
                 context_.calendar(), {topic, row.client_id, row.body, row.expires_at}, row.qos,
                 true, payload_max));

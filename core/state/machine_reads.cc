@@ -1,4 +1,5 @@
 // Answers the reads that the leader, the API and the operator make of a set's state.
+#include "core/message/retained_query.h"
 #include "core/state/machine_parts.h"
 #include "core/state/session/inbox_survey.h"
 #include "core/state/table/item.h"
@@ -142,6 +143,9 @@ RecordReadPlan Machine::plan_read(const RecordQuery& query) const {
     } else if (auto asked = session_admin::query_of(query.key);
                asked && !parts_->context.below_level_5()) {
         encode(parts_->admin_commands.read(std::move(*asked)), found.records.emplace_back().value);
+    } else if (query.key.starts_with(kRetainedQuery)) {
+        found.records.emplace_back().value =
+            parts_->admin_commands.retained_body(query.key.substr(kRetainedQuery.size()));
     } else if (const auto kept = keyed::query_of(query.key)) {
         encode(parts_->keyed_state.read(*kept), found.records.emplace_back().value);
     } else if (const auto of_shadows = shadow::query_of(query.key)) {

@@ -19,6 +19,7 @@ SECTIONS = [
     ("Connections and messages",
      "connect|accept_|lobby_|commands_held|pacing_|tls_|auth_|password|publishes_|filters_|deliveries_|limits_|"
      "received_|reading_|last_seen_|kafka_", ""),
+    ("Downloads", "download_", "Each node counts [the files that it sends](../devices/firmware.md) since its start."),
     ("What ends", "certificate_end|ca_end|revocation_list_end|device_certificates",
      "[Watch what ends](../devices/certificates.md#watch-what-ends) says when the hub warns of these."),
     ("The process", "process_|build_|cpu_|memory_|disk_", ""),

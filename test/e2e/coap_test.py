@@ -323,6 +323,27 @@ def test_logins_in_the_query():
             assert one.ask(POST, "thermo/d1/up/t").code == "4.01", "anybody can send from its address"
 
 
+def test_a_plain_get_reads_the_retained_message():
+    with devices("d1", "d2") as hub:
+        tell(hub, "thermo/d1/down/config", '{"every_s": 60}', retain=True, content_type="application/json")
+        tell(hub, "thermo/d1/down/large", LARGE, retain=True)
+        tell(hub, "thermo/d2/down/config", "of another", retain=True)
+        with client_of(hub, OPENSSL, by_key("d1")) as client:
+            assert client.request("get", "thermo/d1/down/config") == ("2.05", '{"every_s": 60}')
+            assert client.request("get", "thermo/d1/down/large") == ("2.05", LARGE)
+            assert client.request("get", "thermo/d1/down/none")[0] == "4.04"
+            assert client.request("get", "thermo/d1/down/%23")[0] == "4.00"
+            assert client.request("get", "thermo/d2/down/config")[0] == "4.03"
+            assert client.request("get", "thermo/d2/down/none")[0] == "4.03", "nor does it learn what is there"
+            assert "thermo/d2/down/config" in cli(hub, "client", "history", "thermo/d1")
+            tell(hub, "thermo/d1/down/config", "", retain=True)
+            assert client.request("get", "thermo/d1/down/config")[0] == "4.04"
+        tell(hub, "thermo/d1/down/config", "{}", retain=True, content_type="application/json")
+        with bare(hub) as device:
+            content_format, json_format = 12, bytes([50])
+            assert device.ask(GET, "thermo/d1/down/config").options[content_format] == [json_format]
+
+
 def test_who_gets_in_and_what_the_operator_sees():
     with devices("d1", "d2", ciphers="PSK-AES128-CBC-SHA:ECDHE+AESGCM") as hub:
         def publish(name, credentials, port=None):
@@ -333,7 +354,7 @@ def test_who_gets_in_and_what_the_operator_sees():
                     return None
         assert publish(OPENSSL, by_key("d1")) == "2.04", "with the suite of Tencent's devices"
         with client_of(hub, OPENSSL, by_key("d1")) as client:
-            assert client.request("get", "thermo/d1/up/t")[0] == "4.05"
+            assert client.request("get", "thermo/d1/down/t")[0] == "4.04"
         assert "refused" not in cli(hub, "client", "history", "thermo/d1"), "its login was sound"
         assert publish(OPENSSL, by_key("d2")) == "4.03"
         assert publish(OPENSSL, by_key("nobody")) is None

@@ -29,7 +29,7 @@ enum class Standing : std::uint8_t {
     kQueued,    // its CONNECT waits for others
     kOpening,   // its CONNECT is in the core
     kOnline,
-    kForeign,  // logged in by a Driver's protocol, which counts its clients itself
+    kForeign,  // let in by a Driver's protocol or a signed URL, whose servers count it
     kEnded,    // a result is still owed to it
 };
 

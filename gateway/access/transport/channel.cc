@@ -75,6 +75,9 @@ Standing Channel::standing() const {
     if (in<stage::Online>()) {
         return listener_.options.of_driver ? Standing::kForeign : Standing::kOnline;
     }
+    if (in<stage::HasSignedUrl>()) {
+        return Standing::kForeign;
+    }
     if (in<stage::QueuedForCore, stage::Called>()) {
         return Standing::kQueued;
     }

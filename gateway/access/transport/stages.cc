@@ -181,6 +181,15 @@ public:
         identify(std::move(at.tls), std::make_shared<identity::Attempt>(), connect);
     }
 
+    void on(stage::AwaitsConnect& at, const event::UrlVerified&) {
+        enter(stage::HasSignedUrl{std::move(at.tls)});
+    }
+
+    void on(stage::HasSignedUrl& at, const event::Connect& connect) {
+        enter(stage::AwaitsConnect{std::move(at.tls)});
+        channel_.step(connect);
+    }
+
     void on(stage::AwaitsAnswer& at, const event::Answered&) {
         enter(stage::HasAnswer{std::move(at.tls), std::move(at.attempt)});
         channel_.stream().resume_reading();

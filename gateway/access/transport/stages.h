@@ -3,7 +3,8 @@
 // in whatever protocol.
 //
 // A connection goes through the stages in the order below and skips those that it does not need.
-// The only way back is from HasAnswer to AwaitsAnswer, and every stage may be followed by Ended.
+// The only ways back are from HasAnswer to AwaitsAnswer, and from HasSignedUrl to AwaitsConnect.
+// Every stage may be followed by Ended.
 #pragma once
 
 #include <cstddef>
@@ -44,6 +45,10 @@ struct Handshaking {
 struct AwaitsConnect {
     std::unique_ptr<TlsIdentity> tls;  // null: TLS has proven nothing
 };
+// The client has shown a signed URL. It may stay without a login, and may still send a CONNECT.
+struct HasSignedUrl {
+    std::unique_ptr<TlsIdentity> tls;
+};
 // The authenticator has asked the registry, the callback or the workers.
 struct AwaitsAnswer {
     std::unique_ptr<TlsIdentity> tls;
@@ -74,9 +79,9 @@ struct Ended {};
 
 using Stage =
     std::variant<stage::AwaitsProxyHeader, stage::AwaitsClientHello, stage::QueuedForHandshake,
-                 stage::Handshaking, stage::AwaitsConnect, stage::AwaitsAnswer, stage::HasAnswer,
-                 stage::QueuedForCore, stage::Called, stage::Admitted, stage::Opening,
-                 stage::Online, stage::Ended>;
+                 stage::Handshaking, stage::AwaitsConnect, stage::HasSignedUrl, stage::AwaitsAnswer,
+                 stage::HasAnswer, stage::QueuedForCore, stage::Called, stage::Admitted,
+                 stage::Opening, stage::Online, stage::Ended>;
 
 // What becomes of a CONNECT.
 struct Decision {
@@ -126,12 +131,13 @@ struct Connect {
 struct Submitted {};  // to the core
 struct Accepted {};   // by the core
 struct LoggedIn {};   // replaces Connect, Submitted and Accepted if a protocol has its own logins
+struct UrlVerified {};
 struct Over {};
 
 }  // namespace event
 
 using Event = std::variant<event::Bytes, event::PskNamed, event::HandshakeDone, event::Turn,
                            event::PskFound, event::Answered, event::Connect, event::Submitted,
-                           event::Accepted, event::LoggedIn, event::Over>;
+                           event::Accepted, event::LoggedIn, event::UrlVerified, event::Over>;
 
 }  // namespace causeway::transport

@@ -34,6 +34,8 @@ Message refusal_of_subscription(mqtt::ReasonCode code) {
                : response_to({503, "the hub cannot take the subscription: try again later"});
 }
 
+}  // namespace
+
 Message notification_of(const mqtt::Publish& publish, bool tells_topic) {
     Message message{.code = kContent, .payload = std::string(publish.payload)};
     if (tells_topic && publish.topic.size() <= kToldTopicBytesMax) {
@@ -46,8 +48,6 @@ Message notification_of(const mqtt::Publish& publish, bool tells_topic) {
     }
     return message;
 }
-
-}  // namespace
 
 Observations::Observation* Observations::find(std::uint32_t identifier) {
     const auto found = std::ranges::find(all_, identifier, &Observation::identifier);

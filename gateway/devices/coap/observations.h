@@ -20,6 +20,9 @@
 
 namespace causeway::coap {
 
+// The message as a 2.05. With `tells_topic`, its Location-Path is the topic unless that is long.
+[[nodiscard]] Message notification_of(const mqtt::Publish& publish, bool tells_topic);
+
 class Observations {
 public:
     static constexpr std::size_t kMax = 16;

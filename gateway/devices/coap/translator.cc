@@ -5,6 +5,7 @@
 
 #include "core/base/check.h"
 #include "core/base/hash.h"
+#include "core/message/retained_query.h"
 #include "core/message/topic.h"
 #include "core/queue/name.h"
 #include "gateway/devices/mqtt/decode.h"
@@ -20,6 +21,19 @@ Message links() {
     Message response{.code = kContent, .payload = R"(</ps>;obs;title="topics")"};
     response.add(Option::kContentFormat, format_of("application/link-format").value_or(0));
     return response;
+}
+
+// `answer` is as core/message/retained_query.h describes it.
+Message retained_response(const shadow::Answer& answer) {
+    if (answer.status != 200) {
+        return response_to({answer.status, answer.json});
+    }
+    const auto result = mqtt::decode(answer.json, {mqtt::Version::k5, mqtt::Sender::kServer});
+    const auto* decoded = std::get_if<mqtt::Decoded>(&result);
+    const auto* publish =
+        decoded == nullptr ? nullptr : std::get_if<mqtt::Publish>(&decoded->packet);
+    return publish == nullptr ? response_to({500, "the retained message cannot be read"})
+                              : notification_of(*publish, false);
 }
 
 }  // namespace
@@ -118,9 +132,13 @@ std::optional<Message> Translator::publish(Request& request, Exchanges::Number e
                                            Output& out) {
     const std::string& path = request.message.topic;
     const bool only_reads = request.kind == Request::Kind::kRead;
-    const auto reading = only_reads ? translation::reading_of(path) : std::nullopt;
-    if (only_reads && !reading) {
-        return response_to({405, "only a shadow and commands can be read: observe a topic"});
+    auto reading = only_reads ? translation::reading_of(path) : std::nullopt;
+    const bool reads_retained = only_reads && !reading;
+    if (reads_retained) {
+        reading = {
+            .topic = std::string(kRetainedRequestTopic), .payload = path, .only_reads = true};
+    } else if (path == kRetainedRequestTopic) {
+        return response_to({400, "this topic is the hub's own"});
     }
     if (!valid_topic_name(path)) {
         return response_to({400, std::string(translation::kBadTopic)});
@@ -139,7 +157,7 @@ std::optional<Message> Translator::publish(Request& request, Exchanges::Number e
         return too_large(packet_bytes_max_);
     }
     waiting_.push_back({packet_id, exchange, 0, only_reads, std::move(request.message.topic),
-                        request.part, request.wanted});
+                        request.part, request.wanted, reads_retained});
     return std::nullopt;
 }
 
@@ -229,6 +247,8 @@ void Translator::conclude(std::uint16_t packet_id, translation::Fate fate, MonoM
     Message response{.code = request.only_reads ? kContent : kChanged};
     if (const auto refusal = translation::refusal_of(fate, request.only_reads)) {
         response = response_to(*refusal);
+    } else if (fate.answer && request.reads_retained) {
+        response = retained_response(*fate.answer);
     } else if (fate.answer) {
         response.code =
             fate.answer->status < 400 ? response.code : response_to({fate.answer->status, {}}).code;

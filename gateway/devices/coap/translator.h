@@ -1,7 +1,7 @@
 // Translates the datagrams of one CoAP client to MQTT 5.0
 // (docs/decisions/0054-http-for-devices.md). Its first request becomes a CONNECT, a POST or PUT a
-// PUBLISH at QoS 1, and an observation a SUBSCRIBE. A response is sent when the session has
-// answered that packet. Pure.
+// PUBLISH at QoS 1, and an observation a SUBSCRIBE. A plain GET is a PUBLISH that the hub answers
+// itself. A response is sent when the session has answered that packet. Pure.
 #pragma once
 
 #include <cstddef>
@@ -64,6 +64,7 @@ private:
         std::string path{};
         std::optional<Block> part{};
         Block wanted{};
+        bool reads_retained = false;
     };
 
     // These three functions return nullopt if the response comes later.

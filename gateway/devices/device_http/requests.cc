@@ -10,6 +10,7 @@
 
 #include "core/base/digits.h"
 #include "core/message/topic.h"
+#include "core/shadow/file_url.h"
 #include "core/streaming/compression.h"
 
 namespace causeway::device_http {
@@ -177,6 +178,34 @@ tl::expected<void, Refusal> unpack(io::HttpRequest& request, std::size_t bytes_m
     }
     request.body = std::move(*body);
     return {};
+}
+
+bool begins_file_request(std::string_view bytes) {
+    for (const std::string_view method : {"GET ", "HEAD "}) {
+        if (bytes.size() <= method.size()
+                ? method.starts_with(bytes)
+                : bytes.starts_with(method) && shadow::kFileUrlPath.starts_with(bytes.substr(
+                                                   method.size(), shadow::kFileUrlPath.size()))) {
+            return !bytes.empty();
+        }
+    }
+    return false;
+}
+
+std::optional<translation::FileRequest> file_request_of(const io::HttpRequest& request) {
+    const bool is_head = request.method == "HEAD";
+    if (!request.path.starts_with(shadow::kFileUrlPath) || !(is_head || request.method == "GET")) {
+        return std::nullopt;
+    }
+    const auto header = [&request](std::string_view name) {
+        return std::string(request.header(name).value_or(""));
+    };
+    return translation::FileRequest{io::percent_decode(request.path).value_or(""),
+                                    header("Range"),
+                                    header("If-Range"),
+                                    header("If-None-Match"),
+                                    is_head,
+                                    request.keep_alive && !request.http_1_0};
 }
 
 tl::expected<Messages, Refusal> messages_of(io::HttpRequest& request) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -27,6 +28,12 @@ struct Messages {
 
 // `authorization`: that header; empty: there is none.
 tl::expected<Login, Refusal> login_of(std::string_view authorization);
+// Whether these first bytes of a connection may be those of a request for a file. No MQTT packet
+// that a client may send first begins like one.
+[[nodiscard]] bool begins_file_request(std::string_view bytes);
+// Returns nullopt if the request is no GET or HEAD of a file.
+[[nodiscard]] std::optional<translation::FileRequest> file_request_of(
+    const io::HttpRequest& request);
 // Effect: the body is moved out.
 tl::expected<Messages, Refusal> messages_of(io::HttpRequest& request);
 

@@ -15,6 +15,8 @@ namespace {
 
 constexpr std::uint64_t kPacketIds = 65'535;
 constexpr std::size_t kUnpackedAtOnce = 2;  // packets of the largest size
+// If more than this is sent behind a request for a file, the connection ends after that file.
+constexpr std::size_t kBehindFileBytesMax = 16U << 10U;
 
 void append_response(const io::HttpResponse& response, bool keep_alive, translation::Output& out) {
     out.replies.push_back(io::http_response_head(response, keep_alive).append(response.body));
@@ -38,14 +40,15 @@ mqtt::Publish traced_publish_of(const Message& message, std::uint16_t packet_id,
 
 }  // namespace
 
-Translator::Translator(std::uint32_t packet_bytes_max, const io::WebOrigins* origins)
-    : packet_bytes_max_(packet_bytes_max), origins_(origins) {}
+Translator::Translator(std::uint32_t packet_bytes_max, const io::WebOrigins* origins,
+                       bool only_files)
+    : packet_bytes_max_(packet_bytes_max), origins_(origins), only_files_(only_files) {}
 
 void Translator::take(std::string_view bytes, MonoMs /*now*/, Output& out) {
     std::string& packets = out.packets;
     input_.append(reads_ ? bytes : std::string_view());
     held_bytes_ += bytes.size();
-    while (reads_ && !input_.empty()) {
+    while (reads_ && !awaits_file_ && !input_.empty()) {
         if (!parser_) {
             // Some clients end a body with a line end («RFC 9112» §2.2).
             if (input_.erase(0, input_.find_first_not_of("\r\n")).empty()) {
@@ -70,8 +73,18 @@ void Translator::take(std::string_view bytes, MonoMs /*now*/, Output& out) {
         parser_.reset();
         held_bytes_ = input_.size();
     }
-    input_ = {};
-    held_bytes_ = 0;
+    reads_ = reads_ && input_.size() <= kBehindFileBytesMax;
+    input_.resize(reads_ ? input_.size() : 0);
+    held_bytes_ = input_.size();
+    if (file_) {
+        respond(out);
+    }
+}
+
+void Translator::on_file_sent(bool keeps_alive, MonoMs now, Output& out) {
+    awaits_file_ = false;
+    reads_ = reads_ && keeps_alive;
+    take({}, now, out);
 }
 
 // A proxy may send the requests of several devices over one connection.
@@ -96,6 +109,14 @@ tl::expected<void, Refusal> Translator::log_in(const io::HttpRequest& request,
 tl::expected<void, Refusal> Translator::translate(io::HttpRequest request, std::string& packets) {
     if (origins_ != nullptr && !io::is_from_allowed_page(request, *origins_)) {
         return tl::unexpected(Refusal{403, std::string(io::kOriginIsNotAllowed)});
+    }
+    if (auto file = file_request_of(request)) {
+        file_ = std::move(file);
+        awaits_file_ = true;
+        return {};
+    }
+    if (only_files_) {
+        return tl::unexpected(Refusal{404, "this port speaks MQTT, and HTTP only to send files"});
     }
     if (request.header("Content-Encoding") &&
         packets.size() > kUnpackedAtOnce * packet_bytes_max_) {
@@ -133,7 +154,7 @@ tl::expected<void, Refusal> Translator::translate(io::HttpRequest request, std::
 }
 
 void Translator::refuse(Refusal refusal, Output& out) {
-    if (std::exchange(reads_, false)) {
+    if (std::exchange(reads_, false) && !awaits_file_) {
         last_ = std::move(refusal);
         due_.emplace_back();
         respond(out);
@@ -180,6 +201,9 @@ void Translator::respond(Output& out) {
             fates.empty() ? response_to(last_) : response_to(fates, due.batch, due.only_reads),
             due.keep_alive, out);
     }
+    if (file_) {
+        out.file = std::exchange(file_, std::nullopt);
+    }
 }
 
 void Translator::end_with(const io::HttpResponse& response, Output& out) {
@@ -187,6 +211,8 @@ void Translator::end_with(const io::HttpResponse& response, Output& out) {
         append_response(response, false, out);
     }
     due_.clear();
+    file_.reset();
+    awaits_file_ = false;
     reads_ = false;
 }
 

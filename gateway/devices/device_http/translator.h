@@ -1,6 +1,7 @@
 // One HTTP connection of a device as an MQTT 5.0 client (docs/decisions/0054-http-for-devices.md).
 // Its first request becomes a CONNECT, each message a PUBLISH at QoS 1, and their answers become
-// the responses, in the order of the requests. Pure.
+// the responses, in the order of the requests. A request for a file needs no login, and is left to
+// the driver. Pure.
 #pragma once
 
 #include <cstddef>
@@ -25,15 +26,18 @@ public:
     static constexpr std::size_t kUnderWayMax = 16'384;
     using Output = translation::Output;
 
-    // `origins` outlives the translator, and null allows every web page.
-    explicit Translator(std::uint32_t packet_bytes_max, const io::WebOrigins* origins = nullptr);
+    // `origins` outlives the translator, and null allows every web page. `only_files` is for a
+    // listener whose devices speak MQTT.
+    explicit Translator(std::uint32_t packet_bytes_max, const io::WebOrigins* origins = nullptr,
+                        bool only_files = false);
 
     void take(std::string_view bytes, MonoMs now, Output& out) override;
     void answer(std::string_view packets, MonoMs now, Output& out) override;
     void refuse(Refusal refusal, Output& out) override;
     void end_input() override { reads_ = false; }
+    void on_file_sent(bool keeps_alive, MonoMs now, Output& out) override;
 
-    [[nodiscard]] bool is_over() const override { return !reads_ && due_.empty(); }
+    [[nodiscard]] bool is_over() const override { return !reads_ && due_.empty() && !awaits_file_; }
     [[nodiscard]] std::string_view fault() const override { return last_.why; }
     [[nodiscard]] std::size_t held_bytes() const override { return held_bytes_; }
 
@@ -62,6 +66,9 @@ private:
     std::uint64_t responded_ = 0;                         // messages before fates_
     std::optional<shadow::Answer> answer_;                // for the next PUBACK
     Refusal last_;
+    std::optional<translation::FileRequest> file_;  // until the responses before it are given
+    bool awaits_file_ = false;                      // from its request to on_file_sent()
+    bool only_files_;
     bool reads_ = true;
 };
 

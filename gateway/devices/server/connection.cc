@@ -7,6 +7,7 @@
 
 #include "core/base/check.h"
 #include "gateway/access/identity/refusal_log.h"
+#include "gateway/devices/device_http/requests.h"
 #include "gateway/devices/server/client_memory.h"
 #include "gateway/devices/server/device_scram.h"
 #include "gateway/devices/server/enrolment_door.h"
@@ -202,6 +203,12 @@ void Connection::note_end(history::Note note) {
         log_if_limited(note, shared_.options.auth.refusals.get(), shared_.loop.now_ms());
         return;
     }
+    const bool has_left = note.cause == Cause::kDisconnect || note.cause == Cause::kGaveUp ||
+                          note.cause == Cause::kStopping;
+    if (has_left && note.name.empty() &&
+        shared_.translators.use_of_files(nonce()) != FileServer::Use::kNone) {
+        return;  // It came for a file, and not to log in.
+    }
     std::string certificate;
     if (note.name.empty()) {
         certificate = channel_.certificate_name();
@@ -249,7 +256,9 @@ void Connection::abandon(session::End end) {
 }
 
 void Connection::on_left(transport::Leaving how) {
-    if (translates_ && how == transport::Leaving::kHalfClosed && !session_.half_open()) {
+    if (translates_ && how == transport::Leaving::kHalfClosed &&
+        (!session_.half_open() ||
+         shared_.translators.use_of_files(nonce()) == FileServer::Use::kNow)) {
         shared_.translators.end_input(channel_);
         shared_.host.perform(*this);
         shared_.host.release_if_done(*this);
@@ -272,6 +281,12 @@ void Connection::on_left(transport::Leaving how) {
 
 void Connection::on_bytes(std::string_view bytes) {
     shared_.memory.note(*this);
+    if (!translates_ && channel_.in<transport::stage::AwaitsConnect>() && kept_.empty() &&
+        !channel_.listener().options.websocket && shared_.translators.files() != nullptr &&
+        device_http::begins_file_request(bytes)) {
+        translates_ = true;
+        shared_.translators.add(channel_, kEarlySmall, 0);
+    }
     translates_ ? take_bytes(shared_.translators.take(channel_, bytes)) : take_bytes(bytes);
 }
 
@@ -470,6 +485,9 @@ bool Connection::enforce_output_limit() {
 
 void Connection::on_writable() {
     shared_.memory.note(*this);
+    if (FileServer* files = shared_.translators.files()) {
+        files->on_writable(nonce());
+    }
     if (session_.awaits_room()) {
         shared_.host.perform(*this);
     }

@@ -10,6 +10,8 @@ namespace causeway::net {
 namespace {
 
 constexpr io::TimerWheel::Options kTimers{250, 1024};
+// How often a connection that only downloads is looked at. Its FileServer ends it.
+constexpr MonoMs kWithoutLoginMs = 60'000;
 
 // Gives the core the commands in the effects. False: some set that they went to is full.
 bool submit(Connection& connection, Connection::Shared& shared, Submitter& submitter) {
@@ -311,7 +313,12 @@ void Connections::on_timer(std::uint64_t nonce) {
     connection->timer() = {};
     session::Session& session = connection->session();
     const MonoMs time = shared_.loop.now_ms();
-    if (connection->paused()) {
+    const FileServer::Use files = shared_.translators.use_of_files(nonce);
+    if (files != FileServer::Use::kNone && session.half_open()) {
+        connection->timer() = timers_.arm_after(kWithoutLoginMs, nonce);
+        return;
+    }
+    if (connection->paused() || files == FileServer::Use::kNow) {
         session.on_not_read(time);
     }
     if (connection->channel().standing() == transport::Standing::kQueued &&

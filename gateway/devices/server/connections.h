@@ -56,6 +56,7 @@ public:
     }
     [[nodiscard]] io::Loop& loop() const { return shared_.loop; }
     [[nodiscard]] Responders& responders() { return responders_; }
+    [[nodiscard]] Translators& translators() { return shared_.translators; }
     [[nodiscard]] const Roster& roster() const { return shared_.roster; }
     [[nodiscard]] history::History& past() { return shared_.history; }
     [[nodiscard]] ClientMemory& memory() const { return *memory_; }

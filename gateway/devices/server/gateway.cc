@@ -10,6 +10,8 @@
 #include "core/base/gather.h"
 #include "core/io/processors.h"
 #include "core/io/thread_name.h"
+#include "gateway/devices/server/downloads.h"
+#include "gateway/devices/server/retained_reads.h"
 
 namespace causeway::net {
 namespace {
@@ -63,7 +65,8 @@ void add(ShardStatus& sum, const ShardStatus& one) {
 }  // namespace
 
 Result<std::unique_ptr<Gateway>> Gateway::open(const GatewayOptions& options,
-                                               const Shard::MakeSubmitter& make_submitter) {
+                                               const Shard::MakeSubmitter& make_submitter,
+                                               const MakeFileReader& make_reader) {
     std::unique_ptr<Gateway> gateway(new Gateway);
     gateway->workers_ = std::make_unique<identity::SlowWorkers>(options.shard.auth.slow_threads,
                                                                 options.shard.auth.slow_queue_max);
@@ -106,13 +109,25 @@ Result<std::unique_ptr<Gateway>> Gateway::open(const GatewayOptions& options,
         gateway->sheddings_.emplace_back(shard->connections());
         gateway->shards_.push_back(std::move(shard));
     }
+    gateway->downloads_ = std::make_unique<downloads::NodeDownloads>(
+        options.downloads.cache_bytes_max, options.downloads.bytes_rate_max);
     for (auto& shard : gateway->shards_) {
         shard->attach(make_submitter);
+        gateway->responders_.push_back(std::make_unique<RetainedReads>(*shard));
+        if (make_reader) {
+            gateway->responders_.push_back(
+                std::make_unique<Downloads>(*shard, *gateway->downloads_, options.downloads,
+                                            make_reader(shard->loop(), *shard->guest().submitter)));
+        }
     }
     return gateway;
 }
 
+Gateway::Gateway() = default;
+
 Gateway::~Gateway() { stop(); }
+
+std::string Gateway::download_metrics() const { return downloads_->metrics(); }
 
 void Gateway::start() {
     for (auto& shard : shards_) {

@@ -8,6 +8,7 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <string>
 #include <thread>
 #include <vector>
 
@@ -19,13 +20,24 @@
 #include "gateway/devices/server/shedding.h"
 #include "gateway/devices/server/sys_topics.h"
 
+namespace causeway::downloads {
+struct NodeDownloads;
+}
+
+namespace causeway::files {
+class Reader;
+}
+
 namespace causeway::net {
 
 class Gateway {
 public:
-    // Effect: binds every listener. Errors: one line naming the address.
+    using MakeFileReader = std::function<std::unique_ptr<files::Reader>(io::Loop&, Submitter&)>;
+    // Effect: binds every listener. Without `make_reader` the gateway serves no files. Errors: one
+    // line naming the address.
     static Result<std::unique_ptr<Gateway>> open(const GatewayOptions& options,
-                                                 const Shard::MakeSubmitter& make_submitter);
+                                                 const Shard::MakeSubmitter& make_submitter,
+                                                 const MakeFileReader& make_reader = nullptr);
     ~Gateway();
     Gateway(const Gateway&) = delete;
     Gateway& operator=(const Gateway&) = delete;
@@ -37,6 +49,8 @@ public:
     // What owners hold at this node, and have used of their rates. Any thread.
     [[nodiscard]] identity::ProductCounts& counts() { return counts_; }
     [[nodiscard]] auth::RateBook& rates() { return rates_; }
+    // In the text format of Prometheus. Any thread.
+    [[nodiscard]] std::string download_metrics() const;
     void start();
     // Effect: new clients are refused, and those that are there stay. Any thread.
     void close_listeners();
@@ -64,7 +78,7 @@ public:
     void status(io::Loop& loop, absl::AnyInvocable<void(ShardStatus)> take);
 
 private:
-    Gateway() = default;
+    Gateway();
     // Runs `change` on each loop. No loop checks its connections again before all have done so,
     // since a client that it closes could otherwise get in again at another.
     void change_then_recheck(TrustChange kind, const std::function<void(Shard&)>& change);
@@ -75,7 +89,9 @@ private:
     DeviceRates rates_;
     std::shared_ptr<std::atomic<std::size_t>> queue_consumers_ =
         std::make_shared<std::atomic<std::size_t>>(0);
+    std::unique_ptr<downloads::NodeDownloads> downloads_;
     std::vector<std::unique_ptr<Shard>> shards_;
+    std::vector<std::unique_ptr<Responder>> responders_;  // of all shards, whose loops they use
     std::deque<Shedding> sheddings_;  // one for each shard
     std::atomic<std::size_t> shed_turn_{0};
     std::unique_ptr<identity::SlowWorkers>

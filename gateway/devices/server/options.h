@@ -24,6 +24,7 @@ struct DownloadOptions {
     std::uint64_t bytes_rate_max = 50'000'000;  // a second; 0: any
     std::uint64_t cache_bytes_max = 64U << 20U;
     std::uint32_t connections_max = 2'048;  // that get a file by HTTP at once
+    std::uint64_t stall_timeout_ms = 300'000;
 };
 
 struct ShardOptions {

@@ -31,7 +31,8 @@ void Translators::add(const transport::Channel& channel, std::uint32_t packet_by
     if (options.translated == "coap") {
         made = std::make_unique<coap::Translator>(packet_bytes_max, options.tls != nullptr, seed);
     } else {
-        made = std::make_unique<device_http::Translator>(packet_bytes_max, &options.origins);
+        made = std::make_unique<device_http::Translator>(packet_bytes_max, &options.origins,
+                                                         options.translated.empty());
     }
 }
 
@@ -59,6 +60,9 @@ void Translators::perform(transport::Channel& channel, Entry& entry, bool can_st
         }
     }
     output_.replies.clear();
+    if (auto file = std::exchange(output_.file, std::nullopt); file && files_ != nullptr) {
+        files_->on_file_request(channel.nonce(), std::move(*file));
+    }
     entry.packets += output_.packets;
     output_.packets.clear();
     arm(channel.nonce(), entry,
@@ -105,6 +109,12 @@ void Translators::keep_for(transport::Channel& channel, std::uint32_t seconds) {
     Entry& entry = all_.at(channel.nonce());
     entry.translator->keep_for(seconds);
     perform(channel, entry, false);
+}
+
+void Translators::on_file_sent(transport::Channel& channel, bool keeps_alive) {
+    Entry& entry = all_.at(channel.nonce());
+    entry.translator->on_file_sent(keeps_alive, loop_.now_ms(), output_);
+    perform(channel, entry, true);
 }
 
 void Translators::end_input(const transport::Channel& channel) {

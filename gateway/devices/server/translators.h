@@ -27,6 +27,21 @@ inline constexpr std::uint32_t kEarlySmall = 16U << 10;
 void set_protocol(std::string_view name, std::optional<bool> proves_addresses,
                   transport::ListenerOptions& options);
 
+// Writes the responses to requests for stored files, for which no session is needed.
+class FileServer {
+public:
+    enum class Use : std::uint8_t { kNone, kEarlier, kNow };
+
+    virtual ~FileServer() = default;
+    // It answers in a later step of the loop, and then calls Translators::on_file_sent().
+    virtual void on_file_request(std::uint64_t nonce, translation::FileRequest request) = 0;
+    // As io::StreamOwner::on_writable(), for any connection.
+    virtual void on_writable(std::uint64_t nonce) = 0;
+    // Whether the connection has asked for a file by HTTP. From then on the server limits how long
+    // it may stay without a login.
+    [[nodiscard]] virtual Use use_of(std::uint64_t nonce) const = 0;
+};
+
 class Translators {
 public:
     // How many clients that may leave silently (CoAP) one device may have on this loop.
@@ -35,6 +50,15 @@ public:
     // `due` is called with the nonce of a connection whose on_timer() is wanted.
     Translators(io::Loop& loop, absl::AnyInvocable<void(std::uint64_t nonce)> due);
 
+    // Call before the first connection. `files` must live while the loop runs.
+    void serve_files_by(FileServer& files) { files_ = &files; }
+    // Null: this loop serves no files.
+    [[nodiscard]] FileServer* files() const { return files_; }
+    [[nodiscard]] FileServer::Use use_of_files(std::uint64_t nonce) const {
+        return files_ == nullptr ? FileServer::Use::kNone : files_->use_of(nonce);
+    }
+
+    // On a listener for MQTT, the client may only ask for files.
     void add(const transport::Channel& channel, std::uint32_t packet_bytes_max, std::uint64_t seed);
     void remove(std::uint64_t nonce);
 
@@ -45,6 +69,8 @@ public:
     void answer(transport::Channel& channel, std::string_view packets);
     void on_proven(transport::Channel& channel);
     void keep_for(transport::Channel& channel, std::uint32_t seconds);
+    // The packets that follow from it are returned by the next on_timer().
+    void on_file_sent(transport::Channel& channel, bool keeps_alive);
     void end_input(const transport::Channel& channel);
     [[nodiscard]] std::size_t queued_bytes(const transport::Channel& channel) const;
     [[nodiscard]] std::size_t held_bytes(const transport::Channel& channel) const;
@@ -71,6 +97,7 @@ private:
     bool end_if_over(std::uint64_t nonce, session::Session& session, session::Effects& out);
 
     io::Loop& loop_;
+    FileServer* files_ = nullptr;
     io::LoopTimers timers_;
     absl::flat_hash_map<std::uint64_t, Entry> all_;
     translation::Output output_;

@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 
+#include "core/message/retained_query.h"
 #include "gateway/devices/session/context.h"
 
 namespace causeway::session {
@@ -43,7 +44,8 @@ void continue_authentication(Context& c, std::string_view data, Effects& out);
 // subscribe.cc: SUBSCRIBE and UNSUBSCRIBE.
 [[nodiscard]] inline bool is_served_by_driver(const Context& c, std::string_view topic,
                                               const Effects& out) {
-    return topic.contains('$') && out.local.has_topic && !c.peer.is_translated_to_mqtt &&
+    return topic.contains('$') && out.local.has_topic &&
+           (!c.peer.is_translated_to_mqtt || topic == kRetainedRequestTopic) &&
            out.local.has_topic(c.connection_nonce, topic);
 }
 void on_subscribe(Context& c, const mqtt::Subscribe& packet, Effects& out);

@@ -48,6 +48,16 @@ bool read_option(std::string_view option, Message& message);
 // A PUBLISH at QoS 1, with views into `message`.
 [[nodiscard]] mqtt::Publish publish_of(const Message& message, std::uint16_t packet_id);
 
+// A GET or HEAD of a stored file. A header that it lacks is empty.
+struct FileRequest {
+    std::string path{};
+    std::string range{};
+    std::string if_range{};
+    std::string if_none_match{};
+    bool is_head = false;
+    bool keeps_alive = false;
+};
+
 // What became of a message.
 struct Fate {
     mqtt::ReasonCode code{};

@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -18,6 +19,9 @@ namespace causeway::translation {
 struct Output {
     std::string packets;               // whole ones, for the session
     std::vector<std::string> replies;  // for the client; over UDP each is a datagram
+    // The driver writes its response behind `replies`, and then calls on_file_sent(). Until then
+    // the translator has nothing for the client.
+    std::optional<FileRequest> file{};
 };
 
 class Translator {
@@ -36,6 +40,8 @@ public:
     virtual void on_proven(MonoMs /*now*/) {}
     // How long the client's product lets it be silent; 0: the product does not say.
     virtual void keep_for(std::uint32_t /*seconds*/) {}
+    // The response to Output::file has been sent. Unless `keeps_alive`, it was the last one.
+    virtual void on_file_sent(bool /*keeps_alive*/, MonoMs /*now*/, Output& /*out*/) {}
     virtual void on_timer(MonoMs /*now*/, Output& /*out*/) {}
     // When on_timer() is wanted; 0: never.
     [[nodiscard]] virtual MonoMs deadline() const { return 0; }

@@ -33,6 +33,9 @@ std::string read_downloads(const Json& json, net::DownloadOptions& out) {
     section.number("connections_max", out.connections_max, 1, 1'000'000,
                    "How many connections get a file by HTTP at once. Each holds up to 128 KiB "
                    "while its device is slow. Further requests get 503 with `Retry-After`.");
+    section.seconds("stall_timeout_s", out.stall_timeout_ms, 1, 86'400,
+                    "An HTTP connection is closed when it has taken less than about 128 KiB of "
+                    "its file in this time. The device can go on with a range.");
     return section.done();
 }
 

@@ -32,6 +32,7 @@
 #include "gateway/admin/tracing/tracing.h"
 #include "gateway/devices/server/gateway.h"
 #include "gateway/program/serve/alarm_setup.h"
+#include "gateway/program/serve/file_reader.h"
 #include "gateway/program/serve/api/api_server.h"
 #include "gateway/program/serve/access/auth_setup.h"
 #include "gateway/program/serve/files/config_watch.h"
@@ -409,9 +410,8 @@ Result<> Hub::open_gateway() {
         spdlog::warn("{}", line);
     }
     options.listeners = listener_options(config_, tls_);
-    auto gateway = net::Gateway::open(options, [this](io::Loop& loop, SubmitterEvents& events) {
-        return node_->link(loop, events);
-    });
+    const auto link = [this](io::Loop& loop, auto& events) { return node_->link(loop, events); };
+    auto gateway = net::Gateway::open(options, link, make_file_reader);
     if (!gateway) {
         return tl::unexpected(gateway.error());
     }
@@ -494,7 +494,7 @@ std::string Hub::more_metrics() {
            tracing_->metrics() + alarms_->metrics() + process_metrics(config_.node.data_dir) +
            (sealing_ ? sealing_->metrics() : "") + (kafka_ ? kafka_->metrics() : "") +
            api_->stream_watch().metrics() + campus_->metrics() + sinks_.metrics() +
-           upkeep_.metrics();
+           upkeep_.metrics() + gateway_->download_metrics();
 }
 
 std::vector<Standing> Hub::standings() const {

@@ -1,0 +1,2 @@
+causeway_test(gateway_downloads_test SOURCES node_downloads_test.cc DEPS gateway_downloads)
+causeway_fuzz(download_requests SOURCE requests_fuzz.cc DEPS gateway_downloads)
