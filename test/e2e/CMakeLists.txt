@@ -174,9 +174,12 @@ causeway_needed_by(faults causeway_next)
 
 causeway_e2e(device_http_first quick 6 2 THREADS SCRIPT device_http test_a_connection_is_a_client_like_any_other)
 causeway_e2e(device_http clients 60 3)
+causeway_e2e(downloads_first quick 4 2 THREADS SCRIPT downloads test_a_file_comes_by_https_and_in_blocks_from_the_mqtt_port)
+causeway_e2e(downloads clients 60 2 THREADS)
+causeway_e2e(rollout load 90 8)
 causeway_e2e(coap_first quick 5 2 THREADS SCRIPT coap test_libcoap_with_a_key)
 causeway_e2e(coap clients 40 3 test_libcoap_in_the_other_ways test_aiocoap test_go_coap test_a_shadow_and_a_command_by_http
-             test_logins_in_the_query test_who_gets_in_and_what_the_operator_sees)
+             test_logins_in_the_query test_who_gets_in_and_what_the_operator_sees test_a_plain_get_reads_the_retained_message)
 causeway_e2e(coap_input clients 30 2 SCRIPT coap test_datagrams_of_dtls_are_lost_and_doubled
              test_an_unproven_address_gets_no_state_and_few_bytes test_bad_requests_are_refused_and_repeats_are_known
              test_limits_of_a_client_and_of_a_device)
