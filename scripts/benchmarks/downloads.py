@@ -8,7 +8,6 @@ that of the whole process, in the program and in the kernel.
 """
 import argparse
 import contextlib
-import json
 import os
 import shutil
 import socket

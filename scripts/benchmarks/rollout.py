@@ -156,7 +156,8 @@ def measure(options: argparse.Namespace, folder: Path) -> Json:
         cluster.heal(PATIENCE_S)
         with (clients(cluster, "devices", options.devices, cluster.nodes) as devices,
               clients(cluster, "publishers", PUBLISHERS, cluster.nodes[1:]) as publishers):
-            return {"devices": options.devices, "bytes": options.bytes} | roll_out(options, cluster, devices, publishers)
+            sizes = {"devices": options.devices, "bytes": options.bytes}
+            return sizes | roll_out(options, cluster, devices, publishers)
 
 
 def run(options: argparse.Namespace, folder: Path) -> None:

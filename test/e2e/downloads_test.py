@@ -219,7 +219,7 @@ def test_who_is_refused_by_https():
         hub.await_logged("its download is refused with 403")
 
         act(hub, "d1", "disable")
-        wait_until("a disabled device is refused", lambda: refusal(hub, url) == (403, "the device is disabled or deleted"))
+        wait_until("it is refused", lambda: refusal(hub, url) == (403, "the device is disabled or deleted"))
         act(hub, "d1", "enable")
         wait_until("it is served again", lambda: curl(hub, url)[0] == 200)
         causeway(hub, "device", "cancel", "thermo/d1", command)
@@ -232,9 +232,9 @@ def test_who_is_refused_by_https():
         wait_until("the job's end ends its URLs", lambda: refusal(hub, other_url)[0] == 410)
 
         start_job(hub, "--expiry", "3", name="brief")
-        (brief,) = wait_until("the command", lambda: [one for one in hub.read("/v1/devices/thermo/d1/commands")["commands"]
-                                                      if one["id"] != command])
-        url = hub.read(f"/v1/devices/thermo/d1/commands/{brief['id']}")["payload"]["url"]
+        path = "/v1/devices/thermo/d1/commands"
+        (brief,) = wait_until("its command", lambda: {one["id"] for one in hub.read(path)["commands"]} - {command})
+        url = hub.read(f"{path}/{brief}")["payload"]["url"]
         wait_until("the URL expires", lambda: refusal(hub, url)[0] != 200, PATIENCE_S, 0.5)
         assert_refused(refusal(hub, url), 410, "expired")
 
@@ -283,7 +283,8 @@ def test_the_file_streams_of_aws():
                 for number, block in zip(numbers, answers("get", request, "data", len(numbers))):
                     content = CONTENT[number * request["l"]:][:request["l"]]
                     assert bytes_of(block.pop("p")) == content, (form, number)
-                    assert block == {"f": 0, "i": number, "l": len(content)} | {k: request[k] for k in "c" if k in request}
+                    assert block.pop("c", None) == request.get("c")
+                    assert block == {"f": 0, "i": number, "l": len(content)}
 
             assert answers("describe", {"c": "t"}, "description") == [
                 {"c": "t", "s": 1, "d": "fw.bin", "r": [{"f": 0, "z": len(CONTENT)}]}]
@@ -294,7 +295,7 @@ def test_the_file_streams_of_aws():
                           20, 21, 24, 43)
             if form == "cbor":  # as AWS's C library asks
                 assert_blocks({"c": "rdy", "f": 0, "l": 256, "o": 7, "b": b"MQ==", "n": 2}, 7, 8)
-            for request, code in [({"f": 0, "l": 255}, "BlockSizeOutOfBounds"), ({"f": 1, "l": 256}, "ResourceNotFound"),
+            for request, code in [({"l": 255}, "BlockSizeOutOfBounds"), ({"f": 1, "l": 256}, "ResourceNotFound"),
                                   ({"s": 2, "f": 0, "l": 256}, "VersionMismatch"), ({"f": 0}, "InvalidRequest"),
                                   ({"f": 0, "l": 256, "o": 3000}, "OffsetOutOfBounds")]:
                 (answer,) = answers("get", request | {"c": "t"}, "rejected")

@@ -312,7 +312,7 @@ std::uint64_t Downloads::step(Client& client, BlockOrder& order) {
     const auto make_claim = [&] { return DownloadChecks::Claim{request.device, request.command}; };
     if (request.refusal) {
         client.refusal = request.refusal;
-    } else if (device_of(*client.connection) != request.device) {
+    } else if (!client.connection->session().devices().speaks_for(request.device)) {
         client.refusal = {403, "this connection does not speak for the device in the topic"};
     }
     if (!client.refusal && !is_granted(client, request.topics, make_claim)) {
