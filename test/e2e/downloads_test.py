@@ -18,6 +18,7 @@ import urllib.parse
 import cbor2
 
 import auth_clients as auth
+import sub_device_rig
 from auth_test import SECRET, act, put_device, put_product
 from client import V3, V5, Client
 from hub import Hub, wait_until
@@ -262,6 +263,23 @@ def test_blocks_and_who_is_refused_by_mqtt():
         device.publish(f"thermo/d1/$commands/{command}/succeeded", "")
         device.disconnect()
         assert_refused(Device(hub).refusal(command, {}), 410, "has ended")
+
+
+def test_a_gateway_downloads_for_the_sub_devices_that_it_has_declared():
+    with sub_device_rig.site(PROGRAM) as hub:
+        (hub.folder / "fw.bin").write_bytes(CONTENT)
+        causeway(hub, "job", "start", "fw", "--product", "meter", "--file", hub.folder / "fw.bin")
+        gateway = sub_device_rig.Gateway(hub)
+        assert gateway.declare("online", "meter/m1") == {}
+        assert gateway.listen("meter/m1/$commands/+/request") == [1]
+        wait_until("the command", lambda: gateway.messages, PATIENCE_S)
+        command = json.loads(gateway.messages.pop().payload)["id"]
+        for key in ("meter/m1", "meter/m2"):
+            gateway.publish(f"{key}/$files/{command}/get", '{"offset": 5, "size": 9}')
+        wait_until("both answers", lambda: len(gateway.messages) == 2, PATIENCE_S)
+        block, refused = gateway.messages
+        assert (block.topic, block.payload) == (f"meter/m1/$files/{command}/data/5", CONTENT[5:14])
+        assert (refused.topic, json.loads(refused.payload)["code"]) == (f"meter/m2/$files/{command}/rejected", 403)
 
 
 def test_the_file_streams_of_aws():
