@@ -78,6 +78,8 @@ struct SessionView {
     std::optional<MessageView> will{};
     std::vector<SubscriptionView> subscriptions{};
     std::vector<MessageView> inbox{};
+    // The key of the device or user that an offline session belongs to, from level 22 on.
+    std::string device{};
 };
 
 struct View {

@@ -36,9 +36,11 @@ void fields(auto& a, flat::Is<SubscriptionView> auto& v) {
 
 void fields(auto& a, flat::Is<SessionView> auto& v) {
     bool has_will = v.will.has_value();
+    bool has_device = !v.device.empty();
     a.string("client id", v.client_id);
     a.varint("id", v.id);
-    a.packed(flat::bits<0x01>("connected", v.connected), flat::bits<0x02>("has will", has_will));
+    a.packed(flat::bits<0x01>("connected", v.connected), flat::bits<0x02>("has will", has_will),
+             flat::bits<0x04>("has device, from level 22", has_device));
     a.varint("expiry in s", v.expiry_s);
     a.varint("expires at", v.expires_at);
     a.varint("receive maximum", v.receive_maximum);
@@ -54,6 +56,7 @@ void fields(auto& a, flat::Is<SessionView> auto& v) {
     a.optional("has will", has_will, v.will);
     a.list("subscriptions", v.subscriptions, flat::kAnyCount);
     a.list("inbox", v.inbox, kPageMax);
+    a.when("has device", has_device, [&] { a.string("device", v.device); });
 }
 
 void fields(auto& a, flat::Is<View> auto& v) {

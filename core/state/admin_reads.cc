@@ -154,6 +154,10 @@ session_admin::SessionView AdminCommands::session_summary_view(const Session& se
         view.in_flight = sent_count(session);
         view.dropped = inbox->dropped;
     }
+    if (!view.connected && !context_.below_level_22()) {
+        const auto opener = session_parts_.users.device_row_of(session);
+        view.device = opener ? opener->device : session_parts_.users.user_of(session);
+    }
     return view;
 }
 

@@ -9,6 +9,7 @@ TOKENS: list[tuple[Json, int]] = [  # with the status that each gets for the lis
     ({"role": "read-only", "expires_in_s": YEAR_S}, 200),
     ({"role": "operator", "areas": ["rules", "bans"]}, 200),
     ({"role": "app", "queues": ["wait*"], "topics": ["to/+"]}, 403)]
+SCOPED: tuple[Json, int] = {"role": "operator", "scope": {"products": ["meter"], "tag": "customer=acme"}}, 200
 
 
 class Bearer(Api):
@@ -29,7 +30,8 @@ def sets_of(cluster: Json) -> list[Json]:
 
 def fill(hub: Deployment) -> Json:
     # Made at each node in turn, so that each has records in its audit log.
-    bearers = [[hub.ask("POST", "tokens", body, hub.next_node())["token"], status] for body, status in TOKENS]
+    bearers = [[hub.ask("POST", "tokens", body, hub.next_node())["token"], status]
+               for body, status in TOKENS + [SCOPED] * (hub.level >= 22)]
     revoked = hub.ask("POST", "tokens", {"role": "admin"})
     hub.ask("DELETE", f"tokens/{revoked['id']}")
     cluster = hub.ask("GET", "cluster")

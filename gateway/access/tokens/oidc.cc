@@ -5,6 +5,7 @@
 #include <optional>
 #include <vector>
 
+#include <absl/strings/str_replace.h>
 #include <nlohmann/json.hpp>
 
 #include "core/base/digits.h"
@@ -83,11 +84,12 @@ bool has_value(const Claims& claim, const std::string& wanted, bool of_scopes) {
 }
 
 // The highest that the claims give.
-std::optional<Role> role_in(const Claims& claims, const OidcPolicy& policy) {
+std::optional<Role> role_in(const Claims& claims, const OidcPolicy& policy,
+                            const std::map<std::string, Role>& roles) {
     const Claims* claim = proven_claim(claims, policy.role_claim);
     const bool of_scopes = policy.role_claim == "scope" || policy.role_claim == "scp";
     std::optional<Role> highest;
-    for (const auto& [value, role] : policy.roles) {
+    for (const auto& [value, role] : roles) {
         if (claim != nullptr && has_value(*claim, value, of_scopes)) {
             highest = std::max(highest.value_or(role), role);
         }
@@ -135,6 +137,44 @@ std::string name_in(const Sources& sources, const OidcPolicy& policy) {
     return auth::text_of(*sources.front(), "sub");
 }
 
+// Some providers send every attribute as a list.
+std::string scope_value_in(const Claims& claim) {
+    const Claims& one = claim.is_array() && claim.size() == 1 ? claim.front() : claim;
+    if (one.is_number_unsigned()) {
+        return one.dump();
+    }
+    return one.is_string() ? one.get<std::string>() : "";
+}
+
+Vouched held_to_scope(const Principal& person, Role role, const Sources& sources,
+                      const ScopedRoles& scoped) {
+    const Claims* claim = nullptr;
+    for (const Claims* claims : sources) {
+        claim = claim != nullptr ? claim : proven_claim(*claims, scoped.claim);
+    }
+    const std::string no_scope = person.id + " has no scope here: the claim " + scoped.claim;
+    if (claim == nullptr) {
+        return tl::unexpected(
+            OidcRefusal{403, no_scope + " is missing, so have the provider send it", person.id});
+    }
+    const auto rights = scoped.rights_for(role, scope_value_in(*claim));
+    if (!rights) {
+        return tl::unexpected(OidcRefusal{
+            403, no_scope + " has " + auth::shown_claim(claim) + "; " + rights.error().message,
+            person.id});
+    }
+    Principal who = principal_of(*rights);
+    who.id = person.id;
+    who.ends_s = person.ends_s;
+    return who;
+}
+
+// The lists in which kClaimVariable may stand.
+auto lists_of(auto& rights) {
+    return std::array{&rights.scope.products, &rights.queues,       &rights.topics,
+                      &rights.subscribe,      &rights.streams.read, &rights.streams.groups};
+}
+
 Vouched operator_of(const Sources& sources, std::uint64_t ends_s, const OidcPolicy& policy) {
     const std::string name = name_in(sources, policy);
     const auto is_control = [](char c) { return static_cast<unsigned char>(c) < ' ' || c == 0x7F; };
@@ -147,8 +187,14 @@ Vouched operator_of(const Sources& sources, std::uint64_t ends_s, const OidcPoli
     Principal who;
     who.id = "oidc:" + name;
     who.ends_s = ends_s;
+    // A scope goes first, because a provider may give everybody one of the other roles.
     for (const Claims* claims : sources) {
-        if (const auto role = role_in(*claims, policy)) {
+        if (const auto role = role_in(*claims, policy, policy.scoped.roles)) {
+            return held_to_scope(who, *role, sources, policy.scoped);
+        }
+    }
+    for (const Claims* claims : sources) {
+        if (const auto role = role_in(*claims, policy, policy.roles)) {
             who.role = *role;
             return who;
         }
@@ -167,6 +213,44 @@ std::string derived(std::string_view secret, std::string_view purpose) {
 }
 
 }  // namespace
+
+Result<Token> ScopedRoles::rights_for(Role role, std::string_view value) const {
+    if (!is_scope_value(value)) {
+        return fail("it must be one value of 1 to 40 of A-Z a-z 0-9 _ -");
+    }
+    const auto fill = [value](std::string& text) {
+        absl::StrReplaceAll({{std::string(kClaimVariable), std::string(value)}}, &text);
+    };
+    Token token = rights;
+    token.role = role;
+    for (std::vector<std::string>* list : lists_of(token)) {
+        std::ranges::for_each(*list, fill);
+    }
+    fill(token.scope.value);
+    std::ranges::sort(token.scope.products);
+    if (role == Role::kReadOnly) {
+        token.topics.clear();
+    }
+    const std::string wrong =
+        token.scope.fault().empty() ? check_rights(token) : token.scope.fault();
+    return wrong.empty() ? Result<Token>(std::move(token)) : fail(wrong);
+}
+
+std::string ScopedRoles::fault() const {
+    // With "${claim}-*", the customer acme would read what is meant for acme-east.
+    for (const std::vector<std::string>* list : lists_of(rights)) {
+        for (const std::string& pattern : *list) {
+            const std::size_t at = pattern.rfind(kClaimVariable);
+            if (at != std::string::npos && pattern.ends_with('*') &&
+                pattern.find_first_of(".:/", at) == std::string::npos) {
+                return pattern + " would also fit the names of other customers: put a dot behind " +
+                       std::string(kClaimVariable);
+            }
+        }
+    }
+    const auto tried = rights_for(Role::kOperator, "x");
+    return tried ? "" : tried.error().message;
+}
 
 Vouched bearer_of(std::string_view token, const auth::Jwks* keys, const OidcPolicy& policy,
                   std::uint64_t now_s) {

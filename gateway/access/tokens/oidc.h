@@ -15,6 +15,21 @@
 
 namespace causeway::access {
 
+inline constexpr std::string_view kClaimVariable = "${claim}";
+
+// The people who are held to a scope. Their roles have values of their own, so that somebody whose
+// claim is missing, or who comes to a node that lacks this section, has no role at all.
+struct ScopedRoles {
+    std::map<std::string, Role> roles{};  // by the values of role_claim
+    std::string claim{};
+    Token rights{};  // its scope and lists, in which kClaimVariable may stand
+
+    // The rights of somebody with this role, whose claim has this value.
+    [[nodiscard]] Result<Token> rights_for(Role role, std::string_view value) const;
+    // One line that says what is wrong with `rights`, or nothing.
+    [[nodiscard]] std::string fault() const;
+};
+
 struct OidcPolicy {
     std::string issuer{};  // empty: there is no provider
     std::string client_id{};
@@ -26,6 +41,7 @@ struct OidcPolicy {
     std::string role_claim = "roles";
     std::map<std::string, Role> roles{};  // by the values of role_claim
     std::uint64_t sign_in_s = kSignInS;
+    ScopedRoles scoped{};
 };
 
 struct OidcRefusal {

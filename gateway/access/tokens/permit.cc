@@ -2,18 +2,12 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
 #include "core/message/topic.h"
 
 namespace causeway::access {
 namespace {
-
-bool names(const std::vector<std::string>& patterns, std::string_view queue) {
-    return std::any_of(patterns.begin(), patterns.end(), [queue](std::string_view pattern) {
-        return pattern.ends_with('*') ? queue.starts_with(pattern.substr(0, pattern.size() - 1))
-                                      : pattern == queue;
-    });
-}
 
 // Whether the token's areas leave room for it. Reading is in no area.
 bool in_areas(const Principal& who, const RequestNeed& need) {
@@ -32,14 +26,39 @@ bool operates_devices(const Principal& who) {
 }  // namespace
 
 Principal principal_of(const Token& token) {
-    return {token.user.empty() ? "token:" + token.id : "oidc:" + token.user, token.role, token.queues, token.topics,
-            token.areas, token.subscribe, token.streams, token.devices, token.id};
+    Principal who{token.user.empty() ? "token:" + token.id : "oidc:" + token.user, token.role, token.queues, token.topics,
+                  token.areas, token.subscribe, token.streams, token.devices, token.id};
+    if (!token.scope.empty()) {
+        who.scope = token.scope;
+        who.role_in_scope = std::exchange(who.role, Role::kApp);
+    }
+    return who;
+}
+
+Token token_like(const Principal& who) {
+    Token token;
+    token.role = who.own_role();
+    token.queues = who.queues;
+    token.topics = who.topics;
+    token.areas = who.areas;
+    token.subscribe = who.subscribe;
+    token.streams = who.streams;
+    token.devices = who.devices;
+    token.scope = who.scope;
+    return token;
 }
 
 std::string_view name(Need need) {
     constexpr std::array<std::string_view, 9> kNames = {
         "none", "known", "queue", "stream", "publish", "device", "read", "operate", "admin"};
     return kNames.at(static_cast<std::size_t>(need));
+}
+
+bool names(const std::vector<std::string>& patterns, std::string_view name) {
+    return std::any_of(patterns.begin(), patterns.end(), [name](std::string_view pattern) {
+        return pattern.ends_with('*') ? name.starts_with(pattern.substr(0, pattern.size() - 1))
+                                      : pattern == name;
+    });
 }
 
 bool may(const Principal& who, const RequestNeed& need) {

@@ -12,7 +12,11 @@
 //   cluster, tokens                    –          –          –         yes
 //   audit log                          yes        –          yes       yes
 //
-// A token of an operator or admin that names areas changes nothing outside them. Pure; any thread.
+// A token of an operator or admin that names areas changes nothing outside them.
+//
+// A caller with a scope counts as an app, whatever its role. So code that knows nothing of scopes
+// gives it only what its lists name. gateway/admin/scopes lends it its role for one request, on the
+// routes where it applies the scope. Pure; any thread.
 #pragma once
 
 #include <cstdint>
@@ -39,8 +43,15 @@ struct Principal {
     DeviceRights devices{};
     std::string token{};       // the id of the token that these rights last with; empty: none
     std::uint64_t ends_s = 0;  // of an issuer's token
+    Scope scope{};
+    Role role_in_scope = Role::kApp;
+
+    // The role that the caller was given.
+    [[nodiscard]] Role own_role() const { return scope.empty() ? role : role_in_scope; }
 };
 [[nodiscard]] Principal principal_of(const Token& token);
+// A token that has the caller's role, scope and lists, and nothing else yet.
+[[nodiscard]] Token token_like(const Principal& who);
 
 enum class Need : std::uint8_t {
     kNothing,  // health, and the console's page
@@ -60,6 +71,9 @@ struct RequestNeed {
     std::string_view queue;      // of the path
     std::optional<Area> area{};  // none: only for who is not held to any
 };
+
+// Whether a list of names, each of which may end in "*", has this one.
+[[nodiscard]] bool names(const std::vector<std::string>& patterns, std::string_view name);
 
 [[nodiscard]] bool may(const Principal& who, const RequestNeed& need);
 // Rule files may hold secrets that stand in them as text: only who may write them reads them.

@@ -18,6 +18,7 @@ namespace {
 using Json = nlohmann::json;
 
 constexpr std::string_view kPrefix = "cw_";
+constexpr std::string_view kScopedRole = "scoped-";
 constexpr std::size_t kHashDigits = 64;
 constexpr std::array<std::pair<Area, std::string_view>, 8> kAreas = {{
     {Area::kRules, "rules"},
@@ -93,6 +94,34 @@ bool read_areas(const Json& json, std::vector<Area>& out) {
     return !json.contains("areas") || !out.empty();
 }
 
+// Returns what is wrong. A scope that is misspelled must not pass for none, or for a wider one.
+std::string read_scope(const Json& json, Scope& out) {
+    constexpr std::size_t kTagBytesMax = 256;
+    std::vector<std::string> products;
+    std::string tag;
+    if (!json.is_object() || !read_names(json, "products", products) ||
+        !read_text(json, "tag", kTagBytesMax, tag) || json.size() > (tag.empty() ? 1U : 2U)) {
+        return R"(scope: must be like {"products": ["charger"], "tag": "customer=acme"})";
+    }
+    out = Scope::of(std::move(products), tag);
+    const std::string fault = out.fault();
+    return fault.empty() ? "" : "scope." + fault;
+}
+
+std::string check_scoped_rights(const Token& token) {
+    if (token.role == Role::kAdmin || !token.areas.empty()) {
+        return "a scope is for the roles read-only, app and operator, and goes with no areas";
+    }
+    if (!token.streams.write.empty()) {
+        return "write_streams: a token with a scope only reads streams";
+    }
+    return token.role == Role::kReadOnly && !token.topics.empty()
+               ? "topics: the role read-only does not publish"
+               : "";
+}
+
+bool has_lists(const Token& token) { return token.role == Role::kApp || !token.scope.empty(); }
+
 bool is_queue_pattern(std::string_view pattern) {
     if (pattern == "*") {
         return true;
@@ -116,7 +145,7 @@ bool is_group_pattern(std::string_view pattern) {
 
 std::string check_stream_rights(const Token& token) {
     const StreamRights& rights = token.streams;
-    if (token.role != Role::kApp && !rights.empty()) {
+    if (!has_lists(token) && !rights.empty()) {
         return "read_streams, write_streams and groups are for the role app";
     }
     if (!std::all_of(rights.read.begin(), rights.read.end(), is_stream_pattern)) {
@@ -195,14 +224,17 @@ std::optional<Area> parse_area(std::string_view text) {
     return std::nullopt;
 }
 
-std::string check_scopes(const Token& token) {
+std::string check_rights(const Token& token) {
+    if (std::string wrong = token.scope.empty() ? "" : check_scoped_rights(token); !wrong.empty()) {
+        return wrong;
+    }
     if (token.role < Role::kOperator && !token.areas.empty()) {
         return "areas are for the roles operator and admin";
     }
-    if (token.role != Role::kApp && !(token.queues.empty() && token.topics.empty())) {
+    if (!has_lists(token) && !(token.queues.empty() && token.topics.empty())) {
         return "queues and topics are for the role app";
     }
-    if (token.role != Role::kApp && !token.subscribe.empty()) {
+    if (!has_lists(token) && !token.subscribe.empty()) {
         return "subscribe is for the role app";
     }
     if (token.role == Role::kApp && token.queues.empty() && token.topics.empty() &&
@@ -253,12 +285,18 @@ Result<Token> parse_token(std::string_view text) {
         read_names(json, "call_devices", token.devices.call) &&
         read_text(json, "user", kUserNameBytesMax, token.user) &&
         read_text(json, "sqs_secret", kShort, token.sqs_secret);
+    if (const auto scope = json.find("scope"); scope != json.end()) {
+        if (const std::string wrong = read_scope(*scope, token.scope); !wrong.empty()) {
+            return fail(wrong);
+        }
+        role.erase(0, role.starts_with(kScopedRole) ? kScopedRole.size() : 0);
+    }
     const auto parsed = parse_role(role);
     if (!sound || !parsed) {
         return fail("not a token's document");
     }
     token.role = *parsed;
-    if (const std::string wrong = check_scopes(token); !wrong.empty()) {
+    if (const std::string wrong = check_rights(token); !wrong.empty()) {
         return fail(wrong);
     }
     return token;
@@ -289,6 +327,13 @@ std::string to_json(const Token& token, bool hash) {
     }
     for (const Area area : token.areas) {
         json["areas"].push_back(name(area));
+    }
+    if (const Scope& scope = token.scope; !scope.empty()) {
+        json["role"] = std::string(hash ? kScopedRole : "").append(name(token.role));
+        json["scope"]["products"] = scope.products;
+        if (!scope.tag.empty()) {
+            json["scope"]["tag"] = scope.tag + "=" + scope.value;
+        }
     }
     if (hash) {
         json["sha256"] = token.sha256;

@@ -14,6 +14,7 @@
 #include <absl/container/flat_hash_map.h>
 
 #include "core/base/result.h"
+#include "gateway/access/tokens/scope.h"
 
 namespace causeway::access {
 
@@ -88,16 +89,20 @@ struct Token {
     DeviceRights devices{};
     // The operator for whom a sign-in by OpenID Connect has made it.
     std::string user{};
+    // With a scope, any role but admin has the lists of an app for what it reads.
+    Scope scope{};
 
     friend bool operator==(const Token&, const Token&) = default;
 };
 
 // Effect: reads and checks a token's document. The error is one line and holds no secret.
 Result<Token> parse_token(std::string_view json);
-// `hash`: with the SHA-256 and the secret for SQS, as the document has it; without, for people.
+// `hash`: with the SHA-256 and the secret for SQS, as the document has it; without, for people. The
+// document of a token with a scope has a role that earlier releases refuse, since they would
+// overlook the scope.
 [[nodiscard]] std::string to_json(const Token& token, bool hash);
 // One line that says what is wrong with the lists, or nothing.
-[[nodiscard]] std::string check_scopes(const Token& token);
+[[nodiscard]] std::string check_rights(const Token& token);
 
 // "cw_ID_SECRET", the secret in base64url. Preconditions: the sizes above.
 [[nodiscard]] std::string token_text(std::string_view id, std::string_view secret);

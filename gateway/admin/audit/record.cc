@@ -44,6 +44,9 @@ std::string append_line(const Event& event, std::uint64_t at_ms, std::string_vie
     json["at_ms"] = at_ms;
     json["node"] = node;
     json["who"] = cut(event.who);
+    if (!event.scope.empty()) {
+        json["scope"] = cut(event.scope);
+    }
     json["from"] = cut(event.from);
     json["action"] = cut(event.action);
     if (event.status) {

@@ -38,6 +38,7 @@ struct Event {
     std::optional<int> status;  // what was answered; none: it is about to be done
     std::uint64_t of = 0;       // of a result: the record that announced it
     std::vector<std::pair<std::string, std::string>> details;
+    std::string scope{};  // access::Scope::text() of who asked
 };
 
 // "0" × 64: before the first record.

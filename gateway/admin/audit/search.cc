@@ -62,8 +62,8 @@ bool may_match(std::string_view line, const Filter& filter) {
         std::from_chars(line.data() + at + kTime.size(), line.data() + line.size(), at_ms);
     }
     return at_ms >= filter.since_ms && at_ms <= filter.until_ms &&
-           (filter.rule.empty() || holds(line, "\"rules_")) && may_hold(line, filter.who) &&
-           may_hold(line, filter.text);
+           (filter.rule.empty() || holds(line, "\"rules_")) && holds(line, filter.scope) &&
+           may_hold(line, filter.who) && may_hold(line, filter.text);
 }
 
 std::string text_at(const Json& object, const char* key) {
@@ -77,7 +77,8 @@ bool matches(std::string_view line, const Filter& filter) {
     const auto names_caller = [&who](const Wanted& wanted) {
         return holds(case_folded(who), wanted.folded) || wanted.callers.contains(who);
     };
-    if (!record.contains(filter.announcements ? "seq" : "status") || !names_caller(filter.who)) {
+    if (!record.contains(filter.announcements ? "seq" : "status") || !names_caller(filter.who) ||
+        (!filter.scope.empty() && text_at(record, "scope") != filter.scope)) {
         return false;
     }
     const Json details = record.value("details", Json::object());

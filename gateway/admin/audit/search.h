@@ -30,6 +30,7 @@ struct Filter {
     std::uint64_t since_ms = 0;
     std::uint64_t until_ms = ~std::uint64_t{0};
     bool announcements = false;  // also matches announcements
+    std::string scope{};         // the record's "scope"; empty: any
 };
 
 // Between two records: the number of a file and an offset in it. 0 is before the oldest record.

@@ -13,6 +13,8 @@ Tells the caller who it is, and what it may do.
 Answer:
 - `who`, `by`, `role`: The caller's name as in the audit log, what it has identified itself by, and
   its role.
+- `scope`: It is `null`, or has the `products`, perhaps the `tag`, and the `name_prefix` of the
+  caller's scope. See docs/operate/scopes.md.
 - `may`: What the caller is allowed to do. The answer also has the token's `areas`, `queues`,
   `topics`, `subscribe`, `read_streams`, `write_streams` and `groups`.
 - `node`, `expires_ms`: The node that answers, and when the cookie expires.

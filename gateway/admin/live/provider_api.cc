@@ -8,6 +8,7 @@
 #include "core/base/one_line.h"
 #include "core/crypto/crypto.h"
 #include "core/curl/url.h"
+#include "core/message/level.h"
 #include "gateway/access/auth/jwt.h"
 #include "gateway/admin/api/documents/sweep.h"
 #include "gateway/admin/live/answers.h"
@@ -202,13 +203,16 @@ void ProviderApi::make_token(api::Call call, const access::Principal& who) {
         refuse(call, {503, no_leader + "the control group has not spoken yet", who.id});
         return;
     }
-    access::Token token;
+    if (!who.scope.empty() && guard_.directory().level() < access::kLevelOfScopes) {
+        refuse(call, {403, needs_level("a scope"), who.id});
+        return;
+    }
+    access::Token token = access::token_like(who);
     token.id = to_hex(crypto::random_bytes(access::kTokenIdBytes / 2));
     std::string text =
         access::token_text(token.id, crypto::random_bytes(access::kTokenSecretBytes));
     token.user = who.id.substr(who.id.find(':') + 1);
     token.description = "sign-in of " + token.user;
-    token.role = who.role;
     token.sha256 = access::hash_of(text);
     token.created_s = api::now_s();
     token.expires_s = token.created_s + policy_.sign_in_s;

@@ -30,7 +30,24 @@ Json rights_of(const access::Principal& who) {
          {Area::kRules, Area::kProducts, Area::kDevices, Area::kBans, Area::kCluster}) {
         may[std::string(access::name(area))] = has(api::changes(area));
     }
+    may["platform"] = may["read"];
+    if (!who.scope.empty()) {
+        may["read"] = who.role_in_scope != access::Role::kApp;
+        may["devices"] = who.role_in_scope == access::Role::kOperator;
+        may["queues"] = !who.queues.empty() && who.role_in_scope != access::Role::kReadOnly;
+    }
     return may;
+}
+
+Json scope_json(const access::Scope& scope) {
+    if (scope.empty()) {
+        return nullptr;
+    }
+    Json json{{"products", scope.products}, {"name_prefix", scope.name_prefix()}};
+    if (!scope.tag.empty()) {
+        json["tag"] = scope.tag + "=" + scope.value;
+    }
+    return json;
 }
 
 // Effect: answers with 503 while the node cannot tell whether a cookie or a ticket is good.
@@ -57,7 +74,8 @@ io::HttpResponse SessionApi::describe(const access::Principal& who, std::string_
     io::HttpResponse response =
         api::ok({{"who", who.id},
                  {"by", by},
-                 {"role", access::name(who.role)},
+                 {"role", access::name(who.own_role())},
+                 {"scope", scope_json(who.scope)},
                  {"areas", areas},
                  {"queues", who.queues},
                  {"topics", who.topics},

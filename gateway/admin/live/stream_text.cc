@@ -91,7 +91,7 @@ Result<Selection> wishes_of(const io::HttpRequest& request) {
 
 std::string forbidden(const Selection& wishes, const access::Principal& who) {
     if (!wishes.log.empty() && !access::may(who, {access::Need::kRead, {}})) {
-        return "the role app may not read the log";
+        return "neither the role app nor a caller with a scope may read the log";
     }
     for (const std::string& filter : wishes.filters) {
         const auto covers = [&filter](const std::string& own) {
@@ -113,6 +113,9 @@ std::string sharing_key(const std::string& target, const access::Principal& who)
     std::string key(access::name(who.role));
     for (const access::Area area : who.areas) {
         key.append(",").append(access::name(area));
+    }
+    if (!who.scope.empty()) {  // One person may have signed in twice, with other claims.
+        key.append(",").append(access::to_json(access::token_like(who), false));
     }
     return absl::StrCat(key, "\n", personal ? who.id : "", "\n", target);
 }

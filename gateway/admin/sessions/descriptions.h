@@ -26,7 +26,8 @@ Request:
 Answer:
 - `clients`: Each has `client_id`, `handle`, `set`, `connected`, `subscription_count`,
   `inbox_messages`, `inbox_bytes`, `in_flight`, `dropped` and `session_expiry_s`. An offline client
-  has `expires_ms` unless it never expires. A connected client has a `connection`.
+  has `expires_ms` unless it never expires, and as `device` the key of the device or user that it
+  belongs to. A connected client has a `connection`.
 
 Statuses:
 - 409: An upgrade is not finished.

@@ -51,6 +51,7 @@ Json ViewJson::row(const session_admin::SessionView& session) const {
     json["dropped"] = session.dropped;
     json["session_expiry_s"] = session.expiry_s;
     put_unless_zero(json, "expires_ms", session.expires_at);
+    put_short(json, "device", session.device);
     return json;
 }
 

@@ -1,4 +1,5 @@
 // The sections "auth" and "api.oidc", which say how devices and operators prove who they are.
+#include <algorithm>
 #include <limits>
 
 #include "core/curl/url.h"
@@ -204,6 +205,72 @@ std::string read_auth(const Json& json, AuthConfig& out, net::ShardOptions& shar
     return section.done();
 }
 
+namespace {
+
+void read_scoped_list(Section& section, const char* key, std::vector<std::string>& out,
+                      const char* meaning) {
+    const Json* list = section.take(key, "list", meaning);
+    if (list == nullptr) {
+        return;
+    }
+    if (!list->is_array() || list->size() > access::kTokenNamesMax ||
+        !std::all_of(list->begin(), list->end(), [](const Json& one) { return one.is_string(); })) {
+        section.fault(key, "must be a list of at most 64 strings");
+        return;
+    }
+    list->get_to(out);
+}
+
+std::string read_scoped_roles(const Json& json, access::OidcPolicy& policy) {
+    access::ScopedRoles& scoped = policy.scoped;
+    access::Token& rights = scoped.rights;
+    Section section(json, "api.oidc.scoped");
+    if (const Json* roles = section.take(
+            "roles", "object",
+            "Required. Like `api.oidc.roles`, for the people who are held to a scope. A role is "
+            "`read-only` or `operator`. These values go before those of `api.oidc.roles`.")) {
+        section.adopt(read_roles(*roles, "api.oidc.scoped.roles", scoped.roles));
+    }
+    section.text("claim", scoped.claim,
+                 "Required. The claim that names a person's customer. Its value stands for "
+                 "`${claim}` in the following keys. Somebody without it is refused.");
+    std::vector<std::string> products;
+    read_scoped_list(section, "products", products, "Required. The products of the scope.");
+    std::string tag;
+    section.text("tag", tag, "The tag of the scope's devices, such as `customer=${claim}`.");
+    rights.scope = access::Scope::of(std::move(products), tag);
+    read_scoped_list(section, "subscribe", rights.subscribe,
+                     "Filters of the topics that they may read.");
+    read_scoped_list(section, "topics", rights.topics,
+                     "Filters of the topics to which an operator may publish.");
+    read_scoped_list(section, "queues", rights.queues,
+                     "The queues that they see, and that an operator may consume. A name may end "
+                     "in `*`, as in `${claim}.*`.");
+    read_scoped_list(section, "read_streams", rights.streams.read,
+                     "The streams that they may read, in the same form.");
+    read_scoped_list(section, "groups", rights.streams.groups,
+                     "Their consumer groups, in the same form.");
+    if (std::string fault = section.done(); !fault.empty()) {
+        return fault;
+    }
+    for (const auto& [value, role] : scoped.roles) {
+        if (role == access::Role::kAdmin || policy.roles.contains(value)) {
+            section.fault("roles." + value,
+                          "must be read-only or operator, and must not be in api.oidc.roles too");
+        }
+    }
+    if (scoped.roles.empty() || scoped.claim.empty()) {
+        section.fault(scoped.roles.empty() ? "roles" : "claim",
+                      "is required; docs/operate/scopes.md has an example");
+    }
+    if (const std::string fault = scoped.fault(); !fault.empty()) {
+        section.fault("", fault);
+    }
+    return section.done();
+}
+
+}  // namespace
+
 std::string read_oidc(const Json& json, ApiAccessConfig& out) {
     access::OidcPolicy& policy = out.oidc;
     Section section(json, "api.oidc");
@@ -232,6 +299,10 @@ std::string read_oidc(const Json& json, ApiAccessConfig& out) {
             "`{\"hub-admins\": \"admin\"}`. A role is `read-only`, `operator` or `admin`.")) {
         section.adopt(read_roles(*roles, "api.oidc.roles", policy.roles));
     }
+    if (const Json* scoped = section.take(
+            "scoped", "object", "Holds some people to [a scope](../operate/scopes.md#sign-ins).")) {
+        section.adopt(read_scoped_roles(*scoped, policy));
+    }
     section.number("sign_in_s", policy.sign_in_s, 60, access::kSignInS,
                    "How long a sign-in lasts.");
     section.text("ca_file", out.issuer.ca_file,
@@ -249,7 +320,7 @@ std::string read_oidc(const Json& json, ApiAccessConfig& out) {
         section.fault(policy.client_id.empty() ? "client_id" : "audience",
                       "must be the name by which the provider knows this hub");
     }
-    if (policy.roles.empty()) {
+    if (policy.roles.empty() && policy.scoped.roles.empty()) {
         section.fault("roles",
                       R"(say which values of role_claim give which role: {"iot-admins": "admin"})");
     }

@@ -18,6 +18,10 @@ constexpr MonoMs kLookUpAgainMs = 50;
 bool has_queue_right(const access::Principal& who, std::string_view queue,
                      const queues::Document& document, std::uint8_t right) {
     const bool by_token = access::may(who, {access::Need::kQueue, queue, access::Area::kQueues});
+    if (!who.scope.empty()) {  // It only consumes, and no queue's own rights give it more.
+        return who.role_in_scope != access::Role::kReadOnly && access::names(who.queues, queue) &&
+               (right & queues::kMayReceive) != 0;
+    }
     if (who.role != access::Role::kApp) {
         return by_token;
     }

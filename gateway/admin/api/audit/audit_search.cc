@@ -52,7 +52,7 @@ void search_own_audit(io::Loop& loop, audit::Log* log, const registry::Directory
     }
     log->search({asked["rule"], wanted_in_audit(asked.value("who", ""), directory),
                  wanted_in_audit(asked.value("text", ""), directory), asked["since_ms"],
-                 asked["until_ms"], asked["all"]},
+                 asked["until_ms"], asked["all"], asked.value("scope", "")},
                 before, asked["limit"],
                 [&loop, reply = std::move(reply)](const audit::Slice& slice) mutable {
                     loop.post([reply = std::move(reply), text = audit_slice_text(slice)]() mutable {
@@ -170,6 +170,11 @@ private:
         if (who.starts_with("token:") && token != tokens.end()) {
             record["who_name"] = token->second->description;
         }
+        if (asked_.contains("scope")) {  // Their numbers would tell how much the others have done.
+            for (const char* key : {"seq", "of", "hash", "prev"}) {
+                record.erase(key);
+            }
+        }
         return record;
     }
 
@@ -221,6 +226,9 @@ void add_audit_search(io::Loop& loop, Routes& routes, Questions& questions,
         auto asked = read_audit_query(call.request);
         if (!asked) {
             return call.responder.respond(std::move(asked.error()));
+        }
+        if (!call.who.scope.empty()) {
+            (*asked)["scope"] = call.who.scope.text();
         }
         std::make_shared<AuditSearch>(call.loop, questions, directory, std::move(*asked),
                                       std::move(call.responder))

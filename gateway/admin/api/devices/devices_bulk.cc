@@ -42,7 +42,7 @@ std::string fault_of_selection(const Call& call, const DeviceFilter& filter) {
             return key + " is empty or wrongly encoded: give it a value, or leave it out";
         }
     }
-    const bool selects = !filter.prefix.empty() || filter.searches();
+    const bool selects = !filter.prefix.empty() || filter.has_conditions();
     return selects || call.request.query_value("all") == "true"
                ? ""
                : "say which devices are meant, as with ?product=NAME, or add ?all=true";

@@ -226,11 +226,13 @@ tl::expected<DeviceFilter, Error> device_filter_of(const io::HttpRequest& reques
                          " lacks the right to read shadows, which a search by reported or desired "
                          "needs; use the token of an operator or admin with the area devices")});
     }
+    filter.scope = who.scope;
     if (product.empty() ||
         !(reads_shadows || filter.needs_records() || filter.selects_by_last_seen())) {
         return filter;
     }
-    if (catalogue.product(product) == nullptr) {
+    if (catalogue.product(product) == nullptr ||
+        (!who.scope.empty() && !who.scope.has_product(product))) {
         return tl::unexpected(
             Error{404, "not_found",
                   concat("there is no product ", product, "; `causeway product list` shows them")});

@@ -39,6 +39,7 @@ struct DeviceFilter {
     bool presence = false;
     bool count = false;
     std::size_t max = 0;
+    access::Scope scope;  // of the caller
 
     // Whether the answer would be wrong if a device's record could not be decoded.
     [[nodiscard]] bool needs_records() const {
@@ -55,10 +56,11 @@ struct DeviceFilter {
     [[nodiscard]] bool selects_by_presence() const {
         return online.has_value() || selects_by_last_seen();
     }
-    // Whether a request may examine more devices than it lists.
-    [[nodiscard]] bool searches() const {
+    [[nodiscard]] bool has_conditions() const {
         return needs_records() || selects_by_presence() || !words.empty() || !state.empty();
     }
+    // Whether a request may examine more devices than it lists.
+    [[nodiscard]] bool searches() const { return has_conditions() || !scope.empty(); }
     // Whether the device has the words, the tags, `enabled` and the certificate. Of a record that
     // cannot be decoded, `device` is nullopt and only the key is searched for the words.
     [[nodiscard]] bool selects(const shadow::ExaminedDevice& examined,

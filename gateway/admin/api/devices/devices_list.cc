@@ -93,6 +93,32 @@ Json examined_device_json(const shadow::ExaminedDevice& device, const DevicePres
     return json;
 }
 
+// A record that cannot be decoded has no tag.
+bool is_within(const access::Scope& scope, const Record& record) {
+    const std::string_view product = std::string_view(record.key).substr(0, record.key.find('/'));
+    if (scope.tag.empty() || !scope.has_product(product)) {
+        return scope.empty() || scope.has_product(product);
+    }
+    const auto device = auth::decode_device(record.key, record.value);
+    return device && scope.holds(product, device->tags);
+}
+
+// Where a list goes on behind `after`, if it skips the products outside the scope; nullopt: at its
+// end.
+std::optional<std::string> next_place_in(const access::Scope& scope, const std::string& after) {
+    std::optional<std::string> place = scope.empty() ? std::optional(after) : std::nullopt;
+    for (const std::string& product : scope.products) {
+        const std::string first = product + "/";
+        if (after.starts_with(first)) {
+            return after;
+        }
+        if (after < first) {
+            place = std::min(place.value_or(first), first);
+        }
+    }
+    return place;
+}
+
 class DeviceListing : public std::enable_shared_from_this<DeviceListing> {
 public:
     DeviceListing(RecordClient& records, Questions* questions, DeviceFilter filter,
@@ -103,13 +129,14 @@ public:
           responder_(std::move(responder)),
           take_(std::move(take)) {}
 
-    void begin_round(std::string after) {
-        after_ = std::move(after);
+    void begin_round(const std::string& after) {
+        const auto place = next_place_in(filter_.scope, after);
+        after_ = place.value_or("");
         round_.clear();
         round_end_.clear();
         chosen_.clear();
         sets_ = records_.sets().size();
-        read_set(0);
+        read_set(place ? 0 : sets_);
     }
 
 private:
@@ -141,6 +168,7 @@ private:
     std::size_t sets_ = 0;  // when the round began
     std::vector<shadow::ExaminedDevice> round_;
     std::string round_end_;  // there may be more behind this key; empty: there is nothing
+    std::string last_examined_;
     std::vector<Chosen> chosen_;
     std::vector<Record> found_;
     Json::array_t page_;  // the same devices, unless `take_` gets them
@@ -203,7 +231,11 @@ void DeviceListing::choose() {
             round_end_ = chosen_.back().device.record.key;
             break;
         }
+        if (!is_within(filter_.scope, record)) {
+            continue;
+        }
         ++examined_;
+        last_examined_ = record.key;
         if (!one.matches) {
             continue;
         }
@@ -262,10 +294,20 @@ void DeviceListing::end_round(const DevicePresence& presence) {
     const bool has_done_enough =
         examined_ >= kDevicesExaminedMax || (filter_.searches() && ++rounds_ >= kDeviceRoundsMax);
     const bool is_full = filter_.searches() ? overflows : found_.size() == filter_.max;
+    // The cursor of a caller with a scope is one of its own devices, so there must be one.
+    const bool is_scoped = !filter_.scope.empty();
+    const bool may_pause = has_done_enough && (!is_scoped || examined_ != 0);
     // Each further round would wait for a silent node again.
-    if (!round_end_.empty() && !is_full && !has_done_enough && missing_nodes_.empty()) {
-        begin_round(round_end_);
-    } else if (take_ != nullptr) {
+    if (!round_end_.empty() && !is_full && !may_pause && missing_nodes_.empty()) {
+        if (!is_scoped || !responder_.gone()) {
+            begin_round(round_end_);
+        }
+        return;
+    }
+    if (is_scoped) {
+        round_end_ = std::min(round_end_, last_examined_);
+    }
+    if (take_ != nullptr) {
         hand_over();
     } else {
         respond();

@@ -37,6 +37,9 @@ Request:
 - `areas`: What an operator or admin may change: `rules`, `products`, `devices`, `bans`, `queues`,
   `streams`, `publish` and, for an admin, `cluster`. By default it is everything that the role
   allows. A token with areas cannot make tokens.
+- `scope`: Holds the token to some `products`, and with a `tag` such as `customer=acme` to the
+  devices that have it. Any role but admin may have a scope, and then also the lists of what an app
+  reads. See docs/operate/scopes.md.
 - `sqs`: If true, the token also gets keys for clients of SQS. The cluster keeps the secret key. See
   docs/apps/sqs.md.
 
@@ -46,6 +49,7 @@ Answer:
 - `access_key_id`, `secret_access_key`: The keys for SQS, if they were asked for.
 
 Statuses:
+- 409: The token has a scope, and an upgrade is not finished.
 - 507: The cluster holds as many tokens as it can.
 
 # DELETE /v1/tokens/{id}

@@ -182,7 +182,8 @@ DocumentsApi::DocumentsApi(io::Loop& loop, node::Node& node, const registry::Dir
          "{id! token! access_key_id secret_access_key}",
          "{role!:read-only|app|operator|admin description expires_in_s:1..316224000 queues:[text] "
          "topics:[text] subscribe:[text] read_streams:[text] write_streams:[text] groups:[text] "
-         "read_shadows:[text] write_shadows:[text] call_devices:[text] areas:[text] sqs:bool}"},
+         "read_shadows:[text] write_shadows:[text] call_devices:[text] areas:[text] sqs:bool "
+         "scope:{products!:[text] tag}}"},
         {"DELETE /v1/tokens/{id}", {.change = true}, use(&DocumentsApi::revoke_token),
          "Revoke a token", "{revoked!}"},
     });
@@ -525,6 +526,10 @@ void DocumentsApi::make_token(Call& call, JsonFields& body) {
             error(400, token.error().message +
                            "; role is read-only, app, operator or admin; areas are some of rules, "
                            "products, devices, bans, queues, streams, publish, cluster"));
+        return;
+    }
+    if (!token->scope.empty() && directory_.level() < access::kLevelOfScopes) {
+        call.responder.respond(error(409, needs_level("a scope")));
         return;
     }
     Json shown = Json::parse(access::to_json(*token, false));

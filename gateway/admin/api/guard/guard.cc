@@ -7,6 +7,7 @@
 
 #include "core/crypto/crypto.h"
 #include "core/io/loopback.h"
+#include "core/message/level.h"
 #include "gateway/access/auth/jwt.h"
 #include "gateway/http/json_body.h"
 #include "gateway/http/system.h"
@@ -148,12 +149,13 @@ void record_answer(audit::Log& log, audit::Event event, Call& call) {
 }  // namespace
 
 Guard::Guard(io::Loop& loop, AccessOptions options, const registry::Directory& directory,
-             audit::Log* log, CallerShares shares)
+             audit::Log* log, CallerShares shares, std::optional<scopes::Hub> hub)
     : loop_(loop),
       options_(std::move(options)),
       directory_(directory),
       log_(log),
       shares_(shares),
+      hub_(std::move(hub)),
       refusals_timer_(loop, [this] { record_refusals(loop_.now_ms()); }) {}
 
 // What was counted is not lost with the process.
@@ -346,10 +348,14 @@ void Guard::admit_as(tl::expected<access::Principal, Refusal> known, Call call, 
     const bool left_to_handler = right.held != 0 && call.route != nullptr;
     const std::string_view queue = call.names.empty() ? std::string_view() : call.names.front();
     std::string why;
-    if (!left_to_handler && !access::may(who, {right.need, queue, right.area})) {
+    if (!who.scope.empty() && directory_.shared_catalogue()->level < access::kLevelOfScopes) {
+        why = needs_level("a scope");
+    } else if (!who.scope.empty() && !(hub_ && scopes::confine(*hub_, call, go))) {
+        why = "a caller with a scope may not do this: ask whoever runs the hub";
+    } else if (!left_to_handler && !access::may(who, {right.need, queue, right.area})) {
         why.append("the role ")
-            .append(access::name(who.role))
-            .append(who.areas.empty() ? "" : " in this token's areas")
+            .append(access::name(who.own_role()))
+            .append(who.areas.empty() || !who.scope.empty() ? "" : " in this token's areas")
             .append(" may not do this");
     } else if (right.secrets && !options_.required && who.id != "local" &&
                !who.id.starts_with("cert:")) {
@@ -375,7 +381,8 @@ void Guard::change(Call call, Handler go) {
         go(call);
         return;
     }
-    const audit::Event event = event_of(call.request, call.who.id, call.peer);
+    audit::Event event = event_of(call.request, call.who.id, call.peer);
+    event.scope = call.who.scope.text();
     io::Loop& loop = call.loop;
     auto then = [log = log_, result = event, call = std::move(call),
                  go = std::move(go)](std::uint64_t seq) mutable {
@@ -486,6 +493,7 @@ void Guard::note_session(const io::HttpRequest& request, const access::Principal
     if (log_ != nullptr) {
         audit::Event event = event_of(request, who.id, peer);
         event.status = 200;
+        event.scope = who.scope.text();
         event.details.emplace_back("session", sign_in.id);
         const std::lock_guard lock(mutex_);
         record_sparingly(std::move(event));

@@ -23,6 +23,7 @@
 #include "gateway/admin/api/guard/refusals.h"
 #include "gateway/admin/audit/log.h"
 #include "gateway/admin/registry/directory.h"
+#include "gateway/admin/scopes/scope_guard.h"
 #include "gateway/http/authorizer.h"
 
 namespace causeway::api {
@@ -53,7 +54,7 @@ class Guard final : public Authorizer {
 public:
     // `log` may be null: nothing is recorded. All must outlive it, and no loop runs after its end.
     Guard(io::Loop& loop, AccessOptions options, const registry::Directory& directory,
-          audit::Log* log, CallerShares shares = {});
+          audit::Log* log, CallerShares shares = {}, std::optional<scopes::Hub> hub = {});
     ~Guard() override;
     Guard(const Guard&) = delete;
     Guard& operator=(const Guard&) = delete;
@@ -128,6 +129,7 @@ private:
     const registry::Directory& directory_;
     audit::Log* log_;
     CallerShares shares_;
+    std::optional<scopes::Hub> hub_;  // none: callers with a scope are refused
     access::SignOuts sign_outs_;
     mutable std::mutex mutex_;  // of the next two
     RefusedCounters refused_;

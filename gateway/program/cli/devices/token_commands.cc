@@ -2,11 +2,13 @@
 #include <iostream>
 #include <map>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include <CLI/CLI.hpp>
 
 #include "core/io/clock.h"
+#include "gateway/access/tokens/scope.h"
 #include "gateway/http/time_text.h"
 #include "gateway/program/cli/shared/api_json.h"
 #include "gateway/program/cli/shared/commands.h"
@@ -25,6 +27,8 @@ struct TokenArguments {
     std::string description;
     std::string id;
     std::map<std::string, std::vector<std::string>> lists;  // by their keys in the request
+    std::vector<std::string> products;
+    std::optional<std::string> tag;
     std::uint64_t expires_in_s = 0;
     bool sqs = false;
     bool json = false;
@@ -52,6 +56,12 @@ int create(const TokenArguments& arguments) {
         if (!list.empty()) {
             body[key] = list;
         }
+    }
+    if (!arguments.products.empty() || arguments.tag) {
+        body["scope"]["products"] = arguments.products;
+    }
+    if (arguments.tag) {
+        body["scope"]["tag"] = *arguments.tag;
     }
     if (arguments.sqs) {
         body["sqs"] = true;
@@ -85,6 +95,10 @@ int list_tokens(const TokenArguments& arguments) {
         std::string text = token.value("description", "");
         for (const Json& area : token.value("areas", Json::array())) {
             text += " (" + area.get<std::string>() + ")";
+        }
+        if (const auto scope = token.find("scope"); scope != token.end()) {
+            const access::Scope held = access::Scope::of(scope->at("products"), scope->value("tag", ""));
+            text += " [only " + held.text() + "]";
         }
         text += token.value("sqs", false) ? " [has keys for SQS]" : "";
         rows.push_back({token["id"], token["role"], until, text});
@@ -167,6 +181,7 @@ void add_token_commands(CLI::App& app, int& exit_code) {
         "  causeway token create app --queue 'orders*' --sqs > orders.env\n"
         "  causeway token create app --read-stream plant --group 'billing*'\n"
         "  causeway token create operator --area rules --area queues\n"
+        "  causeway token create operator --product charger --tag customer=acme\n"
         "  causeway token revoke 0a1b2c3d4e5f\n"
         "A token is shown once, when it is made. Exit code: 0 done, 2 the request failed.");
     const Subcommands<TokenArguments> verbs{token, arguments, &exit_code};
@@ -176,6 +191,12 @@ void add_token_commands(CLI::App& app, int& exit_code) {
         ->check(CLI::IsMember({"read-only", "app", "operator", "admin"}));
     creating->add_option("--description", arguments->description, "Whose, what for");
     creating->add_option("--expires-in", arguments->expires_in_s, "Seconds [never]");
+    creating->add_option("--product", arguments->products,
+                         "A product that it is held to. With such a scope, any role may be given "
+                         "queues, topics and streams to read, as an app is");
+    creating->add_option_function<std::string>(
+        "--tag", [arguments](const std::string& tag) { arguments->tag = tag; },
+        "NAME=VALUE: of those products, only the devices with this tag");
     creating->add_option("--queue", arguments->lists["queues"],
                          "Of an app: a queue's name, or the beginning of one and *");
     creating->add_option("--topic", arguments->lists["topics"],

@@ -25,6 +25,18 @@ Token make(Role role = Role::kOperator) {
     return token;
 }
 
+// A release without scopes skips unknown keys, and refuses an unknown role.
+TEST(Token, WithAScopeIsRefusedByWhoeverOverlooksTheScope) {
+    for (const Role role : {Role::kReadOnly, Role::kApp, Role::kOperator}) {
+        Token token = make(role);
+        token.scope = Scope::of({"meter", "charger"}, "customer=acme");
+        std::string document = to_json(token, true);
+        EXPECT_EQ(parse_token(document).value(), token);
+        document.replace(document.find("\"scope\""), 2, "\"_");
+        EXPECT_FALSE(parse_token(document)) << document;
+    }
+}
+
 TEST(Token, ComesBackAsItWas) {
     for (const Role role : {Role::kReadOnly, Role::kApp, Role::kOperator, Role::kAdmin}) {
         Token token = make(role);

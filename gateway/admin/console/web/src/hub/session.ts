@@ -4,6 +4,7 @@ import { Refusal, messageOf, request } from "./request";
 
 export type Right =
   | "read"
+  | "platform"
   | "rules"
   | "products"
   | "devices"
@@ -16,12 +17,19 @@ export type Right =
   | "payloads"
   | "tokens";
 
+export interface Scope {
+  products: string[];
+  tag?: string;
+  name_prefix: string;
+}
+
 export interface Session {
   who: string;
   by: "cookie" | "token" | "certificate" | "loopback";
   role: "read-only" | "app" | "operator" | "admin";
   node: string;
   queues: string[];
+  scope: Scope | null;
   may: Record<Right, boolean>;
 }
 
@@ -31,6 +39,9 @@ export const signedOutBecause = new Store("");
 
 /** Only decides what is offered. The hub checks every request itself. */
 export const may = (right: Right) => session.value?.may[right] ?? false;
+
+/** Somebody with a scope may "read" a part of the hub, and never has the right "platform". */
+export const ownScope = () => session.value?.scope ?? undefined;
 
 export function endSession(reason: string): void {
   signedOutBecause.set(reason);

@@ -1,7 +1,7 @@
 // Topics of MQTT: what is retained on them, and who gets them.
 import { type Page, useRead, useWatch } from "../hub/hooks";
 import { change, refresh, request, unseenChange } from "../hub/request";
-import { may } from "../hub/session";
+import { may, ownScope } from "../hub/session";
 import { useRoute, withQuery } from "../route";
 import { bytes, count } from "../text/format";
 import {
@@ -73,6 +73,8 @@ async function whole({ handle }: RetainedMessage) {
   );
 }
 
+const mayClear = () => may("publish") && !ownScope();
+
 function Retained() {
   const { filter, after } = useRoute().query;
   const list = useWatch<{ retained: RetainedMessage[] }>(withQuery("/v1/retained", { filter, after, limit: 50 }));
@@ -82,7 +84,7 @@ function Retained() {
       <Card
         title="Retained messages"
         actions={
-          filter && may("publish") && <Action label="Clear all that match" look="danger" ask={() => clearAll(filter)} />
+          filter && mayClear() && <Action label="Clear all that match" look="danger" ask={() => clearAll(filter)} />
         }
       >
         <Loaded from={list}>
@@ -103,11 +105,15 @@ function Retained() {
                   ),
                   "wide",
                 ],
-                may("payloads") && ["Payload", (one) => <Preview of={one} details={() => whole(one)} />, "wide"],
+                (ownScope() ? may("devices") : may("payloads")) && [
+                  "Payload",
+                  (one) => <Preview of={one} details={() => whole(one)} />,
+                  "wide",
+                ],
                 ["Size", (one) => bytes(one.payload_bytes), "number"],
                 ["QoS", (one) => one.qos, "number"],
                 ["Publisher", (one) => clientLink(one.publisher), "wide"],
-                may("publish") && [
+                mayClear() && [
                   "Actions",
                   (one) => <Action label="Clear" look="danger" ask={() => clearOne(one)} />,
                   "buttons",
@@ -159,13 +165,7 @@ function Subscribers() {
 
 export function Topics() {
   return (
-    <View
-      title="Topics"
-      tabs={[
-        ["Retained", "#/retained"],
-        ["Who gets a topic", "#/subscribers"],
-      ]}
-    >
+    <View title="Topics" tabs={[["Retained", "#/retained"], may("platform") && ["Who gets a topic", "#/subscribers"]]}>
       {useRoute().parts[0] === "retained" ? <Retained /> : <Subscribers />}
     </View>
   );

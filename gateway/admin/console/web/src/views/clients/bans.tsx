@@ -43,7 +43,7 @@ const hasEnded = ({ until_s }: Ban) => !!until_s && until_s * 1000 <= Date.now()
 
 const termOf = ({ until_s }: Ban) => (until_s ? `until ${time(until_s * 1000)}` : "without an end");
 
-export const useBans = () => useWatch<{ bans: Ban[] }>("/v1/bans").data?.bans ?? [];
+export const useBans = () => useWatch<{ bans: Ban[] }>(may("platform") && "/v1/bans").data?.bans ?? [];
 
 /** Those in force that name the product or the device. */
 export const bansOf = (bans: Ban[], product: string, device: string) =>

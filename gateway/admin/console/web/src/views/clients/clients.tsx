@@ -1,4 +1,5 @@
 import { useWatch } from "../../hub/hooks";
+import { may } from "../../hub/session";
 import { encode, handleOf, useRoute, withQuery } from "../../route";
 import { Card, Filters, Loaded, Name, Pager, Table, Time, View, alarming } from "../../ui";
 import { Bans } from "./bans";
@@ -110,7 +111,7 @@ export function Clients() {
         ["Sessions", "#/clients"],
         ["Refused", "#/refusals"],
         ["Denied", "#/denials"],
-        ["Bans", "#/bans"],
+        may("platform") && ["Bans", "#/bans"],
       ]}
     >
       {root === "clients" && <Sessions />}

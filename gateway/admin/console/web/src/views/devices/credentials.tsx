@@ -1,6 +1,7 @@
 // Giving a device something with which it can log in, by the schemes that its product takes.
 import { useState } from "preact/hooks";
 import { type Refusal, change, request } from "../../hub/request";
+import { may } from "../../hub/session";
 import { withQuery } from "../../route";
 import { type Field, type Question, type Values, Block, Copy, Input, Notice } from "../../ui";
 import { type Device, type Product, pathOf } from "./model";
@@ -56,7 +57,9 @@ export function reveal({ password, secret, warning }: Told, product: string, nam
             <small>
               On a listener that names the product, the part behind the first slash is enough, with any client id.
             </small>
-            <a href={withQuery("#/connect", { device: `${product}/${name}` })}>See how to connect it</a>
+            {may("platform") && (
+              <a href={withQuery("#/connect", { device: `${product}/${name}` })}>See how to connect it</a>
+            )}
           </>
         )}
       </>

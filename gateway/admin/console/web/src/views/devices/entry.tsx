@@ -160,7 +160,7 @@ export function Entry({ area, names }: { area: "devices" | "products"; names: st
                 {!("key" in known) && may("devices") && (
                   <Action label="New device" look="primary" ask={() => addDevice([known], known.name)} />
                 )}
-                {"key" in known && (
+                {"key" in known && may("platform") && (
                   <a class="button" href={withQuery("#/connect", { device: known.key })}>
                     How to connect
                   </a>

@@ -1,6 +1,7 @@
 // The forms of a product and of a device.
 import { useState } from "preact/hooks";
 import { change } from "../../hub/request";
+import { ownScope } from "../../hub/session";
 import { goOn, withQuery } from "../../route";
 import { isObject, pretty } from "../../text/json";
 import { type Question, Bound, Choices, Document, Input, More, Repeat, objectOf, useDocument } from "../../ui";
@@ -136,12 +137,14 @@ function DeviceFields() {
       <More label="Its gateway" keys={["gateway"]}>
         <Bound at={["gateway"]} label="The device that may speak for it, as PRODUCT/DEVICE" />
       </More>
-      <More label="Its own client id, limits and permissions" keys={["client_id", "limits", "permissions"]}>
-        <Bound at={["client_id"]} label="A further client id" />
-        <Limit name="publish_rate_max" label="Messages a second" unset="as its product" />
-        <Limit name="publish_bytes_rate_max" label="Bytes a second" unset="as its product" />
-        <Permissions hint="These come before those of its product." />
-      </More>
+      {!ownScope() && (
+        <More label="Its own client id, limits and permissions" keys={["client_id", "limits", "permissions"]}>
+          <Bound at={["client_id"]} label="A further client id" />
+          <Limit name="publish_rate_max" label="Messages a second" unset="as its product" />
+          <Limit name="publish_bytes_rate_max" label="Bytes a second" unset="as its product" />
+          <Permissions hint="These come before those of its product." />
+        </More>
+      )}
     </>
   );
 }
@@ -183,6 +186,7 @@ export const addProduct = (): Question => ({
 
 function NewDevice({ products, first }: { products: Product[]; first?: string }) {
   const [chosen, choose] = useState(first);
+  const prefix = ownScope()?.tag && ownScope()?.name_prefix;
   const product = products.find(({ name }) => name === chosen);
   const options = products.map(({ name }): [string, string] => [name, name]);
   return (
@@ -199,8 +203,14 @@ function NewDevice({ products, first }: { products: Product[]; first?: string })
       {product && (
         <CredentialFields key={product.name} ways={[...waysOf(product), ["none", "Nothing that is stored here"]]} />
       )}
-      <Document text="{}">
-        <Bound at={["name"]} label="Name" example="d1 or ann@example.com" required />
+      <Document text={prefix ? pretty({ name: prefix }) : "{}"}>
+        <Bound
+          at={["name"]}
+          label="Name"
+          example="d1 or ann@example.com"
+          hint={prefix && `It must begin with ${prefix}`}
+          required
+        />
         <DeviceFields />
       </Document>
     </>

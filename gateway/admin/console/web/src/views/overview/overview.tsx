@@ -38,7 +38,7 @@ function BusiestRules({ from }: { from: Answer<{ rules: Rule[]; next?: string }>
   );
 }
 
-function LongestQueues() {
+export function LongestQueues() {
   const answer = useWatch<{ queues: Queue[] }>("/v1/queues");
   return (
     <Card title="Queues" actions={allOf(answer.data?.queues, "#/queues")}>
@@ -61,6 +61,12 @@ function LongestQueues() {
   );
 }
 
+export const linked = (label: string, value: number, to: string) => (
+  <a href={to} aria-label={`${label}: ${number(value)}`}>
+    {number(value)}
+  </a>
+);
+
 function Tiles({ totals, rates, alarms }: Summary) {
   const tiles: [label: string, value: number | undefined, to?: string][] = [
     ["Connected clients", totals.connections, "#/clients?connected=true"],
@@ -71,16 +77,7 @@ function Tiles({ totals, rates, alarms }: Summary) {
     ["Waiting for sinks", totals.outbox_messages, "#/sinks"],
     ["Alarms", alarms, "#/alarms"],
   ];
-  const shown = tiles.map(([label, value = 0, to]) => [
-    label,
-    to ? (
-      <a href={to} aria-label={`${label}: ${number(value)}`}>
-        {number(value)}
-      </a>
-    ) : (
-      number(value)
-    ),
-  ]);
+  const shown = tiles.map(([label, value = 0, to]) => [label, to ? linked(label, value, to) : number(value)]);
   return <Facts look="tiles" of={Object.fromEntries(shown)} />;
 }
 

@@ -1,5 +1,5 @@
 // What the API says of queues (docs/reference/queue-api.md), and who may do what with one.
-import { may, session } from "../../hub/session";
+import { may, ownScope, session } from "../../hub/session";
 import { encode } from "../../route";
 import { Name } from "../../ui";
 
@@ -35,16 +35,17 @@ export function queueLink(name?: string) {
   return (
     <Name
       of={name}
-      to={id === undefined ? linkOf(name) : may("read") && (kind === "rule" ? ruleLink(id) : "#/sinks")}
+      to={id === undefined ? linkOf(name) : may("platform") && (kind === "rule" ? ruleLink(id) : "#/sinks")}
     />
   );
 }
 
 export const isApp = () => session.value?.role === "app";
 
-export const mayCreate = () => (isApp() ? !!session.value?.queues.length : may("queues"));
+export const mayCreate = () => !ownScope() && (isApp() ? !!session.value?.queues.length : may("queues"));
 
 export function mayOn({ name, owner, rights }: Owned, right: "send" | "receive" | "manage"): boolean {
+  if (ownScope()) return right === "receive" && may("queues");
   if (!session.value || !isApp()) return may("queues");
   const { who, queues } = session.value;
   const named = queues.some((pattern) =>

@@ -1,5 +1,5 @@
 import { useWatch } from "../../hub/hooks";
-import { may } from "../../hub/session";
+import { may, ownScope } from "../../hub/session";
 import { bytes } from "../../text/format";
 import { Action, Card, Facts, Loaded, Text, Time, View } from "../../ui";
 import type { Sink } from "../sinks/sinks";
@@ -47,7 +47,7 @@ function Counts({ queue: { name, counts, oldest_sent_at_ms, dead_letter } }: { q
 
 /** A queue that a sink, a rule or another queue names comes into being with its first message. */
 function Unborn({ name }: { name: string }) {
-  const { data, error } = useWatch<{ sinks: Sink[] }>(may("read") && "/v1/sinks");
+  const { data, error } = useWatch<{ sinks: Sink[] }>(may("platform") && "/v1/sinks");
   const sink = data?.sinks.find((one) => one.dead_letter === name || one.parking_queue === name);
   const text = sink
     ? `There are no dead letters. What the sink ${sink.id} gives up will be here.`
@@ -55,7 +55,7 @@ function Unborn({ name }: { name: string }) {
   return (
     <View title={name} parent={["Queues", "#/queues"]}>
       <Card>
-        <p class="empty">{may("read") && !data && !error ? "Loading…" : <Text of={text} />}</p>
+        <p class="empty">{may("platform") && !data && !error ? "Loading…" : <Text of={text} />}</p>
       </Card>
     </View>
   );
@@ -73,8 +73,8 @@ export function OneQueue({ name, tab }: { name: string; tab?: string }) {
       tabs={[
         ["Messages", link],
         ["Settings", `${link}/settings`],
-        ["Jobs", `${link}/jobs`],
-        ["Transactions", `${link}/transactions`],
+        !ownScope() && ["Jobs", `${link}/jobs`],
+        !ownScope() && ["Transactions", `${link}/transactions`],
       ]}
     >
       <Loaded from={answer}>

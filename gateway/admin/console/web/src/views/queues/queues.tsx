@@ -1,5 +1,5 @@
 import { useWatch } from "../../hub/hooks";
-import { session } from "../../hub/session";
+import { ownScope, session } from "../../hub/session";
 import { decode, go, useRoute } from "../../route";
 import { bytes } from "../../text/format";
 import { Action, Card, Filters, Form, Loaded, Table, View, alarming } from "../../ui";
@@ -90,10 +90,7 @@ export function Queues() {
   return (
     <View
       title="Queues"
-      tabs={[
-        ["Queues", "#/queues"],
-        ["Topics of apps", "#/app-topics"],
-      ]}
+      tabs={[["Queues", "#/queues"], !ownScope() && ["Topics of apps", "#/app-topics"]]}
       actions={
         mayCreate() && (
           <Action label={topics ? "New topic" : "New queue"} look="primary" ask={topics ? createTopic : createQueue} />

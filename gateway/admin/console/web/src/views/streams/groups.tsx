@@ -1,6 +1,6 @@
 import { useWatch } from "../../hub/hooks";
 import { change } from "../../hub/request";
-import { may } from "../../hub/session";
+import { may, session } from "../../hub/session";
 import { encode, goOn } from "../../route";
 import { type Question, Action, Card, Facts, Loaded, Name, Table, Time, View, numberOf } from "../../ui";
 import { type GroupRow, PARTITION, streamLink } from "./model";
@@ -114,7 +114,8 @@ export function OneGroup({ name }: { name: string }) {
       parent={["Consumer groups", "#/groups"]}
       actions={
         data &&
-        may("streams") && (
+        may("streams") &&
+        session.value?.role !== "read-only" && (
           <>
             <Action label="Reset" ask={() => reset(data)} />
             <Action label="Delete" look="danger" ask={() => remove(name)} />

@@ -1,4 +1,5 @@
 // Streams and consumer groups as the API tells them (docs/reference/stream-api.md).
+import { may, ownScope } from "../../hub/session";
 import { encode } from "../../route";
 import { Name } from "../../ui";
 
@@ -31,3 +32,5 @@ export const linkOf = (name: string) => `#/streams/${encode(name)}`;
 export const streamLink = (name: string) => <Name of={name} to={linkOf(name)} />;
 
 export const PARTITION = { name: "partition", label: "Partition", example: "all", type: "number" } as const;
+
+export const mayChangeStreams = () => may("streams") && !ownScope();

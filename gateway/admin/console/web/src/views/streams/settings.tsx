@@ -1,10 +1,9 @@
 import { change } from "../../hub/request";
-import { may } from "../../hub/session";
 import { STREAM_SETTINGS } from "../../hub/settings";
 import { goOn } from "../../route";
 import { bytes, duration } from "../../text/format";
 import { type Field, type Question, type Values, Action, Card, Facts, confirming } from "../../ui";
-import { type Stream, linkOf, pathOf } from "./model";
+import { type Stream, linkOf, mayChangeStreams, pathOf } from "./model";
 
 const NO_LIMIT = "no limit";
 const WORDS: Record<string, string> = {
@@ -100,7 +99,7 @@ export function StreamSettings({ stream }: { stream: Stream }) {
         stream.declared ? (
           <small>A rule file declares them.</small>
         ) : (
-          may("streams") && <Action label="Edit" ask={() => edit(stream)} />
+          mayChangeStreams() && <Action label="Edit" ask={() => edit(stream)} />
         )
       }
     >

@@ -5,7 +5,7 @@ import { goOn } from "../../route";
 import { bytes, count } from "../../text/format";
 import { type Question, PAYLOAD_FIELDS, Action, Card, Facts, Loaded, Table, Time, View, numberOf } from "../../ui";
 import { GroupTable } from "./groups";
-import { type Stream, PARTITION, linkOf, pathOf } from "./model";
+import { type Stream, PARTITION, linkOf, mayChangeStreams, pathOf } from "./model";
 import { Records } from "./records";
 import { StreamSettings } from "./settings";
 
@@ -43,7 +43,7 @@ const remove = ({ name, revision, counts }: Stream): Question => ({
 
 function Summary({ name, counts, publish_topic, groups, offsets, gives_way, reaches_back_to_ms }: Stream) {
   const { data } = useWatch<Record<"published" | "behind" | "unfit" | "missed", number>>(
-    !!publish_topic && may("read") && `${pathOf(name)}/publishing`,
+    !!publish_topic && may("platform") && `${pathOf(name)}/publishing`,
   );
   return (
     <>
@@ -95,7 +95,7 @@ export function OneStream({ name, tab }: { name: string; tab?: string }) {
       parent={["Streams", "#/streams"]}
       actions={
         data &&
-        may("streams") && (
+        mayChangeStreams() && (
           <>
             <Action label="Append" ask={() => append(data)} />
             <Action label="Truncate" look="danger" ask={() => truncate(data)} />

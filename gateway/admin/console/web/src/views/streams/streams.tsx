@@ -5,7 +5,7 @@ import { bytes } from "../../text/format";
 import { Action, Card, Loaded, Table, View } from "../../ui";
 import { Backfills } from "./backfills";
 import { GroupList, OneGroup } from "./groups";
-import { type Stream, streamLink } from "./model";
+import { type Stream, mayChangeStreams, streamLink } from "./model";
 import { createStream } from "./settings";
 import { OneStream } from "./stream";
 
@@ -36,8 +36,12 @@ export function Streams() {
   return (
     <View
       title="Streams"
-      tabs={[["Streams", "#/streams"], ["Consumer groups", "#/groups"], may("read") && ["Backfills", "#/backfills"]]}
-      actions={may("streams") && <Action label="New stream" look="primary" ask={createStream} />}
+      tabs={[
+        ["Streams", "#/streams"],
+        ["Consumer groups", "#/groups"],
+        may("platform") && ["Backfills", "#/backfills"],
+      ]}
+      actions={mayChangeStreams() && <Action label="New stream" look="primary" ask={createStream} />}
     >
       <Card>{root === "groups" ? <GroupList /> : root === "backfills" ? <Backfills /> : <StreamList />}</Card>
     </View>

@@ -1,0 +1,113 @@
+// The checks of routes for clients and their events.
+#include <utility>
+
+#include "core/base/concat.h"
+#include "gateway/access/auth/authenticate.h"
+#include "gateway/access/auth/naming.h"
+#include "gateway/admin/scopes/checks.h"
+#include "gateway/admin/scopes/lists.h"
+
+namespace causeway::scopes {
+namespace {
+
+// The key of the device or user that has logged in, by a connection or an event; empty: none.
+std::string login_of(const Json& connection_or_event) {
+    const Json identity = connection_or_event.value("identity", Json::object());
+    return identity.contains("device") ? concat(api::text_under(identity, "product"), "/",
+                                                api::text_under(identity, "device"))
+                                       : std::string();
+}
+
+// The key of the device whose session this is; empty: it is of none.
+std::string owner_of(const Json& client) {
+    if (client.contains("connection")) {
+        return login_of(client.at("connection"));
+    }
+    if (client.contains("device")) {
+        return api::text_under(client, "device");
+    }
+    // No other device can have a session under an id that is a device's key.
+    return auth::Naming{}.key_of(api::text_under(client, "client_id"));
+}
+
+Claim claim_client(const access::Principal& /*who*/, Json& client) {
+    return {true, {owner_of(client)}};
+}
+
+// An event is the caller's if it names a device, and names only the caller's. A refused client has
+// proven nothing, so it counts as the device that it claimed to be.
+Claim claim_event(const access::Principal& who, Json& event) {
+    const std::string login = login_of(event);
+    Claim claim;
+    if (!login.empty()) {
+        claim.devices.push_back(login);
+    }
+    for (const char* member : {"client_id", "name"}) {
+        const std::string text = api::text_under(event, member);
+        if (auth::is_client_id_of(text, login)) {
+            continue;
+        }
+        const std::string key = auth::Naming{}.key_of(text);
+        const auto parts = auth::parse_device_key(key);
+        if (parts && (who.scope.has_product(parts->product) || (key == text && login.empty()))) {
+            claim.devices.push_back(key);
+        } else if (login.empty() && member == std::string_view("name")) {
+            event.erase(member);  // It may be the bare name of somebody else's device.
+        }
+    }
+    claim.own = !claim.devices.empty();
+    return claim;
+}
+
+void with_own_client(const RequestPtr& request, Check then) {
+    const std::string path = "/v1/clients/" + request->call.names.front();
+    request->look_up(path, [request, then](io::HttpResponse answer) {
+        if (answer.status == 400 || answer.status >= 500) {
+            request->respond(std::move(answer));
+            return;
+        }
+        const std::string key = answer.status == 200 ? owner_of(api::parse_json(answer.body))
+                                                     : auth::Naming{}.key_of(request->name(0));
+        request->read_owners({key}, [request, key, then](const StoredDevices& stored) {
+            request->holds(key, stored) ? then(request) : request->deny("client");
+        });
+    });
+}
+
+// Whoever has published a message to the client may be somebody else's.
+void show_without_publishers(const RequestPtr& request) {
+    request->ask_handler([request](io::HttpResponse answer) {
+        if (Json client = api::parse_json(answer.body); client.contains("inbox")) {
+            for (Json& message : client["inbox"]) {
+                message.erase("publisher");
+            }
+            answer = api::ok(client);
+        }
+        request->respond(std::move(answer));
+    });
+}
+
+}  // namespace
+
+void own_client(const RequestPtr& request) {
+    with_own_client(request, [](const RequestPtr& checked) { checked->pass(); });
+}
+
+void own_client_shown(const RequestPtr& request) {
+    with_own_client(request, show_without_publishers);
+}
+
+void own_client_history(const RequestPtr& request) {
+    with_own_client(request,
+                    [](const RequestPtr& checked) { sift(checked, {{"events"}, claim_event}); });
+}
+
+void own_clients(const RequestPtr& request) {
+    sift(request, {{"clients"}, claim_client, handle_as_cursor});
+}
+
+void own_refusals(const RequestPtr& request) { sift(request, {{"refusals"}, claim_event}); }
+
+void own_denials(const RequestPtr& request) { sift(request, {{"denials"}, claim_event}); }
+
+}  // namespace causeway::scopes

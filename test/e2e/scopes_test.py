@@ -1,0 +1,253 @@
+"""Tokens and sign-ins that are held to some products and to a tag (docs/operate/scopes.md).
+
+Usage: scopes_test.py PATH_OF_CAUSEWAY [TEST...]
+"""
+import contextlib
+import dataclasses
+import json
+import pathlib
+import re
+import shutil
+import subprocess
+import sys
+
+import customers
+import kafka_wire
+from customers import CUSTOMERS, PRODUCT, Caller, make_hub, populated, token_wish
+from hub import wait_until
+from issuer_rig import Key, Provider, ask
+from rig import kafka
+from runner import chosen_tests, run_tests
+
+PROGRAM = sys.argv[1]
+NO_GATEWAY = {"code": "not_found", "error": "gateway: no such device"}
+TABLE = pathlib.Path(__file__).resolve().parents[2] / "gateway/admin/scopes/scope_guard.cc"
+
+
+@contextlib.contextmanager
+def two_customers(hub):
+    with hub:
+        callers = {name: Caller.with_token(hub, token_wish(name)) for name in CUSTOMERS}
+        with populated(hub, callers) as platform:
+            yield callers, platform
+
+
+def test_a_customer_walks_every_route():
+    with two_customers(make_hub(PROGRAM)) as (callers, platform):
+        customers.look_at_own(callers["acme"], platform)
+        declared = customers.walk(callers["acme"], platform)
+        in_table = set(re.findall(r'{"(\w+ /\S+)"', TABLE.read_text())) - {"GET /v1/stream"}
+        assert declared == in_table, declared ^ in_table
+
+
+def test_live_views_and_the_other_roles():
+    hub = make_hub(PROGRAM)
+    with two_customers(hub) as (callers, platform):
+        customers.watch_side_by_side(callers, platform)
+        reader = Caller.with_token(hub, token_wish("acme", "read-only"))
+        app = Caller.with_token(hub, token_wish("acme", "app", read_shadows=["*"], call_devices=["charger/*"]))
+        for caller in reader, app:
+            customers.walk(caller, platform)
+        device = "/v1/devices/charger/acme-1"
+        for request, of_reader, of_app in (
+                (("GET", device), 200, 403), (("POST", device + "/disable"), 403, 403),
+                (("GET", device + "/shadow"), 403, 200), (("GET", "/v1/devices/charger/beta-1/shadow"), 403, 404),
+                (("GET", "/v1/queues/acme.q"), 200, 200), (("POST", "/v1/queues/acme.q/receive", {}), 403, 200),
+                (("POST", "/v1/publish", {"topic": "customers/acme/in/a", "payload": ""}), 403, 200),
+                (("POST", "/v1/jobs/acme:job/pause"), 403, 403), (("GET", "/v1/streams/acme.s/records"), 200, 200),
+                (("DELETE", "/v1/consumer-groups/acme.g"), 403, 200)):
+            assert (reader.ask(*request)[0], app.ask(*request)[0]) == (of_reader, of_app), request
+
+
+def test_a_customer_moves_no_device_and_widens_no_permission():
+    hub = make_hub(PROGRAM)
+    with two_customers(hub) as (callers, platform):
+        acme, path = callers["acme"], "/v1/devices/charger/acme-1"
+        Caller.with_token(hub, {"role": "read-only", "scope": {"products": ["charger"], "tag": "reseller=north"}})
+        denial = [{"effect": "deny", "action": "publish", "topics": ["charger/acme-1/secret"]}]
+        platform.do("PUT", path, {"permissions": denial, "limits": {"publish_rate_max": 5},
+                                  "tags": {"customer": "acme", "reseller": "north"}})
+        held = platform.do("GET", path)
+        everything = [{"effect": "allow", "action": "both", "topics": ["#"]}]
+        for change in ({"tags": {"customer": "beta"}}, {"tags": {"reseller": "south"}}, {"permissions": everything},
+                       {"permissions": None}, {"permissions": []}, {"limits": {"publish_rate_max": None}},
+                       {"client_id": "bare-beta"}):
+            assert acme.ask("PUT", path, change)[0] == 403, change
+            line = json.dumps({"product": "charger", "name": "acme-1"} | change).encode()
+            assert acme.do("POST", "/v1/devices/import?mode=replace", line)["failed"] == 1, change
+        for tags in {"customer": None}, {"customer": "beta"}, {"reseller": "south"}:
+            assert acme.ask("POST", "/v1/devices/tag?all=true", {"tags": tags})[0] == 403, tags
+        assert acme.ask("PUT", "/v1/devices/charger/acme:new", {"permissions": everything})[0] == 403
+        for target, method in (path, "PUT"), (path + "/bind", "POST"), ("/v1/devices/bind?all=true", "POST"):
+            assert acme.ask(method, target, {"gateway": "charger/beta-1"}) == acme.ask(
+                method, target, {"gateway": "charger/gone"}) == (404, NO_GATEWAY), target
+        plan = {"product": "charger", "command": "steal"}
+        for more, status in (({"tags": {"customer": "beta"}}, 400), ({"tags": {"customer": ["acme", "beta"]}}, 400),
+                             ({"product": "beta-meter"}, 404), ({"file": "beta:x"}, 404),
+                             ({"search": {"tag": ["customer=beta"]}}, 404)):
+            assert acme.ask("PUT", "/v1/jobs/acme:theft", plan | more)[0] == status, more
+        assert acme.ask("PUT", "/v1/jobs/unclaimed", plan)[0] == 400
+        platform.do("PUT", "/v1/jobs/beta-too", {"product": "charger", "file": "acme:x"})
+        status, answer = acme.ask("DELETE", "/v1/files/acme:x")
+        assert status == 409 and "beta" not in json.dumps(answer), answer
+        assert acme.ask("PUT", f"{path}?revision={held['revision'] + 1}", {})[0] == 409
+        assert acme.ask("POST", "/v1/devices/disable", {})[0] == 400, "a scope is no selection"
+        assert platform.do("GET", path)["revision"] == held["revision"]
+
+        # What was shown can be put back, and what is left out stays.
+        acme.do("PUT", path, acme.do("GET", path) | {"tags": {"colour": "red"}})
+        now = platform.do("GET", path)
+        assert now["tags"] == {"customer": "acme", "reseller": "north", "colour": "red"}
+        assert (now["permissions"], now["limits"]) == (held["permissions"], held["limits"])
+
+        status, answer = acme.ask("PUT", "/v1/devices/charger/new", {})
+        assert status == 404 and "must begin with acme:" in answer["error"]
+        acme.do("PUT", "/v1/devices/charger/acme:new", {})
+        lines = [{"product": "charger", "name": name} for name in ("beta-1", "acme:a", "beta:b", "acme:c")]
+        imported = acme.do("POST", "/v1/devices/import", "\n".join(map(json.dumps, lines)).encode() + b"\n[\n")
+        assert (imported["created"], [one["line"] for one in imported["failures"]]) == (2, [1, 3, 5]), imported
+        assert acme.do("POST", "/v1/devices/disable?all=true", {})["changed"] == 6
+        disabled = platform.do("GET", "/v1/devices?enabled=false")["devices"]
+        assert [one["tags"]["customer"] for one in disabled] == ["acme"] * 6
+
+        # The platform moves a device. It is gone at once, also from the job that had chosen it.
+        platform.do("PUT", "/v1/devices/charger/acme-2", {"tags": {"customer": "beta"}})
+        assert acme.ask("GET", "/v1/clients/bare-acme")[0] == acme.ask("GET", "/v1/devices/charger/acme-2")[0] == 404
+        assert "acme-2" not in json.dumps(acme.do("GET", "/v1/jobs/acme:job/devices"))
+        assert callers["beta"].do("GET", "/v1/clients/bare-acme")["device"] == "charger/acme-2"
+
+
+def test_a_small_customer_in_a_large_fleet():
+    """More devices of others lie between its own than one request of a search examines."""
+    with make_hub(PROGRAM) as hub:
+        platform = Caller(hub)
+        for product in "a", "charger", "z":
+            platform.do("PUT", f"/v1/products/{product}", PRODUCT)
+        acme = Caller.with_token(hub, token_wish("acme", scope={"products": ["charger", "z"], "tag": "customer=acme"}))
+        for thousand in range(0, 104, 2):
+            lines = (json.dumps({"product": "charger", "name": f"beta-{thousand * 1000 + number}"})
+                     for number in range(2000))
+            assert platform.do("POST", "/v1/devices/import", "\n".join(lines).encode())["created"] == 2000
+        own = ["charger/a", "charger/c", "z/a"]
+        for key in *own, "a/beta":
+            platform.do("PUT", f"/v1/devices/{key}", {"tags": {"customer": "acme"}})
+        rows, cursors = acme.rows("/v1/devices?max=100", "devices")
+        assert ([row["key"] for row in rows], cursors) == (own, ["charger/a", "charger/c"][:len(cursors)]) and cursors
+
+
+def test_a_scope_of_whole_products():
+    hub = make_hub(PROGRAM)
+    with two_customers(hub) as (_, platform):
+        made = subprocess.run([PROGRAM, "token", "create", "operator", "--product", "beta-meter", "--api", hub.api],
+                              check=True, capture_output=True, text=True)
+        maker = Caller(hub, Authorization="Bearer " + made.stdout.strip())
+        wait_until("the token is known", lambda: maker.ask("GET", "/v1/session")[0] == 200)
+        listed = subprocess.run([PROGRAM, "token", "list", "--api", hub.api], capture_output=True, text=True).stdout
+        assert "[only beta-meter]" in listed and "[only customer=acme in charger]" in listed, listed
+        maker.do("PUT", "/v1/devices/beta-meter/any-name", {})
+        assert [one["name"] for one in maker.do("GET", "/v1/devices")["devices"]] == ["any-name", "beta-m"]
+        job = maker.do("PUT", "/v1/jobs/beta-meter:j", {"product": "beta-meter", "command": "c"})
+        assert job["devices"]["all"] == 2
+        assert maker.ask("PUT", "/v1/devices/beta-meter/any-name", {"tags": {"customer": "acme"}})[0] == 403
+        assert maker.ask("PUT", "/v1/devices/charger/new", {})[0] == 404
+        assert maker.ask("GET", "/v1/devices/beta-meter%2F..%2Fcharger/acme-1")[0] == 404
+        assert maker.do("GET", "/v1/clients")["clients"] == []
+
+
+def test_a_scope_is_never_taken_for_none():
+    with make_hub(PROGRAM) as hub:
+        products = {"products": ["charger"]}
+        for scope in ({}, None, {"products": []}, {"tag": "customer=acme"}, products | {"tag": ""},
+                      products | {"tag": "customer"}, products | {"tag": "customer="}, products | {"tag": "=acme"},
+                      products | {"tags": "customer=acme"}, products | {"tag": "customer=a.b"}, {"products": [""]}):
+            assert hub.post("/v1/tokens", {"role": "operator", "scope": scope})[0] == 400, scope
+        for wish in {"role": "admin"}, {"areas": ["rules"]}, {"write_streams": ["a"]}:
+            assert hub.post("/v1/tokens", {"role": "operator", "scope": products} | wish)[0] == 400, wish
+        for words in ["--tag", "customer=acme"], ["--product", "charger", "--tag", ""], ["--product", ""]:
+            assert subprocess.run([PROGRAM, "token", "create", "operator", *words, "--api", hub.api],
+                                  capture_output=True).returncode != 0, words
+        assert hub.read("/v1/tokens")["tokens"] == []
+        acme = Caller.with_token(hub, token_wish("acme"))
+        hub.kill()
+        hub.start()
+        wait_until("the token is known", lambda: acme.ask("GET", "/v1/session")[0] == 200)
+        assert acme.do("GET", "/v1/session")["scope"]["tag"] == "customer=acme"
+        assert acme.ask("GET", "/v1/rules")[0] == acme.ask("GET", "/metrics")[0] == 403
+
+
+def test_the_doors_of_kafka_and_sqs():
+    hub = make_hub(PROGRAM)
+    kafka.add_listener(hub)
+    with two_customers(hub) as (callers, platform):
+        acme = callers["acme"]
+        platform.do("PATCH", "/v1/queues/beta.q", {"rights": {"*": ["send", "receive"]}})
+        wire = kafka_wire.Wire(dataclasses.replace(kafka.access_to(hub), password=acme.made["token"]))
+        before = customers.belongings_of_beta(platform)
+        assert [one["name"] for one in wire.ask("Metadata", 4, topics=None)["topics"]] == ["acme.s"]
+        assert b"acme" in wire.fetch("acme.s", 0)["records"]
+        denied = 29
+        assert wire.fetch("beta.s", 0)["error"] == wire.fetch("gone.s", 0)["error"] == denied
+        assert wire.produce("acme.s", kafka_wire.batch(b"a"))["error"] == wire.create("acme.new") == denied
+
+        def sqs(action, queue=None, **body):
+            door = Caller(hub, **acme.shown, **{"X-Amz-Target": "AmazonSQS." + action,
+                                                "Content-Type": "application/x-amz-json-1.0"})
+            url = {"QueueUrl": f"{hub.api}/sqs/000000000000/{queue}"} if queue else {}
+            return door.ask("POST", "/sqs", body | url)
+        assert "beta" not in (listed := sqs("ListQueues")[1]) and "acme.q" in listed, listed
+        assert "acme" in sqs("ReceiveMessage", "acme.q", WaitTimeSeconds=20)[1]
+        theirs, nobodys = sqs("ReceiveMessage", "beta.q"), sqs("ReceiveMessage", "gone.q")
+        assert "AccessDenied" in theirs[1] and theirs[1].replace("beta", "gone") == nobodys[1], (theirs, nobodys)
+        for refused in (sqs("SendMessage", "acme.q", MessageBody="a"), sqs("PurgeQueue", "acme.q"),
+                        sqs("DeleteQueue", "acme.q"), sqs("CreateQueue", QueueName="acme.new")):
+            assert "AccessDenied" in refused[1], refused
+        assert customers.belongings_of_beta(platform) == before
+
+
+def test_a_claim_gives_the_scope():
+    key = Key("k")
+    provider = Provider(key)
+    scoped = {"claim": "customer", "roles": {"customers": "operator", "viewers": "read-only"},
+              **customers.rights_of("${claim}")}
+    oidc = {"issuer": provider.url, "client_id": "hub", "name_claim": "sub", "roles": {"staff": "admin"}}
+
+    def hub_with(section):
+        return make_hub(PROGRAM, api={"bind": "127.0.0.1:0", "oidc": oidc | {"scoped": section}})
+
+    def shown(**claims):
+        token = key.sign({"iss": provider.url, "aud": "hub", "sub": "u", **claims})
+        return Caller(hub, Authorization="Bearer " + token)
+
+    def signed_in(**claims):
+        page = {"Origin": hub.api}
+        _, begun, attempt = ask(hub, "POST", "/v1/session/provider", {"redirect_uri": hub.api + "/"}, **page)
+        proof = provider.authorize(begun["url"], key, sub="u", **claims)
+        return Caller(hub, Cookie=ask(hub, "PUT", "/v1/session/provider", proof, Cookie=attempt, **page)[2], **page)
+
+    with hub_with(scoped) as hub:
+        wait_until("the keys", lambda: shown(roles=["staff"]).ask("GET", "/v1/tokens")[0] == 200, 60)
+        for claims in ({}, {"customer": ""}, {"customer": "*"}, {"customer": "a/#"}, {"customer": ["acme", "beta"]}):
+            status, answer = shown(roles=["customers", "staff"], **claims).ask("GET", "/v1/session")
+            assert status == 403 and "has no scope here" in answer["error"], answer
+        for way in shown, signed_in:
+            session = way(roles=["staff", "viewers"], customer=["acme"]).do("GET", "/v1/session")
+            assert (session["role"], session["scope"]["tag"], session["queues"], session["topics"]) == (
+                "read-only", "customer=acme", ["acme.*"], []), session
+        # Both have the same name, as one person has whose claim was changed.
+        callers = {"acme": shown(roles=["customers"], customer="acme"),
+                   "beta": signed_in(roles=["customers"], customer="beta")}
+        with populated(hub, callers) as platform:
+            customers.look_at_own(callers["acme"], platform)
+            customers.watch_side_by_side(callers, platform)
+    for mistake, words in (({"queues": ["${claim}-*"]}, "other customers"), ({"roles": {"staff": "operator"}}, "too"),
+                           ({"roles": {"c": "admin"}}, "read-only or operator"), ({"products": []}, "products"),
+                           ({"claim": ""}, "is required")):
+        wrong = hub_with(scoped | mistake)
+        checked = subprocess.run([PROGRAM, "serve", "--config", wrong.write_config(), "--check"], capture_output=True,
+                                 text=True, timeout=120)
+        shutil.rmtree(wrong.folder)
+        assert checked.returncode == 2 and words in checked.stdout + checked.stderr, checked
+
+
+if __name__ == "__main__":
+    run_tests(chosen_tests(sys.modules[__name__]))
