@@ -207,6 +207,8 @@ std::string_view first_list_of(std::string_view shape) {
 
 bool is_media_type(std::string_view shape) { return shape.find('/') != std::string_view::npos; }
 
+std::string schema_text(std::string_view shape) { return schema_of(shape, false).dump(); }
+
 std::string openapi_text(const Routes& routes, const Routes* registration,
                          std::string_view version) {
     Json file = parse_json(R"({"openapi": "3.1.0", "info": {"title": "Causeway"},

@@ -41,6 +41,8 @@ class Routes;
 // The key of the first member of an object that is a list.
 [[nodiscard]] std::string_view first_list_of(std::string_view shape);
 [[nodiscard]] bool is_media_type(std::string_view shape);
+// Returns the JSON Schema of a shape that names no other. Only `...` allows further keys.
+[[nodiscard]] std::string schema_text(std::string_view shape);
 
 // `registration` is the route table of the listener at which devices register, or null.
 [[nodiscard]] std::string openapi_text(const Routes& routes, const Routes* registration,

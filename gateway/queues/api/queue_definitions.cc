@@ -104,11 +104,9 @@ std::optional<Error> QueueChange::check_wanted(const queues::Definition& wanted)
                                ": change it there"})};
     }
     const std::string& dead_letter = wanted.settings.dead_letter;
-    if (dead_letter == request->queue) {
-        return Error::invalid("dead_letter must be another queue than this one");
-    }
-    if (dead_letter.empty() && wanted.settings.receive_count_max != 0) {
-        return Error::invalid("max_receive_count needs a dead_letter queue");
+    if (const auto problem = dead_letter_problem(request->queue, wanted.settings);
+        !problem.empty()) {
+        return Error::invalid(std::string(problem));
     }
     if (!dead_letter.empty() && dead_letter != held.settings.dead_letter &&
         !request->may(dead_letter, queues::kMaySend)) {

@@ -7,6 +7,7 @@
 
 #include <absl/strings/ascii.h>
 
+#include "gateway/http/error.h"
 #include "gateway/http/setting_json.h"
 #include "gateway/queues/client/settings.h"
 
@@ -87,6 +88,27 @@ std::optional<queues::Endpoint> read_called(JsonFields& body, std::string_view k
         fields.only({"url", "secret", "headers", "timeout_s", "format", "max_in_flight"}), held);
 }
 
+bool is_binding_key(std::string_view key) {
+    for (std::size_t at = key.find_first_of("*#"); at != std::string_view::npos;
+         at = key.find_first_of("*#", at + 1)) {
+        if ((at != 0 && key[at - 1] != '.') || (at + 1 != key.size() && key[at + 1] != '.')) {
+            return false;
+        }
+    }
+    return true;
+}
+
+std::vector<std::string> read_selectors(JsonFields& body, std::string_view key) {
+    std::vector<std::string> selectors;
+    for (const std::string_view text : body.texts(key, mq::kTagsMax, mq::kIdBytesMax)) {
+        if (const std::string problem = outer_blank_problem(text); !problem.empty()) {
+            body.refuse(key, problem);
+        }
+        selectors.emplace_back(text);
+    }
+    return selectors;
+}
+
 }  // namespace
 
 std::string_view right_name(std::uint8_t right) {
@@ -151,6 +173,33 @@ Json endpoint_json(const queues::Endpoint& endpoint, UrlPath path) {
         json["headers"][name] = kHiddenSecret;
     }
     return json;
+}
+
+mq::Subscription read_subscription(JsonFields& body, const std::string& name) {
+    mq::Subscription wanted{name, std::string(body.queue_name("queue")), {}, {}};
+    if (wanted.queue.empty() == (body.find("url") == nullptr)) {
+        body.refuse("queue", "or url must be given, but not both");
+    } else if (wanted.queue.empty()) {
+        body.only({"url", "tags", "binding_keys", "format", "secret", "headers", "timeout_s",
+                   "max_in_flight"});
+    } else {
+        body.only({"queue", "tags", "binding_keys"});
+    }
+    wanted.tags = read_selectors(body, "tags");
+    wanted.binding_keys = read_selectors(body, "binding_keys");
+    if (!std::ranges::all_of(wanted.binding_keys, is_binding_key)) {
+        body.refuse("binding_keys", "may have * and # only as whole words, as in eu.*.paris");
+    }
+    return wanted;
+}
+
+std::string_view dead_letter_problem(std::string_view queue, const mq::Settings& settings) {
+    if (settings.dead_letter == queue) {
+        return "dead_letter must be another queue than this one";
+    }
+    return settings.dead_letter.empty() && settings.receive_count_max != 0
+               ? "max_receive_count needs a dead_letter queue"
+               : "";
 }
 
 void read_ownership(JsonFields& body, queues::Document& document) {

@@ -1,5 +1,5 @@
-// The settings of a queue from JSON and to JSON (docs/reference/queue-api.md, "Settings"). Inside
-// this module. Pure; any thread.
+// The settings of a queue from JSON and to JSON (docs/reference/queue-api.md, "Settings"). For
+// this module and for `causeway apply`. Pure; any thread.
 #pragma once
 
 #include <cstdint>
@@ -36,6 +36,12 @@ void read_settings(JsonFields& body, const queues::Document& held, queues::Defin
                                              const std::optional<queues::Endpoint>& held);
 // The JSON leaves out secrets.
 [[nodiscard]] Json endpoint_json(const queues::Endpoint& endpoint, UrlPath path);
+
+// The subscription of a URL has no queue yet, and read_endpoint() reads its other keys.
+[[nodiscard]] mq::Subscription read_subscription(JsonFields& body, const std::string& name);
+// Returns what is wrong with the queue's settings for dead letters, or an empty text.
+[[nodiscard]] std::string_view dead_letter_problem(std::string_view queue,
+                                                   const mq::Settings& settings);
 
 // Effect: `document` gets the "owner", "rights", "description" and "labels" that `body` names.
 void read_ownership(JsonFields& body, queues::Document& document);

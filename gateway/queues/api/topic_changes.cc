@@ -142,45 +142,6 @@ bool may_replace_subscription(TopicRequest& request) {
            !request.refuse_without(queues::kMayManage);
 }
 
-bool is_binding_key(std::string_view key) {
-    for (std::size_t at = key.find_first_of("*#"); at != std::string_view::npos;
-         at = key.find_first_of("*#", at + 1)) {
-        if ((at != 0 && key[at - 1] != '.') || (at + 1 != key.size() && key[at + 1] != '.')) {
-            return false;
-        }
-    }
-    return true;
-}
-
-std::vector<std::string> read_selectors(JsonFields& body, std::string_view key) {
-    std::vector<std::string> selectors;
-    for (const std::string_view text : body.texts(key, mq::kTagsMax, mq::kIdBytesMax)) {
-        if (const std::string problem = outer_blank_problem(text); !problem.empty()) {
-            body.refuse(key, problem);
-        }
-        selectors.emplace_back(text);
-    }
-    return selectors;
-}
-
-mq::Subscription read_subscription(JsonFields& body, const TopicRequest& request) {
-    mq::Subscription wanted{request.id, std::string(body.queue_name("queue")), {}, {}};
-    if (wanted.queue.empty() == (body.find("url") == nullptr)) {
-        body.refuse("queue", "or url must be given, but not both");
-    } else if (wanted.queue.empty()) {
-        body.only({"url", "tags", "binding_keys", "format", "secret", "headers", "timeout_s",
-                   "max_in_flight"});
-    } else {
-        body.only({"queue", "tags", "binding_keys"});
-    }
-    wanted.tags = read_selectors(body, "tags");
-    wanted.binding_keys = read_selectors(body, "binding_keys");
-    if (!std::ranges::all_of(wanted.binding_keys, is_binding_key)) {
-        body.refuse("binding_keys", "may have * and # only as whole words, as in eu.*.paris");
-    }
-    return wanted;
-}
-
 void put_subscription(TopicRequest& request, mq::Subscription wanted) {
     mq::Subscription* held = subscription_of(request);
     request.status = held == nullptr ? 201 : 200;
@@ -317,7 +278,7 @@ void topic_operations::subscribe(const QueueRequestPtr& asked) {
         return;
     }
     JsonFields body = request->body();
-    mq::Subscription wanted = read_subscription(body, *request);
+    mq::Subscription wanted = read_subscription(body, request->id);
     queues::Endpoint endpoint;
     if (wanted.queue.empty()) {
         endpoint = read_endpoint(body, request->definition(own_queue(*request)).document.push);

@@ -227,8 +227,21 @@ void DocumentsApi::add_products(Routes& routes) {
     const Handler list = with_documents(directory_, by(this, &DocumentsApi::list_products));
     constexpr Right kEdit = changes(Area::kProducts);
     // clang-format off
-    routes.define("Product", "{name enabled:bool auth:[text] outside_logins:bool permissions_claim "
-                             "tags_claim revision:int warning ...}");
+    // test/e2e/apply_test.py fails if this lacks a key that parse_product() takes.
+    routes.define("Product",
+        "{name description enabled:bool auth:[x509|psk|hmac|password|jwt|http|scram] "
+        "any_client_id:bool bind_client_ids:bool? any_certificate:bool outside_logins:bool "
+        "permissions_claim:text? tags_claim filter_deliveries:bool standby:bool "
+        "shadows:bool commands:bool dialect devices_set_desired:bool? "
+        "permissions:[{effect!:allow|deny action!:publish|subscribe|both topics!:[text] "
+        "retain:bool qos:[0..2]}]? "
+        "limits:{connections_max:int? sessions_max:int? publish_rate_max:int? "
+        "publish_bytes_rate_max:int? inflight_bytes_max:int? coap_idle_s:int? refuse_when_full:bool?}? "
+        "registration:{enabled:bool create:bool secrets:any} "
+        "enrolment:{enabled:bool create:bool days:1..36500 renew_after_end_days:0..36500 "
+        "factory_cas:[text] claims:[any] claim_rate_max:1..100000 template name_parameter "
+        "name_prefix device_configuration:{...}} "
+        "register_on_connect:bool revision:int warning problem}");
     routes.describe(kProductDescriptions);
     routes.add("reference/device-api.md", {
         {"GET /v1/products?limit", kReader, list, "List products", "{products!:[Product]}"},
