@@ -11,6 +11,7 @@
 #include "gateway/admin/api/descriptions.h"
 #include "gateway/admin/api/devices/devices_api.h"
 #include "gateway/admin/api/documents/documents_api.h"
+#include "gateway/admin/api/documents/folders_api.h"
 #include "gateway/admin/api/metrics/memory.h"
 #include "gateway/admin/api/metrics/metrics.h"
 #include "gateway/admin/api/rules/rules_api.h"
@@ -131,6 +132,7 @@ void Api::add_routes(const std::string& version) {
          "{queues!:[{name!}] missing_sets!:[int]}"},
     });
     // clang-format on
+    add_folder_routes(parts_.routes, parts_.node, parts_.directory);
     add_audit_routes(parts_.routes, parts_.log);
     add_backup_routes(parts_.routes, parts_.node);
 }

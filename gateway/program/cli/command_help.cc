@@ -23,6 +23,7 @@ constexpr std::size_t kTypedBytesMax = 64;
 // recognize the titles by their first word.
 constexpr std::array kCommandGroups = {
     std::pair("Commands to set up and run a hub", "init serve demo cert migrate completion"),
+    std::pair("Commands to keep its settings in files", "apply diff export"),
     std::pair("Commands to watch it", "status top alarm log trace audit usage bench"),
     std::pair("Commands for devices", "product device client shadow job file issuer revocation"),
     std::pair("Commands for messages", "publish subscribe queue topic stream group"),

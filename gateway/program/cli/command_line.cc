@@ -65,6 +65,7 @@ int run_command_line(int argc, char** argv) {
     add_live_commands(app, exit_code);
     add_cert_commands(app, exit_code);
     add_rules_commands(app, exit_code);
+    add_apply_commands(app, exit_code);
     add_sink_commands(app, exit_code);
     add_product_commands(app, exit_code);
     add_device_commands(app, exit_code);

@@ -29,6 +29,8 @@ void add_rules_diff_command(CLI::App& rules, int& exit_code);
 void add_rules_backfill_commands(CLI::App& rules, int& exit_code);
 void add_rules_replay_command(CLI::App& rules, int& exit_code);
 void add_rules_convert_command(CLI::App& rules, int& exit_code);
+// apply, diff and export.
+void add_apply_commands(CLI::App& app, int& exit_code);
 void add_sink_commands(CLI::App& app, int& exit_code);
 void add_sink_schema_command(CLI::App& sink, int& exit_code);
 void add_product_commands(CLI::App& app, int& exit_code);
