@@ -191,10 +191,10 @@ def check_queries(prometheus):
         return [rule for group in prometheus.get("/api/v1/rules")[1].get("data", {}).get("groups", [])
                 for rule in group["rules"]]
     wait_until("every rule is evaluated", lambda: {rule["health"] for rule in alerts()} == {"ok"}, LIMIT_S)
-    wait_until("the alert", lambda: query('ALERTS{alertname="CausewayAlarm",kind="queue_old",alertstate="firing"}'),
-               LIMIT_S)
+    wait_until("the alert",
+               lambda: query('ALERTS{alertname="CausewayAlarm",alarm="queue_old/jobs",alertstate="firing"}'), LIMIT_S)
     for alert in ('DeviceCertificatesEnd",product="car"', 'AuthorityEnds",ca="CN=Old"', 'AuthorityEnds",part="issuer"',
-                  'RevocationListIsLate"', 'RevocationListIsNotFetched"'):
+                  'RevocationListIsLate"', 'RevocationListIsNotFetched"', 'PushesFail",queue="pushed"'):
         wait_until(alert, lambda: query(f'ALERTS{{alertname="Causeway{alert}}}'), LIMIT_S)
     board = json.loads((MONITORING / "grafana.json").read_text())
     panels = [target["expr"].replace("$cluster", "causeway").replace("$__rate_interval", "1m")
@@ -212,6 +212,8 @@ def test_prometheus_takes_the_examples():
     for topic in ("job", "order"):
         wait_until(topic, lambda: publish(topic) == 200, LIMIT_S)
     for method, path, body in (("PUT", "streams/s", {}),
+                               ("PUT", "queues/pushed", {"push": {"url": "http://127.0.0.1:1"}}),
+                               ("POST", "queues/pushed/messages", {"payload": "1"}),
                                ("POST", "consumer-groups/g/reset", {"stream": "s", "to": 0, "confirm": True})):
         wait_until(path, lambda: living()[0].send(method, "/v1/" + path, body)[0] in (200, 201), LIMIT_S)
     with site_where_all_ends() as site:

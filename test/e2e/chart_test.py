@@ -445,6 +445,7 @@ OTHER_VALUES = [
     {"gateway": {"enabled": False}, "core": {"replicas": 1, "founders": 1, "storage": {"className": "fast"}},
      "listeners": {"mqtts": None, "mqtt": {"port": 1883, "plaintext": True, "auth": ["password"]},
                    "coap": {"port": 5683, "type": "udp", "protocol": "coap", "plaintext": True, "auth": ["password"]}},
+     "metrics": {"enabled": True},
      "rulesConfigMap": "mine", "disruptionBudget": {"enabled": False}, "bindAddress": "[::]"},
     {"gateway": {"autoscaling": {"enabled": True}, "nodeSelector": {"a": "b"}, "priorityClassName": "high"},
      "service": {"type": "LoadBalancer", "externalTrafficPolicy": "Local", "annotations": {"a": "b"}},
@@ -474,6 +475,24 @@ def test_lint():
                         ("listeners.mqtts=null", "at least one"), ("campus.name=east", "campus.peers")):
         done = subprocess.run(["helm", "template", CHART, "--set", wrong], capture_output=True, text=True)
         assert done.returncode != 0 and told in done.stderr, (wrong, done.stderr)
+
+
+def test_prometheus_finds_every_pod():
+    need("helm")
+
+    def made(*settings, template="metrics"):
+        return subprocess.run(["helm", "template", "causeway", CHART, "--show-only", f"templates/{template}.yaml",
+                               *(f"--set=metrics.serviceMonitor.{one}" for one in settings)],
+                              capture_output=True, text=True)
+
+    def labels_under(key, text):
+        return set(re.findall(r"app\S+: \S+", re.search(key + r":\n((?: +app.*\n)+)", text)[1]))
+    assert "tokenSecret" in made("enabled=true").stderr
+    service, monitor = made("enabled=true", "tokenSecret=scraper").stdout.split("kind: ServiceMonitor")
+    for role in ("core", "gateway"):
+        assert labels_under("selector", service) < labels_under("matchLabels", made(template=role).stdout)
+    assert all(label in service for label in labels_under("matchLabels", monitor)), monitor
+    assert 'name: "scraper"' in monitor and "serverName: causeway-api" in monitor, monitor
 
 
 def test_values_of_earlier_releases():

@@ -1,12 +1,13 @@
-# The first rule passes the hub's own alarms on. The second tells of losses even while nobody keeps the alarms.
+# The first rule passes the hub's own alarms on, each by itself and unless it is silenced.
+# The second tells of losses even while nobody keeps the alarms.
 # The others are for what a hub cannot say of itself, and for drops that somebody may have chosen.
 groups:
   - name: causeway
     rules:
       - alert: CausewayAlarm
-        expr: max by (cluster, kind, severity) (causeway_alarms) > 0
+        expr: max by (cluster, alarm, kind, subject, severity) (causeway_alarm_raised)
         annotations:
-          summary: "{{ $labels.cluster }} has raised the alarm {{ $labels.kind }}."
+          summary: "{{ $labels.cluster }} has raised the alarm {{ $labels.alarm }}."
           description: "`causeway alarm list` says the cause, the effect and the remedy."
 
       # The figure of a set moves with its leader, and the last minute bridges an election.
@@ -103,15 +104,27 @@ groups:
           summary: "{{ $labels.cluster }} has dropped messages from full inboxes."
           description: "A subscriber is away or too slow. See 'Messages are missing' in docs/operate/troubleshooting.md."
 
+      # A sink that had no series ten minutes ago counts from 0.
       - alert: CausewayDeliveriesGivenUp
         expr: >
-          sum by (cluster) (causeway_sink_deliveries_total{outcome=~"evicted|dead_lettered"})
-          > max_over_time(sum by (cluster) (causeway_sink_deliveries_total{outcome=~"evicted|dead_lettered"})[1h:1m] offset 10m)
+          sum by (cluster, sink) (causeway_sink_given_up_total)
+          > (max_over_time(sum by (cluster, sink) (causeway_sink_given_up_total)[1h:1m] offset 10m)
+             or 0 * sum by (cluster, sink) (causeway_sink_given_up_total) and on (cluster) causeway_core_serving offset 10m)
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.cluster }} has given up deliveries to a sink."
-          description: "They are lost unless the sink has a queue for dead letters. The log says why."
+          summary: "{{ $labels.cluster }} has given up deliveries to the sink {{ $labels.sink }}."
+          description: "The log says why. Look for them in its queue for dead letters, or in parked.sink.{{ $labels.sink }}."
+
+      - alert: CausewayDeliveriesEvicted
+        expr: >
+          sum by (cluster) (causeway_sink_deliveries_total{outcome="evicted"})
+          > max_over_time(sum by (cluster) (causeway_sink_deliveries_total{outcome="evicted"})[1h:1m] offset 10m)
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.cluster }} has dropped deliveries for which a sink's outbox had no room."
+          description: "`causeway sink list` shows the backlogs."
 
       - alert: CausewayRecordsDropped
         expr: >
@@ -124,9 +137,9 @@ groups:
           description: "The stream was deleted, or a will or an event found no room. See `causeway stream list`."
 
       - alert: CausewayPushesFail
-        expr: sum by (cluster) (rate(causeway_push_deliveries_total{outcome="failed"}[10m])) > 0
+        expr: max by (cluster, queue) (max_over_time(causeway_push_failing[5m]))
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "Requests of {{ $labels.cluster }} to the endpoint of a queue keep failing."
-          description: "The log names the queue and the error."
+          summary: "Requests of {{ $labels.cluster }} to the endpoint of the queue {{ $labels.queue }} keep failing."
+          description: "The log names the error."

@@ -5,6 +5,7 @@
 // series.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <limits>
 #include <string>
@@ -27,6 +28,18 @@ struct Sample {
     std::string_view label;  // value of the family's label; empty: none
     std::uint64_t value = 0;
 };
+
+// Apps can make any number of queues, and each series costs Prometheus memory.
+inline constexpr std::size_t kNamedSeriesMax = 500;
+
+// Returns the kNamedSeriesMax samples with the largest values, and of equal ones the first.
+inline std::vector<Sample> largest_samples(std::vector<Sample> samples) {
+    if (samples.size() > kNamedSeriesMax) {
+        std::ranges::stable_sort(samples, std::greater(), &Sample::value);
+        samples.resize(kNamedSeriesMax);
+    }
+    return samples;
+}
 
 inline double seconds_of_us(std::uint64_t us) { return static_cast<double>(us) / 1e6; }
 

@@ -400,18 +400,23 @@ void add_core(const node::NodeStatus& node, Families& out) {
     add_between_sets(state, out);
     add_covers(state, out);
     add_losses(state.losses, out);
-    std::vector<Sample> queues;
-    for (const QueueStatus& queue : state.queues) {
-        queues.push_back(Sample{queue.name, queue.messages});
-    }
+    const auto each = [](const std::vector<QueueStatus>& queues, auto count) {
+        std::vector<Sample> samples;
+        samples.reserve(queues.size());
+        for (const QueueStatus& queue : queues) {
+            samples.push_back(Sample{queue.name, queue.*count});
+        }
+        return samples;
+    };
     out.add(MetricType::Gauge, "causeway_queue_messages",
-            "Messages that wait in a queue. Labels: queue", "queue", queues);
-    std::vector<Sample> outboxes;
-    for (const QueueStatus& outbox : state.outboxes) {
-        outboxes.push_back(Sample{outbox.name, outbox.messages});
-    }
+            "Messages that wait in a queue, for the 500 longest ones of the node. Labels: queue",
+            "queue", largest_samples(each(state.queues, &QueueStatus::messages)));
     out.add(MetricType::Gauge, "causeway_outbox_messages",
-            "Deliveries that wait for a sink. Labels: sink", "sink", outboxes);
+            "Deliveries that wait for a sink. Labels: sink", "sink",
+            each(state.outboxes, &QueueStatus::messages));
+    out.add(MetricType::Counter, "causeway_sink_given_up_total",
+            "Deliveries that a sink has given up. Labels: sink", "sink",
+            each(state.outboxes, &QueueStatus::dead_lettered));
 }
 
 void add_loads(const node::NodeStatus& node, Families& out) {

@@ -118,8 +118,8 @@ std::string render_push(const push::Status& push) {
     }
     families.add(MetricType::Gauge, "causeway_push_failing",
                  "1 if this node's last request to an endpoint of the queue failed, and otherwise "
-                 "absent. Labels: queue",
-                 "queue", failing);
+                 "absent, for up to 500 queues. Labels: queue",
+                 "queue", largest_samples(std::move(failing)));
     return families.text();
 }
 

@@ -99,6 +99,17 @@ rulesConfigMap: ""
 # Any keys of docs/reference/configuration.md, which are merged over the chart's own. A change restarts the pods one by one.
 config: {}
 
+metrics:
+  # Adds the headless Service NAME-metrics, through which Prometheus finds every core pod and every gateway.
+  enabled: false
+  # Adds that Service, and a ServiceMonitor for the Prometheus Operator.
+  serviceMonitor:
+    enabled: false
+    # A secret whose key `token` has the result of `causeway token create read-only`.
+    tokenSecret: ""
+    # The labels by which your Prometheus selects its monitors.
+    labels: {}
+
 disruptionBudget:
   enabled: true
 
