@@ -2,8 +2,9 @@
 from typing import Callable, Sequence
 
 from released import (access, ages, completed, covers, device_time, exchanges, files, identities, insight, last_seen,
-                      load, lowered, owners, pages, parking, queue_service, queues, registry, retained, rule_state,
-                      rules, runs, sessions, shadows, sinks, splits, spreading, streams, sub_devices, users)
+                      load, lowered, operations, owners, pages, parking, queue_service, queues, registry, retained,
+                      rule_state, rules, runs, sessions, shadows, sinks, splits, spreading, streams, sub_devices,
+                      users)
 from released.deployment import Deployment
 from released.mqtt import DAY_S
 from released.report import Json, Report
@@ -22,6 +23,7 @@ FILLS = {"spreading": (21, spreading.fill), "rules": (0, rules.fill), "users": (
          "device_time": (12, device_time.fill), "runs": (12, runs.fill), "pages": (12, pages.fill),
          "files": (22, files.fill),
          "streams": (12, streams.fill), "sinks": (12, sinks.fill), "parking": (21, parking.fill),
+         "operations": (22, operations.fill),
          "splits": (12, splits.fill), "completed": (0, completed.fill), "access": (0, access.fill)}
 CHECKS: dict[str, Check] = {
     "rules": rules.check, "registry": registry.check, "sessions": sessions.check, "shared": sessions.check_shared,
@@ -31,6 +33,7 @@ CHECKS: dict[str, Check] = {
     "last_seen": last_seen.check, "lowered": lowered.check, "identities": identities.check, "ages": ages.check,
     "sub_devices": sub_devices.check,
     "files": files.check,
+    "operations": operations.check,
     "users": users.check, "pages": pages.check, "streams": streams.check, "splits": splits.check,
     "shadows": shadows.check, "sinks": sinks.check, "parking": parking.check, "owners": owners.check,
     "completed": completed.check, "spreading": spreading.check, "covers": covers.check}

@@ -120,6 +120,11 @@ causeway_e2e(deploying_first quick 15 2 SCRIPT deploying test_no_door_ends_a_rul
              test_the_same_files_make_no_version_and_a_rollback_leads_back test_a_folder_that_counts_no_more
              test_a_hub_without_its_files_runs_the_last_good_rules)
 causeway_e2e(deploying operating 40 3)
+causeway_e2e(apply_first quick 10 2 SCRIPT apply test_an_export_makes_the_same_hub test_the_schemas_are_whole
+             test_only_what_the_folder_managed_is_removed)
+causeway_e2e(apply operating 60 3)
+causeway_e2e(silences_first quick 5 1 SCRIPT silences test_a_silence_hides_only_its_alarm)
+causeway_e2e(silences operating 40 3)
 causeway_e2e(ages operating 150 2)
 causeway_e2e(disclosure quick 5 2)
 causeway_e2e(certificate_commands_first quick 10 2 SCRIPT certificate_commands test_from_init_to_a_revocation)

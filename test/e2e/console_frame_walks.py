@@ -240,6 +240,18 @@ def test_frame_an_alarm_leads_to_its_queue_and_rule(walk, page):
     assert value_of(page, "Name") == "hot"
 
 
+def test_frame_an_alarm_is_silenced_for_a_time(walk, page):
+    walk.client("sensor-6").publish("plant/6/up", '{"temp": [1]}')
+    walk.open("alarms")
+    page.click("Silence", row="Parked: parked.rule.hot")
+    page.answer("Silence", {"Reason": "a fix is on its way"})
+    page.inspect("frame-silenced", "Silences", "a fix is on its way")
+    assert [one["alarm"] for one in walk.hub.read("/v1/alarms")["silences"]] == ["parked/parked.rule.hot"]
+    page.click("End", row="a fix is on its way")
+    page.answer("End")
+    walk.until("the end of the silence", lambda: not walk.hub.read("/v1/alarms")["silences"])
+
+
 def test_frame_the_audit_log_finds_what_it_shows(walk, page):
     token = walk.token("operator", description="Jürgen Meier")["token"]
     walk.fetch("DELETE", "/v1/retained?filter=Cellar%2F%23", headers={"Authorization": f"Bearer {token}"})

@@ -92,6 +92,7 @@ def test_every_role_and_request():
                "POST /v1/devices/import", "DELETE /v1/devices/p/d", "POST /v1/clients/a/kick", "POST /v1/traces",
                "GET /v1/devices/p/d/shadow", "POST /v1/devices/p/d/commands", "PUT /v1/jobs/j", "DELETE /v1/jobs/j",
                "PUT /v1/files/f", "PUT /v1/files/f/content", "GET /v1/files/f/content", "DELETE /v1/files/f",
+               "GET /v1/folders", "PUT /v1/folders/f", "POST /v1/alarms/silences", "DELETE /v1/alarms/silences",
                "DELETE /v1/retained/a", "POST /v1/sinks/a/retry", "POST /v1/rules/test/../activate",
                "POST /v1/sinks/a/pause", "POST /v1/sinks/a/resume", "DELETE /v1/losses",
                "POST /v1/devices/disable", "POST /v1/devices/enable", "POST /v1/devices/tag", "POST /v1/devices/delete",

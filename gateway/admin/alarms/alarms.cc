@@ -14,6 +14,7 @@
 #include "gateway/admin/alarms/forms.h"
 #include "gateway/admin/alarms/judge.h"
 #include "gateway/admin/alarms/node_watcher.h"
+#include "gateway/admin/alarms/silences_api.h"
 #include "gateway/admin/api/nodes/questions.h"
 #include "gateway/http/error.h"
 #include "gateway/http/json_body.h"
@@ -34,7 +35,7 @@ public:
     Keeper(const Parts& parts, const Options& options, Sources sources, Log log);
 
     [[nodiscard]] std::string metrics() const {
-        return metrics_of(shown, note.empty()) + watcher_.metrics();
+        return metrics_of(shown, note.empty(), silences()) + watcher_.metrics();
     }
 
     Book shown;
@@ -42,6 +43,9 @@ public:
 
 private:
     void answer(io::HttpResponder responder) const;
+    [[nodiscard]] Silences silences() const {
+        return documents_ ? silences_in(*documents_, parts_.node.clock().wall_ms()) : Silences();
+    }
     [[nodiscard]] Round new_round() const;
     void look();
     void on_sight(const node::Vitals& vitals, Sight sight);
@@ -59,6 +63,7 @@ private:
     Judge own_judge_;
     Book own_;  // by what this node sees alone
     Judge judge_;
+    node::Node::SharedDocuments documents_;
     Book stored_;
     Clearing clearing_;  // as the keeper of the book said with its last question
     std::uint64_t stored_revision_ = 0;
@@ -82,12 +87,14 @@ Alarms::Keeper::Keeper(const Parts& parts, const Options& options, Sources sourc
     parts.routes.describe(kAlarmDescriptions);
     parts.routes.add("reference/monitoring-api.md",
                      {{"GET /v1/alarms?limit", api::kReader, api::by(this, &Keeper::answer),
-                       "List alarms", "{alarms!:[{}]}"}});
+                       "List alarms", "{alarms!:[{}] silences:[{}]}"}});
+    add_silence_routes(parts, shown);
     parts.questions.add(kQuestion, [this](std::string_view clearing, api::Questions::Reply reply) {
         clearing_ = absl::StrSplit(std::string(clearing), '\n', absl::SkipEmpty());
         reply(sight_ ? text_of(*sight_) : "{}");
     });
     parts.node.watch_documents(parts.loop, [this](const node::Node::SharedDocuments& documents) {
+        documents_ = documents;
         on_documents(*documents);
     });
     timer_.start(std::min<MonoMs>(options.interval_ms, 1'000), options.interval_ms);
@@ -95,7 +102,7 @@ Alarms::Keeper::Keeper(const Parts& parts, const Options& options, Sources sourc
 
 void Alarms::Keeper::answer(io::HttpResponder responder) const {
     responder.respond(api::json_answer(
-        listing_of(shown, note, note.empty() ? clearing_ : own_judge_.clearing())));
+        listing_of(shown, note, note.empty() ? clearing_ : own_judge_.clearing(), silences())));
 }
 
 Round Alarms::Keeper::new_round() const {
@@ -186,8 +193,8 @@ void Alarms::Keeper::on_documents(const control::Documents& documents) {
     }
     stored_revision_ = found->second.revision;
     stored_ = book_of(found->second.text);
-    announcements_ =
-        std::make_shared<std::vector<node::AlarmAnnouncement>>(announcements_of(stored_));
+    announcements_ = std::make_shared<std::vector<node::AlarmAnnouncement>>(
+        announcements_of(stored_, silences()));
     announce();
     show();
 }

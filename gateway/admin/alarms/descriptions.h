@@ -25,6 +25,38 @@ Answer:
   No event reports this.
 - `cause`, `effect`, `remedy`: Sentences for people. Their wording may change.
 - `raised_ms`, `cleared_ms`: When it was raised, and when it was cleared if it is over.
+- `silence`: An alarm has this key while it is silenced.
+- `silences`: The silences that have not ended, also of alarms that are not raised. Each has
+  `alarm`, `severity`, `until_ms`, `reason` and `by`.
+
+# POST /v1/alarms/silences
+Silences one alarm on all nodes, and replaces its silence if it has one. See
+docs/reference/alarms.md.
+
+    POST /v1/alarms/silences {"alarm": "queue_old/jobs", "for_s": 7200, "reason": "workers move"}
+
+Request:
+- `alarm`: The id of the alarm. It need not be raised yet.
+- `for_s`: How long the silence lasts, up to 30 days.
+- `reason`: A note of up to 256 bytes for the other operators.
+- `critical`: If true, a warning stays silenced when it becomes critical.
+
+Answer:
+- `severity`: The highest severity that is silenced.
+- `raised`: Whether the alarm is raised now.
+
+Statuses:
+- 409: An upgrade is not finished.
+- 507: There are already 256 silences.
+
+# DELETE /v1/alarms/silences
+Ends a silence early.
+
+Request:
+- `?alarm`: The id of the alarm.
+
+Statuses:
+- 404: The alarm has no silence.
 )md";
 
 }  // namespace causeway::alarms

@@ -4,7 +4,9 @@
 #include <tuple>
 
 #include <absl/strings/str_cat.h>
+#include <absl/strings/str_replace.h>
 
+#include "core/base/one_line.h"
 #include "core/message/body.h"
 #include "gateway/http/json_body.h"
 
@@ -113,6 +115,40 @@ Json shown_as_clearing(const Alarm& alarm) {
     return json;
 }
 
+Json with_silence(Json json, const Alarm& alarm, const Silences& silences) {
+    if (const Silence* silence = silence_of(silences, alarm)) {
+        json["silence"] = api::parse_json(text_of(*silence));
+    }
+    return json;
+}
+
+std::string label_value(std::string_view text) {
+    return absl::StrReplaceAll(one_line(text), {{"\\", "\\\\"}, {"\"", "\\\""}});
+}
+
+// The book has at most kOfOneKindMax alarms of a kind and one more, which bounds these series.
+std::string series_of_alarms(const Book& book, const Silences& silences) {
+    std::string text =
+        "# HELP causeway_alarm_raised 1 for each alarm that is raised and not silenced. Take the "
+        "maximum over the nodes. Labels: alarm, kind, subject, severity\n"
+        "# TYPE causeway_alarm_raised gauge\n";
+    std::size_t silenced = 0;
+    for (const auto& [id, alarm] : book.raised) {
+        if (silence_of(silences, alarm) != nullptr) {
+            ++silenced;
+            continue;
+        }
+        absl::StrAppend(&text, "causeway_alarm_raised{alarm=\"", label_value(id), "\",kind=\"",
+                        std::string(name_of(alarm.kind)), "\",subject=\"",
+                        label_value(alarm.subject), "\",severity=\"",
+                        std::string(name_of(alarm.severity)), "\"} 1\n");
+    }
+    return absl::StrCat(text,
+                        "# HELP causeway_alarms_silenced Alarms that are raised and silenced\n"
+                        "# TYPE causeway_alarms_silenced gauge\ncauseway_alarms_silenced ",
+                        silenced, "\n");
+}
+
 }  // namespace
 
 std::string text_of(const Book& book) {
@@ -181,7 +217,8 @@ std::optional<Sight> sight_of(std::string_view text) {
     return sight;
 }
 
-std::string listing_of(const Book& book, const std::string& note, const Clearing& clearing) {
+std::string listing_of(const Book& book, const std::string& note, const Clearing& clearing,
+                       const Silences& silences) {
     std::vector<const Alarm*> raised;
     raised.reserve(book.raised.size());
     for (const auto& [id, alarm] : book.raised) {
@@ -192,8 +229,13 @@ std::string listing_of(const Book& book, const std::string& note, const Clearing
     });
     Json json{{"alarms", Json::array()}, {"cleared", Json::array()}, {"replicated", note.empty()}};
     for (const Alarm* alarm : raised) {
-        json["alarms"].push_back(clearing.contains(alarm->id()) ? shown_as_clearing(*alarm)
-                                                                : shown(*alarm, false));
+        json["alarms"].push_back(with_silence(
+            clearing.contains(alarm->id()) ? shown_as_clearing(*alarm) : shown(*alarm, false),
+            *alarm, silences));
+    }
+    json["silences"] = Json::array();
+    for (const auto& [id, silence] : silences) {
+        json["silences"].push_back(api::parse_json(text_of(silence)));
     }
     for (const Alarm& alarm : book.cleared) {
         json["cleared"].push_back(shown(alarm, true));
@@ -204,18 +246,18 @@ std::string listing_of(const Book& book, const std::string& note, const Clearing
     return compact_json(json);
 }
 
-std::string metrics_of(const Book& book, bool replicated) {
+std::string metrics_of(const Book& book, bool replicated, const Silences& silences) {
     std::string text = absl::StrCat(
         "# HELP causeway_alarms_replicated 0 if this node shows only the alarms that it sees "
         "itself\n"
         "# TYPE causeway_alarms_replicated gauge\ncauseway_alarms_replicated ",
         replicated ? 1 : 0,
-        "\n# HELP causeway_alarms Alarms that are raised in the cluster. Take the maximum over the "
-        "nodes\n"
+        "\n# HELP causeway_alarms Alarms that are raised in the cluster and not silenced. Take the "
+        "maximum over the nodes\n"
         "# TYPE causeway_alarms gauge\n");
     std::map<std::pair<Kind, Severity>, std::size_t> counts;
     for (const auto& [id, alarm] : book.raised) {
-        ++counts[{alarm.kind, alarm.severity}];
+        counts[{alarm.kind, alarm.severity}] += silence_of(silences, alarm) == nullptr ? 1 : 0;
     }
     for (std::size_t i = 0; i < kKinds; ++i) {
         for (const Severity severity : {Severity::kWarning, Severity::kCritical}) {
@@ -225,15 +267,15 @@ std::string metrics_of(const Book& book, bool replicated) {
                             counts[{kind, severity}], "\n");
         }
     }
-    return text;
+    return text + series_of_alarms(book, silences);
 }
 
-std::vector<node::AlarmAnnouncement> announcements_of(const Book& book) {
+std::vector<node::AlarmAnnouncement> announcements_of(const Book& book, const Silences& silences) {
     std::vector<node::AlarmAnnouncement> all;
-    const auto add = [&all](const Alarm& alarm, bool cleared) {
+    const auto add = [&](const Alarm& alarm, bool cleared) {
+        const Json json = with_silence(shown(alarm, cleared), alarm, silences);
         all.push_back({cleared ? alarm.cleared_number : alarm.raised_number, cleared,
-                       "$SYS/alarms/" + alarm.id(),
-                       make_body({}, compact_json(shown(alarm, cleared)))});
+                       "$SYS/alarms/" + alarm.id(), make_body({}, compact_json(json))});
     };
     for (const auto& [id, alarm] : book.raised) {
         add(alarm, false);

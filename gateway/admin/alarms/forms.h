@@ -8,6 +8,7 @@
 
 #include "cluster/members/vitals.h"
 #include "gateway/admin/alarms/alarm.h"
+#include "gateway/admin/alarms/silences.h"
 
 namespace causeway::alarms {
 
@@ -21,9 +22,11 @@ namespace causeway::alarms {
 
 // The body of GET /v1/alarms. `note` says why the book is not the replicated one; empty: it is.
 [[nodiscard]] std::string listing_of(const Book& book, const std::string& note,
-                                     const Clearing& clearing = {});
-[[nodiscard]] std::string metrics_of(const Book& book, bool replicated);
+                                     const Clearing& clearing = {}, const Silences& silences = {});
+[[nodiscard]] std::string metrics_of(const Book& book, bool replicated,
+                                     const Silences& silences = {});
 // An announcement for every change that the book still has, in order.
-[[nodiscard]] std::vector<node::AlarmAnnouncement> announcements_of(const Book& book);
+[[nodiscard]] std::vector<node::AlarmAnnouncement> announcements_of(const Book& book,
+                                                                    const Silences& silences = {});
 
 }  // namespace causeway::alarms

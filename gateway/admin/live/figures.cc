@@ -113,7 +113,9 @@ Json health_of(const Json& cluster, const Json& alarms, const Answers& figures) 
         }
     }
     for (const Json& alarm : member(alarms, "alarms")) {
-        reasons.push_back(text_under(alarm, "cause"));
+        if (!alarm.contains("silence")) {
+            reasons.push_back(text_under(alarm, "cause"));
+        }
     }
     const Json& sets = member(cluster, "sets");
     const bool down = std::none_of(sets.begin(), sets.end(), [](const Json& set) {

@@ -232,7 +232,7 @@ void DocumentsApi::add_products(Routes& routes) {
         "{name description enabled:bool auth:[x509|psk|hmac|password|jwt|http|scram] "
         "any_client_id:bool bind_client_ids:bool? any_certificate:bool outside_logins:bool "
         "permissions_claim:text? tags_claim filter_deliveries:bool standby:bool "
-        "shadows:bool commands:bool dialect devices_set_desired:bool? "
+        "shadows:bool commands:bool dialect presence_events:bool devices_set_desired:bool? "
         "permissions:[{effect!:allow|deny action!:publish|subscribe|both topics!:[text] "
         "retain:bool qos:[0..2]}]? "
         "limits:{connections_max:int? sessions_max:int? publish_rate_max:int? "

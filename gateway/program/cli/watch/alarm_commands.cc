@@ -1,4 +1,5 @@
 // `causeway alarm`: what needs a person.
+#include <algorithm>
 #include <iostream>
 #include <memory>
 
@@ -18,9 +19,30 @@ constexpr const char* kAlarmOfLosses = "messages_lost";
 struct AlarmArguments {
     std::string api = kDefaultApi;
     std::string id = kAlarmOfLosses;
+    std::string duration;
+    std::string reason;
+    bool critical = false;
     bool cleared = false;
     bool json = false;
 };
+
+std::string silence_text(const nlohmann::json& silence) {
+    using display::cell;
+    return "until " + cell(silence, "until_ms") + " by " + cell(silence, "by") + ": " +
+           cell(silence, "reason");
+}
+
+// Prints the silences that hold back no alarm now.
+void print_idle_silences(const nlohmann::json& answer) {
+    for (const nlohmann::json& silence : answer.value("silences", nlohmann::json::array())) {
+        if (std::ranges::none_of(answer.at("alarms"), [&silence](const nlohmann::json& alarm) {
+                return alarm.value("silence", nlohmann::json()) == silence;
+            })) {
+            std::cout << display::cell(silence, "alarm") << " is silenced up to the severity "
+                      << display::cell(silence, "severity") << " " << silence_text(silence) << "\n";
+        }
+    }
+}
 
 void print_raised_alarms(const nlohmann::json& raised) {
     using display::cell;
@@ -32,6 +54,9 @@ void print_raised_alarms(const nlohmann::json& raised) {
         print_sentence("  cause   ", cell(alarm, "cause"));
         print_sentence("  effect  ", cell(alarm, "effect"));
         print_sentence("  remedy  ", cell(alarm, "remedy"));
+        if (alarm.contains("silence")) {
+            print_sentence("  silent  ", silence_text(alarm.at("silence")));
+        }
         between = "\n";
     }
 }
@@ -60,10 +85,47 @@ int list_alarms(const AlarmArguments& arguments) {
     } else {
         print_raised_alarms(listed);
     }
+    if (!arguments.json && !arguments.cleared) {
+        print_idle_silences(answer);
+    }
     if (!arguments.json && answer.contains("note")) {
         std::cerr << display::cell(answer, "note") << "\n";
     }
-    return arguments.cleared || listed.empty() ? 0 : 1;
+    const auto is_silenced = [](const nlohmann::json& alarm) { return alarm.contains("silence"); };
+    return arguments.cleared || std::ranges::all_of(listed, is_silenced) ? 0 : 1;
+}
+
+int silence_alarm(const AlarmArguments& arguments) {
+    const auto for_s = display::seconds_of(arguments.duration);
+    if (!for_s) {
+        return print_error("--for: expected a time such as 90m, 2h or 7d");
+    }
+    const nlohmann::json body{{"alarm", arguments.id},
+                              {"for_s", *for_s},
+                              {"reason", arguments.reason},
+                              {"critical", arguments.critical}};
+    const nlohmann::json answer =
+        ask_api("POST", arguments.api + "/v1/alarms/silences",
+                body.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace));
+    if (answer.is_null() || arguments.json) {
+        return print_answer(answer);
+    }
+    std::cout << display::cell(answer, "alarm") << " is silenced until "
+              << display::cell(answer, "until_ms")
+              << (answer.at("severity") == "warning" ? ", unless it becomes critical.\n" : ".\n")
+              << (answer.at("raised") == true ? ""
+                                              : "No alarm of exactly this id is raised now.\n");
+    return 0;
+}
+
+int unsilence_alarm(const AlarmArguments& arguments) {
+    const nlohmann::json answer =
+        ask_api("DELETE", arguments.api + "/v1/alarms/silences?alarm=" + escape_url(arguments.id));
+    if (answer.is_null() || arguments.json) {
+        return print_answer(answer);
+    }
+    std::cout << display::cell(answer, "alarm") << " is no longer silenced.\n";
+    return 0;
 }
 
 void print_losses(const nlohmann::json& losses) {
@@ -135,13 +197,23 @@ void add_alarm_commands(CLI::App& app, int& exit_code) {
         "Examples:\n"
         "  causeway alarm list\n"
         "  causeway alarm list --cleared\n"
+        "  causeway alarm silence queue_old/jobs --for 2h --reason 'the workers move'\n"
         "  causeway alarm losses\n"
         "  causeway alarm clear\n"
-        "Exit code: 0 done, 1 `list` shows alarms or losses are left, 2 the hub cannot be asked.");
+        "Exit code: 0 done, 1 an alarm is not silenced or losses are left, 2 the request failed.");
     const Subcommands<AlarmArguments> verbs{alarm, arguments, &exit_code};
     CLI::App* listing = verbs.add_client(
         "list", "The alarms of the cluster, with cause, effect and remedy", list_alarms);
     listing->add_flag("--cleared", arguments->cleared, "The last that are over, newest first");
+    CLI::App* silence = verbs.add_client("silence", "Silence one alarm for a time", silence_alarm);
+    silence->add_option("--for", arguments->duration, "How long, such as 2h; at most 30d")
+        ->required();
+    silence->add_option("--reason", arguments->reason, "Why, for the other operators")->required();
+    silence->add_flag("--critical", arguments->critical, "Also if a warning becomes critical");
+    for (CLI::App* command :
+         {silence, verbs.add_client("unsilence", "End a silence early", unsilence_alarm)}) {
+        command->add_option("id", arguments->id, "The alarm's id, as `list` shows it")->required();
+    }
     verbs.add_client("losses", "Which acknowledged messages were lost, when and why", list_losses);
     CLI::App* clear =
         verbs.add("clear", "Show the losses once more, and clear their alarm", clear_losses);

@@ -274,7 +274,9 @@ Json status_report(const Json& answers) {
     report["rules"] = {{"version", status_count(rules, "active")},
                        {"count", status_part(status_part(rules, "evaluated"), "rules").size()}};
     add_status_problems(answers, report);
-    report["ok"] = report["problems"].empty() && report["alarms"].empty();
+    report["ok"] = report["problems"].empty() &&
+                   std::ranges::all_of(report["alarms"],
+                                       [](const Json& alarm) { return alarm.contains("silence"); });
     return report;
 }
 
@@ -317,6 +319,7 @@ std::string status_text(const Json& report, std::size_t columns) {
     for (const Json& alarm : report.at("alarms")) {
         alarms.push_back(absl::StrCat(
             display::cell(alarm, "id"), " (", display::cell(alarm, "severity"),
+            alarm.contains("silence") ? ", silenced" : "",
             alarm.contains("clearing") ? ", clearing): " : "): ", display::cell(alarm, "cause"),
             " ", display::cell(alarm, "remedy")));
     }

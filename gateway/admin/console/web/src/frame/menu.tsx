@@ -31,7 +31,8 @@ export function Menu({ person, current }: { person: Session; current?: Entry }) 
   const others = useStore(peers)
     .nodes.map(({ name }) => name)
     .join(", ");
-  const alarms = useWatch<AlarmList>(may("read") && "/v1/alarms").data?.alarms ?? [];
+  const listed = useWatch<AlarmList>(may("read") && "/v1/alarms").data?.alarms ?? [];
+  const alarms = listed.filter((alarm) => !alarm.silence);
   const raised = alarms[0] && <Badge tone={alarms[0].severity === "critical" ? "bad" : "warn"}>{alarms.length}</Badge>;
   return (
     <header class={open ? "menu open" : "menu"}>

@@ -1,9 +1,17 @@
 import { useWatch } from "../hub/hooks";
 import { change } from "../hub/request";
 import { may } from "../hub/session";
-import { words } from "../text/format";
-import { Action, Badge, Card, Facts, Loaded, Notice, Sentence, Table, Text, Time, View } from "../ui";
+import { time, words } from "../text/format";
+import { Action, Badge, Card, Facts, Loaded, Notice, type Question, Sentence, Table, Text, Time, View } from "../ui";
 import { placeOf } from "./remedies";
+
+interface Silence {
+  alarm: string;
+  severity: "critical" | "warning";
+  until_ms: number;
+  reason: string;
+  by: string;
+}
 
 interface Alarm {
   id: string;
@@ -16,11 +24,13 @@ interface Alarm {
   remedy: string;
   raised_ms: number;
   cleared_ms?: number;
+  silence?: Silence;
 }
 
 export interface AlarmList {
   alarms: Alarm[];
   cleared: Alarm[];
+  silences?: Silence[];
   note?: string;
 }
 
@@ -67,6 +77,54 @@ function Losses() {
   );
 }
 
+const silence = ({ id, severity }: Alarm): Question => ({
+  title: "Silence this alarm?",
+  body: `It stays listed, and Prometheus stops alerting for it${severity === "warning" ? ", unless it becomes critical" : ""}.`,
+  fields: [
+    {
+      name: "for_s",
+      label: "For",
+      options: [
+        ["3600", "An hour"],
+        ["28800", "Eight hours"],
+        ["86400", "A day"],
+        ["604800", "A week"],
+      ],
+    },
+    { name: "reason", label: "Reason", required: true },
+  ],
+  run: ({ for_s, reason }) =>
+    change<Silence>("POST", "/v1/alarms/silences", { alarm: id, for_s: Number(for_s), reason }).then(
+      ({ until_ms }) => `The alarm is silenced until ${time(until_ms)}.`,
+    ),
+});
+
+const endSilence = ({ alarm }: Silence): Question => ({
+  title: "End this silence?",
+  body: "If the alarm is raised, Prometheus alerts for it again.",
+  run: () =>
+    change("DELETE", `/v1/alarms/silences?alarm=${encodeURIComponent(alarm)}`).then(() => "The silence has ended."),
+});
+
+function Silences({ rows }: { rows: Silence[] }) {
+  return (
+    <Card title="Silences">
+      <Table
+        rows={rows}
+        empty="No alarm is silenced."
+        columns={[
+          ["Alarm", (one) => <Text of={one.alarm} />, "wide"],
+          ["Up to", (one) => one.severity],
+          ["Until", (one) => time(one.until_ms)],
+          ["By", (one) => <Text of={one.by} />],
+          ["Reason", (one) => <Text of={one.reason} />, "wide"],
+          ["Action", (one) => may("devices") && <Action label="End" ask={() => endSilence(one)} />],
+        ]}
+      />
+    </Card>
+  );
+}
+
 function Raised({ alarm }: { alarm: Alarm }) {
   const place = placeOf(alarm.kind, alarm.subject, alarm.node);
   const remedy =
@@ -78,6 +136,8 @@ function Raised({ alarm }: { alarm: Alarm }) {
       actions={
         <>
           <Badge tone={alarm.severity === "critical" ? "bad" : "warn"}>{alarm.severity}</Badge>
+          {alarm.silence && <Badge>silenced</Badge>}
+          {!alarm.silence && may("devices") && <Action label="Silence" ask={() => silence(alarm)} />}
           {place && (
             <a class="button" href={place.link}>
               {place.label}
@@ -104,7 +164,7 @@ export function Alarms() {
   return (
     <View title="Alarms">
       <Loaded from={useWatch<AlarmList>("/v1/alarms")}>
-        {({ alarms, cleared, note }) => (
+        {({ alarms, cleared, silences = [], note }) => (
           <>
             <Notice tone="warn">{note}</Notice>
             <Notice tone="good">{!alarms.length && "No alarm is raised."}</Notice>
@@ -112,6 +172,7 @@ export function Alarms() {
             {alarms.map((alarm) => (
               <Raised key={alarm.id} alarm={alarm} />
             ))}
+            {silences.length > 0 && <Silences rows={silences} />}
             <Card title="Cleared lately">
               <Table
                 rows={cleared}
