@@ -10,13 +10,22 @@ Index index_for(GroupId group, const std::vector<std::uint64_t>& target_indexes)
     return Index(group.value() < target_indexes.size() ? target_indexes[group.value()] : 0);
 }
 
+// Sealing and erasure may ask at the same time, and a scrub up to later indexes serves both.
+bool covers(const std::vector<std::uint64_t>& held, const std::vector<std::uint64_t>& asked) {
+    return asked.size() <= held.size() &&
+           std::equal(asked.begin(), asked.end(), held.begin(), std::less_equal<>());
+}
+
 }  // namespace
 
 // Entries retained for absent replicas or backups are removed too. Those then get a snapshot.
 void OverwrittenValueScrub::advance(const std::vector<std::uint64_t>& target_indexes,
                                     absl::AnyInvocable<void(std::string)> take) {
-    if (target_indexes != target_indexes_ && stage_ != Stage::kRewritingStore) {
-        target_indexes_ = target_indexes;
+    if (!covers(target_indexes_, target_indexes) && stage_ != Stage::kRewritingStore) {
+        target_indexes_.resize(std::max(target_indexes_.size(), target_indexes.size()));
+        for (std::size_t group = 0; group < target_indexes.size(); ++group) {
+            target_indexes_[group] = std::max(target_indexes_[group], target_indexes[group]);
+        }
         stage_ = Stage::kAwaitingApply;
     }
     const bool compacts =
@@ -38,7 +47,7 @@ void OverwrittenValueScrub::advance(const std::vector<std::uint64_t>& target_ind
     dependencies_.core.ask_lanes(
         on_lane, [this, target_indexes, asked = target_indexes_,
                   take = std::move(take)](const std::vector<GroupId>& behind) mutable {
-            take(asked == target_indexes_ && target_indexes == target_indexes_
+            take(asked == target_indexes_ && covers(target_indexes_, target_indexes)
                      ? run_current_stage(*std::max_element(behind.begin(), behind.end()))
                      : "it is busy with another request");
         });

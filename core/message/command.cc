@@ -168,6 +168,15 @@ void encode(const CommandHeader& header, const DevicesSeen& command, std::string
 }
 bool decode(ByteReader& in, DevicesSeen& out) { return read_command(in, out); }
 
+void encode(const CommandHeader& header, const EraseDevices& command, std::string& out) {
+    write_command(header, command, out);
+}
+bool decode(ByteReader& in, EraseDevices& out) { return read_command(in, out); }
+void encode(const ErasedSlice& slice, std::string& out) { flat::write(slice, out); }
+bool decode(std::string_view in, ErasedSlice& out) {
+    return flat::read<flat::Refuse::kOverflow>(in, out);
+}
+
 void encode(const CommandHeader& header, const Reread& command, std::string& out) {
     write_command(header, command, out);
 }

@@ -80,6 +80,7 @@ enum class CommandKind : std::uint8_t {
     kReread,  // a gateway reads deliveries that it did not keep (reread.h); from level 22 on
     kClock,   // the date was corrected, or the set has not run (clock.h); from level 22 on
     kSubDevices,  // sub-devices go online or offline (sub_devices.h); from level 22 on
+    kErase,   // what erased devices have left beside their records (erasure.h); from level 22 on
 };
 
 // What apply decided. The gateway maps it to an MQTT reason code, the API to an HTTP status.
@@ -182,6 +183,7 @@ struct Close {
     std::uint64_t epoch = 0;
     CloseReason reason = CloseReason::kLost;
     std::optional<std::uint32_t> session_expiry_interval_s;  // a 5.0 DISCONNECT may change it
+    std::string_view cause{};  // for events, from level 22 on; empty: the client has said goodbye
 };
 
 struct Publish {

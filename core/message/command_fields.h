@@ -11,6 +11,7 @@
 #include "core/message/command.h"
 #include "core/message/command_parts.h"
 #include "core/message/cover.h"
+#include "core/message/erasure.h"
 #include "core/message/peer.h"
 #include "core/message/reread.h"
 #include "core/message/run.h"
@@ -175,6 +176,8 @@ void fields(auto& a, flat::Is<Close> auto& v) {
     bool changes = v.session_expiry_interval_s.has_value();
     a.boolean("new session expiry", changes);
     a.optional("new session expiry", changes, v.session_expiry_interval_s);
+    a.trailing("the client has not said goodbye, from level 22", !v.cause.empty(),
+               [&] { a.string("cause", v.cause); });
 }
 
 void fields(auto& a, flat::Is<Release> auto& v) {
@@ -497,7 +500,8 @@ void fields(auto& a, flat::Is<DevicesSeen> auto& v) {
         a.string("key", device.key);
         a.varint("age in ms", device.age_ms);
     });
-    a.trailing("a device has shown a certificate, from level 22", !v.certificates.empty(), [&] {
+    const bool more = !v.certificates.empty() || !v.events.empty();
+    a.trailing("a device has shown a certificate or has events, from level 22", more, [&] {
         a.list("certificates", v.certificates, DevicesSeen::kDevicesMax, [&](auto& shown) {
             a.string("SHA-256 fingerprint, or nothing", shown.fingerprint);
             a.check("0 or 32 bytes",
@@ -506,8 +510,23 @@ void fields(auto& a, flat::Is<DevicesSeen> auto& v) {
             a.varint("its end in s", shown.ends_s);
             a.varint("age of the login in ms", shown.age_ms);
         });
-        a.check("one for each device", v.certificates.size() == v.devices.size());
+        a.check("none, or one for each device",
+                v.certificates.empty() || v.certificates.size() == v.devices.size());
+        a.trailing("a device has events", !v.events.empty(), [&] {
+            a.varint("the gateway's clock in ms", v.clock_ms);
+            a.list("device events", v.events, DevicesSeen::kDevicesMax);
+            a.check("one for each device", v.events.size() == v.devices.size());
+        });
     });
+}
+
+void fields(auto& a, flat::Is<EraseDevices> auto& v) {
+    a.list("devices", v.devices, EraseDevices::kDevicesMax, [&](auto& device) {
+        a.string("key", device.key);
+        a.string("its own client id, or nothing", device.client_id);
+        a.boolean("no other product has a device of its name", device.name_is_unique);
+    });
+    fields(a, v.cursor);
 }
 
 void fields(auto& a, flat::Is<Reread> auto& v) {
@@ -566,6 +585,7 @@ inline constexpr flat::Kinds kCommandKinds{
     flat::Kind<Reread>(CommandKind::kReread, "reread"),
     flat::Kind<SetClock>(CommandKind::kClock, "clock"),
     flat::Kind<SubDeviceChanges>(CommandKind::kSubDevices, "sub-devices"),
+    flat::Kind<EraseDevices>(CommandKind::kErase, "erase"),
 };
 
 }  // namespace causeway

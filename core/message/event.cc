@@ -9,6 +9,7 @@ EventMask events_matching(std::string_view filter) {
     for (std::size_t i = 0; i < kEventNames.size(); ++i) {
         mask |= topic_matches(filter, kEventNames[i]) ? mask_of(static_cast<EventKind>(i)) : 0;
     }
+    mask &= has_wildcard(filter) ? ~mask_of(EventKind::kClientRefused) : mask;
     return has_wildcard(device_key(filter)) ? mask & ~(kAlarmEvents | kShadowEvents) : mask;
 }
 

@@ -32,14 +32,16 @@ enum class EventKind : std::uint8_t {
     kShadowUpdated,
     kCommandEnded,
     kJobStopped,
+    kClientRefused,  // from level 22 on
 };
 
-inline constexpr std::array<std::string_view, 15> kEventNames = {
+inline constexpr std::array<std::string_view, 16> kEventNames = {
     "$events/client/connected",   "$events/client/disconnected",  "$events/client/connack",
     "$events/session/subscribed", "$events/session/unsubscribed", "$events/message/delivered",
     "$events/message/acked",      "$events/message/dropped",      "$events/queue/dead_letter",
     "$events/rule/failed",        "$events/alarm/raised",         "$events/alarm/cleared",
-    "$events/shadow/updated",     "$events/command/ended",        "$events/job/stopped"};
+    "$events/shadow/updated",     "$events/command/ended",        "$events/job/stopped",
+    "$events/client/refused"};
 
 [[nodiscard]] constexpr std::string_view name(EventKind kind) {
     return kEventNames[static_cast<std::size_t>(kind)];
@@ -60,7 +62,8 @@ inline constexpr EventMask kShadowEvents = mask_of(EventKind::kShadowUpdated) |
                                            mask_of(EventKind::kCommandEnded) |
                                            mask_of(EventKind::kJobStopped);
 // The kinds whose name matches the filter; 0: none. No wildcard stands for the second level of
-// those above, because rules that were written without them in mind must not get them.
+// those above, and none for client/refused, because rules that were written without them in mind
+// must not get them.
 [[nodiscard]] EventMask events_matching(std::string_view filter);
 
 // One event. Views; what an event of its kind does not have is empty or zero.
@@ -89,6 +92,11 @@ struct Event {
     std::string_view key;
     std::string_view peer_host{};  // like `username`
     std::string_view device{};     // the key that the client has proven; empty: it is no device
+
+    // Whether `key` is a cause, as in the client's history. It is empty below level 22.
+    [[nodiscard]] bool has_cause() const {
+        return kind == EventKind::kClientDisconnected || kind == EventKind::kClientRefused;
+    }
 };
 
 // All of it but `at`, `client_id`, `topic` and `body`, which the item that holds it has itself.

@@ -1,5 +1,6 @@
 // The command by which a gateway loop tells a set when devices were last connected
-// (docs/decisions/0075-last-seen.md). command.cc writes and reads it. Pure; any thread.
+// (docs/decisions/0075-last-seen.md), and what has happened to them (device_history.h). command.cc
+// writes and reads it. Pure; any thread.
 #pragma once
 
 #include <cstddef>
@@ -16,6 +17,9 @@ namespace causeway {
 inline constexpr std::uint32_t kLevelOfShownCertificates = 22;
 
 struct SeenDevice {
+    // The age of a device that was only refused. From kLevelOfDeviceHistory on.
+    static constexpr std::uint64_t kNotConnected = UINT64_MAX;
+
     std::string_view key;
     // How long before the command was made the device was connected. Apply subtracts this from the
     // set's date, so a gateway's wall clock does not matter.
@@ -42,6 +46,9 @@ struct DevicesSeen {
     std::vector<SeenDevice> devices;
     // None, or one for each device. From kLevelOfShownCertificates on.
     std::vector<SeenCertificate> certificates{};
+    // None, or the encoded DeviceEvents of each device. From kLevelOfDeviceHistory on.
+    std::vector<std::string_view> events{};
+    std::uint64_t clock_ms = 0;  // what the clock of those events showed when the command was made
 };
 
 void encode(const CommandHeader& header, const DevicesSeen& command, std::string& out);

@@ -46,9 +46,14 @@ bool Fences::admit(std::string_view client_id, std::uint64_t epoch) {
         led_since_ = context_.now();
         keep_leader();
     }
-    const bool led_long = led_since_ + kLedMs <= context_.now();
-    for (int i = 0; led_long && i < kForgetMax && !by_time_.empty() &&
-                    by_time_.begin()->first + kKeptMs + kRefreshMs < context_.now();
+    forget_old(kForgetMax);
+    return admit_held(client_id, epoch);
+}
+
+void Fences::forget_old(std::size_t count_max) {
+    const bool led_long = led_since_ != 0 && led_since_ + kLedMs <= context_.now();
+    for (std::size_t i = 0; led_long && i < count_max && !by_time_.empty() &&
+                            by_time_.begin()->first + kKeptMs + kRefreshMs < context_.now();
          ++i) {
         if (!context_.below_level_12()) {
             forgotten_at_ = by_time_.begin()->first;
@@ -56,7 +61,19 @@ bool Fences::admit(std::string_view client_id, std::uint64_t epoch) {
         }
         forget_oldest();
     }
-    return admit_held(client_id, epoch);
+}
+
+void Fences::forget(absl::FunctionRef<bool(std::string_view client_id)> is_erased) {
+    forget_old(size());
+    for (auto fence = by_client_.begin(); fence != by_client_.end();) {
+        if (is_erased(fence->first)) {
+            by_time_.erase(std::pair(fence->second.published_at, fence->first));
+            context_.kv.erase(key_of(Table::kFence, fence->first));
+            fence = by_client_.erase(fence);
+        } else {
+            ++fence;
+        }
+    }
 }
 
 bool Fences::admit_held(std::string_view client_id, std::uint64_t epoch) {

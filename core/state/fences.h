@@ -10,6 +10,7 @@
 
 #include <absl/container/btree_map.h>
 #include <absl/container/btree_set.h>
+#include <absl/functional/function_ref.h>
 
 #include "core/state/table/context.h"
 #include "core/state/table/rows.h"
@@ -30,12 +31,16 @@ public:
     // on: the set's time may have leapt, while a gateway that stood still had not been declared
     // dead.
     void new_leader();
+    // Effect: forgets the clients for which `is_erased` holds, and all that are old enough, since
+    // an erased device may have chosen any client id.
+    void forget(absl::FunctionRef<bool(std::string_view client_id)> is_erased);
     [[nodiscard]] std::size_t size() const { return by_client_.size(); }
 
 private:
     using Fence = PublisherFenceRow;
     void note(std::string_view client_id, std::uint64_t epoch);
     void forget_oldest();
+    void forget_old(std::size_t count_max);
     void keep_leader();
 
     Context& context_;

@@ -37,6 +37,16 @@ public:
     void apply_observation(std::string_view observation, bool from_event);
     // Erases one key of a rule, or all. `detail` gets the number of erased keys, as a varint.
     ResultCode forget_rule_state(const Forget& command, std::string& detail);
+    // For an erasure, which reads Table::kKeptKey itself. The rule's id is empty if its state was
+    // forgotten, and must not be for forget_stored_key().
+    [[nodiscard]] std::string_view rule_with_storage(std::uint64_t storage) const {
+        const auto rule = rule_states_by_storage_id_.find(storage);
+        return rule == rule_states_by_storage_id_.end() ? std::string_view()
+                                                        : rule->second.name.rule;
+    }
+    bool forget_stored_key(std::uint64_t storage, std::string_view key) {
+        return forget_key(rule_states_by_storage_id_.at(storage), key);
+    }
 
     // Fires up to 256 timers, and erases up to 256 rows of forgotten state.
     void step();

@@ -6,6 +6,7 @@
 #include "core/base/seeded_bug.h"
 #include "core/message/command_parts.h"
 #include "core/state/campus_follower.h"
+#include "core/state/erasing.h"
 #include "core/state/machine_parts.h"
 #include "core/state/set_clock.h"
 #include "core/state/table/item.h"
@@ -236,6 +237,7 @@ CommandResult Machine::Parts::dispatch_command(const CommandHeader& header, Byte
         case CommandKind::kForget:
         case CommandKind::kQuota:
         case CommandKind::kSeen:
+        case CommandKind::kErase:
         case CommandKind::kShadow:
             result.code = apply_rule_state_command(header, in, result.detail);
             break;
@@ -443,7 +445,13 @@ ResultCode Machine::Parts::apply_rule_state_command(const CommandHeader& header,
                 in, [&](const SetQuota& c) { return set_quota(context, c); });
         case CommandKind::kSeen:
             return decode_and_apply<DevicesSeen>(
-                in, [&](const auto& c) { return device_records.note_seen(c); });
+                in, [&](const auto& c) { return device_records.note_seen(c, queues); });
+        case CommandKind::kErase:
+            return decode_and_apply<EraseDevices>(in, [&](const EraseDevices& c) {
+                const Erasing::Uses uses{sessions, retained,         keyed_state,
+                                         shadows,  publisher_fences, work_list};
+                return Erasing(context, uses, c).apply(detail);
+            });
         default:
             return decode_and_apply<Forget>(
                 in, [&](const Forget& c) { return keyed_state.forget_rule_state(c, detail); });

@@ -2,6 +2,7 @@
 #include "core/message/retained_query.h"
 #include "core/state/machine_parts.h"
 #include "core/state/session/inbox_survey.h"
+#include "core/state/table/device_history.h"
 #include "core/state/table/item.h"
 #include "core/state/table/queue_survey.h"
 
@@ -155,6 +156,9 @@ RecordReadPlan Machine::plan_read(const RecordQuery& query) const {
             parts_->shadows.search(*search, parts_->device_records.read_devices(*search));
         parts_->device_records.read_last_seen(slice);
         encode(slice, found.records.emplace_back().value);
+    } else if (query.key.starts_with(kDeviceHistoryQuery)) {
+        const auto device = std::string_view(query.key).substr(kDeviceHistoryQuery.size());
+        found.records.emplace_back().value = DeviceHistory(parts_->context, device).read();
     } else if (query.key == kUsageQuery && !parts_->context.below_level_21()) {
         const Parts& p = *parts_;
         const Meta& meta = p.context.meta;

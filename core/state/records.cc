@@ -4,6 +4,7 @@
 
 #include "core/message/side_records.h"
 #include "core/state/table/budgets.h"
+#include "core/state/table/device_history.h"
 #include "core/state/table/orphaned_rows.h"
 #include "core/state/table/tables.h"
 
@@ -154,9 +155,39 @@ void Records::remove(std::string_view key, const Held& held) {
     if (DeviceLastSeenRow seen; get_row(context_.kv, seen_key, seen)) {
         context_.kv.erase(seen_key);
     }
+    if (!context_.below_level_22()) {
+        DeviceHistory(context_, key).erase();
+    }
 }
 
-ResultCode Records::note_seen(const DevicesSeen& command) {
+bool Records::note_events(const DevicesSeen& command, std::size_t index, DeviceLastSeenRow& seen,
+                          Queues& queues) {
+    if (command.events.empty() || command.events[index].empty() || context_.below_level_22()) {
+        return false;
+    }
+    const std::string_view device = command.devices[index].key;
+    DeviceEvents events;
+    decode_events(command.events[index], events);
+    for (DeviceEvent& event : events) {
+        const std::uint64_t age_ms = command.clock_ms - std::min(command.clock_ms, event.last_ms);
+        event.last_ms = context_.now() - std::min(context_.now(), age_ms);
+    }
+    const bool has_changed = DeviceHistory(context_, device).add(events, seen);
+    for (const DeviceEvent& event : events) {
+        if (event.kind == DeviceEvent::Kind::kRefused) {
+            Event refused;
+            refused.kind = EventKind::kClientRefused;
+            refused.client_id = event.client_id;
+            refused.peer_host = event.address;
+            refused.device = device;
+            refused.key = event.cause;
+            queues.emit(refused, device);
+        }
+    }
+    return has_changed;
+}
+
+ResultCode Records::note_seen(const DevicesSeen& command, Queues& queues) {
     if (context_.below_level_21()) {
         return ResultCode::kInvalid;
     }
@@ -178,11 +209,13 @@ ResultCode Records::note_seen(const DevicesSeen& command) {
         }
         // A date that lies ahead is that of a clock which was put back since.
         const bool lies_ahead = !context_.below_level_22() && seen.at_s > context_.date() / 1000;
-        const bool has_new_date = at_s > seen.at_s || lies_ahead;
+        const bool has_new_date =
+            device.age_ms != SeenDevice::kNotConnected && (at_s > seen.at_s || lies_ahead);
         seen.at_s = has_new_date ? at_s : seen.at_s;
         const bool has_new_certificate =
             has_certificates && note_certificate(command.certificates[i], context_.date(), seen);
-        if (has_new_date || has_new_certificate) {
+        const bool has_new_events = note_events(command, i, seen, queues);
+        if (has_new_date || has_new_certificate || has_new_events) {
             put_row(context_.kv, key, seen);
         }
     }

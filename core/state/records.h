@@ -1,7 +1,7 @@
 // Records of a set: keys with values that the state does not look into (RecordPut, command.h), one
 // each in the table; memory holds their number, bytes and the next revision only. A record may have
 // a second row, with the time at which its device was last seen and the certificate that it last
-// showed, and that goes with the record. Apply thread only.
+// showed, and rows with its history. Those go with the record. Apply thread only.
 #pragma once
 
 #include <cstdint>
@@ -12,6 +12,7 @@
 #include "core/message/seen.h"
 #include "core/shadow/search.h"
 #include "core/state/table/context.h"
+#include "core/state/table/queues.h"
 #include "core/state/table/rows.h"
 
 namespace causeway::state {
@@ -28,7 +29,8 @@ public:
     ResultCode put(const RecordPut& command, std::string& detail);
     ResultCode erase(const RecordDelete& command);
     // Effect: as DevicesSeen says. No record changes, and Outputs::changed_records names none.
-    ResultCode note_seen(const DevicesSeen& command);
+    // Refusals go to the rules through `queues`.
+    ResultCode note_seen(const DevicesSeen& command, Queues& queues);
     // Effect: so many revisions are never given out.
     void skip_revisions(std::uint64_t count);
     // Effect: erases a slice of what a split has given to the other half. True: nothing is left.
@@ -48,6 +50,9 @@ private:
     // The views live in scratch_, until the next call. revision 0: there is none.
     Held find(std::string_view key);
     void remove(std::string_view key, const Held& held);
+    // Effect: stores the events of the device at `index`. Returns whether `seen` has changed.
+    bool note_events(const DevicesSeen& command, std::size_t index, DeviceLastSeenRow& seen,
+                     Queues& queues);
     void changed(std::string_view key);
     // Effect: the ledger has the record with so many bytes in the place of `held`; 0: not at all.
     void enter(std::string_view key, const Held& held, std::uint64_t bytes);

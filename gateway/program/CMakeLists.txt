@@ -7,7 +7,7 @@ target_link_libraries(gateway_program PUBLIC
   certs cluster_node gateway_tokens gateway_api gateway_audit gateway_auth gateway_backup gateway_bench gateway_callout gateway_server gateway_registry gateway_router gateway_tracing rules_engine rules_runner
   gateway_alarms gateway_streamwatch gateway_usage gateway_console gateway_listener gateway_live gateway_sessions
   core_curl PkgConfig::json spdlog::spdlog)
-target_link_libraries(gateway_program PUBLIC gateway_files_store gateway_jobs gateway_rulewatch gateway_migrate rules_convert gateway_sealing gateway_campus absl::strings)
+target_link_libraries(gateway_program PUBLIC gateway_files_store gateway_jobs gateway_rulewatch gateway_migrate rules_convert gateway_sealing gateway_erasure gateway_campus absl::strings)
 target_link_libraries(gateway_program PUBLIC gateway_apply gateway_bridge rules_destination_kafka rules_destination_sql rules_destination_web)
 # CLI11 takes longer to compile than any of these files, so those that use it are compiled together.
 get_target_property(sources gateway_program SOURCES)

@@ -68,6 +68,7 @@ bool read_event(const FileReader& file, const JsonNode& node, CapturedMessage& m
         }
     };
     text("reason", event.reason);
+    text("cause", event.cause);
     text("from_clientid", event.from_clientid);
     text("queue", event.queue);
     text("sink", event.sink);
@@ -234,6 +235,7 @@ void fit_to_its_kind(CapturedMessage& message) {
         event.has_message = has(Field::kPayload);
     }
     only_if(Field::kReason, event.reason);
+    only_if(Field::kCause, event.cause);
     only_if(Field::kFromClientid, event.from_clientid);
     only_if(Field::kSessionPresent, event.session_present, event.clean_start);
     only_if(Field::kSessionExpiry, event.session_expiry_s);
@@ -274,6 +276,7 @@ MessageView view_of(const CapturedMessage& message, ViewParts& parts) {
         parts.event.kind = event.kind;
         parts.event.has_message = event.has_message;
         parts.event.reason = event.reason;
+        parts.event.cause = event.cause;
         parts.event.from_clientid = event.from_clientid;
         parts.event.session_present = event.session_present;
         parts.event.clean_start = event.clean_start;

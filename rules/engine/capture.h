@@ -35,6 +35,7 @@ struct CapturedEvent {
     std::optional<std::string> key;
     std::optional<std::string> rule;
     std::vector<Failure> failures;
+    std::optional<std::string> cause{};
 };
 
 struct CapturedDevice {

@@ -103,7 +103,7 @@ void Compiler::items() {
             }
             const auto field = static_cast<Field>(i);
             if (program_.sql_version == 1 &&
-                (field == Field::kProduct || field == Field::kDevice)) {
+                (field == Field::kProduct || field == Field::kDevice || field == Field::kCause)) {
                 continue;
             }
             const std::uint32_t child = output_child(0, std::string(kFieldNames[i]));

@@ -43,9 +43,10 @@ enum class Field : std::uint8_t {
     kKey,
     kRule,
     kFailures,
+    kCause,
 };
 
-inline constexpr std::array<std::string_view, 32> kFieldNames = {
+inline constexpr std::array<std::string_view, 33> kFieldNames = {
     "id",
     "clientid",
     "username",
@@ -78,6 +79,7 @@ inline constexpr std::array<std::string_view, 32> kFieldNames = {
     "key",
     "rule",
     "failures",
+    "cause",
 };
 
 // Case counts: fields are written as in the table.

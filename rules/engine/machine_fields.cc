@@ -174,6 +174,8 @@ Value event_field(Machine& machine, Field field, std::span<const sql::Segment> p
             return Value::string(causeway::name(event.kind));
         case Field::kReason:
             return optional_string(event.reason);
+        case Field::kCause:
+            return optional_string(event.cause);
         case Field::kFromClientid:
             return optional_string(event.from_clientid);
         case Field::kSessionPresent:

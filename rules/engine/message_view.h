@@ -41,6 +41,7 @@ struct EventView {
     std::optional<std::string_view> rule;
     std::optional<std::span<const Failure>> failures;
     bool has_message = false;  // topic, payload, qos and retain are of a message
+    std::optional<std::string_view> cause{};
 };
 
 // nullopt is *undefined* in SQL.

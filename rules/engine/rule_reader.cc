@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/hash.h"
+#include "core/message/device_history.h"
 #include "core/message/topic.h"
 #include "rules/engine/memory/durations.h"
 #include "rules/engine/other_dialect.h"
@@ -53,6 +54,9 @@ bool read_sources(const SqlPlace& place, const sql::Query& query, Rule& rule) {
         } else if (is_event_source(source.filter) && events_matching(source.filter) == 0) {
             place.report(source.offset, "SQL: there is no such event; there are " + all_events());
             good = false;
+        } else if (source.filter == name(EventKind::kClientRefused)) {
+            place.file.novel(place.in_file(source.offset), "the event client/refused",
+                             kLevelOfDeviceHistory);
         } else if (names_foreign_events(source.filter)) {
             rule.suspicions.push_back(place.file.at(
                 place.in_file(source.offset),
@@ -95,6 +99,11 @@ bool read_sql(const FileReader& file, const JsonNode& object,
             place.report(further.offset, "SQL: " + further.message);
         }
         return false;
+    }
+    for (const Node& one : program->nodes) {
+        if (one.op == Op::kField && one.field == Field::kCause) {
+            file.novel(place.in_file(one.offset), "the field cause", kLevelOfDeviceHistory);
+        }
     }
     if (query->where) {
         rule.condition_where = file.at(place.in_file(query->nodes[*query->where].offset));

@@ -22,13 +22,13 @@ namespace causeway::rules {
 inline bool begins_character(char c) { return (static_cast<unsigned char>(c) & 0xC0U) != 0x80U; }
 
 // Of a written message.
-inline constexpr std::array<std::string_view, 26> kMessageKeys = {
+inline constexpr std::array<std::string_view, 27> kMessageKeys = {
     "topic",          "payload",   "clientid",      "username",        "qos",
     "retain",         "timestamp", "now",           "user_properties", "session_epoch",
     "event",          "reason",    "from_clientid", "session_present", "clean_start",
     "session_expiry", "queue",     "sink",          "dead_letter",     "key",
     "rule",           "failures",  "peerhost",      "product",         "device",
-    "device_tags"};
+    "device_tags",    "cause"};
 
 // What is wrong, so far; at most kDiagnosticsMax are kept.
 class Diagnostics {

@@ -137,7 +137,9 @@ bool event_has(EventKind kind, Field field) {
         case EventKind::kClientConnack:
             return in(kOfConnection, " session_present clean_start session_expiry reason ");
         case EventKind::kClientDisconnected:
-            return in(kOfConnection, " session_expiry reason ");
+            return in(kOfConnection, " session_expiry reason cause ");
+        case EventKind::kClientRefused:
+            return in(" clientid peerhost product device cause ");
         case EventKind::kSessionSubscribed:
         case EventKind::kSessionUnsubscribed:
             return in(kOfConnection, " topic qos ");

@@ -5,6 +5,7 @@
 Each device connects to its persistent session, subscribes and leaves, and 64 do so at once. The --loads are:
 
   tcp       without TLS
+  device    without TLS, as a registered device with a password, until its last seen and its history are stored
   tls       TLS 1.3, and only the hub shows a certificate
   tls12     the same with TLS 1.2
   mutual    TLS 1.3, and each device shows a certificate of its own
@@ -21,6 +22,7 @@ import contextlib
 import importlib.util
 import json
 import subprocess
+import time
 from pathlib import Path
 from typing import NamedTuple
 
@@ -29,7 +31,8 @@ from rig.hub import Hub
 from rig.process import cpu_s_at_rest, output_of, require
 from rig.report import Json, comparison, in_turns, table
 
-LISTENERS = ("tcp", "tls", "mutual", "revoked")
+LISTENERS = ("tcp", "tls", "mutual", "revoked", "device")
+REPORT_S = 1.5  # A gateway reports its devices a second after they were seen, and 256 of them every 0.1 s.
 
 
 class Wave(NamedTuple):
@@ -42,7 +45,8 @@ class Wave(NamedTuple):
 
 LOADS = {"tcp": Wave("tcp", 0, "none"), "tls": Wave("tls", 13, "none"), "tls12": Wave("tls", 12, "none"),
          "mutual": Wave("mutual"), "mutual12": Wave("mutual", 12), "resumed": Wave("mutual", resume=1),
-         "revoked": Wave("revoked"), "chain": Wave("mutual", files="intermediate")}
+         "revoked": Wave("revoked"), "chain": Wave("mutual", files="intermediate"),
+         "device": Wave("device", 0, "registered")}
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
@@ -71,7 +75,17 @@ def listeners(folder: Path) -> list[Json]:
     tcp = {"bind": "127.0.0.1:0", "anonymous": True}
     tls = tcp | {"type": "tls", "certificate": str(folder / "server.pem"), "private_key": str(folder / "server.pem")}
     mutual = tls | {"verify": "required", "client_ca": str(folder / "ca.crt")}
-    return [tcp, tls, mutual, mutual | {"crl": str(folder / "others.crl")}]
+    return [tcp, tls, mutual, mutual | {"crl": str(folder / "others.crl")},
+            {"bind": "127.0.0.1:0", "auth": ["password"]}]
+
+
+def register(hub: Hub, devices: int) -> None:
+    """The password is stored with the cheapest hash, which would otherwise hide all other costs."""
+    downlink = {"effect": "allow", "action": "subscribe", "topics": ["down/${product}/${device}"]}
+    answers = [hub.send("PUT", "/v1/products/bench", {"auth": ["password"], "permissions": [downlink]})]
+    answers += [hub.send("PUT", f"/v1/devices/bench/d{number}?cost=none", {"password": "returning"})
+                for number in range(devices)]
+    require(all(status in (200, 201) for status, _ in answers), f"the devices were not registered: {answers[-1]}")
 
 
 class Side:
@@ -87,6 +101,8 @@ class Side:
         before = cpu_s_at_rest(self.hub.pid)
         print(self.ports[LOADS[name].listener], *LOADS[name][1:], file=self.load.stdin, flush=True)
         require(self.load.stdout.readline() == "done\n", f"a device of the load {name} has failed")
+        if name == "device":
+            time.sleep(REPORT_S + self.devices / 2_000)
         return round((cpu_s_at_rest(self.hub.pid) - before) * 1e6 / self.devices, 1)
 
 
@@ -108,7 +124,9 @@ def run(options: argparse.Namespace, folder: Path) -> None:
             stack.callback(load.kill)
             sides.append(Side(hub, load, options.devices))
             # The sessions and the first tickets are made, and the files read, before anything counts.
-            for name in ("tcp", "mutual", *{"chain"}.intersection(options.loads)):
+            if "device" in options.loads:
+                register(hub, options.devices)
+            for name in ("tcp", "mutual", *{"chain", "device"}.intersection(options.loads)):
                 sides[-1].cost_us(name)
 
         def turn(number: int, side: Side) -> dict[str, float]:

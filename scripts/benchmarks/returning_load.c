@@ -2,7 +2,8 @@
 // Usage: returning_load COUNT FOLDER
 // Each line of the standard input is one wave: PORT VERSION FILES RESUME. VERSION is 0 for plain TCP, 12 or 13. Device N
 // shows FOLDER/FILES-N.pem, or nothing if FILES is "none". With RESUME 1 it resumes its last session of TLS 1.3 with a
-// certificate. The answer is the line "done", or the end of the program with status 1.
+// certificate. If FILES is "registered", it logs in as bench/dN with the password "returning" instead.
+// The answer is the line "done", or the end of the program with status 1.
 #include <arpa/inet.h>
 #include <netinet/tcp.h>
 #include <openssl/err.h>
@@ -29,7 +30,7 @@ struct Fleet {
 
 static SSL_CTX* context;
 static struct Device* devices;  // of this wave; null: they show no certificate
-static int count, port, version, resume;
+static int count, port, version, resume, registered;
 static atomic_int next;
 
 static void require(int holds, int number, const char* otherwise) {
@@ -61,10 +62,13 @@ static struct Device* read_fleet(const char* folder, const char* files) {
 }
 
 // Sends `head`, `text` with its length, and `tail`. Returns the last byte of an answer of `answer_size` bytes, or -1.
-static int ask(int link, SSL* tls, const char* head, int head_size, const char* text, const char* tail, int answer_size) {
+static int ask(int link, SSL* tls, const char* head, int head_size, const char* text, const char* tail, int tail_size,
+               int answer_size) {
     unsigned char bytes[128];
     memcpy(bytes, head, head_size);
-    int size = head_size + sprintf((char*)bytes + head_size, "%c%c%s%s", 0, (int)strlen(text), text, tail);
+    int size = head_size + sprintf((char*)bytes + head_size, "%c%c%s", 0, (int)strlen(text), text);
+    memcpy(bytes + size, tail, tail_size);
+    size += tail_size;
     bytes[1] = size - 2;
     if ((tls ? SSL_write(tls, bytes, size) : write(link, bytes, size)) != size) {
         return -1;
@@ -101,9 +105,13 @@ static void visit(int number) {
     SSL* tls = version ? shake_hands(link, number) : NULL;
     // The session of a client with a certificate is closed to an anonymous one, so each has its own client id.
     char filter[32];
-    snprintf(filter, sizeof(filter), "down/%s%d", devices ? "d" : "anonymous", number);
-    require(ask(link, tls, "\x10?\0\4MQTT\4\0\0\x3c", 12, filter + 5, "", 4) == 0, number, "was not accepted");
-    require(ask(link, tls, "\x82?\0\1", 4, filter, "\1", 5) == 1, number, "could not subscribe");
+    snprintf(filter, sizeof(filter), "down/%s%d", registered ? "bench/d" : devices ? "d" : "anonymous", number);
+    const char* id = filter + 5;
+    char login[64];
+    const int login_size = registered ? sprintf(login, "%c%c%s%c\11returning", 0, (int)strlen(id), id, 0) : 0;
+    const char* head = registered ? "\x10?\0\4MQTT\4\xc0\0\x3c" : "\x10?\0\4MQTT\4\0\0\x3c";
+    require(ask(link, tls, head, 12, id, login, login_size, 4) == 0, number, "was not accepted");
+    require(ask(link, tls, "\x82?\0\1", 4, filter, "\1", 1, 5) == 1, number, "could not subscribe");
     require((tls ? SSL_write(tls, "\xe0", 2) : write(link, "\xe0", 2)) == 2, number, "could not disconnect");
     if (devices && version == 13) {
         SSL_SESSION_free(devices[number].session);
@@ -128,6 +136,7 @@ int main(int argc, char** argv) {
     SSL_CTX_set1_groups_list(context, "X25519:P-256");
     for (char files[32]; scanf("%d %d %31s %d", &port, &version, files, &resume) == 4;) {
         devices = NULL;
+        registered = strcmp(files, "registered") == 0;
         for (struct Fleet* fleet = fleets; fleet != fleets + 2; ++fleet) {
             if (strcmp(fleet->files, files) == 0) {
                 devices = fleet->devices = fleet->devices ? fleet->devices : read_fleet(argv[2], files);

@@ -1,10 +1,10 @@
 """All that a hub is given to store. A part's `fill` returns what its checks are later given as expected."""
 from typing import Callable, Sequence
 
-from released import (access, ages, completed, covers, device_time, exchanges, files, identities, insight, last_seen,
-                      load, lowered, operations, owners, pages, parking, queue_service, queues, registry, retained,
-                      rule_state, rules, runs, sessions, shadows, sinks, splits, spreading, streams, sub_devices,
-                      users)
+from released import (access, ages, completed, covers, device_time, exchanges, files, history, identities, insight,
+                      last_seen, load, lowered, operations, owners, pages, parking, queue_service, queues, registry,
+                      retained, rule_state, rules, runs, sessions, shadows, sinks, splits, spreading, streams,
+                      sub_devices, users)
 from released.deployment import Deployment
 from released.mqtt import DAY_S
 from released.report import Json, Report
@@ -15,6 +15,7 @@ Check = Callable[[Deployment, Json, Report], None]
 # them. Spreading is before them because it waits for the sinks, and the audit log is last because others write to it.
 FILLS = {"spreading": (21, spreading.fill), "rules": (0, rules.fill), "users": (12, users.fill),
          "shadows": (12, shadows.fill), "owners": (21, owners.fill), "last_seen": (21, last_seen.fill),
+         "history": (22, history.fill),
          "lowered": (21, lowered.fill), "identities": (22, identities.fill), "ages": (22, ages.fill),
          "sub_devices": (22, sub_devices.fill),
          "registry": (0, registry.fill), "sessions": (0, sessions.fill), "shared": (0, sessions.fill_shared),
@@ -34,6 +35,7 @@ CHECKS: dict[str, Check] = {
     "sub_devices": sub_devices.check,
     "files": files.check,
     "operations": operations.check,
+    "history": history.check,
     "users": users.check, "pages": pages.check, "streams": streams.check, "splits": splits.check,
     "shadows": shadows.check, "sinks": sinks.check, "parking": parking.check, "owners": owners.check,
     "completed": completed.check, "spreading": spreading.check, "covers": covers.check}

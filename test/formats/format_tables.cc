@@ -11,6 +11,7 @@
 #include "cluster/wire/frame_fields.h"
 #include "core/message/command_fields.h"
 #include "core/message/content_fields.h"
+#include "core/message/device_history.h"
 #include "core/message/session_admin_fields.h"
 #include "core/message/spread_fields.h"
 #include "core/raft/stored_fields.h"
@@ -28,6 +29,7 @@
 #include "core/streaming/cursor_fields.h"
 #include "core/streaming/settings.h"
 #include "core/wal/record_fields.h"
+#include "gateway/access/history/lasting.h"
 #include "gateway/program/config/known_keys.h"
 #include "gateway/queues/client/settings.h"
 #include "rules/engine/memory/kept_message_fields.h"
@@ -201,6 +203,9 @@ std::string spread_records() {
 
 std::vector<Table> later_tables() {
     return {
+        {"commands.md", "history",
+         records({row<DeviceEvent>("device event"), row<history::EventDetails>("its details")})},
+        {"commands.md", "erasure", records({row<ErasedSlice>("erased slice")})},
         {"commands.md", "usage", records({row<UsageView>("usage")})},
         {"shadows.md", "records",
          records({row<shadow::Request>("request"), row<shadow::Answer>("answer"),

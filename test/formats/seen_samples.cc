@@ -1,7 +1,9 @@
-// What sets log, store and answer about when devices were last seen, and about sub-devices.
+// What sets log, store and answer about devices: last seen, history, erasure and sub-devices.
 #include <string>
 #include <vector>
 
+#include "core/message/device_history.h"
+#include "core/message/erasure.h"
 #include "core/message/seen.h"
 #include "core/message/session_queues.h"
 #include "core/message/sub_devices.h"
@@ -34,6 +36,17 @@ void add_seen_samples(std::vector<Sample>& all) {
     SessionQueues resumed;
     resumed.is_gateway = true;
     all.push_back(record_sample("sub_devices/resumed", resumed));
+
+    const DeviceEvent event{
+        DeviceEvent::Kind::kDisconnected, true, "closed", "red/d1", "::1", "d", 9, 700, 20, 2, 3, 4};
+    static const std::string events = encode_events({&event, 1});
+    all.push_back(flat_sample("seen/event", event));
+    all.push_back(command_sample("seen/events", DevicesSeen{devices, {}, {events, ""}, 1'000}));
+    all.push_back(flat_sample("seen/events_row", state::DeviceLastSeenRow{5, "", 0, 0, events}));
+    all.push_back(command_sample("seen/close", Close{7, CloseReason::kLost, {}, "keep_alive"}));
+    const ErasureCursor cursor{ErasureCursor::Stage::kRetained, 0, "a/b"};
+    all.push_back(command_sample("seen/erase", EraseDevices{{{"red/d1", "own", true}}, cursor}));
+    all.push_back(record_sample("seen/erased", ErasedSlice{cursor, 1, 2, 3, 4, {"rule"}}));
 }
 
 }  // namespace causeway::formats

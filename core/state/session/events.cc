@@ -102,8 +102,10 @@ void RuleEvents::emit_connect_refused_event(const Open& command, std::string_vie
     queues_.emit(event, command.opener.device);
 }
 
-void RuleEvents::emit_disconnected_event(const Session& session, std::string_view why) {
+void RuleEvents::emit_disconnected_event(const Session& session, std::string_view why,
+                                         std::string_view cause) {
     Event event = event_of(EventKind::kClientDisconnected, session);
+    event.key = context_.below_level_22() ? std::string_view{} : cause;
     event.reason = why;
     event.session_expiry_interval_s = session.expiry_s;
     emit_with_login(event, session);

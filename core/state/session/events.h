@@ -33,7 +33,9 @@ public:
 
     void emit_connected_event(const Session& session, const Open& command);
     void emit_connect_refused_event(const Open& command, std::string_view why);
-    void emit_disconnected_event(const Session& session, std::string_view why);
+    // `why` is the event's reason, and `cause` is as in the client's history.
+    void emit_disconnected_event(const Session& session, std::string_view why,
+                                 std::string_view cause);
     void emit_sub_device_event(const Session& session, std::string_view gateway,
                                const SubDeviceChanges::Change& change);
     void emit_subscription_event(EventKind kind, const Session& session, std::string_view filter,

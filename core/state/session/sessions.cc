@@ -2,6 +2,7 @@
 
 #include "core/base/seeded_bug.h"
 #include "core/state/session/incoming.h"
+#include "core/state/table/device_history.h"
 
 #include <algorithm>
 #include <array>
@@ -175,15 +176,26 @@ void Sessions::attach(Session& session, const Open& command, StreamId stream) {
     sharing_.on_attached(session);
 }
 
-void Sessions::detach(Session& session, CloseReason reason, SetMs at, std::string_view why) {
+void Sessions::detach(Session& session, CloseReason reason, SetMs at, std::string_view why,
+                      std::string_view cause) {
     context_.spend(kApplyCostPerSlice /
                    1'024);  // So gateways get their beats while a fleet leaves.
     if (paced_disconnects_.is_deferred(session.epoch)) {
         reason = CloseReason::kNormal;
         why = "normal";
+        cause = {};
+    }
+    if (why == "gateway_lost") {
+        cause = kNodeLostCause;
+        if (!context_.below_level_22() && session.identity > kAnonymous) {
+            DeviceHistory(context_, device_key_of(session))
+                .add_lost_connection(session.client_id, session.epoch, at);
+        }
+    } else if (cause.empty()) {  // A gateway names the cause of each connection that it loses.
+        cause = reason == CloseReason::kLost ? "taken_over" : "disconnect";
     }
     sub_devices().on_detached(session, why);
-    events_.emit_disconnected_event(session, why);
+    events_.emit_disconnected_event(session, why, cause);
     store_.write_rows_in_flight(session);
     table_.detach(session);
     groups_.disconnected(session.epoch);
@@ -346,8 +358,9 @@ bool Sessions::waits_unseen(std::uint64_t epoch, StreamId stream) {
 
 // INV-session-end.
 ResultCode Sessions::close(const Close& command, StreamId stream) {
-    const bool may_wait =
-        command.reason == CloseReason::kNormal && !command.session_expiry_interval_s;
+    const bool may_wait = command.reason == CloseReason::kNormal &&
+                          !command.session_expiry_interval_s &&
+                          (command.cause.empty() || context_.below_level_22());
     if (may_wait && waits_unseen(command.epoch, stream) &&
         paced_disconnects_.try_defer_disconnect(command.epoch)) {
         return ResultCode::kOk;
@@ -368,7 +381,7 @@ ResultCode Sessions::close(const Close& command, StreamId stream) {
     }
     constexpr std::array<std::string_view, 3> kWhy = {"normal", "with_will", "lost"};
     detach(*session, command.reason, context_.now(),
-           kWhy[static_cast<std::size_t>(command.reason)]);
+           kWhy[static_cast<std::size_t>(command.reason)], command.cause);
     return ResultCode::kOk;
 }
 

@@ -115,7 +115,8 @@ private:
     // Ends a connection whose DISCONNECT has waited, if it is still there.
     void leave(std::uint64_t epoch);
     // Ends the connection; may end the session. `at`: when it was lost.
-    void detach(Session& session, CloseReason reason, SetMs at, std::string_view why);
+    void detach(Session& session, CloseReason reason, SetMs at, std::string_view why,
+                std::string_view cause = {});
     // Precondition: it is detached.
     void end(Session& session);
     // The same for a session whose expiry has passed.

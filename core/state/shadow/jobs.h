@@ -45,6 +45,8 @@ public:
     [[nodiscard]] shadow::Answer list_devices(const shadow::Query& query) const;
 
 private:
+    friend class JobAnonymizer;
+
     using JobsBySubject = std::map<std::string, shadow::JobRow, std::less<>>;
     using Job = JobsBySubject::value_type;
     struct TargetDevice {

@@ -11,6 +11,7 @@
 #include "core/state/shadow/calls.h"
 #include "core/state/shadow/executions.h"
 #include "core/state/shadow/firmware.h"
+#include "core/state/shadow/job_anonymizer.h"
 #include "core/state/shadow/jobs.h"
 #include "core/state/shadow/shadows.h"
 
@@ -54,6 +55,9 @@ public:
     }
     // Call when the device's record was deleted.
     void erase_device_rows(std::string_view device);
+    bool anonymize_in_jobs(const EraseDevices& command, ErasedSlice& slice) {
+        return JobAnonymizer(jobs_).anonymize(command, slice);
+    }
 
     // Runs the due timers of device commands and, unless `skips_jobs`, those of fleet jobs.
     void run_due_work(bool skips_jobs);

@@ -500,12 +500,14 @@ void fields(auto& a, flat::Is<DeviceRecordRow> auto& v) {
 
 void fields(auto& a, flat::Is<DeviceLastSeenRow> auto& v) {
     a.varint("date in s", v.at_s);
-    a.trailing("it has shown a certificate, from level 22", !v.certificate_fingerprint.empty(),
-               [&] {
-                   a.string("SHA-256 fingerprint", v.certificate_fingerprint);
-                   a.varint("its end in s", v.certificate_ends_s);
-                   a.varint("date of the login in ms (0: not known)", v.certificate_shown_ms);
-               });
+    const bool more = !v.certificate_fingerprint.empty() || !v.recent_events.empty();
+    a.trailing("it has shown a certificate or has events, from level 22", more, [&] {
+        a.string("SHA-256 fingerprint, or nothing", v.certificate_fingerprint);
+        a.varint("its end in s", v.certificate_ends_s);
+        a.varint("date of the login in ms (0: not known)", v.certificate_shown_ms);
+        a.trailing("it has events", !v.recent_events.empty(),
+                   [&] { a.string("the newest device events", v.recent_events); });
+    });
 }
 
 void fields(auto& a, flat::Is<DeviceRecordTotalsRow> auto& v) {

@@ -114,6 +114,7 @@ struct DeviceLastSeenRow {
     std::string certificate_fingerprint{};
     std::uint64_t certificate_ends_s = 0;
     std::uint64_t certificate_shown_ms = 0;  // This is 0 if the date of that login is not known.
+    std::string recent_events{};             // These are encoded DeviceEvents (device_history.h).
 };
 struct DeviceRecordTotalsRow {
     std::uint64_t next_revision = 1;

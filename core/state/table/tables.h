@@ -101,6 +101,7 @@ enum class Table : char {
     kLastSeen = '@',     // key of a record: when its device was last connected
     // All others are from level 22 on.
     kSubDevice = '^',       // session id: its gateway; with a key: a sub-device that is online
+    kHistory = '&',         // ring, key of a record: events of its device (device_history.h)
     kAudience = '<',        // audience id (session/audience_logs.h)
     kAudienceMember = '=',  // session id: its audience, and its place in that log
     kAudienceLog = '>',     // audience id, position

@@ -1,2 +1,2 @@
 causeway_library(gateway_history
-  DEPS core_base gateway_auth)
+  DEPS core_base core_message gateway_auth)

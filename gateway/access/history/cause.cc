@@ -106,6 +106,8 @@ constexpr Words kWords[] = {
      "product"},
     {Cause::kNoLeader, "no_leader", "the node got no answer from the leader of a set",
      "let it try again, and check `causeway cluster status`"},
+    {Cause::kNodeLost, "node_lost", "its node crashed or was cut off while it was connected",
+     "let it connect again, and check `causeway cluster status` and the log of that node"},
     {Cause::kOtherCampus, "other_campus", "this campus does not serve",
      "let it connect to the other one, which `causeway campus status` names"},
     {Cause::kDisconnect, "disconnect", "it said goodbye with DISCONNECT",

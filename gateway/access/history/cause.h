@@ -60,6 +60,7 @@ enum class Cause : std::uint8_t {
     kUserFull,
     // Mostly of a client that was connected.
     kNoLeader,
+    kNodeLost,
     kOtherCampus,
     kDisconnect,
     kClosed,

@@ -9,6 +9,14 @@
 
 namespace causeway::history {
 
+std::string_view cut_to(std::string_view text, std::size_t bytes_max) {
+    std::size_t size = std::min(text.size(), bytes_max);
+    while (size != 0 && size < text.size() && (text[size] & 0xC0) == 0x80) {
+        --size;
+    }
+    return text.substr(0, size);
+}
+
 struct History::Record {
     // In the order in which they get room.
     enum Field : std::uint8_t { kAddress, kClientId, kName, kDetail, kMatched, kFields };
@@ -60,10 +68,7 @@ struct History::Record {
     }
 
     void put(Field field, std::string_view value) {
-        std::size_t size = std::min(value.size(), room_for(field));
-        while (size != 0 && size < value.size() && (value[size] & 0xC0) == 0x80) {
-            --size;  // not inside a character
-        }
+        const std::size_t size = cut_to(value, room_for(field)).size();
         std::copy_n(value.begin(), size, texts.begin() + starts[field]);
         starts[field + 1] = static_cast<std::uint8_t>(starts[field] + size);
     }
@@ -223,6 +228,27 @@ void History::file(std::string_view key, const Record& record, std::uint32_t sen
         ++shelves_used_;
     }
     shelf->add(hash, record, sender);
+}
+
+void History::forget(const std::set<std::string, std::less<>>& names) {
+    for (std::unique_ptr<Shelf>& shelf : shelves_) {
+        const auto is_named = [&](std::size_t place) {
+            const Record& record = shelf->records[place];
+            return names.contains(record.text(Record::kClientId)) ||
+                   names.contains(record.text(Record::kName));
+        };
+        if (shelf == nullptr || shelf->count_places(is_named) == 0) {
+            continue;
+        }
+        auto kept = std::make_unique<Shelf>();
+        kept->forgotten_ms = shelf->forgotten_ms;
+        for (std::size_t rank = 0; rank < shelf->used; ++rank) {
+            if (const std::size_t place = shelf->by_age[rank]; !is_named(place)) {
+                kept->add(shelf->keys[place], shelf->records[place], shelf->senders[place]);
+            }
+        }
+        shelf = std::move(kept);
+    }
 }
 
 std::vector<Event> History::of(std::string_view key) const {

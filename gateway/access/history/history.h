@@ -11,7 +11,9 @@
 #include <compare>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -82,6 +84,9 @@ struct Event : Occurrence<std::string> {
     std::string node;  // set when the events of several nodes are gathered
 };
 
+// The start of the text, with at most so many bytes and no part of a character.
+[[nodiscard]] std::string_view cut_to(std::string_view text, std::size_t bytes_max);
+
 class History {
 public:
     // `events_max` is rounded up to whole shelves, which take memory from their first use; 0:
@@ -92,6 +97,9 @@ public:
     // Effect: stores `count` repeats of the event, with long texts truncated. The string that
     // `note.listener` views must outlive the history.
     void add(const Note& note, std::uint32_t count = 1);
+
+    // Effect: drops the events whose client id or name is one of these. Reads all shelves.
+    void forget(const std::set<std::string, std::less<>>& names);
 
     // The events filed under `key`, the one that was last added or repeated first.
     [[nodiscard]] std::vector<Event> of(std::string_view key) const;

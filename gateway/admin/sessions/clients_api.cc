@@ -163,7 +163,7 @@ void add_client_routes(Context& context) {
 Context::Context(const ClientsApi::Parts& given)
     : parts(given),
       sets(given.sets),
-      presence(given.loop, given.questions, given.gateway, given.qos0_refusals) {}
+      presence(given.loop, given.questions, given.gateway, given.qos0_refusals, given.sets) {}
 
 ClientsApi::ClientsApi(const Parts& parts) : context_(std::make_unique<Context>(parts)) {
     Context& context = *context_;

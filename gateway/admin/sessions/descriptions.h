@@ -64,7 +64,8 @@ Statuses:
 
 # GET /v1/clients/{id}/history
 Lists the `events` of a client, newest first. It answers for any id. For the key of a device, it has
-the device's events under every client id. An event has the following keys, and leaves out those
+the device's events under every client id. A registered device also has its stored events, unless
+`missing_sets` names their set. An event has the following keys, and leaves out those
 without a value. See docs/operate/client-history.md.
 
 Answer:

@@ -4,6 +4,7 @@
 #include <array>
 #include <limits>
 #include <map>
+#include <optional>
 #include <tuple>
 #include <utility>
 
@@ -84,6 +85,50 @@ void order_by_epoch(const std::vector<history::Event*>& places) {
             one.detail = "from " + taker->address + " at node " + taker->node;
         }
     }
+}
+
+// The two have different clocks, and cut long texts at different places.
+bool is_remembered_as(const history::Event& stored, const history::Event& remembered) {
+    const auto kind_and_origin = [](const history::Event& one) {
+        return std::tie(one.kind, one.cause, one.code, one.client_id, one.address, one.listener,
+                        one.node, one.client, one.objection);
+    };
+    const bool overlaps = stored.first_ms <= remembered.time_ms + history::kFoldMs &&
+                          remembered.first_ms <= stored.time_ms + history::kFoldMs;
+    return kind_and_origin(stored) == kind_and_origin(remembered) &&
+           stored.detail.starts_with(remembered.detail) &&
+           (remembered.detail_cut || stored.detail == remembered.detail) &&
+           (overlaps || (stored.epoch != 0 && stored.epoch == remembered.epoch));
+}
+
+bool covers_epoch_of(const history::Event& one, history::Kind kind, const history::Event& other) {
+    return one.kind == kind && one.client_id == other.client_id && one.first_epoch <= other.epoch &&
+           other.epoch <= one.epoch;
+}
+
+// A device that moves on before its node is declared dead takes over its own session, so the set
+// notes no loss. nullopt: the connection has an end, or no successor.
+std::optional<history::Event> unreported_end_of(const history::Event& begun, const Events& all) {
+    const history::Event* next = nullptr;
+    for (const history::Event& one : all) {
+        if (covers_epoch_of(one, history::Kind::kDisconnected, begun) && one.node == begun.node) {
+            return std::nullopt;
+        }
+        if (one.kind == history::Kind::kConnected && one.client_id == begun.client_id &&
+            one.epoch > begun.epoch && (next == nullptr || one.epoch < next->epoch)) {
+            next = &one;
+        }
+    }
+    if (next == nullptr) {
+        return std::nullopt;
+    }
+    history::Event end = begun;
+    end.kind = history::Kind::kDisconnected;
+    end.cause = history::Cause::kNodeLost;
+    end.count = 1;
+    end.first_epoch = end.epoch;
+    end.first_ms = end.time_ms = next->first_epoch > begun.epoch ? next->first_ms : next->time_ms;
+    return end;
 }
 
 // The key `denied` of an event, in the API and between nodes.
@@ -179,6 +224,40 @@ Events story_of(Events events) {
         order_by_epoch(of_client.second);
     }
     return events;
+}
+
+Events with_stored(Events remembered, Events stored) {
+    for (history::Event& end : stored) {  // The set does not know where a lost connection was.
+        const auto begun = std::ranges::find_if(stored, [&end](const history::Event& one) {
+            return covers_epoch_of(one, history::Kind::kConnected, end);
+        });
+        if (end.cause == history::Cause::kNodeLost && begun != stored.end()) {
+            std::tie(end.node, end.listener, end.address, end.client) =
+                std::tie(begun->node, begun->listener, begun->address, begun->client);
+        }
+    }
+    Events all = folded(std::move(remembered));
+    const auto remembered_count = static_cast<std::ptrdiff_t>(all.size());
+    for (history::Event& one : folded(std::move(stored))) {
+        const auto last = all.begin() + remembered_count;
+        const auto same = std::find_if(
+            all.begin(), last, [&one](const auto& other) { return is_remembered_as(one, other); });
+        if (same == last) {
+            all.push_back(std::move(one));
+        } else if (one.count > same->count) {
+            same->count = one.count;
+            same->first_ms = std::min(same->first_ms, one.first_ms);
+            same->first_epoch = std::min(same->first_epoch, one.first_epoch);
+        }
+    }
+    for (std::size_t i = remembered_count, count = all.size(); i < count; ++i) {
+        if (all[i].kind == history::Kind::kConnected && !is_translated(all[i])) {
+            if (auto end = unreported_end_of(all[i], all)) {
+                all.push_back(std::move(*end));
+            }
+        }
+    }
+    return all;
 }
 
 std::string protocol_in_words(std::string_view protocol, bool websocket) {

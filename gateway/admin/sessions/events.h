@@ -18,6 +18,9 @@ using Events = std::vector<history::Event>;
 // As folded(), for the events of one client or device. The connections of each client id stand in
 // their true order whatever the nodes' clocks say, and a takeover names the one that took over.
 [[nodiscard]] Events story_of(Events events);
+// Returns the events that nodes remember together with those that a set has stored, each once. A
+// stored connection that has a successor and no end gets one, with the cause kNodeLost.
+[[nodiscard]] Events with_stored(Events remembered, Events stored);
 
 // For people, such as "MQTT 5.0 over WebSocket", from the two keys of the API. Empty: unknown.
 [[nodiscard]] std::string protocol_in_words(std::string_view protocol, bool websocket);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <limits>
 #include <memory>
+#include <set>
 #include <utility>
 
 #include "core/base/digits.h"
@@ -270,6 +271,13 @@ LoopSays loop_remembers(net::Connections& all, const ClientQuestion& asked) {
     return says;
 }
 
+LoopSays loop_forgets(net::Connections& all, const ClientQuestion& asked) {
+    std::set<std::string, std::less<>> names(asked.ids.begin(), asked.ids.end());
+    names.erase("");
+    all.past().forget(names);
+    return {};
+}
+
 LoopSays loop_refused(net::Connections& all, const ClientQuestion& asked) {
     LoopSays says;
     says.events = all.past().refusals(asked.prefix, asked.limit);
@@ -383,6 +391,7 @@ void answer_about_clients(io::Loop& loop, api::Questions& questions, net::Gatewa
     add("client-kick", loop_kicks);
     add("device-kick", loop_kicks_devices);
     add("client-history", loop_remembers);
+    add("device-forget", loop_forgets);
     add("client-refusals", loop_refused);
     add("client-denials", loop_denied);
     questions.add("device-just-seen", [&loop, &gateway, blank](std::string_view details,

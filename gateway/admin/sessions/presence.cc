@@ -7,8 +7,11 @@
 
 #include "core/base/digits.h"
 #include "core/io/clock.h"
+#include "core/message/topic.h"
+#include "gateway/access/history/lasting.h"
 #include "gateway/admin/sessions/connected_page.h"
 #include "gateway/admin/sessions/own_clients.h"
+#include "gateway/calls/set_client.h"
 #include "gateway/devices/server/gateway.h"
 #include "gateway/http/json_body.h"
 
@@ -17,7 +20,7 @@ namespace {
 
 using api::Json;
 
-constexpr std::size_t kEventsShownMax = 50;
+constexpr std::size_t kEventsShownMax = 128;
 
 struct HeardConnection {  // NOLINT(bugprone-exception-escape): a null of nlohmann throws nothing
     std::string client_id;
@@ -31,6 +34,7 @@ struct HeardOfClients {
     ConnectedPage<HeardConnection> page;
     std::vector<ConnectedPage<HeardConnection>> of_device;  // one for each node
     Evidence evidence;                                      // its events, and what it has of nodes
+    std::vector<std::uint64_t> missing_sets;
 };
 
 // Throws nlohmann's exceptions.
@@ -97,6 +101,51 @@ void ask_gateways(api::Questions& questions, std::string_view word, const Json& 
 }
 
 Json about_id(const std::string& id) { return {{"ids", Json::array({to_base64(id)})}}; }
+
+// The key of the device whose stored events may concern this client id; empty: there is none.
+std::string device_with_events_of(const std::string& id, const Events& remembered) {
+    if (const std::string_view key = device_key(id); auth::parse_device_key(key)) {
+        const bool is_whole = std::ranges::any_of(
+            remembered, [&id](const history::Event& one) { return one.device() == id; });
+        return is_whole ? id : std::string(key);  // A user's name may hold a slash.
+    }
+    const auto login = std::ranges::find_if(
+        remembered, [](const history::Event& one) { return !one.device().empty(); });
+    return login == remembered.end() ? std::string() : std::string(login->device());
+}
+
+// Asks the gateways and then the device's set. `take` gets the events as story_of() gives them.
+void ask_for_story(api::Questions& questions, SetClient& sets, const std::string& id,
+                   absl::AnyInvocable<void(HeardOfClients&)> take) {
+    auto ask_set = [&sets, id = id, take = std::move(take)](HeardOfClients& said) mutable {
+        const std::string key = device_with_events_of(id, said.evidence.events);
+        auto join = [set = sets.home(key), id, key, heard = std::move(said),
+                     take = std::move(take)](const RecordsFound* found) mutable {
+            DeviceEvents stored;
+            decode_events(answer_in(found).value_or(""), stored);
+            Events events;
+            for (const DeviceEvent& one : stored) {
+                if (id == key || id == one.client_id) {
+                    events.push_back(history::event_of(one, key));
+                }
+            }
+            Evidence& evidence = heard.evidence;
+            evidence.has_stored_events = answer_in(found).has_value();
+            evidence.events = story_of(with_stored(std::move(evidence.events), std::move(events)));
+            if (found == nullptr && !key.empty()) {
+                heard.missing_sets.push_back(set.value());
+            }
+            take(heard);
+        };
+        if (key.empty()) {
+            join(nullptr);
+        } else {
+            sets.read(slot_of(key), {std::string(kDeviceHistoryQuery) + key, false, {}, 1},
+                      std::move(join));
+        }
+    };
+    ask_gateways(questions, "client-history", about_id(id), std::move(ask_set));
+}
 
 template <typename Names>
 Json with_missing_nodes(Json answer, const Names& nodes) {
@@ -190,8 +239,8 @@ void explain_with_registry(net::Shard& shard, io::Loop& loop, Evidence evidence,
 }  // namespace
 
 Presence::Presence(io::Loop& loop, api::Questions& questions, net::Gateway& gateway,
-                   const router::Qos0Refusals& qos0_refusals)
-    : loop_(loop), questions_(questions), gateway_(gateway) {
+                   const router::Qos0Refusals& qos0_refusals, std::function<SetClient&()> sets)
+    : loop_(loop), questions_(questions), gateway_(gateway), sets_(std::move(sets)) {
     answer_about_clients(loop, questions, gateway, qos0_refusals);
 }
 
@@ -228,12 +277,14 @@ void Presence::kick(const std::string& id, Done done) {
 
 void Presence::history(const std::string& id, Done done) {
     auto take = [id = id, done = std::move(done)](HeardOfClients& heard) mutable {
-        const Events story = story_of(std::move(heard.evidence.events));
-        done(with_missing_nodes(
-            {{"client_id", id}, {"events", events_in_words(story, kEventsShownMax)}},
-            heard.evidence.missing_nodes));
+        Json answer{{"client_id", id},
+                    {"events", events_in_words(heard.evidence.events, kEventsShownMax)}};
+        if (!heard.missing_sets.empty()) {
+            answer["missing_sets"] = heard.missing_sets;
+        }
+        done(with_missing_nodes(std::move(answer), heard.evidence.missing_nodes));
     };
-    ask_gateways(questions_, "client-history", about_id(id), std::move(take));
+    ask_for_story(questions_, sets_(), id, std::move(take));
 }
 
 void Presence::newest(const char* key, const std::string& prefix, std::size_t limit, Done done) {
@@ -252,7 +303,6 @@ void Presence::why(const std::string& id, SessionFacts session, Done done) {
         Evidence& evidence = heard.evidence;
         evidence.client_id = id;
         evidence.session = session;
-        evidence.events = story_of(std::move(evidence.events));
         Json connections = Json::array();
         if (!heard.page.rows.empty()) {
             evidence.live = heard.page.rows.front().live;
@@ -275,7 +325,7 @@ void Presence::why(const std::string& id, SessionFacts session, Done done) {
             explain_with_registry(shard, loop, std::move(known), std::move(answer));
         });
     };
-    ask_gateways(questions_, "client-history", about_id(id), std::move(take));
+    ask_for_story(questions_, sets_(), id, std::move(take));
 }
 
 }  // namespace causeway::sessions

@@ -1,8 +1,10 @@
 // What the gateways of all nodes know of clients: who is connected, who was, and who was refused.
+// The story of a registered device also has the events that its set has stored.
 // docs/operate/client-history.md has the forms. Admin loop.
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -12,6 +14,9 @@
 #include "gateway/admin/api/nodes/questions.h"
 #include "gateway/admin/sessions/why.h"
 
+namespace causeway {
+class SetClient;
+}
 namespace causeway::net {
 class Gateway;
 }
@@ -38,7 +43,7 @@ public:
 
     // Effect: this node answers the others. The loop must not run after any argument is destroyed.
     Presence(io::Loop& loop, api::Questions& questions, net::Gateway& gateway,
-             const router::Qos0Refusals& qos0_refusals);
+             const router::Qos0Refusals& qos0_refusals, std::function<SetClient&()> sets);
 
     // {"connections"}: one or null for each id.
     void connections(std::vector<std::string> ids, Done done);
@@ -46,7 +51,7 @@ public:
     void connected(const ConnectedQuery& query, Done done);
     // Effect: closes the client's connection with 0x98. {"kicked"} says whether it had one.
     void kick(const std::string& id, Done done);
-    // {"client_id", "events"}
+    // {"client_id", "events"}, and "missing_sets" if the set with a device's events did not answer.
     void history(const std::string& id, Done done);
     // The newest events under `key`, which is "refusals" or "denials". `prefix` is that of the
     // client id, the name or the address.
@@ -59,6 +64,7 @@ private:
     io::Loop& loop_;
     api::Questions& questions_;
     net::Gateway& gateway_;
+    std::function<SetClient&()> sets_;
 };
 
 }  // namespace causeway::sessions

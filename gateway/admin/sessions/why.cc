@@ -8,6 +8,7 @@
 #include <absl/strings/str_replace.h>
 
 #include "core/base/one_line.h"
+#include "core/message/device_history.h"
 #include "gateway/access/auth/authenticate.h"
 #include "gateway/access/history/wording.h"
 #include "gateway/admin/sessions/connected_page.h"
@@ -396,6 +397,11 @@ private:
         return device->passwords.empty() ? ", and the device has no password" : "";
     }
 
+    [[nodiscard]] bool is_history_lasting() const {
+        return known_.has_stored_events && known_.device.status == Status::kFound &&
+               known_.catalogue != nullptr && known_.catalogue->level >= kLevelOfDeviceHistory;
+    }
+
     [[nodiscard]] Explanation ended(const history::Event& end) const {
         std::string state = who_it_was(end) + end_in_words(end);
         state += lack_of_password(end);
@@ -414,7 +420,7 @@ private:
             state += (normal ? ", but " : ", and ") + denial_in_words(end.client_id);
             remedy = (normal ? "" : remedy + "; ") + history::remedy(*denial_);
         }
-        if (end.time_ms < std::max(known_.forgotten_ms, known_.started_ms)) {
+        if (!is_history_lasting() && end.time_ms < std::max(known_.forgotten_ms, known_.started_ms)) {
             remedy += " (later events may be forgotten)";
         }
         return say(history::name(end.cause), state, remedy);
@@ -425,7 +431,8 @@ private:
             "check its power, its network and the address that it dials, and look for its own "
             "address in `causeway client refused`";
         const std::string since =
-            known_.forgotten_ms > known_.started_ms
+            is_history_lasting() ? "in its history, which goes back at most 30 days"
+            : known_.forgotten_ms > known_.started_ms
                 ? "in the last " + time_between(known_.forgotten_ms, known_.now_ms) +
                       ", which is all that limits.history_events_max keeps"
                 : "since node " + known_.youngest_node + " started " + ago(known_.started_ms);

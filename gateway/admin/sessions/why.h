@@ -43,6 +43,7 @@ struct Evidence {
     std::shared_ptr<const auth::Catalogue> catalogue;  // null: not known
     auth::DeviceLookup device;                         // of device_in_question()
     std::vector<std::string> missing_nodes;
+    bool has_stored_events = false;  // a set has answered with the device's history, even if empty
     std::uint64_t forgotten_ms = 0;  // events up to then may have been pushed out
     std::string youngest_node;       // the node that started last
     std::uint64_t started_ms = 0;    // when youngest_node started

@@ -175,6 +175,7 @@ void Connection::note_stage() {
                 shared_.roster.add(*this);
                 listed_ = true;
                 shared_.seen.note(*this, true);
+                shared_.seen.keep(*this, note);
                 shared_.enrolment.look_at(*this);
                 bound_connections_of(*this, shared_);
             }
@@ -200,6 +201,7 @@ void Connection::note_end(history::Note note) {
         }
         note.kind = history::Kind::kDisconnected;
         shared_.history.add(note);
+        shared_.seen.keep(*this, note);
         log_if_limited(note, shared_.options.auth.refusals.get(), shared_.loop.now_ms());
         return;
     }
@@ -226,6 +228,7 @@ void Connection::note_end(history::Note note) {
         }
     }
     shared_.history.add(note);
+    shared_.seen.keep(*this, note);
 }
 
 void Connection::on_distrusted() {
@@ -238,8 +241,9 @@ void Connection::on_distrusted() {
 void Connection::abandon(session::End end) {
     namespace stage = transport::stage;
     const bool websocket = end == session::End::kFlush;
+    const Cause cause = gone_ && !websocket ? Cause::kBroken : Cause::kClosed;
     if (listed_) {
-        note_end({.cause = gone_ && !websocket ? Cause::kBroken : Cause::kClosed});
+        note_end({.cause = cause});
     } else if (websocket && channel_.in<stage::AwaitsConnect>()) {
         note_end({.cause = Cause::kWebsocket});
     } else if (open() && kept_.empty() && channel_.stream().tls() == nullptr &&
@@ -250,7 +254,7 @@ void Connection::abandon(session::End end) {
         note_end({.cause = Cause::kGaveUp});
     }
     close(end);
-    session_.on_closed(shared_.effects);
+    session_.on_closed(shared_.effects, cause);
     shared_.host.perform(*this);
     shared_.host.release_if_done(*this);
 }

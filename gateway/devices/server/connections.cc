@@ -114,8 +114,8 @@ void Connections::perform(Connection& connection) {
     const bool queue_room = effects.queues.room;
     const session::End end = effects.end;
     if (end != session::End::kNone || !effects.report.denials.empty()) {
-        note_report(effects, connection, shared_.history, shared_.options.auth.refusals.get(),
-                    shared_.loop.now_ms());
+        note_report(effects, connection, shared_.history, shared_.seen,
+                    shared_.options.auth.refusals.get(), shared_.loop.now_ms());
     }
     effects.clear();
     shared_.memory.note(connection);

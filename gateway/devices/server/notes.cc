@@ -89,7 +89,7 @@ history::Note completed(history::Note note, Connection& connection) {
 }
 
 void note_report(const session::Effects& effects, Connection& connection, history::History& past,
-                 identity::RefusalLog* log, MonoMs now) {
+                 SeenFeed& seen, identity::RefusalLog* log, MonoMs now) {
     const session::Effects::Report& report = effects.report;
     const bool ends = effects.end != session::End::kNone;
     history::Note end{.cause = report.cause,
@@ -107,6 +107,7 @@ void note_report(const session::Effects& effects, Connection& connection, histor
             note.kind = history::Kind::kDenied;
             note = completed(note, connection);
             past.add(note, denied.count);
+            seen.keep(connection, note, denied.count);
             // A client may ignore the code. An alarm tells of rejections and of a full hub.
             if (log != nullptr && denied.objection.kind == auth::Objection::Kind::kNone &&
                 denied.cause != history::Cause::kRejected &&

@@ -8,6 +8,7 @@
 namespace causeway::net {
 
 class Connection;
+class SeenFeed;
 
 // The note with the time, and with who and where the client is, unless the note says so itself. It
 // has views into the connection.
@@ -15,6 +16,6 @@ class Connection;
 
 // Effect: notes the denials of one step of the session, and the end of the connection if it ends.
 void note_report(const session::Effects& effects, Connection& connection, history::History& past,
-                 identity::RefusalLog* log, MonoMs now);
+                 SeenFeed& seen, identity::RefusalLog* log, MonoMs now);
 
 }  // namespace causeway::net

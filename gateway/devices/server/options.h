@@ -37,6 +37,7 @@ struct ShardOptions {
     std::uint64_t memory_bytes_max = 0;
     std::uint32_t tls_handshakes_per_turn = 4;  // that advance in one turn of the loop
     std::uint32_t history_events_max = 4'096;
+    std::string node_name;  // for the events that the sets keep
     AdmissionOptions admission;
     AuthOptions auth;
     std::uint64_t random = 1;

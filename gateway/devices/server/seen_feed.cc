@@ -4,6 +4,8 @@
 #include <string_view>
 #include <utility>
 
+#include "core/base/hash.h"
+#include "gateway/access/history/lasting.h"
 #include "gateway/devices/server/connection.h"
 
 namespace causeway::net {
@@ -31,9 +33,11 @@ const certs::ClientCertificate* own_certificate_of(std::string_view device,
 
 }  // namespace
 
-SeenFeed::SeenFeed(io::Loop& loop, io::Task finished)
+SeenFeed::SeenFeed(io::Loop& loop, std::string node_name, std::uint64_t random, io::Task finished)
     : loop_(loop),
+      node_name_(std::move(node_name)),
       finished_(std::move(finished)),
+      reports_(hash64(node_name_, random)),
       send_timer_(loop,
                   [this] {
                       reports_.send(loop_.now_ms());
@@ -81,6 +85,35 @@ void SeenFeed::note(std::string_view device_key) {
     reports_.note(device_key, loop_.now_ms());
     if (!send_timer_.active()) {
         schedule();
+    }
+}
+
+void SeenFeed::keep(const history::Note& note, std::uint32_t count) {
+    const std::string_view key = note.name.empty() ? note.client_id : note.name;
+    const bool is_proven = !note.device().empty();
+    // The name of a device that was deleted, or erased, must not reach the log again.
+    if (note.cause == history::Cause::kUnknownDevice ||
+        (!is_proven && (note.kind != history::Kind::kRefused || !auth::parse_device_key(key)))) {
+        return;
+    }
+    const auto catalogue = memberships_->known_catalogue();
+    if (catalogue == nullptr || catalogue->level < kLevelOfDeviceHistory ||
+        (!is_proven && catalogue->product(key.substr(0, key.find('/'))) == nullptr)) {
+        return;
+    }
+    DeviceEvent event = history::lasting_event_of(note, node_name_, details_);
+    event.last_ms = loop_.now_ms();
+    event.count = count;
+    reports_.note(key, event);
+    if (!send_timer_.active()) {
+        schedule();
+    }
+}
+
+void SeenFeed::keep(Connection& connection, const history::Note& note, std::uint32_t count) {
+    const identity::Membership* membership = connection.channel().membership();
+    if (membership == nullptr || !membership->proof.unregistered) {
+        keep(note, count);
     }
 }
 

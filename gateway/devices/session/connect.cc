@@ -206,8 +206,8 @@ void on_open_result(Context& c, ResultCode code, std::string_view detail, Effect
     c.epoch = answer.epoch;
     if (c.phase != Phase::kOpening) {  // [MQTT-3.2.0-2]
         if (ok) {
-            c.submit_close(CloseReason::kLost, std::nullopt,
-                           out);  // gone meanwhile (INV-one-owner)
+            c.submit_close(CloseReason::kLost, std::nullopt, out,
+                           Cause::kGaveUp);  // gone meanwhile (INV-one-owner)
         }
         return;
     }
@@ -239,7 +239,7 @@ void on_open_result(Context& c, ResultCode code, std::string_view detail, Effect
     out.deadline_changed = true;
     if (!c.send(packet, out)) {  // [MQTT-3.1.2-24]
         ++c.counters->connects_refused;
-        c.submit_close(CloseReason::kLost, std::nullopt, out);
+        c.submit_close(CloseReason::kLost, std::nullopt, out, Cause::kTakesTooLittle);
         c.end_connection(End::kNow, "the client takes no packet as large as CONNACK", out,
                  Cause::kTakesTooLittle);
         return;

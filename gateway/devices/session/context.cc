@@ -35,7 +35,8 @@ std::uint16_t Context::in_flight_max() const {
     return std::min(terms.receive_maximum, limits->inflight_max);
 }
 
-void Context::submit_close(CloseReason reason, std::optional<std::uint32_t> expiry, Effects& out) {
+void Context::submit_close(CloseReason reason, std::optional<std::uint32_t> expiry, Effects& out,
+                           Cause cause) {
     if (commands.session_is_detached) {
         return;
     }
@@ -43,6 +44,7 @@ void Context::submit_close(CloseReason reason, std::optional<std::uint32_t> expi
     close.epoch = epoch;
     close.reason = is_will_denied(*this) ? CloseReason::kNormal : reason;  // drops the will
     close.session_expiry_interval_s = expiry;
+    close.cause = cause == Cause::kDisconnect ? "" : history::name(cause);
     submit(make_token(Ticket::kClose, 0), close, {}, out);
 }
 
@@ -92,7 +94,7 @@ void Context::disconnect_with_error(mqtt::ReasonCode code, std::string_view why,
         }
     }
     if (phase == Phase::kOnline) {
-        submit_close(CloseReason::kLost, std::nullopt, out);
+        submit_close(CloseReason::kLost, std::nullopt, out, cause);
     }
     out.report.code = code;
     if (cause == Cause::kProtocolError) {

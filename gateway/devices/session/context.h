@@ -181,7 +181,8 @@ struct Context {
     template <typename Command>
     void submit(std::uint64_t token, const Command& command, std::string_view topic, Effects& out);
     void submit_encoded(std::uint64_t token, std::string_view command, Effects& out);
-    void submit_close(CloseReason reason, std::optional<std::uint32_t> expiry, Effects& out);
+    void submit_close(CloseReason reason, std::optional<std::uint32_t> expiry, Effects& out,
+                      Cause cause = Cause::kDisconnect);
     void count_unanswered_command();
     // Returns how many commands may await results. Reading then pauses until half have theirs.
     [[nodiscard]] std::uint32_t unanswered_commands_max() const;

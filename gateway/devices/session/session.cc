@@ -309,25 +309,25 @@ void Session::on_withdrawn(bool never, Effects& out) {
     }
 }
 
-void Session::on_closed(Effects& out) {
+void Session::on_closed(Effects& out, Cause cause) {
     if (context_.phase == Phase::kOnline) {
-        context_.submit_close(CloseReason::kLost, std::nullopt, out);
+        context_.submit_close(CloseReason::kLost, std::nullopt, out, cause);
     } else if (context_.phase == Phase::kOpening) {
         out.withdraw = make_token(Ticket::kOpen, 0);
     }
-    context_.end_connection(End::kNow, "the peer closed the connection", out, Cause::kClosed);
+    context_.end_connection(End::kNow, "the peer closed the connection", out, cause);
 }
 
 void Session::on_last_word(std::string_view fault, Effects& out) {
+    const Cause cause = fault.empty() ? Cause::kDisconnect : Cause::kBadRequest;
     if (context_.phase == Phase::kOnline) {
-        context_.submit_close(CloseReason::kNormal, std::nullopt, out);
+        context_.submit_close(CloseReason::kNormal, std::nullopt, out, cause);
     } else if (context_.phase == Phase::kOpening) {
         out.withdraw = make_token(Ticket::kOpen, 0);
     }
     context_.counters->protocol_errors += fault.empty() ? 0 : 1;
     out.report.detail = fault;
-    context_.end_connection(End::kFlush, "the last response is sent", out,
-                    fault.empty() ? Cause::kDisconnect : Cause::kBadRequest);
+    context_.end_connection(End::kFlush, "the last response is sent", out, cause);
 }
 
 }  // namespace causeway::session

@@ -72,7 +72,7 @@ public:
     // The driver's timer at deadline().
     void on_timer(MonoMs now, Effects& out) { context_.timers.on_timer(context_, now, out); }
     // The transport is gone; nothing can be sent any more.
-    void on_closed(Effects& out);
+    void on_closed(Effects& out, Cause cause = Cause::kClosed);
     // The driver does not let this CONNECT in, e.g. kServerBusy: CONNACK, and to a 5.0 client when
     // to try again; 0: that would not help. Instead of on_packet().
     void on_refused(const mqtt::Connect& packet, mqtt::ReasonCode code, std::uint32_t retry_after_s,

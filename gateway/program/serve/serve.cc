@@ -102,7 +102,7 @@ private:
     Result<> open_node(const std::string& restored_from);
     Result<> open_gateway();
     Result<> open_api();
-    void open_sealing();
+    void open_scrubbing();
     // `own_files`: they are those of rules_dir, or a version that was made of one.
     void activate(const std::shared_ptr<const rules::RuleSet>& set, bool own_files);
     [[nodiscard]] rules::SinkReach reach(bool own_files) const {
@@ -282,10 +282,10 @@ Result<> Hub::open() {
     alarms_ = open_alarms(
         {admin_, *node_, *gateway_, routes_, *questions_}, config_.alarms,
         {router_, sinks_, std::bind_front(&Hub::standings, this), api_, *campus_, upkeep_});
-    open_sealing();
     if (auto opened = config_.api.enabled ? open_api() : Result<>(); !opened) {
         return opened;
     }
+    open_scrubbing();
     upkeep_.attach(*node_, api_ ? &api_->served() : nullptr, routes_);
     upkeep_.keep_quotas(admin_, *node_, directory_, api_ ? &api_->served() : nullptr, routes_,
                         {gateway_->counts(), gateway_->rates(), *questions_});
@@ -300,7 +300,8 @@ Result<> Hub::open() {
     return {};
 }
 
-void Hub::open_sealing() {
+// Sealing and erasure both remove old bytes from the disk.
+void Hub::open_scrubbing() {
     const auto seal_own_copies = [this] {
         kept_.seal_anew();
         offer_to_backups(cluster_.version == 0);
@@ -308,6 +309,9 @@ void Hub::open_sealing() {
     sealing_.emplace(sealing::Keeper::Parts{
         admin_, *node_, routes_, *questions_, seal_own_copies, [this] { return keys_.leftovers(); },
         [](const std::string& line) { spdlog::info("sealing: {}", line); }});
+    upkeep_.serve_erasure({admin_, *node_, directory_, routes_, *questions_,
+                           [](const std::string& line) { spdlog::info("erasure: {}", line); }},
+                          api_ ? &api_->served() : nullptr);
 }
 
 Result<> Hub::open_api() {
@@ -393,6 +397,7 @@ Result<> Hub::open_gateway() {
                                                     io::usable_memory_bytes(io::cgroup_limits()));
     options.shard.core_wait_ms = core_wait_ms(config_);
     options.shard.random = seed_;
+    options.shard.node_name = config_.node.name;
     options.shard.recorder = &ring_;
     exit_status_ = kExitConfiguration;
     if (auto opened = auth_.open(config_.auth, directory_, options.shard.auth, &kept_); !opened) {

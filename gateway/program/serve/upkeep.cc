@@ -106,6 +106,15 @@ void Upkeep::keep_quotas(io::Loop& admin, node::Node& node, const registry::Dire
     }
 }
 
+void Upkeep::serve_erasure(const erasure::Scrubber::Parts& parts, api::Api* served) {
+    scrubber_.emplace(parts);
+    if (served != nullptr) {
+        erasure_.emplace(erasure::ErasureApi::Parts{parts.node, parts.directory, parts.questions,
+                                                    served->streams(), *scrubber_},
+                         parts.routes);
+    }
+}
+
 alarms::UsageState Upkeep::look_at_usage(bool in_charge) {
     if (!quotas_ || !census_) {
         return {};
@@ -135,6 +144,8 @@ void Upkeep::stop() {
 
 void Upkeep::close() {
     worker_.reset();
+    erasure_.reset();
+    scrubber_.reset();
     census_.reset();
     quotas_.reset();
 }

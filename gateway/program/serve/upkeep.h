@@ -1,6 +1,6 @@
 // The background work of a node: the keeper of quotas, the census of devices' certificates, the
-// declared queues, and the thread for the jobs on streams, which is made when some set first has
-// one. Admin loop's thread.
+// scrub after an erasure, the declared queues, and the thread for the jobs on streams, which is
+// made when some set first has one. Admin loop's thread.
 #pragma once
 
 #include <memory>
@@ -8,6 +8,7 @@
 
 #include "cluster/node/node.h"
 #include "gateway/admin/api/api.h"
+#include "gateway/admin/erasure/erasure_api.h"
 #include "gateway/admin/usage/certificate_census.h"
 #include "gateway/admin/usage/keeper.h"
 #include "gateway/admin/usage/node_use.h"
@@ -33,6 +34,8 @@ public:
     // the census.
     void keep_quotas(io::Loop& admin, node::Node& node, const registry::Directory& directory,
                      api::Api* served, api::Routes& routes, usage::NodeUse::Parts of_node);
+    // Effect: this node removes the bytes of erased devices, and its API has the routes for that.
+    void serve_erasure(const erasure::Scrubber::Parts& parts, api::Api* served);
     // For the alarms, as usage::Keeper::look() and usage::CertificateCensus::look().
     [[nodiscard]] alarms::UsageState look_at_usage(bool in_charge);
     [[nodiscard]] std::string metrics() const {
@@ -61,6 +64,8 @@ private:
     std::optional<usage::Keeper> quotas_;
     std::optional<usage::CertificateCensus> census_;
     std::optional<usage::NodeUse> node_use_;
+    std::optional<erasure::Scrubber> scrubber_;
+    std::optional<erasure::ErasureApi> erasure_;
     bool stopped_ = false;
 };
 

@@ -313,7 +313,7 @@ rules::EventView view_of(const Event& event) {
     view.kind = event.kind;
     view.reason = given(event.reason);
     view.from_clientid = gateway_of(event).empty() ? given(event.from_client_id) : std::nullopt;
-    view.key = given(event.key);
+    (event.has_cause() ? view.cause : view.key) = given(event.key);
     switch (event.kind) {
         case EventKind::kClientConnected:
         case EventKind::kClientConnack:

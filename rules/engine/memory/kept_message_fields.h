@@ -71,6 +71,8 @@ void fields(auto& a, flat::Is<KeptMessage> auto& v) {
         a.list("failures", v.failures, flat::kAnyCount);
     });
     a.optional("has a birth's catalog", has_birth, m.birth);
+    a.trailing("its event has a cause, from level 22", v.event.cause.has_value(),
+               [&] { maybe_field(a, "cause", v.event.cause); });
 }
 
 }  // namespace causeway::rules

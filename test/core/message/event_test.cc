@@ -58,7 +58,10 @@ TEST(Event, ComesBackAndMayGrow) {
 }
 
 TEST(Event, SourcesNameThemByFilters) {
-    constexpr EventMask kAll = (EventMask{1} << kEventNames.size()) - 1;
+    constexpr EventMask kRefused = mask_of(EventKind::kClientRefused);
+    constexpr EventMask kAll = ((EventMask{1} << kEventNames.size()) - 1) & ~kRefused;
+    EXPECT_EQ(events_matching("$events/client/refused"), kRefused);
+    EXPECT_EQ(events_matching("$events/client/+") & kRefused, 0U);
     EXPECT_EQ(events_matching("$events/#"), kAll & ~(kAlarmEvents | kShadowEvents));
     EXPECT_EQ(events_matching("$events/+/+"), kAll & ~(kAlarmEvents | kShadowEvents));
     EXPECT_EQ(events_matching("$events/alarm/#"), kAlarmEvents);

@@ -35,7 +35,8 @@ TEST(EventsTest, ReachTheRulesThatNameThem) {
                 rule("off", "SELECT topic FROM '$events/rule/failed'", R"(, "enabled": false)") +
                 "]");
     EXPECT_EQ(bench.set().events(),
-              ((EventMask{1} << kEventNames.size()) - 1) & ~(kAlarmEvents | kShadowEvents));
+              ((EventMask{1} << kEventNames.size()) - 1) &
+                  ~(kAlarmEvents | kShadowEvents | mask_of(EventKind::kClientRefused)));
     EventView event;
     event.kind = EventKind::kClientConnected;
     const std::string body = R"({"event":"$events/client/connected"})";

@@ -28,26 +28,6 @@ namespace {
 constexpr std::size_t kBulkCommandsMax = 500;
 constexpr std::size_t kBulkFailuresMax = 100;  // listed; all are counted
 
-// A condition that is misspelled, or empty because a script's variable was, would select too much.
-std::string fault_of_selection(const Call& call, const DeviceFilter& filter) {
-    const std::vector<std::string> parts =
-        absl::StrSplit(call.request.query, '&', absl::SkipEmpty());
-    for (const std::string& part : parts) {
-        const std::string key = part.substr(0, part.find('='));
-        if (std::ranges::count(call.route->query_keys, std::string_view{key}) == 0) {
-            return concat("the query has the unknown key '", first_words(key, 64), "'");
-        }
-        const std::string value = call.request.query_value(key).value_or("");
-        if (key != "after" && value.find_first_not_of(' ') == std::string::npos) {
-            return key + " is empty or wrongly encoded: give it a value, or leave it out";
-        }
-    }
-    const bool selects = !filter.prefix.empty() || filter.has_conditions();
-    return selects || call.request.query_value("all") == "true"
-               ? ""
-               : "say which devices are meant, as with ?product=NAME, or add ?all=true";
-}
-
 // `tags` has a text for each tag to set, and null for each to remove.
 std::string fault_of_tag_changes(const Json& tags) {
     if (!tags.is_object() || tags.empty()) {
@@ -274,6 +254,26 @@ void change_found_devices(RecordClient& records, Questions* questions, DeviceFil
 }
 
 }  // namespace
+
+// A condition that is misspelled, or empty because a script's variable was, would select too much.
+std::string fault_of_selection(const Call& call, const DeviceFilter& filter) {
+    const std::vector<std::string> parts =
+        absl::StrSplit(call.request.query, '&', absl::SkipEmpty());
+    for (const std::string& part : parts) {
+        const std::string key = part.substr(0, part.find('='));
+        if (std::ranges::count(call.route->query_keys, std::string_view{key}) == 0) {
+            return concat("the query has the unknown key '", first_words(key, 64), "'");
+        }
+        const std::string value = call.request.query_value(key).value_or("");
+        if (key != "after" && value.find_first_not_of(' ') == std::string::npos) {
+            return key + " is empty or wrongly encoded: give it a value, or leave it out";
+        }
+    }
+    const bool selects = !filter.prefix.empty() || filter.has_conditions();
+    return selects || call.request.query_value("all") == "true"
+               ? ""
+               : "say which devices are meant, as with ?product=NAME, or add ?all=true";
+}
 
 void DevicesApi::add_bulk_routes(Routes& routes) {
     const Handler bulk = with_documents(directory_, [this](Call& call) {

@@ -29,6 +29,10 @@ using TakeDevices = absl::AnyInvocable<void(std::vector<Record> found, std::stri
 void list_devices(RecordClient& records, Questions* questions, DeviceFilter filter, Call& call,
                   TakeDevices take = nullptr);
 
+// Why a change may not be made to what this call's query selects; empty: it may. Defined in
+// devices_bulk.cc.
+[[nodiscard]] std::string fault_of_selection(const Call& call, const DeviceFilter& filter);
+
 // Effect: closes all connections of a device on all nodes, and answers later whether it had any.
 void kick_device(Questions* questions, const std::string& key, io::HttpResponder responder);
 

@@ -12,6 +12,7 @@
 #include "core/io/text_file.h"
 #include "gateway/access/auth/device.h"
 #include "gateway/program/cli/devices/certificate_arguments.h"
+#include "gateway/program/cli/devices/device_erase.h"
 #include "gateway/program/cli/devices/device_import.h"
 #include "gateway/program/cli/devices/device_list.h"
 #include "gateway/program/cli/devices/rotate.h"
@@ -19,6 +20,7 @@
 #include "gateway/program/cli/shared/commands.h"
 #include "gateway/program/cli/shared/display.h"
 #include "gateway/program/cli/shared/password.h"
+#include "gateway/program/cli/shared/queue_call.h"
 #include "gateway/program/cli/shared/standard_output.h"
 #include "gateway/program/cli/shared/subcommands.h"
 #include "gateway/program/cli/shared/table.h"
@@ -48,6 +50,7 @@ struct DeviceArguments {
     bool json = false;
     ImportArguments import;
     DeviceListArguments list;
+    EraseArguments erase;
 
     [[nodiscard]] std::string url(const char* action = "") const {
         return device_url(api, key) + action;
@@ -366,6 +369,14 @@ int delete_device(const DeviceArguments& arguments) {
     return 0;
 }
 
+int erase_device(const DeviceArguments& arguments) {
+    if (const int no = arguments.yes ? 0 : queue_cli::Call().confirm("erase " + arguments.key)) {
+        return no;
+    }
+    const Json answer = ask_api("POST", arguments.url("/erase"), arguments.erase.body());
+    return answer.is_null() ? 2 : report_erasure(answer, arguments.erase);
+}
+
 int change_one_or_many(DeviceArguments& arguments, const std::string& verb) {
     DeviceListArguments& search = arguments.list;
     const bool many = selects_devices(search) || search.all;
@@ -376,12 +387,16 @@ int change_one_or_many(DeviceArguments& arguments, const std::string& verb) {
     }
     const std::string body =
         verb == "bind" ? Json{{"gateway", arguments.gateway}}.dump(-1, ' ', false, Json::error_handler_t::replace) : "{}";
+    search.api = arguments.erase.api = arguments.api;
+    search.json = arguments.erase.json = arguments.json;
+    if (verb == "erase") {
+        return many ? erase_devices(search, arguments.erase, arguments.yes)
+                    : erase_device(arguments);
+    }
     if (!many) {
         return verb == "delete" ? delete_device(arguments)
                                 : print_answer(ask_api("POST", arguments.url() + "/" + verb, body));
     }
-    search.api = arguments.api;
-    search.json = arguments.json;
     return change_devices(search, verb, arguments.yes, body);
 }
 
@@ -392,7 +407,8 @@ void add_changing(CLI::App* device, const std::shared_ptr<DeviceArguments>& argu
           std::pair("disable", "Let it in no more, or all that a search finds"),
           std::pair("bind", "Let a gateway speak for it, or for all that a search finds"),
           std::pair("unbind", "Take it from its gateway, or all that a search finds"),
-          std::pair("delete", "Forget it, or all that a search finds, and revoke its certificates")}) {
+          std::pair("delete", "Forget it, or all that a search finds, and revoke its certificates"),
+          std::pair("erase", "Delete it, or all that a search finds, with all data that it has left")}) {
         const std::string verb = name;
         CLI::App* changing = command(device, name, help, *arguments, false);
         changing->add_option("DEVICE", arguments->key, "PRODUCT/DEVICE");
@@ -408,6 +424,12 @@ void add_changing(CLI::App* device, const std::shared_ptr<DeviceArguments>& argu
         add_search_options(changing, arguments->list);
         changing->add_flag("--all", arguments->list.all, "All devices, if no condition is given");
         changing->add_flag("-y,--yes", arguments->yes, "Do not count them and ask first");
+        if (verb == "erase") {
+            changing->add_flag("--now", arguments->erase.now,
+                               "Rewrite every node's files at once, and not within an hour");
+            changing->add_flag("--wait", arguments->erase.wait,
+                               "As --now, and return when the bytes have left every node");
+        }
         changing->footer("Examples:\n  causeway device " + example +
                          " pump/p7\n  causeway device " + example +
                          " --product pump --tag site=north\n"
@@ -489,6 +511,12 @@ void add_device_commands(CLI::App& app, int& exit_code) {
     CLI::App* showing = command(device, "show", "One device, without secrets", *arguments, true);
     showing->callback([arguments, &exit_code] { exit_code = show_device(*arguments); });
     add_changing(device, arguments, exit_code);
+    command(device, "erasure", "Whether the bytes of erased devices have left every node's files",
+            *arguments, false)
+        ->footer("Exit code: 0 they have, 1 not yet, 2 the request failed.")
+        ->callback([arguments, &exit_code] {
+            exit_code = show_erasure({arguments->api, false, false, arguments->json});
+        });
     command(device, "kick", "Close all its connections; it may return", *arguments, true)
         ->callback([arguments, &exit_code] { exit_code = kick_connections(*arguments); });
     add_rotating(device, arguments, exit_code);

@@ -11,6 +11,7 @@
 #include <thread>
 #include <utility>
 
+#include "gateway/program/cli/devices/device_erase.h"
 #include "gateway/program/cli/shared/api_json.h"
 #include "gateway/program/cli/shared/display.h"
 #include "gateway/program/cli/shared/queue_call.h"
@@ -305,7 +306,7 @@ int confirm_device_change(DeviceListArguments arguments, const std::string& verb
         return 1;
     }
     return queue_cli::Call().confirm(verb + " " + display::counted(all, "device"),
-                                     verb == "delete");
+                                     verb == "delete" || verb == "erase");
 }
 
 // A change also takes the devices of a deleted product, so only a count tells of a mistyped one.
@@ -360,6 +361,26 @@ int change_devices(const DeviceListArguments& arguments, const std::string& verb
         return 2;
     }
     return sums["failed"] == 0 ? 0 : 1;
+}
+
+int erase_devices(const DeviceListArguments& arguments, const EraseArguments& how, bool yes) {
+    constexpr std::size_t kPageMax = 500;
+    if (const int no = yes ? 0 : confirm_device_change(arguments, "erase")) {
+        return no;
+    }
+    DevicePages pages(arguments, "erase", how.body());
+    Json sum;
+    for (bool more = true; more; more = !pages.after().empty()) {
+        const auto page = pages.next(kPageMax);
+        if (!page) {
+            if (!sum.is_null()) {
+                report_erasure(sum, {how.api, false, false, how.json});
+            }
+            return pages.was_refused() ? 2 : print_error("It has not finished: run it again.");
+        }
+        add_erased_page(*page, sum);
+    }
+    return sum.at("matched") == 0 && !can_be_counted(arguments) ? 2 : report_erasure(sum, how);
 }
 
 int print_devices(const DeviceListArguments& arguments) {

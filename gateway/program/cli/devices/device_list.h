@@ -8,6 +8,8 @@
 
 namespace causeway::root {
 
+struct EraseArguments;
+
 struct LastSeenConditions {
     std::string since_ms;  // digits, as is the next; empty: not given
     std::string not_since_ms;
@@ -49,5 +51,7 @@ int print_devices(const DeviceListArguments& arguments);
 // not changed, or 2 if a request failed.
 int change_devices(const DeviceListArguments& arguments, const std::string& verb, bool yes,
                    const std::string& body = "{}");
+// The same for an erasure.
+int erase_devices(const DeviceListArguments& arguments, const EraseArguments& how, bool yes);
 
 }  // namespace causeway::root

@@ -10,6 +10,7 @@ import { type Ban, BanNotice, ban, bansOf, useBans } from "../clients/bans";
 import { type Why, clientLink, deviceLink } from "../clients/model";
 import { Commands } from "./commands";
 import { renewDevice, renewProduct } from "./credentials";
+import { eraseOne } from "./erase";
 import { addDevice, edit } from "./forms";
 import { type Issued, BarNotice, IssuedCard } from "./issued";
 import { type Device, type DevicePage, type Listed, type Product, type Registered, pathOf } from "./model";
@@ -176,6 +177,7 @@ export function Entry({ area, names }: { area: "devices" | "products"; names: st
                   ask={() => toggle(path, title, known)}
                 />
                 <Action label="Delete" look="danger" ask={() => remove(path, title, `#/${area}`, known, product)} />
+                {"key" in known && <Action label="Erase" look="danger" ask={() => eraseOne(path, title)} />}
               </>
             )}
             {"key" in known && may("bans") && !bans.some(({ kind }) => kind === "device") && (

@@ -4,6 +4,7 @@ import type { Query } from "../../route";
 import { count } from "../../text/format";
 import { type Question, Action, listOf } from "../../ui";
 import { type Verb, Bulk } from "./bulk";
+import { eraseAll } from "./erase";
 import { startJob } from "./jobs";
 import type { DevicePage, Listed } from "./model";
 import { countOf, isByCertificate, pagesOf } from "./search";
@@ -118,6 +119,7 @@ export function WithAllFound({ search }: { search: Query }) {
           {button("enable", "Enable")}
           {button("disable", "Disable", "danger")}
           {button("delete", "Delete", "danger")}
+          <Action label="Erase all" look="danger" ask={() => eraseAll(search)} />
         </>
       )}
     </div>

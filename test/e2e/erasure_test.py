@@ -1,0 +1,238 @@
+"""`causeway device erase`: what it removes, what it leaves, and that the bytes leave the nodes' files.
+
+Usage: erasure_test.py PATH_OF_CAUSEWAY [TEST...]
+"""
+import contextlib
+import json
+import re
+import secrets
+import shutil
+import subprocess
+import sys
+
+from hub import Hub, wait_until
+from local_cluster import STEADY_LEADERS, LocalCluster
+from raw_client import Will
+from released.mqtt import Connection
+from released.shadows import HASH, PASSWORD
+from runner import chosen_tests, run_tests
+from shadows_last_test import ask, with_logins
+
+PROGRAM = sys.argv[1]
+PATIENCE_S = 180
+CONFIG = {"listeners": [{"type": "tcp", "bind": "127.0.0.1:0", "auth": ["password"]}]}
+NEVER = [{"queue": {"name": "never"}}]
+RULES = [{"id": name, "actions": NEVER,
+          "sql": f"SELECT last(payload.v) AS v FROM '{source}' GROUP BY {key}, tumbling('24h') HAVING count(*) > 99"}
+         for name, source, key in (("by-topic", "+/+/up", "topic"), ("by-name", "+/+/up", "device"),
+                                   ("unclear", "free/+/up", "topic"))]
+
+
+def run(node, *arguments):
+    return subprocess.run([PROGRAM, "device", *arguments, "--api", node.api], capture_output=True, text=True,
+                          stdin=subprocess.DEVNULL, timeout=600)
+
+
+def erase(node, *arguments):
+    """Repeats the command while it says that it has not finished."""
+    def attempt():
+        done = run(node, "erase", *arguments, "--yes", "--json")
+        assert done.returncode == 0 or re.search("again|repeat it", done.stderr), done
+        return done.returncode == 0 and json.loads(done.stdout)
+    return wait_until(f"the erasure of {arguments}", attempt, PATIENCE_S)
+
+
+def set_up(node):
+    everything = {"effect": "allow", "action": "both", "topics": ["#"]}
+    for product in ("pump", "valve"):
+        ask(node, "PUT", f"products/{product}",
+            {"auth": ["password"], "shadows": True, "commands": True, "permissions": [everything]})
+    ask(node, "PUT", "rules?confirm=true", {"files": [{"name": "state.json", "text": json.dumps(RULES)}]})
+
+
+def connect(node, key, client_id=None, will=None):
+    def attempt():
+        with contextlib.suppress(OSError):
+            connection = Connection(node.address[1], 5, node.address[0])
+            if connection.connect(client_id or key, will, PASSWORD, key) == 0:
+                return connection
+            connection.socket.close()
+        return None
+    return wait_until(f"{key} is let in", attempt, PATIENCE_S, 0.1)
+
+
+class Device:
+    """Leaves something of each kind. `markers` has a random text for each."""
+
+    def __init__(self, node, customer, product="pump", name=None):
+        self.markers = {kind: secrets.token_hex(12) for kind in (
+            "name", "tag", "shadow", "command", "result", "filter", "inbox", "will", "retained", "elsewhere",
+            "downlink", "rule", "history", "own id")}
+        said = self.markers
+        said["name"] = name or said["name"]
+        self.key = key = f"{product}/{said['name']}"
+        ask(node, "PUT", f"devices/{key}", {"passwords": [HASH], "client_id": said["own id"],
+                                            "tags": {"customer": customer, "owner": said["tag"]}})
+        ask(node, "PATCH", f"devices/{key}/shadow", {"state": {"desired": {"of": said["shadow"]}}})
+        for command in ("ended", "open"):
+            ask(node, "POST", f"devices/{key}/commands", {"id": command, "name": "x", "payload": said["command"]})
+        will = Will(f"wills/{said['will']}", said["will"].encode(), properties=b"\x18\0\1\0\0")
+        with connect(node, key, will=will) as connection:
+            connection.subscribe(f"{key}/in/#", 1)
+            connection.subscribe(f"+/{said['filter']}", 1)
+            connection.publish(f"{key}/$commands/ended/succeeded", json.dumps(said["result"]).encode())
+            connection.publish(f"{key}/state", said["retained"].encode(), retain=True)
+            for number in range(4):  # These are in several sets.
+                connection.publish(f"site{number}/{said['elsewhere']}", said["elsewhere"].encode(), retain=True)
+            connection.publish(f"{key}/up", json.dumps({"v": said["rule"]}).encode())
+        for client_id in (said["own id"], f"{key}/{said['history']}"):
+            connect(node, key, client_id).socket.close()
+        ask(node, "POST", "publish", {"topic": f"{key}/in/1", "payload": said["inbox"], "qos": 1})
+        ask(node, "POST", "publish", {"topic": f"{key}/config", "payload": said["downlink"], "retain": True})
+        wait_until("its history", lambda: ask(node, "GET", f"devices/{key}")["last_seen_ms"], PATIENCE_S, 0.1)
+
+    def markers_in(self, content):
+        return {kind for kind, marker in self.markers.items() if marker.encode() in content}
+
+
+def shown_by(node):
+    """All that the API lists."""
+    paths = ["devices", "clients", "retained", "jobs/update/devices",
+             *(f"rules/state?rule={one['id']}" for one in RULES)]
+    return json.dumps([ask(node, "GET", path) for path in paths]).encode()
+
+
+def start_job(node):
+    ask(node, "PUT", "jobs/update", {"product": "pump", "command": "update", "stages": [100]})
+    wait_until("the job", lambda: ask(node, "GET", "jobs/update")["devices"]["queued"] == 0, PATIENCE_S, 0.1)
+
+
+def content_of(node_data):
+    """The bytes of all files but the audit log, and all keys and values of each table. The node must be stopped."""
+    assert shutil.which("sst_dump"), "rocksdb-tools is not installed: run scripts/deps operating"
+    files = {}
+    for file in node_data.rglob("*"):
+        if file.is_file() and "audit" not in file.relative_to(node_data).parts:
+            files[file] = re.sub(rb"\0{64,}", b"\0", file.read_bytes())
+            if file.suffix == ".sst":
+                rows = subprocess.check_output(["sst_dump", f"--file={file}", "--command=scan", "--output_hex"])
+                for key, value in re.findall(rb"^'([0-9A-F]*)' .* => ([0-9A-F]*)$", rows, re.MULTILINE):
+                    files[file] += bytes.fromhex((key + value).decode())
+    return files
+
+
+def found_in(node_data, device):
+    return {file.name: kinds for file, content in content_of(node_data).items()
+            if (kinds := device.markers_in(content))}
+
+
+def kinds_in(node_data, device):
+    return set().union(*found_in(node_data, device).values())
+
+
+def test_one_device_on_one_node():
+    with Hub(PROGRAM, config=CONFIG) as hub:
+        set_up(hub)
+        gone, stays = Device(hub, "acme"), Device(hub, "acme")
+        with connect(hub, gone.key, f"{gone.key}/online", Will("wills/online", b"x", retain=True)) as online:
+            start_job(hub)
+            ask(hub, "PUT", "streams/week", {"retention_ms": 86_400_000})
+            assert run(hub, "erasure").returncode == 0
+            unasked = run(hub, "erase", gone.key)
+            assert unasked.returncode == 2 and "--yes" in unasked.stderr, unasked
+            assert hub.post("/v1/devices/site1/x/erase", {})[0] == 404
+            assert hub.post("/v1/devices/erase", {})[0] == 400
+            before = shown_by(hub)
+            assert gone.markers_in(before) >= {"name", "tag", "own id", "retained", "elsewhere", "downlink", "rule"}
+
+            answer = erase(hub, gone.key)
+            while online.receive():
+                pass
+        assert answer["erased"] == 1 and answer["failed"] == 0, answer
+        removed = answer["removed"]
+        assert (removed["records"], removed["sessions"], removed["rule_keys"], removed["job_rows"]) == (1, 4, 2, 1)
+        assert [one["what"] for one in answer["not_reached"] if one.get("name") == "week" and one["ends_ms"]]
+        assert {"audit_log", "backups", "queues"} <= {one["what"] for one in answer["not_reached"]}
+        after = shown_by(hub)
+        assert gone.markers_in(after) == set() and b"wills/" not in after, after
+        assert stays.markers_in(after) == stays.markers_in(before)
+        assert ask(hub, "GET", f"clients/{gone.key.replace('/', '%2F')}/history")["events"] == []
+        assert ask(hub, "GET", "jobs/update")["devices"].items() >= {"pending": 1, "cancelled": 1}.items()
+
+        waiting = run(hub, "erasure")
+        assert waiting.returncode == 1 and "may still have" in waiting.stdout, waiting
+        again = run(hub, "erase", gone.key, "--yes", "--wait")
+        assert again.returncode == 0 and "0 records" in again.stdout and "stream week" in again.stdout, again
+        assert run(hub, "erasure").returncode == 0
+        hub.kill()
+        assert found_in(hub.data, gone) == {}
+        assert kinds_in(hub.data, stays) == set(stays.markers)
+
+
+def test_a_namesake_keeps_its_rule_state():
+    def keys_of(rule):
+        return [one["key"] for one in ask(hub, "GET", f"rules/state?rule={rule}")["keys"]]
+    with Hub(PROGRAM, config=CONFIG) as hub:
+        set_up(hub)
+        for key in ("pump/d1", "valve/d1", "pump/d10"):
+            ask(hub, "PUT", f"devices/{key}", {"passwords": [HASH]})
+            with connect(hub, key) as connection:
+                connection.publish(f"{key}/up", b'{"v": 1}', retain=True)
+        ask(hub, "POST", "publish", {"topic": "free/d1/up", "payload": '{"v": 1}', "qos": 1})
+        answer = erase(hub, "pump/d1")
+        assert {one["name"] for one in answer["not_reached"] if one["what"] == "rule"} == {
+            "by-name", "by-topic", "unclear"}
+        assert keys_of("by-name") == ["d1", "d10"] and keys_of("unclear") == ["free/d1/up"]
+        assert keys_of("by-topic") == ["free/d1/up", "pump/d10/up", "valve/d1/up"]
+        assert [one["topic"] for one in ask(hub, "GET", "retained")["retained"]] == ["pump/d10/up", "valve/d1/up"]
+        assert [one["client_id"] for one in ask(hub, "GET", "clients")["clients"]] == ["pump/d10", "valve/d1"]
+        erase(hub, "valve/d1")
+        assert keys_of("by-name") == ["d10"]
+
+
+def test_a_search_on_three_nodes_with_an_interruption_and_a_node_that_is_down():
+    cluster = LocalCluster.fresh(PROGRAM, 3, 2, overrides=STEADY_LEADERS)
+    for node in cluster.nodes:
+        with_logins(node)
+    with cluster:
+        first, second, third = cluster.nodes
+        set_up(first)
+        gone = [Device(node, "acme") for node in (first, third)]
+        stays = Device(second, "other")
+        start_job(first)
+        cluster.down()
+        for node in cluster.nodes:
+            for device in gone:
+                assert kinds_in(node.folder / "data", device) == set(device.markers), node.number
+        cluster.heal(PATIENCE_S)
+
+        search = ("--product", "pump", "--tag", "customer=acme")
+        with subprocess.Popen([PROGRAM, "device", "erase", *search, "--yes", "--api", third.api],
+                              stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL):
+            wait_until("its first step", lambda: first.get(f"/v1/devices/{gone[0].key}")[1].get("enabled") is not True,
+                       PATIENCE_S, 0.001)
+            third.kill()
+        cluster.wait_serving([1, 2], PATIENCE_S)
+        erase(first, *search)
+        erasure = erase(first, gone[0].key, "--now")["erasure"]
+
+        def scrubbed():
+            return [one["scrubbed"] >= erasure for one in ask(second, "GET", "erasure")["nodes"]]
+        wait_until("two nodes", lambda: scrubbed() == [True, True, False], PATIENCE_S)
+        waiting = run(second, "erasure")
+        assert waiting.returncode == 1 and "does not answer" in waiting.stdout, waiting
+        assert "name" in kinds_in(third.folder / "data", gone[0])
+        cluster.heal(PATIENCE_S)
+        wait_until("the third node", lambda: all(scrubbed()), PATIENCE_S)
+
+        shown = shown_by(third)
+        assert [device.markers_in(shown) for device in gone] == [set(), set()]
+        cluster.down()
+        for node in cluster.nodes:
+            assert [found_in(node.folder / "data", device) for device in gone] == [{}, {}], node.number
+            assert kinds_in(node.folder / "data", stays) == set(stays.markers), node.number
+        cluster.heal(PATIENCE_S)
+
+
+if __name__ == "__main__":
+    run_tests(chosen_tests(sys.modules[__name__]))
