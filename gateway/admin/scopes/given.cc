@@ -34,6 +34,7 @@ Claim claim_retained(const access::Principal& who, Json& message) {
 
 // Only these kinds speak of nothing but their subject.
 Claim claim_alarm(const access::Principal& who, Json& alarm) {
+    alarm.erase("silence");  // Its reason is a note among the platform's operators.
     const std::string kind = api::text_under(alarm, "kind");
     const std::string subject = api::text_under(alarm, "subject");
     if (kind == "queue_old" || kind == "queue_full" || kind == "dead_letters") {
@@ -101,6 +102,8 @@ void given_topics(const RequestPtr& request) {
     sift(request, {{"retained"}, claim_retained, handle_as_cursor});
 }
 
-void own_alarms(const RequestPtr& request) { sift(request, {{"alarms", "cleared"}, claim_alarm}); }
+void own_alarms(const RequestPtr& request) {
+    sift(request, {{"alarms", "cleared"}, claim_alarm, nullptr, "silences"});
+}
 
 }  // namespace causeway::scopes

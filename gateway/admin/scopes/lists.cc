@@ -80,6 +80,7 @@ private:
         }
         next_ = api::text_under(page, "next");
         page.erase("next");
+        page.erase(list_.withheld);
         answer_.update(page);
         request_->read_owners(std::move(keys),
                               [self = shared_from_this(),
