@@ -108,6 +108,8 @@ constexpr Words kWords[] = {
      "let it try again, and check `causeway cluster status`"},
     {Cause::kNodeLost, "node_lost", "its node crashed or was cut off while it was connected",
      "let it connect again, and check `causeway cluster status` and the log of that node"},
+    {Cause::kGatewayLeft, "gateway_left", "the connection of its gateway device ended",
+     "run `causeway client why` for that gateway"},
     {Cause::kOtherCampus, "other_campus", "this campus does not serve",
      "let it connect to the other one, which `causeway campus status` names"},
     {Cause::kDisconnect, "disconnect", "it said goodbye with DISCONNECT",

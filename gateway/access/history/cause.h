@@ -61,6 +61,7 @@ enum class Cause : std::uint8_t {
     // Mostly of a client that was connected.
     kNoLeader,
     kNodeLost,
+    kGatewayLeft,
     kOtherCampus,
     kDisconnect,
     kClosed,

@@ -216,7 +216,7 @@ Events story_of(Events events) {
     std::map<std::string, std::vector<history::Event*>> places;
     for (history::Event& one : events) {
         if ((one.kind == history::Kind::kConnected || one.kind == history::Kind::kDisconnected) &&
-            !is_translated(one)) {
+            !is_translated(one) && !one.client_id.empty()) {  // A sub-device has no client id.
             places[one.client_id].push_back(&one);
         }
     }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/io/clock.h"
 #include "core/message/device_facts.h"
 #include "gateway/access/transport/slots.h"
 #include "gateway/devices/server/connections.h"
@@ -24,6 +25,31 @@ std::vector<std::uint64_t> watchers_of(const auto& watchers, const std::string& 
         nonces.push_back(at->second);
     }
     return nonces;
+}
+
+// nullopt: the reason is empty, so the device is online.
+std::optional<history::Cause> cause_of_offline(std::string_view reason) {
+    if (reason.empty() || reason == "normal") {
+        return reason.empty() ? std::nullopt : std::optional(history::Cause::kDisconnect);
+    }
+    const history::Cause named = history::cause_named(reason);
+    return named == history::Cause::kUnknown ? history::Cause::kPermissionsChanged : named;
+}
+
+// Notes it as seen, and in its history that it has come online, or has gone for this cause.
+void note_sub_device(const SubDeviceDoor::Uses& uses, const std::string& gateway,
+                     std::string_view key, std::optional<history::Cause> cause) {
+    const std::string through = "through " + gateway;
+    const history::Note note{
+        .kind = cause ? history::Kind::kDisconnected : history::Kind::kConnected,
+        .cause = cause.value_or(history::Cause::kUnknown),
+        .name = key,
+        .detail = through,
+        .time_ms = io::boot_ms(),
+        .client = {.login = history::Client::Login::kDevice}};
+    uses.connections.past().add(note);
+    uses.seen.note(key);
+    uses.seen.keep(note);
 }
 
 // Puts the sub-device's rights into `device`, or returns why it has none.
@@ -108,7 +134,7 @@ void SubDeviceDoor::remove(std::uint64_t nonce) {
     for (const auto& [key, device] : gone.mapped().devices.all()) {
         watchers_.erase({key, nonce});
         if (device.is_online) {
-            uses_.seen.note(key);
+            note_sub_device(uses_, gone.mapped().key, key, history::Cause::kGatewayLeft);
         }
     }
 }
@@ -354,7 +380,7 @@ void SubDeviceDoor::set_state(Gateway& gateway, const std::string& key,
     }
     // The key of a device that is gone may soon belong to a new one.
     if (changes && device.is_bound) {
-        uses_.seen.note(key);
+        note_sub_device(uses_, gateway.key, key, cause_of_offline(offline_reason));
     }
 }
 
