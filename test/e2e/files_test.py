@@ -141,7 +141,7 @@ def test_the_hub_vouches_for_what_it_holds():
 
 def test_an_upload_that_breaks_leaves_nothing():
     with Hub(PROGRAM, config={"cluster": {"sets": 1}}) as hub:
-        half_uploaded(hub, "client-killed", idle_s=5)
+        half_uploaded(hub, "client-killed", idle_s=10)
         assert bytes_of_streams(hub) >= 2 * PART_BYTES
         expect_no_files(hub)
         half_uploaded(hub, "hub-killed", idle_s=10)

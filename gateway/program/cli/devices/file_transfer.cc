@@ -7,7 +7,9 @@
 #include <filesystem>
 #include <fstream>
 #include <iostream>
+#include <optional>
 #include <thread>
+#include <utility>
 
 #include "core/base/concat.h"
 #include "gateway/files/store/digests.h"
@@ -107,6 +109,21 @@ Result<std::uint64_t> size_of_upload(const std::string& path) {
     return size;
 }
 
+// Repeats the request while the hub cannot take it just now. That includes a hub that does not
+// answer at all, if `has_answered` says that it is at this address.
+HttpAnswer put_patiently(HttpClient& client, const std::string& url, const std::string& body,
+                         bool has_answered) {
+    for (const auto until = Clock::now() + kPatience;;) {
+        HttpAnswer answer = client.request("PUT", url, body);
+        const bool may_pass = (answer.status == 0 && has_answered) || answer.status == 429 ||
+                              (answer.status >= 502 && answer.status <= 504);
+        if (!may_pass || Clock::now() >= until) {
+            return answer;
+        }
+        std::this_thread::sleep_for(std::chrono::milliseconds(500));
+    }
+}
+
 // Sends the parts of an upload that has begun. Returns the last answer.
 HttpAnswer send_parts(HttpClient& client, const Transfer& transfer, std::ifstream& in,
                       const Json& begun) {
@@ -114,24 +131,16 @@ HttpAnswer send_parts(HttpClient& client, const Transfer& transfer, std::ifstrea
     const std::string url = concat(url_of_file(transfer),
                                    "/content?id=", begun.at("id").get<std::string>(), "&offset=");
     ProgressLine progress("uploading " + transfer.name, size);
-    auto answered_at = Clock::now();
     for (std::uint64_t offset = begun.at("next_offset");;) {
         const auto part = offset < size ? read_part(in, offset, size) : std::nullopt;
         if (!part) {
             return {0, {}, {}, transfer.path + " cannot be read, or has changed meanwhile"};
         }
-        HttpAnswer answer = client.request("PUT", concat(url, offset), part);
-        const bool may_pass = answer.status == 0 || answer.status == 429 ||
-                              (answer.status >= 502 && answer.status <= 504);
-        if (may_pass && Clock::now() - answered_at < kPatience) {
-            std::this_thread::sleep_for(std::chrono::milliseconds(500));
-            continue;
-        }
+        HttpAnswer answer = put_patiently(client, concat(url, offset), *part, true);
         const Json upload = Json::parse(answer.body, nullptr, false);
         if (answer.status != 200 || !upload.contains("next_offset")) {
             return answer;
         }
-        answered_at = Clock::now();
         offset = upload.at("next_offset");
         progress.show(offset);
     }
@@ -186,7 +195,7 @@ Json upload(const Transfer& transfer) {
     }
     HttpClient client;
     const Json wanted{{"size", *size}, {"sha256", sha256}};
-    Json file = json_or_null(client.request("PUT", url_of_file(transfer), wanted.dump()));
+    Json file = json_or_null(put_patiently(client, url_of_file(transfer), wanted.dump(), false));
     const bool uploads = file.contains("next_offset");
     if (uploads) {
         file = json_or_null(send_parts(client, transfer, in, file));
