@@ -1,5 +1,8 @@
 """Walks of console_test.py through shadows, commands and jobs, with devices that answer over MQTT."""
+import hashlib
 import json
+import pathlib
+import tempfile
 
 from console_form_walks import log_in
 
@@ -142,4 +145,37 @@ def test_fleet_jobs_are_started_and_steered(walk, page):
     walk.shows("td a", ["shut"])
 
 
-TESTS = [test_fleet_a_device_has_shadows_and_commands, test_fleet_jobs_are_started_and_steered]
+def test_fleet_files_are_uploaded_and_rolled_out(walk, page):
+    walk.api("PUT", "/v1/products/gauge", {"auth": ["password"], "commands": True})
+    add_device(walk, "gauge/g1")
+    content = b"firmware " * 150_007
+    with tempfile.TemporaryDirectory() as folder:
+        path = pathlib.Path(folder) / "gauge 2.bin"
+        path.write_bytes(content)
+        walk.open("jobs")
+        page.ask("Update firmware")
+        page.do("choose", "File to upload", str(path))
+        page.submit("Continue", {"Name": "gauge-2", "Product": "gauge", "Version": "2"})
+        page.see("for 1 device?")
+        page.click("Start")
+        page.see("The job is running", hashlib.md5(content).hexdigest())
+        walk.open("files")
+        page.ask("Upload a file")
+        page.do("choose", "File, of up to 1 GiB", str(path))
+        page.inspect("file-new")
+        page.answer("Upload")
+        page.see("The hub already has gauge_2.bin.")
+    page.inspect("files", "Stored")
+    page.click("gauge_2.bin")
+    page.inspect("file", hashlib.sha256(content).hexdigest(), "Download")
+    page.ask("Delete")
+    page.click("Delete")
+    page.see("open jobs need the file gauge_2.bin: gauge-2")
+    walk.api("POST", "/v1/jobs/gauge-2/cancel")
+    page.answer("Delete")
+    page.see("There is none yet.")
+    walk.api("DELETE", "/v1/jobs/gauge-2")
+
+
+TESTS = [test_fleet_a_device_has_shadows_and_commands, test_fleet_jobs_are_started_and_steered,
+         test_fleet_files_are_uploaded_and_rolled_out]

@@ -83,6 +83,7 @@ const commands = {
     if (await field.evaluate((control) => control.tagName === "SELECT")) await field.selectOption({ label: text });
     else await field.fill(text);
   },
+  choose: (label, path) => page.getByLabel(label, { exact: true }).setInputFiles(path),
   withhold: (url, on) => (on ? page.route(url, (route) => route.fulfill({ status: 404 })) : page.unroute(url)).then(() => {}),
   // The next change at that URL reaches the hub, and its answer does not reach the page.
   async loseAnswer(url) {

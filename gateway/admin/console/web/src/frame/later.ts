@@ -2,6 +2,7 @@
 export { Certificates } from "../views/certificates/certificates";
 export { Connect } from "../views/connect/connect";
 export { Devices } from "../views/devices/devices";
+export { Files } from "../views/devices/files";
 export { Jobs } from "../views/devices/jobs";
 export { Rules } from "../views/rules/rules";
 export { Sinks } from "../views/sinks/sinks";

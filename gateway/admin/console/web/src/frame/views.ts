@@ -45,6 +45,7 @@ const GROUPS: Record<string, Entry[]> = {
     { label: "Devices", roots: ["devices", "products"], Component: fetched("Devices"), offered: toReaders },
     { label: "Certificates", roots: ["certificates"], Component: fetched("Certificates") },
     { label: "Jobs", roots: ["jobs"], Component: fetched("Jobs"), offered: toReaders },
+    { label: "Files", roots: ["files"], Component: fetched("Files"), offered: toReaders },
   ],
   Messages: [
     {

@@ -41,12 +41,12 @@ function refusalOf(method: string, path: string, status: number, body: Refusal["
 
 export const withoutApiAdvice = (error: string) => error.replace(/; (a )?PUT [^;]*$/, "");
 
-/** The answer as it came, for JSON whose large numbers must not be rounded. A `body` may be such a text, too. */
+/** The answer as it came, for JSON whose large numbers must not be rounded. A `body` may be such a text, or a Blob. */
 export async function requestText(method: string, path: string, body?: object | string): Promise<string> {
   let response;
   try {
     const signal = AbortSignal.timeout(30_000);
-    const text = typeof body === "string" ? body : JSON.stringify(body);
+    const text = typeof body === "string" || body instanceof Blob ? body : JSON.stringify(body);
     response = await fetch(`.${path}`, { method, signal, body: text, cache: "no-store" });
     if (response.ok) return await response.text();
   } catch {
