@@ -22,7 +22,8 @@ Request:
   as in `{"site": ["south", "east"]}`, it needs one of those values.
 - `command`, `payload`: What the devices are to do. Give either a command or `firmware`.
 - `firmware`: The payload of the command `firmware`. Without `file` it needs `url`, `sha256` and
-  `signature`, and may have `version` and `size`.
+  `signature`, and may have `version`, `size` and `md5`. The dialect `tencent` needs those three in
+  the place of `sha256` and `signature`, and a `version` also with `file`.
 - `file`: The name of a stored file (docs/devices/files.md). The hub adds `file`, `size`, `sha256`,
   `md5` and `url` to the payload, which must be an object. The command is `firmware` by default.
 - `expiry_s`: How long each device's command stays open. The default is 7 days.

@@ -67,7 +67,7 @@ void add_job_routes(FleetApi& api, Routes& routes) {
     };
     constexpr Right kSteer = changes(Area::kDevices);
     constexpr const char* kPlan =
-        "{product! tags:{...} command payload:any file firmware:{url sha256 signature version "
+        "{product! tags:{...} command payload:any file firmware:{url sha256 md5 signature version "
         "size:int ...} expiry_s:1..2592000 rate:1..100000 stages:[1..100] stage_wait_s:0..2592000 "
         "failures_percent_max:0..100 answers_min:1..1000000}";
     // clang-format off

@@ -19,21 +19,45 @@ bool sees_payloads(const FleetRequest& request) {
     return access::may(request.who, {access::Need::kOperate, {}, Area::kDevices});
 }
 
-void check_firmware(JsonFields firmware) {
+bool is_hexadecimal(std::string_view text, std::size_t digits) {
+    return text.size() == digits && std::ranges::all_of(text, absl::ascii_isxdigit);
+}
+
+// Tencent's devices check the size and the MD5, and are told neither a SHA-256 nor a signature.
+void check_firmware(JsonFields firmware, bool is_for_tencent) {
     constexpr std::size_t kHashDigits = 64;
-    firmware.only({"url", "sha256", "signature", "version", "size"});
+    constexpr std::size_t kMd5Digits = 32;
+    firmware.only({"url", "sha256", "md5", "signature", "version", "size"});
     if (firmware.text("url").find("://") == std::string_view::npos) {
         firmware.refuse("url", "must be the address of the file, such as https://…");
     }
-    const std::string_view hash = firmware.text("sha256");
-    if (hash.size() != kHashDigits || !std::ranges::all_of(hash, absl::ascii_isxdigit)) {
+    if ((!is_for_tencent || firmware.names("sha256")) &&
+        !is_hexadecimal(firmware.text("sha256"), kHashDigits)) {
         firmware.refuse("sha256", "must be 64 hexadecimal digits, as sha256sum prints them");
     }
-    if (firmware.text("signature").empty()) {
+    if ((is_for_tencent || firmware.names("md5")) &&
+        !is_hexadecimal(firmware.text("md5"), kMd5Digits)) {
+        firmware.refuse("md5", "must be 32 hexadecimal digits, as md5sum prints them");
+    }
+    if (is_for_tencent) {
+        firmware.require("size");
+    }
+    if (firmware.text("signature").empty() && !is_for_tencent) {
         firmware.refuse("signature", "must be given, in the form that the devices check");
     }
     firmware.text("version");
     firmware.wide("size", 1, std::uint64_t{1} << 53U);
+}
+
+// Such a device names an update only by its version.
+void check_version_for_tencent(JsonFields& body, const shadow::Order& order) {
+    constexpr std::size_t kVersionBytesMax = 32;
+    const std::size_t size = text_under(parse_json(order.payload), "version").size();
+    if (size == 0 || size > kVersionBytesMax) {
+        body.refuse("firmware",
+                    "needs a version of 1 to 32 bytes in the dialect tencent, which is the one "
+                    R"(that the new firmware reports, as in {"version": "2.1"})");
+    }
 }
 
 std::vector<std::uint8_t> stages_in(JsonFields& body) {
@@ -85,6 +109,8 @@ shadow::Plan plan_in(FleetRequest& request) {
     body.require("product");
     plan.product = FleetRequest::name_in(body, "product");
     plan.order = request.order_in(body, "command", 7 * 86'400);
+    const bool is_for_tencent =
+        request.api.catalogue()->features_of(plan.product).dialect == shadow::Dialect::kTencent;
     if (body.find("file") != nullptr) {
         check_job_with_file(body, plan.order);
     } else if (body.find("firmware") == nullptr) {
@@ -93,7 +119,10 @@ shadow::Plan plan_in(FleetRequest& request) {
         body.refuse("firmware", "stands in the place of command and payload");
     } else {
         plan.order.name = "firmware";
-        check_firmware(body.inner("firmware"));
+        check_firmware(body.inner("firmware"), is_for_tencent);
+    }
+    if (is_for_tencent && !body.names("command")) {
+        check_version_for_tencent(body, plan.order);
     }
     plan.tags = compact_json(job_tags_in(body));
     plan.rate = body.number("rate", 1, 100'000).value_or(100);

@@ -233,6 +233,8 @@ def download(device, have=b"", until=len(FIRMWARE)):
 
 def test_an_update_from_the_hubs_file():
     hub = fleet()
+    (hub.site.folder / "fw.bin").write_bytes(FIRMWARE)
+    assert "needs a version" in hub.site.admin(f"job start unnamed --product {P} --file fw.bin", 2)
     with booted(hub, hub.add("updated"), "1.0") as device:
         assert "updated" in hub.site.admin(f"device list {P} --reported firmware=1.0")
         start_update(hub, "updated")
