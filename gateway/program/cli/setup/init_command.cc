@@ -29,8 +29,8 @@ Result<InitOptions> init_options_of(const InitArguments& arguments) {
     if (arguments.product_secret_file.empty()) {
         return options;
     }
-    constexpr std::size_t kFileBytesMax = 4'096;
-    auto secret = read_input(arguments.product_secret_file, kFileBytesMax);
+    constexpr std::size_t kSecretFileBytesMax = 4'096;
+    auto secret = read_input(arguments.product_secret_file, kSecretFileBytesMax);
     if (!secret) {
         return tl::unexpected(secret.error());
     }
