@@ -57,8 +57,8 @@ def test_a_silence_hides_only_its_alarm():
         silence(hub, "queue_full/b", "--critical")
         until("none is left", lambda: hub.metrics()["causeway_alarms_silenced"] == 3)
         run(hub, "alarm", "list")
-        token = hub.post("/v1/tokens", {"role": "read-only", "products": ["p"], "queues": ["a"]})[1]["token"]
-        seen = run(hub, "alarm", "list", "--json", "--token", token, code=1)
+        token = hub.post("/v1/tokens", {"role": "read-only", "scope": {"products": ["p"]}, "queues": ["a"]})[1]
+        seen = run(hub, "alarm", "list", "--json", "--token", token["token"], code=1)
         assert "queue_full/a" in seen and "silence" not in seen, "a customer reads the platform's notes"
         assert ", silenced" in run(hub, "status")
         assert "the workers move" in json.dumps(hub.read("/v1/audit"))
