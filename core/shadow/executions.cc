@@ -73,6 +73,11 @@ std::optional<std::string_view> execution_topic_in(const Address& address) {
                : std::nullopt;
 }
 
+bool is_execution_notification(const Address& address) {
+    const auto topic = execution_topic_in(address);
+    return topic == kNotifyLevel || topic == kNotifyNextLevel;
+}
+
 std::string ExecutionTexts::pending(std::span<const ShownExecution> all) const {
     return execution_message(
         concat(R"("inProgressJobs":[)", execution_summaries(all, State::kRunning, calendar),

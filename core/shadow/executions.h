@@ -25,6 +25,8 @@ inline constexpr std::string_view kExecutionsChanged = R"({"changed":true})";
 // What follows kExecutionsLevel and its slash; nullopt: the address is not below that level.
 [[nodiscard]] std::optional<std::string_view> execution_topic_in(const Address& address);
 
+[[nodiscard]] bool is_execution_notification(const Address& address);
+
 // Whether the device sees the command among its pending executions. A pause hides no running one,
 // because the device would take that for a cancellation.
 [[nodiscard]] inline bool is_pending_execution(const CommandRow& row) {

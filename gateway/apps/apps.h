@@ -43,6 +43,7 @@ public:
 
     [[nodiscard]] queues::Client& client() { return client_; }
     [[nodiscard]] partitions::Client& streams() { return streams_; }
+    [[nodiscard]] FleetApi& fleet() { return fleet_; }
     // Effect: the long polls of HTTP are answered soon.
     void end_polls();
 

@@ -14,13 +14,19 @@ oldest of those.
 
 # PUT /v1/jobs/{job}
 Starts a job (a rollout, such as an OTA update), which sends one command to every enabled device of
-a product that has some tags. It answers when the devices are chosen. The same request again is the
-same job, unless that was cancelled. See docs/devices/commands.md.
+a product that has some tags and meets a search. It answers when the devices are chosen. The same
+request again is the same job, unless that was cancelled. See docs/devices/commands.md.
 
 Request:
 - `product`, `tags`: Which devices take part. A device needs all the tags. If a tag has a list,
   as in `{"site": ["south", "east"]}`, it needs one of those values.
-- `command`, `payload`: What the devices are to do. Give either a command or `firmware`.
+- `search`: Further conditions, as the parameters of `GET /v1/devices`: `tag`, `reported`, `desired`,
+  `shadow`, `prefix`, `search`, `online`, `seen`, `seen_since`, `not_seen_since`, `expires_within`
+  and `issuer`. The first three may be lists, as in `{"reported": ["firmware<2.1"]}`.
+- `stay_open`: The job also takes the devices that match later, each once, until it is closed. It
+  may then begin without devices, and its search cannot have `online`.
+- `command`, `payload`: What the devices are to do. Give either a command or `firmware`. In the
+  strings of the payload, `${device}` becomes the device's name.
 - `firmware`: The payload of the command `firmware`. Without `file` it needs `url`, `sha256` and
   `signature`, and may have `version`, `size` and `md5`. The dialect `tencent` needs those three in
   the place of `sha256` and `signature`, and a `version` also with `file`.
@@ -40,7 +46,7 @@ Answer:
 - `warning`: Why devices may not reach the URL of the file, and the remedy.
 
 Statuses:
-- 404: There is no such product or file, or no enabled device has these tags (`no_devices`).
+- 404: There is no such product or file, or no enabled device matches (`no_devices`).
 - 409: Another job or a cancelled one has this name, or the product has no commands (`turned_off`).
 - 503: The devices of a set could not be read. Send the request again.
 
@@ -48,8 +54,9 @@ Statuses:
 Checks the body of a job and counts the devices that it would take now, without starting it.
 
 Request:
-- `product`, `tags`, `command`, `payload`, `firmware`, `expiry_s`, `rate`, `stages`, `stage_wait_s`,
-  `failures_percent_max`, `answers_min`, `file`: As for `PUT /v1/jobs/{job}`.
+- `product`, `tags`, `search`, `stay_open`, `command`, `payload`, `firmware`, `expiry_s`, `rate`,
+  `stages`, `stage_wait_s`, `failures_percent_max`, `answers_min`, `file`: As for
+  `PUT /v1/jobs/{job}`.
 
 Answer:
 - `devices`: How many devices the job would take.
@@ -57,10 +64,17 @@ Answer:
 # GET /v1/jobs/{job}
 Shows how far a job has come.
 
+Request:
+- `?presence`: Also ask the gateways which of the devices without an outcome are offline.
+
 Answer:
 - `state`, `reason`: The state is `choosing`, `running`, `stopping`, `stopped`, `finished` or
   `cancelled`. The reason says why it has stopped, or what it waits for.
 - `devices`: It counts each device once, as `queued`, `pending`, `silent` or by its outcome.
+- `stay_open`: Whether it still takes devices that match later. Other jobs lack this member.
+- `offline`: The `count` of offline devices without an outcome, and the `first` ten. Up to 20,000
+  are examined, and `complete` says whether those were all.
+- `missing_nodes`: The nodes that did not answer. Their devices count as offline.
 
 Statuses:
 - 404: There is no such job.
@@ -70,9 +84,18 @@ Lists the devices of a job with their states. The `result` of a failure is kept 
 256 bytes.
 
 Request:
-- `?state`: Only devices in this state.
+- `?state`: Only devices in this state. `waiting` stands for all that have no outcome.
+- `?presence`: Each device gets `online`.
+- `?offline`: Only devices that are offline. A page may then be empty although there is a `next`.
 - `?max`, `?after`: The size of a page, which is 100 by default, and the `next` of the previous
   page.
+
+# POST /v1/jobs/{job}/close
+Lets a job that stays open take no further devices. It finishes when those that it has have
+outcomes.
+
+Statuses:
+- 409: The job was not started with `stay_open`.
 
 # POST /v1/jobs/{job}/pause
 Stops a job until it is resumed. The answer waits while the job is `stopping`.

@@ -49,7 +49,10 @@ void admit_to_job(const FleetRequestPtr& request, FleetOperation operation) {
     const std::vector<std::string>& names = request->names;
     const std::string name = names.empty() ? "" : io::percent_decode(names.front()).value_or("");
     request->subject = shadow::subject_of(name);
-    if (names.empty() || shadow::is_name(name)) {
+    if (request->api.sets.submitter.elsewhere() != nullptr && request->route.method != "GET") {
+        request->refuse(
+            {503, "unavailable", "nothing was done: this campus stands by, so ask the other one"});
+    } else if (names.empty() || shadow::is_name(name)) {
         operation(request);
     } else {
         const std::string blank = auth::outer_blank(name);
@@ -58,7 +61,10 @@ void admit_to_job(const FleetRequestPtr& request, FleetOperation operation) {
     }
 }
 
-void add_job_routes(FleetApi& api, Routes& routes) {
+}  // namespace
+
+void add_job_routes(FleetApi& api, DeviceFinder& finder, Routes& routes) {
+    api.finder = &finder;
     namespace does = fleet_operations;
     const auto with = [&api](FleetOperation operation) -> Handler {
         return [&api, operation](Call& call) {
@@ -67,11 +73,14 @@ void add_job_routes(FleetApi& api, Routes& routes) {
     };
     constexpr Right kSteer = changes(Area::kDevices);
     constexpr const char* kPlan =
-        "{product! tags:{...} command payload:any file firmware:{url sha256 md5 signature version "
-        "size:int ...} expiry_s:1..2592000 rate:1..100000 stages:[1..100] stage_wait_s:0..2592000 "
-        "failures_percent_max:0..100 answers_min:1..1000000}";
+        "{product! tags:{...} search:{...} stay_open:bool command payload:any file firmware:{url "
+        "sha256 md5 signature version size:int ...} expiry_s:1..2592000 rate:1..100000 "
+        "stages:[1..100] stage_wait_s:0..2592000 failures_percent_max:0..100 "
+        "answers_min:1..1000000}";
     // clang-format off
-    routes.define("FleetJob", "{name! state! reason product! command! file stage!:int devices!:{} warning}");
+    routes.define("FleetJob",
+        "{name! state! reason product! command! file stage!:int devices!:{} warning stay_open:bool "
+        "offline:{count!:int first!:[text] complete!:bool} missing_nodes:[text]}");
     routes.describe(kFleetDescriptions);
     routes.add("reference/device-api.md", {
         {"GET /v1/jobs?limit", kReader, with(does::list_jobs), "List jobs for devices",
@@ -80,9 +89,12 @@ void add_job_routes(FleetApi& api, Routes& routes) {
          kPlan},
         {"POST /v1/jobs/{job}/preview", {access::Need::kOperate, Area::kDevices},
          with(does::preview_job), "Preview a job for devices", "{devices!:int}", kPlan},
-        {"GET /v1/jobs/{job}", kReader, with(does::show_job), "Show a job for devices", "FleetJob"},
-        {"GET /v1/jobs/{job}/devices?state after max:1..1000", kReader, with(does::list_job_devices),
-         "List the devices of a job", "{devices!:[{device! state! result:any}] next}"},
+        {"GET /v1/jobs/{job}?presence:bool", kReader, with(does::show_job), "Show a job for devices",
+         "FleetJob"},
+        {"GET /v1/jobs/{job}/devices?state presence:bool offline:bool after max:1..1000", kReader,
+         with(does::list_job_devices), "List the devices of a job",
+         "{devices!:[{device! state! result:any online:bool}] next missing_nodes:[text]}"},
+        {"POST /v1/jobs/{job}/close", kSteer, with(does::steer_job), "Close a job", "FleetJob", "{}"},
         {"POST /v1/jobs/{job}/pause", kSteer, with(does::steer_job), "Pause a job", "FleetJob", "{}"},
         {"POST /v1/jobs/{job}/resume", kSteer, with(does::steer_job), "Resume a job", "FleetJob",
          "{}"},
@@ -92,8 +104,6 @@ void add_job_routes(FleetApi& api, Routes& routes) {
     });
     // clang-format on
 }
-
-}  // namespace
 
 void add_fleet_routes(FleetApi& api, Routes& routes) {
     namespace does = fleet_operations;
@@ -130,7 +140,6 @@ void add_fleet_routes(FleetApi& api, Routes& routes) {
          with(kCallDevice, does::cancel_command), "Cancel a command", "Command"},
     });
     // clang-format on
-    add_job_routes(api, routes);
 }
 
 }  // namespace causeway::api

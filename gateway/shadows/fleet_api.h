@@ -11,8 +11,12 @@
 #include "gateway/calls/set_client.h"
 #include "gateway/http/authorizer.h"
 #include "gateway/http/download_address.h"
+#include "gateway/shadows/device_finder.h"
 
 namespace causeway::api {
+
+// From this level on, jobs have searches and placeholders, may stay open, and notify AWS's devices.
+inline constexpr std::uint32_t kLevelOfOpenJobs = 22;
 
 // Returns the current catalogue, never null.
 using CatalogueNow = std::function<std::shared_ptr<const auth::Catalogue>()>;
@@ -25,9 +29,12 @@ struct FleetApi {
     const keyring::Keyring& keys;
     CatalogueNow catalogue;
     DownloadAddress downloads;
-    bool stopping = false;  // nobody waits for an outcome any more
+    bool stopping = false;           // nobody waits for an outcome any more
+    DeviceFinder* finder = nullptr;  // Only the loop that has one serves the routes of jobs.
 };
 
 void add_fleet_routes(FleetApi& api, Routes& routes);
+// Sets `api.finder`.
+void add_job_routes(FleetApi& api, DeviceFinder& finder, Routes& routes);
 
 }  // namespace causeway::api

@@ -151,7 +151,9 @@ void call(const FleetRequestPtr& request) {
     id = id.empty() ? new_command_id() : id;
     request->notes = {{"command", order.name}, {"id", id}};
     const auto wait = std::make_shared<OutcomeWait>(request, id, wait_s, 202);
-    request->perform(id, shadow::DeviceCommand{std::move(order), {}}, [wait](shadow::Answer made) {
+    shadow::DeviceCommand command{std::move(order), {}};
+    command.traits.notifies = request->notifies_devices_of(device.substr(0, device.find('/')));
+    request->perform(id, std::move(command), [wait](shadow::Answer made) {
         if (!wait->settle(std::move(made))) {
             wait->look();
         }

@@ -4,7 +4,8 @@
 
 #include <absl/strings/ascii.h>
 
-#include "gateway/access/auth/device.h"
+#include "core/message/level.h"
+#include "core/shadow/document.h"
 #include "gateway/http/json_body.h"
 #include "gateway/shadows/fleet_request.h"
 #include "gateway/shadows/job_file.h"
@@ -13,11 +14,6 @@ namespace causeway::api::fleet_operations {
 namespace {
 
 using JobAction = shadow::SteerJob::Action;
-
-// The address of a firmware may hold a secret, and so may what a device answers.
-bool sees_payloads(const FleetRequest& request) {
-    return access::may(request.who, {access::Need::kOperate, {}, Area::kDevices});
-}
 
 bool is_hexadecimal(std::string_view text, std::size_t digits) {
     return text.size() == digits && std::ranges::all_of(text, absl::ascii_isxdigit);
@@ -103,6 +99,43 @@ Json job_tags_in(JsonFields& body) {
     return tags;
 }
 
+// Only the form is checked here, since the list of devices knows what the conditions mean.
+std::string job_search_in(JsonFields& body, const FleetRequest& request) {
+    constexpr std::size_t kSearchBytesMax = 16U << 10;
+    if (body.find("search") == nullptr) {
+        return {};
+    }
+    body.inner("search").only({"tag", "reported", "desired", "shadow", "prefix", "search", "online",
+                               "seen", "seen_since", "not_seen_since", "expires_within", "issuer"});
+    const Json all = body.failed() ? Json() : parse_json(request.http.body);
+    const Json search = all.is_object() ? all.value("search", Json::object()) : Json::object();
+    for (const auto& condition : search.items()) {
+        const Json& value = condition.value();
+        const bool repeats = condition.key() == "tag" || condition.key() == "reported" ||
+                             condition.key() == "desired";
+        // A condition that is empty by mistake must not choose the whole product.
+        const auto is_given = [](const Json& one) {
+            return one.is_primitive() && !one.is_null() && one != "";
+        };
+        if (value.is_array() ? !repeats || value.empty() || !std::ranges::all_of(value, is_given)
+                             : !is_given(value)) {
+            body.inner("search").refuse(condition.key(),
+                                        repeats ? "must be a condition, or a list of them"
+                                                : "must be one value that is not empty");
+        }
+    }
+    if (search.contains("online") && body.flag("stay_open")) {
+        body.inner("search").refuse("online",
+                                    "does not suit a job that stays open, which would miss short "
+                                    "connections: use seen or seen_since");
+    }
+    std::string text = search.empty() ? std::string() : compact_json(search);
+    if (text.size() > kSearchBytesMax) {
+        body.refuse("search", "has at most 16 KiB");
+    }
+    return text;
+}
+
 shadow::Plan plan_in(FleetRequest& request) {
     JsonFields body = request.body();
     shadow::Plan plan;
@@ -125,6 +158,14 @@ shadow::Plan plan_in(FleetRequest& request) {
         check_version_for_tencent(body, plan.order);
     }
     plan.tags = compact_json(job_tags_in(body));
+    plan.search = job_search_in(body, request);
+    plan.traits.stays_open = body.flag("stay_open");
+    plan.traits.notifies = request.notifies_devices_of(plan.product);
+    const std::size_t placeholders = shadow::count_placeholders(plan.order.payload).all;
+    plan.traits.fills = placeholders != 0;
+    if (placeholders > shadow::kPlaceholdersMax) {
+        body.refuse(body.names("firmware") ? "firmware" : "payload", "has at most 16 placeholders");
+    }
     plan.rate = body.number("rate", 1, 100'000).value_or(100);
     plan.stages = stages_in(body);
     plan.stage_wait_s = body.number("stage_wait_s", 0, shadow::kCommandExpiryMaxS).value_or(300);
@@ -134,53 +175,75 @@ shadow::Plan plan_in(FleetRequest& request) {
     return plan;
 }
 
-// Pages through the product's devices in each set, enrolls those that fit, and starts the job. To
-// enroll a device twice does no harm, so a repeated request takes over from one that was cut off.
-// For a job without a `command_id`, it only counts the devices.
+// What choose_devices() needs of a job.
+Json choice_of(const shadow::Plan& plan) {
+    return {{"product", plan.product},
+            {"tags", parse_json(plan.tags)},
+            {"search", plan.search.empty() ? Json::object() : parse_json(plan.search)}};
+}
+
+// Effect: refuses the request if it has a problem, or its plan cannot run. True: it did.
+bool refuse_plan(FleetRequest& request, const shadow::Plan& plan) {
+    if (request.refuse_problem() || request.refuse_product(plan.product, shadow::Area::kCommands)) {
+        return true;
+    }
+    std::optional<Error> error =
+        request.api.finder->check(device_query_of(choice_of(plan)), request.who);
+    if (!error && (!plan.search.empty() || plan.traits != shadow::Traits{}) &&
+        request.api.catalogue()->level < kLevelOfOpenJobs) {
+        error = {409, "conflict", needs_level("a job with a search, placeholders or stay_open")};
+    }
+    if (error) {
+        request.refuse(*error);
+    }
+    return error.has_value();
+}
+
+// Pages through the product's devices, enrolls those that fit, and starts the job. To enroll a
+// device twice does no harm, so a repeated request takes over from one that was cut off. For a job
+// without a `command_id`, it only counts the devices.
 class DeviceChoice : public std::enable_shared_from_this<DeviceChoice> {
 public:
-    DeviceChoice(FleetRequestPtr request, const Json& job, std::uint16_t status)
+    DeviceChoice(FleetRequestPtr request, Json job, std::uint16_t status)
         : request_(std::move(request)),
-          id_(job.value("command_id", "")),
-          tags_(job.value("tags", Json::object())),
-          page_{job.value("product", "") + "/", true, {}, kRecordScanMax},
+          job_(std::move(job)),
+          id_(job_.value("command_id", "")),
           status_(status),
-          has_devices_(job.contains("devices") && job.at("devices").at("all") != 0) {}
+          may_start_(job_.value("stay_open", false) ||
+                     (job_.contains("devices") && job_.at("devices").at("all") != 0)) {}
 
-    void go_on() {
-        const FleetApi& api = request_->api;
-        if (sets_ != api.sets.all()) {  // Devices may have moved to a set that was passed.
-            sets_ = api.sets.all();
-            passed_ = 0;
-            page_.after.clear();
-            counted_ = 0;
-        }
-        const auto self = shared_from_this();
-        if (passed_ == sets_.size() && id_.empty()) {
-            request_->respond(ok(Json{{"devices", counted_}}));
-            return;
-        }
-        if (passed_ == sets_.size() && !has_devices_) {
-            give_up();
-            return;
-        }
-        if (passed_ == sets_.size()) {
-            start();
-            return;
-        }
-        api.sets.submitter.records()->read(sets_[passed_], page_,
-                                           [self](RecordsFound* found) { self->enroll(found); });
+    void choose_after(const std::string& after) {
+        choose_devices(*request_->api.finder, job_, request_->who, after,
+                       [self = shared_from_this()](auto chosen) {
+                           if (chosen) {
+                               self->enroll(*chosen);
+                           } else {
+                               self->fail(std::move(chosen.error()));
+                           }
+                       });
     }
 
 private:
-    [[nodiscard]] bool fits(const auth::Device& device) const {
-        const auto is_wanted = [this](const auto& tag) {
-            // A text is a range of one value, itself.
-            const auto values = tags_.find(tag.first);
-            return values != tags_.end() &&
-                   std::find(values->begin(), values->end(), Json(tag.second)) != values->end();
-        };
-        return device.enabled && std::ranges::count_if(device.tags, is_wanted) == std::ssize(tags_);
+    void go_on(const std::string& next) {
+        if (!next.empty()) {
+            choose_after(next);
+        } else if (id_.empty()) {
+            request_->respond(ok(Json{{"devices", counted_}}));
+        } else if (may_start_) {
+            start();
+        } else {
+            give_up();
+        }
+    }
+
+    void fail(io::HttpResponse refusal) {
+        if (refusal.status == 503) {
+            request_->refuse({503, "unavailable",
+                              "the job has not begun, because a set or a node did not answer the "
+                              "search for its devices: send this request again"});
+        } else {
+            request_->respond(std::move(refusal));
+        }
     }
 
     // A job that is past choosing stays as it is, and is shown.
@@ -195,8 +258,10 @@ private:
     void give_up() {
         const auto refuse = [request = request_](const shadow::Answer&) {
             request->refuse({404, "no_devices",
-                             "no enabled device of the product has these tags, so there is no job; "
-                             "`causeway device tag` gives a device tags"});
+                             "no enabled device of the product has these tags and meets this "
+                             "search, so there is no job; "
+                             "`causeway device tag` gives a device tags, and a job that stays open "
+                             "waits for devices"});
         };
         request_->perform(id_, shadow::SteerJob{JobAction::kCancel},
                           [request = request_, id = id_, refuse](const shadow::Answer&) {
@@ -204,49 +269,27 @@ private:
                           });
     }
 
-    void enroll(RecordsFound* found) {
-        bool whole = found != nullptr;
-        shadow::Enroll chosen;
-        for (std::size_t i = 0; whole && i < found->records.size(); ++i) {
-            Record& record = found->records[i];
-            request_->api.keys.open(keyring::place_of_record(record.key), record.value);
-            const auto device = auth::decode_device(record.key, record.value);
-            whole = device.has_value();
-            if (device && fits(*device) && shadow::is_addressable(record.key)) {
-                chosen.devices.push_back(record.key);
-            }
-        }
-        if (!whole) {
-            request_->refuse({503, "unavailable",
-                              "the job has not begun, because the devices of a set could not be "
-                              "read: send this request again"});
+    void enroll(const DeviceFinder::Page<std::string>& chosen) {
+        counted_ += chosen.items.size();
+        if (chosen.items.empty() || id_.empty()) {
+            go_on(chosen.next);
             return;
         }
-        const bool more = found->more && !found->records.empty();
-        page_.after = more ? found->records.back().key : std::string();
-        passed_ += more ? 0 : 1;
-        counted_ += chosen.devices.size();
-        if (chosen.devices.empty() || id_.empty()) {
-            go_on();
-        } else {
-            has_devices_ = true;
-            // A conflict means that another request has ended the choosing, such as an earlier try.
-            request_->takes_conflict = true;
-            request_->perform(id_, std::move(chosen),
-                              [self = shared_from_this()](const shadow::Answer& answer) {
-                                  answer.status == 409 ? self->start() : self->go_on();
-                              });
-        }
+        may_start_ = true;
+        // A conflict means that another request has ended the choosing, such as an earlier try.
+        request_->takes_conflict = true;
+        request_->perform(
+            id_, shadow::Enroll{{chosen.items.begin(), chosen.items.end()}},
+            [self = shared_from_this(), next = chosen.next](const shadow::Answer& answer) {
+                answer.status == 409 ? self->start() : self->go_on(next);
+            });
     }
 
     FleetRequestPtr request_;
+    Json job_;
     std::string id_;
-    Json tags_;
-    RecordQuery page_;
     std::uint16_t status_;
-    bool has_devices_;
-    std::vector<GroupId> sets_;
-    std::size_t passed_ = 0;
+    bool may_start_;
     std::size_t counted_ = 0;
 };
 
@@ -284,10 +327,16 @@ bool is_cancelled(const Json& job) {
 }
 
 void define_job(const FleetRequestPtr& request, shadow::Plan plan) {
+    if (plan.file.id == 0 && shadow::count_placeholders(plan.order.payload).urls != 0) {
+        request->refuse(Error::invalid(
+            "the document has a placeholder for the URL of a file, and the job has no file: give "
+            "it one, or write a second $ before the placeholder to keep it as text"));
+        return;
+    }
     auto go_on = [request, file_id = plan.file.id](shadow::Answer made) {
         if (const Json job = Json::parse(made.json); job["state"] == "choosing") {
             pin_file_for_job(request, file_id, job.value("command_id", ""), [request, job, made] {
-                std::make_shared<DeviceChoice>(request, job, made.status)->go_on();
+                std::make_shared<DeviceChoice>(request, job, made.status)->choose_after({});
             });
         } else if (is_cancelled(job)) {
             request->refuse({409, "conflict",
@@ -322,57 +371,33 @@ void list_jobs(const FleetRequestPtr& request) {
 void start_job(const FleetRequestPtr& request) {
     request->query();
     shadow::Plan plan = plan_in(*request);
-    if (request->refuse_problem() ||
-        request->refuse_product(plan.product, shadow::Area::kCommands)) {
-        return;
+    if (!refuse_plan(*request, plan)) {
+        add_file_to_plan(request, std::move(plan), std::bind_front(define_job, request));
     }
-    add_file_to_plan(request, std::move(plan), std::bind_front(define_job, request));
 }
 
 void preview_job(const FleetRequestPtr& request) {
     request->query();
     const shadow::Plan plan = plan_in(*request);
-    if (request->refuse_problem() ||
-        request->refuse_product(plan.product, shadow::Area::kCommands)) {
-        return;
+    if (!refuse_plan(*request, plan)) {
+        std::make_shared<DeviceChoice>(request, choice_of(plan), std::uint16_t{200})
+            ->choose_after({});
     }
-    const Json job{{"product", plan.product}, {"tags", parse_json(plan.tags)}};
-    std::make_shared<DeviceChoice>(request, job, std::uint16_t{200})->go_on();
-}
-
-void show_job(const FleetRequestPtr& request) {
-    request->query();
-    request->read({shadow::Query::Kind::kJob}, [request](const shadow::Answer& seen) {
-        Json job = Json::parse(seen.json);
-        if (!sees_payloads(*request)) {
-            job.erase("payload");
-        }
-        request->respond(ok(job));
-    });
-}
-
-void list_job_devices(const FleetRequestPtr& request) {
-    request->read(request->page_query(shadow::Query::Kind::kJobDevices),
-                  [request](shadow::Answer seen) {
-                      if (!sees_payloads(*request)) {
-                          Json page = Json::parse(seen.json);
-                          for (Json& device : page["devices"]) {
-                              device.erase("result");
-                          }
-                          seen.json = compact_json(page);
-                      }
-                      request->answer(std::move(seen));
-                  });
 }
 
 void steer_job(const FleetRequestPtr& request) {
     const std::string_view verb = request->route.segments.back();
     request->query();
     request->body();
+    if (verb == "close" && request->api.catalogue()->level < kLevelOfOpenJobs) {
+        request->refuse({409, "conflict", needs_level("a job that stays open")});
+        return;
+    }
     request->perform({},
                      shadow::SteerJob{verb == "pause"    ? JobAction::kPause
                                       : verb == "resume" ? JobAction::kResume
                                       : verb == "cancel" ? JobAction::kCancel
+                                      : verb == "close"  ? JobAction::kClose
                                                          : JobAction::kDelete},
                      [request](shadow::Answer job) {
                          constexpr MonoMs kStopWaitMs = 25'000;

@@ -51,10 +51,11 @@ shadow::Query FleetRequest::page_query(shadow::Query::Kind kind) {
     asked.max = fields.number("max", 1, shadow::kPageMax).value_or(100);
     asked.state = fields.text("state");
     if (fields.names("state") && std::ranges::count(shadow::kStateNames, asked.state) == 0 &&
-        asked.state != shadow::kSilentName) {
+        asked.state != shadow::kSilentName &&
+        (asked.state != shadow::kWaitingName || kind != shadow::Query::Kind::kJobDevices)) {
         fields.refuse("state",
                       "must be queued, pending, running, silent, succeeded, failed, expired, "
-                      "timed_out or cancelled");
+                      "timed_out or cancelled, or for a job waiting");
     }
     return asked;
 }
@@ -139,6 +140,12 @@ void FleetRequest::answer(shadow::Answer given) {
                                                        : "");
     error.erase("message");
     respond(ok(error, given.status));
+}
+
+bool FleetRequest::notifies_devices_of(std::string_view product) const {
+    const auto catalogue = api.catalogue();
+    return catalogue->level >= kLevelOfOpenJobs &&
+           catalogue->features_of(product).dialect == shadow::Dialect::kAws;
 }
 
 bool FleetRequest::refuse_product(std::string_view product, shadow::Area area) {

@@ -39,6 +39,9 @@ public:
     // Effect: refuses the request if the product is unknown or lacks the area. True: it did.
     bool refuse_product(std::string_view product, shadow::Area area);
 
+    // Whether new commands to the product's devices get Traits::notifies.
+    [[nodiscard]] bool notifies_devices_of(std::string_view product) const;
+
     FleetApi& api;
     std::string subject;                                     // as in shadow::Request
     std::vector<std::pair<std::string, std::string>> notes;  // of a success, for the audit log
@@ -75,9 +78,10 @@ void cancel_command(const FleetRequestPtr& request);
 void list_jobs(const FleetRequestPtr& request);
 void start_job(const FleetRequestPtr& request);
 void preview_job(const FleetRequestPtr& request);
+void steer_job(const FleetRequestPtr& request);
+// job_devices.cc
 void show_job(const FleetRequestPtr& request);
 void list_job_devices(const FleetRequestPtr& request);
-void steer_job(const FleetRequestPtr& request);
 
 }  // namespace fleet_operations
 }  // namespace causeway::api

@@ -29,14 +29,18 @@ std::uint64_t fingerprint_of_executions(std::span<const LoadedCommand> commands)
 
 }  // namespace
 
+std::string JobExecutions::Asked::topic(std::string_view ending) const {
+    return shadow::command_topic(request.subject, shadow::kExecutionsLevel,
+                                 concat(execution.topic, ending));
+}
+
 shadow::Answer JobExecutions::Asked::accepted(std::string_view json) const {
-    return answer_with_offer(200, {0, concat(execution.topic, "/accepted"), json});
+    return answer_with_offer(200, {0, topic("/accepted"), json});
 }
 
 shadow::Answer JobExecutions::Asked::rejected(std::string_view code, std::string_view why,
                                               const shadow::CommandRow* row) const {
-    return answer_with_offer(
-        400, {0, concat(execution.topic, "/rejected"), texts.error(code, why, row)});
+    return answer_with_offer(400, {0, topic("/rejected"), texts.error(code, why, row)});
 }
 
 shadow::Answer JobExecutions::apply(const shadow::Request& request,
@@ -82,9 +86,9 @@ shadow::Answer JobExecutions::answer_from_pending(const Asked& asked) {
     if (verb == ExecutionVerb::kAppear || asked.execution.version == number) {
         return {204, {}};
     }
-    return answer_with_offer(200,
-                             {number, asked.execution.topic,
-                              lists ? asked.texts.notification(shown) : describe(asked, next)});
+    return answer_with_offer(
+        200,
+        {number, asked.topic({}), lists ? asked.texts.notification(shown) : describe(asked, next)});
 }
 
 shadow::Answer JobExecutions::answer_for_named(const Asked& asked) {

@@ -23,6 +23,7 @@ private:
         const shadow::Execution& execution;
         shadow::ExecutionTexts texts;
 
+        [[nodiscard]] std::string topic(std::string_view ending) const;
         [[nodiscard]] shadow::Answer accepted(std::string_view json) const;
         [[nodiscard]] shadow::Answer rejected(std::string_view code, std::string_view why,
                                               const shadow::CommandRow* row = nullptr) const;

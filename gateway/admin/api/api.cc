@@ -10,6 +10,7 @@
 #include "gateway/admin/api/cluster/cluster_api.h"
 #include "gateway/admin/api/descriptions.h"
 #include "gateway/admin/api/devices/devices_api.h"
+#include "gateway/admin/api/devices/listing_finder.h"
 #include "gateway/admin/api/documents/documents_api.h"
 #include "gateway/admin/api/documents/folders_api.h"
 #include "gateway/admin/api/metrics/memory.h"
@@ -150,6 +151,9 @@ void Api::attach() {
         parts_.downloads};
     apps_ = std::make_unique<Apps>(loop_, *submitter_, shared, parts_.routes);
     records_.attach(&apps_->client().sets, &node.keys());
+    finder_ = std::make_unique<ListingFinder>(loop_, parts_.directory, apps_->client().sets,
+                                              node.keys(), parts_.questions);
+    add_job_routes(apps_->fleet(), *finder_, parts_.routes);
     add_spread_routes(parts_.routes, apps_->client().sets);
     app_loops_ = std::make_unique<AppLoops>(*server_, parts_.gateway, shared);
     pusher_ = std::make_unique<push::Pusher>(loop_, apps_->client(),

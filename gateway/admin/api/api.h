@@ -57,6 +57,7 @@ class WholeLists;
 class DocumentsApi;
 class DevicesApi;
 class Apps;
+class DeviceFinder;
 class AppLoops;
 
 // What the API works on. All must outlive it; `log` may be null: nothing is recorded.
@@ -146,6 +147,7 @@ private:
     std::unique_ptr<Certificates> certificates_;
     std::unique_ptr<Submitter> submitter_;
     std::unique_ptr<Apps> apps_;  // for browsers and what they watch, and for pushing
+    std::unique_ptr<DeviceFinder> finder_;
     std::unique_ptr<push::Pusher> pusher_;
     std::unique_ptr<RegisterApi> registration_;
     // These end first, so that no request meets half an API.

@@ -2,6 +2,7 @@
 
 #include "core/base/concat.h"
 #include "core/message/topic.h"
+#include "gateway/devices/dialect/aws_jobs.h"
 
 namespace causeway::dialect::aws {
 
@@ -9,7 +10,7 @@ std::optional<std::string> own_topic(const Speaker& speaker, std::string_view to
     constexpr std::string_view kThings = "$aws/things/";
     if (!speaker.features.shadows || !topic.starts_with(kThings) ||
         topic_level(topic, 4) != "shadow") {
-        return std::nullopt;
+        return aws_jobs::own_topic(speaker, topic);
     }
     const std::string_view thing = topic_level(topic, 3).value_or("");
     return concat(speaker.product, "/", thing, "/$",
@@ -22,7 +23,7 @@ std::optional<std::string> own_filter(const Speaker& speaker, std::string_view f
 
 std::optional<Spoken> spoken(const shadow::Address& address, std::string_view payload) {
     if (address.area != shadow::Area::kShadow) {
-        return std::nullopt;
+        return aws_jobs::spoken(address, payload);
     }
     return Spoken{shadow_topic(address), std::string(payload)};
 }

@@ -9,6 +9,7 @@
 #include "core/shadow/reading.h"
 #include "core/shadow/tree.h"
 #include "gateway/devices/dialect/tencent_ota.h"
+#include "gateway/devices/dialect/aws_jobs.h"
 
 namespace causeway::dialect {
 namespace {
@@ -131,10 +132,14 @@ std::string command_request(const Asked& asked, const Verb& verb) {
 }  // namespace
 
 bool is_request(const shadow::Address& address, shadow::Dialect dialect) {
-    return verb_of(address, dialect).has_value();
+    return verb_of(address, dialect).has_value() ||
+           (dialect == shadow::Dialect::kAws && aws_jobs::is_request(address));
 }
 
 std::string output_of(const Asked& asked, const shadow::Features& features) {
+    if (aws_jobs::is_request(asked.address)) {
+        return aws_jobs::output_of(asked);
+    }
     const Verb verb = verb_of(asked.address, features.dialect).value_or(Verb{});
     if (verb.word == shadow::kFirmware) {
         return firmware_report(asked, features);

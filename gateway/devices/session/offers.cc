@@ -5,6 +5,7 @@
 
 #include "core/message/body.h"
 #include "core/message/topic.h"
+#include "core/shadow/executions.h"
 
 namespace causeway::session {
 namespace {
@@ -14,11 +15,35 @@ namespace {
 constexpr MonoMs kFreshMs = 250;
 constexpr std::uint8_t kDoublingsMax = 16;
 
+// Returns 0 for the placeholder of a notify, 1 for that of a notify-next, and otherwise nullopt.
+std::optional<std::size_t> notification_of(const Message& placeholder) {
+    const auto address = shadow::address_of(placeholder.topic.view());
+    return address && is_execution_notification(*address)
+               ? std::optional<std::size_t>(address->rest.ends_with(shadow::kNotifyNextLevel))
+               : std::nullopt;
+}
+
+shadow::Execution ask_for_notification(const Message& placeholder, bool of_next,
+                                       std::uint64_t last_number) {
+    using Verb = shadow::Execution::Verb;
+    const bool wakes = parse_body(placeholder.body.view()).payload == shadow::kWakeUp;
+    return {.verb = wakes     ? Verb::kAppear
+                    : of_next ? Verb::kNotifyNext
+                              : Verb::kNotify,
+            .topic = of_next ? shadow::kNotifyNextLevel : shadow::kNotifyLevel,
+            .with_document = true,
+            .version = last_number};
+}
+
 }  // namespace
 
 DeviceCommandFetcher::DeliveryAction DeviceCommandFetcher::action_for(
     const Message& message, std::string_view device, const shadow::FeaturesOf& features_of) {
     const auto address = shadow::address_of(message.topic.view());
+    if (address && is_execution_notification(*address) && features_of &&
+        features_of(address->product).commands) {
+        return address->device == device ? DeliveryAction::kPlaceholder : DeliveryAction::kIgnore;
+    }
     if (!address || id_of_request(address).empty() || !features_of) {
         return DeliveryAction::kMessage;
     }
@@ -54,6 +79,9 @@ void DeviceCommandFetcher::on_subscribe(std::string_view filter, std::string_vie
 
 void DeviceCommandFetcher::add_placeholder(const Message& placeholder) {
     ++held_placeholder_count_;
+    if (last_notifications_ == nullptr && notification_of(placeholder)) {
+        last_notifications_ = std::make_unique<std::array<std::uint64_t, 2>>();
+    }
     subscribed_to_all_commands_ =
         subscribed_to_all_commands_ ||
         id_of_request(shadow::address_of(placeholder.topic.view())) == shadow::kWakeUpId;
@@ -66,11 +94,19 @@ std::optional<shadow::Request> DeviceCommandFetcher::make_fetch_request(const Me
         return std::nullopt;
     }
     fetch_sent_at_ = now;
+    if (const auto which = notification_of(placeholder)) {
+        return shadow::Request{
+            shadow::Sender::kWaitingDevice,
+            address->device,
+            {},
+            ask_for_notification(placeholder, *which == 1, last_notifications_->at(*which))};
+    }
+    // The other placeholders may be those of notifications, which fetch no request.
     return shadow::Request{
         shadow::Sender::kWaitingDevice, address->device,
         subscribed_to_all_commands_ ? std::string_view() : id_of_request(address),
         shadow::Take{last_fetched_command_number_, refetches_running_commands_,
-                     held_placeholder_count_ == 1}};
+                     held_placeholder_count_ == 1 || last_notifications_ != nullptr}};
 }
 
 DeviceCommandFetcher::FetchResult DeviceCommandFetcher::on_fetch_reply(const Message& placeholder,
@@ -93,6 +129,10 @@ DeviceCommandFetcher::FetchResult DeviceCommandFetcher::on_fetch_reply(const Mes
     --held_placeholder_count_;
     if (!offers) {
         return {};
+    }
+    if (const auto which = notification_of(placeholder)) {
+        last_notifications_->at(*which) = offer.number;
+        return {false, Message{placeholder.topic, SharedBytes::take(make_body({}, offer.request))}};
     }
     last_fetched_command_number_ = std::max(last_fetched_command_number_, offer.number);
     const std::string_view device = device_key(placeholder.topic.view());

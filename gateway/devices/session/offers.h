@@ -2,10 +2,13 @@
 // request delivered to the device itself is only a placeholder in its delivery order. When that is
 // first, the connection asks the device's set, and writes the request that the set offers. So a
 // request is as fresh as that answer, however long it has waited, and requests arrive in the order
-// in which they were made. Pure; part of a session.
+// in which they were made. The same holds for the notifications of AWS's jobs. Pure; part of a
+// session.
 #pragma once
 
+#include <array>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string_view>
 
@@ -59,6 +62,8 @@ public:
 
 private:
     std::uint64_t last_fetched_command_number_ = 0;
+    // The numbers of the last Offers for notify and notify-next; null: no such placeholder came.
+    std::unique_ptr<std::array<std::uint64_t, 2>> last_notifications_;
     MonoMs fetch_sent_at_ = 0;
     std::uint32_t held_placeholder_count_ = 0;
     std::uint8_t consecutive_late_replies_ = 0;

@@ -72,6 +72,19 @@ std::optional<Message> translate_broadcast(const Context& c, const Message& mess
     return spoken ? std::optional(respoken(message, std::move(*spoken))) : std::nullopt;
 }
 
+void send_answer_of_execution(Context& c, std::string_view detail, Effects& out) {
+    shadow::Answer answer;
+    shadow::Offer offer;
+    if (!decode(detail, answer) || !decode(answer.json, offer)) {
+        return;
+    }
+    const Message own{SharedBytes::take(std::string(offer.id)),
+                      SharedBytes::take(make_body({}, {}))};
+    if (const auto spoken = translate_to_dialect(c, own)) {
+        c.send(mqtt::Publish{.topic = spoken->topic.view(), .payload = offer.request}, out);
+    }
+}
+
 }  // namespace
 
 void ask_driver(Context& c, std::uint64_t token_payload, std::string_view topic,
@@ -243,6 +256,9 @@ void Outbound::on_device_command_fetched(Context& c, std::string_view detail, Mo
 
 void Inbound::on_shadow_or_command_result(Context& c, std::uint64_t token_payload, ResultCode code,
                                           std::string_view answer, Effects& out) {
+    if (!c.peer.is_translated_to_mqtt) {
+        send_answer_of_execution(c, std::exchange(answer, {}), out);
+    }
     if (token_payload == kPacketIdOfQos0Request) {
         if (code == ResultCode::kQuotaExceeded) {
             add_refusal_to_history(Cause::kNotStored, {}, out);

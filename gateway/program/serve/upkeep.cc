@@ -103,6 +103,9 @@ void Upkeep::keep_quotas(io::Loop& admin, node::Node& node, const registry::Dire
     if (config_.node.core) {
         quotas_.emplace(admin, node, directory, sets);
         census_.emplace(admin, node, directory, quotas_->sets());
+        open_jobs_.emplace(quotas_->sets(), finder_.emplace(admin, directory, quotas_->sets(),
+                                                            node.keys(), nullptr));
+        directory_ = &directory;
     }
 }
 
@@ -116,9 +119,13 @@ void Upkeep::serve_erasure(const erasure::Scrubber::Parts& parts, api::Api* serv
 }
 
 alarms::UsageState Upkeep::look_at_usage(bool in_charge) {
-    if (!quotas_ || !census_) {
+    if (!quotas_ || !census_ || !open_jobs_) {
         return {};
     }
+    const auto catalogue = directory_->shared_catalogue();
+    open_jobs_->set_in_charge(in_charge && catalogue != nullptr && !catalogue->products.empty() &&
+                              catalogue->level >= api::kLevelOfOpenJobs &&
+                              quotas_->sets().submitter.elsewhere() == nullptr);
     alarms::UsageState state = quotas_->look(in_charge);
     state.certificates = census_->look(in_charge);
     return state;

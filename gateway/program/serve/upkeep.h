@@ -1,6 +1,6 @@
 // The background work of a node: the keeper of quotas, the census of devices' certificates, the
-// scrub after an erasure, the declared queues, and the thread for the jobs on streams, which is
-// made when some set first has one. Admin loop's thread.
+// search for the devices of open jobs, the scrub after an erasure, the declared queues, and the
+// thread for the jobs on streams, which is made when some set first has one. Admin loop's thread.
 #pragma once
 
 #include <memory>
@@ -8,6 +8,7 @@
 
 #include "cluster/node/node.h"
 #include "gateway/admin/api/api.h"
+#include "gateway/admin/api/devices/listing_finder.h"
 #include "gateway/admin/erasure/erasure_api.h"
 #include "gateway/admin/usage/certificate_census.h"
 #include "gateway/admin/usage/keeper.h"
@@ -15,6 +16,8 @@
 #include "gateway/program/config/config.h"
 #include "gateway/program/serve/rules/declared_queues.h"
 #include "gateway/routing/router/rules_router.h"
+#include "gateway/shadows/fleet_api.h"
+#include "gateway/shadows/open_jobs.h"
 #include "gateway/streams/jobs/jobs.h"
 
 namespace causeway::root {
@@ -36,7 +39,8 @@ public:
                      api::Api* served, api::Routes& routes, usage::NodeUse::Parts of_node);
     // Effect: this node removes the bytes of erased devices, and its API has the routes for that.
     void serve_erasure(const erasure::Scrubber::Parts& parts, api::Api* served);
-    // For the alarms, as usage::Keeper::look() and usage::CertificateCensus::look().
+    // For the alarms, as usage::Keeper::look() and usage::CertificateCensus::look(). The node in
+    // charge also searches for the devices of open jobs.
     [[nodiscard]] alarms::UsageState look_at_usage(bool in_charge);
     [[nodiscard]] std::string metrics() const {
         return (quotas_ ? quotas_->metrics() : "") + (node_use_ ? node_use_->metrics() : "") +
@@ -63,6 +67,9 @@ private:
     std::unique_ptr<Worker> worker_;
     std::optional<usage::Keeper> quotas_;
     std::optional<usage::CertificateCensus> census_;
+    std::optional<api::ListingFinder> finder_;
+    std::optional<api::OpenJobs> open_jobs_;
+    const registry::Directory* directory_ = nullptr;
     std::optional<usage::NodeUse> node_use_;
     std::optional<erasure::Scrubber> scrubber_;
     std::optional<erasure::ErasureApi> erasure_;

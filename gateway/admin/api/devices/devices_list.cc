@@ -372,6 +372,23 @@ void list_devices(RecordClient& records, Questions* questions, DeviceFilter filt
         ->begin_round(call.request.query_value("after").value_or(""));
 }
 
+void ask_who_is_online(Questions* questions, const std::vector<std::string>& devices,
+                       absl::AnyInvocable<void(DeviceFinder::Presence)> take) {
+    Json::array_t keys;
+    keys.reserve(devices.size());
+    for (const std::string& device : devices) {
+        keys.emplace_back(to_base64(device));
+    }
+    ask_device_presence(questions, std::move(keys),
+                        [told = std::move(take)](const DevicePresence& presence) mutable {
+                            DeviceFinder::Presence known{{}, presence.missing_nodes};
+                            for (const auto& [device, client_ids] : presence.connected) {
+                                known.online.insert(device);
+                            }
+                            told(std::move(known));
+                        });
+}
+
 void kick_device(Questions* questions, const std::string& key, io::HttpResponder responder) {
     auto answer = [to = std::move(responder)](const DevicePresence& closed) mutable {
         Json json{{"kicked", !closed.connected.empty()}};

@@ -10,6 +10,7 @@
 #include "gateway/admin/api/documents/record_client.h"
 #include "gateway/http/json_body.h"
 #include "gateway/http/routes.h"
+#include "gateway/shadows/device_finder.h"
 
 namespace causeway::api {
 
@@ -32,6 +33,10 @@ void list_devices(RecordClient& records, Questions* questions, DeviceFilter filt
 // Why a change may not be made to what this call's query selects; empty: it may. Defined in
 // devices_bulk.cc.
 [[nodiscard]] std::string fault_of_selection(const Call& call, const DeviceFilter& filter);
+
+// Effect: `take` gets those of at most kDevicePageMax devices that are connected to any node.
+void ask_who_is_online(Questions* questions, const std::vector<std::string>& devices,
+                       absl::AnyInvocable<void(DeviceFinder::Presence)> take);
 
 // Effect: closes all connections of a device on all nodes, and answers later whether it had any.
 void kick_device(Questions* questions, const std::string& key, io::HttpResponder responder);

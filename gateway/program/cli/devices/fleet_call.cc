@@ -28,6 +28,12 @@ Json ask_shadow(const Call& call, const std::string& method,
     return ask_api(method, url_of(call, "/shadow" + queue_cli::query_text(call.filter)), body);
 }
 
+void warn_of_missing_nodes(const Json& answer) {
+    for (const Json& node : answer.value("missing_nodes", Json::array())) {
+        std::cerr << "node " << node << " does not answer: its devices count as offline\n";
+    }
+}
+
 // Effect: prints the items of all pages.
 int print_list_of(const Call& call, const std::string& list,
                   const std::vector<std::string>& names) {
@@ -39,6 +45,7 @@ int print_list_of(const Call& call, const std::string& list,
             return 2;
         }
         queue_cli::warn_of_missing_sets(page);
+        warn_of_missing_nodes(page);
         items.insert(items.end(), page.at(list).begin(), page.at(list).end());
         if (!page.contains("next")) {
             break;
@@ -73,25 +80,58 @@ void add_values(const Json& value, const std::string& path, std::size_t column,
     }
 }
 
+std::string offline_text(const Call& call, const Json& offline) {
+    const Json& first = offline.at("first");
+    const bool is_complete = offline.at("complete") == true;
+    std::string text = (is_complete ? "" : "at least ") + offline.at("count").dump();
+    for (const Json& device : first) {
+        text += (&device == &first.front() ? ": " : ", ") + device.get<std::string>();
+    }
+    return is_complete && offline.at("count") == first.size()
+               ? text
+               : text + "; see `causeway job devices " + call.name + " --offline`";
+}
+
 int print_job(const Call& call, const Json& job) {
     if (job.is_null() || call.json) {
         return call.report(job, "");
     }
     display::Rows rows = display::rows_of(job, {"name", "state", "reason", "product", "command", "file"});
+    for (const char* key : {"tags", "search"}) {
+        if (!job.value(key, Json::object()).empty()) {
+            rows.push_back({key, job.at(key).dump()});
+        }
+    }
+    if (job.contains("stay_open")) {
+        rows.push_back(
+            {"open", job.at("stay_open") == true ? "yes, until `causeway job close`" : "no"});
+    }
     rows.push_back({"stage", cell(job, "stage") + " of " + job.at("stages").dump() + " %"});
     for (const char* state : {"all", "queued", "pending", "silent", "succeeded", "failed",
                               "expired", "timed_out", "cancelled"}) {
         rows.push_back({state == std::string_view("all") ? "devices" : std::string("  ") + state,
                         job.at("devices").value(state, Json(0)).dump()});
     }
+    if (job.contains("offline")) {
+        rows.push_back({"offline", offline_text(call, job.at("offline"))});
+    }
     display::print_rows(rows);
+    warn_of_missing_nodes(job);
     return 0;
 }
 
-// Effect: with --follow, tells the progress until the job does not run any more.
+// A job that stays open never finishes, so it counts as done while all its devices have outcomes.
+bool is_under_way(const Json& job) {
+    const Json& devices = job.at("devices");
+    const bool is_idle = job.value("stay_open", false) && devices.at("all") != 0 &&
+                         devices.at("queued") == 0 && devices.at("pending") == 0 &&
+                         devices.at("silent") == 0;
+    return job.at("state") == "stopping" || (job.at("state") == "running" && !is_idle);
+}
+
+// Effect: with --follow, tells the progress until the job is not under way any more.
 int follow_job(const Call& call, Json job) {
-    for (std::string told; call.follow && job.is_object() &&
-                           (job.at("state") == "running" || job.at("state") == "stopping");) {
+    for (std::string told; call.follow && job.is_object() && is_under_way(job);) {
         const Json& devices = job.at("devices");
         std::string line =
             "stage " + cell(job, "stage") + ": " + devices.at("succeeded").dump() + " of " +
@@ -109,7 +149,7 @@ int follow_job(const Call& call, Json job) {
     if (code != 0 || !call.follow) {
         return code;
     }
-    if (job.at("state") != "finished") {
+    if (job.at("state") != "finished" && job.at("state") != "running") {
         return 1;
     }
     if (job.at("devices").at("succeeded") == 0) {
@@ -286,10 +326,18 @@ int start_job(const Call& call) {
     return call.report(seen, "the job would take " + display::counted(devices, "device"));
 }
 
-int show_job(const Call& call) { return follow_job(call, call.ask("GET", "")); }
+int show_job(const Call& call) {
+    // A hub of the last release refuses the parameter.
+    const HttpAnswer job = send_request("GET", call.url("?presence=true"));
+    return follow_job(call, job.status == 400 ? call.ask("GET", "") : json_or_null(job));
+}
 
 int list_job_devices(const Call& call) {
-    return print_list_of(call, "devices", {"device", "state", "result"});
+    Call listing = call;
+    if (call.filter.contains("offline") && !call.filter.contains("state")) {
+        listing.filter["state"] = "waiting";
+    }
+    return print_list_of(listing, "devices", {"device", "state", "result"});
 }
 
 int steer_job(const Call& call) {

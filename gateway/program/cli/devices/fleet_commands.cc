@@ -33,17 +33,20 @@ bool put_json(const std::string& text, Json& member) {
     return true;
 }
 
-// A tag that is given again gets a list of values.
-bool put_tag(const std::string& text, Json& member) {
-    const std::size_t at = text.find('=');
-    Json& values = member[text.substr(0, at)];
+// A tag that is given again gets a list of values. Any other condition on a tag is for the search.
+void put_job_tag(const std::string& text, Json& plan) {
+    const std::size_t at = text.find_first_of("=!<>");
+    if (at == std::string::npos || text[at] != '=' || text.ends_with('*')) {
+        plan["search"]["tag"].push_back(text);
+        return;
+    }
+    Json& values = plan["tags"][text.substr(0, at)];
     if (values.is_null()) {
         values = text.substr(at + 1);
     } else {
         values = values.is_array() ? values : Json::array({values});
         values.push_back(text.substr(at + 1));
     }
-    return at != std::string::npos;
 }
 
 bool put_tag_change(const std::string& text, Json& member) {
@@ -60,7 +63,6 @@ bool put_stages(const std::string& text, Json& member) {
 
 constexpr Form kJson{"JSON", "JSON, or @FILE", put_json};
 constexpr Form kSeconds{"DURATION", "a duration such as 90s, 1h30m or 7d", queue_cli::put_duration};
-constexpr Form kTags{"NAME=VALUE", "NAME=VALUE", put_tag, true};
 constexpr Form kTagChanges{"NAME=VALUE", "NAME=VALUE, once for each name", put_tag_change, true};
 constexpr Form kStages{"LIST", "percentages such as 1,10,100", put_stages};
 
@@ -142,17 +144,57 @@ void add_call_verbs(const Family& device) {
     device.add("cancel", "Cancel a command", cancel_command).id("ID", "Of the command")->required();
 }
 
+// These are the conditions of `device list`.
+void add_job_search_options(const Verb& verb) {
+    Json& plan = verb.call->body;
+    const auto add_condition = [&verb](const char* flag, const char* help, auto put) {
+        const auto put_all = [put](const std::vector<std::string>& texts) {
+            std::ranges::for_each(texts, put);
+        };
+        verb.app->add_option_function<std::vector<std::string>>(flag, put_all, help)
+            ->type_name("CONDITION")
+            ->allow_extra_args(false);
+    };
+    const auto add_value = [&](const char* flag, const char* key, const char* help) {
+        verb.app->add_option_function<std::string>(
+            flag, [&plan, key](const std::string& text) { plan["search"][key] = text; }, help);
+    };
+    const auto add_flag = [&](const char* flag, const char* key, bool value, const char* help) {
+        return verb.app->add_flag_callback(
+            flag, [&plan, key, value] { plan["search"][key] = value; }, help);
+    };
+    add_condition("--tag", "Only devices that have it, such as site=north",
+                  [&plan](const std::string& text) { put_job_tag(text, plan); });
+    add_condition("--reported", "On the shadow's reported state, such as 'firmware<2.1'",
+                  [&plan](const std::string& text) { plan["search"]["reported"].push_back(text); });
+    add_condition("--desired", "On the shadow's desired state",
+                  [&plan](const std::string& text) { plan["search"]["desired"].push_back(text); });
+    add_value("--shadow", "shadow", "Search the shadow of this name");
+    CLI::Option* online = add_flag("--online", "online", true, "Only connected devices");
+    add_flag("--offline", "online", false, "Only the others")->excludes(online);
+    add_value("--seen-since", "seen_since", "Only those connected since then, such as 2h");
+    add_value("--not-seen-since", "not_seen_since", "Only those not connected since then");
+    CLI::Option* seen = add_flag("--seen", "seen", true, "Only those that ever connected");
+    add_flag("--never-seen", "seen", false, "Only the others")->excludes(seen);
+    add_value("--expires-within", "expires_within",
+              "Only those whose certificate ends within this time");
+    add_value("--issuer", "issuer", "Only those that use a certificate of this issuer");
+}
+
 void add_job_verbs(const Family& job) {
     job.app->require_subcommand(1)->footer(
         "Examples:\n"
         "  causeway job start fw-2.1 --product thermo --file fw-2.1.bin --stages 1,10,100\n"
+        "  causeway job start setup --product thermo --reported '!site' --command setup "
+        "--stay-open\n"
         "  causeway job devices fw-2.1 --state failed\n"
         "More: docs/devices/commands.md.\n"
         "Exit code: 0 done; 1 a job that was followed did not finish, or no device succeeded;\n"
         "2 the request failed.");
     const Verb starting = job.add("start", "Send a command to many devices", start_job);
     starting.option("--product", "product", kWord, "Whose devices");
-    starting.option("--tag", "tags", kTags, "Only devices that have it, or one of its values");
+    add_job_search_options(starting);
+    starting.toggle("--stay-open", "stay_open", "Also take devices that match later, until closed");
     starting.option("--command", "command", kWord, "What they are to do");
     starting.option("--payload", "payload", kJson, "Its JSON, or @FILE");
     starting.option("--firmware", "firmware", kJson, "In their place: version, signature, url, sha256");
@@ -174,7 +216,12 @@ void add_job_verbs(const Family& job) {
     }
     job.add("list", "All jobs", list_jobs, false);
     const Verb listing = job.add("devices", "The outcome of each device", list_job_devices);
-    listing.into(listing.call->filter, "--state", "state", kWord, "Only those, such as failed");
+    listing.into(listing.call->filter, "--state", "state", kWord,
+                 "Only those, such as failed, or waiting for all without an outcome");
+    listing.app->add_flag_callback(
+        "--offline", [call = listing.call] { call->filter["offline"] = true; },
+        "Only those that are offline and, without --state, have no outcome");
+    job.add("close", "Take no further devices into a job that stays open", steer_job);
     job.add("pause", "Send no more, and hold back what no device has got", steer_job);
     job.add("resume", "Go on after a pause or a stop", steer_job);
     job.add("cancel", "End it, and cancel its open commands", steer_job);

@@ -7,19 +7,22 @@ import { count, duration, number, words } from "../../text/format";
 import type { Field, Question } from "../../ui";
 import { Action, Card, Facts, Input, Loaded, Name, Notice, Pager, Table, Time, View } from "../../ui";
 import { alarming, listOf, numberOf } from "../../ui";
-import { Bulk } from "./bulk";
 import { ORDER_FIELDS, expiryField, jobLink, jsonText, stateOf, withPayload } from "./commands";
 import { nameIn } from "./forms";
 import { type Product, namesOf, pathOf } from "./model";
-import { countOf } from "./search";
-import { type Tags, TAGS, tagValuesIn, tagsOf } from "./tags";
+import { type Tags, TAGS, conditionsIn, tagValuesIn, tagsOf } from "./tags";
 
 const STATES = ["queued", "pending", "silent", "succeeded", "failed", "timed_out", "expired", "cancelled"] as const;
+
+type Search = Query;
 
 type Job = Record<"name" | "state" | "product" | "command", string> &
   Record<"stage" | "rate" | "expiry_s" | "stage_wait_s" | "failures_percent_max" | "created_ms", number> & {
     reason?: string;
     tags?: Tags;
+    search?: Search;
+    stay_open?: boolean;
+    offline?: { count: number; complete: boolean };
     payload?: unknown;
     stages: number[];
     devices: Record<"all" | (typeof STATES)[number], number>;
@@ -28,6 +31,8 @@ type Job = Record<"name" | "state" | "product" | "command", string> &
 interface Plan {
   product: string;
   tags: Tags;
+  search?: Search;
+  stay_open?: boolean;
   stages: number[];
   command?: string;
 }
@@ -48,8 +53,16 @@ const NUMBER_FIELDS: Field[] = [
   expiryField("604800"),
 ];
 
-/** A job chooses devices by their tags, so those of a search get this one first. */
-const CHOSEN = "chosen_for_job";
+const REPORTED: Field = { name: "reported", label: "Only those that report", example: "firmware<2.1" };
+
+const STAY_OPEN: Field = {
+  name: "later",
+  label: "Devices that match later",
+  options: [
+    ["", "Leave them out"],
+    ["take", "Take them too, until the job is closed"],
+  ],
+};
 
 async function refuseTakenName(path: string, name: string) {
   const job = await request<Job>("GET", path).catch((problem: Refusal) => {
@@ -58,35 +71,40 @@ async function refuseTakenName(path: string, name: string) {
   if (job) throw new Error(`The job ${name} exists already, and is ${job.state}. Choose another name.`);
 }
 
-/** Checks the job and counts its devices. With `search`, it is for the enabled devices that this finds. */
-async function askToStart(name: string, plan: Plan, payload?: string, search?: Query): Promise<Question> {
+/** From the parameters of GET /v1/devices to the search of a job, which has its own product and takes no disabled device. */
+function searchFor(query: Query): Search {
+  const given = Object.entries(query).filter(([, value]) => [value].flat().some(Boolean));
+  return Object.fromEntries(given.filter(([key]) => key !== "product" && key !== "enabled"));
+}
+
+const searchText = (search: Search = {}) =>
+  Object.entries(search)
+    .map(([key, value]) => `${words(key)}: ${[value].flat().join(", ")}`)
+    .join("; ");
+
+/** Checks the job and counts its devices. */
+async function askToStart(name: string, plan: Plan, payload?: string): Promise<Question> {
   const path = `/v1/jobs/${pathOf([name])}`;
-  // The time keeps out the devices of an earlier job with this name.
-  const tags = search ? { [CHOSEN]: `${name}@${Date.now().toString(36)}` } : plan.tags;
-  const text = withPayload({ ...plan, tags }, payload);
-  const preview = await request<{ devices: number }>("POST", `${path}/preview`, text);
+  const text = withPayload(plan, payload);
+  const { devices } = await request<{ devices: number }>("POST", `${path}/preview`, text);
   await refuseTakenName(path, name);
-  const bulk = search && new Bulk("tag", { ...search, product: plan.product, enabled: "true" });
-  const all = !bulk ? preview.devices : search.enabled === "false" ? 0 : await countOf(bulk.search);
-  if (!all) throw new Error(`No enabled device of ${plan.product} matches, so there would be no job.`);
+  if (!devices && !plan.stay_open)
+    throw new Error(`No enabled device of ${plan.product} matches, so there would be no job.`);
   return {
-    title: `Start ${name} for ${count(all, "device")}?`,
+    title: `Start ${name} for ${count(devices, "device")}?`,
     submit: "Start",
     body: (
       <Facts
         of={{
           Product: plan.product,
-          Devices: search ? `Those that the search finds. They get the tag ${CHOSEN}.` : tagsOf(plan) || "All",
+          Devices: [tagsOf(plan), searchText(plan.search)].filter(Boolean).join("; ") || "All",
+          "Stays open": plan.stay_open && "For devices that match later, until it is closed",
           Command: plan.command ?? "firmware",
           Stages: `${plan.stages.join(" %, ")} %`,
         }}
       />
     ),
-    parts: bulk?.part,
     async run() {
-      const tagged = await bulk?.run({ tags });
-      if (typeof tagged === "object") return { ...tagged, title: `The job was not started: ${tagged.title}` };
-      if (bulk?.stopped) return "The job was not started.";
       const job = await change<Job>("PUT", path, text);
       goOn(`#/jobs/${name}`);
       return `The job is ${job.state}, with ${count(job.devices.all, "device")}.`;
@@ -104,6 +122,7 @@ export async function startJob(isFirmware: boolean, search?: Query): Promise<Que
     const lacking = search?.product ? `The product ${search.product} has no commands` : "No product has commands";
     return { title, body: `${lacking}. Edit the product, and turn them on.` };
   }
+  if (search?.enabled === "false") return { title, body: "A job takes no disabled devices." };
   const hint = `${TAGS.hint} A device needs every tag, and one of the values of a tag that is repeated.`;
   return {
     title,
@@ -112,7 +131,8 @@ export async function startJob(isFirmware: boolean, search?: Query): Promise<Que
     fields: [
       { name: "name", label: "Name", required: true },
       { name: "product", label: "Product", options },
-      ...(search ? [] : [{ ...TAGS, label: "Only with these tags", hint }]),
+      ...(search ? [] : [{ ...TAGS, label: "Only with these tags", hint }, REPORTED]),
+      STAY_OPEN,
       ...(isFirmware ? FIRMWARE_FIELDS : ORDER_FIELDS),
       {
         name: "stages",
@@ -124,19 +144,22 @@ export async function startJob(isFirmware: boolean, search?: Query): Promise<Que
     ],
     async run(values) {
       const { product = "", command, payload, tags, stages, url, version, sha256, size, signature } = values;
+      const chosen = searchFor(search ?? { reported: conditionsIn(values.reported) });
       const plan = {
         product,
         tags: tagValuesIn(tags),
+        search: chosen,
+        stay_open: values.later === "take",
         stages: listOf(stages).map(Number),
         ...(isFirmware ? { firmware: { url, version, sha256, size: numberOf(size), signature } } : { command }),
         ...Object.fromEntries(NUMBER_FIELDS.map((field) => [field.name, numberOf(values[field.name])])),
       };
-      return askToStart(nameIn(values), plan, payload, search);
+      return askToStart(nameIn(values), plan, payload);
     },
   };
 }
 
-function Steering({ path, job: { state } }: { path: string; job: Job }) {
+function Steering({ path, job: { state, stay_open } }: { path: string; job: Job }) {
   const button = (label: string, body: string, look?: "danger") => {
     const verb = label.split(" ")[0] ?? "";
     async function run() {
@@ -150,6 +173,7 @@ function Steering({ path, job: { state } }: { path: string; job: Job }) {
   return (
     <>
       {state === "running" && button("Pause", "It sends no more, and holds back what no device has got yet.")}
+      {stay_open && button("Close job", "It takes no further devices, and finishes when those that it has are done.")}
       {state === "stopped" && button("Resume", "The failures so far will not stop it again.")}
       {state === "finished" || state === "cancelled"
         ? button("Delete", "The outcomes of its devices are forgotten.", "danger")
@@ -168,10 +192,12 @@ function progressOf({ devices: { all, queued, pending, silent } }: Job) {
   );
 }
 
+const FILTERS: Record<string, Query> = { any: {}, offline: { state: "waiting", offline: "true" } };
+
 function JobDevices({ path }: { path: string }) {
   const { state = "failed", after } = useRoute().query;
-  const list = useWatch<{ devices: { device: string; state: string; result?: unknown }[] }>(
-    withQuery(`${path}/devices`, { state: state === "any" ? "" : state, after }),
+  const list = useWatch<{ devices: { device: string; state: string; result?: unknown; online?: boolean }[] }>(
+    withQuery(`${path}/devices`, { ...(FILTERS[state] ?? { state }), presence: "true", after }),
   );
   return (
     <Card title="Devices">
@@ -179,7 +205,7 @@ function JobDevices({ path }: { path: string }) {
         <Input
           name=""
           label="In the state"
-          options={["any", ...STATES].map((one) => [one, words(one)])}
+          options={["any", "offline", ...STATES].map((one) => [one, words(one)])}
           value={state}
           onInput={(chosen) => go(here({ state: chosen, after: "" }))}
         />
@@ -193,6 +219,7 @@ function JobDevices({ path }: { path: string }) {
             columns={[
               ["Device", ({ device }) => <Name of={device} to={`#/devices/${pathOf(namesOf(device))}`} />, "wide"],
               ["State", stateOf],
+              ["Connection", (one) => (one.online ? "online" : "offline")],
               ["Result", (one) => jsonText(one.result), "wide"],
             ]}
           />
@@ -205,7 +232,7 @@ function JobDevices({ path }: { path: string }) {
 
 function OneJob({ name }: { name: string }) {
   const path = `/v1/jobs/${pathOf([name])}`;
-  const answer = useWatch<Job>(path);
+  const answer = useWatch<Job>(`${path}?presence=true`);
   return (
     <View
       title={name}
@@ -228,6 +255,14 @@ function OneJob({ name }: { name: string }) {
                   Stage: `${job.stage} of ${job.stages.length} (${job.stages.join(" %, ")} %)`,
                   Product: <Name of={job.product} to={`#/products/${job.product}`} />,
                   Tags: tagsOf(job),
+                  Search: searchText(job.search),
+                  "Stays open": job.stay_open && "For devices that match later",
+                  "Offline and waited for": job.offline && (
+                    <a href={here({ state: "offline", after: "" })}>
+                      {job.offline.complete ? "" : "at least "}
+                      {count(job.offline.count, "device")}
+                    </a>
+                  ),
                   Command: job.command,
                   Payload: jsonText(job.payload, 4000),
                   Started: <Time ms={job.created_ms} />,
