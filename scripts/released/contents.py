@@ -2,8 +2,8 @@
 from typing import Callable, Sequence
 
 from released import (access, ages, completed, covers, device_time, exchanges, files, history, identities, insight,
-                      last_seen, load, lowered, operations, owners, pages, parking, queue_service, queues, registry,
-                      retained, rule_state, rules, runs, sessions, shadows, sinks, splits, spreading, streams,
+                      last_seen, load, lowered, open_jobs, operations, owners, pages, parking, queue_service, queues,
+                      registry, retained, rule_state, rules, runs, sessions, shadows, sinks, splits, spreading, streams,
                       sub_devices, users)
 from released.deployment import Deployment
 from released.mqtt import DAY_S
@@ -17,7 +17,7 @@ FILLS = {"spreading": (21, spreading.fill), "rules": (0, rules.fill), "users": (
          "shadows": (12, shadows.fill), "owners": (21, owners.fill), "last_seen": (21, last_seen.fill),
          "history": (22, history.fill),
          "lowered": (21, lowered.fill), "identities": (22, identities.fill), "ages": (22, ages.fill),
-         "sub_devices": (22, sub_devices.fill),
+         "sub_devices": (22, sub_devices.fill), "open_jobs": (22, open_jobs.fill),
          "registry": (0, registry.fill), "sessions": (0, sessions.fill), "shared": (0, sessions.fill_shared),
          "exchanges": (0, exchanges.fill), "retained": (0, retained.fill), "queues": (0, queues.fill),
          "queue_service": (5, queue_service.fill), "insight": (5, insight.fill), "rule_state": (5, rule_state.fill),
@@ -32,7 +32,7 @@ CHECKS: dict[str, Check] = {
     "load": load.check, "queue_service": queue_service.check, "insight": insight.check,
     "rule_state": rule_state.check, "device_time": device_time.check, "runs": runs.check,
     "last_seen": last_seen.check, "lowered": lowered.check, "identities": identities.check, "ages": ages.check,
-    "sub_devices": sub_devices.check,
+    "sub_devices": sub_devices.check, "open_jobs": open_jobs.check,
     "files": files.check,
     "operations": operations.check,
     "history": history.check,

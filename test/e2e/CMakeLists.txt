@@ -204,6 +204,8 @@ causeway_e2e(shadows_first quick 8 2 SCRIPT shadows test_a_device_follows_what_i
 causeway_e2e(shadows clients 60 3 THREADS)
 causeway_e2e(files_first quick 5 2 THREADS SCRIPT files test_a_file_is_stored_once_and_kept_for_its_job)
 causeway_e2e(files clients 120 3)
+causeway_e2e(open_jobs_first quick 6 2 SCRIPT open_jobs test_a_search_chooses_and_the_job_says_who_is_offline)
+causeway_e2e(open_jobs cluster 90 3)
 causeway_e2e(requests_first quick 6 2 THREADS SCRIPT requests test_a_stage_admits_devices_as_they_appear
              test_a_device_that_is_added_again_begins_anew)
 causeway_e2e(requests clients 120 3)
@@ -244,6 +246,7 @@ causeway_e2e(tencent_first quick 8 2 SCRIPT tencent ${downloads}/tencent-sdk tes
              test_reports_that_concern_no_command test_the_suites_of_the_c_sdk_are_only_on_its_listener)
 causeway_e2e(tencent clients 60 2 ${downloads}/tencent-sdk)
 causeway_e2e(enrolment_clients clients 40 3 ${downloads}/aws-enrolment)
+causeway_e2e(aws_jobs clients 30 2 ${downloads}/aws-jobs)
 causeway_e2e(certificates_page clients 20 2 SCRIPT tutorial devices/certificates.md)
 causeway_e2e(enrolment_fleet cluster 90 6)
 causeway_e2e(kafka_compared streams 60 4)

@@ -99,7 +99,7 @@ def test_every_role_and_request():
                "POST /v1/devices/bind", "POST /v1/devices/unbind", "POST /v1/devices/p/d/bind",
                "POST /v1/devices/p/d/unbind",
                "POST /v1/devices/erase", "POST /v1/devices/p/d/erase",
-               "POST /v1/devices/p/d/kick", "POST /v1/jobs/j/preview",
+               "POST /v1/devices/p/d/kick", "POST /v1/jobs/j/preview", "POST /v1/jobs/j/close",
                "POST /v1/devices/p/d/revoke", "POST /v1/devices/p/d/allow", "POST /v1/devices/p/d/enrolment-secret",
                "POST /v1/issuers/0a/use", "POST /v1/issuers/0a/retire", "POST /v1/revocations",
                "DELETE /v1/revocations/0a", "PUT /v1/quotas/p", "DELETE /v1/quotas/p"],

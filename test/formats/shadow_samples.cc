@@ -5,6 +5,7 @@
 
 #include "core/message/event.h"
 #include "core/message/peer.h"
+#include "core/shadow/file_url.h"
 #include "core/shadow/model.h"
 #include "core/shadow/texts.h"
 #include "core/shadow/tree.h"
@@ -158,12 +159,42 @@ void add_rows(std::vector<Sample>& all) {
     add_request("shadows/report", shadow::Report{"p/d", shadow::Report::Kind::kNoRoom, 300, "why"});
 }
 
+void add_level_22(std::vector<Sample>& all) {
+    const auto add_request = [&all](const char* name, shadow::Request::Action action) {
+        all.push_back(record_sample(
+            name, shadow::Request{shadow::Sender::kSet, "p/d", "id", std::move(action)}));
+    };
+    shadow::JobRow job;
+    job.plan = plan();
+    job.plan.search = R"({"seen":true})";
+    job.plan.traits = {true, false, true};
+    job.plan.file = {300, "fw", "key", "https://hub"};
+    job.is_closed = true;
+    job.newcomers = {"p/a"};
+    shadow::CommandRow command{order(), "job", State::kFailed, false, "{}", 2, 3, 4};
+    command.traits.notifies = true;
+    command.file = 300;
+    command.progress = {5, 6, 7, 8, true};
+    add_request("shadows/define_job.open", shadow::DefineJob{job.plan});
+    add_request("shadows/call.file",
+                shadow::DeviceCommand{order(), "job", 300, false, job.plan.traits, job.plan.file});
+    add_request("shadows/execution",
+                shadow::Execution{shadow::Execution::Verb::kUpdate, "j/update", State::kFailed,
+                                  true, false, true, "{}", 2, 300, "code", "why"});
+    all.push_back(record_sample("shadows/row_job.open", job));
+    all.push_back(record_sample("shadows/row_command.execution", command));
+    add_text("job.open", job_json("job", job, {}), all);
+    add_text("command.rejected", command_json("p/d", "id", command), all);
+    add_text("file_url", make_file_url(job.plan.file, "p/d", "id", 300), all);
+}
+
 }  // namespace shadow_samples
 
 void add_shadow_samples(std::vector<Sample>& all) {
     shadow_samples::add_requests(all);
     shadow_samples::add_carriers(all);
     shadow_samples::add_rows(all);
+    shadow_samples::add_level_22(all);
 }
 
 }  // namespace causeway::formats

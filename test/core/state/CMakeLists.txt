@@ -32,6 +32,7 @@ causeway_test(core_state_fair_subscribes_test SECONDS 5 SOURCES session/fair_sub
 causeway_test(core_state_shared_waits_test SECONDS 5 SOURCES shared_waits_test.cc DEPS core_state state_rig)
 causeway_test(core_state_births_test SECONDS 5 SOURCES births_test.cc DEPS core_state state_rig)
 causeway_test(core_state_written_ages_test SECONDS 5 SOURCES written_ages_test.cc DEPS core_state state_rig)
+causeway_test(core_state_fleet_jobs_test SECONDS 5 SOURCES fleet_jobs_test.cc DEPS core_state state_rig)
 causeway_test(core_state_last_seen_test SOURCES last_seen_test.cc DEPS core_state state_rig)
 causeway_test(core_state_clock_test SOURCES clock_test.cc DEPS core_state state_rig)
 causeway_test(core_state_covers_test SOURCES covers_test.cc DEPS core_state state_rig)
