@@ -21,8 +21,8 @@ Request:
 - `product`, `tags`: Which devices take part. A device needs all the tags. If a tag has a list,
   as in `{"site": ["south", "east"]}`, it needs one of those values.
 - `search`: Further conditions, as the parameters of `GET /v1/devices`: `tag`, `reported`, `desired`,
-  `shadow`, `prefix`, `search`, `online`, `seen`, `seen_since`, `not_seen_since`, `expires_within`
-  and `issuer`. The first three may be lists, as in `{"reported": ["firmware<2.1"]}`.
+  `shadow`, `prefix`, `search`, `online`, `seen`, `seen_since`, `not_seen_since`, `expires_within`,
+  `issuer` and `gateway`. The first three may be lists, as in `{"reported": ["firmware<2.1"]}`.
 - `stay_open`: The job also takes the devices that match later, each once, until it is closed. It
   may then begin without devices, and its search cannot have `online`.
 - `command`, `payload`: What the devices are to do. Give either a command or `firmware`. In the

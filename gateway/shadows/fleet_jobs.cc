@@ -106,7 +106,8 @@ std::string job_search_in(JsonFields& body, const FleetRequest& request) {
         return {};
     }
     body.inner("search").only({"tag", "reported", "desired", "shadow", "prefix", "search", "online",
-                               "seen", "seen_since", "not_seen_since", "expires_within", "issuer"});
+                               "seen", "seen_since", "not_seen_since", "expires_within", "issuer",
+                               "gateway"});
     const Json all = body.failed() ? Json() : parse_json(request.http.body);
     const Json search = all.is_object() ? all.value("search", Json::object()) : Json::object();
     for (const auto& condition : search.items()) {

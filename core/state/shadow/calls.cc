@@ -27,6 +27,12 @@ const std::string& command_timers_prefix() {
     return prefix;
 }
 
+shadow::CommandRow unoffered_command_row() {
+    shadow::CommandRow row;
+    row.state = State::kQueued;
+    return row;
+}
+
 shadow::CommandRow new_command_row(const shadow::Request& request,
                                    const shadow::DeviceCommand& call, const Context& context) {
     shadow::CommandRow row{.order = call.order,
@@ -133,8 +139,7 @@ shadow::Answer DeviceCommands::apply(const shadow::Request& request,
         uses_.table.put_row(command.stored_row, command.row);
         uses_.table.mutable_totals().commands[State::kPending] += call.announces ? 0 : 1;
         store_retained_request(command);
-        notify_of_execution(command,
-                            {.order = {}, .job = {}, .state = State::kQueued, .result = {}});
+        notify_of_execution(command, unoffered_command_row());
     } else if (is_outcome(command.row.state)) {
         send_outcome_to_job(call.job, command, command.row.state, command.row.result);
     }
@@ -326,6 +331,9 @@ shadow::Answer DeviceCommands::apply(const shadow::Request& request, const shado
     std::vector<LoadedCommand> offered = offered_to(request.subject);
     if (take.after == shadow::Take::kNone && !offered.empty()) {
         uses_.notifier.publish(CommandWakeUp(request.subject).message());
+        for (const LoadedCommand& one : offered) {
+            notify_of_execution(one, unoffered_command_row());
+        }
     }
     std::erase_if(offered, [&](const LoadedCommand& one) {
         return request.name.empty() ? one.row.timer <= take.after ||

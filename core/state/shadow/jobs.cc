@@ -145,7 +145,10 @@ shadow::Answer FleetJobs::apply(const shadow::Request& request, const shadow::De
         if (found->second.phase == JobPhase::kDeleted) {
             return error_answer(409, "a job of this name is still being deleted: try again");
         }
-        return found->second.plan == define.plan
+        // A repeated request may have reached another node, which has another URL.
+        shadow::Plan repeated = define.plan;
+        repeated.file.base_url = found->second.plan.file.base_url;
+        return found->second.plan == repeated
                    ? shadow::Answer{200, json_of(*found, true)}
                    : error_answer(409, "there is another job of this name");
     }

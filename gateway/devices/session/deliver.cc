@@ -110,7 +110,7 @@ void Outbound::on_delivery(Context& c, const Delivery& delivery, const Message& 
         }
         return;
     }
-    if (message.topic.view().ends_with("/request") && !(arrival.output_full && delivery.n == 0) &&
+    if (DeviceCommandFetcher::may_be_placeholder(message) && !(arrival.output_full && delivery.n == 0) &&
         hold_device_command_fetch(c, delivery, message, arrival, out)) {
         return;
     }

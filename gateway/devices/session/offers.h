@@ -26,6 +26,12 @@ public:
         kMarkSubscribedToAll,
         kPlaceholder,  // Hold a placeholder, and call make_fetch_request() when it is first.
     };
+    // A quick test before action_for(), for which all other messages are plain ones.
+    [[nodiscard]] static bool may_be_placeholder(const Message& message) {
+        const std::string_view topic = message.topic.view();
+        return topic.ends_with("/request") || topic.ends_with("/notify") ||
+               topic.ends_with("/notify-next");
+    }
     // Returns how to treat the message. `device` is the client's key, or empty if it is no device.
     [[nodiscard]] static DeliveryAction action_for(const Message& message, std::string_view device,
                                                    const shadow::FeaturesOf& features_of);

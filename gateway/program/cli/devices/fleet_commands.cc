@@ -179,6 +179,7 @@ void add_job_search_options(const Verb& verb) {
     add_value("--expires-within", "expires_within",
               "Only those whose certificate ends within this time");
     add_value("--issuer", "issuer", "Only those that use a certificate of this issuer");
+    add_value("--gateway", "gateway", "Only those bound to this PRODUCT/DEVICE");
 }
 
 void add_job_verbs(const Family& job) {
