@@ -148,7 +148,8 @@ def test_success_and_a_stale_version():
 
 def test_failure_rejection_and_cancellation():
     hub, thing = shared_hub(), Thing("two")
-    for job, status, result in (("fails", "FAILED", {"why": "no"}), ("refused", "REJECTED", {"rejected": {"why": "no"}})):
+    for job, status, result in (("fails", "FAILED", {"why": "no"}),
+                                ("refused", "REJECTED", {"rejected": {"why": "no"}})):
         start(job, "two")
         assert thing.next_job() == job
         thing.update(job, status, status_details={"why": "no"})
@@ -199,7 +200,8 @@ def test_the_client_with_requests_and_responses():
         max_request_response_subscriptions=4, max_streaming_subscriptions=2, operation_timeout_in_seconds=PATIENCE_S))
     start("five", "five")
     await_counts("five", pending=1)
-    begun = service.start_next_pending_job_execution(iot.StartNextPendingJobExecutionRequest(thing_name="five")).result()
+    request = iot.StartNextPendingJobExecutionRequest(thing_name="five")
+    begun = service.start_next_pending_job_execution(request).result()
 
     def finish(version):
         return service.update_job_execution(iot.UpdateJobExecutionRequest(
@@ -240,8 +242,8 @@ def test_answers_need_no_subscription_and_nobody_forges_them():
     login = login_of("bare", "bare")
     for topic in "other/jobs/other/update", "other/jobs/notify-next", "bare/jobs/notify-next", "bare/jobs/get/accepted":
         said = subprocess.run(
-            ["mosquitto_pub", "-V", "5", "-h", "127.0.0.1", "-p", str(login["port"]), "-i", "bare", "-q", "1", "--cafile",
-             login["ca_filepath"], "--cert", login["cert_filepath"], "--key", login["pri_key_filepath"],
+            ["mosquitto_pub", "-V", "5", "-h", "127.0.0.1", "-p", str(login["port"]), "-i", "bare", "-q", "1",
+             "--cafile", login["ca_filepath"], "--cert", login["cert_filepath"], "--key", login["pri_key_filepath"],
              "-t", f"$aws/things/{topic}", "-m", '{"status": "FAILED"}'], capture_output=True, text=True, timeout=90)
         assert "Not authorized" in said.stderr, (topic, said)
     assert other.pending() == ([], ["other"])

@@ -2,17 +2,16 @@
 import { useWatch } from "../../hub/hooks";
 import { type Refusal, change, request } from "../../hub/request";
 import { may } from "../../hub/session";
-import { type Query, decode, go, goOn, here, useRoute, withQuery } from "../../route";
+import { type Query, decode, goOn, here, useRoute } from "../../route";
 import { count, duration, number, words } from "../../text/format";
 import type { Field, Question } from "../../ui";
-import { Action, Card, Facts, Input, Loaded, Name, Notice, Pager, Table, Time, View } from "../../ui";
+import { Action, Card, Facts, Loaded, Name, Notice, Table, Time, View } from "../../ui";
 import { alarming, listOf, numberOf } from "../../ui";
 import { ORDER_FIELDS, expiryField, jobLink, jsonText, stateOf, withPayload } from "./commands";
 import { nameIn } from "./forms";
-import { type Product, namesOf, pathOf } from "./model";
+import { JobDevices, STATES } from "./job_devices";
+import { type Product, pathOf } from "./model";
 import { type Tags, TAGS, conditionsIn, tagValuesIn, tagsOf } from "./tags";
-
-const STATES = ["queued", "pending", "silent", "succeeded", "failed", "timed_out", "expired", "cancelled"] as const;
 
 type Search = Query;
 
@@ -189,44 +188,6 @@ function progressOf({ devices: { all, queued, pending, silent } }: Job) {
       {number(ended)} of {number(all)} ended
       <meter aria-label="Progress" value={ended} max={all} />
     </div>
-  );
-}
-
-const FILTERS: Record<string, Query> = { any: {}, offline: { state: "waiting", offline: "true" } };
-
-function JobDevices({ path }: { path: string }) {
-  const { state = "failed", after } = useRoute().query;
-  const list = useWatch<{ devices: { device: string; state: string; result?: unknown; online?: boolean }[] }>(
-    withQuery(`${path}/devices`, { ...(FILTERS[state] ?? { state }), presence: "true", after }),
-  );
-  return (
-    <Card title="Devices">
-      <form class="inline">
-        <Input
-          name=""
-          label="In the state"
-          options={["any", "offline", ...STATES].map((one) => [one, words(one)])}
-          value={state}
-          onInput={(chosen) => go(here({ state: chosen, after: "" }))}
-        />
-      </form>
-      <Loaded from={list}>
-        {({ devices, next }) => (
-          <Table
-            rows={devices}
-            id={(one) => one.device}
-            empty={next || after ? "There is none on this page." : "No device is in this state."}
-            columns={[
-              ["Device", ({ device }) => <Name of={device} to={`#/devices/${pathOf(namesOf(device))}`} />, "wide"],
-              ["State", stateOf],
-              ["Connection", (one) => (one.online ? "online" : "offline")],
-              ["Result", (one) => jsonText(one.result), "wide"],
-            ]}
-          />
-        )}
-      </Loaded>
-      <Pager next={list.data?.next} />
-    </Card>
   );
 }
 
