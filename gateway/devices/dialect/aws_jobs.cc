@@ -207,8 +207,8 @@ std::string output_of(const Asked& asked) {
     const RequestReader reader(execution_topic_in(asked.address).value_or(""), asked.payload);
     std::string body(asked.mark);
     shadow::Request request = reader.request(asked.address.device);
-    if (asked.waits) {
-        request.action = shadow::Malformed{{}, 404, "the topics of AWS's jobs exist only in MQTT"};
+    if (asked.waits || !asked.is_upgraded) {
+        request.action = shadow::Malformed{{}, 404, "AWS's jobs need MQTT, and a finished upgrade"};
     }
     encode(request, body);
     std::string output;

@@ -8,8 +8,8 @@
 #include "core/shadow/model.h"
 #include "core/shadow/reading.h"
 #include "core/shadow/tree.h"
-#include "gateway/devices/dialect/tencent_ota.h"
 #include "gateway/devices/dialect/aws_jobs.h"
+#include "gateway/devices/dialect/tencent_ota.h"
 
 namespace causeway::dialect {
 namespace {
@@ -101,7 +101,7 @@ std::string firmware_report(const Asked& asked, const shadow::Features& features
         shadow::Malformed{rejected, 400,
                           "type must be report_version or report_progress, with a "
                           "version, and in at most 2 KiB"};
-    if (!asked.takes_firmware_reports) {
+    if (!asked.is_upgraded) {
         action = shadow::Malformed{rejected, 503, "the hub's upgrade is not finished"};
     } else if (!features.shadows) {
         action = shadow::Malformed{rejected, 409, "the product has no shadows for the version"};

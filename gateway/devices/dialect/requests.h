@@ -15,10 +15,10 @@ namespace causeway::dialect {
 struct Asked {
     shadow::Address address;
     std::string_view payload;
-    std::string_view mark{};  // of a traced message
-    bool waits = false;       // the device awaits the answer in the result of its publish
-    bool by_app = false;      // It may set `desired`, and the device must be registered.
-    bool takes_firmware_reports = false;  // The cluster's format level has them.
+    std::string_view mark{};   // of a traced message
+    bool waits = false;        // the device awaits the answer in the result of its publish
+    bool by_app = false;       // It may set `desired`, and the device must be registered.
+    bool is_upgraded = false;  // The cluster's level has firmware reports and executions.
 };
 // An encoded RouteOutput. What cannot be read, or is not the device's to ask, becomes a request
 // that is rejected. Precondition: is_request().

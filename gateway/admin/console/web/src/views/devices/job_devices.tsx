@@ -6,7 +6,16 @@ import { Card, Input, Loaded, Name, Pager, Table } from "../../ui";
 import { jsonText, stateOf } from "./commands";
 import { namesOf, pathOf } from "./model";
 
-export const STATES = ["queued", "pending", "silent", "succeeded", "failed", "timed_out", "expired", "cancelled"] as const;
+export const STATES = [
+  "queued",
+  "pending",
+  "silent",
+  "succeeded",
+  "failed",
+  "timed_out",
+  "expired",
+  "cancelled",
+] as const;
 
 const FILTERS: Record<string, Query> = { any: {}, offline: { state: "waiting", offline: "true" } };
 
