@@ -101,7 +101,7 @@ void translate_topics_from_dialect(const Context& c, mqtt::Packet& packet, Effec
     if (const auto* publish = std::get_if<mqtt::Publish>(&packet);
         speaker && speaker->features.dialect == shadow::Dialect::kNone && publish != nullptr &&
         publish->topic.starts_with("$aws/things/")) {
-        speaker = speaker_for_things(*c.limits);
+        speaker = speaker_for_things(*c.limits).value_or(*speaker);
     }
     if (!speaker ||
         (speaker->features.dialect == shadow::Dialect::kNone && c.sub_devices() == nullptr)) {

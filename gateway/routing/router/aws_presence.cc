@@ -1,6 +1,8 @@
 #include "gateway/routing/router/aws_presence.h"
 
+#include <array>
 #include <string_view>
+#include <utility>
 
 #include "core/base/concat.h"
 #include "core/message/body.h"
@@ -13,7 +15,19 @@ namespace {
 
 constexpr std::string_view kByClient = "CLIENT_INITIATED_DISCONNECT";
 
-std::string_view aws_disconnect_reason(std::string_view reason) {
+std::string_view aws_disconnect_reason(const Event& event) {
+    constexpr std::array<std::pair<std::string_view, std::string_view>, 5> kByCause{
+        {{"keep_alive", "MQTT_KEEP_ALIVE_TIMEOUT"},
+         {"protocol_error", "CLIENT_ERROR"},
+         {"publish_denied", "CLIENT_ERROR"},
+         {"kicked", "API_INITIATED_DISCONNECT"},
+         {"stopping", "SERVER_INITIATED_DISCONNECT"}}};
+    for (const auto& [cause, theirs] : kByCause) {
+        if (event.has_cause() && event.key == cause) {
+            return theirs;
+        }
+    }
+    const std::string_view reason = event.reason;
     return reason == "normal" || reason == "with_will" ? kByClient
            : reason == "taken_over"                    ? "DUPLICATE_CLIENTID"
            : reason == "gateway_lost"                  ? "SERVER_ERROR"
@@ -36,7 +50,7 @@ void append_aws_presence(const Event& event, std::string& outputs) {
     if (has_connected) {
         append_all(json, R"(,"ipAddress":")", shadow::escaped(event.peer_host), "\"}");
     } else {
-        const std::string_view reason = aws_disconnect_reason(event.reason);
+        const std::string_view reason = aws_disconnect_reason(event);
         append_all(json, R"(,"clientInitiatedDisconnect":)", reason == kByClient ? "true" : "false",
                    R"(,"disconnectReason":")", reason, "\"}");
     }
