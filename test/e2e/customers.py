@@ -172,6 +172,9 @@ def populated(hub, callers):
         assert code != 0
         wait_until("the alarms", lambda: {alarm["id"] for alarm in platform.do("GET", "/v1/alarms")["alarms"]}
                    >= {"dead_letters/acme.dead", "dead_letters/beta.dead"}, 120)
+        for customer in CUSTOMERS:
+            platform.do("POST", "/v1/alarms/silences",
+                        {"alarm": f"dead_letters/{customer}.dead", "for_s": 3600, "reason": "as agreed with beta"})
         wait_until("the jobs have reached all devices", lambda: not any(
             job["devices"]["queued"] for job in platform.do("GET", "/v1/jobs")["jobs"]), 120)
         yield platform

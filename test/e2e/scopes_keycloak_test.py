@@ -16,7 +16,7 @@ from rig.keycloak import Keycloak
 from runner import run_tests
 
 REALM = "maker"
-MENU = ["Overview", "Alarms", "Audit", "Clients", "Devices", "Jobs", "Topics", "Queues", "Streams",
+MENU = ["Overview", "Alarms", "Audit", "Clients", "Devices", "Jobs", "Files", "Topics", "Queues", "Streams",
         "Publish & subscribe"]
 
 
@@ -63,6 +63,7 @@ def look_at_the_console(page):
                         ("clients/bare-acme", "charger/acme-2/down"), ("refusals", "acme-2"), ("denials", "acme-1"),
                         ("devices", "acme-3"), ("devices/charger/acme-1", "acme-c"), ("products", "charger"),
                         ("products/charger", "Logins"), ("jobs", "acme:job"), ("jobs/acme:job", "acme-3"),
+                        ("files", "acme:x"),
                         ("retained", "customers/acme/state"), ("queues", "acme.dead"), ("queues/acme.q", "Ready"),
                         ("queues/acme.q/settings", "acme.dead"), ("streams", "acme.s"), ("streams/acme.s", "acme.g"),
                         ("streams/acme.s/records", "Offset"), ("groups/acme.g", "acme.s"), ("messages", "Subscribe")):

@@ -102,8 +102,6 @@ void given_topics(const RequestPtr& request) {
     sift(request, {{"retained"}, claim_retained, handle_as_cursor});
 }
 
-void own_alarms(const RequestPtr& request) {
-    sift(request, {{"alarms", "cleared"}, claim_alarm, nullptr, "silences"});
-}
+void own_alarms(const RequestPtr& request) { sift(request, {{"alarms", "cleared"}, claim_alarm}); }
 
 }  // namespace causeway::scopes

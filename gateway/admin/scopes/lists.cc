@@ -15,6 +15,9 @@ namespace {
 constexpr std::uint64_t kPageMax = 1'000;
 constexpr std::uint64_t kPageDefault = 100;
 constexpr int kPagesMax = 20;  // of the handler for one answer, once a row is found
+// Of the other members of an answer, only these are passed on, since any may speak of others.
+constexpr std::array kHarmlessMembers = {"client_id",  "missing_nodes", "missing_sets",
+                                         "stale_sets", "replicated",    "note"};
 
 std::string query_without_paging(const std::string& query) {
     std::string rest;
@@ -75,13 +78,14 @@ private:
                     rows.push_back({member, std::move(row), std::move(claim.devices)});
                 }
             }
-            page.erase(member);
             answer_.emplace(member, Json::array());
         }
         next_ = api::text_under(page, "next");
-        page.erase("next");
-        page.erase(list_.withheld);
-        answer_.update(page);
+        for (const char* member : kHarmlessMembers) {
+            if (page.contains(member) && (!page[member].empty() || !answer_.contains(member))) {
+                answer_[member] = page[member];
+            }
+        }
         request_->read_owners(std::move(keys),
                               [self = shared_from_this(),
                                claimed = std::move(rows)](const StoredDevices& stored) mutable {

@@ -21,7 +21,6 @@ struct List {
     Claim (*claim)(const access::Principal& who, Json& row) = nullptr;
     // The `after` for the page behind a row; null: the list has no pages.
     std::string (*cursor)(const Json& row) = nullptr;
-    const char* withheld = "";  // a member of the answer that is the platform's
 };
 
 // The cursor of the lists of clients and of retained messages.

@@ -137,7 +137,7 @@ function Raised({ alarm }: { alarm: Alarm }) {
         <>
           <Badge tone={alarm.severity === "critical" ? "bad" : "warn"}>{alarm.severity}</Badge>
           {alarm.silence && <Badge>silenced</Badge>}
-          {!alarm.silence && may("devices") && <Action label="Silence" ask={() => silence(alarm)} />}
+          {!alarm.silence && may("devices") && may("platform") && <Action label="Silence" ask={() => silence(alarm)} />}
           {place && (
             <a class="button" href={place.link}>
               {place.label}
