@@ -5,7 +5,7 @@ import { count } from "../../text/format";
 import { type Question, Action, listOf } from "../../ui";
 import { type Verb, Bulk } from "./bulk";
 import { eraseAll } from "./erase";
-import { startJob } from "./jobs";
+import { startJob } from "./job_form";
 import type { DevicePage, Listed } from "./model";
 import { countOf, isByCertificate, pagesOf } from "./search";
 import { TAGS, tagsIn, tagsOf } from "./tags";
