@@ -100,7 +100,7 @@ def next_of(client):
 def bodies_in(hub, name, count):
     bodies = []
     wait_until(f"{count} messages in {name}", lambda: bodies.extend(hub.drain_queue(name, 1)) or len(bodies) >= count)
-    return bodies
+    return [json.loads(body) for body in bodies]
 
 
 def why(hub, client_id):
@@ -151,7 +151,9 @@ def test_basic_ingest():
         assert reason_of(thing, "$aws/rules/store/else/8") == 0
         assert reason_of(thing, "$aws/rules/misspelt/plant/7") == 0x90
         assert bodies_in(hub, "store", 2) == [{"topic": "plant/7", "plant": "7"}, {"topic": "else/8", "plant": "8"}]
-        assert hub.get("/v1/queues/other")[1].get("messages", 0) == 0 and reader.messages == []
+        assert hub.post("/v1/publish", {"topic": "plant/plain", "payload": "x"})[0] == 200
+        assert bodies_in(hub, "other", 1) == [{"topic": "plant/plain"}]
+        reader.expect("x")
         thing.publish("$aws/rules/checked/plant/9", '{"t": 0}')
         mended = hub.folder / "mended"
         mended.mkdir()
@@ -212,9 +214,10 @@ def test_an_app_updates_a_shadow_and_a_converted_rule_fires():
             "ruleName": "wanted", "actions": [{"republish": {"topic": "wanted", "qos": 1, "roleArn": "r"}}],
             "sql": "SELECT topic(3) AS thing, current.state.desired.on AS wanted "
                    "FROM '$aws/things/+/shadow/update/documents'"}}))
-        output_of(PROGRAM, "rules", "convert", "--from", "aws", exported, "--out", f"{folder}/rules/wanted.json")
+        converted = pathlib.Path(folder) / "converted.json"
+        converted.write_text(output_of(PROGRAM, "rules", "convert", "--from", "aws", exported))
         with aws_hub() as hub:
-            output_of(PROGRAM, "rules", "apply", f"{folder}/rules", "--api", hub.api)
+            output_of(PROGRAM, "rules", "apply", converted, "--api", hub.api)
             check_apps(hub)
 
 

@@ -56,7 +56,7 @@ void read_limits(JsonFields fields, ProductLimits& out) {
 
 constexpr std::array<std::string_view, 3> kDialects = {"", "aws", "tencent"};
 
-void read_features(JsonFields& fields, bool enrols, shadow::Features& out) {
+void read_features(JsonFields& fields, shadow::Features& out) {
     read_flag(fields, "shadows", out.shadows);
     read_flag(fields, "commands", out.commands);
     std::string dialect;
@@ -64,7 +64,7 @@ void read_features(JsonFields& fields, bool enrols, shadow::Features& out) {
     const auto* known = std::ranges::find(kDialects, dialect);
     if (known == kDialects.end()) {
         fields.refuse("dialect", "must be aws or tencent");
-    } else if (!dialect.empty() && !out.shadows && !out.commands && !(enrols && dialect == "aws")) {
+    } else if (dialect == "tencent" && !out.shadows && !out.commands) {
         fields.refuse("dialect", R"(needs "shadows": true or "commands": true)");
     } else {
         out.dialect = static_cast<shadow::Dialect>(known - kDialects.begin());
@@ -162,7 +162,7 @@ Result<Product> parse_product(std::string_view text) {
     read_flag(fields, "filter_deliveries", product.filter_deliveries);
     read_flag(fields, "standby", product.standby);
     read_certificate_keys(fields, product);
-    read_features(fields, product.enrolment != EnrolmentRules(), product.features);
+    read_features(fields, product.features);
     read_permissions(fields, product.permissions);
     read_limits(fields.inner("limits"), product.limits);
     read_registration(fields.inner("registration"), product.registration);

@@ -71,9 +71,14 @@ std::string fault_of_enrolment(const auth::Product& product, const registry::Dir
         directory.level() < kLevelOfEnrolment) {
         return needs_level(product.register_on_connect ? "register_on_connect" : "enrolment");
     }
-    if (product.features.presence_events != (product.features.dialect == shadow::Dialect::kAws) &&
-        directory.level() < kLevel) {
-        return needs_level("presence_events");
+    if (const shadow::Features& features = product.features; directory.level() < kLevel) {
+        const bool is_aws = features.dialect == shadow::Dialect::kAws;
+        if (features.presence_events != is_aws) {
+            return needs_level("presence_events");
+        }
+        if (is_aws && !features.shadows && !features.commands) {
+            return needs_level("a dialect without shadows or commands");
+        }
     }
     const auto catalogue = directory.catalogue();
     for (const auth::Credential& claim : product.enrolment.claims) {
