@@ -10,8 +10,10 @@ import pathlib
 import queue
 import subprocess
 import sys
+import urllib.parse
 
 import sqs_clients
+import stored_files
 from auth_test import issue, open_hub, put, put_product
 from hub import wait_until
 from local_cluster import ROOT
@@ -189,6 +191,23 @@ def test_stages_and_pauses_hold():
     assert second.pending() == (["staged"], [])
     second.update("staged", "SUCCEEDED")
     await_counts("staged", succeeded=2)
+
+
+def test_the_placeholder_for_a_presigned_url_gives_the_jobs_file():
+    hub, thing, content = shared_hub(), Thing("loads"), stored_files.content_of(300_000)
+    stored_files.put(hub, "fw.bin", content)
+    start("loads", "loads", file="fw.bin",
+          payload={"files": [{"source": "${aws:iot:s3-presigned-url:https://s3.example/bucket/fw.bin}"}]})
+    assert thing.next_job() == "loads"
+    url = urllib.parse.urlsplit(thing.start_next().job_document["files"][0]["source"])
+    assert url.hostname in ("127.0.0.1", "localhost"), url
+
+    def download():
+        return subprocess.run(["curl", "-sSf", "--noproxy", "*", "--cacert", hub.certificates.ca, url.geturl()],
+                              capture_output=True, timeout=PATIENCE_S)
+    assert download().stdout == content
+    thing.update("loads", "SUCCEEDED")
+    wait_until("the URL ends with the execution", lambda: download().returncode == 22, PATIENCE_S, 0.2)
 
 
 def test_the_client_with_requests_and_responses():

@@ -177,5 +177,25 @@ def test_fleet_files_are_uploaded_and_rolled_out(walk, page):
     walk.api("DELETE", "/v1/jobs/gauge-2")
 
 
+def test_fleet_a_job_stays_open_until_it_is_closed(walk, page):
+    walk.api("PUT", "/v1/products/plug", {"auth": ["password"], "commands": True})
+    walk.open("jobs")
+    page.ask("New job")
+    page.submit("Continue", {"Name": "greet", "Product": "plug", "Command": "hello",
+                             "Devices that match later": "Take them too, until the job is closed"})
+    page.see("for 0 devices?")
+    page.answer("Start")
+    add_device(walk, "plug/late")
+    page.see("0 of 1 ended")
+    page.click("1 device")
+    walk.shows("td a", ["plug/late"])
+    page.inspect("job-open", "Offline and waited for", "For devices that match later")
+    page.act("Close job")
+    assert walk.api("GET", "/v1/jobs/greet")["stay_open"] is False
+    page.act("Cancel job")
+    page.act("Delete")
+
+
 TESTS = [test_fleet_a_device_has_shadows_and_commands, test_fleet_jobs_are_started_and_steered,
+         test_fleet_a_job_stays_open_until_it_is_closed,
          test_fleet_files_are_uploaded_and_rolled_out]

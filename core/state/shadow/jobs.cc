@@ -20,6 +20,7 @@ constexpr SetMs kChoosingMs = 3'600'000;
 constexpr SetMs kBusyPauseMs = 250;
 constexpr SetMs kFullPauseMs = 5'000;
 constexpr std::string_view kPaused = "it was paused";
+constexpr std::string_view kNoRoomForNewcomers = "its set has no room for further devices";
 constexpr std::uint64_t kBurstUs = 250'000;  // how much lost time a job may make up for
 
 std::string_view name_of_job(std::string_view subject) {
@@ -198,7 +199,9 @@ shadow::Answer FleetJobs::apply(const shadow::Request& request, const shadow::En
         announce_again_if_stage_has_room(row, context_.now());
     }
     if (runs) {
-        row.reason = answer.status == 200 ? row.reason : "its set has no room for further devices";
+        if (answer.status != 200 || row.reason == kNoRoomForNewcomers) {
+            row.reason = answer.status == 200 ? "" : kNoRoomForNewcomers;
+        }
         row.due_at = context_.now();
     }
     return answer;
