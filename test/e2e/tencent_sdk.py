@@ -46,7 +46,13 @@ def _fresh_modules():
 def _point_at_loopback(modules, port, registration_port, ca):
     client = modules["paho.mqtt.client"].Client
     connect = client.connect_async
-    client.connect_async = lambda self, **given: connect(self, **given | {"host": LOOPBACK, "port": port})
+
+    def connect_to_loopback(self, **given):
+        # The SDK lets its caller and its own thread use one TLS socket at once, which now and then garbles a record.
+        # With this callback, Paho leaves all writing to that thread.
+        self.on_socket_register_write = lambda *_: None
+        connect(self, **given | {"host": LOOPBACK, "port": port})
+    client.connect_async = connect_to_loopback
     client._get_proxy = lambda self: None
 
     def urlopen(request, timeout, context=None):

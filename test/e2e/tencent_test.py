@@ -159,7 +159,7 @@ def test_a_call_and_the_time():
         sdk.otaReportVersion(*device.names, "1")
         assert device.heard()[1]["type"] == "report_version_rsp"
         sdk.rrpcReply(*device.names, {"pong": 1}, 1)
-        assert hub.read(f"{path}/{first}?wait_s=30")["result"] == {"pong": 1}
+        assert hub.read(f"{path}/{first}?wait_s=30").get("result") == {"pong": 1}, hub.site.admin(f"client why {P}called")
         sdk.unsubscribe(f"$ota/update/{device.key}")
         hub.post(path, {"name": "ping", "payload": {"n": 2}})
         assert device.heard()[1] == {"n": 2}
@@ -331,7 +331,7 @@ def test_registration():
     with device:
         wait_until("its first connection", lambda: "new" not in hub.site.admin(f"device list {P} --never-seen"))
     wait_until("a refusal", lambda: register("new")[1] == (-1, "the device has its credentials"), PATIENCE_S)
-    assert lost[1] not in hub.site.admin("audit")
+    assert lost[1] not in hub.site.admin("audit list --json")
 
 
 def test_registration_as_the_c_sdks_sign_it_without_tls_or_a_clock():
