@@ -1,10 +1,10 @@
 """All that a hub is given to store. A part's `fill` returns what its checks are later given as expected."""
 from typing import Callable, Sequence
 
-from released import (access, ages, completed, covers, device_time, exchanges, files, history, identities, insight,
-                      last_seen, load, lowered, open_jobs, operations, owners, pages, parking, queue_service, queues,
-                      registry, retained, rule_state, rules, runs, sessions, shadows, sinks, splits, spreading, streams,
-                      sub_devices, users)
+from released import (access, ages, completed, covers, device_time, exchanges, files, firmware_reports, history,
+                      identities, insight, last_seen, load, lowered, open_jobs, operations, owners, pages, parking,
+                      queue_service, queues, registry, retained, rule_state, rules, runs, sessions, shadows, sinks,
+                      splits, spreading, streams, sub_devices, users)
 from released.deployment import Deployment
 from released.mqtt import DAY_S
 from released.report import Json, Report
@@ -18,6 +18,7 @@ FILLS = {"spreading": (21, spreading.fill), "rules": (0, rules.fill), "users": (
          "history": (22, history.fill),
          "lowered": (21, lowered.fill), "identities": (22, identities.fill), "ages": (22, ages.fill),
          "sub_devices": (22, sub_devices.fill), "open_jobs": (22, open_jobs.fill),
+         "firmware_reports": (22, firmware_reports.fill),
          "registry": (0, registry.fill), "sessions": (0, sessions.fill), "shared": (0, sessions.fill_shared),
          "exchanges": (0, exchanges.fill), "retained": (0, retained.fill), "queues": (0, queues.fill),
          "queue_service": (5, queue_service.fill), "insight": (5, insight.fill), "rule_state": (5, rule_state.fill),
@@ -32,7 +33,7 @@ CHECKS: dict[str, Check] = {
     "load": load.check, "queue_service": queue_service.check, "insight": insight.check,
     "rule_state": rule_state.check, "device_time": device_time.check, "runs": runs.check,
     "last_seen": last_seen.check, "lowered": lowered.check, "identities": identities.check, "ages": ages.check,
-    "sub_devices": sub_devices.check, "open_jobs": open_jobs.check,
+    "sub_devices": sub_devices.check, "open_jobs": open_jobs.check, "firmware_reports": firmware_reports.check,
     "files": files.check,
     "operations": operations.check,
     "history": history.check,

@@ -264,8 +264,7 @@ def test_an_update_across_reboots_that_never_says_done():
         device.subscribe(topic)
     call = hub.post(f"/v1/devices/{P}/rebooted/commands", {"name": "ping", "payload": 1})[1]["id"]
     assert next_of(device) == (f"$rrpc/rxd/{P}/rebooted/{call}", 1)
-    device.publish(f"$ota/report/{P}/rebooted", '{"type": "report_version", "report": {"version": "2.0"}}')
-    assert next_of(device)[1]["type"] == "report_version_rsp"
+    report_version(device, f"{P}/rebooted", "2.0")
     wait_until("the job's end", lambda: hub.read("/v1/jobs/rebooted")["devices"]["succeeded"] == 1)
     assert hub.shadow("rebooted")["state"] == {"reported": {"firmware": "2.0"}}
 
@@ -292,6 +291,37 @@ def test_a_damaged_file_of_another_server_fails():
         assert download(device) == (FIRMWARE[::-1], False)
         assert hub.await_command("damaged", "failed")["result"] == {"code": "-4", "reason": "the MD5 does not match"}
     server.shutdown()
+
+
+def report_version(client, key, version):
+    client.publish(f"$ota/report/{key}", json.dumps({"type": "report_version", "report": {"version": version}}))
+    assert next_of(client) == (f"$ota/update/{key}", {
+        "type": "report_version_rsp", "result_code": 0, "result_msg": "success", "version": version})
+
+
+def test_an_open_job_finds_a_sub_device_by_its_report_and_can_be_paused():
+    hub = fleet()
+    key, own = f"{P}/{hub.add('meter')}", f"{P}/{hub.add('concentrator')}"
+    hub.site.admin(f"device bind {key} --gateway {own}")
+    (hub.site.folder / "fw.bin").write_bytes(FIRMWARE)
+    hub.site.admin(f"""job start meters --product {P} --reported firmware=0.9 --stay-open --file fw.bin """
+                   """--firmware '{"version": "2.0"}'""")
+    gateway = hub.bare("concentrator")
+    gateway.publish(f"$gateway/operation/{own}", json.dumps(
+        {"type": "online", "payload": {"devices": [{"product_id": P, "device_name": "meter"}]}}))
+    assert next_of(gateway)[1]["payload"]["devices"][0]["result"] == 0
+    assert gateway.subscribe(f"$ota/update/{key}") == [1]
+    report_version(gateway, key, "0.9")
+    topic, update = next_of(gateway)
+    assert (topic, update["type"], update["version"]) == (f"$ota/update/{key}", "update_firmware", "2.0")
+    hub.site.admin("job pause meters")
+    for _ in range(2):  # A request would come between the two answers.
+        report_version(gateway, key, "0.9")
+    hub.site.admin("job resume meters")
+    assert next_of(gateway) == (topic, update)
+    report_version(gateway, key, "2.0")
+    hub.await_command("meter", "succeeded")
+    hub.site.admin("job cancel meters")
 
 
 def test_reports_that_concern_no_command():
@@ -382,7 +412,7 @@ def handshake(port, suites, name=None):
     context.set_psk_client_callback(lambda _: (P + name, base64.b64decode(SECRET)) if name else (None, b""))
     try:
         with context.wrap_socket(socket.create_connection(("127.0.0.1", port), PATIENCE_S)) as line:
-            line.sendall(connect_packet(P + (name or ""), f"{P}{name};21010406;abcde;2147483647", None, 4))
+            line.sendall(connect_packet(P + (name or "keyless"), f"{P}{name or 'keyless'};21010406;abcde;2147483647", None, 4))
             return line.cipher()[0], line.recv(4)[3]
     except ssl.SSLError as refusal:
         return refusal.reason

@@ -181,6 +181,7 @@ void add_level_22(std::vector<Sample>& all) {
     add_request("shadows/execution",
                 shadow::Execution{shadow::Execution::Verb::kUpdate, "j/update", State::kFailed,
                                   true, false, true, "{}", 2, 300, "code", "why"});
+    add_request("shadows/firmware_report", shadow::FirmwareReport{"2.1", State::kRunning, "{}"});
     all.push_back(record_sample("shadows/row_job.open", job));
     all.push_back(record_sample("shadows/row_command.execution", command));
     add_text("job.open", job_json("job", job, {}), all);

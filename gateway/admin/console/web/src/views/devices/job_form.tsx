@@ -39,6 +39,7 @@ const FILE_FIELD: Field = {
 const FIRMWARE_FIELDS: Field[] = [
   { name: "url", label: "Address of the file", example: "https://…", hint: ELSEWHERE, trim: true },
   { name: "sha256", label: "SHA-256", example: "64 hexadecimal digits", hint: ELSEWHERE, trim: true },
+  { name: "md5", label: "MD5, for Tencent's devices", example: "32 hexadecimal digits", hint: ELSEWHERE, trim: true },
   { name: "signature", label: "Signature", example: "as the devices check it", trim: true },
   { name: "version", label: "Version", example: "2.1", trim: true },
   { name: "size", label: "Size in bytes", type: "number", hint: ELSEWHERE },
@@ -149,7 +150,7 @@ export async function startJob(isFirmware: boolean, search?: Query): Promise<Que
       ...NUMBER_FIELDS,
     ],
     async run(values) {
-      const { product = "", command, payload, tags, stages, url, version, sha256, size, signature } = values;
+      const { product = "", command, payload, tags, stages, url, version, sha256, md5, size, signature } = values;
       const chosen = searchFor(search ?? { reported: conditionsIn(values.reported) });
       const plan = {
         product,
@@ -158,7 +159,7 @@ export async function startJob(isFirmware: boolean, search?: Query): Promise<Que
         search: chosen,
         stay_open: values.later === "take",
         stages: listOf(stages).map(Number),
-        ...(isFirmware ? { firmware: { url, version, sha256, size: numberOf(size), signature } } : { command }),
+        ...(isFirmware ? { firmware: { url, version, sha256, md5, size: numberOf(size), signature } } : { command }),
         ...Object.fromEntries(NUMBER_FIELDS.map((field) => [field.name, numberOf(values[field.name])])),
       };
       return askToStart(nameIn(values), plan, upload, payload);
