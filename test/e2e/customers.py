@@ -270,7 +270,7 @@ def walk(acme, platform):
             assert status < 500 and (status != 401 or route in OPEN_TO_ALL), (theirs, status, answer)
             if "a caller with a scope may not" not in str(answer):
                 declared.add(route)
-            if route == "GET /v1/audit/search":  # It has the walk's own requests.
+            if route == "GET /v1/audit/search" and status == 200:  # It has the walk's own requests.
                 assert all("acme" in record["scope"] for record in answer["records"]), answer
             elif theirs == nobodys:
                 assert "beta" not in json.dumps(answer), (theirs, answer)

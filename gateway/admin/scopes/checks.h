@@ -26,6 +26,7 @@ void free_tags(const RequestPtr& request);
 // session is named by the key of its device.
 void own_client(const RequestPtr& request);
 void own_client_shown(const RequestPtr& request);
+void own_client_explained(const RequestPtr& request);
 void own_client_history(const RequestPtr& request);
 void own_clients(const RequestPtr& request);
 void own_refusals(const RequestPtr& request);

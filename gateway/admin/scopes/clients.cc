@@ -1,4 +1,7 @@
 // The checks of routes for clients and their events.
+#include <algorithm>
+#include <array>
+#include <iterator>
 #include <utility>
 
 #include "core/base/concat.h"
@@ -87,7 +90,84 @@ void show_without_publishers(const RequestPtr& request) {
     });
 }
 
+// Whether the sentence of `why` may have one of the names in the event, which it may have cut.
+bool mentions(const Json& why, const Json& event) {
+    constexpr std::size_t kComparedBytes = 24;
+    const std::string sentence = api::text_under(why, "why");
+    const std::array names{api::text_under(event, "name"), api::text_under(event, "client_id"),
+                           login_of(event)};
+    return why.value("denial", Json()) == event ||
+           std::ranges::any_of(names, [&](const std::string& name) {
+               return !name.empty() && name != api::text_under(why, "client_id") &&
+                      sentence.contains(name.substr(0, kComparedBytes));
+           });
+}
+
+// Effect: `why` tells only of the newest of the caller's own events. `last` is that, or null.
+void explain_plainly(const Json& last, Json& why) {
+    std::string state = "has not connected lately";
+    why["cause"] = "unknown";
+    if (why.value("connected", false)) {
+        state = "is connected";
+        why["cause"] = "connected";
+    } else if (last.contains("remedy")) {
+        state = concat("was last ", api::text_under(last, "kind"), " because ",
+                       api::text_under(last, "reason"), "; ", api::text_under(last, "remedy"));
+        why["cause"] = api::text_under(last, "cause");
+    }
+    why["why"] = concat(api::text_under(why, "client_id"), " ", state, ".");
+    why.erase("denial");
+}
+
+// A device of somebody else gets into a client's history by trying its client id.
+void explain_by_own_events(const RequestPtr& request, Json why, Json events) {
+    std::vector<std::string> keys;
+    for (Json event : events) {
+        std::ranges::move(claim_event(request->call.who, event).devices, std::back_inserter(keys));
+    }
+    request->read_owners(std::move(keys), [request, told = std::move(why), all = std::move(events)](
+                                              const StoredDevices& stored) mutable {
+        const auto is_held = [&](const std::string& key) { return request->holds(key, stored); };
+        Json last;
+        bool names_others = false;
+        for (const Json& event : all) {
+            Json shown = event;
+            const Claim claim = claim_event(request->call.who, shown);
+            const bool is_own = claim.own && std::ranges::all_of(claim.devices, is_held);
+            names_others = names_others || ((!is_own || shown != event) && mentions(told, event));
+            if (is_own && last.is_null() && api::text_under(event, "kind") != "denied") {
+                last = std::move(shown);
+            }
+        }
+        if (names_others) {
+            explain_plainly(last, told);
+        }
+        request->respond(api::ok(told));
+    });
+}
+
+// The history is read second, so that it has every event that the sentence was made of.
+void explain(const RequestPtr& request) {
+    request->ask_handler([request](io::HttpResponse answer) {
+        if (answer.status != 200) {
+            request->respond(std::move(answer));
+            return;
+        }
+        const std::string path = concat("/v1/clients/", request->call.names.front(), "/history");
+        request->look_up(path, [request, why = std::move(answer.body)](io::HttpResponse history) {
+            if (history.status == 200) {
+                explain_by_own_events(request, api::parse_json(why),
+                                      api::parse_json(history.body).at("events"));
+            } else {
+                request->respond(std::move(history));
+            }
+        });
+    });
+}
+
 }  // namespace
+
+void own_client_explained(const RequestPtr& request) { with_own_client(request, explain); }
 
 void own_client(const RequestPtr& request) {
     with_own_client(request, [](const RequestPtr& checked) { checked->pass(); });

@@ -70,7 +70,7 @@ constexpr auto kDeclarations = std::to_array<Declaration>({
     {"GET /v1/clients", As::kRole, own_clients},
     {"GET /v1/clients/{id}", As::kRole, own_client_shown},
     {"GET /v1/clients/{id}/history", As::kRole, own_client_history},
-    {"GET /v1/clients/{id}/why", As::kRole, own_client},
+    {"GET /v1/clients/{id}/why", As::kRole, own_client_explained},
     {"POST /v1/clients/{id}/kick", As::kRole, own_client},
     {"DELETE /v1/clients/{id}/session", As::kRole, own_client},
     {"DELETE /v1/clients/{id}/inbox", As::kRole, own_client},

@@ -137,10 +137,11 @@ bool SqsCall::lacks(std::uint8_t right, std::string_view name, const queues::Doc
     if (may(right, name, document)) {
         return false;
     }
-    forbid(
-        who.id +
-        (right == 0 ? " has no right" : " lacks the right to " + std::string(right_name(right))) +
-        " at the queue " + std::string(name) + ": ask its owner or an operator");
+    // `right` depends on whether the queue exists, which a caller with a scope must not learn.
+    const bool has_none = right == 0 || (!who.scope.empty() && !access::names(who.queues, name));
+    forbid(who.id +
+           (has_none ? " has no right" : " lacks the right to " + std::string(right_name(right))) +
+           " at the queue " + std::string(name) + ": ask its owner or an operator");
     return true;
 }
 
