@@ -220,7 +220,7 @@ def test_secrets_stay_and_can_be_replaced():
 
         edit("queues/out.json", "/in?%{secret.queue.out.push.url}", "/elsewhere")
         assert "must be given in full" in run(hub, "apply", git, code=2)
-        write(git, queues={"name": "out", "push": {"url": hook.url + "/in?k=1"}})
+        write(git, queues={"name": "out", "push": {"url": hook.url + "/in?%{secret.queue.out.push.url}"}})
         run(hub, "apply", git)
         assert pushed() == ("/in?k=1", "newer", True)
 
