@@ -233,6 +233,7 @@ def test_a_line_that_goes_brings_the_default_back():
                     streams={"name": "jobs", "partitions": 2})
         said = run(hub, "diff", git, code=1)
         assert "retention_s: 600 -> 0" in said and "hush" not in said, said
+        assert 'permissions[0].effect: "allow" -> none' in said, said
         assert "5 changed" in run(hub, "apply", git)
         product = hub.read("/v1/products/pump")
         assert not {"permissions", "limits", "bind_client_ids", "devices_set_desired"} & set(product), product

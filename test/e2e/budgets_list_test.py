@@ -119,6 +119,7 @@ HARMLESS = {
         "long names that | a device's record | the tags of a device | a version of rules | the versions of rules | "
         "the configuration file | a row or line | devices in one import | import requests | devices that an import | "
         "clear passwords | quotas; the name | the pause of the sets | backups in progress | the pause of apply | "
+        "folders of causeway apply | silenced alarms | series of a metric that names queues | "
         "a table that is being | the silence of a set | the wait of a returning | running traces | a trace | "
         "traces that have ended | requests for stories | reads of backups | certificates in a backup | "
         "a file of certificates | what a node keeps on its disk | an arriving snapshot | "

@@ -27,8 +27,22 @@ std::string shown_value(const std::string& path, const Json& value) {
     return value.is_null() ? "none" : first_words(api::compact_json(value), kBytesMax);
 }
 
+bool has_objects(const Json& list) {
+    return list.is_array() && std::ranges::any_of(list, &Json::is_object);
+}
+
 void add_differences(const std::string& path, const Json& before, const Json& after, Lines& out) {
     if (before == after) {
+        return;
+    }
+    // A list of permissions is too long for one line, which would hide what changes in it.
+    if (has_objects(before) || has_objects(after)) {
+        const auto item = [](const Json& list, std::size_t i) {
+            return list.is_array() && i < list.size() ? list[i] : Json();
+        };
+        for (std::size_t i = 0; i < std::max(before.size(), after.size()); ++i) {
+            add_differences(concat(path, "[", i, "]"), item(before, i), item(after, i), out);
+        }
         return;
     }
     if (!before.is_object() && !after.is_object()) {
