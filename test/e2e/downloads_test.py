@@ -37,7 +37,7 @@ def fleet(http_listener=False, limits=(), downloads=(), **product):
               "downloads": dict(downloads)}
     hub = Hub(PROGRAM, config=config).with_tls(anonymous=False, auth=["hmac"])
     if http_listener:
-        hub.config["listeners"].append(hub.config["listeners"][1] | {"protocol": "http"})
+        hub.config["listeners"].append(hub.config["listeners"][1] | {"protocol": "http", "auth": ["password"]})
     with hub.with_lasting_ports():
         put_product(hub, commands=True, **product)
         for name in ("d1", "d2", "d3"):
@@ -327,11 +327,12 @@ def test_the_file_streams_of_aws():
 
 def test_a_device_of_http_downloads_and_answers_on_one_connection():
     with fleet(http_listener=True) as hub:
+        put_device(hub, "d1", password="correct-horse", tags={"update": "yes"})
         start_job(hub)
         command = Device(hub).command()
         url = command["payload"]["url"]
         assert urllib.parse.urlsplit(url).port != hub.tls, "a listener for HTTP is preferred"
-        login = "Authorization: Basic " + base64.b64encode(":".join(auth.signed("thermo/d1", SECRET)).encode()).decode()
+        login = "Authorization: Basic " + base64.b64encode(b"thermo/d1:correct-horse").decode()
         running = get_of(f"/topics/thermo/d1/$commands/{command['id']}/running", login, "Content-Length: 0")
         running = running.replace(b"GET", b"POST", 1)
         with open_tls(hub, url) as wire, wire.makefile("rb") as reader:
