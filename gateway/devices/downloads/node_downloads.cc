@@ -24,32 +24,34 @@ void NodeDownloads::count_refusal(int status) {
 
 std::string NodeDownloads::metrics() const {
     std::string text;
-    std::string name;
-    const auto begin = [&](std::string_view last_words, std::string_view help) {
-        name = concat("causeway_download_", last_words);
+    std::string_view name;
+    const auto begin = [&](std::string_view metric, std::string_view help) {
+        name = metric;
         append_all(text, "# HELP ", name, " ", help, "\n# TYPE ", name,
                    name.ends_with("_total") ? " counter\n" : " gauge\n");
     };
     const auto add = [&](std::uint64_t value, std::string_view labels = {}) {
         append_all(text, name, labels, " ", value, "\n");
     };
-    begin("requests_total", "Requests of devices for a file or a part of one");
+    begin("causeway_download_requests_total", "Requests of devices for a file or a part of one");
     add(http.requests, R"({protocol="http"})");
     add(mqtt.requests, R"({protocol="mqtt"})");
-    begin("sent_bytes_total", "Bytes of files that were sent to devices");
+    begin("causeway_download_sent_bytes_total", "Bytes of files that were sent to devices");
     add(http.bytes, R"({protocol="http"})");
     add(mqtt.bytes, R"({protocol="mqtt"})");
-    begin("refused_total", "Requests for a file that were refused or broken off");
+    begin("causeway_download_refused_total", "Requests for a file that were refused or broken off");
     for (std::size_t i = 0; i < refusals.size(); ++i) {
         add(refusals.at(i), concat("{status=\"", kRefusalStatuses.at(i), "\"}"));
     }
-    begin("stalled_total", "HTTP connections that were closed because they took no more of a file");
+    begin("causeway_download_stalled_total",
+          "HTTP connections that were closed because they took no more of a file");
     add(stalled);
-    begin("connections", "Connections that get a file by HTTP now");
+    begin("causeway_download_connections", "Connections that get a file by HTTP now");
     add(connections);
-    begin("block_reads_total", "Blocks of files that were not in the cache, and read from a set");
+    begin("causeway_download_block_reads_total",
+          "Blocks of files that were not in the cache, and read from a set");
     add(block_reads);
-    begin("cache_bytes", "Bytes of files in the cache");
+    begin("causeway_download_cache_bytes", "Bytes of files in the cache");
     add(cache.bytes());
     return text;
 }
