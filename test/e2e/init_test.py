@@ -223,6 +223,17 @@ def type_the_printed_commands(options, **how):
         site.stop()
 
 
+def test_a_new_hub_rolls_out_a_file():
+    with Site() as site:
+        site.init().start()
+        site.sh("head -c 300000 /dev/urandom > fw.bin")
+        site.admin("job start fw --product devices --file fw.bin")
+        request = site.sh(f"mosquitto_sub -h 127.0.0.1 -p {site.ports['tls']} --cafile hub/certs/ca.crt -u dev1 "
+                          f"-P {site.passwords['dev1']} -q 1 -t 'devices/dev1/$commands/+/request' -C 1")
+        url = json.loads(request)["payload"]["url"]
+        site.sh(f"curl -sS --fail --noproxy '*' --cacert hub/certs/ca.crt '{url}' | cmp - fw.bin")
+
+
 def test_the_printed_commands_work():
     type_the_printed_commands("")
 

@@ -73,7 +73,7 @@ constexpr const char* kInitCluster = R"(
     "certificate": "certs/node.crt", "private_key": "certs/node.key"
   },)";
 
-constexpr const char* kInitProduct = R"("auth": [<auth>],<enrolment>
+constexpr const char* kInitProduct = R"("auth": [<auth>], "commands": true,<enrolment>
       "description": "Each device has its own topics, up to the hub and down from it.",
       "permissions": [
         { "effect": "allow", "action": "publish", "topics": ["<product>/${device}/up/#"] },
