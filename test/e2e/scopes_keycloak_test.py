@@ -61,8 +61,8 @@ def look_at_the_console(page):
     assert [label.removesuffix("1").strip() for label in page.texts("nav a")] == MENU, page.texts("nav a")
     for link, words in (("alarms", "acme.dead"), ("audit", "acme:job"), ("clients", "bare-acme"),
                         ("clients/bare-acme", "charger/acme-2/down"), ("refusals", "acme-2"), ("denials", "acme-1"),
-                        ("devices", "acme-3"), ("devices/charger/acme-1", "acme-c"), ("products", "charger"),
-                        ("products/charger", "Logins"), ("jobs", "acme:job"), ("jobs/acme:job", "acme-3"),
+                        ("devices", "acme-3"), ("devices/charger/acme-1", "ring"), ("products", "charger"),
+                        ("products/charger", "Logins"), ("jobs", "acme:job"), ("jobs/acme:job?state=pending", "acme-3"),
                         ("files", "acme:x"),
                         ("retained", "customers/acme/state"), ("queues", "acme.dead"), ("queues/acme.q", "Ready"),
                         ("queues/acme.q/settings", "acme.dead"), ("streams", "acme.s"), ("streams/acme.s", "acme.g"),
@@ -70,8 +70,10 @@ def look_at_the_console(page):
         page.do("open", f"{HUB.api}/#/{link}")
         page.see(words)
         wait_until("all has loaded", lambda: not page.texts("[aria-busy=true]"), 120)
-        assert page.texts("[role=alert]") == [] and "beta" not in page.texts("body")[0], link
-    page.do("open", f"{HUB.api}/#/products/charger")
+        # A command to a device of acme names its job, as it does to the device itself.
+        shown = page.texts("body")[0].replace("beta-and-all", "")
+        assert page.texts("[role=alert]") == [] and "beta" not in shown, (link, shown)
+    page.do("open", f"{HUB.api}/#/devices?product=charger")
     page.ask("New device")
     page.submit("Create", {"Name": "acme:by-hand"})
     wait_until("the device", lambda: PLATFORM.ask("GET", "/v1/devices/charger/acme:by-hand")[0] == 200, 120)

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/concat.h"
+#include "core/base/one_line.h"
 #include "gateway/access/auth/authenticate.h"
 #include "gateway/access/auth/naming.h"
 #include "gateway/admin/scopes/checks.h"
@@ -99,7 +100,8 @@ bool mentions(const Json& why, const Json& event) {
     return why.value("denial", Json()) == event ||
            std::ranges::any_of(names, [&](const std::string& name) {
                return !name.empty() && name != api::text_under(why, "client_id") &&
-                      sentence.contains(name.substr(0, kComparedBytes));
+                      sentence.contains(
+                          first_words(name, 2 * kComparedBytes).substr(0, kComparedBytes));
            });
 }
 

@@ -177,7 +177,9 @@ export function Entry({ area, names }: { area: "devices" | "products"; names: st
                   ask={() => toggle(path, title, known)}
                 />
                 <Action label="Delete" look="danger" ask={() => remove(path, title, `#/${area}`, known, product)} />
-                {"key" in known && <Action label="Erase" look="danger" ask={() => eraseOne(path, title)} />}
+                {"key" in known && may("platform") && (
+                  <Action label="Erase" look="danger" ask={() => eraseOne(path, title)} />
+                )}
               </>
             )}
             {"key" in known && may("bans") && !bans.some(({ kind }) => kind === "device") && (

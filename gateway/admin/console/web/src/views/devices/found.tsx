@@ -119,7 +119,7 @@ export function WithAllFound({ search }: { search: Query }) {
           {button("enable", "Enable")}
           {button("disable", "Disable", "danger")}
           {button("delete", "Delete", "danger")}
-          <Action label="Erase all" look="danger" ask={() => eraseAll(search)} />
+          {may("platform") && <Action label="Erase all" look="danger" ask={() => eraseAll(search)} />}
         </>
       )}
     </div>

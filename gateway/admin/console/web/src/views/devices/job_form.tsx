@@ -1,5 +1,6 @@
 // The form that starts a job for a fleet, and uploads its file (docs/devices/commands.md).
 import { type Refusal, change, request } from "../../hub/request";
+import { ownScope } from "../../hub/session";
 import { type Query, goOn } from "../../route";
 import { count, words } from "../../text/format";
 import { type Field, type Question, Facts, listOf, numberOf } from "../../ui";
@@ -136,7 +137,7 @@ export async function startJob(isFirmware: boolean, search?: Query): Promise<Que
     parts: upload.chooser("File to upload"),
     fields: [
       FILE_FIELD,
-      { name: "name", label: "Name", required: true },
+      { name: "name", label: "Name", required: true, value: ownScope()?.name_prefix },
       { name: "product", label: "Product", options },
       ...(search ? [] : [{ ...TAGS, label: "Only with these tags", hint }, REPORTED]),
       STAY_OPEN,

@@ -1,6 +1,7 @@
 // Uploading a file of this computer to the hub, one part at a time (docs/devices/files.md).
 import { useEffect } from "preact/hooks";
 import { Refusal, change, refresh, request } from "../../hub/request";
+import { ownScope } from "../../hub/session";
 import { Store, useStore } from "../../store";
 import { bytes } from "../../text/format";
 import { Sha256 } from "../../text/sha256";
@@ -64,9 +65,9 @@ export class Upload {
     );
   }
 
-  /** The chosen file's name, with _ for each character that the hub does not allow. */
+  /** The chosen file's name, with _ for each character that the hub does not allow, behind a scope's prefix. */
   get name() {
-    return this.chosen?.name.replace(/[^\w.:-]/g, "_");
+    return this.chosen && (ownScope()?.name_prefix ?? "") + this.chosen.name.replace(/[^\w.:-]/g, "_");
   }
 
   private show(step: string, done: number) {
