@@ -333,7 +333,7 @@ causeway_e2e(client_history operating 15 3)
 causeway_e2e(client_denials operating 25 3)
 causeway_e2e(trace_steps operating 40 2)
 causeway_e2e(scopes_first quick 10 2 THREADS SCRIPT scopes test_a_customer_walks_every_route)
-causeway_e2e(scopes operating 60 3)
+causeway_e2e(scopes operating 90 4)
 causeway_e2e(scopes_keycloak clients 150 6 ${downloads}/browser-scopes)
 causeway_e2e(keycloak clients 150 6 ${downloads}/browser-keycloak)
 causeway_e2e(console operating 260 5 ${downloads}/browser --without test_fleet_ --without test_sinks_

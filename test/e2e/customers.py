@@ -19,6 +19,7 @@ NOBODY = "gone"  # a customer of whom nothing exists
 PASSWORD = "a-password-for-all"
 PRODUCT = {"auth": ["password"], "shadows": True, "commands": True, "any_client_id": True, "permissions": [
     {"effect": "allow", "action": "both", "topics": ["${product}/${device}/#"]}]}
+QUICK_ALARMS = {"alarms": {"interval_ms": 100, "raise_after_s": 0}}
 OPEN_TO_ALL = {"GET /healthz", "GET /livez", "GET /readyz", "POST /v1/session", "DELETE /v1/session",
                "GET /v1/session/provider", "POST /v1/session/provider", "PUT /v1/session/provider"}
 
@@ -38,8 +39,7 @@ def token_wish(customer, role="operator", **more):
 
 def make_hub(program, **config):
     listener = {"type": "tcp", "bind": "127.0.0.1:0", "auth": ["password"]}
-    return Hub(program, config={"listeners": [listener], "limits": {"loops": 2},
-                                "alarms": {"interval_ms": 100, "raise_after_s": 0}} | config)
+    return Hub(program, config={"listeners": [listener], "limits": {"loops": 2}} | QUICK_ALARMS | config)
 
 
 class Caller:
@@ -99,7 +99,7 @@ def quoted(name):
 
 def log_in(hub, device, client_id, password=PASSWORD):
     """A connection with a persistent session, and the code of its CONNACK."""
-    wire = Wire(hub.tcp, timeout=120)
+    wire = Wire(hub.tcp, 120, hub.address[0])
     wire.send(connect_packet(client_id, device, password, clean=False, expiry_s=3600))
     return wire, wire.connack()
 

@@ -16,6 +16,7 @@ import kafka_wire
 from customers import CUSTOMERS, PRODUCT, Caller, make_hub, populated, token_wish
 from hub import wait_until
 from issuer_rig import Key, Provider, ask
+from local_cluster import LocalCluster
 from rig import kafka
 from runner import chosen_tests, run_tests
 
@@ -57,6 +58,22 @@ def test_live_views_and_the_other_roles():
                 (("POST", "/v1/jobs/acme:job/pause"), 403, 403), (("GET", "/v1/streams/acme.s/records"), 200, 200),
                 (("DELETE", "/v1/consumer-groups/acme.g"), 403, 200)):
             assert (reader.ask(*request)[0], app.ask(*request)[0]) == (of_reader, of_app), request
+
+
+def test_three_nodes_and_four_sets():
+    cluster = LocalCluster.fresh(PROGRAM, overrides=customers.QUICK_ALARMS)
+    for node in cluster.nodes:
+        config = json.loads((node.folder / "config.json").read_text())
+        config["listeners"][0].update(anonymous=False, auth=["password"])
+        (node.folder / "config.json").write_text(json.dumps(config))
+    with cluster:
+        first, second = cluster.node(1), cluster.node(2)
+        callers = {name: Caller.with_token(first, token_wish(name)) for name in CUSTOMERS}
+        with populated(first, callers) as platform:
+            elsewhere = Caller(second, **callers["acme"].shown)
+            wait_until("the alarm is known", lambda: elsewhere.do("GET", "/v1/alarms")["alarms"], 60)
+            customers.look_at_own(elsewhere, platform)
+            customers.walk(elsewhere, platform)
 
 
 def test_a_customer_moves_no_device_and_widens_no_permission():

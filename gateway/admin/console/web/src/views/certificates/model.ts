@@ -1,5 +1,6 @@
 // What the API says of issuers and certificates (docs/devices/certificates.md).
 import { useWatch } from "../../hub/hooks";
+import { may } from "../../hub/session";
 import type { Field } from "../../ui";
 
 export interface Issuer {
@@ -19,7 +20,7 @@ export interface Issuers {
   move_days?: number;
 }
 
-export const useIssuers = () => useWatch<Issuers>("/v1/issuers");
+export const useIssuers = () => useWatch<Issuers>(may("platform") && "/v1/issuers");
 
 export const hasPassed = (seconds?: number) => !!seconds && seconds * 1000 <= Date.now();
 
