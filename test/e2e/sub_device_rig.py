@@ -57,7 +57,8 @@ def causeway(hub, *words):
 
 
 def is_online(api, key):
-    return api.read(f"/v1/devices/{key}?presence=true")["online"]
+    status, device = api.get(f"/v1/devices/{key}?presence=true")
+    return status != 404 and device["online"]
 
 
 class Gateway(Client):

@@ -68,12 +68,12 @@ def job(count):
 
         def report(node):
             status, shown = node.get("/v1/jobs/update")
-            return shown if status == 200 else {"counts": {}}
+            return shown if status == 200 else {"devices": {}}
 
         def succeeded(node, at_least):
-            until(f"{at_least} have succeeded", lambda: report(node)["counts"].get("succeeded", 0) >= at_least)
+            until(f"{at_least} have succeeded", lambda: report(node)["devices"].get("succeeded", 0) >= at_least)
 
-        status, answer = first.send("PUT", "/v1/jobs/update", {"product": "meter", "command": {"name": "calibrate"},
+        status, answer = first.send("PUT", "/v1/jobs/update", {"product": "meter", "command": "calibrate",
                                                                "stages": [10, 50, 100], "rate": 1000})
         assert status in (200, 201, 202), answer
         until("the first stage", lambda: len(meters.requests) >= count // 10)
@@ -100,7 +100,7 @@ def job(count):
                 gateway = meters.connect(other)
             return report(other).get("state") == "finished"
         until("the job is finished", is_finished)
-        assert report(other)["counts"]["succeeded"] == count == len(meters.requests), report(other)
+        assert report(other)["devices"]["succeeded"] == count == len(meters.requests), report(other)
         cluster.heal()
         assert online_count(other) == count
         gateway.disconnect()

@@ -23,7 +23,7 @@ G, S = "GATEWAY123", "SENSOR1234"
 @contextlib.contextmanager
 def tencent_site():
     with site(PROGRAM, meters=()) as hub:
-        put_product(hub, G, dialect="tencent")
+        put_product(hub, G, dialect="tencent", commands=True)
         put_product(hub, S, dialect="tencent", shadows=True, commands=True)
         put_device(hub, "g", G)
         put_device(hub, "s1", S)
@@ -49,14 +49,17 @@ def test_the_sdk_binds_and_speaks_for_a_sub_device():
         assert is_online(hub, key)
 
         assert device.subscribed(sdk.shadowInit(S, "s1", device.hear)) == 0
-        sdk.shadowUpdate(S, "s1", sdk.shadowJsonConstructReport(S, "s1", {"t": 21}), 0)
+        value = sdk.device_property()
+        value.key, value.data, value.type = "t", 21, "int"
+        report = sdk.shadowJsonConstructReport(S, "s1", value)
+        sdk.shadowUpdate(S, "s1", report, len(report))
         assert device.heard()[0] == f"$shadow/operation/result/{key}"
         assert hub.read(f"/v1/devices/{key}/shadow")["state"] == {"reported": {"t": 21}}
 
         assert device.subscribed(sdk.rrpcInit(S, "s1", device.hear)) == 0
         assert hub.post(f"/v1/devices/{key}/commands", {"name": "ping", "payload": {"a": 1}, "id": "7"})[0] == 202
-        assert device.heard() == (f"$rrpc/rxd/{key}/7", {"a": 1})
-        sdk.rrpcReply(S, "s1", "pong", 4)
+        assert device.heard() == (f"$rrpc/rxd/{key}", {"a": 1})  # The SDK keeps the id to itself.
+        sdk.rrpcReply(S, "s1", {"pong": 1}, 1)
         until("its answer", lambda: hub.read(f"/v1/devices/{key}/commands/7")["state"] == "succeeded")
 
         sdk.gatewaySubdevOffline(S, "s1")

@@ -8,6 +8,7 @@ import sys
 from auth_test import act, put, put_device, put_product
 from client import V3
 from runner import chosen_tests, run_tests
+from splits_test import grow
 from sub_device_rig import G1, G2, NOT_AUTHORIZED, Gateway, causeway, import_meters, is_online, site, until
 
 PROGRAM = sys.argv[1]
@@ -98,7 +99,7 @@ def test_a_change_ends_what_a_gateway_may_do():
                "moved": lambda hub, name: act(hub, name, "bind", {"gateway": G2}, "meter"),
                "disabled": lambda hub, name: act(hub, name, "disable", product="meter"),
                "deleted": lambda hub, name: hub.send("DELETE", f"/v1/devices/meter/{name}", b""),
-               "banned": lambda hub, name: causeway(hub, "client", "ban", "--device", f"meter/{name}")}
+               "banned": lambda hub, name: causeway(hub, "ban", "add", "device", f"meter/{name}")}
     for is_away in False, True:
         with site(PROGRAM, meters=["m1", *changes]) as hub:
             keys = [f"meter/{name}" for name in changes]
@@ -178,6 +179,33 @@ def test_the_rules_hear_of_leaving_after_a_crash():
         hub.kill()
         hub.start()
         assert queued(hub, "presence", 1) == [{"clientid": M1, "via": G1, "reason": "gateway_lost"}]
+
+
+def test_gateways_go_on_across_a_split():
+    with site(PROGRAM, PRESENCE, meters=()) as hub:
+        gateways = {}
+        for name in "g1", "g2", "g3", "g4":
+            put_device(hub, name, "gw")
+            keys = import_meters(hub, [f"{name}-{number}" for number in range(4)], f"gw/{name}")
+            gateways[name] = gateway = Gateway(hub, f"gw/{name}", **LASTING)
+            assert gateway.declare("online", *keys) == {}
+            assert gateway.listen(*[f"{key}/$commands/+/request" for key in keys]) == [1] * 4
+        assert len(queued(hub, "presence", 16)) == 16
+        grow(hub, 3)
+        for name, gateway in gateways.items():
+            command(hub, f"meter/{name}-0", "read")
+            assert gateway.heard()[0] == f"meter/{name}-0/$commands/read/request"
+            act(hub, f"{name}-0", "unbind", product="meter")
+            gateway.await_notice("offline", f"meter/{name}-0")
+            gateway.disconnect()
+            keys = [f"meter/{name}-{number}" for number in (1, 2, 3)]
+            for key in keys:
+                command(hub, key, "later")
+        left = queued(hub, "presence", 16)
+        assert len({one["clientid"] for one in left}) == len(left) == 16
+        gateway = Gateway(hub, "gw/g4", **LASTING)
+        assert gateway.listed() == keys and gateway.declare("online", *keys) == {}
+        assert sorted(gateway.heard()[0] for _ in keys) == [f"{key}/$commands/later/request" for key in keys]
 
 
 def test_operators_bind_and_unbind():
