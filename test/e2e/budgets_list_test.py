@@ -152,6 +152,10 @@ HARMLESS = {
         "deliveries that wait for a slow loop on any | deliveries that wait for a loop | "
         "a request for a certificate | a session that can only enrol | an ownership token",
     "test_large_messages_for_many_clean_sessions tries with 600 MB, and closes no neighbour.": "what one entry sends",
+    "It is a gateway's own, and grows only with the devices that are bound to it.":
+        "the sub-devices that are online | the devices that are or were bound | the subscriptions of a gateway",
+    "A gateway has one request at a time, and others only wait for their turn.":
+        "the devices in one request of a gateway | the records that one loop reads",
     "Further filters are folded, and nobody is refused.": "limits.unfolded_filters_max",
     "Only readers of the manual are refused, and manual_test.py uses it up.": "bytes of the manual",
     "Each device and claim has a rate, so only a crowd fills it, and that asks again.": "the requests at one node",
