@@ -156,6 +156,21 @@ def test_devices_and_products_are_new_only_once(walk, page):
     page.answer("Cancel")
 
 
+def test_devices_show_and_change_their_gateway(walk, page):
+    add_product(walk, "mast")
+    add_device(walk, "mast/g1")
+    for name in "s1", "s2":
+        walk.api("PUT", f"/v1/devices/mast/{name}", {"gateway": "mast/g1"})
+    walk.open("devices/mast/g1")
+    page.click("Those that are bound to it")
+    page.inspect("devices-of-gateway", "2 matching devices", "mast/s2")
+    walk.open("devices/mast/s1")
+    page.see("mast/g1")
+    page.ask("Edit")
+    page.answer("Save", {"The device that may speak for it, as PRODUCT/DEVICE": ""})
+    assert names(walk, "gateway=mast/g1") == ["s2"]
+
+
 def test_devices_get_an_allow_before_the_final_deny(walk, page):
     closing = {"effect": "deny", "action": "both", "topics": ["#"]}
     add_product(walk, "fan", permissions=[*OWN_TOPICS, closing])

@@ -230,7 +230,8 @@ def test_operators_bind_and_unbind():
             0, "3 devices bound, 0 already bound, 0 failed\n")
         gateway.await_notice("unbound", M2)
         assert bound_to(G1) == gateway.listed() == [] and Gateway(hub, G2).listed() == [M1, M2, "meter/m3"]
-        assert causeway(hub, "device", "bind", M1, "--to", G1)[0] == 0
+        assert causeway(hub, "device", "bind", "--from", G1, "--to", G2, "-y")[1].startswith("0 devices bound")
+        assert causeway(hub, "device", "bind", M1, "--gateway", G1)[0] == 0
         assert hub.post(f"/v1/devices/{M1}/bind", {"gateway": G2, "move": False})[0] == 409
         assert hub.post(f"/v1/devices/{M1}/unbind", {"gateway": G2})[0] == 409
         assert causeway(hub, "device", "unbind", "--gateway", G2, "-y")[1].startswith("2 devices unbound")

@@ -275,7 +275,8 @@ std::string to_span_of_time(std::string& text) {
     return seconds ? "" : "expected a span of time, such as 30d or 12h";
 }
 
-void add_search_options(CLI::App* of, DeviceListArguments& asked) {
+void add_search_options(CLI::App* of, DeviceListArguments& asked,
+                        const char* gateway_flag = "--gateway") {
     const auto add_conditions = [of](const char* flag, std::vector<std::string>& conditions,
                                           const char* help) {
         of->add_option(flag, conditions, help)
@@ -301,7 +302,7 @@ void add_search_options(CLI::App* of, DeviceListArguments& asked) {
                    "Only those whose certificate ends within this time, such as 30d, or has ended")
         ->type_name("DURATION")
         ->transform(CLI::Validator(to_span_of_time, ""));
-    of->add_option("--gateway", asked.gateway, "Only those bound to this PRODUCT/DEVICE")
+    of->add_option(gateway_flag, asked.gateway, "Only those bound to this PRODUCT/DEVICE")
         ->check([](const std::string& key) -> std::string {
             return auth::parse_device_key(key) ? "" : "must be PRODUCT/DEVICE";
         });
@@ -414,14 +415,15 @@ void add_changing(CLI::App* device, const std::shared_ptr<DeviceArguments>& argu
         changing->add_option("DEVICE", arguments->key, "PRODUCT/DEVICE");
         const std::string example = verb == "bind" ? "bind --to gw/g1" : verb;
         if (verb == "bind") {
-            changing->add_option("--to", arguments->gateway, "PRODUCT/DEVICE of the gateway")
+            changing
+                ->add_option("--to,--gateway", arguments->gateway, "PRODUCT/DEVICE of the gateway")
                 ->required();
         }
         changing->add_option("--product", arguments->list.product, "The devices of this product")
             ->check([](const std::string& product) -> std::string {
                 return auth::is_name(product) ? "" : "must be the name of a product";
             });
-        add_search_options(changing, arguments->list);
+        add_search_options(changing, arguments->list, verb == "bind" ? "--from" : "--gateway");
         changing->add_flag("--all", arguments->list.all, "All devices, if no condition is given");
         changing->add_flag("-y,--yes", arguments->yes, "Do not count them and ask first");
         if (verb == "erase") {
