@@ -78,7 +78,8 @@ def why(node, client_id=KEY):
 def test_causes_outlive_a_crash_and_reach_rules():
     def outputs(queue, count):
         got = []
-        wait_until(queue, lambda: got.extend(hub.drain_queue(queue)) or len(got) >= count, PATIENCE_S, 0.1)
+        wait_until(queue, lambda: got.extend(map(json.loads, hub.drain_queue(queue))) or len(got) >= count,
+                   PATIENCE_S, 0.1)
         return got
 
     rules = [rule("ends", f"SELECT reason, cause FROM '$events/client/disconnected' WHERE clientid = '{KEY}'"),
