@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/concat.h"
 #include "core/state/table/rows.h"
 #include "core/state/table/tables.h"
 
@@ -33,6 +34,23 @@ bool scan_erasure_slice(const Context& context, Table table, std::string& after,
                     });
     context.spend(rows * kApplyCostPerSlice / kErasureRowsMax);
     return !is_full;
+}
+
+// An account keeps the name of its largest member even when that holds nothing any more.
+void forget_largest_members(UsageLedger& ledger, const std::vector<ErasedDevice>& devices,
+                            const ErasedNames& names) {
+    for (const ErasedDevice& device : devices) {
+        const std::string_view product = owner_in(device.key);
+        for (const Budget budget : kStoredBudgets) {
+            const BudgetUsage& usage = ledger.find_account(product)[budget];
+            if (!usage.largest_member.empty() && usage.largest_member_usage == 0 &&
+                names.has_key(concat(product, "/", usage.largest_member))) {
+                OwnerAccount& account = ledger.open_account(product);
+                account[budget].largest_member.clear();
+                ledger.record_change(account, budget, UsageChange{});  // This has it written.
+            }
+        }
+    }
 }
 
 }  // namespace
@@ -67,6 +85,7 @@ ResultCode Erasing::apply(std::string& detail) {
             break;
         case Stage::kInboxes:
         case Stage::kDone:
+            forget_largest_members(context_.ledger, command_.devices, names_);
             end_stage_if(are_inboxes_purged(), Stage::kDone);
             break;
     }

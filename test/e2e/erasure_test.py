@@ -134,6 +134,11 @@ def test_one_device_on_one_node():
     with Hub(PROGRAM, config=CONFIG) as hub:
         set_up(hub)
         gone, stays = Device(hub, "acme"), Device(hub, "acme")
+        # In the set of these topics, the product's account names `gone` as its largest member.
+        for device, count in ((stays, 1), (gone, 10)):
+            with connect(hub, device.key) as connection:
+                for number in range(count):
+                    connection.publish(f"one/set/{device.key}/{number}", b"x", retain=True)
         with connect(hub, gone.key, f"{gone.key}/online", Will("wills/online", b"x", retain=True)) as online:
             start_job(hub)
             ask(hub, "PUT", "streams/week", {"retention_ms": 86_400_000})
@@ -164,6 +169,7 @@ def test_one_device_on_one_node():
         assert waiting.returncode == 1 and "may still have" in waiting.stdout, waiting
         again = run(hub, "erase", gone.key, "--yes", "--wait")
         assert again.returncode == 0 and "0 records" in again.stdout and "stream week" in again.stdout, again
+        assert re.search(r"files at 2\d\d\d-", again.stdout), again
         assert run(hub, "erasure").returncode == 0
         hub.kill()
         assert found_in(hub.data, gone) == {}

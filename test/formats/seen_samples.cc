@@ -37,8 +37,18 @@ void add_seen_samples(std::vector<Sample>& all) {
     resumed.is_gateway = true;
     all.push_back(record_sample("sub_devices/resumed", resumed));
 
-    const DeviceEvent event{
-        DeviceEvent::Kind::kDisconnected, true, "closed", "red/d1", "::1", "d", 9, 700, 20, 2, 3, 4};
+    const DeviceEvent event{DeviceEvent::Kind::kDisconnected,
+                            true,
+                            "closed",
+                            "red/d1",
+                            "::1",
+                            "d",
+                            9,
+                            700,
+                            20,
+                            2,
+                            3,
+                            4};
     static const std::string events = encode_events({&event, 1});
     all.push_back(flat_sample("seen/event", event));
     all.push_back(command_sample("seen/events", DevicesSeen{devices, {}, {events, ""}, 1'000}));

@@ -420,7 +420,8 @@ private:
             state += (normal ? ", but " : ", and ") + denial_in_words(end.client_id);
             remedy = (normal ? "" : remedy + "; ") + history::remedy(*denial_);
         }
-        if (!is_history_lasting() && end.time_ms < std::max(known_.forgotten_ms, known_.started_ms)) {
+        if (!is_history_lasting() &&
+            end.time_ms < std::max(known_.forgotten_ms, known_.started_ms)) {
             remedy += " (later events may be forgotten)";
         }
         return say(history::name(end.cause), state, remedy);

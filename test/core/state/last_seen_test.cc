@@ -7,6 +7,8 @@
 #include <gtest/gtest.h>
 
 #include "core/base/concat.h"
+#include "core/message/device_history.h"
+#include "core/message/erasure.h"
 #include "core/message/seen.h"
 #include "core/shadow/search.h"
 #include "core/state/table/tables.h"
@@ -83,6 +85,64 @@ TEST_P(LastSeen, OutlastsAChangeButNotADeletion) {
     EXPECT_EQ(seen_rows_in(rig), 1U);
     rig.run(0, RecordPut{"p/b", kNoRecord, "record"});
     EXPECT_EQ(times_in(rig), "p/a=1000 p/b=0 p/c=0 ");
+}
+
+// Reports one event that has just happened.
+void report_event(Rig& rig, DeviceEvent event, std::uint64_t report, std::string_view key = "p/a") {
+    event.report = report;
+    const std::string events = encode_events({&event, 1});
+    const std::uint64_t age_ms = event.is_proven ? 0 : SeenDevice::kNotConnected;
+    EXPECT_EQ(rig.run(0, DevicesSeen{{{key, age_ms}}, {}, {events}, 0}).code, ResultCode::kOk);
+}
+
+// Each event as "CAUSE*COUNT ".
+std::string history_in(Rig& rig, std::string_view key = "p/a") {
+    const RecordsFound found =
+        rig.machine().read_records({concat(kDeviceHistoryQuery, key), false, {}, 1});
+    DeviceEvents events;
+    decode_events(found.records.at(0).value, events);
+    std::string text;
+    for (const DeviceEvent& event : events) {
+        append_all(text, event.cause, "*", event.count, " ");
+    }
+    return text;
+}
+
+TEST_P(LastSeen, HistoryEndsAfterThirtyDays) {
+    report_event(rig, {.cause = "old"}, 1);
+    rig.pass_ms(kDeviceHistoryMs);
+    report_event(rig, {.cause = "new"}, 2);
+    EXPECT_EQ(history_in(rig), "old*1 new*1 ");
+    rig.pass_ms(1);
+    report({});
+    EXPECT_EQ(history_in(rig), "new*1 ");
+}
+
+TEST_P(LastSeen, HistoryCountsARepeatedReportOnce) {
+    for (const std::uint64_t number : {1, 1, 2, 2}) {
+        report_event(rig, {.cause = "closed"}, number);
+    }
+    EXPECT_EQ(history_in(rig), "closed*2 ");
+}
+
+TEST_P(LastSeen, ARefusalIsNoSightingAndNeedsARecord) {
+    const DeviceEvent refusal{
+        .kind = DeviceEvent::Kind::kRefused, .is_proven = false, .cause = "x"};
+    report_event(rig, refusal, 1);
+    report_event(rig, refusal, 2, "p/unknown");
+    EXPECT_EQ(history_in(rig) + history_in(rig, "p/unknown"), "x*1 ");
+    EXPECT_EQ(seen_rows_in(rig), 0U);
+    rig.run(0, RecordDelete{"p/a"});
+    EXPECT_EQ(history_in(rig), "");
+}
+
+TEST_P(LastSeen, HistoryAndErasureNeedTheirLevel) {
+    Rig older(GetParam());
+    older.limits(StateLimits{.level = 21});
+    older.run(0, RecordPut{"p/a", kNoRecord, "record"});
+    report_event(older, {.cause = "closed"}, 1);
+    EXPECT_EQ(history_in(older), "");
+    EXPECT_EQ(older.run(0, EraseDevices{{{"p/a"}}}).code, ResultCode::kInvalid);
 }
 
 TEST_P(LastSeen, NeedsItsLevel) {

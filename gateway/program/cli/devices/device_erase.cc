@@ -32,7 +32,7 @@ void print_erased(const nlohmann::json& sum) {
         return;
     }
     std::cout << "The nodes begin to remove the bytes from their files at "
-              << display::date_cell(sum, "due_ms")
+              << display::cell(sum, "due_ms")
               << ". `causeway device erasure` shows when they are done.\nNot reached:\n";
     display::Rows rows;
     for (const nlohmann::json& one : sum.at("not_reached")) {
@@ -40,7 +40,7 @@ void print_erased(const nlohmann::json& sum) {
             {display::cell(one, "what") +
                  (one.contains("name") ? " " + display::cell(one, "name") : ""),
              display::cell(one, "until") +
-                 (one.contains("ends_ms") ? " (" + display::date_cell(one, "ends_ms") + ")" : "")});
+                 (one.contains("ends_ms") ? " (" + display::cell(one, "ends_ms") + ")" : "")});
     }
     display::print_rows(rows, "  ");
 }
@@ -130,7 +130,7 @@ int show_erasure(const EraseArguments& arguments) {
         std::cout << "The bytes of all erased devices have left the files of every node.\n";
     } else {
         std::cout << "Some nodes may still have bytes of erased devices. Their work is due at "
-                  << display::date_cell(state, "due_ms") << ".\n";
+                  << display::cell(state, "due_ms") << ".\n";
         display::Rows rows;
         for (const nlohmann::json& node : state.at("nodes")) {
             rows.push_back({display::cell(node, "name"),

@@ -73,7 +73,7 @@ protected:
             add("qos", event.qos == 0 ? "" : std::to_string(event.qos));
             add("queue", event.queue);
             add("dead", event.dead_letter);
-            add("key", event.key);
+            add("key", event.has_cause() ? "" : event.key);
             all.push_back(line);
         }
         return all;
