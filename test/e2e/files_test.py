@@ -26,7 +26,7 @@ from runner import chosen_tests, run_tests
 from splits_test import grow
 from stored_files import PART_BYTES, answered, begin, content_of, expect_stored, put, send_part
 
-PROGRAM = sys.argv[1]
+PROGRAM = os.path.abspath(sys.argv[1])
 MIB = 1 << 20
 FIRMWARE = content_of(3 * PART_BYTES + 1234)
 UNKNOWN_TOPIC, INVALID_TOPIC = 3, 17
@@ -135,7 +135,7 @@ def test_the_hub_vouches_for_what_it_holds():
         put(hub, "replaced", b"other content")
         assert "replaced by another" in send_part(hub, replaced, FIRMWARE)[1]["error"]
         expect_stored(hub, "replaced", b"other content")
-        for name, body in (("a%2Fb", {}), ("fw", {"size": (1 << 30) + 1}), ("fw", {"size": 0}), ("fw", {"sha256": "ab"})):
+        for name, body in (("a%2Fb", {}), ("f", {"size": (1 << 30) + 1}), ("f", {"size": 0}), ("f", {"sha256": "ab"})):
             assert hub.send("PUT", f"/v1/files/{name}", {"size": 1, "sha256": "ab" * 32, **body})[0] == 400, body
 
 
@@ -301,20 +301,25 @@ def test_an_upload_outlasts_the_leader_of_its_set():
 
 
 def test_a_large_file_takes_little_memory_and_lets_publishers_through():
-    size = int(os.environ.get("CAUSEWAY_FILE_MIB", "96")) * MIB
+    size = int(os.environ.get("CAUSEWAY_FILE_MIB", "192")) * MIB
+
+    def memory_of(pid):
+        lines = pathlib.Path(f"/proc/{pid}/status").read_text().splitlines()
+        return sum(int(line.split()[1]) << 10 for line in lines if line.startswith("RssAnon"))
 
     def peak_bytes_of(*words, meanwhile=lambda: time.sleep(0.05)):
-        """Runs a command. The peak that wait4 reports would include that of this process."""
+        """Runs a command, and returns the most memory that it and the hub took together."""
         peak = 0
-        with subprocess.Popen(command(hub, *words)) as process:
+        with subprocess.Popen(command(hub, *words), env=hub.environment) as process:
             while process.poll() is None:
-                lines = pathlib.Path(f"/proc/{process.pid}/status").read_text().splitlines()
-                peak = max([peak, *(int(line.split()[1]) << 10 for line in lines if line.startswith("RssAnon"))])
+                peak = max(peak, memory_of(process.pid) + memory_of(hub.pid))
                 meanwhile()
         assert process.returncode == 0
         return peak
 
-    with Hub(PROGRAM, config={"cluster": {"sets": 1}}) as hub:
+    # A sanitizer build keeps freed memory in quarantine, which is not what is measured.
+    unquarantined = {"ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + ":quarantine_size_mb=4"}
+    with Hub(PROGRAM, config={"cluster": {"sets": 1}}, environment=unquarantined) as hub:
         path, copy = hub.folder / "large", hub.folder / "copy"
         with open(path, "wb") as out:
             for number in range(size // MIB):
@@ -324,11 +329,13 @@ def test_a_large_file_takes_little_memory_and_lets_publishers_through():
         def publish():
             device.publish("plant/7/up", b"x", qos=1)
             acknowledged.append(hub.get("/v1/files/large")[1].get("state"))
-        assert peak_bytes_of("file", "put", path, meanwhile=publish) < 48 * MIB
+        before = memory_of(hub.pid)
+        peaks = [peak_bytes_of("file", "put", path, meanwhile=publish),
+                 peak_bytes_of("file", "get", "large", "--output", copy)]
         assert acknowledged.count("uploading") >= 10, acknowledged
-        assert peak_bytes_of("file", "get", "large", "--output", copy) < 48 * MIB
         assert filecmp.cmp(path, copy, shallow=False)
-        print(next(line for line in pathlib.Path(f"/proc/{hub.pid}/status").read_text().splitlines() if "VmHWM" in line))
+        print(f"memory grew by {[(peak - before) // MIB for peak in peaks]} MiB")
+        assert max(peaks) - before < 96 * MIB
 
 
 if __name__ == "__main__":
