@@ -53,7 +53,7 @@ export class Upload {
 
   chooser(label: string, required = false) {
     return (
-      <div class="field file">
+      <div class="field">
         <label for="uploaded-file">{label}</label>
         <input
           id="uploaded-file"
