@@ -3,10 +3,12 @@
 Usage: sub_devices_test.py PATH_OF_CAUSEWAY [TEST...]
 """
 import json
+import struct
 import sys
 
 from auth_test import act, put, put_device, put_product
 from client import V3
+from raw_client import PUBLISH, packet, text
 from runner import chosen_tests, run_tests
 from splits_test import grow
 from sub_device_rig import G1, G2, NOT_AUTHORIZED, Gateway, causeway, import_meters, is_online, site, until
@@ -18,6 +20,7 @@ READINGS = {"id": "readings", "sql_version": 2, "actions": [{"queue": {"name": "
 PRESENCE = {"id": "presence", "sql_version": 2, "actions": [{"queue": {"name": "presence"}}],
             "sql": "SELECT clientid, device.gateway AS via, reason FROM '$events/client/connected', "
                    "'$events/client/disconnected' WHERE product = 'meter'"}
+DUP = 8
 LASTING = {"clean": False, "expiry": 3600}
 
 
@@ -149,6 +152,28 @@ def test_commands_wait_for_a_sub_device_and_a_cancelled_one_does_not_arrive():
         send_down(hub, G1, 2)
         assert gateway.heard() == (f"{G1}/down/x", 2)
         assert gateway.declare("online", M2) == {} and gateway.heard()[1]["id"] == "other"
+
+
+def test_what_is_sent_again_after_a_reconnect_needs_only_the_binding():
+    def sent_again(topic, packet_id):
+        return packet(PUBLISH << 4 | DUP | 2, text(topic) + struct.pack(">HB", packet_id, 0) + b"{}")
+
+    with site(PROGRAM, READINGS) as hub:
+        import_meters(hub, ["theirs"], G2)
+        for is_resumed in False, True:
+            gateway = Gateway(hub, **LASTING)
+            assert gateway.declare("online", M1) == {}
+            gateway.disconnect()
+            command(hub, M1, f"c{is_resumed}")
+            gateway = Gateway(hub, clean=not is_resumed)
+            topics = [f"{M1}/up/t", f"{M1}/$commands/c{is_resumed}/succeeded", "meter/theirs/up/t"]
+            gateway.mqtt.socket().sendall(b"".join(sent_again(topic, 100 + at) for at, topic in enumerate(topics)))
+            until("three PUBACKs", lambda: len(gateway.codes) == 3)
+            assert [gateway.codes[100 + at] == NOT_AUTHORIZED for at in range(3)] == [False, False, True]
+            assert [(one["clientid"], one["via"]) for one in queued(hub, "readings", 1)] == [(M1, G1)]
+            assert hub.read(f"/v1/devices/{M1}/commands/c{is_resumed}")["state"] == "succeeded"
+            assert not gateway.say(f"{M1}/up/t") and not is_online(hub, M1)
+            gateway.disconnect()
 
 
 def test_a_sub_device_has_its_own_permissions_and_dialect():

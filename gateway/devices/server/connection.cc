@@ -125,6 +125,10 @@ void enforce_early_limit(Connection& connection, Connection::Shared& shared, std
 }
 
 bool awaits_permit(Connection& connection, Connection::Shared& shared, const mqtt::Packet& packet) {
+    if (const auto* publish = std::get_if<mqtt::Publish>(&packet)) {
+        return publish->duplicate &&
+               connection.session().devices().awaits_table_for(*publish, shared.effects);
+    }
     const auto* subscribe = std::get_if<mqtt::Subscribe>(&packet);
     return subscribe != nullptr && connection.session().online() && shared.knows_permits &&
            !shared.knows_permits(connection, *subscribe);

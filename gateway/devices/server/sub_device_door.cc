@@ -391,8 +391,8 @@ void SubDeviceDoor::settle(Gateway& gateway) {
     const bool becomes_whole = !gateway.is_whole && gateway.scan == Gateway::Scan::kDone &&
                                !has_failed && gateway.due.empty() && gateway.reads_in_flight == 0;
     gateway.is_whole = gateway.is_whole || becomes_whole;
-    const bool awaits_table = gateway.request.kind == SubDeviceVerb::kList && !gateway.is_whole &&
-                              !has_failed && connection != nullptr;
+    // The packets behind a request may be publishes for any bound device, which are sent again.
+    const bool awaits_table = !gateway.is_whole && !has_failed && connection != nullptr;
     const bool answers = gateway.publish && gateway.undecided_count == 0 && !awaits_table;
     if (becomes_whole && connection != nullptr) {
         uses_.connections.step(*connection, [this](auto& session, auto& out) {

@@ -131,9 +131,9 @@ void ask_driver(Context& c, std::uint64_t token_payload, std::string_view topic,
 
 // sub_devices.cc: a gateway's sub-devices. For other clients all of these find none.
 [[nodiscard]] SubDevice* find_sub_device(const Context& c, std::string_view key);
-// Returns the online sub-device in whose name the publish is made; null: it is the client's own.
-[[nodiscard]] const SubDevice* sub_device_publishing(const Context& c, std::string_view topic,
-                                                     std::uint8_t qos, bool retain);
+// Returns the sub-device in whose name the publish is made; null: it is the client's own.
+[[nodiscard]] const SubDevice* sub_device_publishing(const Context& c, const mqtt::Publish& packet,
+                                                     std::string_view topic, bool retain);
 [[nodiscard]] bool sub_device_may_subscribe(const Context& c, std::string_view filter,
                                             std::uint8_t qos);
 [[nodiscard]] bool sub_device_may_receive(const Context& c, std::string_view topic,

@@ -183,7 +183,7 @@ void Inbound::on_publish(Context& c, const mqtt::Publish& packet, Effects& out) 
     if ((is_plain
              ? c.access() != nullptr && !c.access()->may_publish(topic, packet.qos, packet.retain)
              : !may_publish(c, topic, packet.qos, packet.retain)) &&
-        sub_device_publishing(c, topic, packet.qos, packet.retain) == nullptr) {
+        sub_device_publishing(c, packet, topic, packet.retain) == nullptr) {
         trace_denial(c, mark, topic, packet.qos, out);
         deny_publish(c, packet, topic, out);
         return;
@@ -296,7 +296,7 @@ void Inbound::submit_publish(Context& c, const mqtt::Publish& packet, std::strin
     const SubDevice* sub_device =
         c.sub_devices() == nullptr
             ? nullptr
-            : sub_device_publishing(c, topic, packet.qos, packet.retain && request.empty());
+            : sub_device_publishing(c, packet, topic, packet.retain && request.empty());
     if (packet.qos == 1 && !mark && request.empty() && sub_device == nullptr &&
         add_publish_to_run(c, packet, topic, out)) {
         return;

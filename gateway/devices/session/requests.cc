@@ -160,7 +160,9 @@ bool Inbound::handle_shadow_or_command_request(Context& c, const mqtt::Publish& 
         return only_reads;
     }
     const bool is_request = dialect::is_request(*address, features.dialect);
-    const auth::Access* own = c.access_of(address->device);
+    const SubDevice* resent_for = packet.duplicate ? find_sub_device(c, address->device) : nullptr;
+    const auth::Access* own =
+        resent_for != nullptr ? resent_for->access.get() : c.access_of(address->device);
     if (!is_request && CAUSEWAY_BUG(kForgedAnswerDelivered)) {
         submit_publish(c, packet, topic, mark, out);
     } else if (!is_request ||

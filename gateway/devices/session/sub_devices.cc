@@ -57,14 +57,17 @@ SubDevice* find_sub_device(const Context& c, std::string_view key) {
     return c.sub_devices() == nullptr ? nullptr : c.sub_devices()->find(key);
 }
 
-const SubDevice* sub_device_publishing(const Context& c, std::string_view topic, std::uint8_t qos,
-                                       bool retain) {
+// A client sends its unacknowledged publishes again before anything else [MQTT-4.4.0-1], so for
+// those the device need not be online yet.
+const SubDevice* sub_device_publishing(const Context& c, const mqtt::Publish& packet,
+                                       std::string_view topic, bool retain) {
     if (c.sub_devices() == nullptr || is_own_topic(topic) ||
         device_key(topic) == c.access()->device_key()) {
         return nullptr;
     }
     return c.sub_devices()->named_in(topic, [&](const SubDevice& one) {
-        return one.is_online && one.access->may_publish(topic, qos, retain);
+        return (one.is_online || packet.duplicate) &&
+               one.access->may_publish(topic, packet.qos, retain);
     });
 }
 
@@ -115,6 +118,17 @@ void DevicesView::set_own_facts(std::string encoded) {
     if (context_.login_grant) {
         context_.login_grant->encoded_device_for_rules = std::move(encoded);
     }
+}
+
+bool DevicesView::awaits_table_for(const mqtt::Publish& packet, Effects& out) {
+    Context& c = context_;
+    if (!c.online() || c.access() == nullptr || c.sub_devices() != nullptr ||
+        c.access()->may_publish(c.inbound.topic_of(c, packet), packet.qos, packet.retain) ||
+        !is_served_by_driver(c, dialect::kWatchSubDevicesTopic, out)) {
+        return false;
+    }
+    ask_driver_for_sub_devices(c, out);
+    return true;
 }
 
 void DevicesView::attach(SubDevices& table) {

@@ -58,6 +58,11 @@ public:
     // Effect: rules see this of the client's own device in its next publishes.
     void set_own_facts(std::string encoded);
 
+    // Whether a publish that the client sends again may be a sub-device's, and there is no table
+    // yet. Then this asks the driver for one: perform the effects, and offer the packet again
+    // later.
+    [[nodiscard]] bool awaits_table_for(const mqtt::Publish& packet, Effects& out);
+
     // The next three functions do nothing unless the client is online.
     // `table` must live until the connection has ended.
     void attach(SubDevices& table);
