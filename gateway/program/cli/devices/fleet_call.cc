@@ -96,7 +96,8 @@ int print_job(const Call& call, const Json& job) {
     if (job.is_null() || call.json) {
         return call.report(job, "");
     }
-    display::Rows rows = display::rows_of(job, {"name", "state", "reason", "product", "command", "file"});
+    display::Rows rows =
+        display::rows_of(job, {"name", "state", "reason", "product", "command", "file"});
     for (const char* key : {"tags", "search"}) {
         if (!job.value(key, Json::object()).empty()) {
             rows.push_back({key, job.at(key).dump()});

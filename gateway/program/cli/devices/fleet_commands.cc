@@ -198,8 +198,10 @@ void add_job_verbs(const Family& job) {
     starting.toggle("--stay-open", "stay_open", "Also take devices that match later, until closed");
     starting.option("--command", "command", kWord, "What they are to do");
     starting.option("--payload", "payload", kJson, "Its JSON, or @FILE");
-    starting.option("--firmware", "firmware", kJson, "In their place: version, signature, url, sha256");
-    starting.option("--file", "file_path", kWord, "Upload it, and fill in its size, hashes and URL")
+    starting.option("--firmware", "firmware", kJson,
+                    "In their place: version, signature, url, sha256");
+    starting
+        .option("--file", "file_path", kWord, "Upload it, and fill in its size, hashes and URL")
         ->type_name("PATH");
     starting.option("--file-name", "file", kWord, "Its name in the hub; alone, a stored file");
     starting.option("--expiry", "expiry_s", kSeconds, "How long each command waits [7d]");
