@@ -160,7 +160,7 @@ def test_basic_ingest():
         broken["sql"] = "SELECT topic() AS topic FROM 'unused'"
         (mended / "rules.json").write_text(json.dumps(rules))
         output_of(PROGRAM, "rules", "apply", mended, "--yes", "--api", hub.api)
-        output_of(PROGRAM, "queue", "redrive", "parked.rule.checked", "--yes", "--api", hub.api)
+        output_of(PROGRAM, "queue", "redrive", "parked.rule.checked", "--all", "--api", hub.api)
         assert bodies_in(hub, "checked", 1) == [{"topic": "plant/9"}]
 
 
