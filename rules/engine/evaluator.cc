@@ -30,10 +30,6 @@ constexpr int kSuspendingClientsMin = 8;
 // A suspended rule runs for one message of so many, and goes on if that fits its budget.
 constexpr std::uint64_t kTriedOneIn = 100;
 
-bool contains(std::span<const std::uint64_t> trail, std::uint64_t rule) {
-    return std::find(trail.begin(), trail.end(), rule) != trail.end();
-}
-
 }  // namespace
 
 struct Evaluator::Impl {
@@ -57,10 +53,10 @@ struct Evaluator::Impl {
     void begin(const RuleSet& rules, const MessageView& message, const EvalContext& given,
                std::span<RuleCounters> counts, Evaluation& evaluation);
     void follow_republishes(const MessageView& first, std::uint64_t at_ms);
-    // `named`: the one rule that gets a message with `names_its_rule`.
-    void message(const MessageView& message, std::uint32_t named = 0);
+    // `named`: the one rule that gets the message, whatever its sources are.
+    void message(const MessageView& message, std::optional<std::uint32_t> named = {});
     // Effect: the rules of `matches` that can reject the message run, and leave that list.
-    void screen(const MessageView& message);
+    void screen(const MessageView& message, bool names_its_rule);
     // Effect: evaluates one rule alone, and then what it republishes.
     void resume(const RuleRun& run);
     void witnessed_rule(const RuleRun& run);
@@ -120,7 +116,6 @@ void Evaluator::evaluate(const RuleSet& rules, const MessageView& message,
                                 : std::nullopt) {
         MessageView view = message;
         view.topic = ingest->topic;
-        view.names_its_rule = true;
         impl_->message(view, ingest->rule);
     } else {
         impl_->message(message);
@@ -137,7 +132,7 @@ void Evaluator::recall(const RuleSet& rules, const Recalled& recalled, const Eva
 void Evaluator::run_again(const RuleSet& rules, const RunAgain& again, const EvalContext& context,
                           std::span<RuleCounters> counters, Evaluation& out) {
     impl_->begin(rules, again.message, context, counters, out);
-    impl_->resume({again.rule, again.message, again.recall, &again.owed});
+    impl_->resume({again.rule, again.message, again.recall, &again.owed, again.names_its_rule});
 }
 
 void Evaluator::Impl::resume(const RuleRun& run) {
@@ -147,7 +142,7 @@ void Evaluator::Impl::resume(const RuleRun& run) {
     }
     parker.begin(false);
     machine.begin_message(message, *context);
-    witnessed_rule({run.index, message, run.recall, run.owed});
+    witnessed_rule({run.index, message, run.recall, run.owed, run.names_its_rule});
     tell_failures(message);
     follow_republishes(message, run.recall != nullptr ? run.recall->at : message.timestamp_ms);
 }
@@ -176,7 +171,6 @@ void Evaluator::Impl::follow_republishes(const MessageView& first, std::uint64_t
         parker.follow(next.ordinal);
         MessageView view = first;
         view.event = nullptr;
-        view.names_its_rule = false;
         view.topic = next.topic;
         view.payload = next.payload;
         view.qos = next.qos;
@@ -199,14 +193,14 @@ void Evaluator::Impl::follow_republishes(const MessageView& first, std::uint64_t
     }
 }
 
-void Evaluator::Impl::message(const MessageView& message, std::uint32_t named) {
+void Evaluator::Impl::message(const MessageView& message, std::optional<std::uint32_t> named) {
     ++out->messages;
     machine.begin_message(message, *context);
     matches.clear();
     if (message.event != nullptr) {
         matches = set->of_event[static_cast<std::size_t>(message.event->kind)];
-    } else if (message.names_its_rule) {
-        matches.push_back(named);
+    } else if (named) {
+        matches.push_back(*named);
     } else {
         set->trie.match(message.topic, [this](std::uint32_t index) { matches.push_back(index); });
     }
@@ -215,14 +209,14 @@ void Evaluator::Impl::message(const MessageView& message, std::uint32_t named) {
         matches.erase(std::unique(matches.begin(), matches.end()), matches.end());
     }
     if (set->rejects) {
-        screen(message);
+        screen(message, named.has_value());
     }
     if (!out->rejected || message.republished.hops != 0) {
         remember_birth(message);
     }
     for (const std::uint32_t index : matches) {
         if (context->only_rule == EvalContext::kAllRules || context->only_rule == index) {
-            witnessed_rule({index, message});
+            witnessed_rule({index, message, nullptr, nullptr, named.has_value()});
         }
     }
     tell_failures(message);
@@ -230,7 +224,7 @@ void Evaluator::Impl::message(const MessageView& message, std::uint32_t named) {
 
 // Republishes and requests for shadows are the hub's own business, and are never rejected. Neither
 // is the empty message that clears a retained one.
-void Evaluator::Impl::screen(const MessageView& message) {
+void Evaluator::Impl::screen(const MessageView& message, bool names_its_rule) {
     const bool checked = message.event == nullptr && message.republished.hops == 0 &&
                          (!message.retain || !message.payload.empty()) &&
                          (context->features_of == nullptr ||
@@ -238,7 +232,7 @@ void Evaluator::Impl::screen(const MessageView& message) {
     for (const std::uint32_t index : matches) {
         if (checked && !out->rejected && set->rules[index].rejects &&
             (context->only_rule == EvalContext::kAllRules || context->only_rule == index)) {
-            witnessed_rule({index, message});
+            witnessed_rule({index, message, nullptr, nullptr, names_its_rule});
         }
     }
     std::erase_if(matches, [&](std::uint32_t index) {
@@ -397,10 +391,10 @@ bool Evaluator::Impl::ask_for_birth(const Rule& rule, const MessageView& message
 }
 
 void Evaluator::Impl::rule(const RuleRun& run) {
-    const auto& [index, message, recall, owed] = run;
+    const auto& [index, message, recall, owed, names_its_rule] = run;
     RuleCounters& count = counters[index];
     ++(recall == nullptr ? count.matched : count.recalled);
-    if (contains(message.republished.trail, set->rules[index].id_hash)) {
+    if (std::ranges::count(message.republished.trail, set->rules[index].id_hash) != 0) {
         ++count.cut;
         ++out->loops_cut;
         return;
@@ -441,7 +435,7 @@ void Evaluator::Impl::rule(const RuleRun& run) {
 }
 
 void Evaluator::Impl::run_rule(const RuleRun& run) {
-    const auto& [index, message, recall, owed] = run;
+    const auto& [index, message, recall, owed, names_its_rule] = run;
     RuleCounters& count = counters[index];
     if (recall == nullptr && ask_for_birth(set->rules[index], message)) {
         ++count.remembered;

@@ -28,6 +28,7 @@ struct RunAgain {
     const keyed::DeferredRun* recall;  // null: it is a first run
     const MessageView& message;
     const OwedOutputs& owed;
+    bool names_its_rule = false;  // It came by basic_ingest.h, so the rule's sources do not count.
 };
 
 class Evaluator {

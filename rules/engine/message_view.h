@@ -86,8 +86,6 @@ struct MessageView {
         std::span<const std::uint64_t> trail;
     } republished{};
 
-    bool names_its_rule = false;  // It came by basic_ingest.h, so the rule's sources do not count.
-
     std::string_view mark;  // of a traced message: what its body begins with
 
     // What the Sparkplug birth of its topic says about its metrics, once that has been asked.

@@ -43,7 +43,7 @@ struct Original {
     bool has_payload = false;     // false: the payload is that of the parked message
     std::string recall;     // an encoded keyed::DeferredRun without its message; empty: a first run
     bool rejected = false;  // Nobody has had the message, so all rules and subscribers are owed it.
-    bool names_its_rule = false;  // as in MessageView
+    bool names_its_rule = false;  // as in RunAgain
 };
 
 // The bytes begin with kOriginalMark.

@@ -18,7 +18,7 @@ std::string original_bytes(const Rule& rule, const RuleRun& run, OwedOutputs owe
                            bool with_payload, bool rejected = false) {
     Original original{
         rule.id, std::move(owed), keep_message(run.message, with_payload), with_payload, {}};
-    original.names_its_rule = run.message.names_its_rule;
+    original.names_its_rule = run.names_its_rule;
     original.rejected =
         rejected && !original.names_its_rule;  // Nobody else is owed such a message.
     // A message that the rule's state has turned away begins anew.
@@ -49,7 +49,7 @@ bool is_of_sources(const RuleSetImpl& set, const RuleRun& run) {
         return std::ranges::binary_search(set.of_event[static_cast<std::size_t>(event->kind)],
                                           run.index);
     }
-    bool found = run.message.names_its_rule;
+    bool found = run.names_its_rule;
     set.trie.match(run.message.topic,
                    [&](std::uint32_t index) { found = found || index == run.index; });
     return found;

@@ -18,6 +18,7 @@ struct RuleRun {
     const MessageView& message;
     const keyed::DeferredRun* recall = nullptr;
     const OwedOutputs* owed = nullptr;  // of a run for a redrive
+    bool names_its_rule = false;        // as in RunAgain
 };
 
 // Whether the message of a redrive is still one that its rule's FROM names.

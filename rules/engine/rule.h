@@ -111,7 +111,6 @@ struct RuleSetImpl {
     TopicTrie<std::uint32_t> trie;                                        // of enabled rules
     std::array<std::vector<std::uint32_t>, kEventNames.size()> of_event;  // by kind; ascending
     EventMask events = 0;                                                 // those with a rule
-    bool reads_messages = false;
     bool rejects = false;  // Some rule does.
     std::uint64_t version = 0;
 };

@@ -377,7 +377,6 @@ private:
         if (!is_event_source(filter)) {
             set_->trie.insert(filter, rule);
             set_->of_messages.emplace(set_->rules[rule].id, rule);
-            set_->reads_messages = true;
             return;
         }
         const EventMask mask = events_matching(filter);
@@ -577,7 +576,7 @@ bool RuleSet::interested(std::string_view topic) const {
 
 EventMask RuleSet::events() const { return impl_->events; }
 
-bool RuleSet::reads_messages() const { return impl_->reads_messages; }
+bool RuleSet::reads_messages() const { return !impl_->of_messages.empty(); }
 
 std::vector<RuleCounters> RuleSet::make_counters() const {
     std::vector<RuleCounters> counters(impl_->rules.size());

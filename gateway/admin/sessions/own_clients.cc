@@ -261,8 +261,8 @@ LoopSays loop_kicks_devices(net::Connections& all, const ClientQuestion& asked) 
 LoopSays loop_remembers(net::Connections& all, const ClientQuestion& asked) {
     LoopSays says = loop_finds(all, asked);
     if (!asked.ids.empty()) {
-        says.events = all.past().of(asked.ids.front());
-        says.forgotten_ms = all.past().forgotten_ms(asked.ids.front());
+        says.events = all.shared().history.of(asked.ids.front());
+        says.forgotten_ms = all.shared().history.forgotten_ms(asked.ids.front());
         for (net::Connection* one :
              connections_speaking_for(all, asked.ids.front(), kDeviceConnectionsMax)) {
             says.of_device.push_back(live_facts(*one));
@@ -274,19 +274,19 @@ LoopSays loop_remembers(net::Connections& all, const ClientQuestion& asked) {
 LoopSays loop_forgets(net::Connections& all, const ClientQuestion& asked) {
     std::set<std::string, std::less<>> names(asked.ids.begin(), asked.ids.end());
     names.erase("");
-    all.past().forget(names);
+    all.shared().history.forget(names);
     return {};
 }
 
 LoopSays loop_refused(net::Connections& all, const ClientQuestion& asked) {
     LoopSays says;
-    says.events = all.past().refusals(asked.prefix, asked.limit);
+    says.events = all.shared().history.refusals(asked.prefix, asked.limit);
     return says;
 }
 
 LoopSays loop_denied(net::Connections& all, const ClientQuestion& asked) {
     LoopSays says;
-    says.events = all.past().denials(asked.prefix, asked.limit);
+    says.events = all.shared().history.denials(asked.prefix, asked.limit);
     return says;
 }
 

@@ -54,16 +54,13 @@ public:
         perform(connection);
         release_if_done(connection);
     }
-    [[nodiscard]] io::Loop& loop() const { return shared_.loop; }
+    [[nodiscard]] Connection::Shared& shared() { return shared_; }
     [[nodiscard]] Responders& responders() { return responders_; }
-    [[nodiscard]] Translators& translators() { return shared_.translators; }
     [[nodiscard]] const Roster& roster() const { return shared_.roster; }
-    [[nodiscard]] history::History& past() { return shared_.history; }
     [[nodiscard]] ClientMemory& memory() const { return *memory_; }
     // Effect: no socket is read any more. Each connection is closed with kServerShuttingDown once
     // all that it sent has been handled and its publishes are answered.
     void stop_reading();
-    [[nodiscard]] bool reads() const { return shared_.reads; }
     // The memory used by slots, timers and the history.
     [[nodiscard]] std::size_t table_bytes() const {
         return slots_.memory_bytes() + timers_.memory_bytes() + shared_.history.memory_bytes();

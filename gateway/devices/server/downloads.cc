@@ -63,7 +63,7 @@ Downloads::Downloads(Shard& shard, downloads::NodeDownloads& node, DownloadOptio
       timers_(shard.loop(), {}, [this](std::uint64_t nonce) { on_timer(nonce); }),
       hook_(shard.loop().at_turn_end([this] { end_turn(); })) {
     shard.connections().responders().add(*this);
-    shard.connections().translators().serve_files_by(*this);
+    shard.connections().shared().translators.serve_files_by(*this);
 }
 
 // --- requests ------------------------------------------------------------------------------------
@@ -235,7 +235,7 @@ std::uint64_t Downloads::step(Client& client, HttpOrder& order) {
         release_place(order);
         finish_order(client);
         connection.session().on_not_read(shard_.loop().now_ms());
-        shard_.connections().translators().on_file_sent(connection.channel(), keeps_alive);
+        shard_.connections().shared().translators.on_file_sent(connection.channel(), keeps_alive);
         connection.on_translator_due();
         return 0;
     }

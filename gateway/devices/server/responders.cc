@@ -41,7 +41,7 @@ bool Responders::serves(std::uint64_t nonce, std::string_view topic) const {
 
 // The connection lives until its request is acknowledged, and the loop's connections with it.
 void Responders::on_request(Responder::Request request) {
-    connections_.loop().post([this, request = std::move(request)]() mutable {
+    connections_.shared().loop.post([this, request = std::move(request)]() mutable {
         if (Responder* responder = find(request.nonce, request.topic)) {
             Connection& connection = *connections_.find_open(request.nonce);
             responder->on_request(connection, std::move(request));

@@ -33,7 +33,7 @@ Shard::Shard(const ShardOptions& options, identity::SlowWorkers& workers,
       trimmer_(loop_, admission_),
       listeners_({loop_, admission_, authenticator_, options_.auth.refusals.get(), status_,
                   [this](std::uint64_t nonce) { return channel(nonce); },
-                  [this](const history::Note& note) { connections_.past().add(note); }},
+                  [this](const history::Note& note) { connections_.shared().history.add(note); }},
                  std::bind_front(&Shard::accept, this)),
       lobby_(options.admission.lobby_max, MonoMs{options.limits.connect_timeout_s} * 1000, clock_,
              *this),
@@ -153,7 +153,7 @@ void Shard::let_in(transport::Lobby::Guest guest) {
 void Shard::refuse(const transport::Lobby::Guest& guest, history::Cause cause) {
     ++status_.accepted;
     status_.refused_full += cause == history::Cause::kAddressRate ? 0 : 1;
-    connections_.past().add({.cause = cause,
+    connections_.shared().history.add({.cause = cause,
                              .address = guest.host,
                              .listener = guest.listener->name,
                              .time_ms = io::boot_ms()});
@@ -194,7 +194,7 @@ void Shard::on_recheck(const std::vector<std::string>& devices, bool all_devices
 void Shard::on_released() {
     trimmer_.count();
     memberships().count_open(with_socket(all_connections(status_, guest_), *submitter_));
-    if (!connections_.reads() && all_connections(status_, guest_) == 0 && seen_.reports().idle()) {
+    if (!connections_.shared().reads && all_connections(status_, guest_) == 0 && seen_.reports().idle()) {
         shut_down_.grace.start(0);
     }
 }

@@ -47,7 +47,7 @@ void note_sub_device(const SubDeviceDoor::Uses& uses, const std::string& gateway
         .detail = through,
         .time_ms = io::boot_ms(),
         .client = {.login = history::Client::Login::kDevice}};
-    uses.connections.past().add(note);
+    uses.connections.shared().history.add(note);
     uses.seen.note(key);
     uses.seen.keep(note);
 }
@@ -75,8 +75,8 @@ dialect::SubDeviceResult grant_rights(identity::Memberships& memberships, Connec
 
 SubDeviceDoor::SubDeviceDoor(const Uses& uses)
     : uses_(uses),
-      tick_timer_(uses.connections.loop(), [this] { tick(); }),
-      sweep_timer_(uses.connections.loop(), [this] { note_all_as_seen(); }) {}
+      tick_timer_(uses.connections.shared().loop, [this] { tick(); }),
+      sweep_timer_(uses.connections.shared().loop, [this] { note_all_as_seen(); }) {}
 
 bool SubDeviceDoor::serves(Connection& connection, std::string_view topic) const {
     const identity::Membership* membership = connection.channel().membership();
@@ -354,7 +354,7 @@ std::optional<dialect::SubDeviceResult> SubDeviceDoor::bind_or_unbind(Gateway& g
     }
     ++reads_in_flight_;
     const std::string& host = uses_.connections.find_open(gateway.nonce)->session().host();
-    uses_.options.rebind(uses_.connections.loop(), {read.key, gateway.key, host, binds},
+    uses_.options.rebind(uses_.connections.shared().loop, {read.key, gateway.key, host, binds},
                          [this, again = Read{read.nonce, read.key, read.index, true}] {
                              --reads_in_flight_;
                              waiting_reads_.front().push_front(again);
@@ -396,7 +396,7 @@ void SubDeviceDoor::settle(Gateway& gateway) {
     const bool answers = gateway.publish && gateway.undecided_count == 0 && !awaits_table;
     if (becomes_whole && connection != nullptr) {
         uses_.connections.step(*connection, [this](auto& session, auto& out) {
-            session.devices().on_table_loaded(uses_.connections.loop().now_ms(), out);
+            session.devices().on_table_loaded(uses_.connections.shared().loop.now_ms(), out);
         });
     }
     if (answers) {  // A connection lives until its request is answered.

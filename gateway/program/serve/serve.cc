@@ -33,6 +33,7 @@
 #include "gateway/devices/server/gateway.h"
 #include "gateway/program/serve/alarm_setup.h"
 #include "gateway/program/serve/file_reader.h"
+#include "gateway/program/serve/watched_threads.h"
 #include "gateway/program/serve/api/api_server.h"
 #include "gateway/program/serve/access/auth_setup.h"
 #include "gateway/program/serve/files/config_watch.h"
@@ -149,7 +150,6 @@ private:
         return static_cast<std::int64_t>(clock_.wall_ms() / 1000);
     }
     [[nodiscard]] std::string more_metrics();
-    void start_watchdog();
     void stop();
 
     Config config_;
@@ -520,23 +520,6 @@ std::vector<Standing> Hub::standings() const {
     return all;
 }
 
-// The threads that only write files are not watched: a restart does not help a slow or full disk.
-void Hub::start_watchdog() {
-    for (std::size_t lane = 0; lane < node_->lanes(); ++lane) {
-        watchdog_.watch_pulse(node_->lanes() == 1 ? "the apply thread" : "an apply thread",
-                              [this, lane] { return node_->apply_pulse(lane); });
-    }
-    const bool one_loop = node_->lanes() == 1 && config_.node.core;
-    watchdog_.watch(one_loop ? "the core loop" : "the core loop, a link loop or a lane",
-                    [this](io::Task done) { node_->ping(std::move(done)); });
-    watchdog_.watch("a sink loop", [this](io::Task done) { sinks_.ping(std::move(done)); });
-    watchdog_.watch("a gateway loop", [this](io::Task done) {
-        gateway_->status(admin_,
-                         [done = std::move(done)](const net::ShardStatus&) mutable { done(); });
-    });
-    watchdog_.start(watchdog_limit_ms());
-}
-
 void Hub::run() {
     leaving_.watch_signals(*node_, *gateway_);
     if (!config_.rules_dir.empty()) {
@@ -551,7 +534,7 @@ void Hub::run() {
     warn_timer_.start(kTlsWarnMs, kTlsWarnMs);
     sys_.start(*gateway_);
     readiness_.start(directory_, *gateway_, api_.get());
-    start_watchdog();
+    watch_threads(watchdog_, {*node_, config_.node.core, sinks_, *gateway_, admin_});
     admin_.run();
     notify_service_manager("STOPPING=1");
     stop();

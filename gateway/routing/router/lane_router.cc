@@ -467,7 +467,11 @@ std::uint64_t LaneRouter::run(InUse& rules, const rules::MessageView& message,
     return rules.set->version();
 }
 
-void LaneRouter::append_request(const rules::Output& output, SetMs now) {
+namespace {
+
+// Appends what the output owes to its sink to `body`.
+void append_request(const rules::Output& output, SetMs now, rules::DeliveryIds& ids,
+                    RuleSteps& steps, std::string& body) {
     rules::HttpRequestView request;
     request.method = output.method;
     request.path = output.path;
@@ -475,13 +479,15 @@ void LaneRouter::append_request(const rules::Output& output, SetMs now) {
     std::string made_at;
     if (output.kind >= rules::ActionKind::kPostgres) {
         made_at = std::to_string(now);
-        request.headers = {{rules::kIdProperty, ids_.next()}, {rules::kMadeAtProperty, made_at}};
+        request.headers = {{rules::kIdProperty, ids.next()}, {rules::kMadeAtProperty, made_at}};
     }
     for (const rules::Property& header : output.properties) {
         request.headers.push_back(rules::HttpHeaderView{header.name, header.value});
     }
-    rules::append_http_request(request, scratch_.body, steps_.carried());
+    rules::append_http_request(request, body, steps.carried());
 }
+
+}  // namespace
 
 void LaneRouter::append(const rules::Output& output, SetMs now, std::string& outputs) {
     RouteOutput route;
@@ -539,7 +545,7 @@ void LaneRouter::append(const rules::Output& output, SetMs now, std::string& out
             route.kind = RouteKind::kSink;
             route.tags = output.original;
             route.delay_s = evaluator_.limits().parks ? output.gives_way_after_s : 0;
-            append_request(output, now);
+            append_request(output, now, ids_, steps_, scratch_.body);
             break;
     }
     route.body = scratch_.body;

@@ -125,8 +125,6 @@ private:
     void count(InUse& rules, const rules::MessageView& message, const keyed::DeferredRun* recall,
                const rules::EvalContext& context);
     void append(const rules::Output& output, SetMs now, std::string& outputs);
-    // Effect: appends what the output owes to its sink to body_.
-    void append_request(const rules::Output& output, SetMs now);
 
     std::string node_id_;
     Random random_;

@@ -105,7 +105,6 @@ std::uint64_t LaneRouter::route_again(std::string_view bytes, std::string_view b
     if (!original.has_payload) {
         message.view.payload = parse_body(body).payload;
     }
-    message.view.names_its_rule = original.names_its_rule;
     InUse& rules = in_charge_of(message.view);
     if (original.rejected && rules.set) {
         const rules::MessageView& view = message.view;
@@ -137,7 +136,7 @@ std::uint64_t LaneRouter::route_again(std::string_view bytes, std::string_view b
         recall.message = rules::keep_message(message.view, true);
     }
     const rules::RunAgain again{found->index, recalled ? &recall : nullptr, message.view,
-                                original.owed};
+                                original.owed, original.names_its_rule};
     return run(rules, message.view, again.recall, {now, random_}, outputs, &again);
 }
 
