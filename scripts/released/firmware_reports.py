@@ -28,9 +28,9 @@ def fill(hub: Deployment) -> Json:
     for node in hub.nodes:
         report.wait(lambda: node.get(f"/v1/products/{PRODUCT}")[0] == 200)
     hub.ask("PUT", f"devices/{DEVICE}", {"passwords": [HASH]})
-    hub.ask("POST", f"devices/{DEVICE}/commands", {
-        "id": "update", "name": "firmware", "expiry_s": 2_592_000,
-        "payload": {"url": "https://files.example/fw", "size": 1, "md5": "ab" * 16, "version": "2"}})
+    command = {"id": "update", "name": "firmware", "expiry_s": 2_592_000,
+               "payload": {"url": "https://files.example/fw", "size": 1, "md5": "ab" * 16, "version": "2"}}
+    assert hub.nodes[0].post(f"/v1/devices/{DEVICE}/commands", command)[0] == 202
     _tell(hub, "report_version", {"version": "1"})
     stored = _tell(hub, "report_progress", {"version": "2", "progress": {"state": "burning"}})
     report.expect("an update", stored, {"command": {"state": "running"}, "shadow": {"reported": {"firmware": "1"}}})

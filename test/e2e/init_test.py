@@ -400,12 +400,12 @@ def test_a_bootstrap_file_of_ones_own():
 def test_a_thing_of_aws_logs_in_after_the_printed_commands():
     with Site() as site:
         site.init("--from aws").start()
-        site.sh("mkdir -p hub/certs/devices; cd hub/certs/devices; for name in pump stranger; do openssl req -x509 -nodes "
-                "-newkey ec -pkeyopt ec_paramgen_curve:P-256 -subj '/CN=AWS IoT Certificate' -keyout $name.key "
+        site.sh("mkdir -p hub/certs/devices; cd hub/certs/devices; for name in pump stranger; do openssl req -x509 "
+                "-nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256 -subj '/CN=AWS IoT Certificate' -keyout $name.key "
                 "-out $name.crt; done")
         fingerprint = site.sh("openssl x509 -in hub/certs/devices/pump.crt -outform DER | sha256sum")[:64]
-        example = re.search(r"(?m)^({.*}):$", site.said)[1]
-        (site.folder / "things.jsonl").write_text(example.replace("THING", "pump").replace("CERTIFICATE_ID", fingerprint))
+        example = re.search(r"(?m)^({.*}):$", site.said)[1].replace("THING", "pump")
+        (site.folder / "things.jsonl").write_text(example.replace("CERTIFICATE_ID", fingerprint))
         site.sh("\n".join(re.findall(r"(?m)^    (\. .*|causeway device .*)$", site.said)))
         with Login(site, "127.0.0.1", "tls", certified="pump", client_id="pump") as thing:
             assert thing.code == 0 and thing.may_publish("dt/pump/t") and not thing.may_publish("dt/other/t")

@@ -23,8 +23,8 @@ _installed = []
 
 
 def install(folder):
-    sqs_clients.install_pinned(pathlib.Path(folder), pathlib.Path(__file__).resolve().parent / "tencent/requirements.txt",
-                               *sqs_clients.PIP)
+    pins = pathlib.Path(__file__).resolve().parent / "tencent/requirements.txt"
+    sqs_clients.install_pinned(pathlib.Path(folder), pins, *sqs_clients.PIP)
     _installed[:] = [str(folder)]
 
 

@@ -159,7 +159,7 @@ def test_a_call_and_the_time():
         sdk.otaReportVersion(*device.names, "1")
         assert device.heard()[1]["type"] == "report_version_rsp"
         sdk.rrpcReply(*device.names, {"pong": 1}, 1)
-        assert hub.read(f"{path}/{first}?wait_s=30").get("result") == {"pong": 1}, hub.site.admin(f"client why {P}called")
+        assert hub.read(f"{path}/{first}?wait_s=30")["result"] == {"pong": 1}
         sdk.unsubscribe(f"$ota/update/{device.key}")
         hub.post(path, {"name": "ping", "payload": {"n": 2}})
         assert device.heard()[1] == {"n": 2}
@@ -239,7 +239,8 @@ def test_an_update_from_the_hubs_file():
         assert "updated" in hub.site.admin(f"device list {P} --reported firmware=1.0")
         start_update(hub, "updated")
         assert download(device) == (FIRMWARE, True)
-        wait_until("progress", lambda: hub.commands("updated")[0].get("result") == {"state": "downloading", "percent": 100})
+        progress = {"state": "downloading", "percent": 100}
+        wait_until("progress", lambda: hub.commands("updated")[0].get("result") == progress, PATIENCE_S)
         device.sdk.otaReportUpgradeSuccess(*device.names, None)
         hub.await_command("updated", "succeeded")
     wait_until("the job's end", lambda: hub.read("/v1/jobs/updated")["state"] == "finished")
@@ -302,7 +303,7 @@ def report_version(client, key, version):
 def test_an_open_job_finds_a_sub_device_by_its_report_and_can_be_paused():
     hub = fleet()
     key, own = f"{P}/{hub.add('meter')}", f"{P}/{hub.add('concentrator')}"
-    hub.site.admin(f"device bind {key} --gateway {own}")
+    hub.site.admin(f"device bind {key} --to {own}")
     (hub.site.folder / "fw.bin").write_bytes(FIRMWARE)
     hub.site.admin(f"""job start meters --product {P} --reported firmware=0.9 --stay-open --file fw.bin """
                    """--firmware '{"version": "2.0"}'""")
@@ -378,9 +379,10 @@ def test_registration_as_the_c_sdks_sign_it_without_tls_or_a_clock():
         assert auth.connect_code(hub.tcp, P + name, *auth.signed(P + name, json.loads(text[:size])["psk"])) == 0
 
     def older(name):
-        digest = hmac.new(PRODUCT_SECRET.encode(), f"deviceName={name}&nonce=-7&productId={P}&timestamp=0".encode(), "sha1")
+        signed = f"deviceName={name}&nonce=-7&productId={P}&timestamp=0"
+        digits = hmac.new(PRODUCT_SECRET.encode(), signed.encode(), "sha1").hexdigest()
         return post("/register/dev", json.dumps({"deviceName": name, "nonce": -7, "productId": P, "timestamp": 0,
-                                                 "signature": base64.b64encode(digest.hexdigest().encode()).decode()}))[1]
+                                                 "signature": base64.b64encode(digits.encode()).decode()}))[1]
     config = {"registration": {"bind": "127.0.0.1:0", "plaintext": True, "address_rate_max": 0}}
     with hub_with(PROGRAM, "tcp", config=config, anonymous=False, auth=["hmac"]) as hub:
         port = json.loads((hub.data / "ports.json").read_text())["registration"]
@@ -412,7 +414,8 @@ def handshake(port, suites, name=None):
     context.set_psk_client_callback(lambda _: (P + name, base64.b64decode(SECRET)) if name else (None, b""))
     try:
         with context.wrap_socket(socket.create_connection(("127.0.0.1", port), PATIENCE_S)) as line:
-            line.sendall(connect_packet(P + (name or "keyless"), f"{P}{name or 'keyless'};21010406;abcde;2147483647", None, 4))
+            client_id = P + (name or "keyless")
+            line.sendall(connect_packet(client_id, f"{client_id};21010406;abcde;2147483647", None, 4))
             return line.cipher()[0], line.recv(4)[3]
     except ssl.SSLError as refusal:
         return refusal.reason
