@@ -150,6 +150,7 @@ def test_basic_ingest():
         assert reason_of(thing, "$aws/rules/store/plant/7") == 0
         assert reason_of(thing, "$aws/rules/store/else/8") == 0
         assert reason_of(thing, "$aws/rules/misspelt/plant/7") == 0x90
+        wait_until("the advice", lambda: "an enabled rule" in why(hub, "d1"))
         assert bodies_in(hub, "store", 2) == [{"topic": "plant/7", "plant": "7"}, {"topic": "else/8", "plant": "8"}]
         assert hub.post("/v1/publish", {"topic": "plant/plain", "payload": "x"})[0] == 200
         assert bodies_in(hub, "other", 1) == [{"topic": "plant/plain"}]
@@ -174,6 +175,7 @@ def test_a_certificate_of_amazon_logs_in_only_as_its_thing():
                                (AMAZON.sign("things/open"), "open"), (Identity.root("open"), "things/open")):
             assert connect(hub, identity, name, None).connack[0] in (0x86, 0x87), name
         assert online.disconnected is None
+        assert "record lacks its certificate" in hub.log_text() and "as the client id" in why(hub, "nobody")
         put(hub, "devices/things/d1", {"certificates": []})
         wait_until("the end of its connection", lambda: online.disconnected is not None)
     with aws_hub(pinned_certificates=False) as hub:

@@ -20,6 +20,9 @@ inline constexpr std::string_view kWhyNoSuchProduct =
     "its name begins with no product; for plain names, set listeners[].product";
 inline constexpr std::string_view kWhyOwnCredentials =
     "a token or the login service names a record that has credentials of its own";
+inline constexpr std::string_view kWhyNamedByClientId =
+    "its certificate names no device, so its client id must";
+inline constexpr std::string_view kWhyNotPinned = "its device's record lacks its certificate";
 inline constexpr std::string_view kWhyServiceNotAsked =
     "auth.http_url was not asked, since the scheme password took its login; give it a listener "
     "that has http and not password in listeners[].auth";

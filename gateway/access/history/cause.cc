@@ -156,7 +156,7 @@ constexpr Words kWords[] = {
      "mend the device or the rule; `causeway queue list` shows where such messages are parked"},
     {Cause::kUnservedTopic, "unserved_topic",
      "it published to a topic of another platform, which the hub does not serve",
-     "give its product the platform's dialect, or let a rule or a subscriber take the topic"},
+     "let a rule or a subscriber take the topic, or check its product's dialect"},
     {Cause::kQueueAtQos0, "queue_at_qos0",
      "it subscribed to a queue at QoS 0, which loses messages",
      "subscribe at QoS 1, or give the queue the setting allow_qos0"},
@@ -281,6 +281,18 @@ std::string reason(Cause cause, std::string_view detail) {
 std::string_view remedy(Cause cause, std::string_view detail) {
     if (cause == Cause::kTls && !auth::tls_remedy(detail).empty()) {
         return auth::tls_remedy(detail);
+    }
+    if (detail.starts_with(auth::kWhyNotPinned)) {
+        return "check its client id, or add that fingerprint to the device's `certificates`";
+    }
+    if (detail == auth::kWhyNamedByClientId) {
+        return "use the device's name or its key, PRODUCT/NAME, as the client id";
+    }
+    if (cause == Cause::kUnservedTopic && detail.starts_with("$aws/rules/")) {
+        return "check that an enabled rule has the id that follows $aws/rules/";
+    }
+    if (cause == Cause::kUnservedTopic && detail.starts_with("$delayed/")) {
+        return "the hub delays no publish; let a rule put the message into a queue with `delay_s`";
     }
     if (cause == Cause::kBadCredentials && !detail.empty()) {  // they are not the registry's
         return "check what it sends, and the service that issues or checks its credentials";

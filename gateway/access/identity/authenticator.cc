@@ -479,8 +479,14 @@ Verdict Authenticator::decide(std::uint64_t nonce, const std::shared_ptr<Attempt
                     "it is \"" + first_words(key, auth::kDeviceNameBytesMax) + '"');
     }
     if (claim.scheme == Scheme::kX509 && presented.certificate != nullptr) {
-        return deny(denial, presented, key, 0,
-                    explain_enrolled(denial, *presented.certificate, device));
+        const std::string_view why = explain_enrolled(denial, *presented.certificate, device);
+        if (why.empty() && !claim.certificate_names && denial == Denial::kBadCredentials) {
+            return deny(denial, presented, key, 0, auth::kWhyNotPinned,
+                        "it is " + presented.certificate->fingerprint);
+        }
+        const bool is_misnamed =
+            why.empty() && !claim.certificate_names && denial == Denial::kUnknownDevice;
+        return deny(denial, presented, key, 0, is_misnamed ? auth::kWhyNamedByClientId : why);
     }
     return deny(denial, presented, key, 0,
                 claim.scheme == Scheme::kPassword

@@ -90,7 +90,7 @@ constexpr const char* kInitBootstrap =
       "description": "Apps read all topics and queues, and send commands down to devices.",
       "permissions": [
         { "effect": "allow", "action": "publish", "topics": [<app topics>] },
-        { "effect": "allow", "action": "subscribe", "topics": ["#", "$queue/#"] },
+        { "effect": "allow", "action": "subscribe", "topics": ["#", "$queue/#"<app filters>] },
         { "effect": "deny", "action": "both", "topics": ["#"] } ] }
   ],
   "devices": [
@@ -439,6 +439,7 @@ std::string init_bootstrap_text(const InitPlan& plan) {
     const std::string text = absl::StrReplaceAll(
         kInitBootstrap,
         {{"<keys>", platform != nullptr ? platform->product : kInitProduct},
+         {"<app filters>", platform != nullptr ? platform->app_filters : ""},
          {"<app topics>", platform != nullptr ? platform->app_topics : R"("<product>/+/down/#")"}});
     const std::string registration =
         absl::StrCat("\n      ", R"("registration": { "enabled": true, "secrets": [)",

@@ -38,9 +38,10 @@ constexpr InitPlatform kInitAws{
       "permissions": [
         { "effect": "allow", "action": "both", "topics": ["dt/${device}/#", "cmd/${device}/#"] },)",
     .app_topics = R"("cmd/#")",
+    .app_filters = R"(, "$aws/events/presence/#")",
     .access =
         "A device has its shadows and jobs, dt/NAME/# and cmd/NAME/#. Add the topics of its policy "
-        "to the product.\nAn app may read everything, and publish to cmd/#.\n",
+        "to the product.\nAn app may read their topics and presence, and publish to cmd/#.\n",
     .import_steps = R"(
 In another terminal, import the things. Each is a line like
 {"product": "<product>", "name": "THING", "certificates": ["CERTIFICATE_ID"]}:
