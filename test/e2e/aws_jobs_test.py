@@ -247,6 +247,7 @@ def test_answers_need_no_subscription_and_nobody_forges_them():
     await_counts("bare", pending=1)
     assert ask("start-next", "")["execution"]["jobId"] == "bare"
     for topic, payload, code in (("get", "{", "InvalidJson"), ("get", "[" * 9999, "InvalidJson"),
+                                 ("get", json.dumps(dict.fromkeys(range(129))), "InvalidJson"),
                                  ("bare/delete", "{}", "InvalidTopic"), ("a b/get", "{}", "InvalidRequest"),
                                  ("bare/update", "{}", "InvalidRequest"),
                                  ("start-next", '{"stepTimeoutInMinutes": 10081}', "InvalidRequest"),

@@ -9,6 +9,7 @@
 #include "core/base/digits.h"
 #include "core/message/topic.h"
 #include "core/shadow/executions.h"
+#include "gateway/devices/dialect/bounded_json.h"
 
 namespace causeway::dialect::aws_jobs {
 namespace {
@@ -84,20 +85,15 @@ private:
     void parse(std::string_view payload) {
         constexpr std::size_t kRequestBytesMax = 4 * shadow::kPayloadBytesMax;
         constexpr std::size_t kTokenBytesMax = 256;
-        constexpr int kLevelsMax = 8;
         if (payload.size() > kRequestBytesMax) {
             refuse("InvalidRequest", "a request has at most 64 KiB");
             return;
         }
-        bool is_shallow = true;
-        const auto note_depth = [&is_shallow](int level, Json::parse_event_t, Json&) {
-            is_shallow = is_shallow && level < kLevelsMax;
-            return is_shallow;
-        };
-        json_ = payload.empty() ? Json::object() : Json::parse(payload, note_depth, false);
-        if (!is_shallow || !json_.is_object()) {
+        json_ = parse_bounded_json(payload);
+        if (!json_.is_object()) {
             refuse("InvalidJson",
-                   "the request must be a JSON object in UTF-8, of at most 8 levels");
+                   "the request must be a JSON object in UTF-8, of at most 8 levels and with at "
+                   "most 128 members in each object");
         }
         const Json* token = member("clientToken");
         if (token != nullptr && token->is_string() &&

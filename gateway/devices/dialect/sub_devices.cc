@@ -10,6 +10,7 @@
 #include "core/base/digits.h"
 #include "core/message/usage.h"
 #include "gateway/access/auth/hmac_login.h"
+#include "gateway/devices/dialect/bounded_json.h"
 
 namespace causeway::dialect {
 namespace {
@@ -178,13 +179,8 @@ SubDeviceRequest read_sub_device_request(std::string_view gateway, std::string_v
     request.is_tencents = !topic.starts_with(kOwnFront);
     request.answer_topic =
         request.is_tencents ? concat(kTencentAnswerFront, gateway) : concat(topic, "/result");
-    constexpr int kLevelsMax = 8;
-    const auto is_shallow = [](int level, SubDeviceJson::parse_event_t, SubDeviceJson&) {
-        return level < kLevelsMax;
-    };
     try {
-        const SubDeviceJson json =
-            SubDeviceJson::parse(payload.empty() ? "{}" : payload, is_shallow);
+        const SubDeviceJson json = parse_bounded_json(payload);
         request.is_tencents ? read_tencent_request(json, request)
                             : read_own_request(json, topic.substr(kOwnFront.size()), request);
     } catch (const SubDeviceJson::exception&) {
