@@ -246,10 +246,10 @@ def test_frame_an_alarm_is_silenced_for_a_time(walk, page):
     page.click("Silence", row="Parked: parked.rule.hot")
     page.answer("Silence", {"Reason": "a fix is on its way"})
     page.inspect("frame-silenced", "Silences", "a fix is on its way")
-    assert [one["alarm"] for one in walk.hub.read("/v1/alarms")["silences"]] == ["parked/parked.rule.hot"]
+    assert [one["alarm"] for one in walk.node.read("/v1/alarms")["silences"]] == ["parked/parked.rule.hot"]
     page.click("End", row="a fix is on its way")
     page.answer("End")
-    walk.until("the end of the silence", lambda: not walk.hub.read("/v1/alarms")["silences"])
+    walk.until("the end of the silence", lambda: not walk.node.read("/v1/alarms")["silences"])
 
 
 def test_frame_the_audit_log_finds_what_it_shows(walk, page):
