@@ -50,11 +50,6 @@ def test_somebody_without_the_claim_is_refused():
     assert status == 403 and "the claim customer is missing" in answer["error"], answer
 
 
-def test_a_customer_sees_its_own():
-    customers.look_at_own(CALLERS["acme"], PLATFORM)
-    customers.watch_side_by_side(CALLERS, PLATFORM)
-
-
 def look_at_the_console(page):
     """`page` is signed in as an operator of acme. No view shows an error, or anything of beta."""
     page.inspect("scoped-overview", "that have the tag customer=acme", "1 alarm", "acme.q")
@@ -78,17 +73,27 @@ def look_at_the_console(page):
     page.submit("Create", {"Name": "acme:by-hand"})
     wait_until("the device", lambda: PLATFORM.ask("GET", "/v1/devices/charger/acme:by-hand")[0] == 200, 120)
     assert PLATFORM.do("GET", "/v1/devices/charger/acme:by-hand")["tags"] == {"customer": "acme"}
+    PLATFORM.do("DELETE", "/v1/devices/charger/acme:by-hand")
     refused = PLATFORM.do("GET", "/v1/audit/search?text=with%20a%20scope%20may%20not")["records"]
     assert refused == [] and page.do("faults") == [], (refused, page.do("faults"))
 
 
-def test_a_customer_in_the_console_and_on_every_route():
+def test_a_customer_in_the_console():
+    """It comes before the cases that are refused on purpose."""
     with chromium.Browser(BROWSER, 120, SCREENSHOTS) as page:
         page.fresh()
         page.do("open", HUB.api + "/")
         page.click(f"Sign in at {KEYCLOAK.url.removeprefix('http://')}")
         page.submit("Sign In", {"Username or email": "acme-operator", "Password": "pw"})
         look_at_the_console(page)
+
+
+def test_a_customer_sees_its_own():
+    customers.look_at_own(CALLERS["acme"], PLATFORM)
+    customers.watch_side_by_side(CALLERS, PLATFORM)
+
+
+def test_a_customer_walks_every_route():
     customers.walk(CALLERS["acme"], PLATFORM)
 
 

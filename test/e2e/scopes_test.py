@@ -256,6 +256,7 @@ def test_a_claim_gives_the_scope():
         with populated(hub, callers) as platform:
             customers.look_at_own(callers["acme"], platform)
             customers.watch_side_by_side(callers, platform)
+            customers.walk(signed_in(roles=["customers"], customer="acme"), platform)
     for mistake, words in (({"queues": ["${claim}-*"]}, "other customers"), ({"roles": {"staff": "operator"}}, "too"),
                            ({"roles": {"c": "admin"}}, "read-only or operator"), ({"products": []}, "products"),
                            ({"claim": ""}, "is required")):

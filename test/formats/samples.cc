@@ -708,6 +708,8 @@ void add_steering(Samples& all) {
         },
         unwrapped(session_admin::query_of));
     plain(all, "steer/view", session_admin::View{"last", {session}, {message}});
+    const session_admin::SessionView offline{.client_id = "c", .id = 1, .device = "p/d"};
+    plain(all, "steer/offline", session_admin::View{.sessions = {offline}});
     plain(all, "steer/losses",
           session_admin::View{.losses = {{{Loss::kQueueFull, "q", 300, kTime, kTime + 1}}}});
 }
