@@ -31,7 +31,8 @@ Request:
   `signature`, and may have `version`, `size` and `md5`. The dialect `tencent` needs those three in
   the place of `sha256` and `signature`, and a `version` also with `file`.
 - `file`: The name of a stored file (docs/devices/files.md). The hub adds `file`, `size`, `sha256`,
-  `md5` and `url` to the payload, which must be an object. The command is `firmware` by default.
+  `md5` and `url` to the payload, which must be an object and keeps the members that it has. The
+  command is `firmware` by default, and for that command a wrong size or hash is refused.
 - `expiry_s`: How long each device's command stays open. The default is 7 days.
 - `rate`: How many devices the job turns to in a second. The default is 100.
 - `stages`: Up to 16 rising percentages of the devices. The default is `[100]`.
@@ -57,6 +58,8 @@ Request:
 - `product`, `tags`, `search`, `stay_open`, `command`, `payload`, `firmware`, `expiry_s`, `rate`,
   `stages`, `stage_wait_s`, `failures_percent_max`, `answers_min`, `file`: As for
   `PUT /v1/jobs/{job}`.
+- `?size`, `?sha256`, `?md5`: Those of a `file` that is yet to be uploaded. With all three, the
+  payload is checked against them.
 
 Answer:
 - `devices`: How many devices the job would take.
@@ -91,11 +94,12 @@ Request:
   page.
 
 # POST /v1/jobs/{job}/close
-Lets a job that stays open take no further devices. It finishes when those that it has have
-outcomes.
+Lets a job that stays open take the devices that match now, and no further ones. It finishes when
+those that it has have outcomes.
 
 Statuses:
 - 409: The job was not started with `stay_open`.
+- 503, 507: The last search failed, or its devices have no room. The job is still open.
 
 # POST /v1/jobs/{job}/pause
 Stops a job until it is resumed. The answer waits while the job is `stopping`.

@@ -4,6 +4,7 @@
 
 #include <absl/strings/ascii.h>
 
+#include "core/base/concat.h"
 #include "core/message/level.h"
 #include "core/shadow/document.h"
 #include "gateway/http/json_body.h"
@@ -200,38 +201,44 @@ bool refuse_plan(FleetRequest& request, const shadow::Plan& plan) {
     return error.has_value();
 }
 
-// Pages through the product's devices, enrolls those that fit, and starts the job. To enroll a
-// device twice does no harm, so a repeated request takes over from one that was cut off. For a job
-// without a `command_id`, it only counts the devices.
+// Pages through the product's devices, enrolls those that fit, and starts or closes the job. To
+// enroll a device twice does no harm, so a repeated request takes over from one that was cut off.
+// For a job without a `command_id`, it only counts the devices.
 class DeviceChoice : public std::enable_shared_from_this<DeviceChoice> {
 public:
-    DeviceChoice(FleetRequestPtr request, Json job, std::uint16_t status)
+    DeviceChoice(FleetRequestPtr request, Json job, std::uint16_t status,
+                 JobAction last_action = JobAction::kStart)
         : request_(std::move(request)),
           job_(std::move(job)),
           id_(job_.value("command_id", "")),
           status_(status),
+          last_action_(last_action),
           may_start_(job_.value("stay_open", false) ||
                      (job_.contains("devices") && job_.at("devices").at("all") != 0)) {}
 
     void choose_after(const std::string& after) {
         choose_devices(*request_->api.finder, job_, request_->who, after,
                        [self = shared_from_this()](auto chosen) {
-                           if (chosen) {
-                               self->enroll(*chosen);
-                           } else {
+                           if (!chosen) {
                                self->fail(std::move(chosen.error()));
+                           } else if (self->closes() && !chosen->items.empty()) {
+                               self->enroll_lacking(std::move(*chosen));
+                           } else {
+                               self->enroll(*chosen);
                            }
                        });
     }
 
 private:
+    [[nodiscard]] bool closes() const { return last_action_ == JobAction::kClose; }
+
     void go_on(const std::string& next) {
         if (!next.empty()) {
             choose_after(next);
         } else if (id_.empty()) {
             request_->respond(ok(Json{{"devices", counted_}}));
         } else if (may_start_) {
-            start();
+            finish();
         } else {
             give_up();
         }
@@ -240,16 +247,17 @@ private:
     void fail(io::HttpResponse refusal) {
         if (refusal.status == 503) {
             request_->refuse({503, "unavailable",
-                              "the job has not begun, because a set or a node did not answer the "
-                              "search for its devices: send this request again"});
+                              concat(closes() ? "the job is still open" : "the job has not begun",
+                                     ", because a set or a node did not answer the search for its "
+                                     "devices: send this request again")});
         } else {
             request_->respond(std::move(refusal));
         }
     }
 
-    // A job that is past choosing stays as it is, and is shown.
-    void start() {
-        request_->perform(id_, shadow::SteerJob{JobAction::kStart},
+    // A job that is past this action stays as it is, and is shown.
+    void finish() {
+        request_->perform(id_, shadow::SteerJob{last_action_},
                           [self = shared_from_this()](shadow::Answer job) {
                               self->request_->answer({self->status_, std::move(job.json)});
                           });
@@ -270,6 +278,14 @@ private:
                           });
     }
 
+    void enroll_lacking(DeviceFinder::Page<std::string> chosen) {
+        request_->read(
+            {.kind = shadow::Query::Kind::kNotEnrolled, .devices = std::move(chosen.items)},
+            [self = shared_from_this(), next = chosen.next](const shadow::Answer& lacking) {
+                self->enroll({parse_json(lacking.json).get<std::vector<std::string>>(), next});
+            });
+    }
+
     void enroll(const DeviceFinder::Page<std::string>& chosen) {
         counted_ += chosen.items.size();
         if (chosen.items.empty() || id_.empty()) {
@@ -282,7 +298,7 @@ private:
         request_->perform(
             id_, shadow::Enroll{{chosen.items.begin(), chosen.items.end()}},
             [self = shared_from_this(), next = chosen.next](const shadow::Answer& answer) {
-                answer.status == 409 ? self->start() : self->go_on(next);
+                answer.status == 409 ? self->finish() : self->go_on(next);
             });
     }
 
@@ -290,6 +306,7 @@ private:
     Json job_;
     std::string id_;
     std::uint16_t status_;
+    JobAction last_action_;
     bool may_start_;
     std::size_t counted_ = 0;
 };
@@ -327,6 +344,36 @@ bool is_cancelled(const Json& job) {
     return state == "cancelled" || (state == "stopping" && !job.contains("reason"));
 }
 
+// The set's own refusal does not say what the other job is doing.
+void refuse_taken_name(const FleetRequestPtr& request, shadow::Answer conflict) {
+    auto refuse = [request, given = std::move(conflict)](Called<shadow::Answer> other) mutable {
+        if (!other || other->status != 200) {
+            request->answer(std::move(given));
+            return;
+        }
+        request->refuse(
+            {409, "conflict",
+             concat("there is another job of this name, which is ",
+                    text_under(parse_json(other->json), "state"), ": choose a new name")});
+    };
+    request->api.sets.read_view<shadow::Answer>(
+        slot_of(request->subject),
+        shadow::record_key_of({shadow::Query::Kind::kJob, request->subject}), std::move(refuse));
+}
+
+// OpenJobs may not have searched since a device came to match, so closing searches once more.
+void close_job(const FleetRequestPtr& request) {
+    request->read({shadow::Query::Kind::kJob}, [request](const shadow::Answer& seen) {
+        const Json job = parse_json(seen.json);
+        if (job.value("stay_open", false)) {
+            std::make_shared<DeviceChoice>(request, job, seen.status, JobAction::kClose)
+                ->choose_after({});
+        } else {
+            request->perform({}, shadow::SteerJob{JobAction::kClose});
+        }
+    });
+}
+
 void define_job(const FleetRequestPtr& request, shadow::Plan plan) {
     if (plan.file.id == 0 && shadow::count_placeholders(plan.order.payload).urls != 0) {
         request->refuse(Error::invalid(
@@ -335,7 +382,10 @@ void define_job(const FleetRequestPtr& request, shadow::Plan plan) {
         return;
     }
     auto go_on = [request, file_id = plan.file.id](shadow::Answer made) {
-        if (const Json job = Json::parse(made.json); job["state"] == "choosing") {
+        request->takes_conflict = false;
+        if (made.status == 409) {
+            refuse_taken_name(request, std::move(made));
+        } else if (const Json job = Json::parse(made.json); job["state"] == "choosing") {
             pin_file_for_job(request, file_id, job.value("command_id", ""), [request, job, made] {
                 std::make_shared<DeviceChoice>(request, job, made.status)->choose_after({});
             });
@@ -347,6 +397,7 @@ void define_job(const FleetRequestPtr& request, shadow::Plan plan) {
             request->answer(std::move(made));
         }
     };
+    request->takes_conflict = true;
     request->perform(new_command_id(), shadow::DefineJob{std::move(plan)}, std::move(go_on));
 }
 
@@ -380,7 +431,7 @@ void start_job(const FleetRequestPtr& request) {
 void preview_job(const FleetRequestPtr& request) {
     request->query();
     const shadow::Plan plan = plan_in(*request);
-    if (!refuse_plan(*request, plan)) {
+    if (!refuse_plan(*request, plan) && !refuse_document_for_upload(*request, plan.order)) {
         std::make_shared<DeviceChoice>(request, choice_of(plan), std::uint16_t{200})
             ->choose_after({});
     }
@@ -394,11 +445,14 @@ void steer_job(const FleetRequestPtr& request) {
         request->refuse({409, "conflict", needs_level("a job that stays open")});
         return;
     }
+    if (verb == "close") {
+        close_job(request);
+        return;
+    }
     request->perform({},
                      shadow::SteerJob{verb == "pause"    ? JobAction::kPause
                                       : verb == "resume" ? JobAction::kResume
                                       : verb == "cancel" ? JobAction::kCancel
-                                      : verb == "close"  ? JobAction::kClose
                                                          : JobAction::kDelete},
                      [request](shadow::Answer job) {
                          constexpr MonoMs kStopWaitMs = 25'000;

@@ -18,24 +18,29 @@ Error error_of_missing_file(std::string_view name) {
                    ", or its upload has not finished: store it with `causeway file put`")};
 }
 
-// Returns the document with the facts of the file, or what is wrong with it.
-tl::expected<std::string, Error> document_with_file(const std::string& payload,
+// Returns the document with the facts of the file, or what is wrong with it. Devices that were made
+// for another platform have their own meanings for these keys, so what is written stays. Only the
+// size and hashes of the command "firmware" are known to be those of the file.
+tl::expected<std::string, Error> document_with_file(const shadow::Order& order,
                                                     const files::File& file, const FleetApi& api) {
+    const std::string& payload = order.payload;
     Json document = payload.empty() ? Json::object() : parse_json(payload);
     const Json facts{
         {"file", file.name}, {"size", file.size}, {"sha256", file.sha256}, {"md5", file.md5}};
     for (const auto& fact : facts.items()) {
-        Json written = document.value(fact.key(), fact.value());
-        if (written.is_string() && fact.key() != "file") {
+        Json& written = *document.emplace(fact.key(), fact.value()).first;
+        if (order.name != "firmware" || fact.key() == "file") {
+            continue;
+        }
+        if (written.is_string()) {
             written = absl::AsciiStrToLower(written.get<std::string>());
         }
         if (written != fact.value()) {
             return tl::unexpected(Error::invalid(
-                concat("the document's ", fact.key(), " is not that of the stored file, which is ",
+                concat("the document's ", fact.key(), " is not that of the file, which is ",
                        compact_json(fact.value()), ": leave it out, and the hub fills it in")));
         }
     }
-    document.update(facts);
     const bool has_placeholder = shadow::count_placeholders(payload).urls != 0;
     if (has_placeholder && api.downloads.url.empty()) {
         return tl::unexpected(Error{409, "no_url", api.downloads.caveat});
@@ -79,6 +84,28 @@ void check_job_with_file(JsonFields& body, shadow::Order& order) {
     }
 }
 
+bool refuse_document_for_upload(FleetRequest& request, const shadow::Order& order) {
+    JsonFields query = request.query();
+    if (!query.names("sha256") || !request.body().names("file")) {
+        return false;
+    }
+    files::File file;
+    file.name = request.body().text("file");
+    file.size = query.wide("size", 1, files::kFileBytesMax).value_or(0);
+    file.sha256 = absl::AsciiStrToLower(std::string(query.text("sha256")));
+    file.md5 = absl::AsciiStrToLower(std::string(query.text("md5")));
+    query.require("size");
+    query.require("md5");
+    if (request.refuse_problem()) {
+        return true;
+    }
+    const auto document = document_with_file(order, file, request.api);
+    if (!document) {
+        request.refuse(document.error());
+    }
+    return !document;
+}
+
 void add_file_to_plan(const FleetRequestPtr& request, shadow::Plan plan,
                       absl::AnyInvocable<void(shadow::Plan plan)> then) {
     const std::string name(request->body().text("file"));
@@ -95,7 +122,7 @@ void add_file_to_plan(const FleetRequestPtr& request, shadow::Plan plan,
             return;
         }
         const FleetApi& api = request->api;
-        auto document = document_with_file(plan.order.payload, found->file, api);
+        auto document = document_with_file(plan.order, found->file, api);
         if (!document) {
             request->refuse(document.error());
             return;

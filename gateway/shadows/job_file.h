@@ -11,6 +11,10 @@ namespace causeway::api {
 // Checks the members of a body that has "file". Without "command", the command is "firmware".
 void check_job_with_file(JsonFields& body, shadow::Order& order);
 
+// Effect: refuses a preview if its query has the size and hashes of a file that is yet to be
+// uploaded, and the job would be refused with that file. True: it did.
+bool refuse_document_for_upload(FleetRequest& request, const shadow::Order& order);
+
 // Calls `then` with the plan, which has the request's file, and in its document the file's name,
 // size, hashes and URL. A request without a file gets `then` at once. If the file is missing or
 // contradicts the document, the request is refused instead.

@@ -79,19 +79,26 @@ std::optional<std::string> read_part(std::ifstream& in, std::uint64_t offset, st
     return in ? std::optional(std::move(part)) : std::nullopt;
 }
 
-// Returns an empty text if the file cannot be read.
-std::string sha256_of_file(std::ifstream& in, std::uint64_t size, const std::string& name) {
+// Returns the final state of the digests, or nothing if the file cannot be read.
+std::optional<std::string> digests_of_file(std::ifstream& in, std::uint64_t size,
+                                           const std::string& name) {
     ProgressLine progress("checking " + name, size);
     std::string state;
     for (std::uint64_t offset = 0; offset < size; offset += files::kBlockBytes) {
         const auto part = read_part(in, offset, size);
         if (!part) {
-            return "";
+            return std::nullopt;
         }
         state = files::digest_state_after(state, offset, *part, size);
         progress.show(offset);
     }
-    return files::sha256_in(state);
+    return state;
+}
+
+// Returns an empty text if the file cannot be read.
+std::string sha256_of_file(std::ifstream& in, std::uint64_t size, const std::string& name) {
+    const auto digests = digests_of_file(in, size, name);
+    return digests ? files::sha256_in(*digests) : "";
 }
 
 Result<std::uint64_t> size_of_upload(const std::string& path) {
@@ -174,6 +181,62 @@ bool receive_content(const Transfer& transfer, const std::string& path, std::uin
     return out && received == size;
 }
 
+// Returns the size and the hashes of the file on this machine. Null: stderr says why.
+Json facts_of_upload(const Transfer& transfer) {
+    const Result<std::uint64_t> size = size_of_upload(transfer.path);
+    if (!size) {
+        return null_after_error(size.error().message);
+    }
+    std::ifstream in(transfer.path, std::ios::binary);
+    const auto digests = digests_of_file(in, *size, transfer.name);
+    if (!digests) {
+        return null_after_error(transfer.path + " cannot be read");
+    }
+    return {
+        {"size", *size}, {"sha256", files::sha256_in(*digests)}, {"md5", files::md5_in(*digests)}};
+}
+
+Json upload_with_facts(const Transfer& transfer, const Json& facts) {
+    HttpClient client;
+    const Json wanted{{"size", facts.at("size")}, {"sha256", facts.at("sha256")}};
+    Json file = json_or_null(put_patiently(client, url_of_file(transfer), wanted.dump(), false));
+    const bool uploads = file.contains("next_offset");
+    if (uploads) {
+        std::ifstream in(transfer.path, std::ios::binary);
+        file = json_or_null(send_parts(client, transfer, in, file));
+    }
+    if (file.is_object()) {
+        file["uploaded"] = uploads;
+    }
+    return file;
+}
+
+// Returns whether the hub would start the job once it has the file, and else stderr says why.
+bool is_worth_uploading(const queue_cli::Call& call, const Json& plan, const Transfer& transfer,
+                        const Json& facts) {
+    const Json seen = call.ask("POST", "/preview" + queue_cli::query_text(facts), plan);
+    if (seen.is_null()) {
+        return false;
+    }
+    // With a file that the hub has, nothing is sent, and this may be the same job again.
+    if (Json::parse(send_request("GET", url_of_file(transfer)).body, nullptr, false)
+            .contains("md5")) {
+        return true;
+    }
+    if (const HttpAnswer other = send_request("GET", call.url("")); other.status == 200) {
+        print_error(concat("there is another job of this name, which is ",
+                           display::cell(json_or_null(other), "state"), ": choose a new name"));
+        return false;
+    }
+    if (seen.at("devices") == 0 && !plan.value("stay_open", false)) {
+        print_error(
+            "no enabled device of the product has these tags and meets this search, so there is no "
+            "job; with --stay-open it waits for devices");
+        return false;
+    }
+    return true;
+}
+
 }  // namespace
 
 std::string name_for_path(const std::string& path) {
@@ -184,26 +247,8 @@ std::string name_for_path(const std::string& path) {
 }
 
 Json upload(const Transfer& transfer) {
-    const Result<std::uint64_t> size = size_of_upload(transfer.path);
-    if (!size) {
-        return null_after_error(size.error().message);
-    }
-    std::ifstream in(transfer.path, std::ios::binary);
-    const std::string sha256 = sha256_of_file(in, *size, transfer.name);
-    if (sha256.empty()) {
-        return null_after_error(transfer.path + " cannot be read");
-    }
-    HttpClient client;
-    const Json wanted{{"size", *size}, {"sha256", sha256}};
-    Json file = json_or_null(put_patiently(client, url_of_file(transfer), wanted.dump(), false));
-    const bool uploads = file.contains("next_offset");
-    if (uploads) {
-        file = json_or_null(send_parts(client, transfer, in, file));
-    }
-    if (file.is_object()) {
-        file["uploaded"] = uploads;
-    }
-    return file;
+    const Json facts = facts_of_upload(transfer);
+    return facts.is_null() ? facts : upload_with_facts(transfer, facts);
 }
 
 std::string upload_text(const Json& file) {
@@ -226,10 +271,13 @@ bool upload_for_job(const queue_cli::Call& call, Json& plan) {
     if (plan.contains("dry_run")) {
         return true;
     }
-    if (call.ask("POST", "/preview", plan).is_null()) {
+    const Json& name = plan.at("file");  // The preview refuses one that is no text.
+    const Transfer transfer{call.api, name.is_string() ? name.get<std::string>() : "", path};
+    const Json facts = facts_of_upload(transfer);
+    if (facts.is_null() || !is_worth_uploading(call, plan, transfer, facts)) {
         return false;
     }
-    const Json file = upload({call.api, plan.at("file"), path});
+    const Json file = upload_with_facts(transfer, facts);
     if (!file.is_null()) {
         std::cerr << upload_text(file) << "\n";
     }

@@ -316,7 +316,14 @@ int start_job(const Call& call) {
         return 2;
     }
     if (plan.erase("dry_run") == 0) {
-        const Json job = call.ask("PUT", "", plan);
+        const HttpAnswer answer = send_request("PUT", call.url(""), plan.dump());
+        const Json job = json_or_null(answer);
+        if (answer.status == 200 && job.is_object()) {
+            std::cerr << (job.at("state") == "finished"
+                              ? "Nothing was started, because this job has finished already. To "
+                                "run it again, choose a new name.\n"
+                              : "This job was there already, so no second one was started.\n");
+        }
         if (job.contains("warning")) {
             std::cerr << "warning: " << cell(job, "warning") << "\n";
         }
