@@ -378,6 +378,29 @@ int erase_device(const DeviceArguments& arguments) {
     return answer.is_null() ? 2 : report_erasure(answer, arguments.erase);
 }
 
+int change_binding(const DeviceArguments& arguments, const std::string& verb,
+                   const std::string& body) {
+    const Json device = ask_api("GET", arguments.url());
+    const Json answer =
+        device.is_null() ? device : ask_api("POST", arguments.url() + "/" + verb, body);
+    if (answer.is_null() || arguments.json) {
+        return print_answer(answer);
+    }
+    const std::string before = device.value("gateway", "");
+    const std::string now = answer.value("gateway", "");
+    std::cout << arguments.key;
+    if (before == now) {
+        std::cout << (now.empty() ? " has no gateway" : " is bound to " + now + " already")
+                  << ", so nothing has changed\n";
+    } else if (now.empty()) {
+        std::cout << " is no longer bound to " << before << "\n";
+    } else {
+        std::cout << " is now bound to " << now
+                  << (before.empty() ? "" : ", and no longer to " + before) << "\n";
+    }
+    return 0;
+}
+
 int change_one_or_many(DeviceArguments& arguments, const std::string& verb) {
     DeviceListArguments& search = arguments.list;
     const bool many = selects_devices(search) || search.all;
@@ -393,6 +416,9 @@ int change_one_or_many(DeviceArguments& arguments, const std::string& verb) {
     if (verb == "erase") {
         return many ? erase_devices(search, arguments.erase, arguments.yes)
                     : erase_device(arguments);
+    }
+    if (!many && verb.ends_with("bind")) {
+        return change_binding(arguments, verb, body);
     }
     if (!many) {
         return verb == "delete" ? delete_device(arguments)

@@ -316,7 +316,8 @@ Result<> write_files(const std::filesystem::path& dir, const apply::Files& files
 
 Result<apply::Export> read_export(const Arguments& arguments, const Remote& remote) {
     if (holds_rules(arguments.dir)) {
-        return fail(arguments.dir + " has JSON files already; name a new folder, or remove them");
+        return fail(arguments.dir +
+                    " has JSON files already, and an export overwrites none: name a new folder");
     }
     auto hub = remote.read_hub();
     if (!hub || !hub->rules.withheld.empty()) {
@@ -350,6 +351,10 @@ int export_folder(const Arguments& arguments) {
     if (!written) {
         return print_error(written.error());
     }
+    if (!arguments.only_schemas) {
+        std::error_code ignored;  // The export is whole without it.
+        std::filesystem::create_directory(std::filesystem::path(arguments.dir) / "values", ignored);
+    }
     std::cout << "Wrote " << display::counted(exported->files.size(), "file")
               << " and the schemas to " << arguments.dir << ".\n";
     if (!exported->secrets.empty()) {
@@ -372,8 +377,8 @@ void add_apply_commands(CLI::App& app, int& exit_code) {
         "apply", "Make the hub as a folder of JSON files describes it", folder_cli::apply_folder);
     applying->footer(
         "Examples:\n"
-        "  causeway apply hub --values hub/values/production.json\n"
-        "  causeway apply hub --prune\n"
+        "  causeway apply fleet --values fleet/values/production.json\n"
+        "  causeway apply fleet --prune\n"
         "Exit code: 0 done, 1 not all was done, 2 nothing was changed, because of a problem or a "
         "missing confirmation.");
     CLI::App* comparing = verbs.add_client(

@@ -245,6 +245,11 @@ Result<Lines> open_list(const std::string& path, bool of_devices, const std::str
     }
     auto lines = as_json_lines(*text);
     if (!lines && of_devices && !has_line_of_json(*text)) {
+        if (DeviceTable::find(*text, "any")) {
+            return fail(path +
+                        ": the table has no column for the product: name the product with "
+                        "--product, or add the column product");
+        }
         return fail(path +
                     ": line 1: this is neither JSON nor a table with a header; a table needs the "
                     "columns product and name, or name and the option --product");
