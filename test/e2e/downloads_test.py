@@ -382,6 +382,39 @@ def test_slow_readers_are_bounded_and_stalled_ones_end():
         assert metric(hub, "connections") == 0
 
 
+def test_a_url_keeps_only_a_few_connections_open():
+    with fleet(limits={"loops": 1}) as hub, contextlib.ExitStack() as stack:
+        start_job(hub)
+
+        def stays_open(url):
+            wire = stack.enter_context(open_tls(hub, url))
+            wire.sendall(get_of(url, "Range: bytes=0-0"))
+            response = http.client.HTTPResponse(wire)
+            response.begin()
+            assert (response.status, response.read()) == (206, CONTENT[:1])
+            assert not response.will_close or wire.recv(1) == b""
+            return not response.will_close
+
+        url = url_of(hub)
+        assert [stays_open(url) for _ in range(10)] == [True] * 8 + [False] * 2
+        assert stays_open(url_of(hub, "d2"))
+        stack.close()
+        wait_until("their places are free", lambda: stays_open(url))
+
+
+def test_a_device_that_dies_with_many_requests_under_way_goes_offline():
+    """The hub does not read its connection, so its keep alive does not run."""
+    with fleet(downloads={"stall_timeout_s": 1}) as hub:
+        start_job(hub)
+        device = Device(hub, version=V3)
+        device.command()
+        device.mqtt.loop_stop()
+        topic, request = b"thermo/d1/$files/fw/get", b'{"size": 131072, "count": 8}'
+        device.mqtt.socket().sendall(40 * (bytes([0x30, 2 + len(topic + request), 0, len(topic)]) + topic + request))
+        wait_until("it has stalled", lambda: metric(hub, "stalled_total") == 1, PATIENCE_S)
+        wait_until("it is offline", lambda: not hub.read("/v1/devices/thermo/d1")["online"])
+
+
 def test_a_paced_download_outlasts_the_login_timeout_and_ends_with_its_command():
     with fleet(limits={"connect_timeout_s": 4}, downloads={"bytes_rate_max": 200_000}) as hub:
         start_job(hub)

@@ -44,7 +44,7 @@ std::string NodeDownloads::metrics() const {
         add(refusals.at(i), concat("{status=\"", kRefusalStatuses.at(i), "\"}"));
     }
     begin("causeway_download_stalled_total",
-          "HTTP connections that were closed because they took no more of a file");
+          "Connections that were closed because they took no more of a file");
     add(stalled);
     begin("causeway_download_connections", "Connections that get a file by HTTP now");
     add(connections);

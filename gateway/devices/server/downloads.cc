@@ -41,6 +41,18 @@ std::string_view product_of(Connection& connection) {
 // Closes the connection at once, so that its client sees a response that is too short.
 void break_off(transport::Protocol& connection) { connection.on_left(transport::Leaving::kFailed); }
 
+// Counts the connection for this device in the place of the one in `counted`. Empty means none.
+void count_for(const std::string& device, std::string& counted,
+               absl::flat_hash_map<std::string, std::uint32_t>& counts) {
+    if (!counted.empty() && --counts[counted] == 0) {
+        counts.erase(counted);
+    }
+    counted = device;
+    if (!counted.empty()) {
+        ++counts[counted];
+    }
+}
+
 void write_to_http(Connection& connection, SharedBytes bytes) {
     transport::Channel& channel = connection.channel();
     if (transport::stage::Online* online = channel.online()) {
@@ -116,6 +128,7 @@ void Downloads::remove(std::uint64_t nonce) {
     if (client.speaks_http && !client.orders.empty()) {
         release_place(std::get<HttpOrder>(client.orders.front()));
     }
+    count_for({}, client.kept_for, kept_);
     timers_.cancel(client.timer);
     clients_.erase(found);
 }
@@ -160,9 +173,26 @@ void Downloads::wait_for(Client& client, Wait what, MonoMs delay_ms) {
     client.timer = timers_.arm_after(delay_ms, client.connection->nonce());
 }
 
+// The session decides when a silent client of MQTT is gone, but only while its connection is read.
+void Downloads::wait_for_socket(Client& client) {
+    const MonoMs now = shard_.loop().now_ms();
+    const MonoMs stall_ms = options_.stall_timeout_ms;
+    if (client.behind_since == 0 || !client.unacknowledged) {
+        client.behind_since = now;
+    }
+    wait_for(client, Wait::kSocket, client.speaks_http ? stall_ms : std::min(stall_ms, kGrantMs));
+    if (now - client.behind_since >= stall_ms) {
+        ++node_.stalled;
+        const std::uint64_t nonce = client.connection->nonce();
+        break_off(*client.connection);
+        static_cast<void>(find_open(nonce));  // It acknowledges what holds the connection.
+    }
+}
+
 void Downloads::on_writable(std::uint64_t nonce) {
     const auto found = clients_.find(nonce);
     if (found != clients_.end() && found->second.wait == Wait::kSocket) {
+        found->second.behind_since = 0;
         wake(found->second);
     }
 }
@@ -216,10 +246,10 @@ void Downloads::end_turn() {
 
 std::uint64_t Downloads::step(Client& client) {
     if (is_behind(client.connection->channel().stream())) {
-        // The session decides when a silent client of MQTT is gone.
-        wait_for(client, Wait::kSocket, client.speaks_http ? options_.stall_timeout_ms : kGrantMs);
+        wait_for_socket(client);
         return 0;
     }
+    client.behind_since = 0;
     return std::visit([&](auto& order) { return step(client, order); }, client.orders.front());
 }
 
@@ -286,6 +316,11 @@ void Downloads::begin_reply(Client& client, HttpOrder& order) {
         note_refusal(client, device, *client.refusal);
         order.reply = downloads::reply_to(order.request, *client.refusal);
     } else {
+        // No other limit counts a connection that stays without a login.
+        if (order.request.keeps_alive && client.connection->session().half_open()) {
+            count_for(device, client.kept_for, kept_);
+            order.request.keeps_alive = kept_[device] <= kPlacesOfDeviceMax;
+        }
         order.reply = downloads::reply_to(order.request, *client.grant.file);
         if (order.reply->status == 416) {
             note_refusal(client, device, {416, "the range is not within the file"});

@@ -68,6 +68,8 @@ private:
         SharedBytes piece;  // of the granted file
         std::uint64_t piece_offset = 0;
         MonoMs failing_since = 0;  // when a read first had no answer; 0: the last one had
+        MonoMs behind_since = 0;   // since when a connection that is not read has taken nothing
+        std::string kept_for;      // the device whose URL keeps it open without a login
         io::TimerWheel::Id timer;
     };
     using Place = std::pair<std::uint64_t, std::uint64_t>;  // a virtual time, and a nonce
@@ -89,6 +91,9 @@ private:
     void wait_for(Client& client, Wait what, MonoMs delay_ms);
     void on_timer(std::uint64_t nonce);
     void end_turn();
+
+    // Has the client wait until its socket takes more, or closes one that has stalled.
+    void wait_for_socket(Client& client);
 
     // These return the bytes that they have sent, and leave the client woken, waiting or removed.
     std::uint64_t step(Client& client);
@@ -119,6 +124,7 @@ private:
     DownloadChecks checks_;
     absl::node_hash_map<std::uint64_t, Client> clients_;      // by nonce
     absl::flat_hash_map<std::string, std::uint32_t> places_;  // of HTTP, by device
+    absl::flat_hash_map<std::string, std::uint32_t> kept_;    // counts Client::kept_for
     // The line is a fair queue. `virtual_bytes_` counts what each waiting client has been sent on
     // average, and a step is due when that count has grown by the step's size. So a device that
     // takes small blocks gets as many bytes as one that takes large ones.
