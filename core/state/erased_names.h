@@ -31,9 +31,13 @@ public:
     }
 
     [[nodiscard]] bool has_key(std::string_view key) const { return keys_.contains(key); }
-    // Whether the topic or client id is a device's key, or goes on below it, or is its own id.
-    [[nodiscard]] bool owns(std::string_view text) const {
-        return client_ids_.contains(text) || begins_with_levels(text, keys_);
+    // Whether the topic is a device's key, or goes on below it.
+    [[nodiscard]] bool owns_topic(std::string_view topic) const {
+        return begins_with_levels(topic, keys_);
+    }
+    // The same for a client id, which may also be the device's own.
+    [[nodiscard]] bool owns(std::string_view client_id) const {
+        return client_ids_.contains(client_id) || owns_topic(client_id);
     }
     // Whether the key of a rule can stand only for one of the devices.
     [[nodiscard]] bool owns_rule_key(std::string_view key) const {

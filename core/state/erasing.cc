@@ -161,8 +161,8 @@ bool Erasing::erase_retained() {
             RetainedRow row;
             decode(value, row);
             const bool names_device = !member_in(row.owner_and_member).empty();
-            if (names_.owns(topic) || (names_device ? names_.has_key(row.owner_and_member)
-                                                    : names_.owns(row.client_id))) {
+            if (names_.owns_topic(topic) || (names_device ? names_.has_key(row.owner_and_member)
+                                                          : names_.owns(row.client_id))) {
                 topics.emplace_back(topic);
             }
         });

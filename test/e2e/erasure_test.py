@@ -197,6 +197,24 @@ def test_a_namesake_keeps_its_rule_state():
         assert keys_of("by-name") == ["d10"]
 
 
+def test_what_only_resembles_its_names_stays():
+    with Hub(PROGRAM, config=CONFIG) as hub:
+        set_up(hub)
+        ask(hub, "PUT", "devices/pump/hall", {"client_id": "status"})
+        ask(hub, "PUT", "devices/pump/hall%2Fd1", {})
+        topics = ["pump/hall/d1/state", "status"]
+        for topic in topics:
+            ask(hub, "POST", "publish", {"topic": topic, "payload": "x", "qos": 1, "retain": True})
+        status, answer = hub.post("/v1/devices/pump/hall/erase", {})
+        assert status == 409 and "pump/hall/d1" in answer["error"], answer
+        assert ask(hub, "GET", "devices/pump/hall")["enabled"]
+        assert [one["topic"] for one in ask(hub, "GET", "retained")["retained"]] == topics
+        for failed in 1, 0:
+            answer = ask(hub, "POST", "devices/erase?product=pump", {})
+            assert (answer["erased"], answer["failed"]) == (1, failed), answer
+        assert [one["topic"] for one in ask(hub, "GET", "retained")["retained"]] == ["status"]
+
+
 def test_a_search_on_three_nodes_with_an_interruption_and_a_node_that_is_down():
     cluster = LocalCluster.fresh(PROGRAM, 3, 2, overrides=STEADY_LEADERS)
     for node in cluster.nodes:

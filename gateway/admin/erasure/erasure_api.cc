@@ -42,10 +42,33 @@ public:
           wanted_(std::move(wanted)),
           responder_(std::move(responder)) {}
 
+    // A name may have a slash, and the sets would take all that is below a key for the device's.
+    // The sets are asked one after the other.
+    void look_for_devices_below() {
+        if (sets_asked_ == records_.sets().size()) {
+            disable();
+            return;
+        }
+        const GroupId set = records_.sets()[sets_asked_++];
+        const auto all = after_all(1, then(&Erasure::look_for_devices_below));
+        for (const Record& record : wanted_.devices) {
+            all->expect_another();
+            records_.scan(set, {record.key + "/", true, {}, 1},
+                          [this, all, set, &record](const RecordsFound* found) {
+                              note_devices_below(record.key, set, found);
+                              all->arrive();
+                          });
+        }
+        all->arrive();
+    }
+
     // A device that is disabled leaves nothing new behind the sweep.
     void disable() {
         const auto all = after_all(1, then(&Erasure::look_for_namesakes));
         for (Record& record : wanted_.devices) {
+            if (failures_.contains(record.key)) {
+                continue;
+            }
             auto device = auth::decode_device(record.key, record.value);
             devices_.push_back({record.key, device ? device->client_id : "", true});
             if (!device || !std::exchange(device->enabled, false)) {
@@ -146,6 +169,19 @@ private:
         failure_status_ = refusal.status;
         failures_[key] = api::text_under(api::parse_json(refusal.body), "error");
         std::erase_if(devices_, [&key](const ErasedDevice& device) { return device.key == key; });
+    }
+
+    void note_devices_below(const std::string& key, GroupId set, const RecordsFound* found) {
+        if (found == nullptr) {
+            failure_status_ = 503;
+            failures_[key] = concat("it is not erased, because set ", set.value(),
+                                    " does not answer: repeat it");
+        } else if (!found->records.empty()) {
+            failure_status_ = 409;
+            failures_[key] = concat("it is not erased, because the data of the device ",
+                                    found->records.front().key,
+                                    " would go with it: erase or delete that one first");
+        }
     }
 
     void note_deletion(const std::string& key, const api::Deletion& deletion) {
@@ -253,6 +289,7 @@ private:
     std::vector<ErasedDevice> devices_;  // that have not failed
     std::map<std::string, std::string> failures_;
     int failure_status_ = 507;  // of a single device
+    std::size_t sets_asked_ = 0;
     std::string last_product_;
     Removed removed_;
     Json scrub_ = Json::object();
@@ -315,7 +352,7 @@ void ErasureApi::erase_one(api::Call& call, bool at_once) {
                 found->records.empty() ? Record{key, kNoRecord, {}} : found->records.front();
             std::make_shared<Erasure>(parts_, records_,
                                       Erasure::Wanted{{record}, {}, at_once, false}, std::move(to))
-                ->disable();
+                ->look_for_devices_below();
         }
     });
 }
@@ -339,7 +376,7 @@ void ErasureApi::erase_found(api::Call& call, bool at_once) {
             std::make_shared<Erasure>(
                 parts_, records_, Erasure::Wanted{std::move(found), std::move(next), at_once, true},
                 std::move(responder))
-                ->disable();
+                ->look_for_devices_below();
         });
 }
 
