@@ -13,6 +13,7 @@ import sys
 
 import customers
 import kafka_wire
+import sub_device_rig
 from customers import CUSTOMERS, PRODUCT, Caller, make_hub, populated, token_wish
 from hub import wait_until
 from issuer_rig import Key, Provider, ask
@@ -132,6 +133,19 @@ def test_a_customer_moves_no_device_and_widens_no_permission():
         assert acme.ask("GET", "/v1/clients/bare-acme")[0] == acme.ask("GET", "/v1/devices/charger/acme-2")[0] == 404
         assert "acme-2" not in json.dumps(acme.do("GET", "/v1/jobs/acme:job/devices"))
         assert callers["beta"].do("GET", "/v1/clients/bare-acme")["device"] == "charger/acme-2"
+
+
+def test_why_shows_no_gateway_of_another():
+    with sub_device_rig.site(PROGRAM) as hub:
+        platform, why = Caller(hub, **hub.headers()), "/v1/clients/meter%2Fm1/why"
+        acme = Caller.with_token(hub, {"role": "read-only", "scope": {"products": ["gw", "meter"], "tag": "of=acme"}})
+        for key in "meter/m1", "gw/g1":
+            platform.do("PUT", f"/v1/devices/{key}", {"tags": {"of": "acme"}})
+        assert sub_device_rig.Gateway(hub).declare("online", "meter/m1") == {}
+        assert [one["client_id"] for one in acme.do("GET", why)["connections"]] == ["gw/g1"]
+        platform.do("PUT", "/v1/devices/gw/g1", {"tags": {"of": "beta"}})
+        told = acme.do("GET", why)
+        assert told["cause"] == "connected" and "g1" not in json.dumps(told), told
 
 
 def test_a_small_customer_in_a_large_fleet():

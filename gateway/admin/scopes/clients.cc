@@ -121,17 +121,21 @@ void explain_plainly(const Json& last, Json& why) {
     why.erase("denial");
 }
 
-// A device of somebody else gets into a client's history by trying its client id.
+// A device of somebody else gets into a client's history by trying its client id, and into its
+// connections by being its gateway.
 void explain_by_own_events(const RequestPtr& request, Json why, Json events) {
     std::vector<std::string> keys;
     for (Json event : events) {
         std::ranges::move(claim_event(request->call.who, event).devices, std::back_inserter(keys));
     }
+    std::ranges::transform(why.at("connections"), std::back_inserter(keys), login_of);
     request->read_owners(std::move(keys), [request, told = std::move(why), all = std::move(events)](
                                               const StoredDevices& stored) mutable {
         const auto is_held = [&](const std::string& key) { return request->holds(key, stored); };
         Json last;
-        bool names_others = false;
+        bool names_others =
+            std::erase_if(told.at("connections").get_ref<Json::array_t&>(),
+                          [&](const Json& one) { return !is_held(login_of(one)); }) != 0;
         for (const Json& event : all) {
             Json shown = event;
             const Claim claim = claim_event(request->call.who, shown);
