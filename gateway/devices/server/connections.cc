@@ -364,7 +364,7 @@ void Connections::stop_reading() {
 void Connections::end_if_done(Connection& connection) {
     const session::Session& session = connection.session();
     const bool waits = !session.answered() || (session.online() && connection.has_packets());
-    if (reads() || !connection.open() || waits) {
+    if (shared_.reads || !connection.open() || waits) {
         return;
     }
     connection.session().on_shutdown(mqtt::ReasonCode::kServerShuttingDown, shared_.effects);
