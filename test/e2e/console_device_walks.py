@@ -310,4 +310,21 @@ def test_devices_that_a_search_finds_are_worked_on(walk, page):
     walk.shows("main [role=group] button", ["Export"])
 
 
+def test_devices_are_erased(walk, page):
+    walk.api("PUT", "/v1/products/sold", {"auth": ["password"]})
+    for name in ("s1", "s2", "s3"):
+        walk.api("PUT", f"/v1/devices/sold/{name}", {})
+    walk.open("devices/sold/s1")
+    page.ask("Erase")
+    page.submit("Erase", {})
+    page.inspect("device-erased", "1 device erased", "until you delete them")
+    assert names(walk, "product=sold") == ["s2", "s3"]
+    walk.open("devices?product=sold")
+    page.ask("Erase all")
+    page.submit("Erase", {"Type 2 to confirm": "2"})
+    page.see("2 devices erased")
+    assert names(walk, "product=sold") == []
+    walk.api("DELETE", "/v1/products/sold")
+
+
 TESTS = [test for name, test in list(globals().items()) if name.startswith("test_devices_")]

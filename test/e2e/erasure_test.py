@@ -108,11 +108,14 @@ def start_job(node):
 
 
 def content_of(node_data):
-    """The bytes of all files but the audit log, and all keys and values of each table. The node must be stopped."""
+    """The bytes of a stopped node's files, and all keys and values of each table.
+
+    The audit log and the store's MANIFEST are left out, since the command names them as not reached.
+    """
     assert shutil.which("sst_dump"), "rocksdb-tools is not installed: run scripts/deps operating"
     files = {}
     for file in node_data.rglob("*"):
-        if file.is_file() and "audit" not in file.relative_to(node_data).parts:
+        if file.is_file() and "audit" not in file.relative_to(node_data).parts and "MANIFEST" not in file.name:
             files[file] = re.sub(rb"\0{64,}", b"\0", file.read_bytes())
             if file.suffix == ".sst":
                 rows = subprocess.check_output(["sst_dump", f"--file={file}", "--command=scan", "--output_hex"])
@@ -136,7 +139,7 @@ def test_one_device_on_one_node():
         gone, stays = Device(hub, "acme"), Device(hub, "acme")
         # In the set of these topics, the product's account names `gone` as its largest member.
         for device, count in ((stays, 1), (gone, 10)):
-            with connect(hub, device.key) as connection:
+            with connect(hub, device.key, f"{device.key}/more") as connection:
                 for number in range(count):
                     connection.publish(f"one/set/{device.key}/{number}", b"x", retain=True)
         with connect(hub, gone.key, f"{gone.key}/online", Will("wills/online", b"x", retain=True)) as online:
@@ -156,9 +159,9 @@ def test_one_device_on_one_node():
         assert answer["erased"] == 1 and answer["failed"] == 0, answer
         removed = answer["removed"]
         assert (removed["records"], removed["rule_keys"], removed["job_rows"]) == (1, 2, 1), answer
-        assert removed["sessions"] in (2, 3), "one session ends with its connection, which may be closed first"
+        assert removed["sessions"] in (2, 3, 4), "further sessions end with their connections"
         assert [one["what"] for one in answer["not_reached"] if one.get("name") == "week" and one["ends_ms"]]
-        assert {"audit_log", "backups", "queues"} <= {one["what"] for one in answer["not_reached"]}
+        assert {"audit_log", "backups", "queues", "store_manifest"} <= {one["what"] for one in answer["not_reached"]}
         after = shown_by(hub)
         assert gone.markers_in(after) == set() and b"wills/" not in after, after
         assert stays.markers_in(after) == stays.markers_in(before)
@@ -174,6 +177,9 @@ def test_one_device_on_one_node():
         hub.kill()
         assert found_in(hub.data, gone) == {}
         assert kinds_in(hub.data, stays) == set(stays.markers)
+        hub.start()
+        hub.kill()
+        assert [gone.markers_in(file.read_bytes()) for file in hub.data.rglob("MANIFEST-*")] == [set()]
 
 
 def test_a_namesake_keeps_its_rule_state():

@@ -11,11 +11,12 @@ namespace {
 
 constexpr std::size_t kStreamsNamedMax = 100;
 
-constexpr std::array<std::pair<const char*, const char*>, 7> kNeverReached{{
+constexpr std::array<std::pair<const char*, const char*>, 8> kNeverReached{{
     {"queues", "its messages stay until they are acknowledged, expire or are purged"},
     {"inboxes", "its messages to other clients stay until they are delivered or expire"},
     {"sinks", "its messages stay until they are delivered, and then are the receiver's"},
     {"audit_log", "its name stays until audit.files_max newer files have been written"},
+    {"store_manifest", "a node's list of its tables may have its name until the node restarts"},
     {"program_log", "its name and address stay for as long as you keep that log"},
     {"backups", "all of it stays in earlier backups until you delete them"},
     {"second_campus", "if you have one, its files keep the bytes until it compacts them"},
