@@ -313,7 +313,7 @@ def test_devices_that_a_search_finds_are_worked_on(walk, page):
 def test_devices_are_erased(walk, page):
     walk.api("PUT", "/v1/products/sold", {"auth": ["password"]})
     for name in ("s1", "s2", "s3"):
-        walk.api("PUT", f"/v1/devices/sold/{name}", {})
+        walk.api("PUT", f"/v1/devices/sold/{name}", {"enabled": True})
     walk.open("devices/sold/s1")
     page.ask("Erase")
     page.submit("Erase", {})
