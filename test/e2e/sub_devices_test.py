@@ -43,11 +43,13 @@ def test_a_sub_device_is_itself():
     with site(PROGRAM, READINGS, PRESENCE) as hub:
         put(hub, f"/v1/devices/{M1}", {"tags": {"floor": "3"}})
         gateway = Gateway(hub)
-        assert not gateway.say(f"{M1}/up/t") and gateway.listen(f"{M1}/down/#") == [NOT_AUTHORIZED]
+        assert gateway.listen(f"{M1}/down/#") == [NOT_AUTHORIZED] and not gateway.say(f"{M1}/up/t")
+        assert f"if {M1} is bound to it, declare that online" in causeway(hub, "client", "why", G1)[1]
         assert "has not declared it online" in causeway(hub, "client", "why", M1)[1]
         assert gateway.ask("online", {"devices": [M1], "token": "t"}) == {"token": "t", "accepted": 1, "refused": []}
         assert is_online(hub, M1) and not is_online(hub, M2)
-        assert f"through its gateway {G1}" in causeway(hub, "client", "why", M1)[1]
+        why = causeway(hub, "client", "why", M1)[1]
+        assert f"through its gateway {G1}" in why and "denied" not in why, why
         assert gateway.say(f"{M1}/up/t") and gateway.say(f"{G1}/up/t")
         assert not gateway.say(f"{M1}/other") and not gateway.say(f"{M2}/up/t")
         assert queued(hub, "readings", 2) == [
@@ -122,7 +124,10 @@ def test_a_change_ends_what_a_gateway_may_do():
                 change(hub, name)
                 if not is_away:
                     gateway.await_notice("offline", f"meter/{name}")
-            if is_away:
+            if not is_away:
+                for name in "unbound", "moved":
+                    assert f"it was unbound from {G1}" in causeway(hub, "client", "why", f"meter/{name}")[1]
+            else:
                 hub.kill()
                 hub.start()
                 gateway = Gateway(hub, **LASTING)

@@ -5,6 +5,7 @@
 
 #include "core/base/one_line.h"
 #include "gateway/access/auth/explain.h"
+#include "gateway/access/history/unbound.h"
 
 namespace causeway::history {
 namespace {
@@ -265,6 +266,9 @@ std::string reason(Cause cause, std::string_view detail) {
     std::string text(words_of(cause).reason);
     if (detail.empty()) {
         return text;
+    }
+    if (cause == Cause::kPermissionsChanged && detail.starts_with(kWasUnboundFrom)) {
+        return one_line(detail);
     }
     if (cause == Cause::kTls) {  // OpenSSL's words have brackets of their own
         return text + ": " + one_line(detail);

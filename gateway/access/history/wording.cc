@@ -90,9 +90,16 @@ std::string reason(const Event& event) {
 std::string remedy(const Event& event) {
     const std::string where = where_permissions_are(event);
     const std::string or_change = ", or change that permission " + where;
+    // kNotAllowed and kReserved name no permission, so their `matched` is the key of a device that
+    // is not online.
+    const std::string if_gateway =
+        event.matched.empty() ? ""
+                              : "if " + one_line(event.matched) +
+                                    " is bound to it, declare that online first by a publish to "
+                                    "$sub-devices/online; otherwise ";
     switch (event.objection.kind) {
         case Objection::Kind::kNotAllowed:
-            return "use another topic, or add a permission that allows it " + where;
+            return if_gateway + "use another topic, or add a permission that allows it " + where;
         case Objection::Kind::kDenied:
             // Changing it would often open all topics, since many lists end with a denial of #.
             return "use another topic, or put a permission that allows it before that one " + where;
@@ -105,7 +112,8 @@ std::string remedy(const Event& event) {
         case Objection::Kind::kHubTopic:
             return "use another topic, since no permission can allow this one";
         case Objection::Kind::kReserved:
-            return "log in as that device, and publish to $shadow/get, update or delete, or to "
+            return if_gateway +
+                   "log in as that device, and publish to $shadow/get, update or delete, or to "
                    "$commands/ID/running, succeeded or failed";
         case Objection::Kind::kNone:
             break;

@@ -218,6 +218,9 @@ private:
             return say("connected", state + ", but " + denial_in_words(live.client_id),
                        history::remedy(*denial_));
         }
+        if (!known_.live && !live.device.empty() && live.device != known_.client_id) {
+            return say("connected", state, {});  // The counters are those of its gateway.
+        }
         // The counters remain where the history has forgotten, or is of an older node.
         if (live.refused_publishes > live.denied_publishes) {
             return say("connected",

@@ -4,6 +4,7 @@
 
 #include "core/io/clock.h"
 #include "core/message/device_facts.h"
+#include "gateway/access/history/unbound.h"
 #include "gateway/access/transport/slots.h"
 #include "gateway/devices/server/connections.h"
 
@@ -38,8 +39,9 @@ std::optional<history::Cause> cause_of_offline(std::string_view reason) {
 
 // Notes it as seen, and in its history that it has come online, or has gone for this cause.
 void note_sub_device(const SubDeviceDoor::Uses& uses, const std::string& gateway,
-                     std::string_view key, std::optional<history::Cause> cause) {
-    const std::string through = "through " + gateway;
+                     std::string_view key, std::optional<history::Cause> cause,
+                     std::string_view before_gateway = "through ") {
+    const std::string through = concat(before_gateway, gateway);
     const history::Note note{
         .kind = cause ? history::Kind::kDisconnected : history::Kind::kConnected,
         .cause = cause.value_or(history::Cause::kUnknown),
@@ -323,6 +325,10 @@ dialect::SubDeviceResult SubDeviceDoor::follow_record(Gateway& gateway, const st
                  : Result::kNotBound;
     if (result != Result::kOk && device.is_online) {
         set_state(gateway, key, name(result));
+        if (record != nullptr && !is_bound) {
+            note_sub_device(uses_, gateway.key, key, history::Cause::kPermissionsChanged,
+                            history::kWasUnboundFrom);
+        }
         gateway.untold.emplace_back(key, SubDeviceChange::kOffline);
         tick_soon(gateway);
     }

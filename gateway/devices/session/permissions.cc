@@ -6,6 +6,7 @@
 #include "core/message/own_topic.h"
 #include "core/message/session_queues.h"
 #include "core/message/topic.h"
+#include "core/message/usage.h"
 #include "gateway/access/history/history.h"
 #include "gateway/devices/dialect/sub_devices.h"
 #include "gateway/devices/session/bridge.h"
@@ -30,6 +31,18 @@ bool send_read_filter(Context& c, Effects& out) {
     c.commands.read_permissions_changed = true;
     send_read_permissions(c, out);
     return !c.access()->read_filter().empty();
+}
+
+// A gateway that has made no request yet has no table. Its devices are usually of another product.
+bool may_be_offline_sub_device(const Context& c, std::string_view key) {
+    if (c.sub_devices() != nullptr) {
+        const SubDevice* device = find_sub_device(c, key);
+        return device != nullptr && device->is_bound;
+    }
+    const std::string_view own = c.access() == nullptr ? "" : owner_in(c.access()->device_key());
+    return !own.empty() && !c.peer.is_translated_to_mqtt && owner_in(key) != own &&
+           shadow::is_addressable(key) && c.limits->features_of &&
+           c.limits->features_of(owner_in(key)) != shadow::Features();
 }
 
 }  // namespace
@@ -66,6 +79,11 @@ Denied explain_denial(const Context& c, Cause cause, std::string_view topic, std
     } else {
         denied.objection =
             access->objection_to_publish(topic, qos, retain && !address, denied.matched);
+    }
+    if (cause == Cause::kPublishDenied && of_topic == nullptr &&
+        (denied.objection.kind == Kind::kNotAllowed || denied.objection.kind == Kind::kReserved) &&
+        may_be_offline_sub_device(c, device_key(topic))) {
+        denied.matched = device_key(denied.topic);
     }
     return denied;
 }
