@@ -134,7 +134,9 @@ def check_round_trip(source, target, scratch):
     assert set(re.findall(r"secret\.(\S+)", said)) == set(SECRETS), said
     first = files_of(scratch / "one")
     assert "hush" not in json.dumps(first) and "// The comment stays." in first["rules/sub/a.json"], first
-    assert "has JSON files already" in run(source, "export", scratch / "one", code=2)
+    assert (scratch / "one/values").is_dir()
+    said = run(source, "export", scratch / "one", code=2)
+    assert "has JSON files already" in said and "remove" not in said, said
     for name, text in first.items():
         if schema := re.search(r'"\$schema": "\.\./(.*)"', text):
             jsonschema.validate(json.loads(text), json.loads(first[schema[1]]))

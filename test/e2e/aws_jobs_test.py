@@ -197,9 +197,12 @@ def test_the_placeholder_for_a_presigned_url_gives_the_jobs_file():
     hub, thing, content = shared_hub(), Thing("loads"), stored_files.content_of(300_000)
     stored_files.put(hub, "fw.bin", content)
     start("loads", "loads", file="fw.bin",
-          payload={"files": [{"source": "${aws:iot:s3-presigned-url:https://s3.example/bucket/fw.bin}"}]})
+          payload={"file": "/opt/fw.bin",
+                   "files": [{"source": "${aws:iot:s3-presigned-url:https://s3.example/bucket/fw.bin}"}]})
     assert thing.next_job() == "loads"
-    url = urllib.parse.urlsplit(thing.start_next().job_document["files"][0]["source"])
+    document = thing.start_next().job_document
+    assert document["file"] == "/opt/fw.bin", document
+    url = urllib.parse.urlsplit(document["files"][0]["source"])
     assert url.hostname in ("127.0.0.1", "localhost"), url
 
     def download():

@@ -8,7 +8,9 @@ import contextlib
 import hashlib
 import http.client
 import json
+import pathlib
 import random
+import re
 import socket
 import ssl
 import subprocess
@@ -164,6 +166,28 @@ def test_a_file_comes_by_https_and_in_blocks_from_the_mqtt_port():
         assert metric(hub, "block_reads_total") == 3
         assert metric(hub, 'sent_bytes_total{protocol="mqtt"}') == len(CONTENT)
         assert_refused(refusal(hub, url.replace(f"/{command['id']}/", "/other/")), 403, "signature is wrong")
+
+
+def test_the_device_of_the_manual_takes_one_rollout_after_another():
+    page = (pathlib.Path(__file__).parents[2] / "docs/devices/firmware.md").read_text()
+    lines = re.search(r"(?m)^    mosquitto_sub .*\n(    .*\n)+", page)[0]
+    with fleet(shadows=True) as hub:
+        put_device(hub, "d1", tags={"update": "yes", "only": "d1"})
+        user, password = auth.signed("thermo/d1", SECRET)
+        login = f"-h localhost -p {hub.tls} --cafile {hub.certificates.ca} -i thermo/d1 -u {user} -P {password} -q 1"
+
+        def outcome(name, content, typed=lines):
+            start_job(hub, "--tag", "only=d1", name=name, content=content)
+            subprocess.run(["bash", "-ec", f"export no_proxy='*'; D1='{login}'\n"
+                            + typed.replace("certs/ca.crt", str(hub.certificates.ca))],
+                           cwd=hub.folder, check=True, capture_output=True, timeout=PATIENCE_S)
+            wait_until("its end", lambda: hub.read(f"/v1/jobs/{name}")["state"] in ("finished", "stopped"), PATIENCE_S)
+            return hub.read(f"/v1/jobs/{name}/devices")["devices"][0]["state"]
+        assert outcome("first", b"an older, shorter file") == outcome("second", CONTENT) == "succeeded"
+        assert outcome("damaged", CONTENT, lines.replace("    curl", '    echo x >"$ID.bin"; curl')) == "failed"
+        again = causeway(hub, "job", "start", "second", "--product", "thermo", "--tag", "update=yes", "--tag",
+                         "only=d1", "--file", hub.folder / "second.bin")
+        assert "Nothing was started, because this job has finished" in again, again
 
 
 def test_ranges_and_conditions():

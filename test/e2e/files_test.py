@@ -97,8 +97,15 @@ def test_a_file_is_stored_once_and_kept_for_its_job():
         assert "no product pump" in cli(hub, *start[:6], other, code=2)
         assert names_in(hub) == ["fw_2.bin"], "a job that cannot start has uploaded its file"
         add_fleet(hub)
-        for _ in range(2):
-            assert "already has fw_2.bin" in cli(hub, *start)
+        for is_repeated in False, True:
+            said = cli(hub, *start)
+            assert "already has fw_2.bin" in said and ("no second one was started" in said) == is_repeated, said
+        taken = "another job of this name, which is running: choose a new name"
+        assert "409: there is " + taken in cli(hub, *start, "--rate", "7", code=2)
+        for name, options, why in (("fw-2", (), taken), ("fw-3", ("--tag", "no=one"), "no enabled device"),
+                                   ("fw-3", ("--firmware", json.dumps({"sha256": sha256})), "sha256 is not that")):
+            assert why in cli(hub, "job", "start", name, "--product", "pump", "--file", other, *options, code=2)
+            assert names_in(hub) == ["fw_2.bin"], "a job that cannot start has uploaded its file"
         job = hub.read("/v1/jobs/fw-2")
         assert (job["file"], job["command"], job["payload"]) == ("fw_2.bin", "firmware", {
             "file": "fw_2.bin", "size": len(FIRMWARE), "sha256": sha256, "md5": hashlib.md5(FIRMWARE).hexdigest(),
@@ -188,6 +195,12 @@ def test_a_job_never_starts_without_its_file():
                                                "payload": {"from": "${url}"}})[1]
         assert (job["command"], sorted(job["payload"])) == ("load", ["file", "from", "md5", "sha256", "size"]), job
         assert hub.send("DELETE", "/v1/files/fw", b"")[1]["jobs"] == ["own"]
+        put(hub, "image", b"image")
+        for name, own in ("firmware", {"file": "/opt/fw.bin"}), ("load", {"file": "fw", "size": "XL", "md5": "Ab=="}):
+            job = hub.send("PUT", f"/v1/jobs/{name}",
+                           {"product": "pump", "file": "image", "command": name, "payload": own})[1]
+            assert job["file"] == "image" and own.items() <= job["payload"].items(), job
+        assert sorted(hub.send("DELETE", "/v1/files/image", b"")[1]["jobs"]) == ["firmware", "load"]
 
         def delete(name, delay_s):
             time.sleep(delay_s)

@@ -101,6 +101,18 @@ def test_an_open_job_takes_each_later_device_once():
         assert hub.metrics()["causeway_commands_open"] == 0
 
 
+def test_closing_takes_the_devices_that_match_by_then():
+    with fleet(devices=("d1",)) as hub:
+        put_device(hub, "early", tags={"site": "a"})
+        assert causeway(hub, *START, "--tag", "site=a", "--stay-open")[0] == 0
+        put_device(hub, "late", tags={"site": "a"})
+        for _ in range(2):
+            status, job = hub.post("/v1/jobs/j/close", {})
+            assert (status, job["stay_open"], states(hub).keys()) == (200, False, {"early", "late"}), job
+            put_device(hub, "d1", tags={"site": "a"})
+        assert hub.post("/v1/jobs/none/close", {})[0] == 404
+
+
 def test_a_device_that_was_away_for_longer_than_the_expiry_still_gets_it():
     with fleet(devices=("d1",)) as hub:
         assert causeway(hub, *START, "--expiry", "3s", "--stay-open")[0] == 0

@@ -263,7 +263,12 @@ def test_operators_bind_and_unbind():
         gateway.await_notice("unbound", M2)
         assert bound_to(G1) == gateway.listed() == [] and Gateway(hub, G2).listed() == [M1, M2, "meter/m3"]
         assert causeway(hub, "device", "bind", "--from", G1, "--to", G2, "-y")[1].startswith("0 devices bound")
-        assert causeway(hub, "device", "bind", M1, "--gateway", G1)[0] == 0
+        for words, said in ((["bind", "--gateway", G1], f"is now bound to {G1}, and no longer to {G2}"),
+                            (["unbind"], f"is no longer bound to {G1}"),
+                            (["unbind"], "has no gateway, so nothing has changed"),
+                            (["bind", "--to", G1], f"is now bound to {G1}"),
+                            (["bind", "--to", G1], f"is bound to {G1} already, so nothing has changed")):
+            assert causeway(hub, "device", *words, M1) == (0, f"{M1} {said}\n")
         assert hub.post(f"/v1/devices/{M1}/bind", {"gateway": G2, "move": False})[0] == 409
         assert hub.post(f"/v1/devices/{M1}/unbind", {"gateway": G2})[0] == 409
         assert causeway(hub, "device", "unbind", "--gateway", G2, "-y")[1].startswith("2 devices unbound")

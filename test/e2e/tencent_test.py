@@ -441,11 +441,21 @@ def test_exported_tables():
     imported(f"产品ID,设备名称,设备密钥,状态\n{P},t1,{SECRET},离线\n", "")
     hub.bare("t1")
     assert "bears on who gets in" in imported(f"设备名称,设备密钥,状态\nt2,{SECRET},已禁用\n", status=2)
-    assert "--product" in imported(f"DeviceName,DevicePsk\nt2,{SECRET}\n", "", 2)
+    assert "csv: the table has no column for the product" in imported(f"DeviceName,DevicePsk\nt2,{SECRET}\n", "", 2)
     assert "PEM" in imported("DeviceName,DeviceCert\nt2,nonsense\n", status=2)
     imported(f'DeviceName,DeviceCert,DevicePrivateKey,EnableState\nt2,"{pem}",key,0\n')
     shown = hub.read(f"/v1/devices/{P}/t2")
     assert not shown["enabled"] and hashlib.sha256(ssl.PEM_cert_to_DER_cert(pem)).hexdigest() in json.dumps(shown)
+
+    devices = [{"DeviceName": "t3", "DevicePsk": SECRET, "DeviceCert": "", "EnableState": 1},
+               {"DeviceName": "t4", "DevicePsk": "", "DeviceCert": pem, "EnableState": 0}]
+    (hub.site.folder / "page1.json").write_text(json.dumps({"Response": {"Devices": devices[:1]}}))
+    (hub.site.folder / "page2.json").write_text(json.dumps({"Devices": devices[1:]}))
+    page = (pathlib.Path(__file__).parents[2] / "docs/start/from-tencent.md").read_text()
+    hub.site.sh(". hub/env; " + re.search(r"(?m)^    jq .*\n.*", page)[0].replace("ABCDE12345", P))
+    hub.bare("t3")
+    listed = hub.read(f"/v1/devices/{P}/t4")
+    assert not listed["enabled"] and listed["certificates"] == shown["certificates"], listed
 
 
 def test_init_refuses_what_cannot_work():
