@@ -24,9 +24,9 @@ function report(pages: Erased[]): Question {
   return {
     title: `${count(erased, "device")} erased${failures.length ? `, ${failures.length} failed` : ""}`,
     wide: true,
-    body: dueMs ? `The nodes begin to remove the bytes from their files at ${time(dueMs)}.` : undefined,
-    parts: (
+    body: (
       <>
+        {dueMs > 0 && <p>The nodes begin to remove the bytes from their files at {time(dueMs)}.</p>}
         {failures.length > 0 && (
           <Table
             rows={failures}
