@@ -432,11 +432,12 @@ def test_a_device_that_dies_with_many_requests_under_way_goes_offline():
         start_job(hub)
         device = Device(hub, version=V3)
         device.command()
+        assert sub_device_rig.is_online(hub, device.key)
         device.mqtt.loop_stop()
         topic, request = b"thermo/d1/$files/fw/get", b'{"size": 131072, "count": 8}'
         device.mqtt.socket().sendall(40 * (bytes([0x30, 2 + len(topic + request), 0, len(topic)]) + topic + request))
         wait_until("it has stalled", lambda: metric(hub, "stalled_total") == 1, PATIENCE_S)
-        wait_until("it is offline", lambda: not hub.read("/v1/devices/thermo/d1")["online"])
+        wait_until("it is offline", lambda: not sub_device_rig.is_online(hub, device.key))
 
 
 def test_a_paced_download_outlasts_the_login_timeout_and_ends_with_its_command():
