@@ -76,7 +76,7 @@ public:
     // Whether a note of this device waits or is in flight.
     [[nodiscard]] bool holds(std::string_view key) const;
     // Whether nothing waits and nothing is in flight.
-    [[nodiscard]] bool idle() const { 
+    [[nodiscard]] bool idle() const {
         return waiting_ == 0 && unproven_waiting_ == 0 && commands_in_flight_ == 0;
     }
     [[nodiscard]] bool hurries() const { return hurries_; }
