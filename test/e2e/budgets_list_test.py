@@ -115,6 +115,7 @@ HARMLESS = {
     "Only operators, their rules or the nodes use it.":
         "revoked certificates of other CAs | the factory CAs | issuers | an answer from crl_url | "
         "a stored file; unfinished | "
+        "devices in one request to erase | "
         "backfills that run | backfills that a set | spread prefixes | a page of clients | what is shown of one | "
         "long names that | a device's record | the tags of a device | a version of rules | the versions of rules | "
         "the configuration file | a row or line | devices in one import | import requests | devices that an import | "
@@ -133,7 +134,7 @@ HARMLESS = {
         "events in the history | failing endpoints that | failures of rules | log lines about | log lines that | "
         "alarms | losses | steps of one traced | steps of one message | limits.history_events_max | "
         "trace.messages_per_s_max | trace.ring_bytes | audit.file_bytes_max | audit.files_max | "
-        "devices whose last seen",
+        "devices whose last seen | events of devices that wait | stored events of a device",
     "A guard forgets or delays less, and refuses nobody for it.":
         "refusals of wrong passwords | addresses, identities | addresses and client ids",
     "It cuts work into pieces, and the rest follows.":
