@@ -11,7 +11,18 @@ const PAGE = 50;
 /** The stream would repeat a longer search every two seconds. */
 const WATCHED_MAX = 2000;
 const CERTIFICATE_KEYS = ["expires_within", "issuer"];
-const SEARCH_KEYS = ["search", "online", "tag", "reported", "enabled", "seen", "seen_since", "not_seen_since", "gateway", "count"];
+const SEARCH_KEYS = [
+  "search",
+  "online",
+  "tag",
+  "reported",
+  "enabled",
+  "seen",
+  "seen_since",
+  "not_seen_since",
+  "gateway",
+  "count",
+];
 
 type Devices = DevicePage & Page;
 export type Found = Answer<Devices> & { searching?: boolean };
