@@ -11,7 +11,7 @@
 
 #include "certs/context.h"
 
-struct asn1_string_st;
+struct asn1_string_st;  // NOLINT(readability-identifier-naming): the name is OpenSSL's
 
 namespace causeway::certs {
 

@@ -371,6 +371,7 @@ struct Rollout {
     friend bool operator==(const Rollout&, const Rollout&) = default;
 };
 
+// NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): a set has few, in the stored order
 struct JobRow {
     enum class Phase : std::uint8_t {
         kChoosing,

@@ -230,6 +230,23 @@ shadow::Answer FleetJobs::apply(const shadow::Request& request, const shadow::Ou
     return {};
 }
 
+namespace {
+
+void count_confirmed_stop(shadow::Rollout& rollout, std::uint64_t stop) {
+    rollout.unconfirmed -= stop == rollout.stops && rollout.unconfirmed != 0 ? 1 : 0;
+}
+
+DeviceMark mark_for(shadow::Report::Kind kind) {
+    return kind == shadow::Report::Kind::kSilent ? DeviceMark::kSilent : DeviceMark::kReached;
+}
+
+// What becomes of a device whose command could not be made.
+State state_without_room(const shadow::JobRow& row) {
+    return row.phase >= JobPhase::kCancelled ? State::kCancelled : State::kQueued;
+}
+
+}  // namespace
+
 shadow::Answer FleetJobs::apply(const shadow::Request& request, const shadow::Report& report) {
     using Kind = shadow::Report::Kind;
     Job* job = find_and_mark_changed(request);
@@ -247,14 +264,13 @@ shadow::Answer FleetJobs::apply(const shadow::Request& request, const shadow::Re
         return moved;
     };
     if (report.kind == Kind::kStopped) {
-        rollout.unconfirmed -= report.stop == rollout.stops && rollout.unconfirmed != 0 ? 1 : 0;
+        count_confirmed_stop(rollout, report.stop);
     } else if (report.kind == Kind::kReached || report.kind == Kind::kSilent) {
-        const auto mark = report.kind == Kind::kSilent ? DeviceMark::kSilent : DeviceMark::kReached;
-        set_device_state(*job, report.device, State::kPending, {State::kPending, {}, mark});
-    } else if (report.kind == Kind::kNoRoom) {
-        const bool ends = row.phase >= JobPhase::kCancelled;
         set_device_state(*job, report.device, State::kPending,
-                         {ends ? State::kCancelled : State::kQueued, {}, DeviceMark::kAnnounced});
+                         {State::kPending, {}, mark_for(report.kind)});
+    } else if (report.kind == Kind::kNoRoom) {
+        set_device_state(*job, report.device, State::kPending,
+                         {state_without_room(row), {}, DeviceMark::kAnnounced});
         rollout.again_at = earlier(rollout.again_at, context_.now() + kFullPauseMs);
         if (row.phase == JobPhase::kRunning) {
             row.reason = concat(report.device, " cannot be asked yet: ", report.why);

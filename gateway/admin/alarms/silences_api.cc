@@ -26,7 +26,8 @@ struct SilenceRoutes {
     node::Node& node;
     const Book& shown;
 
-    void propose(control::Command command, io::HttpResponder responder, api::Json answer) const {
+    void propose(control::Command command, io::HttpResponder responder,
+                 const api::Json& answer) const {
         io::HttpResponse good = api::ok(answer);
         good.notes.emplace_back("silence", api::compact_json(answer));
         node.propose(loop, std::move(command),

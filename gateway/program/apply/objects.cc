@@ -10,8 +10,8 @@ namespace causeway::apply {
 namespace {
 
 const Json& null_json() {
-    static const Json kNull;
-    return kNull;
+    static const Json null;
+    return null;
 }
 
 }  // namespace

@@ -60,21 +60,22 @@ Json rule_file_objects(Json stream) {
     stream["properties"]["stream"] = stream["properties"]["description"] = schema_by("text");
     stream["required"] = {"stream"};
     Json all = Json::array({std::move(stream)});
-    for (const std::string& shape : Lines{
-             "{id! sql! sql_version:1..2 description enabled:bool actions:[{...}] "
-             "error_actions:[{...}] state:{max_keys:int max_bytes:int expire_s:int} tests:[{...}]}",
-             concat("{", kEverySink, kInFlight, kRetry,
-                    " statuses:[400..499] retry_after_max_ms:int} ", kConnection,
-                    " type:http url!:any method:POST|PUT|PATCH|GET|DELETE headers:{...} "
-                    "gzip:bool signature:{key!:any header algorithm:sha1|sha256|sha512}}"),
-             concat("{", kEverySink, kInFlight, kRetry,
-                    "} type!:file path! rotate_bytes:int keep:1..1000}"),
-             concat("{", kEverySink, kInFlight, "type!:console}"),
-             "{queue! description visibility_timeout_s:int? retention_s:int? max_messages:int? "
-             "max_bytes:int? dead_letter:text? max_receive_count:int?}",
-             "{table! description rows!:{...}}",
-             "{schema! description type!:json|protobuf|avro|struct|csv ...}",
-             "{product! description decoder!}"}) {
+    for (const std::string& shape :
+         Lines{concat("{id! sql! sql_version:1..2 description enabled:bool actions:[{...}] ",
+                      "error_actions:[{...}] state:{max_keys:int max_bytes:int expire_s:int} ",
+                      "tests:[{...}]}"),
+               concat("{", kEverySink, kInFlight, kRetry,
+                      " statuses:[400..499] retry_after_max_ms:int} ", kConnection,
+                      " type:http url!:any method:POST|PUT|PATCH|GET|DELETE headers:{...} "
+                      "gzip:bool signature:{key!:any header algorithm:sha1|sha256|sha512}}"),
+               concat("{", kEverySink, kInFlight, kRetry,
+                      "} type!:file path! rotate_bytes:int keep:1..1000}"),
+               concat("{", kEverySink, kInFlight, "type!:console}"),
+               "{queue! description visibility_timeout_s:int? retention_s:int? max_messages:int? "
+               "max_bytes:int? dead_letter:text? max_receive_count:int?}",
+               "{table! description rows!:{...}}",
+               "{schema! description type!:json|protobuf|avro|struct|csv ...}",
+               "{product! description decoder!}"}) {
         all.push_back(schema_by(shape));
     }
     for (const rules::SinkKind& kind : rules::sink_kinds()) {

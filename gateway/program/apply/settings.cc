@@ -222,7 +222,7 @@ std::string problem_with_declaration(const Json& written, const Circumstances& n
                : "";
 }
 
-Result<Wish> queue_wish(Json written, const Circumstances& now) {
+Result<Wish> queue_wish(const Json& written, const Circumstances& now) {
     if (std::string problem = problem_with_declaration(written, now); !problem.empty()) {
         return fail(std::move(problem));
     }
@@ -348,7 +348,7 @@ Result<Wish> wish_of(Json written, const Circumstances& circumstances) {
         case Kind::kQuota:
             return quota_wish(std::move(written), circumstances);
         case Kind::kQueue:
-            return queue_wish(std::move(written), circumstances);
+            return queue_wish(written, circumstances);
         case Kind::kStream:
             return stream_wish(written, circumstances);
         case Kind::kTopic:

@@ -285,8 +285,8 @@ void DeviceListing::end_round(const DevicePresence& presence) {
         if (filter_.count) {
             Counted& counts = counts_[key.substr(0, key.find('/'))];
             ++counts.all;
-            counts.online += online ? 1 : 0;
-            counts.disabled += one.disabled ? 1 : 0;
+            counts.online += static_cast<unsigned>(online);
+            counts.disabled += static_cast<unsigned>(one.disabled);
         } else {
             add_to_page(one.device, presence);
         }
