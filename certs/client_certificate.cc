@@ -113,7 +113,7 @@ bool ClientCertificate::trusted_by(SslContext* context, bool needs_ca) const {
         return false;
     }
     if (!needs_ca) {
-        return true;
+        return !has_list_of_issuer(*extra, lineage_->sibling.get());
     }
     const Issuers& above = lineage_->above;
     for (std::size_t i = 0; i < above.size(); ++i) {

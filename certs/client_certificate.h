@@ -24,7 +24,8 @@ public:
     // nothing that a list or the cluster refuses. Dates are not checked again, and signatures only
     // where nothing else tells the issuer. A resumed TLS session has the chain that its context
     // knows for that issuer. Always true for the context of the handshake. About 1 us.
-    // Without `needs_ca`, it is only asked whether the cluster has revoked the certificate.
+    // Without `needs_ca`, it is enough that the cluster has not revoked it, and no list is its
+    // CA's.
     [[nodiscard]] bool trusted_by(SslContext* context, bool needs_ca = true) const;
     // The certificate's notAfter, in seconds since 1970. After TLS resumption it may be past.
     [[nodiscard]] std::uint64_t end_s() const { return end_s_; }

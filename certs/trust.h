@@ -126,6 +126,9 @@ std::optional<Issuers> issuers_of(const ContextExtra& extra, X509* certificate);
 // vouch for. Returns those issuers, but for the ones that are in `store` themselves.
 std::vector<X509*> learn_cluster_issuers(ContextExtra& extra, X509_STORE* store);
 
+// Whether one of the context's revocation lists bears the name of the certificate's issuer.
+bool has_list_of_issuer(const ContextExtra& extra, const X509* certificate);
+
 // What the cluster or a revocation list has against a certificate whose chain is good.
 Objection judge_peer(const ContextExtra& extra, X509* certificate, const Issuers& issuers);
 

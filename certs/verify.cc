@@ -203,7 +203,8 @@ int verify_chain(X509_STORE_CTX* verified, void* argument) {
         }
         X509_STORE_CTX_set_error(verified, objection.error);
         seen = std::move(objection.seen);
-    } else if (extra.admits_unknown_cas && lacks_only_a_ca(verified, leaf)) {
+    } else if (extra.admits_unknown_cas && lacks_only_a_ca(verified, leaf) &&
+               !has_list_of_issuer(extra, leaf)) {  // A revoked client must not hide its CA.
         Objection objection = extra.cluster.judge(leaf, {});
         if (objection.error == X509_V_OK) {
             SSL_set_num_tickets(ssl, 0);  // Only a session with a known CA is resumed.
@@ -260,6 +261,12 @@ std::vector<X509*> learn_cluster_issuers(ContextExtra& extra, X509_STORE* store)
     }
     ERR_clear_error();
     return learned;
+}
+
+bool has_list_of_issuer(const ContextExtra& extra, const X509* certificate) {
+    return std::ranges::any_of(extra.lists, [certificate](const ListInForce& one) {
+        return X509_NAME_cmp(one.list->issuer(), X509_get_issuer_name(certificate)) == 0;
+    });
 }
 
 // A chain ends at the first certificate that stands in the CA file. What the lists say of that one

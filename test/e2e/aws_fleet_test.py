@@ -3,16 +3,20 @@
 Usage: aws_fleet_test.py PROGRAM FOLDER_FOR_THE_SDK [TEST...]
 """
 import contextlib
+import datetime
 import functools
 import importlib
 import json
 import pathlib
 import queue
+import socket
 import ssl
 import sys
 import tempfile
 
 import paho.mqtt.client as mqtt
+from cryptography import x509
+from cryptography.hazmat.primitives import hashes, serialization
 
 import sqs_clients
 from client import V3, V5, Client
@@ -178,13 +182,22 @@ def test_a_certificate_of_amazon_logs_in_only_as_its_thing():
         assert "record lacks its certificate" in hub.log_text() and "as the client id" in why(hub, "nobody")
         put(hub, "devices/things/d1", {"certificates": []})
         wait_until("the end of its connection", lambda: online.disconnected is not None)
-    with aws_hub(pinned_certificates=False) as hub:
-        context = ssl.create_default_context(cafile=hub.certificates.ca)
-        context.load_cert_chain(*files_of(hub, add_thing(hub, "things/d1")))
-        with contextlib.suppress(ssl.SSLError), context.wrap_socket(
-                mqtt.socket.create_connection(("127.0.0.1", hub.tls)), server_hostname="localhost") as connection:
-            connection.recv(1)
-            raise AssertionError("a listener without pinned_certificates took an unknown CA")
+
+
+def test_an_unknown_ca_needs_the_setting_and_no_list():
+    now = datetime.datetime.now(datetime.timezone.utc)
+    listed = x509.CertificateRevocationListBuilder(AMAZON.certificate.subject, now, now + datetime.timedelta(days=9))
+    with tempfile.NamedTemporaryFile(suffix=".crl") as crl:
+        crl.write(listed.sign(AMAZON.key, hashes.SHA256()).public_bytes(serialization.Encoding.PEM))
+        crl.flush()
+        for listener in {"pinned_certificates": False}, {"crl": crl.name}:
+            with aws_hub(**listener) as hub:
+                context = ssl.create_default_context(cafile=hub.certificates.ca)
+                context.load_cert_chain(*files_of(hub, add_thing(hub, "things/d1")))
+                plain = socket.create_connection(("127.0.0.1", hub.tls), PATIENCE_S)
+                with contextlib.suppress(ssl.SSLError), context.wrap_socket(plain, server_hostname="localhost") as tls:
+                    tls.recv(1)
+                    raise AssertionError(f"the handshake succeeded with {listener}")
 
 
 def test_presence():

@@ -179,8 +179,8 @@ void read_listener_tls(Section& section, ListenerConfig& out) {
     section.flag("pinned_certificates", out.policy.pinned_certificates,
                  "If true, a certificate whose CA is unknown logs in as the device whose record "
                  "holds its fingerprint, and as nobody else. This is for [certificates that Amazon "
-                 "has issued](../start/from-aws.md). No `crl` applies to them. It needs `x509` in "
-                 "`auth`, and excludes `anonymous`.");
+                 "has issued](../start/from-aws.md). A CA that has a list in `crl` never counts as "
+                 "unknown. It needs `x509` in `auth`, and excludes `scram` and `anonymous`.");
 }
 
 // With the schemes of the listener known.
@@ -194,8 +194,9 @@ void check_listener_tls(Section& section, const ListenerConfig& out) {
         section.fault("verify", "x509 needs optional or required");
     }
     if (out.policy.pinned_certificates &&
-        (!out.policy.schemes.has(auth::Scheme::kX509) || out.policy.anonymous)) {
-        section.fault("pinned_certificates", "needs x509 in auth, and no anonymous clients");
+        (!out.policy.schemes.has(auth::Scheme::kX509) || out.policy.anonymous ||
+         out.policy.schemes.has(auth::Scheme::kScram))) {
+        section.fault("pinned_certificates", "needs x509 in auth, and excludes scram and anonymous");
     }
     const bool shown = !out.certificate.empty() && !out.private_key.empty();
     const bool half = out.certificate.empty() != out.private_key.empty();
