@@ -1,5 +1,6 @@
 // Basic Ingest of AWS IoT: a publish to "$aws/rules/RULE/TOPIC" goes to that rule alone, whatever
-// its sources are, and the rule sees TOPIC (docs/start/from-aws.md, "Basic Ingest"). Pure; any thread.
+// its sources are, and the rule sees TOPIC (docs/start/from-aws.md, "Basic Ingest"). Pure; any
+// thread.
 #pragma once
 
 #include <cstdint>

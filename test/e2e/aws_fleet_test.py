@@ -261,7 +261,7 @@ def check_apps(hub):
         assert next_of(reader)[1] == {"thing": "d1", "wanted": number}
         app.messages.clear()
     app.publish("$aws/things/nobody/shadow/update", '{"state": {"desired": {"on": 1}}}')
-    wait_until("the rejection", lambda: any(one.topic.endswith("nobody/$shadow/update/rejected") for one in app.messages))
+    wait_until("the rejection", lambda: "things/nobody/$shadow/update/rejected" in [one.topic for one in app.messages])
     assert reason_of(app, f"{update}/accepted") == 0x87
     neighbour = connect(hub, add_thing(hub, "things/d2", permissions=[allow("both", "#")]), "d2")
     assert [reason_of(neighbour, topic) for topic in (update, "things/d1/$shadow/update")] == [0x87, 0x87]

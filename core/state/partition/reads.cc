@@ -34,7 +34,8 @@ public:
 
     void operator()(const streaming::ListStreams& query) {
         const auto& all = definitions_.by_name();
-        const auto first_other = all.lower_bound(after_prefix(std::string(streaming::kFileStreamPrefix)));
+        const auto first_other =
+            all.lower_bound(after_prefix(std::string(streaming::kFileStreamPrefix)));
         const bool wants_files = streaming::is_file_stream(query.after);
         const auto end = wants_files ? first_other : all.end();
         auto at = query.after.empty() ? first_other : all.upper_bound(query.after);

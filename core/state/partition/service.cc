@@ -250,9 +250,9 @@ void StreamService::run_due_work() {
 }
 
 SetMs StreamService::next_timer() const {
-    return earlier(earlier(components_->partitions.next_timer(), components_->groups.next_timer()),
-                   earlier(components_->unread_tracker.next_timer(),
-                           components_->files.next_timer()));
+    return earlier(
+        earlier(components_->partitions.next_timer(), components_->groups.next_timer()),
+        earlier(components_->unread_tracker.next_timer(), components_->files.next_timer()));
 }
 
 ResultCode StreamService::apply(CommandKind kind, ByteReader& in, RecordPublisher publish,

@@ -98,7 +98,8 @@ struct Tally {
             if (found != by_id.end() && partition.id.index < found->second->slots.size()) {
                 state.bytes_of_sets[owner(found->second->slots[partition.id.index]).value()] +=
                     partition.counts.bytes;
-            } else if (found == by_id.end()) {  // A file's stream is not listed, and is at its home.
+            } else if (found ==
+                       by_id.end()) {  // A file's stream is not listed, and is at its home.
                 const Slot home(static_cast<std::uint16_t>(partition.id.stream % kSlots));
                 state.bytes_of_sets[owner(home).value()] += partition.counts.bytes;
             }

@@ -101,11 +101,11 @@ DownloadAddress download_address(const Config& config, const std::vector<std::ui
     const Endpoint endpoint = advertised_endpoint(config, *best, port);
     const std::string url = (best->tls ? "https://" : "http://") + endpoint.text();
     const bool is_clustered = !config.tls.link.certificate.empty();
-    const std::string_view flaw =
-        best->proxy_protocol ? "which bypasses the load balancer"
-        : is_clustered       ? "which fails while this node is down"
-        : endpoint.is_loopback() && !best->bind.is_loopback() ? "which only this machine reaches"
-                                                              : "";
+    const std::string_view flaw = best->proxy_protocol ? "which bypasses the load balancer"
+                                  : is_clustered       ? "which fails while this node is down"
+                                  : endpoint.is_loopback() && !best->bind.is_loopback()
+                                      ? "which only this machine reaches"
+                                      : "";
     if (!flaw.empty()) {
         return {url, concat("devices are told to download from ", url, ", ", flaw,
                             ": set downloads.url to the address at which they reach the hub")};
