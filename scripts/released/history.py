@@ -20,8 +20,8 @@ def fill(hub: Deployment) -> Json:
         hub.ask("PUT", f"devices/{device}", {"passwords": [HASH]})
     hub.connect(TOLD, password=PASSWORD).socket.close()
     Report().wait(lambda: len(_causes(hub)) == 2)
-    with hub.connect(ERASED, password=PASSWORD) as device:
-        device.publish(f"{ERASED}/state", b"on", retain=True)
+    with hub.connect(ERASED, password=PASSWORD) as erased:
+        erased.publish(f"{ERASED}/state", b"on", retain=True)
     erasure = hub.ask("POST", f"devices/{ERASED}/erase", {})["erasure"]
     # Events are stored with last seen, so those above are stored when a later device has been seen.
     hub.connect(WITNESS, password=PASSWORD).socket.close()

@@ -97,6 +97,7 @@ HARMLESS = {
         "lookups and commands | one join, sync | metadata of an offset | name of a group | instance id | "
         "session timeout | members in one response | JSON values | the body of a request | the headers of a request | "
         "the time to send | a point for InfluxDB | the key of an object | retained messages that a client has not | "
+        "the JSON of such a request | "
         "the conditions of a search | a page of a search | a shadow's value that a search | "
         "the names of all shared | limits.packet_bytes_max | limits.topic_bytes_max | limits.topic_levels_max | "
         "limits.topic_aliases_max | limits.receive_maximum | limits.inflight_max | limits.output_bytes_max | "

@@ -1,20 +1,21 @@
 // Reads the JSON of the dialect `tencent` without exceptions. Inside this module; pure.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 
 #include <nlohmann/json.hpp>
 
+#include "gateway/devices/dialect/bounded_json.h"
+
 namespace causeway::dialect::tencent {
 
 using Json = nlohmann::ordered_json;
 
-// Text that is no JSON gives a value without members. What is nested too deep is left out.
+// Text that is no JSON, or is nested deeper than a shadow can be, gives a value without members.
 [[nodiscard]] inline Json parse(std::string_view text) {
-    constexpr int kLevelsMax = 40;
-    return Json::parse(
-        text, [](int level, Json::parse_event_t, Json&) { return level < kLevelsMax; }, false);
+    return parse_bounded_json<40, SIZE_MAX>(text);
 }
 
 // Returns null if `object` is no object, or lacks the member.

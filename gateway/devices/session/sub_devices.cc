@@ -124,6 +124,7 @@ bool DevicesView::awaits_table_for(const mqtt::Publish& packet, Effects& out) {
     Context& c = context_;
     if (!c.online() || c.access() == nullptr || c.sub_devices() != nullptr ||
         c.access()->may_publish(c.inbound.topic_of(c, packet), packet.qos, packet.retain) ||
+        is_served_by_driver(c, c.inbound.topic_of(c, packet), out) ||
         !is_served_by_driver(c, dialect::kWatchSubDevicesTopic, out)) {
         return false;
     }
