@@ -3,7 +3,7 @@
   scripts/bench rollout --devices 1000 --bytes 20000000
 
 It fails unless every device gets the right bytes and the job counts it as succeeded. It reports how far each node's
-memory has grown, and the latency of 200 other publishes a second before and during the rollout. The node that started
+memory has grown, and the latency of other devices' publishes before and during the rollout. The node that started
 the job is killed when a third of the bytes is sent. Elections delay publishes with or without a rollout, so the latency
 is also given without the seconds after the kill. All connections use TLS. The clients need Go.
 """
@@ -25,7 +25,6 @@ from rig.report import Json, quantile
 
 SECRET = base64.b64encode(b"the secret of a benchmark").decode()
 TLS_PORT = 8883
-PUBLISHERS = 20
 FAILOVER_S = 5
 PATIENCE_S = 120
 
@@ -35,6 +34,8 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--devices", type=arguments.count, default=1000, help="in the job")
     parser.add_argument("--bytes", type=arguments.count, default=20_000_000, help="of the file")
     parser.add_argument("--rate", type=int, help="downloads.bytes_rate_max (default: the hub's)")
+    parser.add_argument("--publishers", type=arguments.count, default=20, help="that each publish ten times a second")
+    parser.add_argument("--batch-ms", type=int, help="node.batch_ms (default: the hub's)")
     parser.add_argument("--before", type=arguments.count, default=30, help="seconds of publishing before the job")
     arguments.add_work_dir(parser, default=None)
     arguments.add_output(parser)
@@ -51,7 +52,10 @@ def make_cluster(options: argparse.Namespace, folder: Path) -> Cluster:
         path = node.folder / "config.json"
         listener = {"type": "tls", "bind": f"{node.host}:{TLS_PORT}", "auth": ["hmac"],
                     "certificate": f"{certs}/server.crt", "private_key": f"{certs}/server.key"}
-        path.write_text(json.dumps(json.loads(path.read_text()) | {"listeners": [listener]}))
+        config = json.loads(path.read_text()) | {"listeners": [listener]}
+        if options.batch_ms is not None:
+            config["node"]["batch_ms"] = options.batch_ms
+        path.write_text(json.dumps(config))
     return cluster
 
 
@@ -155,7 +159,7 @@ def measure(options: argparse.Namespace, folder: Path) -> Json:
                   *sorted(Path(__file__).with_name("rollout_load").glob("*.go")))
         cluster.heal(PATIENCE_S)
         with (clients(cluster, "devices", options.devices, cluster.nodes) as devices,
-              clients(cluster, "publishers", PUBLISHERS, cluster.nodes[1:]) as publishers):
+              clients(cluster, "publishers", options.publishers, cluster.nodes[1:]) as publishers):
             sizes = {"devices": options.devices, "bytes": options.bytes}
             return sizes | roll_out(options, cluster, devices, publishers)
 
