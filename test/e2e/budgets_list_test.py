@@ -73,6 +73,10 @@ USED_UP = {
         "test_records_that_wait_for_their_stream": "records that wait for the definition",
         "test_large_events_that_wait_for_rules": "events, wills and later runs",
         "test_only_the_offenders_events_are_dropped": "events that a set keeps"},
+    "downloads_test.py": {
+        "test_a_crowd_shares_reads_and_the_cache_keeps_its_bound": "downloads.cache_bytes_max",
+        "test_slow_readers_are_bounded_and_stalled_ones_end": "downloads.connections_max",
+        "test_a_paced_download_outlasts_the_login_timeout_and_ends_with_its_command": "downloads.bytes_rate_max"},
     "budgets_core_test.py": {"test_births": "Sparkplug births", "test_producers": "pairs of idempotent"},
     "standby_test.py": {"test_neighbours_go_on_beside_a_device_that_fills_the_way": "limits.ways_bytes_max",
                         "test_a_long_outage_fills_the_partner": "limits.standby_bytes_max"},

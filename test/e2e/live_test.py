@@ -122,7 +122,8 @@ def test_a_cookie_has_the_rights_of_its_token_on_every_node():
     cookie = sign_in(ONE, token=token)
     assert token[16:] not in cookie and status(ONE, Authorization="Bearer " + cookie.split("=")[1]) == 401
     me = json.load(begin(TWO, "GET", "/v1/session", Cookie=f"a=b; {cookie}; c=d"))
-    assert (me["by"], [right for right, has in me["may"].items() if has]) == ("cookie", ["bans", "read"]), me
+    assert (me["by"], [right for right, has in me["may"].items() if has]) == (
+        "cookie", ["bans", "platform", "read"]), me
     assert status(TWO, path="/v1/tokens", Cookie=cookie) == 403
     assert status(TWO, path="/v1/bans", Cookie=cookie, Sec_Fetch_Site="same-site") == 403
     ban = (ONE, "POST", "/v1/bans", {"kind": "client_id", "value": "first"})

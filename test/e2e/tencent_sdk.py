@@ -55,7 +55,7 @@ def _point_at_loopback(modules, port, registration_port, ca):
     client.connect_async = connect_to_loopback
     client._get_proxy = lambda self: None
 
-    def urlopen(request, timeout, context=None):
+    def open_on_loopback(request, timeout, context=None):
         url = urllib.parse.urlsplit(request.full_url)
         if url.path == "/device/register":
             # The SDK has signed its own name of the host, which a changed record in DNS would also keep.
@@ -65,7 +65,8 @@ def _point_at_loopback(modules, port, registration_port, ca):
         return open_url(request, timeout=timeout, context=context)
     for name in "hub.hub", "hub.services.ota.ota":
         modules[name].urllib = types.SimpleNamespace(
-            error=urllib.error, request=types.SimpleNamespace(Request=urllib.request.Request, urlopen=urlopen))
+            error=urllib.error, request=types.SimpleNamespace(Request=urllib.request.Request,
+                                                              urlopen=open_on_loopback))
     modules["hub.utils.codec"].Codec.Ssl.create_content = lambda self: ssl.create_default_context(cafile=ca)
 
 

@@ -293,7 +293,7 @@ TEST(Codec, ValuesOutOfRangeAreRefused) {
             FrameType::kStreamNews);
     };
     EXPECT_TRUE(result(static_cast<std::uint8_t>(ResultCode::kRejected)));
-    EXPECT_FALSE(result(static_cast<std::uint8_t>(ResultCode::kRejected) + 1));
+    EXPECT_FALSE(result(static_cast<std::uint8_t>(ResultCode::kUnserved) + 1));
     // Raft: body kinds 1 to 8.
     EXPECT_FALSE(Body().v(1).v(1).v(2).v(3).b(0).accepted_as(FrameType::kRaft));
     EXPECT_TRUE(Body().v(1).v(1).v(2).v(3).b(5).accepted_as(FrameType::kRaft));

@@ -152,6 +152,9 @@ TEST_F(Why, OrdersConnectionsAlthoughClocksDiffer) {
     add(Kind::kDisconnected, Cause::kTakenOver, 2, 1);
     add(Kind::kConnected, {}, 9, 2).node = "late";
     add(Kind::kDisconnected, Cause::kKicked, 8, 2).node = "late";
+    for (history::Event& one : events) {
+        one.client_id = "p/d";
+    }
     EXPECT_TRUE(says("kicked", "an operator"));
     EXPECT_EQ(known.events.at(2).detail, "from 192.0.2.1 at node late");
 }
