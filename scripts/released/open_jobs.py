@@ -43,3 +43,4 @@ def check(hub: Deployment, expected: Json, report: Report) -> None:
                   _execute(hub, "welcome/update", {"status": "SUCCEEDED", "expectedVersion": 2}),
                   {"state": "succeeded", "result": {"step": "1"}})
     _add(hub, report, LATER)
+    hub.ask("DELETE", f"devices/{LATER}")  # The check of the registry knows only what was stored.
