@@ -94,7 +94,8 @@ def test_a_gateway_is_refused_what_is_not_its_own():
                           ("online", {"devices": [1]}), ("offline", {"devices": [M1] * 1001})):
             assert "error" in gateway.ask(verb, bad), (verb, bad)
         assert "error" in gateway.ask("list", dict.fromkeys(range(129)))
-        assert gateway.ask("list", b'{"padding":[' + b"{}," * 340_000 + b"{}]}")["devices"] == [M1, M2]
+        assert gateway.ask("list", b'{"padding":[' + b"{}," * 15_000 + b"{}]}")["devices"] == [M1, M2]
+        assert "error" in gateway.ask("list", b'{"padding":[' + b"{}," * 340_000 + b"{}]}")
         assert is_online(hub, M1)
         put_product(hub, "gw", filter_deliveries=True)
         gateway.await_notice("offline", M1)

@@ -180,7 +180,10 @@ SubDeviceRequest read_sub_device_request(std::string_view gateway, std::string_v
     request.answer_topic =
         request.is_tencents ? concat(kTencentAnswerFront, gateway) : concat(topic, "/result");
     try {
-        const SubDeviceJson json = parse_bounded_json(payload);
+        // Parsing a whole packet of tiny values would hold up the loop's other clients.
+        constexpr std::ptrdiff_t kCommasMax = 16'000;
+        const bool is_small = std::ranges::count(payload, ',') <= kCommasMax;
+        const SubDeviceJson json = is_small ? parse_bounded_json(payload) : SubDeviceJson();
         request.is_tencents ? read_tencent_request(json, request)
                             : read_own_request(json, topic.substr(kOwnFront.size()), request);
     } catch (const SubDeviceJson::exception&) {
