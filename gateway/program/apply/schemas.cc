@@ -71,8 +71,8 @@ Json rule_file_objects(Json stream) {
                concat("{", kEverySink, kInFlight, kRetry,
                       "} type!:file path! rotate_bytes:int keep:1..1000}"),
                concat("{", kEverySink, kInFlight, "type!:console}"),
-               "{queue! description visibility_timeout_s:int? retention_s:int? max_messages:int? "
-               "max_bytes:int? dead_letter:text? max_receive_count:int?}",
+               concat("{queue! description visibility_timeout_s:int? retention_s:int? ",
+                      "max_messages:int? max_bytes:int? dead_letter:text? max_receive_count:int?}"),
                "{table! description rows!:{...}}",
                "{schema! description type!:json|protobuf|avro|struct|csv ...}",
                "{product! description decoder!}"}) {
