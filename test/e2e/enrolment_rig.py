@@ -438,6 +438,8 @@ async def enrol(door, proof, device, key=None):
 def put_product(node, name, claims=(), factory=None, enrolment=None, **more):
     rules = {"enabled": True, "claim_rate_max": 10_000, "claims": [one.fingerprint for one in claims],
              "factory_cas": [factory.fingerprint] if factory else [], **(enrolment or {})}
+    if more.get("dialect") == "aws":  # The tests count what a watcher of $aws/# gets.
+        more.setdefault("presence_events", False)
     ask(node, "PUT", f"/v1/products/{name}",
         {"name": name, "auth": ["x509", "password"], "permissions": OWN_TOPICS, "enrolment": rules, **more})
 
