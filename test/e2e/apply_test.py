@@ -10,6 +10,7 @@ import shutil
 import subprocess
 import sys
 import threading
+import time
 from pathlib import Path
 
 import jsonschema
@@ -346,6 +347,8 @@ def test_everything_is_checked_first():
             assert words in said, (words, said)
         (write(git, products=PUMP) / "products/more.JSON").write_text("{}")
         assert "end in .json" in run(hub, "diff", git, code=2)
+        (write(git, products=PUMP) / "products/more.yaml").write_text("name: more")
+        assert "products/more.yaml: YAML is not read" in run(hub, "diff", git, code=2)
         (write(git, products=PUMP) / "folder.json").unlink()
         assert "folder.json is missing" in run(hub, "diff", git, code=2)
         assert not exists(hub, "products/pump") and hub.read("/v1/folders")["folders"] == []
@@ -431,6 +434,36 @@ def test_a_change_that_comes_between_is_not_overwritten():
         said = run(Relay(hub, disable), "apply", git, code=1)
         assert "1 created, 0 changed, 0 removed, 0 left alone, 1 still to do" in said and "409" in said, said
         assert "0 created, 1 changed" in run(hub, "apply", git) and not hub.read("/v1/products/pump")["enabled"]
+
+
+def test_a_removed_rule_confirms_nothing_else():
+    def send(path):
+        if path.startswith("/v1/products/first"):
+            assert hub.post("/v1/queues/jobs/messages", {"payload": "1"})[0] == 201
+            sent = time.monotonic()
+            wait_until("it is older than the retention", lambda: time.monotonic() > sent + 2)
+    with Hub(PROGRAM) as hub:
+        put(hub, "queues/jobs", {})
+        run(hub, "apply", git := write(hub.folder / "git", rules=rule("old")))
+        write(git, products=PUMP | {"name": "first"}, rules={"queue": "jobs", "retention_s": 1})
+        said = run(Relay(hub, send), "apply", git, "--prune", code=1)
+        assert "of the queue jobs" in said and "The plan did not show that" in said and "rule old" in said, said
+        assert "old" in running(hub) and hub.read("/v1/queues/jobs")["counts"]["messages"] == 1
+        run(hub, "apply", git, "--prune", "--yes")
+        assert not running(hub)
+
+
+def test_a_rule_that_the_plan_has_not_seen_is_never_ended():
+    def add_rule(path):
+        if path.startswith("/v1/products/first"):
+            (hub.folder / "rules/late.json").write_text(json.dumps(rule("late")))
+            wait_until("it runs", lambda: "late" in running(hub), 60)
+    with Hub(PROGRAM, [rule("old")]) as hub:
+        git = write(hub.folder / "git", products=PUMP | {"name": "first"}, rules=rule("new"))
+        said = run(Relay(hub, add_rule), "apply", git, "--prune", "--yes", code=1)
+        assert "the running rule late" in said and set(running(hub)) == {"old", "late"}, said
+        run(hub, "apply", git, "--prune", "--yes")
+        assert set(running(hub)) == {"old", "late", "new"}
 
 
 def objects_in(schema):

@@ -118,6 +118,14 @@ std::string with_revision(const Key& key, const Json& held) {
                : concat(key.path(), "?revision=", number_in(member(held, "revision")));
 }
 
+// Returns the queue or stream of a declaration, and any other key as it is.
+Key governed_by(const Key& key) {
+    if (key.kind == Kind::kQueueDeclaration) {
+        return {Kind::kQueue, key.name};
+    }
+    return key.kind == Kind::kStreamDeclaration ? Key{Kind::kStream, key.name} : key;
+}
+
 class Planner {
 public:
     Planner(const Folder& folder, const Hub& hub, Leftovers leftovers)
@@ -308,7 +316,6 @@ private:
         for (const Key& key : std::views::keys(held)) {
             if (!wanted.contains(key) && plan_.record.objects.contains(key.text()) && prunes(key)) {
                 step.changes.push_back({key, Action::kRemove});
-                step.deletes = step.deletes || key.kind == Kind::kRule;
             } else if (!wanted.contains(key)) {
                 kept.insert(key);
             }
@@ -317,13 +324,14 @@ private:
         if (!compile(files) || step.changes.empty()) {
             return std::nullopt;
         }
-        add_risks_of_rules(held.empty(), step);
         step.request = {"PUT",
                         "/v1/rules",
                         {{"files", Json::array()},
                          {"comment", "causeway apply of the folder " + folder_.name},
+                         {"may_delete", Json::array()},
                          {"base", hub_.rules.active},
                          {"base_canary", hub_.rules.canary}}};
+        add_risks_of_rules(held.empty(), step);
         for (const rules::SourceFile& file : files) {
             step.request.body["files"].push_back({{"name", file.path}, {"text", file.text}});
         }
@@ -340,6 +348,9 @@ private:
         Step step;
         for (const auto& [key, object] : wanted) {
             manage(key, std::string(kRulesFolder), {});
+            if (governed_by(key) != key) {
+                step.declared.push_back(governed_by(key).text());
+            }
             const auto was = held.find(key);
             if (was == held.end()) {
                 step.changes.push_back({key, Action::kCreate});
@@ -384,7 +395,11 @@ private:
                 change.action == Action::kRemove ? "" : deletion_by(change.key, before.get());
             if (!risk.empty()) {
                 step.risks.push_back(concat(change.key.text(), ": ", risk));
-                step.deletes = true;
+            }
+            const Key governed = governed_by(change.key);
+            if (governed.kind == Kind::kRule ? change.action == Action::kRemove
+                                             : governed != change.key && !risk.empty()) {
+                step.request.body["may_delete"].push_back(governed.text());
             }
         }
     }
@@ -420,9 +435,8 @@ private:
 std::vector<Key> keys_to_read(const Folder& folder, const Hub& hub) {
     std::set<Key> keys;
     const auto add = [&keys](const Key& key) {
-        if (key.kind == Kind::kQueueDeclaration || key.kind == Kind::kStreamDeclaration) {
-            keys.insert(
-                {key.kind == Kind::kQueueDeclaration ? Kind::kQueue : Kind::kStream, key.name});
+        if (governed_by(key) != key) {
+            keys.insert(governed_by(key));
         } else if (key.kind == Kind::kSubscription) {
             keys.insert(key.topic());
         } else if (key.kind == Kind::kQuota && !key.name.starts_with('@')) {

@@ -37,6 +37,9 @@ struct Step {
     Request request;
     Lines risks{};         // What the step does that somebody must confirm.
     bool deletes = false;  // The plan shows what the hub will ask to have confirmed.
+    // The request for the rules names in `may_delete` what the plan shows. --yes adds these, which
+    // are the queues and streams that the folder itself declares.
+    Lines declared{};
 };
 
 struct Plan {

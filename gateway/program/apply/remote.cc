@@ -1,6 +1,7 @@
 #include "gateway/program/apply/remote.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "core/base/concat.h"
@@ -200,6 +201,14 @@ Result<Lines> Remote::check(const Plan& plan) const {
 }
 
 Reply Remote::take(const Step& step, bool confirmed) const {
+    if (is_in_rule_files(step.changes.front().key.kind)) {
+        // `confirm` would also end rules and delete messages that the folder does not manage.
+        Request request = step.request;
+        if (confirmed) {
+            std::ranges::copy(step.declared, std::back_inserter(request.body["may_delete"]));
+        }
+        return ports_.send(request);
+    }
     Reply reply = ports_.send(step.request);
     for (int pauses = 0; is_too_early(step, reply) && pauses < kPausesMax; ++pauses) {
         ports_.pause();

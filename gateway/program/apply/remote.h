@@ -39,8 +39,9 @@ public:
     // Returns the problems of a plan that only the hub can find. It changes nothing.
     [[nodiscard]] Result<Lines> check(const Plan& plan) const;
 
-    // Takes one step. With `confirmed` it may delete more than the plan has shown. If it fails with
-    // no status or with 503, the hub may have taken it all the same.
+    // Takes one step. With `confirmed` it may delete more of the folder's own messages than the
+    // plan has shown. If it fails with no status or with 503, the hub may have taken it all the
+    // same.
     [[nodiscard]] Reply take(const Step& step, bool confirmed) const;
     // Returns the nodes that still run other rules after half a minute.
     [[nodiscard]] Result<Lines> await_rules(std::uint64_t version) const;

@@ -51,6 +51,8 @@ Request:
   docs/rules/testing-rules.md.
 - `?confirm`: If true, the files may lack running rules, and a retention that they declare may
   delete at once.
+- `may_delete`: Confirms that only for those that it names, as in `["rule old", "queue jobs",
+  "stream log"]`.
 
 Answer:
 - `unchanged`: The files are those of the active version, so no new one was made.

@@ -20,6 +20,8 @@ namespace causeway::api {
 namespace {
 
 constexpr std::uint64_t kVersionMax = ~std::uint64_t{0} >> 1U;
+constexpr std::size_t kMayDeleteMax = 10'000;
+constexpr std::size_t kMayDeleteBytesMax = 512;
 constexpr const char* kOnlyForAdmins =
     "the files of rules_dir have HTTP sinks, so only an admin may read them";
 
@@ -146,7 +148,7 @@ RulesApi::RulesApi(io::Loop& loop, node::Node& node, const EvaluatedRules& evalu
         {"GET /v1/rules?limit brief:true", kReader, by(this, &RulesApi::list), "List versions of rules",
          "{active!:int canary:int versions!:[{}] nodes!:[{}]}"},
         {"PUT /v1/rules?confirm:bool", changes(Area::kRules), use(&RulesApi::put), "Put a version of rules",
-         "{active!:int unchanged:bool folder_version:int}", "{files!:[File] comment base:int base_canary:int canary:{...}}"},
+         "{active!:int unchanged:bool folder_version:int}", "{files!:[File] comment base:int base_canary:int may_delete:[text] canary:{...}}"},
         {"POST /v1/rules/activate?confirm:bool", changes(Area::kRules), use(&RulesApi::activate),
          "Activate a version of rules", "{active!:int}", "{version!:int base:int base_canary:int}"},
         {"POST /v1/rules/check", kTry, use(&RulesApi::check), "Check rule files",
@@ -279,6 +281,8 @@ void RulesApi::put(Call& call, JsonFields& body) {
     auto files = rule_files_in(body, kJsonValuesMax);
     std::string comment(body.text("comment"));
     const Basis basis = basis_in(body);
+    const auto named = body.texts("may_delete", kMayDeleteMax, kMayDeleteBytesMax);
+    const Allowed allowed(named.begin(), named.end());
     std::optional<Canary> canary;
     if (body.names("canary")) {
         canary = wished_canary(body.inner("canary"));
@@ -304,37 +308,43 @@ void RulesApi::put(Call& call, JsonFields& body) {
         return;
     }
     node_.view(loop_,
-               [this, put = std::move(put), wanted = compiled.set,
+               [this, put = std::move(put), wanted = compiled.set, allowed,
                 responder = std::move(call.responder)](const node::ClusterView& view) mutable {
                    if (const std::string why = obstacle_to(put, view); !why.empty()) {
                        responder.respond(error(409, why));
                    } else {
-                       unless_deleting(view, wanted, std::move(responder),
+                       unless_deleting(view, wanted, allowed, std::move(responder),
                                        std::bind_front(&RulesApi::put_on, this, std::move(put)));
                    }
                });
 }
 
 void RulesApi::unless_deleting(const node::ClusterView& view, const Set& wanted,
-                               io::HttpResponder responder, Then then) {
+                               const Allowed& allowed, io::HttpResponder responder, Then then) {
     if (view.model.active_rules != 0) {
-        unless_deleting_with(rules_ended_by(*wanted, view.model, {}), wanted, std::move(responder),
-                             std::move(then));
+        unless_deleting_with(rules_ended_by(*wanted, view.model, {}), wanted, allowed,
+                             std::move(responder), std::move(then));
         return;
     }
     lists_.ask(std::string(kFolderPart),
-               [this, wanted, responder = std::move(responder),
+               [this, wanted, allowed, responder = std::move(responder),
                 then = std::move(then)](const std::vector<Part>& folders) mutable {
-                   unless_deleting_with(rules_ended_by(*wanted, {}, folders), wanted,
+                   unless_deleting_with(rules_ended_by(*wanted, {}, folders), wanted, allowed,
                                         std::move(responder), std::move(then));
                });
 }
 
-void RulesApi::unless_deleting_with(const RuleIds& ended, const Set& wanted,
+void RulesApi::unless_deleting_with(RuleIds ended, const Set& wanted, const Allowed& allowed,
                                     io::HttpResponder responder, Then then) {
+    std::erase_if(ended, [&](const std::string& id) { return allowed.contains("rule " + id); });
+    const auto is_allowed = [allowed](const RuleDeletion& one) {
+        const bool is_queue = one.kind == RuleDeletion::Kind::kQueue;
+        return allowed.contains((is_queue ? "queue " : "stream ") + one.name);
+    };
     find_rule_deletions(apps_(), *wanted, evaluated_.active().get(), queues::kCountWithinMs,
-                        [ended, responder = std::move(responder),
-                         then = std::move(then)](const RuleDeletions& found) mutable {
+                        [ended, is_allowed, responder = std::move(responder),
+                         then = std::move(then)](RuleDeletions found) mutable {
+                            std::erase_if(found, is_allowed);
                             if (found.empty() && ended.empty()) {
                                 then(std::move(responder));
                             } else {
@@ -501,9 +511,9 @@ void RulesApi::activate(Call& call, JsonFields& body) {
             then(std::move(responder));
         } else if (tried_version(view.model) == version) {
             // The rules that a canary lacks were confirmed at its start.
-            unless_deleting_with({}, compiled.set, std::move(responder), std::move(then));
+            unless_deleting_with({}, compiled.set, {}, std::move(responder), std::move(then));
         } else {
-            unless_deleting(view, compiled.set, std::move(responder), std::move(then));
+            unless_deleting(view, compiled.set, {}, std::move(responder), std::move(then));
         }
     });
 }

@@ -6,6 +6,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -38,6 +39,7 @@ private:
     };
     using Then = absl::AnyInvocable<void(io::HttpResponder)>;
     using Set = std::shared_ptr<const rules::RuleSet>;
+    using Allowed = std::set<std::string>;  // "rule ID", "queue NAME" or "stream NAME"
 
     void list(Call& call);
     // `sets`: the names of what the nodes evaluate; null: not known.
@@ -50,12 +52,12 @@ private:
     void check(Call& call, JsonFields& body);
     void put(Call& call, JsonFields& body);
     // Effect: calls `then`, unless `wanted` lacks a running rule or would delete something at
-    // once. In that case the request is answered.
-    void unless_deleting(const node::ClusterView& view, const Set& wanted,
+    // once that `allowed` does not name. In that case the request is answered.
+    void unless_deleting(const node::ClusterView& view, const Set& wanted, const Allowed& allowed,
                          io::HttpResponder responder, Then then);
     // The same, when the rules that would end are known.
-    void unless_deleting_with(const RuleIds& ended, const Set& wanted, io::HttpResponder responder,
-                              Then then);
+    void unless_deleting_with(RuleIds ended, const Set& wanted, const Allowed& allowed,
+                              io::HttpResponder responder, Then then);
     // Why the version does not fit the cluster as it is now; empty: it fits.
     [[nodiscard]] std::string obstacle_to(const Put& put, const node::ClusterView& view) const;
     // Effect: as store(), unless there is an obstacle or the files are the active ones.

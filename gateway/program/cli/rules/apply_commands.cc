@@ -6,6 +6,7 @@
 #include <fstream>
 #include <iostream>
 #include <memory>
+#include <set>
 #include <thread>
 
 #include <CLI/CLI.hpp>
@@ -97,6 +98,26 @@ Result<> read_values(const std::string& path, apply::Values& values) {
     return {};
 }
 
+// YAML elsewhere in the folder may be a pipeline's.
+void report_yaml_files(const std::filesystem::path& dir, Lines& problems) {
+    std::set<std::string_view> folders;
+    for (const apply::KindNames& kind : apply::kKinds) {
+        folders.insert(kind.folder);
+    }
+    for (const std::string_view folder : folders) {
+        std::error_code error;  // read_rules() has reported what cannot be read.
+        for (std::filesystem::recursive_directory_iterator at(dir / folder, error), end;
+             !error && at != end; at.increment(error)) {
+            const std::filesystem::path path = at->path().lexically_relative(dir);
+            if (path.filename().native().starts_with('.')) {
+                at.disable_recursion_pending();
+            } else if (path.extension() == ".yaml" || path.extension() == ".yml") {
+                problems.push_back(path.native() + ": YAML is not read; write it as a .json file");
+            }
+        }
+    }
+}
+
 Checked<Input> read_input(const Arguments& arguments) {
     auto files = read_rules(arguments.dir);
     if (!files) {
@@ -114,6 +135,7 @@ Checked<Input> read_input(const Arguments& arguments) {
     for (const std::string& path : misnamed_rules(arguments.dir)) {
         problems.push_back(path + ": this file would not be read; let its name end in .json");
     }
+    report_yaml_files(arguments.dir, problems);
     for (const std::string& path : links_away(arguments.dir)) {
         problems.push_back(path + ": this link leads nowhere; mend or remove it");
     }
@@ -221,9 +243,13 @@ Result<> take_step(const Arguments& arguments, const Remote& remote, const apply
     if (!reply.error.empty()) {
         const bool unknown = reply.status == 0 || reply.status == 503;
         const bool asks = apply::member(reply.body, "code") == "would_delete";
-        return fail(concat(of_rules ? "rules" : key.text(), ": ", reply.error,
-                           unknown ? "\nThe hub may have made this change all the same." : "",
-                           asks ? "\nOn the command line, --yes confirms that." : ""));
+        const std::string told = asks ? reply.error.substr(0, reply.error.rfind(';')) : reply.error;
+        return fail(concat(
+            of_rules ? "rules" : key.text(), ": ", told,
+            unknown ? "\nThe hub may have made this change all the same." : "",
+            asks ? "\nThe plan did not show that. --yes confirms it for the folder's own queues, "
+                   "streams and topics. Anything else must first be put into the folder."
+                 : ""));
     }
     if (of_rules) {
         const auto behind =
