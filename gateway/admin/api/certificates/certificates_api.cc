@@ -64,6 +64,23 @@ bool is_armed(const auth::Enrolled& enrolled) {
     return !enrolled.secret.value.empty() && !enrolled.secret_used && enrolled.secret.live(now_s());
 }
 
+// Effect: the device's record refuses this certificate of another CA. Returns whether that is new.
+// A record with any pin, even one that has ended, takes no certificate by its name.
+bool end_pin(auth::Device& device, const std::string& fingerprint) {
+    constexpr std::uint64_t kEndedS = 1;
+    if (device.certificates.empty()) {
+        device.certificates.push_back({fingerprint});
+    }
+    bool was_taken = false;
+    for (auth::Credential& pin : device.certificates) {
+        if (pin.value == fingerprint) {
+            was_taken = was_taken || pin.live(now_s());
+            pin.until_s = kEndedS;
+        }
+    }
+    return was_taken;
+}
+
 Json enrolled_json(const auth::Enrolled& enrolled, const auth::CurrentIssuer& issuer) {
     Json certificates = Json::array();
     for (const auth::IssuedCertificate& one : enrolled.certificates) {
@@ -255,6 +272,7 @@ void CertificatesApi::revoke_of_device(const std::string& key, Call& call) {
     JsonBody body(call);
     JsonFields& fields = body.fields();
     Revocation revocation{key, plain_hex(fields.text("serial")), read_reason(fields)};
+    revocation.only_at_device = !call.who.scope.empty();
     if (fields.names("serial") && revocation.serial.empty()) {
         fields.refuse("serial", "is empty: leave it out to revoke all");
     }
@@ -278,8 +296,10 @@ void CertificatesApi::revoke(Revocation revocation, io::HttpResponder responder)
         other.fingerprint = to_hex(found.certificate_fingerprint);
         other.subject = subject_shown_by(asked.key);
         other.ends_s = static_cast<std::int64_t>(found.certificate_ends_s);
-        if (!asked.serial.empty() || other.fingerprint.empty() ||
-            device.enrolled.find(other.fingerprint) != nullptr) {
+        const bool has_other = asked.serial.empty() && !other.fingerprint.empty() &&
+                               device.enrolled.find(other.fingerprint) == nullptr;
+        if (!has_other || asked.only_at_device) {
+            asked.other = has_other ? other.fingerprint : "";
             revoke_in_records(std::move(asked), std::move(device), std::move(to));
             return;
         }
@@ -319,6 +339,11 @@ void CertificatesApi::revoke_in_records(Revocation revocation, auth::Device devi
                               {"revoked", Json::array()},
                               {"revoked_before", Json::array()},
                               {"barred", held.enrolled.barred}});
+        if (!asked->other.empty()) {
+            asked->answer.erase("other");  // It may be left from an attempt that met a conflict.
+            asked->answer.erase("other_before");
+            asked->answer[end_pin(held, asked->other) ? "other" : "other_before"] = asked->other;
+        }
         if (is_armed(before) && !is_armed(held.enrolled)) {
             asked->answer["secret_ended"] = true;
         }

@@ -19,6 +19,10 @@ private:
         std::string serial;  // empty: all of them
         std::string reason;
         Json answer = Json::object();  // what it says beside what was done
+        // A certificate of another CA may serve other customers' devices too, so a caller with a
+        // scope revokes it only in its device's record.
+        bool only_at_device = false;
+        std::string other{};  // the fingerprint that is revoked there; empty: none
     };
 
     void show(const std::string& key, Call& call);

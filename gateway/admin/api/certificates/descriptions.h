@@ -34,7 +34,7 @@ issuer's list. A device that is left without one is barred from enrolling.
 
 Request:
 - `serial`: The one to revoke. Without it, all are revoked, and also the certificate of another CA
-  that the device showed last.
+  that the device showed last. A caller with a scope revokes that one only for this device.
 - `reason`: A reason of RFC 5280, such as `keyCompromise`. The default is `unspecified`. The
   device needs a new key, unless it is `superseded` or `cessationOfOperation`.
 
