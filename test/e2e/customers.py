@@ -110,10 +110,15 @@ def subscribe(wire, topic_filter):
 
 
 def add_clients(hub, platform, customer, wires):
-    """One is online, and one has left a session under an id that does not name it. Both were denied and refused."""
+    """One is online, and one has left a session under an id that does not name it. Both were denied and refused.
+
+    Returns the connection of the first.
+    """
+    online = None
     for device, client_id in (f"{customer}-1", f"charger/{customer}-1"), (f"{customer}-2", f"bare-{customer}"):
         wire, code = log_in(hub, f"charger/{device}", client_id)
         wires.enter_context(wire)
+        online = online or wire
         assert code == 0 and subscribe(wire, f"charger/{device}/down") == 1
         assert subscribe(wire, f"forbidden/{customer}") == 0x87
     wire.socket.close()
@@ -122,6 +127,17 @@ def add_clients(hub, platform, customer, wires):
     wire, code = log_in(hub, f"charger/{customer}-2", f"charger/{customer}-2", "wrong")
     wire.socket.close()
     assert code == 0x86
+    return online
+
+
+def traced_story(caller, wire, client_id, topic):
+    """Starts a trace of the client, and publishes until a node has traced a message. Returns the trace and a story."""
+    trace = caller.do("POST", "/v1/traces", {"client": client_id, "for_s": 3600})
+
+    def stories():
+        wire.send(packet(0x30, text(topic) + b"\0" + b"1"))
+        return caller.do("GET", f"/v1/traces/messages?trace={trace['id']}")["messages"]
+    return trace, wait_until("a story", stories, 120)[0]
 
 
 def add_messages(platform, customer):
@@ -154,9 +170,10 @@ def populated(hub, callers):
             for number in 1, 2, 3:
                 platform.do("PUT", f"/v1/devices/charger/{customer}-{number}?cost=none",
                             {"password": PASSWORD, "tags": {"customer": customer, "site": f"{customer}-site"}})
-            add_clients(hub, platform, customer, wires)
+            online = add_clients(hub, platform, customer, wires)
             add_messages(platform, customer)
             own, device = callers[customer], f"/v1/devices/charger/{customer}-1"
+            traced_story(own, online, f"charger/{customer}-1", f"charger/{customer}-1/up")
             own.do("PATCH", device + "/shadow", {"state": {"desired": {"owner": customer}}})
             own.do("POST", device + "/commands", {"name": "ring", "id": f"{customer}-c", "payload": customer})
             own.do("POST", f"/v1/devices/charger/{customer}-3/bind", {"gateway": f"charger/{customer}-1"})
@@ -307,6 +324,8 @@ def look_at_own(acme, platform):
     assert names("/v1/streams?", "streams", "name") == ["acme.s"]
     assert names("/v1/consumer-groups?", "groups", "name") == ["acme.g"]
     assert names("/v1/alarms?", "alarms", "id") == ["dead_letters/acme.dead"]
+    assert names("/v1/traces?", "traces", "client") == ["charger/acme-1"]
+    assert set(names("/v1/traces/messages?limit=1", "messages", "topic")) == {"charger/acme-1/up"}
     assert names("/v1/denials?", "denials", "client_id") == ["bare-acme", "charger/acme-1"]
     assert names("/v1/refusals?", "refusals", "client_id") == ["charger/acme-2"]
     assert "PUT /v1/jobs/acme:job" in names("/v1/audit/search?limit=2", "records", "action")

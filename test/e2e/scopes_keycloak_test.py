@@ -17,7 +17,7 @@ from runner import run_tests
 
 REALM = "maker"
 MENU = ["Overview", "Alarms", "Audit", "Clients", "Devices", "Jobs", "Files", "Topics", "Queues", "Streams",
-        "Publish & subscribe"]
+        "Trace", "Publish & subscribe"]
 
 
 def realm(console):
@@ -61,12 +61,14 @@ def look_at_the_console(page):
                         ("files", "acme:x"),
                         ("retained", "customers/acme/state"), ("queues", "acme.dead"), ("queues/acme.q", "Ready"),
                         ("queues/acme.q/settings", "acme.dead"), ("streams", "acme.s"), ("streams/acme.s", "acme.g"),
-                        ("streams/acme.s/records", "Offset"), ("groups/acme.g", "acme.s"), ("messages", "Subscribe")):
+                        ("streams/acme.s/records", "Offset"), ("groups/acme.g", "acme.s"),
+                        ("trace", "charger/acme-1/up"), ("messages", "Subscribe")):
         page.do("open", f"{HUB.api}/#/{link}")
         page.see(words)
         wait_until("all has loaded", lambda: not page.texts("[aria-busy=true]"), 120)
-        # A command to a device of acme names its job, as it does to the device itself.
-        shown = page.texts("body")[0].replace("beta-and-all", "")
+        shown = page.texts("body")[0]
+        if link == "devices/charger/acme-1":  # Its command names the platform's job, as it does to the device itself.
+            shown = shown.replace("beta-and-all", "")
         assert page.texts("[role=alert]") == [] and "beta" not in shown, (link, shown)
     page.do("open", f"{HUB.api}/#/devices?product=charger")
     page.ask("New device")
@@ -94,7 +96,8 @@ def test_a_customer_sees_its_own():
 
 
 def test_a_customer_walks_every_route():
-    customers.walk(CALLERS["acme"], PLATFORM)
+    allowed = customers.walk(CALLERS["acme"], PLATFORM)
+    assert {"GET /v1/devices", "POST /v1/traces"} <= allowed and "GET /v1/rules" not in allowed, allowed
 
 
 if __name__ == "__main__":

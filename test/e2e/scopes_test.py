@@ -15,9 +15,11 @@ import customers
 import kafka_wire
 import sub_device_rig
 from customers import CUSTOMERS, PRODUCT, Caller, make_hub, populated, token_wish
+from enrolment_rig import IssuingHub, add_device, synchronous
 from hub import wait_until
 from issuer_rig import Key, Provider, ask
 from local_cluster import LocalCluster
+from raw_client import packet, text
 from rig import kafka
 from runner import chosen_tests, run_tests
 
@@ -133,6 +135,88 @@ def test_a_customer_moves_no_device_and_widens_no_permission():
         assert acme.ask("GET", "/v1/clients/bare-acme")[0] == acme.ask("GET", "/v1/devices/charger/acme-2")[0] == 404
         assert "acme-2" not in json.dumps(acme.do("GET", "/v1/jobs/acme:job/devices"))
         assert callers["beta"].do("GET", "/v1/clients/bare-acme")["device"] == "charger/acme-2"
+
+
+def test_a_customer_traces_only_its_own_device():
+    def stories(caller, query=""):
+        return caller.do("GET", "/v1/traces/messages?limit=200" + query)["messages"]
+    hub = make_hub(PROGRAM)
+    with two_customers(hub) as (callers, platform), contextlib.ExitStack() as wires:
+        acme, beta, topic = callers["acme"], callers["beta"], "charger/acme-2/up"
+        actions = [{"queue": {"name": name}} for name in ("acme.q", "beta.q")] + [{"http": {"sink": "beta-sink"}}] + [
+            {"republish": {"topic": f"customers/{name}/copy"}} for name in CUSTOMERS]
+        rules = [{"sink": "beta-sink", "url": "http://127.0.0.1:1"},
+                 {"id": "beta-rule", "sql": f"SELECT topic FROM '{topic}'", "actions": actions}]
+        platform.do("PUT", "/v1/rules", {"files": [{"name": "a.json", "text": json.dumps(rules)}]})
+        wait_until("the rules", lambda: (platform.do("GET", "/v1/rules")["evaluated"] or {}).get("rules"), 60)
+        platform.do("PUT", "/v1/devices/charger/beta-3", {
+            "permissions": [{"effect": "allow", "action": "both", "topics": ["charger/#"]}]})
+        listener = wires.enter_context(customers.log_in(hub, "charger/beta-3", "beta-listener")[0])
+        wait_until("it may subscribe", lambda: customers.subscribe(listener, topic) == 1, 60)
+        wire = wires.enter_context(customers.log_in(hub, "charger/acme-2", "bare-acme")[0])
+        trace, story = customers.traced_story(acme, wire, "bare-acme", topic)
+        path = f"/v1/traces/messages/{story['id']}"
+        wait_until("the platform sees all", lambda: all(name in json.dumps(platform.do("GET", path)) for name in (
+            "beta-rule", "beta-sink", "beta.q", "beta-listener", "customers/beta/copy")), 60)
+        story = acme.do("GET", path)
+        assert {(step["branch"], step["subject"]) for step in story["steps"]} == {
+            ("", "bare-acme"), ("", ""), ("", "customers/acme/copy"), ("queue", "acme.q")}, story
+        assert story["verdict"] == "accepted; waits in queue acme.q", story
+        assert all(step["cause"] is None or step["cause"] < at for at, step in enumerate(story["steps"])), story
+        for form in "json", "jsonl", "otlp":
+            for target in path, "/v1/traces/messages":
+                assert "beta" not in json.dumps(shown := acme.do("GET", f"{target}?format={form}")), shown
+        token = ["--api", hub.api, "--token", acme.made["token"]]
+        for words in ["list"], ["show", trace["id"]]:
+            said = subprocess.run([PROGRAM, "trace", *words, *token], check=True, capture_output=True, text=True).stdout
+            assert "bare-acme" in said and "beta" not in said, said
+
+        nobodys = "0123456789abcdef"
+        for method, form, name in (("GET", "/v1/traces/{}", trace["id"]), ("DELETE", "/v1/traces/{}", trace["id"]),
+                                   ("GET", "/v1/traces/messages/{}", story["id"]),
+                                   ("GET", "/v1/traces/messages?limit=1&trace={}", trace["id"]),
+                                   ("GET", "/v1/traces/messages?limit=1&message={}", story["id"]),
+                                   ("GET", "/v1/traces/messages?limit=1&client={}", "bare-acme")):
+            theirs, missing = (beta.ask(method, form.format(one)) for one in (name, nobodys))
+            for _, answer in theirs, missing:
+                answer.pop("changed", None)
+            assert theirs == missing, form
+        for wish, status in (({"topic": "#"}, 400), ({"client": "bare-acme", "for_s": 3601}, 400),
+                             ({"client": "beta-listener"}, 404), ({"client": "charger/acme-3"}, 409)):
+            assert acme.ask("POST", "/v1/traces", wish)[0] == status, wish
+
+        # A device of beta takes the client id while the trace still runs.
+        acme.do("DELETE", "/v1/clients/bare-acme/session")
+        wire, code = customers.log_in(hub, "charger/beta-3", "bare-acme")
+        wires.enter_context(wire).send(packet(0x30, text("charger/beta-3/up") + b"\0" + b"1"))
+        assert code == 0 and wait_until("it is traced", lambda: stories(platform, "&topic=charger/beta-3/up"), 60)
+        assert topic in (shown := json.dumps(stories(acme))) and "beta" not in shown, shown
+        assert not acme.do("DELETE", f"/v1/traces/{trace['id']}")["running"]
+        platform.do("PUT", "/v1/devices/charger/acme-2", {"tags": {"customer": "beta"}})
+        assert acme.ask("GET", path)[0] == beta.ask("GET", path)[0] == 404
+
+
+@synchronous
+async def test_a_customer_revokes_a_shared_certificate_only_for_its_own_device():
+    with IssuingHub() as hub:
+        hub.add_product("charger")
+        shared = hub.authorities.other_factory.sign("AWS IoT Certificate")
+        named = hub.authorities.other_factory.sign("charger/named")
+        add_device(hub, "charger/named", tags={"customer": "acme"})
+        for name in CUSTOMERS:
+            add_device(hub, f"charger/{name}", certificates=[shared.fingerprint], tags={"customer": name})
+        acme = Caller.with_token(hub, token_wish("acme"))
+        for identity, device in (shared, "charger/acme"), (named, "charger/named"):
+            path = f"/v1/devices/{device}"
+            with await hub.doors.connect(identity, device) as link:
+                wait_until("it is seen", lambda: "certificate_ends_s" in hub.read(path), 60)
+                assert acme.do("POST", path + "/revoke", {})["other"] == identity.fingerprint
+                await link.end()
+            assert await hub.doors.works(shared, "charger/beta") and hub.read("/v1/revocations")["revocations"] == []
+            assert acme.do("POST", path + "/revoke", {})["other_before"] == identity.fingerprint
+            acme.do("POST", path + "/allow", {})
+            acme.do("PUT", path, {"tags": {"colour": "red"}})
+            assert not await hub.doors.works(identity, device)
 
 
 def test_why_shows_no_gateway_of_another():

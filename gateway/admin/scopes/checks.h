@@ -31,6 +31,15 @@ void own_client_history(const RequestPtr& request);
 void own_clients(const RequestPtr& request);
 void own_refusals(const RequestPtr& request);
 void own_denials(const RequestPtr& request);
+// The `client` of the body must be the caller's. The handler gets its device as the call's name.
+void own_traced_client(const RequestPtr& request);
+
+// traces.cc
+// A trace is the caller's if it was started with the same scope, and its device is still in that.
+void own_trace(const RequestPtr& request);
+void own_traces(const RequestPtr& request);
+// The handler gets the ids of the caller's traces as the call's names, and tells only of those.
+void own_stories(const RequestPtr& request);
 
 // jobs.cc
 // A job is the caller's if its plan can choose only the caller's devices.

@@ -1,10 +1,12 @@
 // The checks of routes for clients and their events.
 #include <algorithm>
 #include <array>
+#include <functional>
 #include <iterator>
 #include <utility>
 
 #include "core/base/concat.h"
+#include "core/base/digits.h"
 #include "core/base/one_line.h"
 #include "gateway/access/auth/authenticate.h"
 #include "gateway/access/auth/naming.h"
@@ -63,19 +65,29 @@ Claim claim_event(const access::Principal& who, Json& event) {
     return claim;
 }
 
-void with_own_client(const RequestPtr& request, Check then) {
-    const std::string path = "/v1/clients/" + request->call.names.front();
-    request->look_up(path, [request, then](io::HttpResponse answer) {
+// Effect: `then` gets the key of the client's device if that is the caller's.
+void with_own_client_id(const RequestPtr& request, const std::string& client_id,
+                        const std::function<void(const std::string& key)>& then) {
+    std::string path = "/v1/clients/";
+    for (const char byte : client_id) {
+        append_percent(byte, path);
+    }
+    request->look_up(std::move(path), [request, client_id, then](io::HttpResponse answer) {
         if (answer.status == 400 || answer.status >= 500) {
             request->respond(std::move(answer));
             return;
         }
         const std::string key = answer.status == 200 ? owner_of(api::parse_json(answer.body))
-                                                     : auth::Naming{}.key_of(request->name(0));
+                                                     : auth::Naming{}.key_of(client_id);
         request->read_owners({key}, [request, key, then](const StoredDevices& stored) {
-            request->holds(key, stored) ? then(request) : request->deny("client");
+            request->holds(key, stored) ? then(key) : request->deny("client");
         });
     });
+}
+
+void with_own_client(const RequestPtr& request, Check then) {
+    with_own_client_id(request, request->name(0),
+                       [request, then](const std::string& /*key*/) { then(request); });
 }
 
 // Whoever has published a message to the client may be somebody else's.
@@ -195,5 +207,21 @@ void own_clients(const RequestPtr& request) {
 void own_refusals(const RequestPtr& request) { sift(request, {{"refusals"}, claim_event}); }
 
 void own_denials(const RequestPtr& request) { sift(request, {{"denials"}, claim_event}); }
+
+void own_traced_client(const RequestPtr& request) {
+    const auto body = request->body();
+    if (!body) {
+        return;
+    }
+    const std::string client_id = api::text_under(*body, "client");
+    if (client_id.empty()) {
+        request->refuse(400, "client: name the client id of one of your devices");
+        return;
+    }
+    with_own_client_id(request, client_id, [request](const std::string& key) {
+        request->call.names = {key};
+        request->pass();
+    });
+}
 
 }  // namespace causeway::scopes

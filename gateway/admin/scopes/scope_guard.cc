@@ -79,6 +79,13 @@ constexpr auto kDeclarations = std::to_array<Declaration>({
     {"GET /v1/refusals", As::kRole, own_refusals},
     {"GET /v1/denials", As::kRole, own_denials},
 
+    {"GET /v1/traces", As::kRole, own_traces},
+    {"POST /v1/traces", As::kRole, own_traced_client},
+    {"GET /v1/traces/{id}", As::kRole, own_trace},
+    {"DELETE /v1/traces/{id}", As::kRole, own_trace},
+    {"GET /v1/traces/messages", As::kRole, own_stories},
+    {"GET /v1/traces/messages/{id}", As::kRole, own_stories},
+
     {"GET /v1/jobs", As::kRole, own_jobs},
     {"PUT /v1/jobs/{job}", As::kRole, own_plan},
     {"POST /v1/jobs/{job}/preview", As::kRole, own_plan},

@@ -21,11 +21,11 @@ Request:
 - `for_s`: How long the trace runs.
 
 Statuses:
-- 409: 16 traces are already running, or an upgrade is not finished.
+- 409: Too many traces are already running, or an upgrade is not finished.
 
 # GET /v1/traces/{id}
 Shows a trace, with its `id`, `client`, `topic`, `one_in`, `started_ms`, `ends_ms`, `running`, and
-as `by` who started it.
+as `by` who started it. If that caller had a scope, the trace has its `scope` and the `device`.
 
 Statuses:
 - 404: There is no such trace.

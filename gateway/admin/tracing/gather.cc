@@ -72,7 +72,8 @@ struct Gathering : std::enable_shared_from_this<Gathering> {
         settled.insert(wanted.begin(), wanted.end());
         const Filter& filter = question.filter;
         if (question.ask == Ask::kChanged && filter.needs_beginning() && !wanted.empty()) {
-            ask({Ask::kNewest, {filter.trace, filter.client, filter.topic, wanted}},
+            ask({Ask::kNewest,
+                 {filter.trace, filter.client, filter.topic, wanted, {}, filter.among_traces}},
                 &Gathering::on_sifted);
         } else {
             ask_for_steps();

@@ -10,6 +10,7 @@
 #include "core/base/digits.h"
 #include "core/message/topic.h"
 #include "gateway/admin/tracing/otlp.h"
+#include "gateway/admin/tracing/scoped_story.h"
 #include "gateway/admin/tracing/story_text.h"
 #include "gateway/http/fast_json.h"
 #include "gateway/http/json_body.h"
@@ -162,6 +163,14 @@ io::HttpResponse response_of(const Reading& reading, const Page& page) {
     return response;
 }
 
+void keep_scoped_stories(const access::Principal& who, std::span<const Trace> own, Page& page) {
+    for (const Story& whole : std::exchange(page.stories, {})) {
+        if (auto story = scoped_story(whole, who, own)) {
+            page.stories.push_back(std::move(*story));
+        }
+    }
+}
+
 std::vector<Witness> witnesses_of(const std::vector<api::NodeSays>& all, std::int64_t asked_us) {
     const std::int64_t answered_us = system_instant().wall_us;
     std::vector<Witness> witnesses;
@@ -196,21 +205,36 @@ MessagesApi::MessagesApi(api::Questions& questions, const Ring& ring, const Trac
     };
 }
 
-void MessagesApi::handle(const io::HttpRequest& request, io::HttpResponder responder) {
-    const auto reading = reading_of(request, traces_);
+void MessagesApi::handle(api::Call& call) {
+    auto reading = reading_of(call.request, traces_);
     if (!reading) {
-        responder.respond(api::error(400, reading.error().message));
-    } else if (under_way_ == kUnderWayMax) {
-        responder.respond(api::error(503, "64 requests for stories are under way; try again"));
-    } else {
-        ++under_way_;
-        gather(
-            ask_all_, reading->question, static_cast<std::int64_t>(reading->since_ms) * 1000,
-            [this, asked = *reading, responder = std::move(responder)](const Page& page) mutable {
-                --under_way_;
-                responder.respond(response_of(asked, page));
-            });
+        call.responder.respond(api::error(400, reading.error().message));
+        return;
     }
+    if (under_way_ == kUnderWayMax) {
+        call.responder.respond(api::error(503, "64 requests for stories are under way; try again"));
+        return;
+    }
+    std::vector<Trace> own;
+    if (!call.who.scope.empty()) {
+        std::vector<std::uint64_t>& among = reading->question.filter.among_traces;
+        among.push_back(0);  // No trace has this id, and an empty list would mean any.
+        for (const std::string& id : call.names) {
+            if (const auto found = traces_.find(parse_id(id).value_or(0))) {
+                among.push_back(own.emplace_back(*found).wanted.id);
+            }
+        }
+    }
+    ++under_way_;
+    gather(ask_all_, reading->question, static_cast<std::int64_t>(reading->since_ms) * 1000,
+           [this, asked = *reading, who = call.who, own,
+            responder = std::move(call.responder)](Page page) mutable {
+               --under_way_;
+               if (!who.scope.empty()) {
+                   keep_scoped_stories(who, own, page);
+               }
+               responder.respond(response_of(asked, page));
+           });
 }
 
 }  // namespace causeway::tracing

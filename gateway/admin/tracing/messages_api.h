@@ -14,7 +14,8 @@ class MessagesApi {
 public:
     MessagesApi(api::Questions& questions, const Ring& ring, const TracesApi& traces);
 
-    void handle(const io::HttpRequest& request, io::HttpResponder responder);
+    // For a caller with a scope, the names of the call are the ids of its own traces.
+    void handle(api::Call& call);
 
 private:
     AskAll ask_all_;

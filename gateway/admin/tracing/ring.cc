@@ -46,6 +46,8 @@ bool is_meant(const Filter& filter, Ask ask, const trace::Step& first) {
     }
     return (filter.trace == 0 ||
             std::count(first.wanted.begin(), first.wanted.end(), filter.trace) != 0) &&
+           (filter.among_traces.empty() ||
+            std::ranges::find_first_of(first.wanted, filter.among_traces) != first.wanted.end()) &&
            (filter.client.empty() || filter.client == first.subject) &&
            (filter.topic.empty() || topic_matches(filter.topic, first.topic));
 }

@@ -26,7 +26,9 @@ std::optional<Trace> parse_trace(const control::Document& document) {
                 member("started_ms").number.value_or(0),
                 member("ends_ms").number.value_or(0),
                 member("running").kind == api::JsonView::Kind::kTrue,
-                std::string(member("by").text)};
+                std::string(member("by").text),
+                std::string(member("scope").text),
+                std::string(member("device").text)};
     if (trace.wanted.one_in == 0 || trace.ends_ms < trace.started_ms ||
         (!trace.wanted.filter.empty() && !valid_topic_filter(trace.wanted.filter))) {
         return std::nullopt;
@@ -45,6 +47,10 @@ std::string trace_json(const Trace& trace) {
     api::put_number(R"(,"started_ms":)", trace.started_ms, out);
     api::put_number(R"(,"ends_ms":)", trace.ends_ms, out);
     api::put_text(R"(,"by":)", trace.by, out);
+    if (!trace.scope.empty()) {
+        api::put_text(R"(,"scope":)", trace.scope, out);
+        api::put_text(R"(,"device":)", trace.device, out);
+    }
     return out + (trace.running ? R"(,"running":true})" : R"(,"running":false})");
 }
 

@@ -17,6 +17,9 @@ namespace causeway::tracing {
 
 inline constexpr const char* kTraceDocuments = "trace";
 inline constexpr std::size_t kRunningMax = 16;
+// Callers with a scope leave half of the running traces to the platform.
+inline constexpr std::size_t kRunningOfScopesMax = 8;
+inline constexpr std::size_t kRunningOfScopeMax = 2;
 inline constexpr std::size_t kEndedMax = 32;
 inline constexpr MonoMs kEndedKeptMs = 3'600'000;
 
@@ -26,6 +29,10 @@ struct Trace {
     std::uint64_t ends_ms = 0;
     bool running = true;
     std::string by{};
+    // Only if a caller with a scope has started it: Scope::text(), and the key of the device that
+    // the client then was.
+    std::string scope{};
+    std::string device{};
 };
 
 // A trace as JSON, both for its document and for the API's answer.

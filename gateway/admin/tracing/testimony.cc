@@ -39,6 +39,9 @@ void fields(auto& a, flat::Is<Question> auto& v) {
         a.fixed("ring", place.ring);
         a.varint("number", place.number);
     });
+    a.trailing("among traces", !v.filter.among_traces.empty(), [&a, &v] {
+        a.list("traces", v.filter.among_traces, kItemsMax, [&a](auto& id) { a.fixed("", id); });
+    });
 }
 
 void fields(auto& a, flat::Is<Noted> auto& v) {

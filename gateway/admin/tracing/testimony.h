@@ -22,11 +22,14 @@ struct Filter {
     std::string topic{};
     std::vector<std::uint64_t> messages{};
     std::vector<std::string> trace_ids{};  // 16 bytes each
+    // Unless this is empty, one of these traces must have selected the message. Only callers with a
+    // scope give it, and those are served from level 22 on.
+    std::vector<std::uint64_t> among_traces{};
 
     [[nodiscard]] bool names_ids() const { return !messages.empty() || !trace_ids.empty(); }
     // Whether only the node that received a message can tell if it matches the filter.
     [[nodiscard]] bool needs_beginning() const {
-        return trace != 0 || !client.empty() || !topic.empty();
+        return trace != 0 || !client.empty() || !topic.empty() || !among_traces.empty();
     }
 };
 

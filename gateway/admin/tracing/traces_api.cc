@@ -11,6 +11,7 @@ namespace causeway::tracing {
 namespace {
 
 constexpr std::size_t kNamedBytesMax = 4096;
+constexpr std::uint64_t kForOfScopeSMax = 3600;
 constexpr MonoMs kProposeAgainMs = 5000;
 
 tl::expected<Trace, io::HttpResponse> trace_asked_for(const api::Call& call,
@@ -41,6 +42,9 @@ tl::expected<Trace, io::HttpResponse> trace_asked_for(const api::Call& call,
     if (body.failed()) {
         return refuse("for_s: must be from 1 to 604800 seconds, which is a week");
     }
+    if (!call.who.scope.empty() && for_s > kForOfScopeSMax) {
+        return refuse("for_s: a caller with a scope can trace for at most an hour");
+    }
     if (filter.empty() && trace.wanted.client_id.empty() && !body.names("one_in")) {
         return refuse("say which messages to trace: name a client, a topic or one_in");
     }
@@ -49,6 +53,22 @@ tl::expected<Trace, io::HttpResponse> trace_asked_for(const api::Call& call,
     trace.started_ms = wall_ms;
     trace.ends_ms = wall_ms + for_s * 1000;
     return trace;
+}
+
+// Why no further trace can run; empty: it can. `running` has the scope of each that does.
+std::string_view lack_of_room(const std::string& scope, const std::vector<std::string>& running) {
+    const auto of_scopes =
+        std::ranges::count_if(running, [](const std::string& one) { return !one.empty(); });
+    const bool is_full = running.size() >= kRunningMax;
+    if (scope.empty()) {
+        return is_full ? "16 traces are running; stop one first" : "";
+    }
+    if (std::cmp_greater_equal(std::ranges::count(running, scope), kRunningOfScopeMax)) {
+        return "2 traces of your scope are running; stop one first";
+    }
+    return is_full || std::cmp_greater_equal(of_scopes, kRunningOfScopesMax)
+               ? "the hub has no room for another trace now; try again later"
+               : "";
 }
 
 api::Json json_of(const Trace& trace) { return api::parse_json(trace_json(trace)); }
@@ -106,11 +126,19 @@ void TracesApi::begin(api::Call& call) {
     if (!asked) {
         return call.responder.respond(asked.error());
     }
-    if (running() + starting_ >= kRunningMax) {
-        return call.responder.respond(api::error(409, "16 traces are running; stop one first"));
-    }
-    ++starting_;
     asked->by = call.who.id;
+    asked->scope = call.who.scope.text();
+    asked->device = call.names.empty() ? "" : call.names.front();
+    std::vector<std::string> scopes = starting_;
+    for (const Trace& trace : schedule_.traces(loop_.now_ms())) {
+        if (trace.running) {
+            scopes.push_back(trace.scope);
+        }
+    }
+    if (const std::string_view why = lack_of_room(asked->scope, scopes); !why.empty()) {
+        return call.responder.respond(api::error(409, why));
+    }
+    starting_.push_back(asked->scope);
     put(*asked, std::move(call.responder));
 }
 
@@ -142,7 +170,9 @@ void TracesApi::put(const Trace& trace, io::HttpResponder responder) {
     node_.propose(
         loop_, put_trace(trace, control::kAnyDocument),
         [this, trace, responder = std::move(responder)](const node::Answer& done) mutable {
-            starting_ -= trace.running ? 1 : 0;
+            if (trace.running) {
+                starting_.erase(std::ranges::find(starting_, trace.scope));
+            }
             io::HttpResponse answer = api::ok(json_of(trace), trace.running ? 201 : 200);
             if (done.outcome.code == control::Code::kTooMany) {
                 answer = api::error(507, "the control group is full; delete some tokens or bans");

@@ -4,6 +4,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "cluster/node/node.h"
 #include "core/io/timer.h"
@@ -20,6 +21,7 @@ public:
     TracesApi(io::Loop& loop, node::Node& node, Ring& ring, const Options& options);
 
     void list(io::HttpResponder responder) const;
+    // For a caller with a scope, the one name of the call is the key of the client's device.
     void begin(api::Call& call);
     void show_or_stop(api::Call& call);
     [[nodiscard]] std::optional<Trace> find(std::uint64_t id) const;
@@ -34,7 +36,7 @@ private:
     Ring& ring_;
     trace::Selection standing_;
     Schedule schedule_;
-    std::size_t starting_ = 0;
+    std::vector<std::string> starting_;  // the scopes of the traces that are being stored
     MonoMs propose_at_ = 0;
     io::Timer timer_;
 };

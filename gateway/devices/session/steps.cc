@@ -40,9 +40,13 @@ std::optional<trace::Mark> start_trace_of_publish(Context& c, const mqtt::Publis
     if (!out.marker.looks(!properties.empty())) {
         return std::nullopt;
     }
-    trace::Newcomer message{
-        c.client_id,           topic,     {}, packet.duplicate ? "MQTT, DUP" : "MQTT",
-        packet.payload.size(), packet.qos};
+    // gateway/admin/tracing/scoped_story.cc reads from this whose message it is.
+    std::string way = packet.duplicate ? "MQTT, DUP" : "MQTT";
+    if (c.access() != nullptr && !c.access()->device_key().empty() &&
+        c.access()->device_key() != c.client_id) {
+        way.append(", as ").append(c.access()->device_key());
+    }
+    trace::Newcomer message{c.client_id, topic, {}, way, packet.payload.size(), packet.qos};
     for (const mqtt::UserProperty& property : properties) {
         if (property.name == trace::kParentName) {
             message.traceparent = property.value;

@@ -198,7 +198,7 @@ int list_traces(const TraceArguments& arguments) {
         display::print_table(answer.at("traces"),
                              {"id", "running", "client", "topic", "one_in", "ends_ms", "by"});
     }
-    if (answer.at("sample_one_in") != 0) {
+    if (answer.value("sample_one_in", 0U) != 0) {
         std::cout << "This node also traces 1 in " << answer.at("sample_one_in")
                   << " of all messages.\n";
     }

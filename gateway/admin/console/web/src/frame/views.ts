@@ -68,7 +68,7 @@ const GROUPS: Record<string, Entry[]> = {
     },
     { label: "Rules", roots: ["rules"], Component: fetched("Rules") },
     { label: "Sinks", roots: ["sinks"], Component: fetched("Sinks") },
-    { label: "Trace", roots: ["trace"], Component: Trace },
+    { label: "Trace", roots: ["trace"], Component: Trace, offered: toReaders },
     {
       label: "Publish & subscribe",
       roots: ["messages"],

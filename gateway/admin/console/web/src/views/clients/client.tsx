@@ -163,7 +163,7 @@ export function Client({ handle }: { handle: string }) {
       actions={
         may("devices") && (
           <>
-            {may("platform") && <Action label="Trace" ask={() => startTrace(id)} />}
+            <Action label="Trace" ask={() => startTrace(id)} />
             {connected && <Action label="Kick" look="danger" ask={() => disconnect(path, id, "Kick")} />}
             {why && may("bans") && <Action label="Ban" look="danger" ask={() => ban(bannable)} />}
             {client && <Action label="End session" look="danger" ask={() => endSession(path, client.inbox_messages)} />}

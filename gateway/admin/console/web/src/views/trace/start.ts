@@ -1,10 +1,13 @@
 import { change } from "../../hub/request";
+import { ownScope } from "../../hub/session";
 import { goOn, withQuery } from "../../route";
 import { type Question, numberOf } from "../../ui";
 
 export const startTrace = (clientId?: string): Question => ({
   title: "Start a trace",
-  body: "The hub records each step of the messages that match from now on. Name a client, a topic filter or a sample.",
+  body:
+    "The hub records each step of the messages that match from now on. " +
+    (ownScope() ? "Name the client id of one of your devices." : "Name a client, a topic filter or a sample."),
   submit: "Start",
   fields: [
     { name: "client", label: "Client id", value: clientId, trim: true },

@@ -32,8 +32,8 @@ const stop = ({ id }: Selection): Question => ({
 function Traces() {
   return (
     <Card title="Traces">
-      <Loaded from={useWatch<{ traces: Selection[]; sample_one_in: number }>("/v1/traces")}>
-        {({ traces, sample_one_in }) => (
+      <Loaded from={useWatch<{ traces: Selection[]; sample_one_in?: number }>("/v1/traces")}>
+        {({ traces, sample_one_in = 0 }) => (
           <>
             <Notice>
               {sample_one_in > 0 &&
