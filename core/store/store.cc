@@ -34,6 +34,10 @@ namespace {
 constexpr auto kSpaceRetry = std::chrono::milliseconds(50);
 constexpr auto kFlushRetry = std::chrono::milliseconds(5);
 constexpr int kFlushAttempts = 2000;
+// A compaction may only move a file to the last level, where the next one rewrites it.
+constexpr int kCompactionAttempts = 3;
+// Beyond this size RocksDB begins a new MANIFEST. It is also what RocksDB allocates for one.
+constexpr std::size_t kManifestBytesMax = 4U << 20;
 // RocksDB looks for space every 5 s. If it has not for so long, it will not recover.
 constexpr auto kRecoveryPauseMax = std::chrono::seconds(15);
 
@@ -131,6 +135,48 @@ std::set<std::string> live_table_files(rocksdb::DB& db) {
     return paths;
 }
 
+Result<> flush_tombstone(Store::Impl& impl, const std::string& key) {
+    rocksdb::WriteBatch batch;
+    impl.require(batch.Delete(key), "an erase");
+    if (const std::shared_lock lock(impl.write_mutex); !impl.write_once(batch)) {
+        return fail("the store has no space to write");
+    }
+    return impl.flush();
+}
+
+// The MANIFEST has the first and last key of every table that was written since it began. RocksDB
+// cannot be asked for a new one, so a table that ends with a huge key takes it over its limit.
+// `replaced` gets the paths of the files that RocksDB then removes.
+Result<> replace_manifest(Store::Impl& impl, std::set<std::string>& replaced) {
+    std::error_code error;
+    for (std::filesystem::directory_iterator it(impl.db->GetName(), error);
+         !error && it != std::filesystem::directory_iterator(); it.increment(error)) {
+        if (it->path().filename().string().starts_with("MANIFEST-")) {
+            replaced.insert(it->path());
+        }
+    }
+    if (error) {
+        return fail("the store cannot list its files: " + error.message());
+    }
+    const std::string behind_all_sets = group_prefix(GroupId(UINT32_MAX), Part::kEnd);
+    const std::string filler = behind_all_sets + std::string(kManifestBytesMax, '\0');
+    const auto is_in_a_table = [&] {
+        std::vector<rocksdb::LiveFileMetaData> files;
+        impl.db->GetLiveFilesMetaData(&files);
+        return std::ranges::count(files, filler, &rocksdb::LiveFileMetaData::largestkey) != 0;
+    };
+    const rocksdb::Slice at(filler);
+    auto done = flush_tombstone(impl, filler);
+    for (int tries = 0; done && is_in_a_table(); ++tries) {
+        if (tries == kCompactionAttempts) {
+            return fail("a snapshot or a backup still reads the store's files");
+        }
+        done = compact_range(impl, &at, &at);
+    }
+    // One more table begins a MANIFEST that has no filler either.
+    return done.and_then([&] { return flush_tombstone(impl, behind_all_sets); });
+}
+
 }  // namespace
 
 Result<> compact_range(Store::Impl& impl, const rocksdb::Slice* from, const rocksdb::Slice* to) {
@@ -162,6 +208,7 @@ rocksdb::Options rocks_options(Store::Impl& impl) {
     arrange_queue_files(options);
     options.avoid_flush_during_shutdown = !impl.options.flush_on_close;
     options.info_log = std::make_shared<NoInfoLog>();
+    options.max_manifest_file_size = kManifestBytesMax;
     options.stats_dump_period_sec = 0;
     options.listeners.push_back(std::make_shared<Listener>(impl));
     const auto supported = rocksdb::GetSupportedCompressions();
@@ -414,13 +461,16 @@ Result<> Store::rewrite_files() {
         return kept();
     }
     auto done = flush();
-    const std::set<std::string> before = live_table_files(*impl_->db);
+    std::set<std::string> before = live_table_files(*impl_->db);
     const auto is_old = [&before](const std::string& path) { return before.contains(path); };
-    // A compaction may only move a file to the last level, where the next one rewrites it.
-    for (int tries = 0;
-         done && tries < 3 && std::ranges::any_of(live_table_files(*impl_->db), is_old); ++tries) {
+    const auto has_old = [&] { return std::ranges::any_of(live_table_files(*impl_->db), is_old); };
+    for (int tries = 0; done && has_old(); ++tries) {
+        if (tries == kCompactionAttempts) {
+            return kept();
+        }
         done = compact_range(*impl_, nullptr, nullptr);
     }
+    done = done.and_then([&] { return replace_manifest(*impl_, before); });
     // RocksDB removes a file a moment after its last reader has let go of it.
     const auto is_there = [](const std::string& path) {
         std::error_code ignored;

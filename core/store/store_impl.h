@@ -26,7 +26,7 @@ namespace causeway::store {
 //   kMeta: "applied", "generation", "shrunk" or "snapshot";
 //   kFirst: the caller's key, in generation 0;
 //   kLater: generation (8 bytes, big-endian), then the caller's key.
-// kEnd is never written: it bounds the parts.
+// kEnd has no rows: it bounds the parts.
 enum class Part : char { kMeta = 0, kFirst = 1, kLater = 2, kEnd = 3 };
 
 std::string group_prefix(GroupId group, Part part);

@@ -79,20 +79,51 @@ TEST(Store, TableFilesHaveTheFormatThatDebian12Reads) {
     EXPECT_EQ(formats, std::vector{std::string("\4\5\0\0\0", 5)});
 }
 
+bool is_in_a_file(const TempDir& dir, const std::string& text) {
+    return std::ranges::any_of(std::filesystem::directory_iterator(dir.path()),
+                               [&](const auto& file) {
+                                   std::ostringstream bytes;
+                                   bytes << std::ifstream(file.path()).rdbuf();
+                                   return bytes.str().find(text) != std::string::npos;
+                               });
+}
+
+// The MANIFEST lists the last key of each table.
+TEST(Store, RewrittenFilesHaveNoKeyThatWasErased) {
+    const TempDir dir;
+    {
+        const auto store = open(dir);
+        const auto kv = store->kv(GroupId(1));
+        kv->put("a", "stays");
+        std::uint64_t index = 0;
+        for (const std::string name : {"q7Zk2VfX9wLr4TbN", "u3Hd8RmY1cJs6GpW"}) {
+            kv->put(name, "1");
+            kv->commit(Index(++index));
+            ASSERT_TRUE(store->flush());
+            kv->erase(name);
+            kv->commit(Index(++index));
+            EXPECT_TRUE(is_in_a_file(dir, name));
+            EXPECT_TRUE(store->rewrite_files());
+            EXPECT_FALSE(is_in_a_file(dir, name));
+        }
+        for (const auto& file : std::filesystem::directory_iterator(dir.path())) {
+            std::error_code removed_meanwhile;
+            const std::uintmax_t size = file.file_size(removed_meanwhile);
+            EXPECT_TRUE(removed_meanwhile || size < 100'000) << file.path();
+        }
+    }
+    const auto store = open(dir);
+    EXPECT_EQ(store->groups(), std::vector{GroupId(1)});
+    std::string value;
+    EXPECT_TRUE(store->kv(GroupId(1))->get("a", value));
+}
+
 // A reader keeps the old value in the file that is flushed meanwhile, beside the new one.
 TEST(Store, RewrittenFilesHaveNothingThatWasOverwritten) {
     const TempDir dir;
     const auto store = open(dir);
     const auto kv = store->kv(GroupId(1));
     const std::string secret = "q7Zk2VfX9wLr4TbN";  // nothing in it repeats, so LZ4 leaves it whole
-    const auto is_in_a_file = [&] {
-        return std::ranges::any_of(std::filesystem::directory_iterator(dir.path()),
-                                   [&](const auto& file) {
-                                       std::ostringstream bytes;
-                                       bytes << std::ifstream(file.path()).rdbuf();
-                                       return bytes.str().find(secret) != std::string::npos;
-                                   });
-    };
     kv->put("a", secret);
     kv->commit(Index(1));
     auto reader = store->snapshot_reader(GroupId(1));
@@ -101,9 +132,9 @@ TEST(Store, RewrittenFilesHaveNothingThatWasOverwritten) {
     ASSERT_TRUE(store->flush());
     EXPECT_FALSE(store->rewrite_files());
     reader.reset();
-    EXPECT_TRUE(is_in_a_file());
+    EXPECT_TRUE(is_in_a_file(dir, secret));
     EXPECT_TRUE(store->rewrite_files());
-    EXPECT_FALSE(is_in_a_file());
+    EXPECT_FALSE(is_in_a_file(dir, secret));
     std::string value;
     EXPECT_TRUE(kv->get("a", value));
     EXPECT_EQ(value, "sealed");
