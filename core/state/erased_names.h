@@ -31,6 +31,8 @@ public:
     }
 
     [[nodiscard]] bool has_key(std::string_view key) const { return keys_.contains(key); }
+    // Whether it is the client id that a device's record gives it.
+    [[nodiscard]] bool has_client_id(std::string_view id) const { return client_ids_.contains(id); }
     // Whether the topic is a device's key, or goes on below it.
     [[nodiscard]] bool owns_topic(std::string_view topic) const {
         return begins_with_levels(topic, keys_);
@@ -39,13 +41,17 @@ public:
     [[nodiscard]] bool owns(std::string_view client_id) const {
         return client_ids_.contains(client_id) || owns_topic(client_id);
     }
-    // Whether the key of a rule can stand only for one of the devices.
-    [[nodiscard]] bool owns_rule_key(std::string_view key) const {
-        return client_ids_.contains(key) || unique_names_.contains(key) || has_levels(key, keys_);
+    // Whether the text has a device's key as whole levels.
+    [[nodiscard]] bool has_key_within(std::string_view text) const {
+        return has_levels(text, keys_);
     }
-    // Whether it has the name of one of them, which something else may have too.
+    // Whether it is a device's client id or name, and no other registered device's.
+    [[nodiscard]] bool has_short_name(std::string_view text) const {
+        return has_client_id(text) || unique_names_.contains(text);
+    }
+    // Whether the key of a rule has the name of one of them, which something else may have too.
     [[nodiscard]] bool may_own_rule_key(std::string_view key) const {
-        return has_levels(key, names_);
+        return has_client_id(key) || has_levels(key, names_);
     }
 
 private:

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "core/base/concat.h"
+#include "core/base/encoding.h"
 #include "core/state/table/rows.h"
 #include "core/state/table/tables.h"
 
@@ -51,6 +52,25 @@ void forget_largest_members(UsageLedger& ledger, const std::vector<ErasedDevice>
             }
         }
     }
+}
+
+// Returns the key of the device that has sent the message, or else its client id. It reads the
+// start of a kept message (docs/formats/rule-state.md), whose codec is in the rule engine.
+std::string sender_of(const keyed::SavedMessage& message) {
+    ByteReader in(message.encoded_for_rules);
+    const auto optional_text = [&in] { return in.u8() != 0 ? in.string() : std::string_view(); };
+    in.u8();
+    for (int text = 0; text < 4; ++text) {
+        in.string();  // the id, node, payload and mark
+    }
+    for (int number = 0; number < 3; ++number) {
+        in.varint();  // two times and the epoch
+    }
+    optional_text();  // the user name
+    optional_text();  // the address
+    const std::string_view product = optional_text();
+    const std::string_view name = optional_text();
+    return in.failed() || name.empty() ? message.client_id : concat(product, "/", name);
 }
 
 }  // namespace
@@ -124,9 +144,64 @@ bool Erasing::is_of_erased_device(const Session& session) const {
         decode(row, login) && !login.device.empty()) {
         return names_.has_key(login.device);
     }
-    return session.holder != nullptr && session.holder->is_device_or_user
-               ? names_.has_key(session.holder->name)
-               : names_.owns(session.client_id);
+    if (session.holder != nullptr && session.holder->is_device_or_user) {
+        return names_.has_key(session.holder->name);
+    }
+    // A session from before level 22 has neither an identity nor the device in its login row.
+    if (const auto opener =
+            session.identity == 0 ? uses_.sessions.users.device_row_of(session) : std::nullopt) {
+        return names_.has_key(opener->device);
+    }
+    const std::string_view id = session.client_id;
+    if (names_.has_key(id)) {
+        return true;
+    }
+    if (session.login.of_device &&
+        (names_.has_client_id(id) ||
+         (member_in(id).empty() && names_.has_key(device_key_of(session))))) {
+        return true;
+    }
+    // An id below the key is a further connection's, unless it is its client's own name.
+    return (session.login.of_device || session.identity > kAnonymous) &&
+           !session.login.by_own_name && names_.owns_topic(id);
+}
+
+bool Erasing::has_other_clients_session(std::string_view client_id) const {
+    const Session* session = uses_.sessions.table.find_by_client_id(client_id);
+    return session != nullptr && !is_of_erased_device(*session);
+}
+
+// A slot goes by the first two levels, so this set has all that is named like the start of `text`.
+bool Erasing::is_below_other_client(std::string_view text, std::string_view sender) const {
+    std::string row;
+    for (; !member_in(text).empty() && !names_.has_key(text);
+         text = text.substr(0, text.rfind('/'))) {
+        if (text.size() <= kRecordKeyBytesMax &&
+            (text == sender || has_other_clients_session(text) ||
+             context_.kv.get(key_of(Table::kRetainer, text), row) ||
+             context_.kv.get(key_of(Table::kRecord, text), row))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+// A key knows who has sent its last message only while a timer or a window runs.
+bool Erasing::is_rule_key_of_erased_device(std::string_view row, std::string_view key) const {
+    const bool has_key = names_.has_key_within(key);
+    if (!has_key && !names_.has_short_name(key)) {
+        return false;
+    }
+    std::string bytes;
+    RuleKeyRow stored;
+    keyed::KeyState state;
+    const bool is_read = context_.kv.get(key_of(Table::kKeptKey, row), bytes) &&
+                         decode(bytes, stored) && keyed::decode(stored.encoded_state, state);
+    const std::string sender = is_read ? sender_of(state.message) : std::string();
+    if (names_.has_key(sender)) {
+        return has_key || !has_other_clients_session(key);
+    }
+    return has_key && !is_below_other_client(key, sender);
 }
 
 bool Erasing::erase_sessions() {
@@ -155,20 +230,21 @@ bool Erasing::erase_sessions() {
 }
 
 bool Erasing::erase_retained() {
-    std::vector<std::string> topics;
+    std::vector<std::pair<std::string, std::string>> found;  // topics and their senders
     const bool is_over = scan_erasure_slice(
         context_, Table::kRetained, slice_.cursor.after, [&](auto topic, std::string_view value) {
             RetainedRow row;
             decode(value, row);
-            const bool names_device = !member_in(row.owner_and_member).empty();
-            if (names_.owns_topic(topic) || (names_device ? names_.has_key(row.owner_and_member)
-                                                          : names_.owns(row.client_id))) {
-                topics.emplace_back(topic);
+            const std::string_view sender =
+                member_in(row.owner_and_member).empty() ? row.client_id : row.owner_and_member;
+            if (names_.has_key(sender) || names_.owns_topic(topic)) {
+                found.emplace_back(topic, sender);
             }
         });
-    for (const std::string& topic : topics) {
+    for (const auto& [topic, sender] : found) {
         // The request of an open command goes with the device's record.
         if (!context_.is_ghost(topic) && !is_topic_of_unfinished_command(context_.kv, topic) &&
+            (names_.has_key(sender) || !is_below_other_client(topic, sender)) &&
             uses_.retained.erase(topic)) {
             uses_.retained.note_cleared(topic, context_.now());
             ++slice_.retained;
@@ -191,7 +267,7 @@ bool Erasing::erase_rule_keys() {
         if (rule.empty() || context_.is_ghost(key)) {
             continue;  // Steps erase these anyway.
         }
-        if (names_.owns_rule_key(key) ||
+        if (is_rule_key_of_erased_device(row, key) ||
             (rule == keyed::kSparkplugBirthsRuleId &&
              context_.kv.get(key_of(Table::kBirthHolder, row), sender) && names_.has_key(sender))) {
             slice_.rule_keys += uses_.keyed_state.forget_stored_key(storage, key) ? 1 : 0;

@@ -40,6 +40,13 @@ private:
     // Removes what can be found by a device's key, or is in small lists.
     void erase_by_key();
     [[nodiscard]] bool is_of_erased_device(const Session& session) const;
+    // `row` is the key of a row of Table::kKeptKey, and ends with the rule's `key`.
+    [[nodiscard]] bool is_rule_key_of_erased_device(std::string_view row,
+                                                    std::string_view key) const;
+    [[nodiscard]] bool has_other_clients_session(std::string_view client_id) const;
+    // Whether the longest client's name with which the topic or key begins is not that of an
+    // erased device. `sender` is the client that has last written there, or empty.
+    [[nodiscard]] bool is_below_other_client(std::string_view text, std::string_view sender) const;
 
     Context& context_;
     Uses uses_;
