@@ -4,6 +4,7 @@
 #include <utility>
 
 #include <absl/strings/ascii.h>
+#include <absl/strings/str_split.h>
 
 #include "core/crypto/crypto.h"
 #include "core/io/loopback.h"
@@ -121,12 +122,37 @@ tl::expected<access::Principal, Guard::Refusal> by_loopback(const AccessOptions&
 
 Guard::Refusal not_yet() { return {503, "the control group has not spoken yet: try again", ""}; }
 
+// The values by which devices are searched are their data, and must not outlast an erasure.
+std::string target_without_search_values(const io::HttpRequest& request) {
+    if (!request.path.starts_with("/v1/devices") || request.query.empty()) {
+        return request.target;
+    }
+    const auto is_of_name = [](char c) {
+        return absl::ascii_isalnum(static_cast<unsigned char>(c)) || c == '_' || c == '.' ||
+               c == '-';
+    };
+    std::string target = request.path;
+    const std::vector<std::string> parts = absl::StrSplit(request.query, '&');
+    for (const std::string_view part : parts) {
+        const std::string_view name = part.substr(0, part.find('=') + 1);
+        const std::string_view value = part.substr(name.size());
+        target.append(target.size() == request.path.size() ? "?" : "&").append(name);
+        if (name == "tag=" || name == "reported=" || name == "desired=") {
+            const std::string_view::const_iterator end = std::ranges::find_if_not(value, is_of_name);
+            target.append(value.begin(), end).append(end == value.end() ? "" : "*");
+        } else {
+            target.append(name == "search=" ? "*" : value);
+        }
+    }
+    return target;
+}
+
 audit::Event event_of(const io::HttpRequest& request, std::string who, std::string_view peer) {
     audit::Event event;
     event.who = std::move(who);
     event.from = peer;
     // The query of some requests names what is changed; none holds a secret.
-    event.action = request.method + " " + request.target;
+    event.action = request.method + " " + target_without_search_values(request);
     return event;
 }
 
