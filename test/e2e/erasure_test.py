@@ -10,6 +10,8 @@ import shutil
 import subprocess
 import sys
 
+import auth_clients
+from clock_test import Clock
 from hub import Hub, wait_until
 from local_cluster import STEADY_LEADERS, LocalCluster
 from raw_client import Will
@@ -102,20 +104,21 @@ def shown_by(node):
     return json.dumps([ask(node, "GET", path) for path in paths]).encode()
 
 
+def keys_of(node, rule):
+    return [one["key"] for one in ask(node, "GET", f"rules/state?rule={rule}")["keys"]]
+
+
 def start_job(node):
     ask(node, "PUT", "jobs/update", {"product": "pump", "command": "update", "stages": [100]})
     wait_until("the job", lambda: ask(node, "GET", "jobs/update")["devices"]["queued"] == 0, PATIENCE_S, 0.1)
 
 
 def content_of(node_data):
-    """The bytes of a stopped node's files, and all keys and values of each table.
-
-    The audit log and the store's MANIFEST are left out, since the command names them as not reached.
-    """
+    """The bytes of each of a stopped node's files, and all keys and values of each table."""
     assert shutil.which("sst_dump"), "rocksdb-tools is not installed: run scripts/deps operating"
     files = {}
     for file in node_data.rglob("*"):
-        if file.is_file() and "audit" not in file.relative_to(node_data).parts and "MANIFEST" not in file.name:
+        if file.is_file():
             files[file] = re.sub(rb"\0{64,}", b"\0", file.read_bytes())
             if file.suffix == ".sst":
                 rows = subprocess.check_output(["sst_dump", f"--file={file}", "--command=scan", "--output_hex"])
@@ -125,8 +128,9 @@ def content_of(node_data):
 
 
 def found_in(node_data, device):
+    """The command says that the audit log keeps the name."""
     return {file.name: kinds for file, content in content_of(node_data).items()
-            if (kinds := device.markers_in(content))}
+            if (kinds := device.markers_in(content) - ({"name"} if file.parent.name == "audit" else set()))}
 
 
 def kinds_in(node_data, device):
@@ -148,12 +152,15 @@ def test_one_device_on_one_node():
             assert run(hub, "erasure").returncode == 0
             unasked = run(hub, "erase", gone.key)
             assert unasked.returncode == 2 and "--yes" in unasked.stderr, unasked
+            for wrong, remedy in (("d1", "is named PRODUCT/DEVICE"), ("--now", "name one of their devices")):
+                assert remedy in run(hub, "erase", wrong).stderr
             assert hub.post("/v1/devices/site1/x/erase", {})[0] == 404
             assert hub.post("/v1/devices/erase", {})[0] == 400
             before = shown_by(hub)
             assert gone.markers_in(before) >= {"name", "tag", "own id", "retained", "elsewhere", "downlink", "rule"}
 
-            answer = erase(hub, gone.key)
+            ask(hub, "POST", f"devices/enable?search={gone.markers['tag']}&desired=of%3D{gone.markers['shadow']}", {})
+            answer = erase(hub, "--product", "pump", "--tag", f"owner={gone.markers['tag']}")
             while online.receive():
                 pass
         assert answer["erased"] == 1 and answer["failed"] == 0, answer
@@ -161,7 +168,7 @@ def test_one_device_on_one_node():
         assert (removed["records"], removed["rule_keys"], removed["job_rows"]) == (1, 2, 1), answer
         assert removed["sessions"] in (2, 3, 4), "further sessions end with their connections"
         assert [one["what"] for one in answer["not_reached"] if one.get("name") == "week" and one["ends_ms"]]
-        assert {"audit_log", "backups", "queues", "store_manifest"} <= {one["what"] for one in answer["not_reached"]}
+        assert {"audit_log", "backups", "queues", "rules"} <= {one["what"] for one in answer["not_reached"]}
         after = shown_by(hub)
         assert gone.markers_in(after) == set() and b"wills/" not in after, after
         assert stays.markers_in(after) == stays.markers_in(before)
@@ -171,20 +178,18 @@ def test_one_device_on_one_node():
         waiting = run(hub, "erasure")
         assert waiting.returncode == 1 and "may still have" in waiting.stdout, waiting
         again = run(hub, "erase", gone.key, "--yes", "--wait")
-        assert again.returncode == 0 and "0 records" in again.stdout and "stream week" in again.stdout, again
+        assert again.returncode == 0 and "Check the name" in again.stdout and "stream week" in again.stdout, again
         assert re.search(r"files at 2\d\d\d-", again.stdout), again
         assert run(hub, "erasure").returncode == 0
         hub.kill()
-        assert found_in(hub.data, gone) == {}
+        left = found_in(hub.data, gone)
+        assert left == {}, left
         assert kinds_in(hub.data, stays) == set(stays.markers)
-        hub.start()
-        hub.kill()
-        assert [gone.markers_in(file.read_bytes()) for file in hub.data.rglob("MANIFEST-*")] == [set()]
+        audit = b"".join(file.read_bytes() for file in (hub.data / "audit").iterdir())
+        assert gone.markers_in(audit) == {"name"} and b"tag=owner*" in audit, audit
 
 
 def test_a_namesake_keeps_its_rule_state():
-    def keys_of(rule):
-        return [one["key"] for one in ask(hub, "GET", f"rules/state?rule={rule}")["keys"]]
     with Hub(PROGRAM, config=CONFIG) as hub:
         set_up(hub)
         for key in ("pump/d1", "valve/d1", "pump/d10"):
@@ -195,12 +200,12 @@ def test_a_namesake_keeps_its_rule_state():
         answer = erase(hub, "pump/d1")
         assert {one["name"] for one in answer["not_reached"] if one["what"] == "rule"} == {
             "by-name", "by-topic", "unclear"}
-        assert keys_of("by-name") == ["d1", "d10"] and keys_of("unclear") == ["free/d1/up"]
-        assert keys_of("by-topic") == ["free/d1/up", "pump/d10/up", "valve/d1/up"]
+        assert keys_of(hub, "by-name") == ["d1", "d10"] and keys_of(hub, "unclear") == ["free/d1/up"]
+        assert keys_of(hub, "by-topic") == ["free/d1/up", "pump/d10/up", "valve/d1/up"]
         assert [one["topic"] for one in ask(hub, "GET", "retained")["retained"]] == ["pump/d10/up", "valve/d1/up"]
         assert [one["client_id"] for one in ask(hub, "GET", "clients")["clients"]] == ["pump/d10", "valve/d1"]
         erase(hub, "valve/d1")
-        assert keys_of("by-name") == ["d10"]
+        assert keys_of(hub, "by-name") == ["d10"]
 
 
 def test_what_only_resembles_its_names_stays():
@@ -219,6 +224,103 @@ def test_what_only_resembles_its_names_stays():
             answer = ask(hub, "POST", "devices/erase?product=pump", {})
             assert (answer["erased"], answer["failed"]) == (1, failed), answer
         assert [one["topic"] for one in ask(hub, "GET", "retained")["retained"]] == ["status"]
+
+
+def test_clients_without_a_record_keep_their_data():
+    """They are named like the device's client id or name, or below its key."""
+    def visit(client_id, name, *topics, retain=True):
+        with Connection(hub.address[1], 5, hub.address[0]) as connection:
+            assert connection.connect(client_id, None, auth_clients.token(secret, sub=name) if name else "", "x") == 0
+            for topic in topics:
+                connection.publish(topic, b'{"v": 1}', retain=retain)
+
+    secret = b"k" * 32
+    hub = Hub(PROGRAM, config={"listeners": [{"type": "tcp", "bind": "127.0.0.1:0", "auth": ["jwt"],
+                                              "anonymous": True}]})
+    keys = hub.folder / "jwks.json"
+    keys.touch(0o600)
+    keys.write_text(json.dumps({"keys": [{"kty": "oct", "alg": "HS256", "k": auth_clients.b64url(secret)}]}))
+    hub.config["auth"] = {"jwks_file": str(keys)}
+    rules = [{"id": name, "actions": NEVER, "sql": sql} for name, sql in (
+        ("window", "SELECT count(*) AS n FROM '#' GROUP BY clientid, tumbling('24h') HAVING count(*) > 99"),
+        ("by-id", "SELECT topic FROM '#' WHERE previous(payload.v) = 2 GROUP BY clientid"),
+        ("by-topic", "SELECT topic FROM '#' WHERE previous(payload.v) = 2"))]
+    with hub:
+        ask(hub, "PUT", "rules?confirm=true", {"files": [{"name": "state.json", "text": json.dumps(rules)}]})
+        visit("pump/d1/early", "", "free/early")
+        everything = {"effect": "allow", "action": "both", "topics": ["#"]}
+        for product in ("pump", "valve"):
+            ask(hub, "PUT", f"products/{product}",
+                {"auth": ["jwt"], "outside_logins": True, "permissions": [everything]})
+        ask(hub, "PUT", "devices/pump/d1", {"client_id": "serial1"})
+        ask(hub, "PUT", "devices/pump/d2", {"client_id": "serial2"})
+        visit("serial1", "", "free/serial1")
+        visit("d1", "", "free/d1")
+        visit("pump/d1/motor", "pump/d1/motor", "pump/d1/motor/state")
+        visit("", "pump/d1/fan", "pump/d1/fan/state")  # It leaves no session.
+        visit("valve/pump", "valve/pump", "valve/pump/d1", retain=False)
+        visit("app", "", "pump/d1/motor/config", "pump/d1/fan/config", "pump/d1/config")
+        visit("pump/d1", "pump/d1", "pump/d1/state", "free/own")
+        visit("pump/d1/more", "pump/d1", "pump/d1/more/state")
+        visit("serial2", "pump/d2", "free/serial2")
+
+        def held():
+            return {"retained": {one["topic"] for one in ask(hub, "GET", "retained")["retained"]},
+                    "clients": {one["client_id"] for one in ask(hub, "GET", "clients")["clients"]},
+                    **{one["id"]: set(keys_of(hub, one["id"])) for one in rules}}
+        wait_until("the keys", lambda: [len(held()[one["id"]]) for one in rules] == [10, 10, 13], PATIENCE_S)
+        wait_until("the end of further sessions", lambda: len(held()["clients"]) == 8, PATIENCE_S)
+        before = held()
+        answer = erase(hub, "--product", "pump")
+        after = held()
+        own_topics = {"pump/d1/config", "pump/d1/state", "pump/d1/more/state"}
+        lost = {kind: before[kind] - after[kind] for kind in before}
+        assert lost == {
+            "retained": own_topics | {"free/own", "free/serial2"}, "clients": {"pump/d1", "serial2"},
+            "window": {"pump/d1", "pump/d1/more", "serial2"}, "by-id": {"pump/d1", "pump/d1/more"},
+            "by-topic": own_topics}, lost
+        assert "by-id" in [one["name"] for one in answer["not_reached"] if one["what"] == "rule"]
+
+
+def test_the_bytes_leave_after_an_hour_also_those_of_a_node_that_was_down():
+    cluster = LocalCluster.fresh(PROGRAM, 3, 2, overrides=STEADY_LEADERS)
+    clock = Clock(cluster.own_folder)
+    for node in cluster.nodes:
+        with_logins(node)
+        node.prefix = ["env", *(f"{name}={value}" for name, value in clock.environment.items())]
+    with cluster:
+        first, second, third = cluster.nodes
+        set_up(first)
+        gone, stays = Device(third, "acme"), Device(second, "other")
+        ask(first, "PUT", "devices/pump/later", {})
+        start_job(first)
+        cluster.down()
+        for node in cluster.nodes:
+            assert kinds_in(node.folder / "data", gone) == set(gone.markers), node.number
+        cluster.heal(PATIENCE_S)
+        third.kill()
+        cluster.wait_serving([1, 2], PATIENCE_S)
+        answer = erase(first, gone.key)
+
+        def nodes():
+            return ask(second, "GET", "erasure")["nodes"]
+
+        def scrubbed():
+            return [one["scrubbed"] >= answer["erasure"] for one in nodes()]
+        wait_until("their wait", lambda: [one.get("waits") for one in nodes()[:2]] == ["it is not due yet"] * 2,
+                   PATIENCE_S)
+        clock.set(3_600)
+        wait_until("two nodes", lambda: scrubbed() == [True, True, False], PATIENCE_S)
+        assert erase(first, "pump/later")["due_ms"] >= answer["due_ms"] + 3_600_000
+        cluster.heal(PATIENCE_S)
+        wait_until("the third node, which does not wait for the later erasure", lambda: all(scrubbed()), PATIENCE_S)
+        for node in cluster.nodes:
+            node.kill()
+        for node in cluster.nodes:
+            left = found_in(node.folder / "data", gone)
+            assert left == {}, (node.number, left)
+            assert kinds_in(node.folder / "data", stays) == set(stays.markers), node.number
+        cluster.heal(PATIENCE_S)
 
 
 def test_a_search_on_three_nodes_with_an_interruption_and_a_node_that_is_down():

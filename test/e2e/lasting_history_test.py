@@ -143,15 +143,22 @@ def test_a_flood_of_wrong_logins_pushes_no_true_event_out():
             say_goodbye(log_in(hub, client_id=f"{KEY}/{number}"))
             if number % 8 == 7:
                 await_report(hub, hub)
-        for number in range(300):
-            assert connect_code(hub.address[1], f"{KEY}/stranger{number}", KEY, "wrong") != 0
+        with log_in(hub, client_id=f"{KEY}/40") as wire:
+            for number in range(2_000):
+                assert connect_code(hub.address[1], f"{KEY}/stranger{number}", KEY, "wrong") != 0
+                if number == 1_000:
+                    wire.send(packet(0x32, text("forbidden") + b"\0\1\0"))
+                    assert wire.receive()[1][2] == 0x87
+                elif number == 1_500:
+                    wire.send(packet(0xE0))
+                    assert wire.receive() is None
         hub.stop()
         hub.start()
         events = events_of(hub)
         true = [(one["kind"], one["client_id"]) for one in events if one["kind"] != "refused"]
-        assert sorted(true) == sorted((kind, f"{KEY}/{number}") for number in range(8, 40)
-                                      for kind in ("connected", "disconnected")), true
-        assert len(events) == 64 + 16, len(events)
+        assert sorted(true) == sorted([("denied", f"{KEY}/40")] + [
+            (kind, f"{KEY}/{number}") for number in range(9, 41) for kind in ("connected", "disconnected")]), true
+        assert len(events) == 64 + 1 + 16, len(events)
         assert story_of(hub, f"{KEY}/39") == [("disconnected", "disconnect", 1), ("connected", "connected", 1)]
 
 

@@ -11,12 +11,15 @@ namespace {
 
 constexpr std::size_t kStreamsNamedMax = 100;
 
-constexpr std::array<std::pair<const char*, const char*>, 8> kNeverReached{{
+constexpr std::array<std::pair<const char*, const char*>, 9> kNeverReached{{
     {"queues", "its messages stay until they are acknowledged, expire or are purged"},
     {"inboxes", "its messages to other clients stay until they are delivered or expire"},
     {"sinks", "its messages stay until they are delivered, and then are the receiver's"},
-    {"audit_log", "its name stays until audit.files_max newer files have been written"},
-    {"store_manifest", "a node's list of its tables may have its name until the node restarts"},
+    {"retained", "what it sent to others' topics without logging in stays until you clear it"},
+    {"rules", "its part of a key without its name stays until the window or the key ends"},
+    {"audit_log",
+     "its name, and the client ids and topics that requests have named, stay until "
+     "audit.files_max newer files have been written"},
     {"program_log", "its name and address stay for as long as you keep that log"},
     {"backups", "all of it stays in earlier backups until you delete them"},
     {"second_campus", "if you have one, its files keep the bytes until it compacts them"},
@@ -55,7 +58,7 @@ nlohmann::json not_reached(const std::vector<partitions::StreamPtr>* streams,
         all.push_back({{"what", "rule"},
                        {"name", rule},
                        {"until",
-                        "a key has its name, but may be another device's; find it with `causeway "
+                        "a key has its name, but may be another client's; find it with `causeway "
                         "rules state`, and clear it with `causeway rules forget`"}});
     }
     for (const auto& [what, until] : kNeverReached) {

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <absl/strings/str_split.h>
+
 #include "core/base/concat.h"
 #include "core/base/digits.h"
 #include "core/base/gather.h"
@@ -14,7 +16,8 @@ namespace causeway::erasure {
 namespace {
 
 constexpr const char* kWantedKind = "erasure";
-constexpr const char* kWantedName = "wanted";      // has the due date, a blank and a random number
+// It has the due date, a random number, and the last erasure whose date had passed by then.
+constexpr const char* kWantedName = "wanted";
 constexpr const char* kScrubbedKind = "scrubbed";  // named after a node; has an erasure's number
 constexpr const char* kScrubQuestion = "erasure";
 // Sets tell each other of ended subscriptions, and rules get events, a moment after an erasure.
@@ -23,6 +26,7 @@ constexpr MonoMs kSettleMs = 5'000;
 struct StoredNumber {
     std::uint64_t revision = 0;  // 0: there is no such document
     std::uint64_t value = 0;
+    std::uint64_t overdue = 0;  // of kWantedName
 };
 
 StoredNumber number_in(const registry::Directory& directory, const char* kind,
@@ -32,9 +36,10 @@ StoredNumber number_in(const registry::Directory& directory, const char* kind,
         return {};
     }
     const control::Document& document = documents->at({kind, name});
-    const std::string& text = document.text;
-    return {document.revision,
-            whole_number<std::uint64_t>(text.substr(0, text.find(' '))).value_or(0)};
+    std::vector<std::string> words = absl::StrSplit(document.text, ' ');
+    words.resize(3);
+    return {document.revision, whole_number<std::uint64_t>(words[0]).value_or(0),
+            whole_number<std::uint64_t>(words[2]).value_or(0)};
 }
 
 }  // namespace
@@ -55,12 +60,14 @@ Scrubber::Scrubber(Parts parts)
 
 void Scrubber::ask_all_nodes(bool at_once, Asked done) {
     const std::uint64_t now_ms = parts_.node.clock().wall_ms();
-    const std::uint64_t wanted_ms = number_in(parts_.directory, kWantedKind, kWantedName).value;
+    const StoredNumber wanted = number_in(parts_.directory, kWantedKind, kWantedName);
+    const bool waits = wanted.value > now_ms;
     const std::uint64_t latest_ms = now_ms + (at_once ? kSettleMs : kScrubDelayMs);
-    const std::uint64_t due_ms = wanted_ms > now_ms ? std::min(wanted_ms, latest_ms) : latest_ms;
+    const std::uint64_t due_ms = waits ? std::min(wanted.value, latest_ms) : latest_ms;
     parts_.node.propose(parts_.loop,
                         control::PutDocument{kWantedKind, kWantedName, control::kAnyDocument,
-                                             concat(due_ms, " ", crypto::random_number())},
+                                             concat(due_ms, " ", crypto::random_number(), " ",
+                                                    waits ? wanted.overdue : wanted.revision)},
                         [due_ms, told = std::move(done)](const node::Answer& answer) mutable {
                             told(answer, due_ms);
                         });
@@ -76,9 +83,12 @@ void Scrubber::look() {
     const std::uint64_t stored =
         number_in(parts_.directory, kScrubbedKind, parts_.questions.node_name()).value;
     const MonoMs now = parts_.loop.now_ms();
-    if (wanted.revision > std::max({stored, scrubbed_, round_ ? round_->erasure : 0})) {
+    const std::uint64_t covered = std::max({stored, scrubbed_, round_ ? round_->erasure : 0});
+    if (wanted.revision > covered) {
+        // A later erasure must not put off what this node has missed while it was down.
+        const std::uint64_t due_ms = wanted.overdue > covered ? 0 : wanted.value;
         const std::uint64_t now_ms = parts_.node.clock().wall_ms();
-        const MonoMs at = now + std::clamp(wanted.value, now_ms, now_ms + kScrubDelayMs) - now_ms;
+        const MonoMs at = now + std::clamp(due_ms, now_ms, now_ms + kScrubDelayMs) - now_ms;
         due_at_ = due_at_ == 0 ? at : std::min(due_at_, at);
     }
     if (round_) {

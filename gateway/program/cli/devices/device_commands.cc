@@ -371,6 +371,9 @@ int delete_device(const DeviceArguments& arguments) {
 }
 
 int erase_device(const DeviceArguments& arguments) {
+    if (!auth::parse_device_key(arguments.key)) {
+        return print_error("a device is named PRODUCT/DEVICE");
+    }
     if (const int no = arguments.yes ? 0 : queue_cli::Call().confirm("erase " + arguments.key)) {
         return no;
     }
@@ -404,6 +407,11 @@ int change_binding(const DeviceArguments& arguments, const std::string& verb,
 int change_one_or_many(DeviceArguments& arguments, const std::string& verb) {
     DeviceListArguments& search = arguments.list;
     const bool many = selects_devices(search) || search.all;
+    if (!many && arguments.key.empty() && (arguments.erase.now || arguments.erase.wait)) {
+        return print_error(
+            "name the device as PRODUCT/DEVICE; to hurry earlier erasures, name one of their "
+            "devices again");
+    }
     if (many != arguments.key.empty()) {
         return print_error(
             "name one device as PRODUCT/DEVICE, or select many with --product, --tag or "

@@ -18,13 +18,20 @@ std::uint64_t erased_count(const nlohmann::json& object, const char* key) {
 void print_erased(const nlohmann::json& sum) {
     using display::counted;
     const nlohmann::json& removed = sum.at("removed");
-    std::cout << "Erased " << counted(erased_count(sum, "erased"), "device") << ": "
-              << counted(erased_count(removed, "records"), "record")
-              << " with shadows, commands and history, "
-              << counted(erased_count(removed, "sessions"), "session") << ", "
-              << counted(erased_count(removed, "retained"), "retained message") << ", "
-              << counted(erased_count(removed, "rule_keys"), "rule key") << " and "
-              << counted(erased_count(removed, "job_rows"), "job row") << ".\n";
+    const auto is_none = [](const nlohmann::json& count) { return count == 0; };
+    if (erased_count(sum, "erased") != 0 && std::all_of(removed.begin(), removed.end(), is_none)) {
+        std::cout << "The hub has no record of this device, and found no session, retained "
+                     "message, rule key or job row of it. Check the name, unless you have erased "
+                     "it before.\n";
+    } else {
+        std::cout << "Erased " << counted(erased_count(sum, "erased"), "device") << ": "
+                  << counted(erased_count(removed, "records"), "record")
+                  << " with shadows, commands and history, "
+                  << counted(erased_count(removed, "sessions"), "session") << ", "
+                  << counted(erased_count(removed, "retained"), "retained message") << ", "
+                  << counted(erased_count(removed, "rule_keys"), "rule key") << " and "
+                  << counted(erased_count(removed, "job_rows"), "job row") << ".\n";
+    }
     if (const std::uint64_t revoked = erased_count(sum, "revoked"); revoked != 0) {
         std::cout << "This has revoked " << counted(revoked, "certificate") << ".\n";
     }
