@@ -37,6 +37,8 @@ PROGRAM = str(pathlib.Path(sys.argv[1]).resolve())
 P = "ABCDE12345"
 SECRET = base64.b64encode(b"0123456789abcdef").decode()
 PRODUCT_SECRET = "hzvf5LF9S0isvBhDSauWMaIk"
+REGISTERING = {"name": P, "auth": ["hmac"], "shadows": True,
+               "registration": {"enabled": True, "create": True, "secrets": [PRODUCT_SECRET]}}
 FIRMWARE = os.urandom(300_000)
 RUNNING = contextlib.ExitStack()
 
@@ -365,32 +367,45 @@ def test_registration():
     assert lost[1] not in hub.site.admin("audit list --json")
 
 
-def test_registration_as_the_c_sdks_sign_it_without_tls_or_a_clock():
-    def post(path, body, headers=()):
-        connection = http.client.HTTPConnection("127.0.0.1", port, timeout=PATIENCE_S)
-        connection.request("POST", path, body, dict(headers))
-        answer = connection.getresponse()
-        return answer.status, json.loads(answer.read())
-
-    def expect_secret_works(name, payload, size):
-        cipher = Cipher(algorithms.AES(PRODUCT_SECRET[:16].encode()), modes.CBC(b"0" * 16))
-        text = cipher.decryptor().update(base64.b64decode(payload))
-        assert set(text[size:]) == {0}
-        assert auth.connect_code(hub.tcp, P + name, *auth.signed(P + name, json.loads(text[:size])["psk"])) == 0
-
-    def older(name):
-        signed = f"deviceName={name}&nonce=-7&productId={P}&timestamp=0"
-        digits = hmac.new(PRODUCT_SECRET.encode(), signed.encode(), "sha1").hexdigest()
-        return post("/register/dev", json.dumps({"deviceName": name, "nonce": -7, "productId": P, "timestamp": 0,
-                                                 "signature": base64.b64encode(digits.encode()).decode()}))[1]
+@contextlib.contextmanager
+def registering_hub():
     config = {"registration": {"bind": "127.0.0.1:0", "plaintext": True, "address_rate_max": 0}}
     with hub_with(PROGRAM, "tcp", config=config, anonymous=False, auth=["hmac"]) as hub:
-        port = json.loads((hub.data / "ports.json").read_text())["registration"]
-        product = {"name": P, "auth": ["hmac"], "shadows": True,
-                   "registration": {"enabled": True, "create": True, "secrets": [PRODUCT_SECRET]}}
-        hub.send("PUT", f"/v1/products/{P}", product)
+        yield hub
+
+
+def post_registration(hub, path, body, headers=()):
+    port = json.loads((hub.data / "ports.json").read_text())["registration"]
+    connection = http.client.HTTPConnection("127.0.0.1", port, timeout=PATIENCE_S)
+    connection.request("POST", path, body, dict(headers))
+    answer = connection.getresponse()
+    return answer.status, json.loads(answer.read())
+
+
+def register_as_the_older_sdk(hub, name, nonce=-7):
+    signed = f"deviceName={name}&nonce={nonce}&productId={P}&timestamp=0"
+    digits = hmac.new(PRODUCT_SECRET.encode(), signed.encode(), "sha1").hexdigest()
+    body = {"deviceName": name, "nonce": nonce, "productId": P, "timestamp": 0,
+            "signature": base64.b64encode(digits.encode()).decode()}
+    return post_registration(hub, "/register/dev", json.dumps(body))[1]
+
+
+def secret_in(payload, size):
+    cipher = Cipher(algorithms.AES(PRODUCT_SECRET[:16].encode()), modes.CBC(b"0" * 16))
+    text = cipher.decryptor().update(base64.b64decode(payload))
+    assert set(text[size:]) == {0}
+    return json.loads(text[:size])["psk"]
+
+
+def test_registration_as_the_c_sdks_sign_it_without_tls_or_a_clock():
+    def expect_secret_works(name, payload, size):
+        assert auth.connect_code(hub.tcp, P + name, *auth.signed(P + name, secret_in(payload, size))) == 0
+
+    with registering_hub() as hub:
+        post, older = functools.partial(post_registration, hub), functools.partial(register_as_the_older_sdk, hub)
+        hub.send("PUT", f"/v1/products/{P}", REGISTERING)
         assert older("c1") == {"code": 403, "message": "the product needs the dialect tencent for this path"}
-        hub.send("PUT", f"/v1/products/{P}", product | {"dialect": "tencent"})
+        hub.send("PUT", f"/v1/products/{P}", REGISTERING | {"dialect": "tencent"})
         answer = older("c1")
         expect_secret_works("c1", answer["payload"], answer["len"])
         body = json.dumps({"ProductId": P, "DeviceName": "c2"})
@@ -403,6 +418,42 @@ def test_registration_as_the_c_sdks_sign_it_without_tls_or_a_clock():
         expect_secret_works("c2", answer["Payload"], answer["Len"])
         for path in "/v1/register", "/.well-known/est/simpleenroll":
             assert post(path, body, headers)[0] == 403
+
+
+def test_a_replayed_registration_undoes_no_deletion_and_uses_up_no_reset():
+    def register(nonce):
+        """The secret, or the code of the refusal."""
+        answer = register_as_the_older_sdk(hub, "r", nonce)
+        return secret_in(answer["payload"], answer["len"]) if answer["code"] == 0 else answer["code"]
+
+    def use(secret):
+        """Ends when the connection's last moment is stored."""
+        def seen():
+            return hub.read(device).get("last_seen_ms") or 0
+        before = seen()
+        client = Client(P + "r", V3)
+        client.mqtt.username_pw_set(*auth.signed(P + "r", secret))
+        client.connect(hub)
+        began = wait_until("its connection is stored", lambda: seen() > before and seen(), PATIENCE_S)
+        time.sleep(2)  # The stored time has whole seconds.
+        client.disconnect()
+        wait_until("its end is stored", lambda: seen() > began, PATIENCE_S)
+        time.sleep(1)
+    recorded, device = 1, f"/v1/devices/{P}/r"
+    with registering_hub() as hub:
+        hub.send("PUT", f"/v1/products/{P}", REGISTERING | {"dialect": "tencent"})
+        first = register(recorded)
+        use(first)
+        assert register(recorded) == 409
+        assert hub.send("PUT", device, {"secrets": []})[0] == 200
+        replayed = register(recorded)
+        assert register(2) == replayed != first
+        use(replayed)
+        assert register(3) == 409
+        assert hub.send("DELETE", device, b"")[1]["barred"]
+        assert register(recorded) == 403 and hub.get(device)[0] == 404
+        assert hub.post(f"{device}/allow", {})[0] == 200
+        use(register(4))
 
 
 def handshake(port, suites, name=None):

@@ -74,15 +74,17 @@ bool TencentRegistration::verify(const auth::Product& product, std::uint64_t now
     return !product_secret_.empty();
 }
 
-std::string TencentRegistration::make_secret(std::string_view random) const {
-    const std::string tag = crypto::hmac(crypto::Digest::kSha256, product_secret_,
-                                         concat("registered\n", device_name_, "\n", random));
+std::string TencentRegistration::make_secret(std::string_view random,
+                                             std::uint64_t last_seen_s) const {
+    const std::string tag =
+        crypto::hmac(crypto::Digest::kSha256, product_secret_,
+                     concat("registered\n", device_name_, "\n", last_seen_s, "\n", random));
     return to_base64(concat(random, tag.substr(0, kSecretTagBytes)));
 }
 
-bool TencentRegistration::has_made(std::string_view secret) const {
+bool TencentRegistration::has_made(std::string_view secret, std::uint64_t last_seen_s) const {
     const std::string bytes = from_base64(secret).value_or("");
-    return crypto::equal_secrets(make_secret(bytes.substr(0, kRandomBytes)), secret);
+    return crypto::equal_secrets(make_secret(bytes.substr(0, kRandomBytes), last_seen_s), secret);
 }
 
 std::string TencentRegistration::answer(std::string_view secret) const {

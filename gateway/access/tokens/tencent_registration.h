@@ -1,7 +1,7 @@
 // Dynamic registration in the two forms that Tencent's SDKs send (docs/start/from-tencent.md). Both
 // answers are encrypted under the product's secret, so a replayed request tells nothing, and
-// neither the time nor the nonce is checked: such a device has no clock before it has connected.
-// Pure; any thread.
+// neither the time nor the nonce is checked: the C SDK makes both of its uptime where it has no
+// clock. Pure; any thread.
 #pragma once
 
 #include <cstddef>
@@ -31,9 +31,10 @@ public:
     [[nodiscard]] bool verify(const auth::Product& product, std::uint64_t now_s);
 
     // A secret for the device, made of kRandomBytes and a tag by which has_made() knows it again.
-    [[nodiscard]] std::string make_secret(std::string_view random) const;
-    // Whether make_secret() has made the secret, for this device and under this product's secret.
-    [[nodiscard]] bool has_made(std::string_view secret) const;
+    [[nodiscard]] std::string make_secret(std::string_view random, std::uint64_t last_seen_s) const;
+    // Whether make_secret() has made the secret, for this device and under this product's secret,
+    // and the device has not been seen since.
+    [[nodiscard]] bool has_made(std::string_view secret, std::uint64_t last_seen_s) const;
 
     // The bodies of the answers, which the SDKs read only with the status 200.
     [[nodiscard]] std::string answer(std::string_view secret) const;

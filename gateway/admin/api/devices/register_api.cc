@@ -224,6 +224,7 @@ void RegisterApi::enrol(const auth::Product& product, const std::string& name,
             responder.respond(error(404, "the product does not register devices it does not know"));
             return;
         }
+        const std::uint64_t last_seen_s = there != nullptr ? there->last_seen_s : 0;
         auth::Device device = fresh;
         device.incarnation = new_device_incarnation();
         if (there != nullptr) {
@@ -233,9 +234,9 @@ void RegisterApi::enrol(const auth::Product& product, const std::string& name,
                 return;
             }
             device = *known;
-            // Tencent's devices ask again if the answer was lost.
-            if (tencent != nullptr && there->last_seen_s == 0 && !device.enrolled.barred &&
-                device.secrets.size() == 1 && tencent->has_made(device.secrets.front().value)) {
+            // The answer may have been lost, or have gone to somebody who replayed a request.
+            if (tencent != nullptr && !device.enrolled.barred && device.secrets.size() == 1 &&
+                tencent->has_made(device.secrets.front().value, last_seen_s)) {
                 responder.respond(secret_told(device, device.secrets.front().value));
                 return;
             }
@@ -248,7 +249,7 @@ void RegisterApi::enrol(const auth::Product& product, const std::string& name,
         constexpr std::size_t kRandomBytes = access::TencentRegistration::kRandomBytes;
         store_unless_barred(
             std::move(device), there != nullptr ? there->record.revision : kNoRecord,
-            tencent != nullptr ? tencent->make_secret(crypto::random_bytes(kRandomBytes))
+            tencent != nullptr ? tencent->make_secret(crypto::random_bytes(kRandomBytes), last_seen_s)
                                : new_secret(),
             std::move(responder));
     });

@@ -7,6 +7,7 @@
 #include "core/base/concat.h"
 #include "core/base/digits.h"
 #include "core/crypto/crypto.h"
+#include "core/message/level.h"
 #include "gateway/access/auth/issuing.h"
 #include "gateway/admin/api/devices/bindings.h"
 #include "gateway/admin/api/devices/client_ids.h"
@@ -70,6 +71,20 @@ void try_to_change(const std::shared_ptr<RevokedChange>& job) {
     });
 }
 
+// Whether a deleted device could come back without an operator. A registration in Tencent's form
+// never expires, so for that it would be enough to replay one.
+bool can_return(const auth::Catalogue& catalogue, std::string_view device_key) {
+    const auto product = catalogue.product(device_key.substr(0, device_key.find('/')));
+    if (product == nullptr) {
+        return false;
+    }
+    const bool takes_replays = product->registration.enabled && product->registration.create &&
+                               product->features.dialect == shadow::Dialect::kTencent &&
+                               catalogue.level >= kLevelOfEnrolment;
+    return takes_replays || product->enrolment != auth::EnrolmentRules() ||
+           product->register_on_connect;
+}
+
 class DeviceDeletion : public std::enable_shared_from_this<DeviceDeletion> {
 public:
     DeviceDeletion(RecordClient& records, const Record& record,
@@ -80,12 +95,9 @@ public:
           device_(auth::decode_device(record.key, record.value).value_or(auth::Device())),
           done_(std::move(done)) {}
 
-    void begin(const auth::Product* product) {
-        const bool can_return =
-            product != nullptr &&
-            (product->enrolment != auth::EnrolmentRules() || product->register_on_connect);
+    void begin(bool needs_bar) {
         if (device_.enrolled.certificates.empty()) {
-            can_return ? note_and_erase() : erase(false);
+            needs_bar ? note_and_erase() : erase(false);
             return;
         }
         // No list may name a certificate that the hub still accepts, whichever step fails.
@@ -215,7 +227,7 @@ void change_revoked(RecordClient& records, const std::string& device_key,
 void delete_device(RecordClient& records, const auth::Catalogue& catalogue, const Record& record,
                    absl::AnyInvocable<void(const Deletion&)> done) {
     std::make_shared<DeviceDeletion>(records, record, std::move(done))
-        ->begin(catalogue.product(record.key.substr(0, record.key.find('/'))).get());
+        ->begin(can_return(catalogue, record.key));
 }
 
 }  // namespace causeway::api
