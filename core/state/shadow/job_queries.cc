@@ -1,4 +1,4 @@
-// The answers of FleetJobs to queries.
+// The answers of FleetJobs to queries, and its own reads of a job's devices.
 #include <utility>
 
 #include "core/base/concat.h"
@@ -58,6 +58,32 @@ shadow::Answer FleetJobs::list_devices(const shadow::Query& query) const {
                                 row.result.empty() ? "\"" : R"(","result":)", row.result, "}")
                        : std::string();
         });
+}
+
+std::vector<FleetJobs::TargetDevice> FleetJobs::devices_after(const Job& job,
+                                                              std::string_view after,
+                                                              std::uint64_t max) const {
+    std::vector<TargetDevice> devices;
+    table_.scan_subject_rows(ShadowTable::Kind::kJobDevice, job.first, after,
+                             [&](auto key, auto bytes) {
+                                 shadow::JobDeviceRow row;
+                                 decode(bytes, row);
+                                 devices.push_back({std::string(key), row.state, row.mark});
+                                 return devices.size() < max;
+                             });
+    return devices;
+}
+
+std::vector<FleetJobs::TargetDevice> FleetJobs::newcomers_of(const Job& job) const {
+    std::vector<TargetDevice> devices;
+    for (const std::string& key : job.second.newcomers) {
+        ShadowTable::StoredRow stored_row{
+            ShadowTable::row_key(ShadowTable::Kind::kJobDevice, job.first, key)};
+        shadow::JobDeviceRow row;
+        const bool is_enrolled = table_.load_row(stored_row, row);
+        devices.push_back({key, is_enrolled ? row.state : shadow::State::kExpired, row.mark});
+    }
+    return devices;
 }
 
 }  // namespace causeway::state

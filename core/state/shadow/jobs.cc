@@ -48,6 +48,22 @@ void remember_newcomer(shadow::JobRow& job, std::string_view device, SetMs now) 
     }
 }
 
+// An open job may run for years, and its early successes must not outweigh a run of late failures.
+// So it excuses older answers, in the proportion that they have. Failures by silence come later
+// than the successes of their time, so it keeps enough answers to weigh those that are still due.
+void excuse_older_answers(shadow::JobRow& job) {
+    constexpr std::uint64_t kRecentAnswers = 200;
+    const std::uint64_t percent = std::max<std::uint64_t>(job.plan.failures_percent_max, 1);
+    const auto kept = std::max<std::uint64_t>(
+        {kRecentAnswers, job.plan.answers_min, 2 * job.rollout.reached * 100 / percent});
+    const std::uint64_t answers = stages::answered_device_count(job) - job.excused_answers;
+    if (answers >= 2 * kept) {
+        const std::uint64_t failures = stages::failed_device_count(job) - job.excused_failures;
+        job.excused_answers += answers - kept;
+        job.excused_failures += failures - (failures * kept / answers);
+    }
+}
+
 }  // namespace
 
 bool FleetJobs::load() {
@@ -225,6 +241,9 @@ shadow::Answer FleetJobs::apply(const shadow::Request& request, const shadow::Ou
     Job* job = find_and_mark_changed(request);
     if (job != nullptr &&
         set_device_state(*job, outcome.device, State::kPending, {outcome.state, outcome.result})) {
+        if (job->second.plan.traits.stays_open && outcome.state == State::kSucceeded) {
+            excuse_older_answers(job->second);
+        }
         stop_job_or_schedule_stage_check(*job);
     }
     return {};
@@ -396,32 +415,6 @@ void FleetJobs::enter_phase(Job& job, JobPhase phase, std::string reason) {
             return job_json(name_of_job(job.first), row, {.with_silent = confirms});
         });
     }
-}
-
-std::vector<FleetJobs::TargetDevice> FleetJobs::devices_after(const Job& job,
-                                                              std::string_view after,
-                                                              std::uint64_t max) const {
-    std::vector<TargetDevice> devices;
-    table_.scan_subject_rows(ShadowTable::Kind::kJobDevice, job.first, after,
-                             [&](auto key, auto bytes) {
-                                 shadow::JobDeviceRow row;
-                                 decode(bytes, row);
-                                 devices.push_back({std::string(key), row.state, row.mark});
-                                 return devices.size() < max;
-                             });
-    return devices;
-}
-
-std::vector<FleetJobs::TargetDevice> FleetJobs::newcomers_of(const Job& job) const {
-    std::vector<TargetDevice> devices;
-    for (const std::string& key : job.second.newcomers) {
-        ShadowTable::StoredRow stored_row{
-            ShadowTable::row_key(ShadowTable::Kind::kJobDevice, job.first, key)};
-        shadow::JobDeviceRow row;
-        const bool is_enrolled = table_.load_row(stored_row, row);
-        devices.push_back({key, is_enrolled ? row.state : State::kExpired, row.mark});
-    }
-    return devices;
 }
 
 void FleetJobs::send_phase_to_next_devices(Job& job) {
