@@ -3,12 +3,30 @@
 #include "core/base/seeded_bug.h"
 #include "core/state/session/incoming.h"
 #include "core/state/table/device_history.h"
+#include "core/state/table/tables.h"
 
 #include <algorithm>
 #include <array>
 #include <cstddef>
 
 namespace causeway::state {
+namespace {
+
+// Returns the units of a step that it takes to put a gateway's sub-devices offline.
+std::uint32_t units_for_sub_devices(const Context& context, const Session* session) {
+    constexpr std::uint32_t kSubDevicesInUnit = 16;
+    std::uint32_t rows = 0;
+    if (session != nullptr && session->login.is_gateway) {
+        const std::string prefix = key_of(Table::kSubDevice, session->id);
+        context.kv.scan(prefix, after_prefix(prefix), [&rows](std::string_view, std::string_view) {
+            ++rows;
+            return true;
+        });
+    }
+    return rows / kSubDevicesInUnit;
+}
+
+}  // namespace
 
 bool Sessions::may_owe(const Session& session, StreamId stream) const {
     return !context_.below_level_3() && session.connection.attached && session.stream != stream &&
@@ -405,7 +423,9 @@ std::uint32_t Sessions::leave_slice(WorkItem& item, std::uint32_t budget, bool& 
     ByteReader in(item.text);
     std::uint32_t done = 0;
     for (; done < budget && !in.at_end() && !in.failed(); done += units) {
-        leave(in.varint());
+        const std::uint64_t epoch = in.varint();
+        done += units_for_sub_devices(context_, table_.find_by_epoch(epoch));
+        leave(epoch);
     }
     more = !in.at_end() && !in.failed();
     item.text = std::string(in.rest());
@@ -440,6 +460,7 @@ std::uint32_t Sessions::detach_slice(WorkItem& item, std::uint32_t budget, bool&
         if (session.connection.attached && !context_.is_ghost(session.client_id) &&
             !context_.is_in_grace(session.stream) &&
             (for_all ? !streams_.alive(session.stream) : session.stream == item.id)) {
+            looked_at += units_for_sub_devices(context_, &session);
             detach(session, CloseReason::kLost, streams_.died_at(session.stream), "gateway_lost");
         }
     }

@@ -8,6 +8,7 @@
 #include <gtest/gtest.h>
 
 #include "core/base/concat.h"
+#include "core/message/sub_devices.h"
 #include "core/shadow/file_url.h"
 #include "core/shadow/model.h"
 #include "test/core/state/rig.h"
@@ -99,6 +100,16 @@ protected:
         EXPECT_EQ(ask(device, "id", shadow::Reply{State::kSucceeded, {}}).status, 200) << device;
         run();
     }
+    // The devices answer in one entry.
+    void answer(const std::vector<std::string>& keys, State state) {
+        std::vector<std::string> commands;
+        commands.reserve(keys.size());
+        for (const std::string& key : keys) {
+            commands.push_back(rig.numbered(
+                0, shadow::Request{shadow::Sender::kApp, key, "id", shadow::Reply{state, {}}}));
+        }
+        rig.entry(commands);
+    }
     std::string execute(const char* job, const shadow::Execution& execution) {
         const shadow::Answer answer = ask("p/a", job, execution);
         shadow::Offer offer;
@@ -159,6 +170,28 @@ TEST_P(FleetJob, ANewcomerGetsItOnceAndCostsNoPass) {
     EXPECT_EQ(enroll({"p/a"}), 200);
     run();
     EXPECT_THAT(job(), HasSubstr(R"("all":801,"queued":0,"pending":800)"));
+}
+
+TEST_P(FleetJob, EarlySuccessesDoNotHideLateFailures) {
+    shadow::Plan limited = open_plan();
+    limited.failures_percent_max = 10;
+    start(limited, numbered(0, 860));
+    answer(numbered(0, 800), State::kSucceeded);
+    answer(numbered(800, 20), State::kFailed);
+    EXPECT_THAT(job(), HasSubstr(R"("state":"running")"));
+    answer(numbered(820, 25), State::kFailed);
+    EXPECT_THAT(job(), HasSubstr("23 of 223 devices have failed"));
+}
+
+TEST_P(FleetJob, SilenceIsWeighedAgainstTheSuccessesOfItsTime) {
+    shadow::Plan limited = open_plan();
+    limited.failures_percent_max = 10;
+    start(limited, numbered(0, 840));
+    answer(numbered(800, 40), State::kRunning);
+    answer(numbered(0, 800), State::kSucceeded);
+    pass_s(61);
+    EXPECT_THAT(job(),
+                testing::AllOf(HasSubstr(R"("silent":40)"), HasSubstr(R"("state":"running")")));
 }
 
 TEST_P(FleetJob, MoreNewcomersThanItRemembersAllGetIt) {
@@ -265,6 +298,33 @@ TEST_P(FleetJob, NotificationsFollowTheListAndItsFirstExecution) {
     EXPECT_THAT(execute("", {.verb = Verb::kNotify}),
                 testing::AllOf(HasSubstr(R"("IN_PROGRESS":[{"jobId":"y")"), HasSubstr("n7"),
                                Not(HasSubstr("n8"))));
+}
+
+TEST_P(FleetJob, AStepTakesOnlySoManySubDevicesOffline) {
+    const StreamId stream = rig.hello(1);
+    const std::vector<std::string> keys = numbered(0, 4'096);
+    for (const std::uint64_t nonce : {1U, 2U, 3U}) {
+        const std::string gateway = concat("gw/g", nonce);
+        SubDeviceChanges online{rig.open(stream, gateway, nonce), gateway, {}};
+        for (const std::string& key : keys) {
+            online.changes.push_back({key, {}});
+            if (online.changes.size() == SubDeviceChanges::kChangesMax) {
+                ASSERT_EQ(rig.run(stream, online).code, ResultCode::kOk);
+                online.changes.clear();
+            }
+        }
+    }
+    rig.gateway_down(stream);
+    rig.pass_ms(600'000);
+    rig.written();
+    std::uint64_t all = 0;
+    for (int step = 0; step < 8; ++step) {
+        rig.step();
+        const std::uint64_t rows = rig.written();
+        EXPECT_LT(rows, 2 * keys.size());
+        all += rows;
+    }
+    EXPECT_GE(all, 3 * keys.size());
 }
 
 }  // namespace
