@@ -306,6 +306,25 @@ def test_a_gateway_downloads_for_the_sub_devices_that_it_has_declared():
         assert (refused.topic, json.loads(refused.payload)["code"]) == (f"meter/m2/$files/{command}/rejected", 403)
 
 
+def test_a_sub_device_of_another_product_has_the_file_streams_of_aws():
+    with sub_device_rig.site(PROGRAM) as hub:
+        put_product(hub, "meter", commands=True, dialect="aws")
+        (hub.folder / "fw.bin").write_bytes(CONTENT)
+        causeway(hub, "job", "start", "fw", "--product", "meter", "--file", hub.folder / "fw.bin")
+        wait_until("the command", lambda: hub.read("/v1/devices/meter/m1/commands")["commands"], PATIENCE_S)
+        for own_features in ({}, {"commands": True, "dialect": "aws"}):
+            put_product(hub, "gw", **own_features)
+            gateway = sub_device_rig.Gateway(hub)
+            assert gateway.declare("online", "meter/m1") == {}
+            assert gateway.listen("$aws/things/m1/streams/fw/data/json") == [1]
+            assert gateway.say("$aws/things/m1/streams/fw/get/json", {"f": 0, "l": 256, "o": 1, "n": 1})
+            topic, block = gateway.heard()
+            assert (topic, base64.b64decode(block["p"])) == ("$aws/things/m1/streams/fw/data/json", CONTENT[256:512])
+            assert gateway.say("$aws/things/m2/streams/fw/get/json", {"f": 0, "l": 256})  # It is not online.
+            assert gateway.heard()[1]["o"] == "Unauthorized"
+            gateway.disconnect()
+
+
 def test_the_file_streams_of_aws():
     with fleet(dialect="aws") as hub:
         start_job(hub)

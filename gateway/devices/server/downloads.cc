@@ -4,6 +4,7 @@
 
 #include "core/base/concat.h"
 #include "core/io/tcp_stream.h"
+#include "core/message/topic.h"
 #include "gateway/access/identity/refusal_log.h"
 #include "gateway/devices/server/shard.h"
 
@@ -33,9 +34,11 @@ std::uint64_t next_step_bytes(const downloads::BlockRequest& request) {
                                    std::max(kPieceBytes, request.block_bytes));
 }
 
-std::string_view product_of(Connection& connection) {
-    const std::string_view device = device_of(connection);
-    return device.substr(0, device.find('/'));
+// The product that is meant if the topic is one of AWS's, which name none. Empty: it is no device.
+std::string_view product_of(Connection& connection, std::string_view topic) {
+    return device_of(connection).empty() ? std::string_view()
+                                         : connection.session().devices().product_of_thing(
+                                               topic_level(topic, 3).value_or(""));
 }
 
 // Closes the connection at once, so that its client sees a response that is too short.
@@ -85,7 +88,7 @@ bool Downloads::serves(Connection& connection, std::string_view topic) const {
         const auto catalogue = shard_.memberships().known_catalogue();
         return catalogue == nullptr ? shadow::Features() : catalogue->features_of(product);
     };
-    const std::string_view product = product_of(connection);
+    const std::string_view product = product_of(connection, topic);
     return !product.empty() && downloads::is_block_topic(product, topic, features_of);
 }
 
@@ -93,8 +96,8 @@ void Downloads::on_request(Connection& connection, Request request) {
     ++node_.mqtt.requests;
     Client& client = clients_[request.nonce];
     client.connection = &connection;
-    auto asked =
-        downloads::read_block_request(product_of(connection), request.topic, request.payload);
+    auto asked = downloads::read_block_request(product_of(connection, request.topic), request.topic,
+                                               request.payload);
     if (client.wait == Wait::kRequest) {
         wake(client, next_step_bytes(asked));
     }

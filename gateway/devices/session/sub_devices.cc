@@ -114,6 +114,19 @@ bool DevicesView::speaks_for(std::string_view device_key) const {
     return !device_key.empty() && context_.access_of(device_key) != nullptr;
 }
 
+std::string_view DevicesView::product_of_thing(std::string_view name) const {
+    const Context& c = context_;
+    const auto is_the_thing = [&c](const SubDevice& one) {
+        return c.limits->features_of(owner_in(one.access->device_key())).dialect ==
+               shadow::Dialect::kAws;
+    };
+    const SubDevice* thing = c.sub_devices() != nullptr && c.limits->features_of
+                                 ? c.sub_devices()->named_in(name, is_the_thing)
+                                 : nullptr;
+    const auth::Access* access = thing != nullptr ? thing->access.get() : c.access();
+    return access == nullptr ? std::string_view() : owner_in(access->device_key());
+}
+
 void DevicesView::set_own_facts(std::string encoded) {
     if (context_.login_grant) {
         context_.login_grant->encoded_device_for_rules = std::move(encoded);

@@ -55,6 +55,9 @@ public:
 
     // Whether this is the client's own key, or that of a sub-device that is online through it.
     [[nodiscard]] bool speaks_for(std::string_view device_key) const;
+    // Returns the product of the sub-device that AWS's topics mean by this name of a thing, or else
+    // the client's own. Empty: the client is no device.
+    [[nodiscard]] std::string_view product_of_thing(std::string_view name) const;
     // Effect: rules see this of the client's own device in its next publishes.
     void set_own_facts(std::string encoded);
 
