@@ -7,6 +7,7 @@
 
 #include "core/base/concat.h"
 #include "core/base/digits.h"
+#include "core/message/level.h"
 #include "core/message/topic.h"
 #include "core/shadow/executions.h"
 #include "gateway/devices/dialect/bounded_json.h"
@@ -211,6 +212,20 @@ std::string output_of(const Asked& asked) {
     append_route_output({RouteKind::kShadow, asked.address.device, {}, body, 0, 0, false, {}},
                         output);
     return output;
+}
+
+std::optional<Spoken> rejection_during_upgrade(const Asked& asked) {
+    if (asked.is_upgraded || asked.waits || !is_request(asked.address)) {
+        return std::nullopt;
+    }
+    const RequestReader reader(execution_topic_in(asked.address).value_or(""), asked.payload);
+    const std::string_view token = reader.request(asked.address.device).token;
+    const std::string rest = concat(asked.address.rest, "/rejected");
+    shadow::Address rejected = asked.address;
+    rejected.rest = rest;
+    return spoken(rejected,
+                  concat(R"({"code":"InternalError","message":")", needs_level("a job of AWS"),
+                         token.empty() ? "" : R"(","clientToken":")", token, R"("})"));
 }
 
 }  // namespace causeway::dialect::aws_jobs

@@ -21,5 +21,8 @@ namespace causeway::dialect::aws_jobs {
 // As dialect::output_of(). The answer comes in the result of the publish, so the device gets it
 // without a subscription, as at AWS.
 [[nodiscard]] std::string output_of(const Asked& asked);
+// Returns the rejection that the gateway sends while the sets cannot answer such a request, because
+// the upgrade is not finished. Otherwise nullopt.
+[[nodiscard]] std::optional<Spoken> rejection_during_upgrade(const Asked& asked);
 
 }  // namespace causeway::dialect::aws_jobs

@@ -6,6 +6,7 @@
 #include "core/message/topic.h"
 #include "core/shadow/firmware.h"
 #include "core/shadow/model.h"
+#include "gateway/devices/dialect/aws_jobs.h"
 #include "gateway/devices/dialect/spoken.h"
 #include "gateway/devices/dialect/tencent.h"
 #include "gateway/devices/session/aws_apps.h"
@@ -176,11 +177,14 @@ bool Inbound::handle_shadow_or_command_request(Context& c, const mqtt::Publish& 
             trace::append_mark(*mark, marked);
         }
         const auto& level = c.limits->cluster.format_level;
-        submit_publish(c, packet, topic, mark, out,
-                       dialect::output_of(
-                           {*address, packet.payload, marked, c.peer.is_translated_to_mqtt,
-                            own == nullptr, !level || level() >= shadow::kLevelOfFirmwareReports},
-                           features));
+        const dialect::Asked asked{
+            *address,       packet.payload,
+            marked,         c.peer.is_translated_to_mqtt,
+            own == nullptr, !level || level() >= shadow::kLevelOfFirmwareReports};
+        if (const auto rejection = dialect::aws_jobs::rejection_during_upgrade(asked)) {
+            c.send(mqtt::Publish{.topic = rejection->topic, .payload = rejection->payload}, out);
+        }
+        submit_publish(c, packet, topic, mark, out, dialect::output_of(asked, features));
         c.packet_order.set_awaits_core_result(c.commands.unanswered_count >= kRequestsInFlightMax);
     }
     return true;
