@@ -170,6 +170,8 @@ def test_files_are_no_streams():
     with hub:
         put(hub, "fw", FIRMWARE)
         assert hub.read("/v1/streams")["streams"] == []
+        wait_until("the metric has the file's bytes", lambda: len(FIRMWARE) <= sum(
+            size for name, size in hub.metrics().items() if name.startswith("causeway_set_streams_bytes")), 60)
         for name in "$file:fw", "%24file%3Afw":
             for method, path in ("GET", ""), ("GET", "/records"), ("POST", "/records"), ("PUT", ""), ("DELETE", ""):
                 assert answered(hub, method, f"/v1/streams/{name}{path}", {})[0] == 400, (method, path)

@@ -23,11 +23,9 @@ const alarms::StreamsState& Watch::look(bool in_charge) {
 
 void Watch::take_streams(streaming::Fault fault,
                          const std::vector<partitions::StreamPtr>& streams) {
-    if (fault != streaming::Fault::kNone || streams.empty()) {
+    // An empty list does not end the census, because it leaves out the streams of files.
+    if (fault != streaming::Fault::kNone) {
         under_way_ = false;
-        if (fault == streaming::Fault::kNone) {
-            figures_ = {};
-        }
         return;
     }
     census_.streams = streams;
