@@ -20,22 +20,27 @@ bool is_hexadecimal(std::string_view text, std::size_t digits) {
     return text.size() == digits && std::ranges::all_of(text, absl::ascii_isxdigit);
 }
 
-// Tencent's devices check the size and the MD5, and are told neither a SHA-256 nor a signature.
-void check_firmware(JsonFields firmware, bool is_for_tencent) {
+// Checks the form of the hashes that are given, and of the one that is `required`.
+void check_hashes(JsonFields firmware, std::string_view required = {}) {
     constexpr std::size_t kHashDigits = 64;
     constexpr std::size_t kMd5Digits = 32;
+    if ((required == "sha256" || firmware.names("sha256")) &&
+        !is_hexadecimal(firmware.text("sha256"), kHashDigits)) {
+        firmware.refuse("sha256", "must be 64 hexadecimal digits, as sha256sum prints them");
+    }
+    if ((required == "md5" || firmware.names("md5")) &&
+        !is_hexadecimal(firmware.text("md5"), kMd5Digits)) {
+        firmware.refuse("md5", "must be 32 hexadecimal digits, as md5sum prints them");
+    }
+}
+
+// Tencent's devices check the size and the MD5, and are told neither a SHA-256 nor a signature.
+void check_firmware(JsonFields firmware, bool is_for_tencent) {
     firmware.only({"url", "sha256", "md5", "signature", "version", "size"});
     if (firmware.text("url").find("://") == std::string_view::npos) {
         firmware.refuse("url", "must be the address of the file, such as https://…");
     }
-    if ((!is_for_tencent || firmware.names("sha256")) &&
-        !is_hexadecimal(firmware.text("sha256"), kHashDigits)) {
-        firmware.refuse("sha256", "must be 64 hexadecimal digits, as sha256sum prints them");
-    }
-    if ((is_for_tencent || firmware.names("md5")) &&
-        !is_hexadecimal(firmware.text("md5"), kMd5Digits)) {
-        firmware.refuse("md5", "must be 32 hexadecimal digits, as md5sum prints them");
-    }
+    check_hashes(firmware, is_for_tencent ? "md5" : "sha256");
     if (is_for_tencent) {
         firmware.require("size");
     }
@@ -148,6 +153,9 @@ shadow::Plan plan_in(FleetRequest& request) {
         request.api.catalogue()->features_of(plan.product).dialect == shadow::Dialect::kTencent;
     if (body.find("file") != nullptr) {
         check_job_with_file(body, plan.order);
+        if (body.find("firmware") != nullptr) {
+            check_hashes(body.inner("firmware"));
+        }
     } else if (body.find("firmware") == nullptr) {
         body.require("command");
     } else if (body.names("command") || body.names("payload")) {

@@ -152,6 +152,20 @@ def test_fleet_files_are_uploaded_and_rolled_out(walk, page):
     with tempfile.TemporaryDirectory() as folder:
         path = pathlib.Path(folder) / "gauge 2.bin"
         path.write_bytes(content)
+        for label, typed, words in (("SHA-256", "ab" * 32, "Nothing was uploaded"),
+                                    ("Size in bytes", "7", "Nothing was uploaded"),
+                                    ("MD5, for Tencent's devices", "ab" * 16, "md5 is not that of the file")):
+            walk.open("jobs")
+            page.ask("Update firmware")
+            page.do("choose", "File to upload", str(path))
+            page.submit("Continue", {"Name": "gauge-2", "Product": "gauge", "SHA-256": "short"})
+            page.see("must be 64 hexadecimal digits")
+            page.submit("Continue", {"SHA-256": hashlib.sha256(content).hexdigest().upper(), label: typed})
+            page.see("for 1 device?")
+            page.click("Start")
+            page.see(words)
+            assert walk.api("GET", "/v1/files")["files"] == []
+            page.answer("Cancel")
         walk.open("jobs")
         page.ask("Update firmware")
         page.do("choose", "File to upload", str(path))

@@ -19,7 +19,8 @@ function askToUpload(): Question {
       </>
     ),
     fields: [{ name: "name", label: "Name in the hub", hint: "By default it keeps its own name.", trim: true }],
-    run: ({ name }) => upload.run(name ?? upload.name ?? ""),
+    run: async ({ name = upload.name ?? "" }) =>
+      (await upload.run(name)) ? `The file ${name} is stored.` : `The hub already has ${name}.`,
   };
 }
 

@@ -1,5 +1,5 @@
 // The form that starts a job for a fleet, and uploads its file (docs/devices/commands.md).
-import { type Refusal, change, request } from "../../hub/request";
+import { Refusal, change, request } from "../../hub/request";
 import { ownScope } from "../../hub/session";
 import { type Query, goOn } from "../../route";
 import { count, words } from "../../text/format";
@@ -8,7 +8,7 @@ import { ORDER_FIELDS, expiryField, withPayload } from "./commands";
 import { nameIn } from "./forms";
 import { type Product, pathOf } from "./model";
 import { type Tags, TAGS, conditionsIn, tagValuesIn, tagsOf } from "./tags";
-import { Upload } from "./upload";
+import { type Expected, Upload, filePath } from "./upload";
 
 type Search = Query;
 
@@ -26,6 +26,7 @@ interface Plan {
   stages: number[];
   command?: string;
   file?: string;
+  firmware?: Expected;
 }
 
 const ELSEWHERE = "Only for a file that the hub does not store.";
@@ -108,8 +109,14 @@ async function askToStart(name: string, plan: Plan, upload: Upload, payload?: st
     ),
     parts: upload.chosen && upload.part,
     async run() {
-      if (upload.chosen) await upload.run(plan.file ?? "");
-      const job = await change<Job>("PUT", path, text);
+      const file = plan.file ?? "";
+      const isNewFile = upload.chosen && (await upload.run(file, plan.firmware));
+      const job = await change<Job>("PUT", path, text).catch(async (problem: unknown) => {
+        // Only the hub knows the file's MD5, so it may find a wrong one after the upload.
+        if (isNewFile && problem instanceof Refusal && problem.status === 400)
+          await change("DELETE", filePath(file)).catch(() => (problem.message += ` The file ${file} is still stored.`));
+        throw problem;
+      });
       goOn(`#/jobs/${name}`);
       const title = `The job is ${job.state}, with ${count(job.devices.all, "device")}.`;
       return job.warning ? { title, body: `Note that ${job.warning}.` } : title;

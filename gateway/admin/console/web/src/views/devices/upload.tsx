@@ -19,6 +19,8 @@ export interface StoredFile {
   part_bytes?: number;
 }
 
+export type Expected = Partial<Pick<StoredFile, "size" | "sha256">>;
+
 const FILE_BYTES_MAX = 2 ** 30;
 const HASHED_BYTES = 2 ** 20;
 /** An upload gives up when no node has taken a part for this long. */
@@ -97,14 +99,19 @@ export class Upload {
     }
   }
 
-  /** Stores the chosen file under this name, and returns a sentence on what was done. */
-  async run(name: string): Promise<string> {
+  /** Stores the chosen file under this name, if it is the expected one. Returns false if the hub had it already. */
+  async run(name: string, expected: Expected = {}): Promise<boolean> {
     const file = this.chosen;
     if (!file?.size || file.size > FILE_BYTES_MAX) throw new Error("The hub stores files of 1 byte to 1 GiB.");
+    if ((expected.size ?? file.size) !== file.size)
+      throw new Error(`Nothing was uploaded, because the file has ${file.size} bytes, and not ${expected.size}.`);
     const path = filePath(name);
     try {
-      let upload = await change<StoredFile>("PUT", path, { size: file.size, sha256: await this.sha256Of(file) });
-      if (upload.state === "stored") return `The hub already has ${name}.`;
+      const sha256 = await this.sha256Of(file);
+      if ((expected.sha256?.toLowerCase() ?? sha256) !== sha256)
+        throw new Error(`Nothing was uploaded, because the file has another SHA-256, which is ${sha256}.`);
+      let upload = await change<StoredFile>("PUT", path, { size: file.size, sha256 });
+      if (upload.state === "stored") return false;
       while (upload.state !== "stored") {
         const { id, next_offset: offset = 0, part_bytes: size = 0 } = upload;
         upload = await this.send(
@@ -113,7 +120,7 @@ export class Upload {
           file.slice(offset, offset + size),
         );
       }
-      return `The file ${name} is stored.`;
+      return true;
     } finally {
       this.progress.set(undefined);
       refresh();
