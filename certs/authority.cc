@@ -224,7 +224,8 @@ Result<> write_pair(const IssuedFiles& files, X509* certificate, EVP_PKEY* key,
                     const PairOptions& options) {
     return check_free(files.certificate, options.force)
         .and_then([&] {
-            return write_file(files.private_key, to_pem(key), {kKeyMode, options.force});
+            return write_file(files.private_key, to_pem(key),
+                              {kKeyMode, options.force, options.key_users_of});
         })
         .and_then([&] {
             return write_file(files.certificate, to_pem(certificate) + options.chain,

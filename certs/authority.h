@@ -88,6 +88,7 @@ Result<> check_free(const std::string& path, bool force);
 struct PairOptions {
     std::string chain;  // PEM, behind the certificate
     bool force = false;
+    std::string key_users_of = {};  // as WriteOptions::users_of
 };
 Result<> write_pair(const IssuedFiles& files, X509* certificate, EVP_PKEY* key,
                     const PairOptions& options);

@@ -125,7 +125,7 @@ Result<> write_file(const std::string& path, std::string_view bytes, WriteOption
     if (fd < 0) {
         return fail("cannot write " + path + ": " + errno_text());
     }
-    const unsigned mode = options.force ? keep_users(fd, path, options.mode) : options.mode;
+    const unsigned mode = keep_users(fd, options.force ? path : options.users_of, options.mode);
     const bool written = write_all(fd, bytes) && ::fchmod(fd, mode) == 0 && ::fsync(fd) == 0;
     const std::string error = written ? "" : errno_text();
     ::close(fd);

@@ -27,6 +27,7 @@ bool sync_folder_of(const std::string& path);
 struct WriteOptions {
     unsigned mode = 0644;
     bool force = false;  // Replace an existing file.
+    std::string users_of = {};  // Take the owner and group of this file, if it exists.
 };
 
 // Effect: the file has all of `bytes` or is as before, also after a power cut. What replaces a file

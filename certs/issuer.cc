@@ -269,7 +269,9 @@ Result<IssuedFiles> make_issuer(const std::string& folder, const std::string& pa
     return make_folder(folder)
         .and_then([&] { return note_issued(parent, certificate->get(), Kind::kAuthority); })
         .and_then([&] {
-            return write_pair(files, certificate->get(), key->get(), {pem_of_chain(*above), false});
+            // The hub must read this key as it reads that of its server, also if root makes it.
+            return write_pair(files, certificate->get(), key->get(),
+                              {pem_of_chain(*above), false, parent + "/server.key"});
         })
         .map([&] { return files; });
 }

@@ -295,7 +295,7 @@ void add_for_enrolment(CLI::App* cert, const Arguments& arguments, int& exit_cod
     issuer->footer(
         "It writes ID.crt and ID.key, and lasts ten years, but no longer than the CA. Copy both files\n"
         "into the issuer_dir of each node. The hub's first issuer signs at once, and a later one\n"
-        "after `causeway issuer use ID`.\n"
+        "after `causeway issuer use ID`. The key gets the owner and group of the CA folder's server.key.\n"
         "Example:\n  causeway cert init-issuer --dir hub/certs");
     issuer->callback([arguments, &exit_code] {
         const std::string folder =
