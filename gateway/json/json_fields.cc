@@ -92,14 +92,11 @@ JsonFields& JsonFields::only_of(std::span<const std::string_view> keys) {
     std::uint64_t seen = 0;
     for (auto item = object_.items.begin(); item != object_.items.end() && !failed(); ++item) {
         const auto known = std::find(keys.begin(), keys.end(), item->key);
-        if (known == keys.end() && form_ == Form::kRegistry) {
-            problem_ =
-                at_place("holds a key that is not known; docs/devices/devices.md lists them");
-            break;
-        }
         if (known == keys.end()) {
-            problem_ = concat("unknown key \"", place_of(item->key),
-                              "\": ", keys.empty() ? "this takes none" : "use ");
+            problem_ = form_ == Form::kRegistry
+                           ? at_place("holds a key that is not known; ")
+                           : concat("unknown key \"", place_of(item->key), "\": ");
+            problem_ += keys.empty() ? "this takes none" : "use ";
             for (const std::string_view key : keys) {
                 problem_.append(key == keys.front() ? "" : ", ").append(key);
             }

@@ -96,6 +96,13 @@ struct Refused {
 
 class DeviceRefused : public testing::TestWithParam<Refused> {};
 
+TEST(DeviceWithAnUnknownKey, IsRefusedWithoutShowingIt) {
+    const auto device = parse_device(R"({"product":"p","name":"d","s3cret":"x"})");
+    ASSERT_FALSE(device);
+    EXPECT_TRUE(device.error().message.starts_with("holds a key that is not known; use product, "));
+    EXPECT_FALSE(device.error().message.contains("s3cret"));
+}
+
 TEST_P(DeviceRefused, SaysWhy) {
     const auto device = parse_device(GetParam().json);
     ASSERT_FALSE(device);
@@ -110,8 +117,9 @@ INSTANTIATE_TEST_SUITE_P(
         Refused{R"({"product":"p","name":""})",
                 "name: must be 1 to 128 bytes without control characters"},
         Refused{R"({"product":"p/q","name":"d"})", "product: must be 1 to 64 of [A-Za-z0-9_.:-]"},
-        Refused{R"({"product":"p","name":"d","s3cret":"x"})",
-                "holds a key that is not known; docs/devices/devices.md lists them"},
+        Refused{R"({"product":"p","name":"d","limits":{"s3cret":"x"}})",
+                "limits: holds a key that is not known; use publish_rate_max, "
+                "publish_bytes_rate_max"},
         Refused{R"({"product":"p","name":"d","enabled":1})", "enabled: must be true or false"},
         Refused{R"({"product":"p","name":"d","enabled":null})", "enabled: must be true or false"},
         Refused{R"({"product":"p","name":"d","limits":null})", "limits: must be an object"},
@@ -120,7 +128,7 @@ INSTANTIATE_TEST_SUITE_P(
         Refused{R"({"product":"p","name":"d","secrets":["short"]})",
                 "secrets[0]: must be 16 to 256 printable ASCII characters without spaces"},
         Refused{R"({"product":"p","name":"d","secrets":[{"value":"0123456789abcdef","til":1}]})",
-                "secrets[0]: holds a key that is not known; docs/devices/devices.md lists them"},
+                "secrets[0]: holds a key that is not known; use value, until"},
         Refused{R"({"product":"p","name":"d","secrets":["a","b","c"]})",
                 "secrets: must be an array of at most 2"},
         Refused{

@@ -67,7 +67,9 @@ INSTANTIATE_TEST_SUITE_P(
         Refused{R"({"name":"p","auth":["psk"],"registration":{"enabled":true}})",
                 "registration.secrets: registration needs a secret of the product"},
         Refused{R"({"name":"p","auth":["psk"],"limits":{"x":1}})",
-                "limits: holds a key that is not known; docs/devices/devices.md lists them"},
+                "limits: holds a key that is not known; use connections_max, inflight_bytes_max, "
+                "coap_idle_s, refuse_when_full, sessions_max, publish_rate_max, "
+                "publish_bytes_rate_max"},
         Refused{R"({"name":"p","auth":["psk"],"permissions":[{"effect":"allow","action":"read",)"
                 R"("topics":["a"]}]})",
                 R"(permissions[0].action: must be "publish", "subscribe" or "both")"},
