@@ -4,6 +4,7 @@ with curl and openssl, and publish with mosquitto_pub.
 Usage: certificate_commands_test.py PATH_OF_CAUSEWAY [TEST...]
 """
 import json
+import os
 import re
 import sys
 
@@ -126,6 +127,42 @@ def test_without_est_there_is_an_issuer_and_no_further_port():
         assert "requires --est" in fleet.sh("causeway init other --est-port 1", 2)
         assert "colon" in fleet.sh("causeway init other --est --product a:b", 2)
         assert "8080" in fleet.sh("causeway init other --est --est-port 8080", 2)
+
+
+def test_a_hub_without_an_issuer_gets_one_that_it_can_read():
+    with Fleet() as fleet:
+        fleet.init()
+        fleet.sh("rm hub/certs/issuers/*")
+        fleet.start()
+        assert "no issuer" not in fleet.admin("product enrolment devices")
+        assert "no issuer" in fleet.admin("product enrolment devices --enable")
+        assert "no issuer" in fleet.admin("device enrolment-secret devices/dev1")
+        if os.geteuid() == 0:  # as the package has it
+            fleet.sh("chgrp 12345 hub/certs/server.key; chmod 640 hub/certs/server.key")
+        fleet.sh("causeway cert init-issuer --dir hub/certs")
+        servers, issuers = fleet.sh("stat -c '%u %g %a' hub/certs/server.key hub/certs/issuers/*.key").splitlines()
+        assert issuers == servers
+        assert "no issuer" not in fleet.await_issuer().admin("device enrolment-secret devices/dev1")
+
+
+def test_mistakes_from_enrolment_to_erasure_are_answered_with_a_remedy():
+    with Fleet() as fleet:
+        fleet.serve().add_enrolled("d")
+        assert fleet.enrol("d", "-u d:secret") == 401 and "PRODUCT/NAME" in fleet.sh("cat new.p7")
+        fleet.sh("""echo '{"name": "p", "auth": ["x509"], "enrolment": {"enable": true}}' > p.json""")
+        assert "use enabled, create," in fleet.admin("product add p.json", 2)
+        fleet.sh("echo one > fw.bin")
+        assert "--file" in fleet.admin("job start j --product devices --firmware fw.bin", 2)
+        fleet.admin("job start j --product devices --file fw.bin")
+        fleet.sh("echo two > fw.bin")
+        assert "--file-name" in fleet.admin("job start k --product devices --file fw.bin", 2)
+        assert "PRODUCT/DEVICE" in fleet.admin("device erase d", 2)
+        assert "--all" not in fleet.admin("device erase --now", 2)
+        assert fleet.admin("device erase devices/e --yes").startswith("The hub has no record")
+        assert fleet.admin("device erase devices/d --yes").startswith("Erased 1 device")
+        assert "causeway device allow devices/d" in fleet.admin("device add devices/d", 1)
+        fleet.admin("device allow devices/d")
+        fleet.add_enrolled("d")
 
 
 def test_each_node_of_a_cluster_issues():

@@ -410,7 +410,7 @@ async def test_the_log_says_why_an_issued_certificate_is_refused():
     ask(hub, "POST", "/v1/devices/told/d/allow", {})
     await expect(new, "its certificate was revoked")
     ask(hub, "DELETE", "/v1/devices/told/d")
-    await expect(new, "its device is deleted")
+    await expect(new, "its device is deleted; it must enrol again, after causeway device allow and add")
 
 
 @synchronous

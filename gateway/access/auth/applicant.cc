@@ -15,7 +15,7 @@ using ApplicantKind = Applicant::Kind;
 // An unknown product, an unknown device and a wrong secret have one answer.
 EnrolmentRefusal wrong_secret() {
     return {401, "wrong_secret",
-            "the device has no such one-time secret, or it was used or has ended; "
+            "the user is not PRODUCT/NAME, or its one-time secret is wrong, used or ended; "
             "causeway device enrolment-secret makes a new one"};
 }
 

@@ -54,7 +54,7 @@ std::string_view explain_enrolled(Denial denial, const auth::Certificate& shown,
     const bool is_issued = auth::is_enrolled(shown);
     if (denial == Denial::kUnknownDevice && is_issued) {
         return "the hub has issued its certificate, but its device is deleted; it must enrol "
-               "again, after causeway device add or causeway device allow";
+               "again, after causeway device allow and add";
     }
     if (denial != Denial::kBadCredentials || device == nullptr) {
         return {};

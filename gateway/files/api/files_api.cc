@@ -44,8 +44,8 @@ Error error_of_file(files::Fault fault, std::string_view name) {
         case files::Fault::kExists:
             return {409, "conflict",
                     concat("the hub has a file ", name,
-                           " with other content, and a file never changes: choose another name, "
-                           "or delete it first")};
+                           " with other content, and a file never changes: delete it first, or "
+                           "give this file another name (--file-name for a job, else --name)")};
         case files::Fault::kOutOfSequence:
             return {409, "out_of_order",
                     "an earlier part is missing: send each part from the `next_offset` of the "

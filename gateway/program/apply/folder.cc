@@ -148,9 +148,9 @@ std::string Written::located(const Key& key, const std::string& problem) const {
 
 tl::expected<Folder, Lines> read_folder(const Files& files, const Lookup& values) {
     if (std::ranges::count(files, kFolderFile, &rules::SourceFile::path) == 0) {
-        return tl::unexpected(Lines{
-            concat(kFolderFile, R"( is missing; if this is the right folder, create it with )",
-                   R"({"name": "main"}, or begin with `causeway export`)")});
+        return tl::unexpected(Lines{concat(
+            kFolderFile, " is missing; name the folder that has products/, rules/ and the ",
+            R"(others. If this is it, create the file with {"name": "main"}, or begin with `causeway export`)")});
     }
     FolderReader reader;
     for (const rules::SourceFile& file : files) {

@@ -42,13 +42,14 @@ void check_import_bar(RecordClient& records, const std::string& key,
                 told(side ? std::nullopt : std::optional(unavailable()));
                 return;
             }
-            records.find(key, [done = std::move(told)](const RecordsFound* found) mutable {
+            records.find(key, [key, done = std::move(told)](const RecordsFound* found) mutable {
                 if (found == nullptr) {
                     done(unavailable());
                 } else if (found->records.empty()) {
                     done(error(403,
-                               "it was deleted, and an import does not let it return: take this "
-                               "line out, or use causeway device allow"));
+                               "it was deleted; if it is to return, first run causeway "
+                               "device allow " +
+                                   key));
                 } else {
                     done(std::nullopt);
                 }

@@ -1,9 +1,11 @@
 #include "gateway/program/cli/devices/certificate_arguments.h"
 
 #include <cctype>
+#include <iostream>
 #include <utility>
 
 #include "certs/files.h"
+#include "gateway/program/cli/shared/api_json.h"
 
 namespace causeway::root {
 
@@ -43,6 +45,15 @@ Result<certs::CertificateFacts> read_file_or_fingerprint(const std::string& text
 
 std::string barred_sentence(const std::string& key) {
     return "It is barred from enrolling and registering, until: causeway device allow " + key;
+}
+
+void warn_without_issuer(const std::string& api) {
+    const HttpAnswer answer = send_request("GET", api + "/v1/issuers");
+    const auto listed = nlohmann::json::parse(answer.body, nullptr, false);
+    if (listed.contains("issuers") && listed["issuers"].empty()) {
+        std::cerr << "But no device can enrol yet, because the hub has no issuer. `causeway issuer "
+                     "list` says what to do.\n";
+    }
 }
 
 }  // namespace causeway::root

@@ -67,6 +67,7 @@ int make_enrolment_secret(const Call& call) {
         std::cout << answer.value("secret", "") << "\n";
         std::cerr << call.name << " can enrol once with this secret, until "
                   << date_cell(answer, "until_s") << ". It is not shown again.\n";
+        warn_without_issuer(call.api);
     }
     return end_output("nobody knows the new secret: the same command replaces it");
 }

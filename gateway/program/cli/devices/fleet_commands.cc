@@ -33,6 +33,12 @@ bool put_json(const std::string& text, Json& member) {
     return true;
 }
 
+bool put_firmware(const std::string& text, Json& member) {
+    const std::size_t first = text.find_first_not_of(" \t\r\n");
+    return first != std::string::npos && (text[first] == '{' || text[first] == '@') &&
+           put_json(text, member);
+}
+
 // A tag that is given again gets a list of values. Any other condition on a tag is for the search.
 void put_job_tag(const std::string& text, Json& plan) {
     const std::size_t at = text.find_first_of("=!<>");
@@ -62,6 +68,8 @@ bool put_stages(const std::string& text, Json& member) {
 }
 
 constexpr Form kJson{"JSON", "JSON, or @FILE", put_json};
+constexpr Form kFirmware{"JSON", R"(JSON such as {"version": "2.1"}; the image goes with --file)",
+                         put_firmware};
 constexpr Form kSeconds{"DURATION", "a duration such as 90s, 1h30m or 7d", queue_cli::put_duration};
 constexpr Form kTagChanges{"NAME=VALUE", "NAME=VALUE, once for each name", put_tag_change, true};
 constexpr Form kStages{"LIST", "percentages such as 1,10,100", put_stages};
@@ -198,7 +206,7 @@ void add_job_verbs(const Family& job) {
     starting.toggle("--stay-open", "stay_open", "Also take devices that match later, until closed");
     starting.option("--command", "command", kWord, "What they are to do");
     starting.option("--payload", "payload", kJson, "Its JSON, or @FILE");
-    starting.option("--firmware", "firmware", kJson,
+    starting.option("--firmware", "firmware", kFirmware,
                     "In their place: version, signature, url, sha256");
     starting
         .option("--file", "file_path", kWord, "Upload it, and fill in its size, hashes and URL")

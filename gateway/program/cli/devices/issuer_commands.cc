@@ -62,7 +62,8 @@ void print_move(const Json& answer) {
 void print_issuers(const Json& answer) {
     if (answer.at("issuers").empty()) {
         std::cout << "The hub has no issuer. Make one with `causeway cert init-issuer`, and name "
-                     "its folder in issuer_dir.\n";
+                     "its folder in issuer_dir.\nIf you have done that and restarted the hub, "
+                     "`causeway serve --check` as its user says why it is refused.\n";
         return;
     }
     display::Rows rows{{"ISSUER", "STATE", "ENDS", "KEY HERE", "DEVICES", "SUBJECT"}};

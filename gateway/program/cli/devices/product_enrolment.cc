@@ -206,6 +206,9 @@ int run_product_enrolment(const ProductEnrolmentArguments& arguments) {
     }
     print_enrolment(rules);
     note_enrolment_change(arguments, before, stored);
+    if (rules.value("enabled", false)) {
+        warn_without_issuer(arguments.api);
+    }
     return 0;
 }
 
