@@ -73,6 +73,22 @@ def connect(found: Json) -> dict[str, Row]:
     return {"rate": sides("CONNACKs a second", found["rounds"]["connect"], "per_s")}
 
 
+def returning(found: Json) -> dict[str, Row]:
+    devices = {"tcp": "has no TLS", "device": "has no TLS, and is registered with a password",
+               "tls": "has TLS 1.3 and no certificate", "mutual": "shows a certificate",
+               "resumed": "resumes a session with a certificate"}
+    return {load: Row(f"µs of processor time for one that {label}", found["cpu_us"][load])
+            for load, label in devices.items()}
+
+
+def broadcast(found: Json) -> dict[str, Row]:
+    [rounds] = found["rounds_by_sets"].values()
+    return {"puback": sides("longest ms to another client's PUBACK", rounds, "puback_max_ms"),
+            "login": sides("longest ms to the answer to a login", rounds, "login_max_ms"),
+            "refused": sides("logins refused", rounds, "logins_refused"),
+            "stored": sides("kB that the store grew by", rounds, "stored_bytes", 1000)}
+
+
 def cluster_latency(found: Json) -> dict[str, Row]:
     rounds = [[one] for one in found["lines"][0]["rounds"]]
     return {"p50": sides("ms to the PUBACK, median", rounds, "p50_ms"),
@@ -201,6 +217,10 @@ MEASUREMENTS = {
         "Connections",
         "Waves of 5,000 clients connect over TCP and leave again.",
         "connect --connections 5000 --duration 1 --rounds 3", connect, "mosquitto"),
+    "returning": Measurement(
+        "A returning device",
+        "A device connects to its persistent session, subscribes and leaves ([method](memory.md#a-returning-device)).",
+        "returning --loads tcp,device,tls,mutual,resumed --rounds 5", returning),
     "cluster": Measurement(
         "Three nodes at their full rate",
         "64 publishers send 64 bytes at QoS 1, with one message in flight each. The cluster has four sets, and all "
@@ -241,6 +261,11 @@ MEASUREMENTS = {
         "2,000 greedy devices offer twice what the hub can answer, and 500 modest ones publish once a second "
         "([method](throughput.md#overload)).",
         "overload --rounds 3 --duration 1.5 --warmup 0.5 --search 0.5", overload),
+    "broadcast": Measurement(
+        "A broadcast",
+        "An app sends 100 messages of 200 bytes at once to 100,000 persistent sessions that are offline "
+        "([method](throughput.md#broadcasts-to-offline-sessions)).",
+        "broadcast --settle 22 --rounds 3", broadcast),
     "registry": Measurement(
         "The registry",
         "One node imports 200,000 devices, and each is durable before it is answered. The command is run three times.",
