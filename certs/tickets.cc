@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "certs/files.h"
+#include "certs/key_exchange.h"
 #include "certs/lean_library.h"
 #include "certs/openssl.h"
 #include "certs/trust.h"
@@ -177,7 +178,7 @@ void on_handshake_step(const SSL*, int where, int) {
 
 // In TLS 1.3 OpenSSL would send a ticket also to a client that has not named a way to resume with
 // one, «RFC 8446» §4.2.9. In TLS 1.2 it waits to be asked.
-int spare_unusable_ticket(SSL* ssl, int*, void*) {
+void spare_unusable_ticket(SSL* ssl) {
     constexpr unsigned char kPskWithDhe = 1;
     const unsigned char* modes = nullptr;  // behind a byte with their count
     std::size_t size = 0;
@@ -185,6 +186,11 @@ int spare_unusable_ticket(SSL* ssl, int*, void*) {
         size == 0 || std::ranges::count(std::span(modes, size).subspan(1), kPskWithDhe) == 0) {
         SSL_set_num_tickets(ssl, 0);
     }
+}
+
+int on_client_hello(SSL* ssl, int*, void*) {
+    spare_unusable_ticket(ssl);
+    prefer_cheap_key_exchange(ssl);
     return SSL_CLIENT_HELLO_SUCCESS;
 }
 
@@ -227,7 +233,7 @@ void limit_resumption(SslContext* context) {
     SSL_CTX_set_session_ticket_cb(context, on_new_ticket, on_ticket, extra);
     SSL_CTX_set_tlsext_ticket_key_evp_cb(context, on_ticket_key);
     SSL_CTX_set_info_callback(context, on_handshake_step);
-    SSL_CTX_set_client_hello_cb(context, spare_unusable_ticket, nullptr);
+    SSL_CTX_set_client_hello_cb(context, on_client_hello, nullptr);
     use_ticket_keys(context, {random_ticket_keys()});
 }
 

@@ -117,6 +117,31 @@ TEST_F(Context, AgreesOnAPostQuantumKeyAndCostsOlderPeersNoSecondHello) {
     }
 }
 
+TEST_F(Context, AsksForACheapKeyExchangeIfTheClientKnowsOne) {
+    const auto agreed_with = [this](const char* groups) {
+        const std::shared_ptr<SSL_CTX> client(SSL_CTX_new(TLS_client_method()), SSL_CTX_free);
+        EXPECT_EQ(SSL_CTX_set1_groups_list(client.get(), groups), 1);
+        return agreed(make_server_context(config_)->get(), client.get());
+    };
+    EXPECT_EQ(agreed_with("P-384:P-521:X25519:P-256"), "x25519 2");  // the order of Go 1.27
+    EXPECT_EQ(agreed_with("P-521:P-256"), "secp256r1 2");
+    EXPECT_EQ(agreed_with("P-384:P-521"), "secp384r1 1");
+    EXPECT_EQ(agreed_with("P-256:P-384:X25519"), "secp256r1 1");
+}
+
+TEST_F(Context, KeepsAKeyExchangeThatIsAsStrongAsItsCertificate) {
+    const auto server = make_server_context(config_).value();
+    const std::shared_ptr<EVP_PKEY> key(EVP_PKEY_Q_keygen(nullptr, nullptr, "EC", "P-384"),
+                                        EVP_PKEY_free);
+    const std::shared_ptr<X509> own(X509_dup(SSL_CTX_get0_certificate(server.get())), X509_free);
+    ASSERT_EQ(X509_set_pubkey(own.get(), key.get()), 1);
+    ASSERT_GT(X509_sign(own.get(), key.get(), EVP_sha384()), 0);
+    ASSERT_EQ(SSL_CTX_use_cert_and_key(server.get(), own.get(), key.get(), nullptr, 1), 1);
+    const std::shared_ptr<SSL_CTX> client(SSL_CTX_new(TLS_client_method()), SSL_CTX_free);
+    ASSERT_EQ(SSL_CTX_set1_groups_list(client.get(), "P-384:X25519"), 1);
+    EXPECT_EQ(agreed(server.get(), client.get()), "secp384r1 1");
+}
+
 TEST_F(Context, NamesAMissingFile) {
     config_.certificate = folder_ / "none.crt";
     EXPECT_EQ(error(),
