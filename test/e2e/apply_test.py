@@ -10,7 +10,6 @@ import shutil
 import subprocess
 import sys
 import threading
-import time
 from pathlib import Path
 
 import jsonschema
@@ -439,16 +438,17 @@ def test_a_change_that_comes_between_is_not_overwritten():
 def test_a_removed_rule_confirms_nothing_else():
     def send(path):
         if path.startswith("/v1/products/first"):
-            assert hub.post("/v1/queues/jobs/messages", {"payload": "1"})[0] == 201
-            sent = time.monotonic()
-            wait_until("it is older than the retention", lambda: time.monotonic() > sent + 2)
+            hub.post("/v1/streams/log/records", {"records": [{"value": "1"}]})
+            wait_until("the record is too old for the new retention", lambda: hub.send(
+                "PUT", "/v1/rules", {"files": [{"name": "a", "text": json.dumps(declared)}]})[1]["error"].count("log"))
+    declared = {"stream": "log", "partitions": 1, "retention_ms": 1}
     with Hub(PROGRAM) as hub:
-        put(hub, "queues/jobs", {})
+        put(hub, "streams/log", {"partitions": 1})
         run(hub, "apply", git := write(hub.folder / "git", rules=rule("old")))
-        write(git, products=PUMP | {"name": "first"}, rules={"queue": "jobs", "retention_s": 1})
+        write(git, products=PUMP | {"name": "first"}, rules=declared)
         said = run(Relay(hub, send), "apply", git, "--prune", code=1)
-        assert "of the queue jobs" in said and "The plan did not show that" in said and "rule old" in said, said
-        assert "old" in running(hub) and hub.read("/v1/queues/jobs")["counts"]["messages"] == 1
+        assert "of the stream log" in said and "The plan did not show that" in said and "rule old" in said, said
+        assert "old" in running(hub) and hub.read("/v1/streams/log")["retention_ms"] != 1
         run(hub, "apply", git, "--prune", "--yes")
         assert not running(hub)
 
