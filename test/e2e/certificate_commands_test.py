@@ -137,6 +137,9 @@ def test_a_hub_without_an_issuer_gets_one_that_it_can_read():
         assert "no issuer" not in fleet.admin("product enrolment devices")
         assert "no issuer" in fleet.admin("product enrolment devices --enable")
         assert "no issuer" in fleet.admin("device enrolment-secret devices/dev1")
+        token = fleet.json("token create operator --product devices")["token"]
+        fleet.admin(f"device enrolment-secret devices/dev1 --token {token}")
+        assert "/v1/issuers" not in fleet.admin("audit search")
         if os.geteuid() == 0:  # as the package has it
             fleet.sh("chgrp 12345 hub/certs/server.key; chmod 640 hub/certs/server.key")
         fleet.sh("causeway cert init-issuer --dir hub/certs")

@@ -68,7 +68,7 @@ bool put_stages(const std::string& text, Json& member) {
 }
 
 constexpr Form kJson{"JSON", "JSON, or @FILE", put_json};
-constexpr Form kFirmware{"JSON", R"(JSON such as {"version": "2.1"}; the image goes with --file)",
+constexpr Form kFirmware{"JSON", R"(JSON such as {"version": "2.1"} (the image goes with --file))",
                          put_firmware};
 constexpr Form kSeconds{"DURATION", "a duration such as 90s, 1h30m or 7d", queue_cli::put_duration};
 constexpr Form kTagChanges{"NAME=VALUE", "NAME=VALUE, once for each name", put_tag_change, true};
