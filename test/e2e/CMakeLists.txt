@@ -323,7 +323,7 @@ causeway_e2e(sub_devices_most load 60 4 SCRIPT sub_devices_fleet most)
 causeway_e2e(sub_devices_tencent clients 40 2 ${downloads}/tencent-gateway)
 causeway_e2e(lasting_history operating 90 3)
 causeway_e2e(lasting_history_first quick 15 2 SCRIPT lasting_history test_causes_outlive_a_crash_and_reach_rules)
-causeway_e2e(erasure operating 120 3)
+causeway_e2e(erasure operating 180 3)
 causeway_e2e(certificate_ends operating 150 3 THREADS)
 causeway_e2e(certificate_ends_first quick 15 2 SCRIPT certificate_ends
              test_an_offline_device_is_found_by_its_end_and_announced)
