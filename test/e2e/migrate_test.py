@@ -120,7 +120,7 @@ class Desk(contextlib.ExitStack):
 
 def acl_of(users):
     lines = ["topic read public/#", "topic deny public/7/#", "topic write lobby", "",
-             "user admin", "topic #", "topic read $SYS/#", "topic $thing/#"]
+             "user admin", "topic #", "topic read $SYS/#", "topic $plant/#"]
     for number, user in enumerate(users[1:], 1):
         lines += ["", f"user {user}", f"topic read site/{number % 50}/#", f"topic write site/{number % 50}/cmd",
                   f"topic deny site/{number % 50}/3/#", "topic readwrite lobby"]
@@ -128,7 +128,7 @@ def acl_of(users):
         lines += ["topic deny chat/#"] * (number % 4 == 0)
     lines += ["", "pattern home/%u/#", "pattern deny home/%u/locked", "pattern write status/dev-%c",
               "pattern read status/+", "pattern read public/+/news", "pattern chat/#", "pattern deny chat/%c/own",
-              "pattern $thing/%u/up"]
+              "pattern $plant/%u/up"]
     return "\n".join(lines) + "\n"
 
 
@@ -147,12 +147,12 @@ def compare_over_random_steps(desk, passwords, ca):
         name, site = (device.user or "nobody").replace("+", "p"), numbers.get(device.user, 0) % 50
         return [f"home/{name}/state", f"home/{name}/locked", f"home/{name}", f"site/{site}/cmd", f"site/{site}/3/x",
                 f"site/{site}/1/x", f"status/dev-{device.client_id}", f"chat/{device.client_id}/own", "chat/all",
-                "lobby", "public/1/news", "public/7/news", f"$thing/{name}/up"]
+                "lobby", "public/1/news", "public/7/news", f"$plant/{name}/up"]
 
     def filters_of(device):
         exact = topics_of(device)
         return exact[:4] + [exact[0].replace("state", "#"), exact[3].replace("cmd", "#"), "status/+", "chat/#", "lobby",
-                            "public/#", "+/+/news", "$thing/#", "+/+/cmd", "#"]
+                            "public/#", "+/+/news", "$plant/#", "+/+/cmd", "#"]
 
     def connect(tls, login):
         return [Client((8883 if tls else 1883) + offset, ca=ca if tls else None, **login) for offset in (0, 10_000)]
