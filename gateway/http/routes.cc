@@ -176,6 +176,13 @@ const Route* Routes::nearest(const io::HttpRequest& request) const {
 
 void Routes::serve(Authorizer& authorizer, Call call) {
     const Found found = look_up(call.request);
+    if (call.request.body.size() > body_bytes_max_ &&
+        (found.route == nullptr || found.route->row.body != "application/octet-stream")) {
+        call.responder.respond(
+            error(413, "the body has more than " + std::to_string(body_bytes_max_) +
+                           " bytes: send less, or raise limits.packet_bytes_max"));
+        return;
+    }
     const Route* like = found.route != nullptr ? found.route : nearest(call.request);
     const bool reads = only_reads(call.request.method);
     Right right{access::Need::kAdmin, {}, !reads};

@@ -123,6 +123,8 @@ public:
     // Defines the shape of an object with `settings`, which hold their defaults, and `more`
     // members.
     void define(std::string_view name, std::span<const Setting> settings, std::string_view more);
+    // Effect: serve() answers a larger body with 413, unless its route takes a part of a file.
+    void limit_bodies(std::size_t bytes_max) { body_bytes_max_ = bytes_max; }
 
     // The request's route; null: none. A literal path segment takes precedence over a {name}.
     [[nodiscard]] const Route* find(const io::HttpRequest& request) const;
@@ -151,6 +153,7 @@ private:
     std::map<std::string_view, Shape> shapes_;
     std::vector<std::string_view> descriptions_;
     ApiLatencies latencies_;
+    std::size_t body_bytes_max_ = SIZE_MAX;
 };
 
 }  // namespace causeway::api

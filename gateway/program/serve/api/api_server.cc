@@ -33,11 +33,12 @@ tl::expected<std::unique_ptr<ApiServer>, audit::OpenError> ApiServer::open(
     options.host = config.api.bind.host;
     options.port = config.api.bind.port;
     options.connections_max = config.api.connections_max;
-    // A payload as large as a packet, in base64, and the JSON around it, or a part of a file.
+    // A payload as large as a packet, in base64, and the JSON around it.
     constexpr std::size_t kAround = 64U << 10;
-    options.body_bytes_max = std::max<std::size_t>(
-        std::size_t{config.gateway.shard.limits.packet_bytes_max} / 3 * 4 + kAround,
-        files::kBlockBytes);
+    const std::size_t body_bytes_max =
+        (std::size_t{config.gateway.shard.limits.packet_bytes_max} / 3 * 4) + kAround;
+    parts.routes.limit_bodies(body_bytes_max);
+    options.body_bytes_max = std::max<std::size_t>(body_bytes_max, files::kBlockBytes);
     options.access.required = config.api.access.required;
     options.access.is_own_user = std::bind_front(&ApiServer::is_own_user, server.get());
     std::error_code unknown;
