@@ -176,6 +176,8 @@ causeway_e2e(stream_rules streams 35 4)
 causeway_e2e(upgrade cluster 125 4 $<TARGET_FILE:causeway_next> --checker $<TARGET_FILE:history_check>)
 causeway_built_for(cluster causeway_next)
 causeway_needed_by(faults causeway_next)
+causeway_e2e(unfinished_upgrade cluster 20 2)
+causeway_e2e(fleet_catch_up heavy 240 6)
 
 causeway_e2e(device_http_first quick 6 2 THREADS SCRIPT device_http test_a_connection_is_a_client_like_any_other)
 causeway_e2e(device_http clients 60 3)
