@@ -165,6 +165,8 @@ def test_fleet_files_are_uploaded_and_rolled_out(walk, page):
             page.click("Start")
             page.see(words)
             assert walk.api("GET", "/v1/files")["files"] == []
+            page.click("Cancel")  # It leads back to the form.
+            page.see("File to upload")
             page.answer("Cancel")
         walk.open("jobs")
         page.ask("Update firmware")

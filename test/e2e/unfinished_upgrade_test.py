@@ -112,8 +112,8 @@ def test_the_last_release_can_read_all_that_was_sent_and_stored():
         (node.folder / "config.json").write_text(json.dumps(config))
     with cluster:
         newer, older, _ = cluster.nodes
-        add_fleet(older)
         replace(newer, PROGRAM)
+        add_fleet(newer)
         for leader in older, newer:
             lead_by(leader)
             expect_all_to_wait(newer, f"led-by-{leader.number}")
