@@ -385,23 +385,23 @@ def test_tls_and_a_changed_certificate():
 
 def test_the_names_that_tls_gives():
     """AWS IoT goes by the server's name, and on port 443 by the protocol."""
-    named = []
+    names, protocols = [], []
     with tempfile.TemporaryDirectory() as folder, socket.create_server(("127.0.0.1", 0)) as listener:
         certificates = Certificates(PROGRAM, folder)
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         context.load_cert_chain(*certificates.server)
         context.set_alpn_protocols(["x-amzn-mqtt-ca"])
-        context.sni_callback = lambda _socket, name, _context: named.append(name)
+        context.sni_callback = lambda _socket, name, _context: names.append(name)
 
         def serve():
-            while len(named) < 2:
+            while not protocols:  # A handshake can break off after its name was given.
                 with contextlib.suppress(OSError), context.wrap_socket(listener.accept()[0], server_side=True) as peer:
-                    named.append(peer.selected_alpn_protocol())
+                    protocols.append(peer.selected_alpn_protocol())
         threading.Thread(target=serve, daemon=True).start()
         sink_test(PROGRAM, [bridge(listener.getsockname()[1], tls={"ca_file": certificates.ca},
                                    server_name="localhost", alpn="x-amzn-mqtt-ca")])
-        wait_until("the handshake", lambda: len(named) >= 2)
-        assert named == ["localhost", "x-amzn-mqtt-ca"], named
+        wait_until("the handshake", lambda: protocols)
+        assert (set(names), protocols) == ({"localhost"}, ["x-amzn-mqtt-ca"]), (names, protocols)
 
 
 @contextlib.contextmanager

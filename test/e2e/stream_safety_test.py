@@ -165,7 +165,8 @@ def test_a_fleet_under_one_prefix_is_spread():
         assert len(places) == 40, "a device has changed its partition"
         return len({partition for _, partition in places})
     with serving() as (hub, _):
-        made = {"new": {}, "compacted": {"compact": True}, "old": {"partition_by": "prefix"}}
+        made = {"new": {}, "compacted": {"compact": True, "compaction_lag_ms": 3_600_000},
+                "old": {"partition_by": "prefix"}}
         for name, settings in made.items():
             create(hub, name, captures=["application/#"], **settings)
         assert create(hub, "old", captures=["application/#"])["partition_by"] == "prefix", "only a request changes it"
