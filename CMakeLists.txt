@@ -3,7 +3,7 @@ cmake_minimum_required(VERSION 4.4)
 if(NOT CMAKE_CXX_COMPILER AND NOT DEFINED ENV{CXX})
   find_program(CMAKE_CXX_COMPILER NAMES clang++-22 c++)
 endif()
-project(causeway VERSION 1.23.7 LANGUAGES CXX)
+project(causeway VERSION 2.0.0 LANGUAGES CXX)
 
 set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)

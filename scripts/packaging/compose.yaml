@@ -2,7 +2,7 @@
 name: causeway
 
 x-container: &container
-  image: ${CAUSEWAY_IMAGE:-causeway:1.23.7}
+  image: ${CAUSEWAY_IMAGE:-causeway:2.0.0}
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
