@@ -3,6 +3,7 @@
 Each listens on 127.0.0.1 only, reports to nobody, and has the same ports and data at each start.
 """
 import base64
+import copy
 import json
 import os
 import signal
@@ -117,6 +118,15 @@ class InfluxDb(Store):
             https-private-key = "{key}"
             """)
         return ["influxd", "-config", "influxdb.conf"]
+
+    def start(self) -> Self:
+        """InfluxDB 1.6 cuts a torn write off its log, but goes on at the former end, and its next crash loses all
+        that follows the gap. So after a kill it first repairs the log at a port to which nobody writes."""
+        if self.process:
+            aside = copy.copy(self)
+            aside.ports, aside.url = self.ports[2:], self.url.replace(f":{self.ports[0]}", f":{self.ports[2]}")
+            Store.start(aside).kill()
+        return super().start()
 
     def prepare(self) -> None:
         self.query("CREATE USER admin WITH PASSWORD 'admin' WITH ALL PRIVILEGES")
