@@ -12,7 +12,7 @@ from hub_client.api.streams import create_or_replace_a_stream, describe_a_stream
 
 client = AuthenticatedClient(sys.argv[1], token=sys.argv[2])
 
-put_a_product.sync("pump", client=client, body=models.Product(auth=["hmac"]))
+put_a_product.sync("pump", client=client, body=models.Product(auth=[models.ProductAuthItem.HMAC]))
 put_a_device.sync("pump", "d1", client=client, body=models.Device(tags=models.DeviceTags.from_dict({"hall": "7"})))
 device = show_a_device.sync("pump", "d1", client=client)
 assert isinstance(device, models.Device), device
