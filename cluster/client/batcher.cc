@@ -46,8 +46,7 @@ void Batcher::count_publish(MonoMs now) {
         rate_window_started_at_ = now;
         publishes_in_window_ = 0;
     }
-    if (++publishes_in_window_ >=
-        options_.publishes_to_begin_batching / (is_batching(now) ? 2 : 1)) {
+    if (++publishes_in_window_ >= options_.publishes_to_begin_batching) {
         batching_until_ = rate_window_started_at_ + 2 * kRateWindowMs;
     }
 }

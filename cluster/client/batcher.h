@@ -18,7 +18,7 @@ struct BatcherOptions {
     MonoMs beat_ms = 0;  // 0: nothing waits
     // A publish is not delayed if its connection's previous one came within this time.
     MonoMs frequent_publisher_gap_ms = 50;
-    // It counts the publishes of infrequent publishers per window. Batching ends below half of it.
+    // It counts the publishes of infrequent publishers per window. Batching ends with a calmer one.
     std::uint32_t publishes_to_begin_batching = 25;
     std::size_t commands_max = 256;  // A batch of this size is sent at once.
 };

@@ -37,7 +37,7 @@ std::string read_node(const Json& json, Config& out) {
                    "The interval at which a gateway loop forwards publishes under load, so that "
                    "many share one log entry and one fsync. 0 turns batching off. It starts "
                    "when a loop receives 100 publishes a second from devices that each publish "
-                   "only occasionally, and stops below half of that rate. With the default, a "
+                   "only occasionally, and stops below that rate. With the default, a "
                    "PUBACK arrives up to 10 ms later, and a subscriber whose session is in "
                    "another set than the topic can wait one more interval. An ordinary QoS 0 "
                    "publish does not wait. Neither does that of a client whose previous publish "

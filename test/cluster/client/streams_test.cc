@@ -410,6 +410,19 @@ TEST_F(BatchingStreams, NothingWaitsOnceTheLoadHasGone) {
     EXPECT_THAT(frames(), ElementsAre(-1));
 }
 
+TEST_F(BatchingStreams, ALoadThatWouldNotBeginBatchingDoesNotKeepItUp) {
+    begin();
+    for (int window = 0; window < 4; ++window) {
+        for (std::uint32_t slot = 0; slot < 20; ++slot) {
+            publish_from(slot);
+        }
+        pass(Batcher::kRateWindowMs);
+    }
+    sent.clear();
+    publish_from(1);
+    EXPECT_THAT(frames(), ElementsAre(-1));
+}
+
 TEST_F(BatchingStreams, WhatCannotWaitTakesTheBatchAlong) {
     begin();
     publish_from(1);
