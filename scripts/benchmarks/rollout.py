@@ -5,8 +5,7 @@
 It fails unless every device gets the right bytes and the job counts it as succeeded. It reports how far each node's
 memory has grown, and the latency of other devices' publishes before and during the rollout. The node that started
 the job is killed when a third of the bytes is sent. Elections delay publishes with or without a rollout, so the latency
-is also given without the seconds after the kill, and --without-job shows what the kill alone does.
-All connections use TLS. The clients need Go.
+is also given without the seconds after the kill. All connections use TLS. The clients need Go.
 """
 import argparse
 import base64
@@ -38,8 +37,6 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--publishers", type=arguments.count, default=20, help="that each publish ten times a second")
     parser.add_argument("--batch-ms", type=int, help="node.batch_ms (default: the hub's)")
     parser.add_argument("--before", type=arguments.count, default=30, help="seconds of publishing before the job")
-    parser.add_argument("--without-job", type=arguments.count, metavar="SECONDS",
-                        help="start no job, and kill the node after a third of this time")
     arguments.add_work_dir(parser, default=None)
     arguments.add_output(parser)
 
@@ -117,22 +114,6 @@ def p99_ms(publishers: Clients, *spans: tuple[float, float]) -> float | None:
     return round(quantile(chosen, 0.99) / 1000, 2) if chosen else None
 
 
-def latencies(publishers: Clients, quiet_at: float, began_at: float, killed_at: float, ended_at: float) -> Json:
-    return {"p99_ms_before": p99_ms(publishers, (quiet_at, began_at)),
-            "p99_ms_during": p99_ms(publishers, (began_at, ended_at)),
-            "p99_ms_during_without_failover": p99_ms(publishers, (began_at, killed_at - 1),
-                                                     (killed_at + FAILOVER_S, ended_at))}
-
-
-def only_kill(options: argparse.Namespace, cluster: Cluster, publishers: Clients) -> Json:
-    quiet_at = time.time()
-    time.sleep(options.before + options.without_job / 3)
-    killed_at = time.time()
-    cluster.nodes[0].kill()
-    time.sleep(options.without_job * 2 / 3)
-    return latencies(publishers, quiet_at, quiet_at + options.before, killed_at, time.time())
-
-
 def roll_out(options: argparse.Namespace, cluster: Cluster, devices: Clients, publishers: Clients) -> Json:
     victim, *survivors = cluster.nodes
     content = os.urandom(options.bytes)
@@ -166,7 +147,10 @@ def roll_out(options: argparse.Namespace, cluster: Cluster, devices: Clients, pu
             "resumed_by_mqtt": sum(one["resumes"] > 0 for one in results if not one["https"]),
             "memory_growth_mib": [round((peaks[number] - resident[number]) / 2**20, 1) for number in pids],
             "block_reads": [round(node.metrics()["causeway_download_block_reads_total"]) for node in survivors],
-            **latencies(publishers, quiet_at, began_at, killed_at, ended_at)}
+            "p99_ms_before": p99_ms(publishers, (quiet_at, began_at)),
+            "p99_ms_during": p99_ms(publishers, (began_at, ended_at)),
+            "p99_ms_during_without_failover": p99_ms(publishers, (began_at, killed_at - 1),
+                                                     (killed_at + FAILOVER_S, ended_at))}
 
 
 def measure(options: argparse.Namespace, folder: Path) -> Json:
@@ -176,8 +160,6 @@ def measure(options: argparse.Namespace, folder: Path) -> Json:
         cluster.heal(PATIENCE_S)
         with (clients(cluster, "devices", options.devices, cluster.nodes) as devices,
               clients(cluster, "publishers", options.publishers, cluster.nodes[1:]) as publishers):
-            if options.without_job:
-                return only_kill(options, cluster, publishers)
             sizes = {"devices": options.devices, "bytes": options.bytes}
             return sizes | roll_out(options, cluster, devices, publishers)
 

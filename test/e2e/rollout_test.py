@@ -26,7 +26,7 @@ def test_every_device_gets_the_file_while_a_node_is_killed():
     # A small rollout is slowed down, so that the kill finds it under way.
     rate = min(DEFAULT_RATE, DEVICES * BYTES // 40)
     options = argparse.Namespace(program=PROGRAM, devices=DEVICES, bytes=BYTES, rate=rate, before=5,
-                                 publishers=20, batch_ms=None, without_job=None)
+                                 publishers=20, batch_ms=None)
     with tempfile.TemporaryDirectory(prefix="causeway-rollout-") as folder:
         figures = rollout.measure(options, pathlib.Path(folder))
     print(json.dumps(figures))
