@@ -12,9 +12,17 @@ MonoMs Pacer::pay(std::uint64_t bytes, MonoMs now) {
         return 0;
     }
     const std::lock_guard lock(mutex_);
+    bytes *= now < yields_until_ ? 2 : 1;
     paid_until_us_ = std::max(paid_until_us_, (now - std::min(now, kBurstMs)) * 1000) +
                      (bytes * 1'000'000 + bytes_a_second_ - 1) / bytes_a_second_;
     return paid_until_us_ / 1000;
+}
+
+void Pacer::on_timer(MonoMs due, MonoMs now) {
+    if (now >= due + kLateMs) {
+        const std::lock_guard lock(mutex_);
+        yields_until_ = now + kYieldMs;
+    }
 }
 
 void NodeDownloads::count_refusal(int status) {

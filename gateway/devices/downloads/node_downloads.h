@@ -19,17 +19,24 @@ class Pacer {
 public:
     // An idle node may send this far ahead, which also makes up for timers that fire late.
     static constexpr MonoMs kBurstMs = 10;
+    // A timer is this late only if its loop is busy, or has waited for a processor.
+    static constexpr MonoMs kLateMs = 2;
+    static constexpr MonoMs kYieldMs = 1'000;
 
     // With a rate of 0 nobody waits.
     explicit Pacer(std::uint64_t bytes_a_second) : bytes_a_second_(bytes_a_second) {}
 
     // Counts bytes that a loop has sent. Returns the time from which it may send more.
     MonoMs pay(std::uint64_t bytes, MonoMs now);
+    // A loop has waited for the time that pay() returned. If it is late, messages are delayed too,
+    // so the rate is halved for kYieldMs.
+    void on_timer(MonoMs due, MonoMs now);
 
 private:
     std::uint64_t bytes_a_second_;
     std::mutex mutex_;
     std::uint64_t paid_until_us_ = 0;
+    MonoMs yields_until_ = 0;
 };
 
 struct NodeDownloads {

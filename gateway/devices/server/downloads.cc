@@ -74,7 +74,11 @@ Downloads::Downloads(Shard& shard, downloads::NodeDownloads& node, DownloadOptio
       options_(std::move(options)),
       reader_(std::move(reader)),
       checks_(shard, *reader_),
-      pace_timer_(shard.loop(), [&shard] { shard.loop().again(); }),
+      pace_timer_(shard.loop(),
+                  [this] {
+                      node_.pacer.on_timer(paced_until_, shard_.loop().now_ms());
+                      shard_.loop().again();
+                  }),
       timers_(shard.loop(), {}, [this](std::uint64_t nonce) { on_timer(nonce); }),
       hook_(shard.loop().at_turn_end([this] { end_turn(); })) {
     shard.connections().responders().add(*this);

@@ -26,7 +26,8 @@ std::string read_downloads(const Json& json, net::DownloadOptions& out) {
     section.number("bytes_rate_max", out.bytes_rate_max, 0, kTiB,
                    "The bytes of files that the node sends per second, by HTTP and MQTT "
                    "together. Downloads share them equally. Keep it well below the speed of the "
-                   "network, which messages and replication need too. 0 means no limit.");
+                   "network, which messages and replication need too. While the node is short of "
+                   "processor time, it sends half as much. 0 means no limit.");
     section.number("cache_bytes_max", out.cache_bytes_max, 4 * kMiB, kTiB,
                    "The memory for the parts of files that were sent last. Other parts are read "
                    "from their set again.");

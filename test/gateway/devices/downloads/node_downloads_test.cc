@@ -85,5 +85,17 @@ TEST(Pacer, KeepsToItsRateAndSavesUpOnlyABurst) {
     EXPECT_EQ(Pacer(0).pay(50'000, 9'000), 0U);
 }
 
+TEST(Pacer, HalvesItsRateForAWhileWhenATimerIsLate) {
+    Pacer pacer(1'000'000);
+    const auto ms_for_50_kb = [&pacer](MonoMs now) {
+        return pacer.pay(50'000, now) + Pacer::kBurstMs - now;
+    };
+    pacer.on_timer(5'001 - Pacer::kLateMs, 5'000);
+    EXPECT_EQ(ms_for_50_kb(5'000), 50U);
+    pacer.on_timer(6'000 - Pacer::kLateMs, 6'000);
+    EXPECT_EQ(ms_for_50_kb(6'000), 100U);
+    EXPECT_EQ(ms_for_50_kb(6'000 + Pacer::kYieldMs), 50U);
+}
+
 }  // namespace
 }  // namespace causeway::downloads
