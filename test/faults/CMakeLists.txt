@@ -17,6 +17,7 @@ else()
                  ${PROJECT_SOURCE_DIR}/gateway/program/serve/process/program.cc)
   target_link_libraries(causeway_with_faults PRIVATE $<TARGET_PROPERTY:causeway,LINK_LIBRARIES> power_cut)
   causeway_needed_by(released causeway_with_faults)
+  causeway_needed_by(heavy causeway_with_faults)
 endif()
 
 add_library(slow_sync MODULE slow_sync.cc)
