@@ -42,7 +42,7 @@ def test_a_flood_for_sessions_in_its_own_set():
 
 
 def test_a_flood_on_a_hub_with_one_set():
-    """The apps of the API share a loop's room with the devices."""
+    """The apps of the API share a loop's room with the devices. Sessions share no copy of a topic with a `$`."""
     with Hub(PROGRAM, config={"limits": {"loops": 1}}) as hub, contextlib.ExitStack() as stack:
         def connect(client):
             link = stack.enter_context(socket.create_connection(hub.address, LIMIT_S))
@@ -51,11 +51,11 @@ def test_a_flood_on_a_hub_with_one_set():
             return link
 
         def burst(_):
-            sender.sendall(b"".join(packet(0x32, text("wide") + struct.pack(">HB", n, 0)) for n in range(1, 1001)))
+            sender.sendall(b"".join(packet(0x32, text("$wide") + struct.pack(">HB", n, 0)) for n in range(1, 1001)))
             assert len(answers.read(4000)) == 4000
         for n in range(1000):
             with connect(f"away{n}") as away:
-                away.sendall(packet(0x82, b"\0\1\0" + text("wide") + b"\1"))
+                away.sendall(packet(0x82, b"\0\1\0" + text("$wide") + b"\1"))
                 assert away.recv(4096)[-1] == 1
         sender = connect("sender")
         answers = stack.enter_context(sender.makefile("rb"))
