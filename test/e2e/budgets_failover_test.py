@@ -3,7 +3,7 @@
 Usage: budgets_failover_test.py PROGRAM
 """
 from budgets import first_node, metric, neighbours_go_on, run, scene, until
-from budgets_sets_test import LIMITS, flooding, leave_sessions
+from budgets_sets_test import LIMITS, flooding, leave_costly_sessions
 from fleet import far_from, names_in_each_set, set_of
 
 
@@ -11,7 +11,7 @@ def test_the_next_leader_gets_no_burst():
     """A SUBSCRIBE of the other set would wait in vain behind all that the flood had sent during the election."""
     cluster, flooded = scene.cluster, set_of("users/ann", 2)
     other = far_from("users/ann", "other{}")
-    leave_sessions("users/ann", [far_from(other, f"away{n}-{{}}") for n in range(1000)], "users/ann/wide")
+    leave_costly_sessions([far_from(other, f"away{n}-{{}}") for n in range(1000)])
 
     def is_led_by_node_3():
         first_node().post("/v1/cluster/transfer", {"set": flooded, "node": "n3"})

@@ -25,6 +25,16 @@ def leave_sessions(key, clients, topic_filter):
             away.subscribe(topic_filter.format(client))
 
 
+def leave_costly_sessions(clients):
+    """Each gets its own copy from users/ann/wide. Sessions with at most 64 subscriptions would share one."""
+    unused = b"".join(text(f"users/ann/unused/{n}") + b"\x21" for n in range(64))
+    for client in clients:
+        with Device("users/ann", client, 86400) as away:
+            away.socket.sendall(packet(0x82, b"\0\1\0" + unused))
+            assert away.answer()[-64:] == b"\1" * 64
+            away.subscribe("users/ann/wide")
+
+
 @contextlib.contextmanager
 def flooding(key, clients, topic, payload, qos, retain=False):
     """Each client sends as fast as the hub reads, or with all that it may have unanswered."""

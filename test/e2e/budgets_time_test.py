@@ -11,7 +11,7 @@ import sys
 
 from budgets import (LIMIT_S, PROGRAM, Device, add_rules, first_node, metric, neighbours_go_on, operator, repeating,
                      run, scene, until)
-from budgets_sets_test import LIMITS, flooding, leave_sessions, spread
+from budgets_sets_test import LIMITS, flooding, leave_costly_sessions, leave_sessions, spread
 from fleet import far_from
 from hub import Hub
 from rig.mqtt import connect_packet, packet, text
@@ -26,7 +26,7 @@ def most_of(name):
 
 def test_a_flood_for_sessions_in_another_set():
     """The definition of the neighbour's new stream waits in the way, and so does the first append."""
-    leave_sessions("users/ann", [far_from("users/ann", f"away{n}-{{}}") for n in range(200)], "users/ann/wide")
+    leave_costly_sessions([far_from("users/ann", f"away{n}-{{}}") for n in range(200)])
     with flooding("users/ann", SENDERS, "users/ann/wide", bytes(2000), 1):
         until("a set brakes its publishers", lambda: metric("core_braked_seconds_total"))
         neighbours_go_on(first_node())
@@ -35,7 +35,7 @@ def test_a_flood_for_sessions_in_another_set():
 def test_a_flood_for_sessions_in_its_own_set():
     """Logins and reads would run out of time behind a loop's whole window, also in the first burst."""
     other = far_from("users/ann", "other{}")
-    leave_sessions("users/ann", [far_from(other, f"away{n}-{{}}") for n in range(1000)], "users/ann/wide")
+    leave_costly_sessions([far_from(other, f"away{n}-{{}}") for n in range(1000)])
     with flooding("users/bob", SENDERS[:2], "users/ann/wide", bytes(200), 1):
         neighbours_go_on(first_node())
     assert metric("core_braked_seconds_total") > 0
@@ -73,7 +73,7 @@ def test_events_that_wait_for_rules():
     """The brake keeps small events far below their limit. budgets_waits_test.py reaches that with large ones."""
     add_rules([{"id": "drops", "sql": "SELECT clientid FROM '$events/message/dropped' WHERE reason = 'expired'",
                 "actions": [{"queue": {"name": "drops"}}]}])
-    leave_sessions("users/ann", [f"away{n}" for n in range(200)], "users/ann/wide")
+    leave_costly_sessions([f"away{n}" for n in range(200)])
     with flooding("users/ann", SENDERS[:1], "users/ann/wide", bytes(2000), 1):
         neighbours_go_on(first_node())
         until("more were made than may wait at once", lambda: most_of('self_items_total{outcome="made"}') > 262_144)

@@ -11,7 +11,7 @@ import sys
 
 from budgets import (LIMIT_S, REFUSED, USERS, Device, add_device, add_rules, metric, neighbours_go_on, numbers,
                      operator, passwords, repeating, run, running_nodes, scene, until, with_a_node_down)
-from budgets_sets_test import INBOX_MAX, LIMITS, leave_sessions
+from budgets_sets_test import INBOX_MAX, LIMITS, leave_costly_sessions, leave_sessions
 from fleet import far_from, hash_function, set_of
 from node_shares_test import allow_files
 from rig.mqtt import connect_packet, packet, text
@@ -38,7 +38,7 @@ def allow_sessions(count):
 
 def put_the_way_behind(bursts=16):
     """The other set needs many seconds for these copies. They are too few to brake any publisher."""
-    leave_sessions("users/ann", [far_from("users/ann", f"away{n}-{{}}") for n in range(200)], "users/ann/wide")
+    leave_costly_sessions([far_from("users/ann", f"away{n}-{{}}") for n in range(200)])
     with Device("users/ann", near("sender{}")) as sender:
         for _ in range(bursts):
             assert set(sender.publish_all(["users/ann/wide"] * 1000)) == {0}
@@ -122,7 +122,7 @@ def push_out_a_large_message(sessions):
                 "actions": [{"queue": {"name": "blue-drops"}}]},
                {"id": "ann-memory", "sql": "SELECT VALUE 1 FROM 'users/ann/door' WHERE changed(payload)",
                 "actions": [{"queue": {"name": "blue-doors"}}]}])
-    leave_sessions("users/ann", [near(f"away{n}-{{}}") for n in range(sessions)], "users/ann/wide")
+    leave_costly_sessions([near(f"away{n}-{{}}") for n in range(sessions)])
     leave_sessions("users/bob", [near("bob{}")], "users/ann/bob")
     codes = set()
     with blue, Device("users/ann", near("camera{}")) as camera:
