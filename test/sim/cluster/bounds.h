@@ -32,7 +32,7 @@ struct PayloadSizes {
 struct NarrowLimits {
     std::uint64_t peer_messages_max = StateLimits{}.peer.messages_max;
     std::uint64_t peer_bytes_max = StateLimits{}.peer.bytes_max;
-    std::uint64_t inbox_messages_max = StateLimits{}.inbox.messages_max;
+    std::uint64_t inbox_messages_max = 100'000;  // more than a run publishes
     std::uint64_t retained_max = StateLimits{}.retained.messages_max;
     std::uint64_t outbox_messages_max = StateLimits{}.outbox.messages_max;
 

@@ -139,7 +139,7 @@ bool SimNode::open_groups() {
         node::NodeView view{
             .clock = *this, .router = one.rules ? *one.rules : router_, .ports = *this};
         view.batching.beat_ms = settings_.bounds.streams.batcher.beat_ms;
-        view.configured_limits.inbox.messages_max = 100'000;
+        settings_.narrow.put_into(view.configured_limits);
         view.configured_limits.queue.messages_max = settings_.queue_messages_max;
         view.configured_limits.streams_bytes_max = settings_.streams_bytes_max;
         view.configured_limits.peer.unfolded_filters_max = settings_.unfolded_filters_max;

@@ -590,7 +590,16 @@ bool ClusterRun::converged() {
 
 void ClusterRun::expect_equal() {
     expect("INV-liveness", 10 * kSecond, [this]() -> std::string {
-        return converged() ? "" : "the replicas do not reach the same entry";
+        if (!converged()) {
+            return "the replicas do not reach the same entry";
+        }
+        // A delayed will may come due meanwhile, so this is waited for too.
+        for (const GroupId set : sets()) {
+            if (voters(set).front()->machine(set).statistics().inbox_messages != 0) {
+                return "set " + std::to_string(set.value()) + " still holds messages in inboxes";
+            }
+        }
+        return "";
     });
     for (const GroupId set : sets()) {
         for (SimNode* node : voters(set)) {
@@ -617,9 +626,6 @@ void ClusterRun::expect_equal() {
                             std::to_string(queue.sent) + " sent and " +
                             std::to_string(queue.acknowledged) + " acknowledged");
             }
-        }
-        if (statistics.inbox_messages != 0) {
-            world_.fail("set " + std::to_string(set.value()) + " still holds messages in inboxes");
         }
     }
 }
