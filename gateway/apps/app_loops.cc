@@ -16,6 +16,7 @@ struct AppLoops::OnLoop {
         : loop(shard.loop()),
           submitter(*shard.guest().submitter),
           apps(loop, submitter, parts, routes) {
+        routes.limit_bodies(parts.body_bytes_max);
         shard.guest().events = &apps;
         shard.guest().streams = &apps.streams();
     }

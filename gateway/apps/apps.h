@@ -32,6 +32,7 @@ struct AppParts {
         watch_queues;
     CatalogueNow catalogue;
     DownloadAddress downloads;
+    std::size_t body_bytes_max = SIZE_MAX;  // of a request, as in Routes::limit_bodies()
     std::shared_ptr<queues::ChangeCounts> changes = std::make_shared<queues::ChangeCounts>();
 };
 

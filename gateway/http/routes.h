@@ -125,6 +125,7 @@ public:
     void define(std::string_view name, std::span<const Setting> settings, std::string_view more);
     // Effect: serve() answers a larger body with 413, unless its route takes a part of a file.
     void limit_bodies(std::size_t bytes_max) { body_bytes_max_ = bytes_max; }
+    [[nodiscard]] std::size_t body_bytes_max() const { return body_bytes_max_; }
 
     // The request's route; null: none. A literal path segment takes precedence over a {name}.
     [[nodiscard]] const Route* find(const io::HttpRequest& request) const;

@@ -148,7 +148,8 @@ void Api::attach() {
         evaluated_.active,
         std::bind_front(&node::Node::watch_queues, &node),
         std::bind_front(&registry::Directory::shared_catalogue, &parts_.directory),
-        parts_.downloads};
+        parts_.downloads,
+        parts_.routes.body_bytes_max()};
     apps_ = std::make_unique<Apps>(loop_, *submitter_, shared, parts_.routes);
     records_.attach(&apps_->client().sets, &node.keys());
     finder_ = std::make_unique<ListingFinder>(loop_, parts_.directory, apps_->client().sets,
