@@ -49,6 +49,10 @@ def fill_and_kill(hub: Deployment) -> Json:
 
 
 def check(hub: Deployment, expected: Json, report: Report) -> None:
+    def payloads() -> list[str]:
+        # The first publish after the kill was in flight when the partner took over. The log of the set's last replica
+        # can have it too, so it may come twice (docs/operate/standby.md, "What can come twice").
+        got = [one["payload"] for one in reader.poll().messages]
+        return got[:1] + got[2:] if got[1:3] == ["0", "0"] else got
     with hub.connect(READER) as reader:
-        report.expect_soon("what a partner held", lambda: [one["payload"] for one in reader.poll().messages],
-                           expected["payloads"])
+        report.expect_soon("what a partner held", payloads, expected["payloads"])
