@@ -180,6 +180,8 @@ void Raft::Leader::tick(Raft& raft) {
         for (const Peer& peer : peers) {
             if (peer.id != raft.id()) {
                 raft.send(peer.id, Heartbeat{});
+                // An heir ignores the call while it knows no leader, or is not ready to lead.
+                maybe_finish_transfer(raft, peer);
             }
         }
         raft.replicate_due_ = true;  // A read that was "not now" is asked again.
