@@ -57,6 +57,7 @@ Result<> CampusLink::listen_and_dial() {
     }
     links_ = std::move(*links);
     std::vector<link::PeerAddress> peers;
+    peers.reserve(options_.peers.size());
     for (const auto& [host, port] : options_.peers) {
         peers.push_back({NodeId(peers.size() + 1), "", host, port});
     }

@@ -108,9 +108,10 @@ void SetTables::post_to_snapshots(GroupId set, Notify notify) {
 
 template <typename Task>
 void SetTables::run_on_loader(GroupId set, Task task) {
-    apply_thread_.ask(set, [this, task, &held = table_by_set_.at(set)](replica::SetState&) {
-        loader_thread_.run([task, &held] { task(held); });
-    });
+    apply_thread_.ask(
+        set, [this, task = std::move(task), &held = table_by_set_.at(set)](replica::SetState&) {
+            loader_thread_.run([task, &held] { task(held); });
+        });
 }
 
 void SetTables::open_snapshot(GroupId group) {

@@ -146,6 +146,7 @@ void Exchange::add_header(const std::string& line) {
     curl_slist* longer = curl_slist_append(headers_.get(), line.c_str());
     good_ = good_ && longer != nullptr;
     if (longer != nullptr) {
+        // NOLINTNEXTLINE(bugprone-unused-return-value): the longer list begins with the former.
         static_cast<void>(headers_.release());
         headers_.reset(longer);
     }

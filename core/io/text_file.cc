@@ -30,12 +30,9 @@ Result<std::string> read_text(const std::string& path, std::size_t bytes_max) {
     }
     std::string bytes;
     char chunk[16 * 1024];
-    while (bytes.size() <= bytes_max) {
-        const std::size_t size = std::fread(chunk, 1, sizeof(chunk), file.get());
-        if (size == 0) {
-            break;
-        }
-        bytes.append(chunk, size);
+    while (bytes.size() <= bytes_max && std::feof(file.get()) == 0 &&
+           std::ferror(file.get()) == 0) {
+        bytes.append(chunk, std::fread(chunk, 1, sizeof(chunk), file.get()));
     }
     if (std::ferror(file.get()) != 0) {
         return unread();

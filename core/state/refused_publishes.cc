@@ -87,8 +87,11 @@ std::vector<RefusalMark> RefusedPublishes::earlier_refusals_in_flow_of(const Pub
     const PublishMark own = mark_of(publish);
     std::vector<RefusalMark> marks;
     auto at = refusals_in_flow_order_.lower_bound({own.flow, ~std::uint64_t{0}});
-    while (marks.size() < count && at != refusals_in_flow_order_.begin() &&
-           (--at)->first == own.flow && !refusals_followed_by_acceptance_.contains(*at)) {
+    while (marks.size() < count && at != refusals_in_flow_order_.begin()) {
+        --at;
+        if (at->first != own.flow || refusals_followed_by_acceptance_.contains(*at)) {
+            break;
+        }
         if (const RefusedPublishRow& row = rows_by_refusal_number_.at(at->second);
             row.client_and_packet_id_hash != own.packet) {
             marks.push_back({row.client_and_packet_id_hash, row.connection_topic_qos_hash,
@@ -122,9 +125,10 @@ void RefusedPublishes::on_accepted(const Publish& publish) {
 
 void RefusedPublishes::mark_last_refusal_as_overtaken(const FlowHashAndRefusalNumber& position) {
     auto before = refusals_in_flow_order_.lower_bound(position);
-    if (before == refusals_in_flow_order_.begin() || (--before)->first != position.first) {
+    if (before == refusals_in_flow_order_.begin() || std::prev(before)->first != position.first) {
         return;
     }
+    --before;
     RefusedPublishRow row = rows_by_refusal_number_.at(before->second);
     if (!std::exchange(row.overtaken, true)) {
         store_row(row);

@@ -55,7 +55,7 @@ using Handler = std::function<void(Call& call)>;
 // Makes a Handler of a method that takes the call, the request and responder, or the responder.
 template <typename Object, typename Method>
 Handler by(Object object, Method method) {
-    return [object, method](Call& call) {
+    return [object = std::move(object), method](Call& call) {
         if constexpr (std::is_invocable_v<Method, Object, Call&>) {
             std::invoke(method, object, call);
         } else if constexpr (std::is_invocable_v<Method, Object, io::HttpResponder>) {

@@ -167,6 +167,7 @@ void Rewriter::need_sides(const sql::Expr& expr, std::span<const Sql> sides, boo
 Sql Rewriter::membership(const sql::Expr& expr) {
     std::vector<Sql> parts;
     std::string form = expr.negated ? "($1 NOT " : "($1 ";
+    parts.reserve(expr.args.size());
     for (const sql::ExprId id : expr.args) {
         parts.push_back(parts.empty() ? operand(id) : rewrite(id));
     }

@@ -166,6 +166,7 @@ Term term_of_listed_rule(const Block& rule, Term who) {
     std::vector<Term> topics;
     for (const Block& member : rule.children) {
         std::vector<Term> values;
+        values.reserve(member.children.size());
         for (const Block& item : member.children) {
             values.push_back(string_term(item.text));
         }

@@ -145,8 +145,9 @@ void Flight::launch(mqtt::Publish& publish, Wire& wire) {
         unconfirmed_.push_back({next_});
         unpinged_bytes_ += publish.topic.size() + publish.payload.size();
     } else {
-        while (++packet_id_ == 0 || flying_.contains(packet_id_)) {
-        }
+        do {
+            ++packet_id_;
+        } while (packet_id_ == 0 || flying_.contains(packet_id_));
         publish.packet_id = packet_id_;
         flying_[packet_id_] = {next_, publish.qos, false};
     }

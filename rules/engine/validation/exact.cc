@@ -52,10 +52,12 @@ bool Digits::is_multiple_of(const Digits& divisor) const {
 }
 
 bool is_whole(const Value& value) {
-    if (value.as_wide() != nullptr) {
-        return Digits(value).exponent >= 0;
+    if (!value.number()) {
+        return false;
     }
-    return value.number() && std::trunc(value.as_decimal()) == value.as_decimal();
+    const double nearest = value.as_decimal();
+    return value.as_wide() != nullptr ? Digits(value).exponent >= 0
+                                      : std::trunc(nearest) == nearest;
 }
 
 void append_canonical(const Value& value, std::string& out) {

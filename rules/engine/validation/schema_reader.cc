@@ -475,6 +475,7 @@ private:
             return;
         }
         std::vector<std::pair<Pattern, const Subschema*>> patterns;
+        patterns.reserve(patterned->members.size());
         for (const JsonMember& one : patterned->members) {
             patterns.emplace_back(pattern(one.key, one.key_offset), part(one.value));
         }

@@ -114,7 +114,7 @@ tl::expected<Json, int> follow_growth(const GrowthArguments& arguments) {
                 growth_text(*state) != told) {
                 told = growth_text(*state);
                 told_at = now;
-                std::cout << told << std::endl;
+                std::cout << told << '\n' << std::flush;
             }
         }
         if (arguments.wait_s != 0 && now > begun + std::chrono::seconds(arguments.wait_s)) {
@@ -130,7 +130,7 @@ int change_growth(const GrowthArguments& arguments, const std::string& url, cons
         return answer.error();
     }
     if (!arguments.json) {
-        std::cout << answer->at("done").get<std::string>() << std::endl;
+        std::cout << answer->at("done").get<std::string>() << '\n' << std::flush;
     }
     if (arguments.no_wait) {
         return arguments.json ? print_answer(*answer) : 0;

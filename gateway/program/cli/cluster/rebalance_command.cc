@@ -45,7 +45,7 @@ void print_clients(const nlohmann::json& gateways) {
         line += (line.empty() ? "clients: " : ", ") + display::cell(one, "node") + " " +
                 one.at("clients").dump();
     }
-    std::cout << line << std::endl;
+    std::cout << line << '\n' << std::flush;
 }
 
 int rebalance(const RebalanceArguments& arguments) {

@@ -85,7 +85,8 @@ void print_findings(const backup::Findings& findings, const std::string& name) {
     }
     std::cout << "If a majority of the nodes can be started again, do that instead: it loses "
                  "nothing.\n"
-              << std::endl;
+              << '\n'
+              << std::flush;
 }
 
 bool operator_agrees(const std::string& name) {
@@ -124,7 +125,7 @@ int refound(const RecoverArguments& arguments, bool grow) {
         return 2;
     }
     const auto failed = [grow](const std::string& line) {
-        std::cerr << (grow ? "not grown: " : "not recovered: ") << line << std::endl;
+        std::cerr << (grow ? "not grown: " : "not recovered: ") << line << '\n';
         return 1;
     };
     backup::RecoverOptions options;

@@ -61,7 +61,7 @@ int refill_sets(const RefillArguments& arguments) {
         return print_error(config.error());
     }
     const auto failed = [](const std::string& line) {
-        std::cerr << "not refilled: " << line << std::endl;
+        std::cerr << "not refilled: " << line << '\n';
         return 1;
     };
     backup::RefillOptions options;

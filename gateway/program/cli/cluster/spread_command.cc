@@ -175,7 +175,7 @@ tl::expected<Json, int> follow_spread(const SpreadArguments& arguments, const st
         if (!arguments.json && now > told_at + kSpreadTell && !waits.empty() && waits != told) {
             told = waits;
             told_at = now;
-            std::cout << told << std::endl;
+            std::cout << told << '\n' << std::flush;
         }
         std::this_thread::sleep_for(now < begun + kSpreadTell ? kSpreadQuickLook : kSpreadSlowLook);
     }
@@ -212,7 +212,7 @@ int spread_prefix(const SpreadArguments& arguments, const std::string& prefix, c
         return answer.error();
     }
     if (!arguments.json) {
-        std::cout << answer->at("done").get<std::string>() << std::endl;
+        std::cout << answer->at("done").get<std::string>() << '\n' << std::flush;
     }
     if (arguments.no_wait) {
         return arguments.json ? print_answer(*answer) : 0;

@@ -43,8 +43,8 @@ void print_canary_line(const nlohmann::json& canary) {
     } else {
         std::cout << " was " << display::cell(canary, "state");
     }
-    std::cout << (canary["reason"] == "" ? "" : ": " + display::cell(canary, "reason"))
-              << std::endl;
+    std::cout << (canary["reason"] == "" ? "" : ": " + display::cell(canary, "reason")) << '\n'
+              << std::flush;
 }
 
 void print_canary(const nlohmann::json& canary) {

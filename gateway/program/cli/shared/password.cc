@@ -47,7 +47,7 @@ std::string ask(const std::string& question) {
 }
 
 std::optional<std::string> ask_twice(const std::string& whose) {
-    const std::string password = ask("New password of " + whose + ": ");
+    std::string password = ask("New password of " + whose + ": ");
     if (std::any_of(password.begin(), password.end(),
                     [](char c) { return static_cast<unsigned char>(c) < 0x20; })) {
         std::cerr << "given up: the password holds a control character\n";

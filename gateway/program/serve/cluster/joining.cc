@@ -31,7 +31,7 @@ bool comes_and_goes(const Config& config) {
 
 int refuse_to_join(const std::string& line, int status) {
     end_log();
-    std::cerr << "causeway: cannot start: " << line << std::endl;
+    std::cerr << "causeway: cannot start: " << line << '\n';
     return status;
 }
 

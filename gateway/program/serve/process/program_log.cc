@@ -98,7 +98,7 @@ void start_log(const std::string& level, LogFormat format) {
 
 void print_refusal(LogFormat format, const std::string& why) {
     if (format == LogFormat::kText) {
-        std::cerr << why << std::endl;
+        std::cerr << why << '\n';
         return;
     }
     spdlog::memory_buf_t line;
