@@ -334,6 +334,7 @@ void apply_crowded_subscribe() {
         set.perform(command);
     };
     std::vector<std::string> held;
+    held.reserve(kHeld);
     for (std::uint32_t number = 0; number < kHeld; ++number) {
         held.push_back("works/" + std::to_string(kHeld + number));
     }

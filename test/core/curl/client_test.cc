@@ -30,9 +30,9 @@ public:
         address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
         socklen_t size = sizeof(address);
         auto* generic = reinterpret_cast<sockaddr*>(&address);
-        EXPECT_EQ(::bind(listener_, generic, size), 0);
-        EXPECT_EQ(::listen(listener_, 16), 0);
-        EXPECT_EQ(::getsockname(listener_, generic, &size), 0);
+        EXPECT_TRUE(listener_ >= 0 && ::bind(listener_, generic, size) == 0);
+        EXPECT_TRUE(listener_ >= 0 && ::listen(listener_, 16) == 0);
+        EXPECT_TRUE(listener_ >= 0 && ::getsockname(listener_, generic, &size) == 0);
         port_ = ntohs(address.sin_port);
         thread_ = std::thread([this, connections] {
             for (int i = 0; i < connections; ++i) {
@@ -54,6 +54,9 @@ public:
 private:
     void serve() const {
         const int connection = ::accept(listener_, nullptr, nullptr);
+        if (connection < 0) {
+            return;
+        }
         std::string head;
         char byte = 0;
         while (!head.ends_with("\r\n\r\n") && ::recv(connection, &byte, 1, 0) == 1) {
@@ -129,9 +132,10 @@ struct TrustTest : ClientTest {
     TrustTest() {
         io::HttpServerOptions served;
         served.tls = certs.server();
-        server = io::HttpServer::listen(loop, served, [](auto, io::HttpResponder responder, auto) {
-                     responder.respond({});
-                 }).value();
+        server = io::HttpServer::listen(
+                     loop, served,
+                     [](const auto&, io::HttpResponder responder, auto) { responder.respond({}); })
+                     .value();
         call = {"https://127.0.0.1:" + std::to_string(server->port()),
                 "GET",
                 {{"Connection", "close"}}};

@@ -43,6 +43,7 @@ protected:
     // In one entry, so many clients with a will come, and in the next they send DISCONNECT.
     void come_and_leave(std::uint64_t count) {
         std::vector<std::string> commands;
+        commands.reserve(count);
         for (std::uint64_t i = 0; i < count; ++i) {
             commands.push_back(rig.numbered(s, with_will("leaves" + std::to_string(i))));
         }

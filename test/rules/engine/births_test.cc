@@ -56,6 +56,7 @@ public:
 private:
     static std::vector<std::string> lines(const Evaluation& evaluation) {
         std::vector<std::string> all;
+        all.reserve(evaluation.outputs.size() + evaluation.failures.size());
         for (const Output& output : evaluation.outputs) {
             all.push_back(output.body);
         }

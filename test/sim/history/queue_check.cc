@@ -225,7 +225,8 @@ void check_transaction(Ledger& ledger, const Op& op) {
 
 void check_forward(Ledger& ledger, const Op& forward) {
     const std::vector<Op>& history = ledger.history();
-    for (const Op* op = &forward; op != history.data() && (--op)->request == forward.request;) {
+    for (const Op* op = &forward; op != history.data() && op[-1].request == forward.request;) {
+        --op;
         if (op->done() != forward.done()) {
             ledger.fail(forward.done() ? "phantom" : "lost", forward,
                         "did not share the fate of " + text_of(*op));

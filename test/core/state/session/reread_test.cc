@@ -39,6 +39,7 @@ protected:
         EXPECT_TRUE(result.code == ResultCode::kOk && decode(result.detail, answer));
         upto = answer.upto;
         std::vector<std::string> all;
+        all.reserve(answer.messages.size());
         for (const RereadMessage& one : answer.messages) {
             all.push_back(std::to_string(one.n) + " " + payload_of(one.body));
         }

@@ -115,6 +115,7 @@ protected:
     }
     [[nodiscard]] std::vector<CommandKind> taken() const {
         std::vector<CommandKind> kinds;
+        kinds.reserve(set.taken.size());
         for (const auto& [kind, tag] : set.taken) {
             kinds.push_back(kind);
         }

@@ -45,7 +45,7 @@ std::string archive_of(const Head& head) {
 
 Result<Manifest> read_back(std::string_view rest) {
     auto reader = ArchiveReader::open("it", [&rest](std::size_t size) -> Result<std::string> {
-        const std::string bytes(rest.substr(0, size));
+        std::string bytes(rest.substr(0, size));
         rest.remove_prefix(bytes.size());
         return bytes;
     });
