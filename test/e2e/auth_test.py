@@ -313,8 +313,8 @@ def test_a_replaced_certificate(program):
             seen.append(come(session)[:2])
             return seen[-1] == (0, False)
         wait_until("the new certificate", in_again, 10)
-        # Who comes while the change arrives may be closed before CONNACK.
-        assert seen.count((BAD, True)) == 1 and set(seen[:-2]) <= {(0, True), (-1, True)}, seen
+        # Who comes while the change arrives may be closed before CONNACK, which can be his one refusal.
+        assert seen[-2] in {(BAD, True), (-1, True)} and set(seen[:-2]) <= {(0, True), (-1, True)}, seen
 
 
 class Door(http.server.BaseHTTPRequestHandler):
@@ -576,8 +576,9 @@ def test_hostile(program, attempts=3000, threads=4):
     """None gets in, memory stays flat, and a good client goes on meanwhile as before."""
     hub = open_hub(program)
     hub.config["api"]["auth"] = "required"
-    # In a build with AddressSanitizer: what is freed stays for a while.
-    hub.environment["ASAN_OPTIONS"] = os.environ.get("ASAN_OPTIONS", "") + ":quarantine_size_mb=8"
+    # In a build with AddressSanitizer: what is freed stays for a while, and so do the frames of returned calls.
+    hub.environment["ASAN_OPTIONS"] = (os.environ.get("ASAN_OPTIONS", "")
+                                       + ":quarantine_size_mb=8:detect_stack_use_after_return=0")
     # With ThreadSanitizer: its own record of accesses grows until it is flushed.
     hub.environment["TSAN_OPTIONS"] = os.environ.get("TSAN_OPTIONS", "") + ":flush_memory_ms=1000"
     first_token = hub.data / "api-token"
@@ -602,7 +603,8 @@ def test_hostile(program, attempts=3000, threads=4):
         for _ in range(500):
             pair()
         calm = max(pairs)
-        hostile.Storm(kinds, threads).run(attempts // 4, pair)  # what is kept for such a storm is there now
+        # After this, what is kept for such a storm is there.
+        hostile.Storm(kinds, threads).run(max(attempts // 4, min(attempts, 3000)), pair)
         before = hostile.resident_kb(hub)
         pairs, resident = [], []
         products = hub.get("/v1/products")

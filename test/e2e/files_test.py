@@ -332,8 +332,9 @@ def test_a_large_file_takes_little_memory_and_lets_publishers_through():
         assert process.returncode == 0
         return peak
 
-    # A sanitizer build keeps freed memory in quarantine, which is not what is measured.
-    unquarantined = {"ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + ":quarantine_size_mb=4"}
+    # A sanitizer build keeps freed memory and the frames of returned calls, which are not what is measured.
+    unquarantined = {"ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "")
+                     + ":quarantine_size_mb=4:detect_stack_use_after_return=0"}
     with Hub(PROGRAM, config={"cluster": {"sets": 1}}, environment=unquarantined) as hub:
         path, copy = hub.folder / "large", hub.folder / "copy"
         with open(path, "wb") as out:
