@@ -105,6 +105,8 @@ function(causeway_microbenchmark name)
   cmake_parse_arguments(A "" "SOURCE" "DEPS" ${ARGN})
   add_executable(${name} ${A_SOURCE})
   causeway_compile_as(${name} warm)
+  # The macro BENCHMARK uses __COUNTER__.
+  target_compile_options(${name} PRIVATE $<$<CXX_COMPILER_ID:Clang>:-Wno-c2y-extensions>)
   target_include_directories(${name} PRIVATE ${PROJECT_SOURCE_DIR})
   target_link_libraries(${name} PRIVATE ${A_DEPS})
   causeway_built_for(tools ${name})
