@@ -245,6 +245,14 @@ def test_a_line_that_goes_brings_the_default_back():
         assert len(hub.read("/v1/topics/orders")["subscriptions"]) == 2
 
 
+def test_it_says_that_nobody_can_enrol_without_an_issuer():
+    with Hub(PROGRAM) as hub:
+        for enabled in (False, True):
+            git = write(hub.folder / "git", products=PUMP | {"auth": ["x509"], "enrolment": {"enabled": enabled}})
+            said = run(hub, "apply", git)
+            assert ("the hub has no issuer" in said) == enabled, said
+
+
 def test_only_what_the_folder_managed_is_removed():
     with Hub(PROGRAM) as hub:
         git = write(hub.folder / "git", products=PUMP, quotas={"owner": "pump", "devices": 5}, queues={"name": "jobs"},

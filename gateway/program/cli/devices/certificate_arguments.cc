@@ -1,11 +1,9 @@
 #include "gateway/program/cli/devices/certificate_arguments.h"
 
 #include <cctype>
-#include <iostream>
 #include <utility>
 
 #include "certs/files.h"
-#include "gateway/program/cli/shared/api_json.h"
 
 namespace causeway::root {
 
@@ -45,22 +43,6 @@ Result<certs::CertificateFacts> read_file_or_fingerprint(const std::string& text
 
 std::string barred_sentence(const std::string& key) {
     return "It is barred from enrolling and registering, until: causeway device allow " + key;
-}
-
-void warn_without_issuer(const std::string& api) {
-    const auto read = [&api](const char* path) {
-        return nlohmann::json::parse(send_request("GET", api + path).body, nullptr, false);
-    };
-    // A caller with a scope would be refused the list, and the audit log would show that.
-    if (const auto caller = read("/v1/session");
-        caller.contains("scope") && !caller["scope"].is_null()) {
-        return;
-    }
-    const auto listed = read("/v1/issuers");
-    if (listed.contains("issuers") && listed["issuers"].empty()) {
-        std::cerr << "But no device can enrol yet, because the hub has no issuer. `causeway issuer "
-                     "list` says what to do.\n";
-    }
 }
 
 }  // namespace causeway::root

@@ -23,8 +23,4 @@ Result<certs::CertificateFacts> read_file_or_fingerprint(const std::string& text
 // Tells that the device PRODUCT/DEVICE is barred, and how to lift the bar.
 std::string barred_sentence(const std::string& key);
 
-// Effect: if the hub at `api` has no issuer, stderr says that nobody can enrol. Nothing is said to
-// a caller who may not list the issuers.
-void warn_without_issuer(const std::string& api);
-
 }  // namespace causeway::root

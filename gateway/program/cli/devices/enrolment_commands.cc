@@ -9,6 +9,7 @@
 #include "gateway/program/cli/devices/certificate_arguments.h"
 #include "gateway/program/cli/devices/product_enrolment.h"
 #include "gateway/program/cli/shared/commands.h"
+#include "gateway/program/cli/shared/issuer_warning.h"
 #include "gateway/program/cli/shared/standard_output.h"
 #include "gateway/program/cli/shared/subcommands.h"
 #include "gateway/program/cli/shared/verb.h"

@@ -12,6 +12,7 @@
 #include "gateway/program/cli/devices/certificate_arguments.h"
 #include "gateway/program/cli/shared/api_json.h"
 #include "gateway/program/cli/shared/display.h"
+#include "gateway/program/cli/shared/issuer_warning.h"
 
 namespace causeway::root {
 namespace {

@@ -1,5 +1,6 @@
 // `causeway apply|diff|export`: the whole hub from a folder, and back. gateway/program/apply has
 // the logic. This file has the files, the variables, the connection and the terminal.
+#include <algorithm>
 #include <chrono>
 #include <cstdlib>
 #include <filesystem>
@@ -20,6 +21,7 @@
 #include "gateway/program/cli/rules/sink_warnings.h"
 #include "gateway/program/cli/shared/api_url.h"
 #include "gateway/program/cli/shared/commands.h"
+#include "gateway/program/cli/shared/issuer_warning.h"
 #include "gateway/program/cli/shared/queue_call.h"
 #include "gateway/program/cli/shared/subcommands.h"
 #include "gateway/program/config/rules_directory.h"
@@ -294,6 +296,10 @@ Result<> verify(const Arguments& arguments, const Input& input, const Remote& re
     }
 }
 
+bool enables_enrolment(const apply::Step& step) {
+    return apply::member(apply::member(step.request.body, "enrolment"), "enabled") == true;
+}
+
 int apply_folder(const Arguments& arguments) {
     const Remote remote = remote_at(arguments.api);
     const auto input = read_input(arguments);
@@ -320,6 +326,8 @@ int apply_folder(const Arguments& arguments) {
     }
     if (!done) {
         std::cerr << done.error().message << "\nRun the command again to do the rest.\n";
+    } else if (std::ranges::any_of(plan->steps, enables_enrolment)) {
+        warn_without_issuer(arguments.api);
     }
     return done ? 0 : 1;
 }
