@@ -244,11 +244,12 @@ def test_start_the_manual_is_linked_if_it_is_installed(walk, page):
         visit(walk, page, hub, "overview", WITH_THE_MANUAL)
         walk.until("the links", lambda: links() == ["/docs/", "/docs/start/tutorial.html"])
         page.click("Devices")
-        page.ask("New product")
+        page.act("New product", "Create", {"Name": "thermo"})
+        page.ask("New device")
         page.click("JSON")
-        page.submit("Create", {"Definition": '{"name": "p", "auth": ["password"], "no such key!": 1}'})
-        page.inspect("manual-link", "docs/devices/devices.md")
-        page.do("wait", "dialog a[href='docs/devices/devices.html']", "visible")
+        page.submit("Create", {"Definition": '{"name": "d1", "passwords": ["$unknown$salt$hash"]}'})
+        page.inspect("manual-link", "docs/devices/passwords.md")
+        page.do("wait", "dialog a[href='docs/devices/passwords.html']", "visible")
         page.fresh()
 
 
