@@ -58,6 +58,7 @@ Scientific Scientific::of(std::string_view number) {
 }
 
 Scientific Scientific::of(const Value& number) {
+    const double decimal = number.as_decimal();
     if (const WideNumber* wide = number.as_wide()) {
         return of(wide->digits);
     }
@@ -66,7 +67,7 @@ Scientific Scientific::of(const Value& number) {
     const auto written =
         number.is(Type::kInteger)
             ? std::to_chars(text.data(), last, number.as_integer())
-            : std::to_chars(text.data(), last, number.as_decimal(), std::chars_format::scientific);
+            : std::to_chars(text.data(), last, decimal, std::chars_format::scientific);
     return of(std::string_view(text.data(), written.ptr));
 }
 
