@@ -17,12 +17,13 @@ from typing import Iterator
 
 INCLUDE = re.compile(r'^#include "([^"]+)"', re.MULTILINE)
 ERROR = re.compile(r"^(\S+?):\d+:\d+: error: ", re.MULTILINE)
+PLACE = re.compile(r"^(\S+?):\d+:\d+: ", re.MULTILINE)
 # The static analyzer follows so many steps of a function. Its default of 225,000 costs seconds for each.
 ANALYZER = ["-Xclang", "-analyzer-config", "-Xclang", "max-nodes=4000"]
-# clang-tidy refuses to run without a check; this one has nothing to do in C++.
-PARSE_ONLY = "--checks=-*,objc-super-self"
 # The compiler's -Wreserved-identifier finds the same, without a note on every name of the standard library.
-ALL_CHECKS = "--checks=-bugprone-reserved-identifier"
+CHECKS = "--checks=-bugprone-reserved-identifier"
+# A unit ends with the file that reaches this. In larger ones, the lookup of names gets slow and most files clash.
+UNIT_LINES = 25_000
 
 
 def flags_of(build: Path) -> list[str]:
@@ -59,12 +60,14 @@ def fingerprint(file: Path, setting: str) -> str:
     return digest.hexdigest()
 
 
-def run_joined(files: list[Path], flags: list[str], checks: str) -> str:
+def run_joined(files: list[Path], flags: list[str]) -> str:
     """What clang-tidy finds in these files as one unit, with their own names and lines; empty if they are clean."""
     lines: list[str] = []
     places: list[str] = []
     for file in files:
-        own = [f'#include "{file}"'] if file.suffix == ".h" else text_of(file).split("\n")
+        # All fuzz targets have this function, and the compiler would name only one of them in each run.
+        text = text_of(file).replace("LLVMFuzzerTestOneInput", f"fuzz_at_line_{len(lines)}")
+        own = [f'#include "{file}"'] if file.suffix == ".h" else text.split("\n")
         lines += own
         places += [f"{file}:{number + 1}" for number in range(len(own))]
     with tempfile.TemporaryDirectory(prefix="causeway-lint-") as folder:
@@ -72,7 +75,7 @@ def run_joined(files: list[Path], flags: list[str], checks: str) -> str:
         unit.write_text("\n".join(lines), encoding="utf-8")
         shown = json.dumps([{"name": f"/{name}"} for name in (unit.name, *files)])
         done = subprocess.run(["clang-tidy-22", "--quiet", "--config-file=.clang-tidy", "--header-filter=.*",
-                               f"--line-filter={shown}", checks, str(unit), "--", *flags],
+                               f"--line-filter={shown}", CHECKS, str(unit), "--", *flags],
                               capture_output=True, text=True, errors="replace")
     if done.returncode == 0:
         return ""
@@ -81,19 +84,46 @@ def run_joined(files: list[Path], flags: list[str], checks: str) -> str:
     return said.replace(f"{Path.cwd()}/", "")
 
 
+def units_of(files: list[Path]) -> list[list[Path]]:
+    """Neighbours stay together, since the build joins them too and their names seldom clash."""
+    units: list[list[Path]] = []
+    room = 0
+    for file in files:
+        if room <= 0:
+            units.append([])
+            room = UNIT_LINES
+        units[-1].append(file)
+        room -= text_of(file).count("\n")
+    return units
+
+
+def broken_files(said: str) -> set[Path]:
+    """The file of each error of the compiler. For one in a template, that is the source which the notes name."""
+    broken = set()
+    for finding in re.split(r"\n(?=\S+: error: )", said):
+        if "[clang-diagnostic-error]" in finding:
+            named = [Path(name) for name in PLACE.findall(finding)] or [Path()]
+            broken.add(next((file for file in named if file.suffix == ".cc"), named[0]))
+    return broken
+
+
 def findings(files: list[Path], flags: list[str]) -> Iterator[tuple[list[Path], str]]:
     """Units and what is found in them. A file whose names clash with those of another goes into a later unit."""
-    if not files:
-        return
-    clashing = set(ERROR.findall(run_joined(files, flags, PARSE_ONLY))) if len(files) > 2 else set()
-    unit = [file for file in files if str(file) not in clashing] or files[:1]
-    said = run_joined(unit, flags, ALL_CHECKS)
-    if "[clang-diagnostic-error]" in said and len(unit) > 1:
-        yield from findings(unit[:len(unit) // 2], flags)
-        yield from findings(unit[len(unit) // 2:], flags)
-    else:
-        yield unit, said
-    yield from findings([file for file in files if file not in unit], flags)
+    due = units_of(files)
+    later: list[Path] = []
+    while due:
+        unit = due.pop(0)
+        said = run_joined(unit, flags)
+        broken = broken_files(said)
+        if not broken or len(unit) == 1:
+            yield unit, said
+        elif broken < set(unit):
+            later += [file for file in unit if file in broken]
+            due.insert(0, [file for file in unit if file not in broken])
+        else:
+            due[:0] = unit[:len(unit) // 2], unit[len(unit) // 2:]
+        if not due:
+            due, later = units_of(later), []
 
 
 def check(files: list[Path], build: Path, cache: Path) -> bool:
