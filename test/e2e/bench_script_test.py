@@ -11,7 +11,7 @@ import time
 from xml.etree import ElementTree
 
 from local_cluster import ROOT
-from benchmarks import figure_list, figure_page, machine, overload, peers, threads
+from benchmarks import figure_list, figure_page, machine, overload, peers, returning, threads
 from benchmarks.figures import results_folder
 from rig import hub, load, process, report
 from runner import chosen_tests, run_tests
@@ -121,7 +121,7 @@ def measured(mode, *words):
 
 def test_devices_return_under_each_load_to_both_builds():
     said, figures = measured("returning", "--against", PROGRAM, "--devices=4", "--revoked=10", "--rounds=1")
-    assert len(figures["cpu_us"]) == 8 and all(min(one) > 0 for [one] in figures["cpu_us"].values()), figures
+    assert [name for name, [one] in figures["cpu_us"].items() if min(one) > 0] == list(returning.LOADS), figures
     assert "| resumed / mutual |" in said and "| A | B | A / B |" in said, said
 
 
