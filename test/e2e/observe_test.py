@@ -162,7 +162,8 @@ def test_threads_have_names_and_loops_follow_the_processors():
     try:
         with Hub(PROGRAM) as hub:
             os.sched_setaffinity(0, allowed)
-            wanted = {"gateway-0", "passwords", "core", "wal-writer", "wal-segments", "apply", "sinks", "log", "audit"}
+            wanted = {"gateway-0", "passwords", "core", "wal-writer", "wal-segments", "apply", "sinks", "log", "audit",
+                      "heap-trim"}
             wait_until("all names", lambda: wanted <= set(thread_names(hub.pid)))
             names = thread_names(hub.pid)
             assert "gateway-1" not in names and all(names.count(name) == 1 for name in wanted - {"passwords"}), names

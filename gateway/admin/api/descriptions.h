@@ -40,7 +40,7 @@ Answer:
   that OpenSSL holds, and `other` is the rest up to `resident_bytes`.
 - `connections`, `online`, `sessions`, `subscriptions`: What the node holds. Sessions are counted
   for the sets that it leads.
-- `heap_trims`: How often free memory was given back after a storm of connections.
+- `heap_trims`: How often free memory was given back: every 30 s, and after a storm of connections.
 
 # GET /v1/openapi.json
 Describes every route in OpenAPI 3.1, for generators of clients and for API browsers. The hub makes

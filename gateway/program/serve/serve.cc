@@ -15,6 +15,7 @@
 #include "cluster/node/node.h"
 #include "core/crypto/crypto.h"
 #include "core/io/clock.h"
+#include "core/io/periodic_trim.h"
 #include "core/io/processors.h"
 #include "core/io/signals.h"
 #include "gateway/admin/api/audit/audit_search.h"
@@ -573,6 +574,7 @@ int serve(const Config& config, const ConfigOptions& options) {
     if (const auto status = join_by_itself(config)) {
         return *status;
     }
+    const io::PeriodicTrim periodic_trim;
     Hub hub(config, options);
     if (auto opened = hub.open(); !opened) {
         end_log();
