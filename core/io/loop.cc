@@ -74,6 +74,7 @@ void on_turn_end(uv_prepare_t* handle) {
     LoopState& state = state_of(handle->data);
     tell_ends(state);
     run_hooks(state);
+    close_dropped(state);
     flush_streams(state);
     resume_handshakes(state);
 }

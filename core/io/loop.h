@@ -3,8 +3,9 @@
 // Mailbox.
 //
 // One turn: timers, socket callbacks and mailboxes enqueue work; then the turn-end hooks step the
-// machines in the order they were added; then every stream with output is flushed once; then the
-// loop blocks. A hook that leaves work behind calls again() and is not left waiting.
+// machines in the order they were added; then the sockets that waited for them are closed, and
+// every stream with output is flushed once; then the loop blocks. A hook that leaves work behind
+// calls again() and is not left waiting.
 #pragma once
 
 #include <cstdint>

@@ -80,11 +80,13 @@ struct LoopState {
         std::deque<TcpStream*> deferred;     // Handshakes that go on in a later turn.
     } handshakes{};
 
-    // Accepted streams whose peers have gone, and whose owners are told in a later turn.
+    // The ends that wait. `line` has accepted streams whose peers have gone, and whose owners are
+    // told in a later turn.
     struct {
         std::size_t left = kEndsPerTurn;  // In this turn.
         std::deque<TcpStream*> line;      // May name streams that were closed meanwhile.
         absl::flat_hash_map<TcpStream*, int> status;  // Of libuv, for each that still waits.
+        std::vector<TcpStream*> dropped;  // By their owners, and closed after the next hooks.
     } ends;
 
     // One read buffer for all streams: libuv fills it and the owner's callback empties it before
@@ -105,7 +107,7 @@ struct LoopState {
 // Effect: the loop does not block before its next turn end. Loop thread (loop.cc).
 void stay_awake(LoopState& state);
 // Effect: runs what was posted and drains the mailboxes, if that was last done kMailOverdueMs ago.
-// Only as the last thing in a callback of libuv (loop.cc).
+// Only where a task may end any stream, as at the end of a callback of libuv (loop.cc).
 void take_overdue_mail(LoopState& state);
 // Effect: the turn's one flush of every stream with output (tcp_write.cc).
 void flush_streams(LoopState& state);
@@ -113,6 +115,8 @@ void flush_streams(LoopState& state);
 void resume_handshakes(LoopState& state);
 // Effect: tells a turn's share of the ends that wait (tcp_stream.cc).
 void tell_ends(LoopState& state);
+// Effect: closes the sockets of Stream::close_after_hooks() (tcp_stream.cc).
+void close_dropped(LoopState& state);
 // Effect: closes the ownerless streams at once (tcp_stream.cc).
 void close_lingering(LoopState& state);
 

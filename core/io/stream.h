@@ -75,6 +75,11 @@ public:
     [[nodiscard]] virtual std::size_t buffer_bytes() const { return 0; }
     // Effect: takes the stream over, and closes it after sending what was written.
     static void close_after_flush(AnyStreamPtr stream) { stream.release()->linger(); }
+    // Effect: as dropping it, but the peer sees the end only after the loop's turn-end hooks. So
+    // what they hand to other threads is there before anything that the peer does next.
+    static void close_after_hooks(AnyStreamPtr stream) {
+        stream.release()->close(Closing::kAfterHooks);
+    }
 
     virtual void pause_reading() = 0;
     virtual void resume_reading() = 0;
@@ -86,17 +91,19 @@ public:
     [[nodiscard]] TlsSession* tls() { return tls_.get(); }
 
 protected:
+    enum class Closing : std::uint8_t { kNow, kAfterHooks };
+
     Stream() = default;
     // After close() or linger() the stream owns itself, and is freed in a later turn.
-    virtual void close() = 0;
-    virtual void linger() { close(); }
+    virtual void close(Closing when) = 0;
+    virtual void linger() { close(Closing::kNow); }
 
     std::unique_ptr<TlsSession> tls_;
 
     friend struct StreamCloser;
 };
 
-inline void StreamCloser::operator()(Stream* stream) const { stream->close(); }
+inline void StreamCloser::operator()(Stream* stream) const { stream->close(Stream::Closing::kNow); }
 inline void StreamOwner::on_psk(Stream& stream, std::string_view /*identity*/) {
     stream.give_psk({});
 }

@@ -46,8 +46,10 @@ struct StreamCallbacks {
         // Only in a turn that has grown long. It comes last, because a task may end this stream.
         take_overdue_mail(*static_cast<LoopState*>(handle->loop->data));
     }
-    static void closed(uv_handle_t* handle) {
-        const StreamOf freed(static_cast<TcpStream*>(handle->data));
+    static void close_socket(TcpStream& stream) {
+        uv_close(reinterpret_cast<uv_handle_t*>(stream.handle_), [](uv_handle_t* handle) {
+            const StreamOf freed(static_cast<TcpStream*>(handle->data));
+        });
     }
     static void check_lingering(uv_timer_t* timer) {
         auto& state = *static_cast<LoopState*>(timer->data);
@@ -55,7 +57,7 @@ struct StreamCallbacks {
         for (std::size_t i = state.writes.lingering.size(); i-- > 0;) {
             if (static_cast<std::uint32_t>(now) - state.writes.lingering[i]->lingers_since_ >=
                 kLingerMs) {
-                state.writes.lingering[i]->close();
+                state.writes.lingering[i]->close(TcpStream::Closing::kNow);
             }
         }
         if (state.writes.lingering.empty()) {
@@ -338,7 +340,7 @@ void TcpStream::end(StreamEnd how, std::string_view why) {
     }
     if (lingering_) {
         if (failed_ || fin_done_) {
-            close();
+            close(Closing::kNow);
         }
     } else if (owner_ != nullptr) {
         owner_->on_end(*this, how, why);
@@ -371,7 +373,7 @@ void TcpStream::close_after_flush(StreamPtr stream) {
     self->mark_dirty();
 }
 
-void TcpStream::close() {
+void TcpStream::close(Closing when) {
     if (closing_) {
         return;
     }
@@ -389,12 +391,28 @@ void TcpStream::close() {
     }
     abandon_connect();
     release_output();
-    uv_close(reinterpret_cast<uv_handle_t*>(handle_), StreamCallbacks::closed);
+    if (when == Closing::kNow) {
+        StreamCallbacks::close_socket(*this);
+        return;
+    }
+    pause_reading();
+    state_->ends.dropped.push_back(this);
+    stay_awake(*state_);
+}
+
+void close_dropped(LoopState& state) {
+    for (TcpStream* stream : std::exchange(state.ends.dropped, {})) {
+        StreamCallbacks::close_socket(*stream);
+        take_overdue_mail(state);  // Thousands of them take long. The next turn does not block.
+    }
 }
 
 void close_lingering(LoopState& state) {
+    for (TcpStream* stream : std::exchange(state.ends.dropped, {})) {
+        StreamCallbacks::close_socket(*stream);
+    }
     while (!state.writes.lingering.empty()) {
-        state.writes.lingering.back()->close();
+        state.writes.lingering.back()->close(TcpStream::Closing::kNow);
     }
 }
 

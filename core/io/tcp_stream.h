@@ -158,7 +158,7 @@ private:
 
     [[nodiscard]] uv_stream_s* handle() { return reinterpret_cast<uv_stream_s*>(handle_); }
     // tcp_stream.cc: life, reading
-    void close() override;
+    void close(Closing when) override;
     void linger() override { close_after_flush(StreamPtr(this)); }
     void on_read(std::string_view bytes);
     void on_read_end(int status);
@@ -218,7 +218,7 @@ private:
     bool urgent_ : 1 = false;  // Counted in LoopState::urgent_streams.
     bool reading_ : 1 = false;
     bool opened_ : 1 = false;      // on_open was called or is not due.
-    bool closing_ : 1 = false;     // uv_close was called.
+    bool closing_ : 1 = false;     // uv_close was called, or will be after the hooks.
     bool failed_ : 1 = false;      // Nothing can be sent any more.
     bool read_ended_ : 1 = false;  // Nothing will be received any more.
     bool finishing_ : 1 = false;   // finish() was called.

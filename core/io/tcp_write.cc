@@ -445,7 +445,7 @@ void TcpStream::send_fin() {
 void TcpStream::fin_done() {
     fin_done_ = true;
     if (lingering_ && read_ended_) {
-        close();
+        close(Closing::kNow);
     }
 }
 

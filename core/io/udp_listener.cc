@@ -157,7 +157,7 @@ private:
     };
 
     // Nothing else would tell the client that its keys are of no use any more.
-    void close() override {
+    void close(Closing /*when*/) override {
         owner_ = nullptr;
         if (std::string alert; tls_ != nullptr) {
             tls_->shutdown(alert);  // Without this, OpenSSL would resume the session no more.

@@ -204,6 +204,23 @@ def test_a_will_comes_before_the_first_word_of_the_next_connection():
         watcher.expect("Online", *["Offline", "Online"] * 49)
 
 
+def test_a_client_that_returns_as_soon_as_its_disconnect_has_closed_it_causes_no_will():
+    with hub_with("tcp", config={"limits": {"loops": 4}}) as hub:
+        watcher = Client().connect(hub)
+        watcher.subscribe("status")
+        connect = connect_packet("d", version=4, will=Will("status", "Offline", 1))
+        for _ in range(1000):
+            with stream_to(hub.tcp) as stream:
+                stream.sendall(connect)
+                assert received(stream, 4) == CONNACK
+                stream.sendall(packet(0xE0))
+                assert stream.recv(1) == b""
+        with stream_to(hub.tcp) as stream:
+            stream.sendall(connect + packet(0x32, text("status") + b"\0\1Online"))
+            assert received(stream, 8) == CONNACK + b"\x40\x02\x00\x01"
+            watcher.expect("Online")
+
+
 def test_ports_are_told_when_clients_are_served():
     with hub_with("tcp") as hub:
         for starts in range(2, 5):

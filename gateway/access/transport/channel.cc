@@ -196,6 +196,8 @@ std::uint32_t Channel::limit_output() {
 void Channel::close(bool flush) {
     io::AnyStreamPtr closing = std::move(stream_);
     if (!flush) {
+        // The client may return at once through another loop, whose OPEN must not pass this CLOSE.
+        io::Stream::close_after_hooks(std::move(closing));
         return;
     }
     if (websocket_ != nullptr) {

@@ -203,6 +203,27 @@ TEST(TcpStream, CloseAfterFlushDeliversTheLastBytesToAPeerThatStillSends) {
     EXPECT_TRUE(pair.client.received == last);
 }
 
+TEST(TcpStream, ThePeerSeesACloseAfterHooksOnlyWhenTheyHaveRun) {
+    Loop loop;
+    Pair pair(loop);
+    ASSERT_TRUE(pair.open());
+    pair.server.on_data = [&](Stream& stream, std::string_view) {
+        stream.write("never sent");
+        Stream::close_after_hooks(std::move(pair.server.stream));
+    };
+    std::optional<bool> ended_before_hook;
+    const TurnHook hook = loop.at_turn_end([&] {
+        if (!pair.server.stream && !ended_before_hook) {
+            ended_before_hook = pair.client.stream->unread_at_end().has_value();
+        }
+    });
+    pair.client.stream->write("bye");
+    ASSERT_TRUE(run_until(loop, [&] { return pair.client.ends == 1; }));
+    EXPECT_EQ(ended_before_hook, false);
+    EXPECT_EQ(pair.client.received, "");
+    EXPECT_EQ(pair.server.ends, 0);
+}
+
 TEST(TcpStream, DroppingItInACallbackIsSafe) {
     Loop loop;
     for (int round = 0; round < 20; ++round) {
