@@ -40,10 +40,14 @@ void read_word(const nlohmann::json& object, const char* key, const Words& words
     }
 }
 
-// Within one millisecond, a connection begins, is denied something, and ends in this order.
-std::pair<std::uint64_t, int> moment_of(const history::Event& event) {
+// A connection begins, is denied something, and ends in this order.
+int stage_of(const history::Event& event) {
     constexpr std::array kOrderOfKinds = {0, 2, 3, 1};
-    return {event.time_ms, kOrderOfKinds[static_cast<std::size_t>(event.kind)]};
+    return kOrderOfKinds[static_cast<std::size_t>(event.kind)];
+}
+
+std::pair<std::uint64_t, int> moment_of(const history::Event& event) {
+    return {event.time_ms, stage_of(event)};
 }
 
 auto likeness(const history::Event& event) {
@@ -67,14 +71,14 @@ const history::Event* successor_of(const history::Event& ended, const Events& ev
     return found;
 }
 
-// Sorts the connects and disconnects of one client id among the places that they have.
+// Sorts the connects, denials and disconnects of one client id among the places that they have.
 void order_by_epoch(const std::vector<history::Event*>& places) {
     Events by_epoch;
     for (const history::Event* one : places) {
         by_epoch.push_back(*one);
     }
     std::stable_sort(by_epoch.begin(), by_epoch.end(), [](const auto& a, const auto& b) {
-        return std::tie(a.epoch, a.kind) > std::tie(b.epoch, b.kind);
+        return std::pair(a.epoch, stage_of(a)) > std::pair(b.epoch, stage_of(b));
     });
     for (std::size_t i = 0; i < places.size(); ++i) {
         history::Event& one = *places[i];
@@ -215,7 +219,8 @@ Events story_of(Events events) {
     // Each set counts its own epochs, so only those of one client id can be compared.
     std::map<std::string, std::vector<history::Event*>> places;
     for (history::Event& one : events) {
-        if ((one.kind == history::Kind::kConnected || one.kind == history::Kind::kDisconnected) &&
+        if ((one.kind == history::Kind::kConnected || one.kind == history::Kind::kDisconnected ||
+             (one.kind == history::Kind::kDenied && one.epoch != 0)) &&
             !is_translated(one) && !one.client_id.empty()) {  // A sub-device has no client id.
             places[one.client_id].push_back(&one);
         }

@@ -83,6 +83,17 @@ TEST_F(Why, NamesTheLastOfTheDenialsOfOneMillisecond) {
     }
 }
 
+TEST_F(Why, ADenialStaysInItsConnectionThoughTheNextBeginsInThatMillisecond) {
+    add(Kind::kDenied, Cause::kPublishDenied, 1, 7).client_id = "p/d";
+    add(Kind::kDisconnected, Cause::kDisconnect, 1, 7).client_id = "p/d";
+    add(Kind::kConnected, {}, 1, 8).client_id = "p/d";
+    const Events story = story_of(events);
+    ASSERT_EQ(story.size(), 3U);
+    EXPECT_EQ(story[0].kind, Kind::kConnected);
+    EXPECT_EQ(story[1].kind, Kind::kDisconnected);
+    EXPECT_EQ(story[2].kind, Kind::kDenied);
+}
+
 TEST_F(Why, SaysHowFarBackItKnows) {
     EXPECT_TRUE(says("never_seen", "is a registered device"));
     EXPECT_TRUE(says("never_seen", "since node n2 started 3 h ago"));
