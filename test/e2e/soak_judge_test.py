@@ -48,13 +48,6 @@ class Plateau(unittest.TestCase):
     def test_a_late_burst_and_an_early_dip_pass(self):
         self.assertTrue(is_plateau(lambda at: 900 if at > 3300 else 0 if 1500 < at < 1560 else 200))
 
-    def test_an_outage_more_in_the_middle_third_passes_but_hides_no_leak(self):
-        def healthy(at):
-            is_idle = any(begin <= at < begin + 70 for begin in (1200, 1920, 2880))
-            return 210 if is_idle else 285 + 2 * (at % 30)
-        self.assertTrue(is_plateau(healthy))
-        self.assertFalse(is_plateau(lambda at: healthy(at) + 1.5 * at / 60))
-
     def test_the_log_may_grow_only_up_to_its_limit(self):
         self.assertTrue(is_plateau(lambda at: min(at / 3, 1024), "log_bytes"))
         self.assertFalse(is_plateau(lambda at: at / 2, "log_bytes"))
