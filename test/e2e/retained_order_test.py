@@ -16,23 +16,35 @@ def logged_in(hub, name):
     return client
 
 
+def payloads_of(app, count):
+    while len(app.messages) < count:
+        app._take()
+    return [one["payload"] for one in app.messages]
+
+
 def race(qos, filter_of):
-    """The first subscriber in each set brings the interest in the filter, and the others find it there."""
+    """The first subscriber in each set brings the interest in the filter, and the others find it there.
+
+    Every subscriber has each publish before the next one subscribes. A copy that is still on its way to a set would
+    reach the new subscriber too, and the order is not promised for what was published before the SUBACK.
+    """
     with Hub(sys.argv[1], config={"cluster": {"sets": SETS}}) as hub, logged_in(hub, "") as sensor:
         for number in range(8):
             topic = f"site{number}/door/state"
             sensor.publish(topic, b"old", retain=True)
             with contextlib.ExitStack() as stack:
+                apps, published = [], []
                 for place in range(2 * SETS):
-                    app = stack.enter_context(logged_in(hub, f"app-{number}-{place}"))
-                    app.subscribe(filter_of(topic), qos)
+                    apps.append(stack.enter_context(logged_in(hub, f"app-{number}-{place}")))
+                    published.append(f"new {place}")
+                    apps[-1].subscribe(filter_of(topic), qos)
                     if qos == 0:
-                        sensor.send(packet(PUBLISH << 4, text(topic) + b"new"))
+                        sensor.send(packet(PUBLISH << 4, text(topic) + published[-1].encode()))
                     else:
-                        sensor.publish(topic, b"new", qos)
-                    while len(app.messages) < 2:
-                        app._take()
-                    assert [one["payload"] for one in app.messages] == ["old", "new"], (topic, place, app.messages)
+                        sensor.publish(topic, published[-1].encode(), qos)
+                    for first, app in enumerate(apps):
+                        expected = ["old", *published[first:]]
+                        assert payloads_of(app, len(expected)) == expected, (topic, first, app.messages)
 
 
 def test_a_topic_at_qos_0():
