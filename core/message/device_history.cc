@@ -1,6 +1,7 @@
 #include "core/message/device_history.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "core/base/flat_reader.h"
 #include "core/base/flat_writer.h"
@@ -51,9 +52,13 @@ void trim_ring(DeviceEvents& events, DeviceEvent::Ring ring, std::size_t count_m
             return one.ring() == ring && one.cause == event.cause;
         });
     };
+    // The loops report independently, so the order of `events` is not that of their times.
+    const auto dispensability_and_age = [&](const DeviceEvent& event) {
+        return std::pair(dispensability(event), UINT64_MAX - event.last_ms);
+    };
     auto count = static_cast<std::size_t>(std::ranges::count(events, ring, &DeviceEvent::ring));
     for (; count > count_max; --count) {
-        events.erase(std::ranges::max_element(events, {}, dispensability));
+        events.erase(std::ranges::max_element(events, {}, dispensability_and_age));
     }
 }
 

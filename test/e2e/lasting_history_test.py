@@ -141,7 +141,8 @@ def test_a_flood_of_wrong_logins_pushes_no_true_event_out():
         register(hub, KEY)
         for number in range(40):
             say_goodbye(log_in(hub, client_id=f"{KEY}/{number}"))
-            if number % 8 == 7:
+            # The ring will end after number 8. The times of two loops' events can be off by some milliseconds.
+            if number % 8 == 0:
                 await_report(hub, hub)
         with log_in(hub, client_id=f"{KEY}/40") as wire:
             for number in range(2_000):

@@ -56,6 +56,17 @@ TEST(DeviceEventRings, AFloodDisplacesOnlyItsOwnCause) {
     EXPECT_EQ(text_of(events), "closed*1@1-0 old*1@0-0 wrong*1@48-0 wrong*1@49-0 ");
 }
 
+TEST(DeviceEventRings, AFullRingDropsTheOldestEventThoughItWasReportedLater) {
+    for (const Kind kind : {Kind::kDisconnected, Kind::kDenied, Kind::kRefused}) {
+        DeviceEvents events;
+        for (const std::uint64_t at_ms : {30U, 10U, 40U, 20U}) {
+            events.push_back({.kind = kind, .is_proven = kind != Kind::kRefused, .last_ms = at_ms});
+        }
+        trim_ring(events, events.front().ring(), 2);
+        EXPECT_EQ(text_of(events), "*1@30-0 *1@40-0 ");
+    }
+}
+
 TEST(DeviceEventRings, DecodingEndsAtAnEventThatIsCutOff) {
     const std::string bytes = encode_events(DeviceEvents{end_at(1, 1), end_at(2, 2)});
     DeviceEvents events;
