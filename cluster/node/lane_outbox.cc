@@ -63,6 +63,13 @@ std::vector<OwedDelivery> read_pending_deliveries(state::Machine& machine, std::
     return owed;
 }
 
+// A leader serves before the gap that it has found at its start is in the calendar. Until then the
+// gap, which may be a wrong clock, must age no delivery. It has led for `led_ms`.
+SetMs time_for_ages(SetMs last_entry_at, SetMs now, MonoMs led_ms) {
+    const bool is_gap_unapplied = now >= last_entry_at + Calendar::kGapMinMs + led_ms;
+    return is_gap_unapplied ? last_entry_at : std::max(now, last_entry_at);
+}
+
 }  // namespace
 
 // The read goes through the leader's replica for the current time, because the time of the last
@@ -76,11 +83,12 @@ void LaneOutbox::read(std::string_view sink, std::uint64_t after, std::uint64_t 
             answer(std::vector<OwedDelivery>(), SetMs{0}, std::uint64_t{0});  // not the leader
             return;
         }
+        const MonoMs led_ms = lane.view().clock.mono_ms() - held->leadership()->leading_since;
         host.apply_thread().ask(
-            set, [name = std::move(name), after, bytes_max, now = held->now(),
+            set, [name = std::move(name), after, bytes_max, now = held->now(), led_ms,
                   answer = std::move(answer)](replica::SetState& state) mutable {
                 auto owed = read_pending_deliveries(state.machine(), name, after, bytes_max);
-                answer(std::move(owed), std::max(now, state.machine().time()),
+                answer(std::move(owed), time_for_ages(state.machine().time(), now, led_ms),
                        state.machine().outbox_marks(name).front);
             });
     });

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/calendar.h"
 #include "core/io/clock.h"
 #include "core/message/body.h"
 #include "test/core/store/temp_dir.h"
@@ -143,12 +144,16 @@ private:
     std::optional<std::string> result_;
 };
 
-TEST_F(NodeTest, WhatASinkIsOwedGrowsOlderWhileTheHubIsStopped) {
+// The hour could be a wrong clock, for which a sink must not give a delivery up.
+TEST_F(NodeTest, WhatASinkIsOwedGrowsOlderByAStopOnceThatIsNoLongerDoubted) {
     start();
     publish("x");
     stop();
     clock.pass(kHourMs);
     start();
+    EXPECT_LT(age_of_owed(), kHourMs);
+    clock.pass(Calendar::kDoubtMs);
+    publish("y");
     EXPECT_GE(age_of_owed(), kHourMs);
 }
 
