@@ -15,7 +15,6 @@ causeway_add_test(runs_test COMMAND ${TEST_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/r
 causeway_add_test(release_check_test SECONDS 20
                   COMMAND ${TEST_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/release_check_test.py)
 causeway_add_test(cached_test SECONDS 8 COMMAND ${TEST_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/cached_test.py)
-causeway_add_test(ci_test SECONDS 6 QUARTERS 1 COMMAND ${TEST_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/ci_test.py)
 causeway_add_test(lint_test LONG tools SECONDS 10 LABELS lint
                   COMMAND ${TEST_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/lint_test.py)
 # GCC must be able to build the program too. It has no precompiled header, so it also finds a missing include.

@@ -34,11 +34,6 @@ class Runs(unittest.TestCase):
         drawn = {share.draw(str(commit), {"a": 0, "platforms": 0}, tests, {"platforms": 1})[0] for commit in range(50)}
         self.assertEqual(drawn, {"a"})
 
-    def test_a_share_needs_no_other_build_than_those_named(self):
-        drawn = {share.draw(str(commit), areas.area_setups(["bench"]), TESTS, {"threads": 9, "cluster": 9})[0]
-                 for commit in range(100)}
-        self.assertEqual(drawn, {"released", "load", "heavy", "packaging"})
-
     def test_a_share_keeps_to_its_time(self):
         tests = [areas.Test(str(number), 100, 4, ["long_a"]) for number in range(20)]
         self.assertEqual(len(share.draw("a", {"a": 100}, tests, {})[1]), 4)

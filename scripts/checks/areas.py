@@ -46,8 +46,8 @@ def rows_of(table: str) -> dict[str, list[str]]:
     return {row[0]: row[1:] for row in rows}
 
 
-def area_setups(presets: Sequence[str] | None = None) -> dict[str, int]:
-    return {area: int(row[1]) for area, row in rows_of("test/areas.txt").items() if not presets or row[0] in presets}
+def area_setups() -> dict[str, int]:
+    return {area: int(row[1]) for area, row in rows_of("test/areas.txt").items()}
 
 
 @functools.cache
